@@ -74,7 +74,7 @@ function parseResolved<
   }
 }
 
-/** Stores and JAAS files are read later, by code that names their paths in errors. */
+/** Redacts later errors too: stores and JAAS files are read by code that puts their paths in its messages. */
 function withRedactedErrors(options: ClusterOptions, { redactInPlace }: ResolvedSettings): ClusterOptions {
   const { securityConfig } = options;
   if (securityConfig === undefined) return options;

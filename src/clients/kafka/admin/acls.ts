@@ -12,12 +12,12 @@ export type AclResourceType = (typeof RESOURCE_TYPES)[number];
 export type AclPatternType = (typeof PATTERN_TYPES)[number];
 export type AclPermissionType = (typeof PERMISSION_TYPES)[number];
 
-/** Who may, or may not, do what to which resource. */
+/** An ACL: allows or denies a principal an operation on a resource. */
 export interface AclBinding {
   readonly resourceType: AclResourceType;
   /** `*` for all, `kafka-cluster` for the cluster. */
   readonly resourceName: string;
-  /** LITERAL is this very name, PREFIXED all names that begin with it. */
+  /** LITERAL matches exactly this name; PREFIXED matches all names that start with it. */
   readonly patternType: AclPatternType;
   /** `User:alice`, `User:*`. */
   readonly principal: string;
@@ -27,11 +27,11 @@ export interface AclBinding {
   readonly permissionType: AclPermissionType;
 }
 
-/** Which bindings are meant; what is left out can be anything. */
+/** Selects ACL bindings. An omitted field matches anything. */
 export interface AclBindingFilter {
   readonly resourceType?: AclResourceType;
   readonly resourceName?: string;
-  /** MATCH: all patterns that the resource name falls under. Default ANY. */
+  /** MATCH selects all patterns that apply to the resource name. Default ANY. */
   readonly patternType?: AclPatternType;
   readonly principal?: string;
   readonly host?: string;
@@ -43,7 +43,7 @@ const ACL_PATTERN_VERSION = 1;
 
 function wireFilter(filter: AclBindingFilter, version: number) {
   const { resourceType = 'ANY', patternType = 'ANY', operation = 'ANY', permissionType = 'ANY' } = filter;
-  // Version 0 knows literal patterns alone: any of them is a literal one.
+  // Version 0 has only literal patterns, so ANY means LITERAL.
   const pattern = version < ACL_PATTERN_VERSION && patternType === 'ANY' ? 'LITERAL' : patternType;
   return {
     resourceTypeFilter: RESOURCE_TYPES.indexOf(resourceType),
@@ -138,7 +138,7 @@ export function deleteAcls(
   });
 }
 
-/** Answers that come in the order of the questions. */
+/** Pairs items with results that a response lists in request order. */
 function inOrder<T, A, V>(
   items: ReadonlyMap<number, T>,
   responses: readonly A[],

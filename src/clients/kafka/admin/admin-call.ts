@@ -12,14 +12,16 @@ import { gatheredResults, type ItemResults, itemResults, partitionKey } from './
 
 export type Outcomes<K, V> = ReadonlyMap<K, V | KafkaError>;
 
-/** Asks one broker about some items. What it throws, which is how sending and routing fail, counts for all of them. */
+/**
+ * Sends one request for several items. A thrown error (a routing or network failure) applies to all of them.
+ */
 export type RequestItems<K, T, V> = (target: Target, items: ReadonlyMap<K, T>) => Promise<Outcomes<K, V>>;
 
-/** Where each item goes. */
+/** Routes each item to a broker. */
 interface Route<K, T> {
-  /** Asked before each attempt: the target of each item, or why there is none at the moment. */
+  /** Called before each attempt. Returns each item's target, or the error that explains why it has none. */
   targets(items: ReadonlyMap<K, T>): Promise<ReadonlyMap<K, Target | KafkaError>>;
-  /** An item failed and is to be tried again: forgets what proved outdated. */
+  /** Called before an item is retried, to invalidate stale routing information. */
   failed?(key: K, error: KafkaError): void;
 }
 
@@ -28,7 +30,7 @@ interface Attempted<V> {
   readonly passes: boolean;
 }
 
-/** Whether an error in an answer passes. */
+/** Whether an error in a response is retriable. */
 type RetryPredicate = (error: BrokerError) => boolean;
 
 const retriableAtController: RetryPredicate = ({ code }) =>
@@ -40,19 +42,19 @@ const retriableAtCoordinator: RetryPredicate = ({ code }) =>
   code === 'COORDINATOR_NOT_AVAILABLE' ||
   code === 'NOT_COORDINATOR';
 
-/** Of the time that an answer may take, what the broker may take. */
+/** The fraction of the request timeout that is given to the broker as its own timeout. */
 const BROKER_TIMEOUT_FRACTION = 0.9;
 
-/** Which versions of a request the caller can make use of. Default: all of the schema. */
+/** The request versions that the caller supports. Default: all versions of the schema. */
 export interface Versions {
   readonly min?: number | undefined;
   readonly max?: number;
 }
 
 /**
- * One call of an admin client: its time, its signal, and who is asked. Items that fail for a reason that passes are
- * asked about again, with growing pauses, until the time is over; the others keep their outcome. Which failures pass:
- * those of routing and sending that are `retriable`, and of the errors in answers those that the route knows by.
+ * One admin call with its deadline, abort signal and routing. Items that fail transiently are retried with
+ * backoff until the deadline; the others keep their outcome. Transient failures are `retriable` routing and
+ * network errors, and the broker errors that the route lists.
  */
 export class AdminCall {
   readonly cluster: Cluster;
@@ -66,14 +68,14 @@ export class AdminCall {
     this.endMs = cluster.env.clock.monotonicMs() + (timeoutMs ?? cluster.settings.apiTimeoutMs);
   }
 
-  /** How long the answer to a request of this call may take now. */
+  /** The timeout for a request sent now. */
   get requestTimeoutMs(): number {
     return Math.max(1, Math.min(this.cluster.settings.requestTimeoutMs, Math.ceil(this.remainingMs())));
   }
 
   /**
-   * What requests tell the broker of how long it may take: a little less, so that its word that the time was too short
-   * is still heard. Without it a change that has been begun would be asked for again, and refused as made already.
+   * The timeout sent to the broker. It is slightly shorter, so that the broker's timeout error still arrives.
+   * Otherwise a change in progress would be requested again and rejected as already made.
    */
   get brokerTimeoutMs(): number {
     return Math.ceil(this.requestTimeoutMs * BROKER_TIMEOUT_FRACTION);
@@ -98,7 +100,7 @@ export class AdminCall {
     return answered;
   }
 
-  /** As {@link ask}, without version and broker. */
+  /** Like {@link ask}, but returns only the response. */
   async request<Q extends Message, R extends Message>(
     target: Target,
     messages: ApiMessages<Q, R>,
@@ -108,7 +110,7 @@ export class AdminCall {
     return (await this.ask(target, messages, body, versions)).response;
   }
 
-  /** Something that succeeds or fails as a whole, repeated while its failures are `retriable`. */
+  /** Runs an operation that succeeds or fails as a whole, and retries it after `retriable` errors. */
   withRetries<T>(attempt: () => Promise<T>): Promise<T> {
     let before: unknown;
     const attemptAndLearn = async (): Promise<T> => {
@@ -116,7 +118,8 @@ export class AdminCall {
         return await attempt();
       } catch (error) {
         if (isKafkaError(error, 'NOT_CONTROLLER')) this.cluster.forgetController();
-        // The last attempt has next to no time for its answer: what failed before says more.
+        // The last attempt has almost no time left, so the previous error is more informative than its
+        // timeout.
         if (this.remainingMs() <= 0 && isKafkaError(error, 'TIMED_OUT')) throw before ?? error;
         before = error;
         throw error;
@@ -140,7 +143,7 @@ export class AdminCall {
     return itemResults(this.settle(items, this.sameFor('any'), ask, retriableAtController));
   }
 
-  /** To each item the broker that `brokerOf` says. */
+  /** Sends each item to the broker that `brokerOf` returns. */
   toBrokers<K, T, V>(
     items: ReadonlyMap<K, T>,
     brokerOf: (item: T) => Target,
@@ -150,7 +153,7 @@ export class AdminCall {
     return itemResults(this.settle(items, route, ask, retriableAtController));
   }
 
-  /** To each broker of the cluster. `gather` makes of the answers, broker by broker, what the caller awaits. */
+  /** Sends a request to every broker. `gather` combines the per-broker results into the awaited value. */
   toAllBrokers<V, All>(
     ask: (brokerId: number) => Promise<V>,
     gather: (values: ReadonlyMap<number, V>) => All,
@@ -168,7 +171,10 @@ export class AdminCall {
     return gatheredResults(settleAll(), gather);
   }
 
-  /** To each partition its leader, which is looked up before each attempt. Keys are {@link partitionKey}s. */
+  /**
+   * Sends each partition to its leader, which is looked up before each attempt. Keys are {@link
+   * partitionKey}s.
+   */
   toLeaders<T extends TopicPartition, V>(
     partitions: readonly T[],
     ask: RequestItems<string, T, V>,
@@ -179,9 +185,9 @@ export class AdminCall {
   }
 
   /**
-   * To each key (group, transactional id) its coordinator; those that share one share a request. `alsoPasses` says
-   * which errors pass besides those that are about the coordinator, `needs` what brokers have to serve: those that
-   * have no transactions would be asked for coordinators in vain until the time is over.
+   * Sends each key (group id, transactional id) to its coordinator, in one request per coordinator.
+   * `alsoPasses` selects further retriable errors. `needs` is an API that brokers must support: without this
+   * check, the coordinator lookup on a broker without transactions would be retried until the deadline.
    */
   toCoordinators<T, V>(
     coordinator: CoordinatorType,
@@ -201,7 +207,7 @@ export class AdminCall {
     return itemResults(this.settle(items, { ...route, targets }, ask, passes));
   }
 
-  /** All items to the coordinator of one key. */
+  /** Sends all items to the coordinator of one key. */
   toCoordinatorOf<T, V>(
     group: { readonly coordinator: CoordinatorType; readonly key: string },
     items: ReadonlyMap<string, T>,
@@ -232,7 +238,7 @@ export class AdminCall {
     return {
       targets: (open) => mapAsync(open, (_, item) => cluster.coordinatorOf(coordinator, keyOf(item))),
       failed(item, error) {
-        // A broker that cannot be reached may have lost the key to another.
+        // If the coordinator is unreachable, another broker may have taken over the key.
         const code = error instanceof BrokerError ? error.errorCode : ErrorCode.NOT_COORDINATOR;
         cluster.coordinatorMoved(coordinator, keyOf(item), code);
       },
@@ -282,7 +288,7 @@ export class AdminCall {
       const backoff = backoffMs(env.random, settings.retryBackoffMs, settings.retryBackoffMaxMs, failures);
       const throttle = this.throttledUntilMs - env.clock.monotonicMs();
       const waitMs = Math.max(backoff, throttle);
-      // No time would be left for an answer, and that is no better reason than what is known.
+      // No time would be left for a response, and a timeout says less than the current error.
       if (waitMs >= this.remainingMs()) break;
       await pause(env.timers, waitMs, this.signal);
       open = again;
@@ -299,7 +305,7 @@ export class AdminCall {
     const attempted = new Map<K, Attempted<V>>();
     const fail = (keys: Iterable<K>, error: unknown): void => {
       if (!(error instanceof KafkaError)) throw error;
-      // An id that no broker has is most often mistyped.
+      // An unknown broker id is usually a typo, so it is not retried.
       const passes = error.retriable && error.code !== 'BROKER_NOT_AVAILABLE';
       for (const key of keys) attempted.set(key, { outcome: error, passes });
     };
@@ -329,7 +335,7 @@ export class AdminCall {
   }
 }
 
-/** The value that an answer has for an item, or its error. */
+/** Returns an item's value, or its error if the error code is not NONE. */
 export function outcomeOf<V>(
   errorCode: number,
   what: string,
@@ -339,7 +345,7 @@ export function outcomeOf<V>(
   return errorCode === ErrorCode.NONE ? value() : new BrokerError(errorCode, what, text);
 }
 
-/** Items by a name of theirs, which callers without types may have left out or called something else. */
+/** Indexes items by key. Throws if the key is missing, which JavaScript callers can get wrong. */
 export function keyed<K, T>(items: readonly T[], keyOf: (item: T) => K, field = 'name'): Map<K, T> {
   if (!Array.isArray(items))
     throw new KafkaError('INVALID_ARGUMENT', 'this call takes a list: give an array');
@@ -355,7 +361,7 @@ export function keyed<K, T>(items: readonly T[], keyOf: (item: T) => K, field = 
   );
 }
 
-/** Partitions by topic, as requests have them. */
+/** Groups partitions by topic, as requests need them. */
 export function byTopic<T extends TopicPartition>(partitions: Iterable<T>): [string, T[]][] {
   const topics = new Map<string, T[]>();
   for (const partition of partitions) {
@@ -370,7 +376,7 @@ function mapValues<K, T, U>(items: ReadonlyMap<K, T>, of: (item: T) => U): Map<K
   return new Map([...items].map(([key, item]) => [key, of(item)]));
 }
 
-/** All at once; what fails with a {@link KafkaError} has that for its value. */
+/** Maps all items concurrently. A {@link KafkaError} becomes the item's value. */
 async function mapAsync<K, T, U>(
   items: ReadonlyMap<K, T>,
   of: (item: T, key: K) => Promise<U>,

@@ -12,7 +12,7 @@ import { type AclOperation, authorizedOperations } from './operations.ts';
 
 export interface DescribeClusterOptions extends CallOptions {
   readonly includeAuthorizedOperations?: boolean;
-  /** Whether brokers are listed too that registered and do not serve (KRaft, from 4.0 on). */
+  /** Whether to include brokers that are registered but fenced (KRaft, Kafka 4.0 or later). */
   readonly includeFencedBrokers?: boolean;
 }
 
@@ -21,17 +21,17 @@ export interface ClusterBroker extends BrokerNode {
 }
 
 export interface ClusterDescription {
-  /** Null from brokers that have none, before 0.10.1. */
+  /** Null for brokers before 0.10.1, which have no cluster id. */
   readonly clusterId: string | null;
-  /** -1 while there is none. In KRaft this is some broker that hands requests on. */
+  /** -1 if there is no controller. With KRaft this is an arbitrary broker that forwards requests. */
   readonly controllerId: number;
-  /** In order of their ids. */
+  /** Sorted by id. */
   readonly brokers: readonly ClusterBroker[];
-  /** What the asker may do to the cluster; undefined unless it was asked for. */
+  /** The operations that the caller is authorized for on the cluster; undefined unless requested. */
   readonly authorizedOperations: readonly AclOperation[] | undefined;
 }
 
-/** @internal By DescribeCluster, or from metadata where the broker does not know that (before 2.8). */
+/** @internal Uses DescribeCluster, or Metadata for brokers before 2.8. */
 export function describeCluster(
   call: AdminCall,
   options: DescribeClusterOptions,

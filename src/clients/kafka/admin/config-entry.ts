@@ -23,7 +23,7 @@ const TYPES = [
   'PASSWORD',
 ] as const;
 
-/** Where a value stands. */
+/** Where a configuration value is defined. */
 export type ConfigSource = (typeof SOURCES)[number];
 export type ConfigType = (typeof TYPES)[number];
 
@@ -35,17 +35,20 @@ export interface ConfigSynonym {
 
 export interface ConfigEntry {
   readonly name: string;
-  /** Null for what is sensitive, and for what has no value. */
+  /** Null if the value is sensitive or not set. */
   readonly value: string | null;
   readonly source: ConfigSource;
   readonly isDefault: boolean;
   readonly isSensitive: boolean;
   readonly isReadOnly: boolean;
-  /** What would count in the place of the value and behind it, itself first; empty unless it was asked for. */
+  /**
+   * All definitions of this setting in order of precedence, starting with the effective one. Empty unless
+   * requested.
+   */
   readonly synonyms: readonly ConfigSynonym[];
   /** UNKNOWN from brokers before 2.6. */
   readonly type: ConfigType;
-  /** Null unless it was asked for. */
+  /** Null unless requested. */
   readonly documentation: string | null;
 }
 
@@ -63,7 +66,7 @@ interface EntryResponse {
 
 /** @internal */
 export function configEntry(response: EntryResponse): ConfigEntry {
-  // Version 0 tells only whether it is the default.
+  // Version 0 only reports whether the value is the default.
   const source = response.isDefault ? 'DEFAULT_CONFIG' : sourceOf(response.configSource);
   return {
     name: response.name,

@@ -30,10 +30,10 @@ const OPERATIONS = { SET: 0, DELETE: 1, APPEND: 2, SUBTRACT: 3 } as const;
 
 export type ConfigResourceType = keyof typeof RESOURCE_TYPES;
 
-/** What has configurations. */
+/** A resource that has configuration entries. */
 export interface ConfigResource {
   readonly type: ConfigResourceType;
-  /** A topic's or group's name, a broker's id; empty for the default of all brokers. */
+  /** A topic name, group id or broker id. Empty for the cluster-wide broker default. */
   readonly name: string;
 }
 
@@ -51,7 +51,7 @@ export interface ConfigsToDescribe extends ConfigResource {
   readonly keys?: readonly string[];
 }
 
-/** One change of one configuration; APPEND and SUBTRACT are for lists, DELETE goes back to the default. */
+/** A change of one entry. APPEND and SUBTRACT apply to lists; DELETE restores the default. */
 export type ConfigChange =
   | { readonly name: string; readonly operation: 'SET' | 'APPEND' | 'SUBTRACT'; readonly value: string }
   | { readonly name: string; readonly operation: 'DELETE' };
@@ -61,12 +61,12 @@ export interface ConfigChanges extends ConfigResource {
 }
 
 export interface ConfigReplacement extends ConfigResource {
-  /** All that is set afterwards. */
+  /** The complete new configuration. */
   readonly configs: Readonly<Record<string, string>>;
 }
 
 export interface AlterConfigsOptions extends CallOptions {
-  /** Checks whether it could be done, and changes nothing. */
+  /** Only validates the change. */
   readonly validateOnly?: boolean;
 }
 
@@ -75,12 +75,12 @@ export interface ListConfigResourcesOptions extends CallOptions {
   readonly types?: readonly ConfigResourceType[];
 }
 
-/** A resource as results are keyed by: `TOPIC:orders`. */
+/** The key of a resource in results, such as `TOPIC:orders`. */
 export function configResourceKey({ type, name }: ConfigResource): string {
   return `${type}:${name}`;
 }
 
-/** Configurations and loggers of one broker are known to that broker alone. */
+/** A broker's own configuration and loggers must be requested from that broker. */
 function brokerOf({ type, name }: ConfigResource): Target {
   const isOfOne = (type === 'BROKER' && name !== '') || type === 'BROKER_LOGGER';
   const id = Number(name);
@@ -92,7 +92,7 @@ function resourceTypeOf(code: number): ConfigResourceType | undefined {
   return types.find((type) => RESOURCE_TYPES[type] === code);
 }
 
-/** Throws INVALID_ARGUMENT for what callers without types may give. */
+/** Throws INVALID_ARGUMENT for invalid resources from JavaScript callers. */
 function byKey<T extends ConfigResource>(resources: readonly T[]): Map<string, T> {
   const items = keyed(resources, configResourceKey);
   for (const { type } of resources) checkOneOf('type', type, RESOURCE_TYPES);
@@ -109,7 +109,7 @@ function checkChanges(resource: ConfigChanges): void {
   for (const change of changes) {
     if (typeof change?.name !== 'string') throw refusal('has a change without a name');
     checkOneOf('operation', change.operation, OPERATIONS);
-    // Null goes on the wire, and is the broker's to refuse.
+    // A null value is sent, and the broker rejects it.
     if (change.operation === 'DELETE' || change.value === null) continue;
     if (typeof change.value !== 'string') throw refusal(`has no string as the value of ${change.name}`);
   }
@@ -134,7 +134,7 @@ function outcomes<A extends ResourceResponse, V>(
 ): Outcomes<string, V> {
   return new Map(
     answers.map((result) => {
-      // A type that was not asked about has a key that nobody looks for.
+      // An unknown type was not requested, so the fallback key is never looked up.
       const type = resourceTypeOf(result.resourceType) ?? 'TOPIC';
       const resource = { type, name: result.resourceName };
       const what = `${type.toLowerCase().replace('_', ' ')} ${result.resourceName}`;
@@ -231,7 +231,7 @@ export function listConfigResources(
   call: AdminCall,
   { types = [] }: ListConfigResourcesOptions,
 ): Promise<readonly ConfigResource[]> {
-  // Version 0 knows of client metrics alone.
+  // Version 0 lists only client metrics.
   const onlyMetrics = types.length === 1 && types[0] === 'CLIENT_METRICS';
   return call.withRetries(async () => {
     const response = await call.request(

@@ -21,22 +21,22 @@ import type { AdminCall } from './admin-call.ts';
 /** Principals are written `User:alice`. */
 export interface DelegationToken {
   readonly tokenId: string;
-  /** What names the token in renewals and logs in with it. */
+  /** The token's secret, used to renew it and to authenticate with it. */
   readonly hmac: Buffer;
   readonly owner: string;
-  /** Who asked for it; undefined from brokers before 3.3. */
+  /** The principal that requested the token; undefined for brokers before 3.3. */
   readonly requester: string | undefined;
   readonly renewers: readonly string[];
   readonly issueTimestampMs: number;
   readonly expiryTimestampMs: number;
-  /** It cannot be renewed beyond this. */
+  /** The token cannot be renewed beyond this time. */
   readonly maxTimestampMs: number;
 }
 
 export interface CreateTokenOptions extends CallOptions {
-  /** For whom. Default: the asker. */
+  /** The token's owner. Default: the caller. */
   readonly owner?: string;
-  /** Who may renew it besides its owner. */
+  /** Principals that may renew the token, in addition to its owner. */
   readonly renewers?: readonly string[];
   /** Default: the broker's `delegation.token.max.lifetime.ms`. */
   readonly maxLifetimeMs?: number;
@@ -48,12 +48,12 @@ export interface RenewTokenOptions extends CallOptions {
 }
 
 export interface ExpireTokenOptions extends CallOptions {
-  /** From now on; negative for at once, which is the default. */
+  /** Time from now until the token expires. A negative value, the default, expires it immediately. */
   readonly expiryPeriodMs?: number;
 }
 
 export interface DescribeTokensOptions extends CallOptions {
-  /** Default: of all owners that the asker may know of. */
+  /** Default: all owners whose tokens the caller may describe. */
   readonly owners?: readonly string[];
 }
 
@@ -113,7 +113,7 @@ function requesterOf(token: {
   return `${token.tokenRequesterPrincipalType}:${token.tokenRequesterPrincipalName}`;
 }
 
-/** @internal Gives the new expiry. */
+/** @internal Resolves to the new expiry time. */
 export function renewToken(
   call: AdminCall,
   hmac: Buffer,
@@ -130,7 +130,7 @@ export function renewToken(
   });
 }
 
-/** @internal Gives the new expiry. */
+/** @internal Resolves to the new expiry time. */
 export function expireToken(
   call: AdminCall,
   hmac: Buffer,

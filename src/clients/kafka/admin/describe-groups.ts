@@ -33,7 +33,7 @@ export interface DescribeGroupsOptions extends CallOptions {
   readonly includeAuthorizedOperations?: boolean;
 }
 
-/** Who is asked, about which groups, and whether for the operations as well. */
+/** A describe request for some groups, and the broker to send it to. */
 interface GroupQuery {
   readonly target: Target;
   readonly groupIds: readonly string[];
@@ -53,13 +53,13 @@ interface GroupResponse {
   readonly errorMessage: string | null;
 }
 
-/** How groups of one kind are asked for, and what an answer is to the caller. */
+/** How to request one type of group and convert its response. */
 interface GroupKind<A extends GroupResponse, V> {
   readonly ask: (question: GroupQuery) => Promise<{ readonly groups: readonly A[] }>;
   readonly describe: (group: A, coordinator: BrokerNode | undefined) => V | KafkaError;
 }
 
-/** @internal Asks the coordinators of groups about them. */
+/** @internal Requests group descriptions from their coordinators. */
 export function describeGroups<A extends GroupResponse, V>(
   call: AdminCall,
   groupIds: readonly string[],
@@ -105,8 +105,7 @@ export function describeClassicGroups(
 }
 
 /**
- * By ConsumerGroupDescribe; those that are no such groups, and all of brokers before 3.7, by DescribeGroups.
- *
+ * Uses ConsumerGroupDescribe. Falls back to DescribeGroups for classic groups and for brokers before 3.7.
  * @internal
  */
 export function describeConsumerGroups(
@@ -129,7 +128,7 @@ export function describeConsumerGroups(
         { ask: (asked) => requestClassicGroups(call, asked), describe: classicConsumerGroup },
       );
       for (const [groupId, outcome] of classic) {
-        // Where neither knows the group, the first says more about why.
+        // If neither API finds the group, keep the first error, which is more informative.
         const isUnknown = isKafkaError(outcome, 'GROUP_ID_NOT_FOUND');
         if (!isUnknown || !isKafkaError(found.get(groupId), 'GROUP_ID_NOT_FOUND'))
           found.set(groupId, outcome);
@@ -263,7 +262,7 @@ function membersOf(group: ClassicGroupResponse): ClassicGroupMember[] | KafkaErr
   }
 }
 
-/** The partitions of an assignment as consumers write it. Newer versions only add to what the newest known has. */
+/** Decodes the partitions of a consumer protocol assignment. Newer versions only append fields. */
 function assignmentIn(bytes: Buffer): TopicPartition[] {
   if (bytes.length === 0) return [];
   const reader = new ByteReader(bytes);

@@ -14,14 +14,16 @@ import { type TopicSelection, topicsOfMetadata } from './topics.ts';
 
 export interface DescribeTopicsOptions extends CallOptions {
   readonly includeAuthorizedOperations?: boolean;
-  /** How many partitions a broker that answers page by page may put into one page. Default 2000. */
+  /** Maximum partitions per page, for brokers that paginate the response. Default 2000. */
   readonly partitionsPerPage?: number;
 }
 
 type TopicResponse = Infer<typeof DescribeTopicPartitionsResponse>['topics'][number];
 type Cursor = Infer<typeof DescribeTopicPartitionsResponse>['nextCursor'];
 
-/** @internal By name page by page (KIP-966) where the broker knows that; otherwise, and by id, from metadata. */
+/**
+ * @internal Uses DescribeTopicPartitions (KIP-966) if supported. Uses Metadata otherwise, and for topic ids.
+ */
 export function describeTopics(
   call: AdminCall,
   selection: TopicSelection,
@@ -71,7 +73,7 @@ async function describePaged(
   return described;
 }
 
-/** A broker that sends the same place again would have us ask for ever. */
+/** Whether the cursor has advanced. A repeated cursor would cause an endless loop. */
 function isAhead(next: Cursor, before: Cursor): boolean {
   if (next === null || before === null) return next !== null;
   if (next.topicName !== before.topicName) return next.topicName > before.topicName;

@@ -18,7 +18,7 @@ export interface VersionRange {
   readonly max: number;
 }
 
-/** What a broker serves. */
+/** The API versions and features that a broker supports. */
 export interface BrokerApis {
   /** By API key: docs/internals/kafka-wire.md has their names. */
   readonly versions: ReadonlyMap<number, VersionRange>;
@@ -26,22 +26,22 @@ export interface BrokerApis {
 }
 
 export interface FeatureMetadata {
-  /** What the broker could do. */
+  /** The feature versions that the broker supports. */
   readonly supported: ReadonlyMap<string, VersionRange>;
-  /** What the cluster has agreed upon. */
+  /** The feature versions that are finalized for the cluster. */
   readonly finalized: ReadonlyMap<string, VersionRange>;
-  /** Undefined where the broker does not know of any agreement. */
+  /** Undefined if the broker knows no finalized features. */
   readonly finalizedEpoch: number | undefined;
 }
 
 export interface DescribeFeaturesOptions extends CallOptions {
-  /** Who is asked. Default: any. */
+  /** The broker to query. Default: any. */
   readonly brokerId?: number;
 }
 
 export interface FeatureUpdate {
   readonly feature: string;
-  /** 0 takes it away. */
+  /** 0 disables the feature. */
   readonly maxVersionLevel: number;
   /** Default UPGRADE. */
   readonly upgradeType?: keyof typeof UPGRADE_TYPES;
@@ -132,7 +132,7 @@ export function updateFeatures(
         }),
       );
       throwIfError(response.errorCode, 'features', response.errorMessage);
-      // From version 2 on all of them succeed or none.
+      // From version 2 the updates are atomic.
       if (version >= 2) return new Map([...open.keys()].map((feature) => [feature, undefined]));
       return new Map(
         response.results.map(({ feature, errorCode, errorMessage }) => [

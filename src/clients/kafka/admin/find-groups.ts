@@ -6,7 +6,10 @@ export type FoundGroup = ConsumerGroupDescription | (ShareGroupDescription & { r
 
 const NO_SHARE_GROUP = ['GROUP_ID_NOT_FOUND', 'UNSUPPORTED', 'UNSUPPORTED_VERSION'];
 
-/** Groups of whatever kind they are. One that is not there is dead, or GROUP_ID_NOT_FOUND, as its broker says it. */
+/**
+ * Describes groups of any type. A missing group is reported as `Dead` or GROUP_ID_NOT_FOUND, depending on the
+ * broker.
+ */
 export async function findGroups(
   admin: Admin,
   groupIds: readonly string[],

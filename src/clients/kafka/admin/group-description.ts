@@ -15,7 +15,7 @@ export interface GroupListing {
 export interface MemberIdentity {
   readonly memberId: string;
   readonly clientId: string;
-  /** As the broker writes it: `/10.1.2.3`. */
+  /** In the broker's format: `/10.1.2.3`. */
   readonly clientHost: string;
 }
 
@@ -23,22 +23,22 @@ export interface GroupState {
   readonly groupId: string;
   readonly state: string;
   readonly coordinator: BrokerNode | undefined;
-  /** What the asker may do to the group; undefined unless it was asked for. */
+  /** The operations that the caller is authorized for on the group; undefined unless requested. */
   readonly authorizedOperations: readonly AclOperation[] | undefined;
 }
 
 export interface ClassicGroupMember extends MemberIdentity {
   readonly groupInstanceId: string | null;
-  /** What the member told in JoinGroup, and what the leader gave it: bytes that only members of its protocol know. */
+  /** The member's JoinGroup metadata and the leader's assignment, as opaque protocol-specific bytes. */
   readonly metadata: Buffer;
   readonly assignmentBytes: Buffer;
-  /** The partitions in those, for protocol type `consumer`. */
+  /** The partitions decoded from `assignmentBytes`, for protocol type `consumer`. */
   readonly assignment: readonly TopicPartition[];
 }
 
 export interface ClassicGroupDescription extends GroupState {
   readonly protocolType: string;
-  /** The protocol that the members have agreed upon: in consumer groups, the assignor. */
+  /** The protocol selected by the group. In consumer groups this is the assignor. */
   readonly protocol: string;
   readonly members: readonly ClassicGroupMember[];
 }
@@ -47,22 +47,28 @@ export interface ConsumerGroupMember extends MemberIdentity {
   readonly groupInstanceId: string | null;
   readonly rackId: string | null;
   readonly assignment: readonly TopicPartition[];
-  /** What the member is on its way to; undefined in classic groups, as are the next three. */
+  /**
+   * The assignment that the member is converging to. This and the next three fields are undefined in classic
+   * groups.
+   */
   readonly targetAssignment: readonly TopicPartition[] | undefined;
   readonly memberEpoch: number | undefined;
   readonly subscribedTopics: readonly string[] | undefined;
   readonly subscribedRegex: string | null | undefined;
-  /** Whether the member of a new group speaks the classic protocol; undefined where the broker does not tell. */
+  /**
+   * Whether this member of a KIP-848 group uses the classic protocol; undefined if the broker does not report
+   * it.
+   */
   readonly isClassic: boolean | undefined;
 }
 
-/** A group of consumers, of the classic protocol or of that of KIP-848. */
+/** A consumer group that uses the classic or the KIP-848 protocol. */
 export interface ConsumerGroupDescription extends GroupState {
   readonly type: 'Classic' | 'Consumer';
   /** Whether it only keeps offsets, and has never had members. */
   readonly isSimple: boolean;
   readonly assignor: string;
-  /** Undefined in classic groups, as is the next. */
+  /** Undefined in classic groups, like `assignmentEpoch`. */
   readonly groupEpoch: number | undefined;
   readonly assignmentEpoch: number | undefined;
   readonly members: readonly ConsumerGroupMember[];

@@ -10,24 +10,24 @@ import { BrokerError, type KafkaError, throwIfError } from '../common/kafka-erro
 import { type AdminCall, byTopic, keyed, type Outcomes, outcomeOf } from './admin-call.ts';
 import { type ItemResults, partitionKey } from './item-results.ts';
 
-/** What a group has committed of a partition. */
+/** A group's committed offset for a partition. */
 export interface CommittedOffset extends TopicPartition {
   /** The next record to read. */
   readonly offset: number;
-  /** Of the last record read; undefined where it was not told. */
+  /** The leader epoch of the last record read; undefined if none was committed. */
   readonly leaderEpoch?: number | undefined;
-  /** Words of the committer. */
+  /** Application data stored with the offset. */
   readonly metadata?: string | null | undefined;
 }
 
-/** A group, and the partitions that are asked about: all for which it has offsets unless they are named. */
+/** A group and the partitions to query. Default: all partitions with a committed offset. */
 export interface GroupOffsetsQuery {
   readonly groupId: string;
   readonly partitions?: readonly TopicPartition[] | undefined;
 }
 
 export interface ListGroupOffsetsOptions extends CallOptions {
-  /** Whether to wait for transactions under way that commit offsets (from 2.5 on). Default false. */
+  /** Whether to wait for pending transactional offset commits (Kafka 2.5 or later). Default false. */
   readonly requireStable?: boolean;
 }
 
@@ -46,9 +46,9 @@ interface GroupResponse {
 }
 
 const OFFSET_FETCH = { request: OffsetFetchRequest, response: OffsetFetchResponse };
-/** The last versions that name topics: later ones say ids, which callers do not. */
+/** The versions that identify topics by name. Later ones use topic ids, which callers do not pass. */
 const BY_NAME = { max: 9 };
-/** The first version that asks about several groups at once (KIP-709). */
+/** The first version that can query several groups at once (KIP-709). */
 const BATCHED = 8;
 
 /** @internal */
@@ -65,7 +65,7 @@ export function listGroupOffsets(
       const asked = [...open.values()];
       const first = await requestOffsets(call, target, asked, requireStable);
       if (first.version >= BATCHED || asked.length === 1) return first.outcomes;
-      // An old broker was asked about the first only.
+      // The request to an older broker covered only the first group.
       const others = await Promise.all(
         asked.slice(1).map((query) => requestOffsets(call, target, [query], requireStable)),
       );
@@ -111,7 +111,10 @@ function topicsOf(query: GroupOffsetsQuery | undefined) {
   }));
 }
 
-/** A group's offsets; the error of one partition is that of the group, which would seem to lack the offset otherwise. */
+/**
+ * Converts a group's offsets. A partition error fails the whole group; otherwise the offset would seem to be
+ * missing.
+ */
 function committedOffsets(
   groupId: string,
   result: GroupResponse,
@@ -124,7 +127,7 @@ function committedOffsets(
       if (told.errorCode !== ErrorCode.NONE) {
         return new BrokerError(told.errorCode, `offset of group ${groupId} for ${key}`);
       }
-      // -1 says that there is none.
+      // -1 means no committed offset.
       if (committedOffset < 0) continue;
       const offset = Number(committedOffset);
       const leaderEpoch = told.committedLeaderEpoch < 0 ? undefined : told.committedLeaderEpoch;
@@ -159,7 +162,7 @@ export function alterGroupOffsets(
             })),
           })),
         },
-        // Version 0 writes to ZooKeeper, 1 wants a timestamp.
+        // Version 0 writes to ZooKeeper, and version 1 needs a timestamp.
         { ...BY_NAME, min: 2 },
       );
       return partitionOutcomes(groupId, topics);

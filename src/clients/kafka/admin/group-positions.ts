@@ -5,13 +5,13 @@ import type { Admin } from './admin.ts';
 import type { MemberIdentity } from './group-description.ts';
 import { partitionKey } from './item-results.ts';
 
-/** A group of any kind whose members read partitions. */
+/** A consumer group or share group with its members' assignments. */
 interface Readers {
   readonly groupId: string;
   readonly members: readonly (MemberIdentity & { readonly assignment: readonly TopicPartition[] })[];
 }
 
-/** Where a group stands in each partition, and who reads it. */
+/** The committed offset, lag and owner of each partition of a consumer group. */
 export async function consumerPartitions(admin: Admin, group: Readers, options: CallOptions) {
   const { groupId, members } = group;
   const committed = (await admin.listConsumerGroupOffsets([groupId], options)).get(groupId);
@@ -31,7 +31,9 @@ export async function consumerPartitions(admin: Admin, group: Readers, options: 
   });
 }
 
-/** The lag is the broker's: records behind the start may be done with already. */
+/**
+ * Uses the lag that the broker reports, because records after the start offset may already be acknowledged.
+ */
 export async function sharePartitions(admin: Admin, group: Readers, options: CallOptions) {
   const { groupId, members } = group;
   const starts = (await admin.listShareGroupOffsets([groupId], { includeUnread: true, ...options })).get(
@@ -45,7 +47,7 @@ export async function sharePartitions(admin: Admin, group: Readers, options: Cal
   });
 }
 
-/** The partitions that have an offset or a member, in order, with their ends and who reads them. */
+/** The sorted partitions that have an offset or a member, with their end offsets and members. */
 async function partitionRows<Member extends { readonly assignment: readonly TopicPartition[] }>(
   admin: Admin,
   withOffsets: readonly TopicPartition[],

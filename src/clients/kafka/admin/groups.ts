@@ -9,21 +9,24 @@ import type { GroupListing } from './group-description.ts';
 import { type ItemResults, itemResults } from './item-results.ts';
 
 export interface ListGroupsOptions extends CallOptions {
-  /** `Stable`, `Empty`, `Dead`, `PreparingRebalance`, ... Default: all. Brokers before 2.6 cannot choose. */
+  /**
+   * `Stable`, `Empty`, `Dead`, `PreparingRebalance`, ... Default: all. Brokers before 2.6 cannot filter by
+   * state.
+   */
   readonly states?: readonly string[];
-  /** `Classic`, `Consumer`, `Share`, `Streams`. Default: all. Brokers before 3.8 have classic groups alone. */
+  /** `Classic`, `Consumer`, `Share`, `Streams`. Default: all. Brokers before 3.8 have only classic groups. */
   readonly types?: readonly string[];
   /** `consumer`, `share`, ..., empty for groups that only keep offsets. Default: all. */
   readonly protocolTypes?: readonly string[];
 }
 
-/** A member, by the id that it was given or, a static one, by that of its configuration. */
+/** Identifies a member by member id, or a static member by group instance id. */
 export type MemberToRemove = { readonly memberId: string } | { readonly groupInstanceId: string };
 
 export interface RemoveMembersOptions extends CallOptions {
-  /** Default: all that the group has. */
+  /** Default: all members. */
   readonly members?: readonly MemberToRemove[];
-  /** What the broker logs. */
+  /** The reason, which the broker logs. */
   readonly reason?: string;
 }
 
@@ -44,7 +47,7 @@ export function listGroups(
         { request: ListGroupsRequest, response: ListGroupsResponse },
         (version) => ({
           ...(states.length > 0 ? { statesFilter: [...states] } : {}),
-          // What cannot choose has nothing but classic groups.
+          // A broker without the type filter has only classic groups.
           ...(types.length > 0 && !(onlyClassic && version < 5) ? { typesFilter: [...types] } : {}),
         }),
       );
@@ -59,14 +62,14 @@ export function listGroups(
         }));
     },
     (byBroker) => {
-      // A group that is just moving may be listed by its old and its new coordinator.
+      // A group that is changing coordinator may be listed by both the old and the new one.
       const groups = keyed([...byBroker.values()].flat(), ({ groupId }) => groupId);
       return [...groups.values()];
     },
   );
 }
 
-/** Brokers write `classic`, Java's client and people `Classic`. */
+/** Brokers return `classic`, while Java's client shows `Classic`. */
 const capitalised = (name: string): string =>
   `${name.slice(0, 1).toUpperCase()}${name.slice(1).toLowerCase()}`;
 

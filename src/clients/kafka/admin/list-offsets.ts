@@ -8,19 +8,19 @@ import { ISOLATION_LEVEL, wordOf } from '../common/option-words.ts';
 import { type AdminCall, byTopic, type Outcomes, outcomeOf } from './admin-call.ts';
 import { type ItemResults, partitionKey } from './item-results.ts';
 
-/** Special points of a log: the number that asks for each, and the first version that knows it. */
+/** The special timestamps of ListOffsets, each with the first version that supports it. */
 const POINTS = {
   latest: { timestamp: -1, minVersion: 1 },
   earliest: { timestamp: -2, minVersion: 1 },
   /** The record with the largest timestamp (KIP-734). */
   maxTimestamp: { timestamp: -3, minVersion: 7 },
-  /** The first record that is on the broker's own disk (KIP-405). */
+  /** The first record on the broker's local disk (KIP-405). */
   earliestLocal: { timestamp: -4, minVersion: 8 },
-  /** The last that is in remote storage (KIP-1005). */
+  /** The last record in remote storage (KIP-1005). */
   latestTiered: { timestamp: -5, minVersion: 9 },
 } as const;
 
-/** A point of a log, or the first record whose timestamp is not before a time, in ms since 1970. */
+/** A named position in the log, or the first record at or after a timestamp (ms since the epoch). */
 export type OffsetSpec = keyof typeof POINTS | { readonly timestampMs: number | bigint };
 
 export interface OffsetQuery extends TopicPartition {
@@ -28,18 +28,21 @@ export interface OffsetQuery extends TopicPartition {
 }
 
 export interface ListOffsetsOptions extends CallOptions {
-  /** Whether `latest` is the end of the log, or the first record of a transaction that is still open. Default the end. */
+  /**
+   * With `read_committed`, `latest` is the last stable offset instead of the end of the log. Default
+   * `read_uncommitted`.
+   */
   readonly isolationLevel?: 'read_uncommitted' | 'read_committed';
 }
 
 export interface ListedOffset extends TopicPartition {
   /** -1 when there is no such record. */
   readonly offset: number;
-  /** Of the record; -1 where there is none, and for `earliest` and `latest`. */
+  /** The record's timestamp; -1 if there is no record, and for `earliest` and `latest`. */
   readonly timestampMs: number;
-  /** There only where `timestampMs` is not exact: beyond 2^53. */
+  /** Set only if `timestampMs` is rounded (beyond 2^53). */
   readonly exactTimestampMs?: bigint;
-  /** Undefined where the broker does not tell. */
+  /** Undefined if the broker does not report it. */
   readonly leaderEpoch: number | undefined;
 }
 
@@ -51,13 +54,13 @@ export function listOffsets(
 ): ItemResults<string, ListedOffset> {
   const isCommitted = wordOf(call.cluster.env.log, ISOLATION_LEVEL, isolationLevel) === 'read_committed';
   for (const { at } of queries) {
-    // Callers without types may have left it out.
+    // JavaScript callers may have omitted `at`.
     if (typeof at === 'string' ? at in POINTS : at !== undefined) continue;
     const points = Object.keys(POINTS).join(', ');
     throw new KafkaError('INVALID_ARGUMENT', `at is ${String(at)}: give ${points} or { timestampMs }`);
   }
   return call.toLeaders(queries, async (target, open) => {
-    // What only newer brokers know must not take along what the others know.
+    // Split by minimum version, so that a query that the broker does not support cannot fail the others.
     const byVersion = new Map<number, OffsetQuery[]>();
     for (const query of open.values()) {
       const minVersion = typeof query.at === 'string' ? POINTS[query.at].minVersion : 1;

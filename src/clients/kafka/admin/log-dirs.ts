@@ -21,13 +21,15 @@ export interface Replica extends TopicPartition {
 }
 
 export interface ReplicaMove extends Replica {
-  /** The log directory of that broker, as its `log.dirs` has it. */
+  /** The target directory, as listed in that broker's `log.dirs`. */
   readonly path: string;
 }
 
 export interface LogDirReplica extends TopicPartition {
   readonly sizeBytes: number;
-  /** Records behind: a future replica behind the current one, any other behind the high watermark. */
+  /**
+   * The lag in records: behind the current replica for a future replica, otherwise behind the high watermark.
+   */
   readonly offsetLag: number;
   /** Whether it is being copied here from another directory of the broker. */
   readonly isFuture: boolean;
@@ -35,23 +37,23 @@ export interface LogDirReplica extends TopicPartition {
 
 export interface LogDirDescription {
   readonly path: string;
-  /** Why the directory cannot be used; its replicas are not told then. */
+  /** Set if the directory is unusable. Its replicas are not listed then. */
   readonly error: KafkaError | undefined;
-  /** Of the volume; undefined from brokers before 3.3. */
+  /** The size of the volume; undefined for brokers before 3.3. */
   readonly totalBytes: number | undefined;
   readonly usableBytes: number | undefined;
   readonly replicas: readonly LogDirReplica[];
 }
 
 export interface DescribeLogDirsOptions extends CallOptions {
-  /** Only the replicas of these are told. Default all. */
+  /** Lists only replicas of these partitions. Default: all. */
   readonly partitions?: readonly TopicPartition[];
 }
 
-/** Where a replica is; undefined where the broker does not have it. */
+/** The directories of a replica. `current` is undefined if the broker does not host it. */
 export interface ReplicaLogDirs extends Replica {
   readonly current: ReplicaLogDir | undefined;
-  /** Where it is being moved to. */
+  /** The directory that the replica is moving to. */
   readonly future: ReplicaLogDir | undefined;
 }
 
@@ -60,7 +62,7 @@ export interface ReplicaLogDir {
   readonly offsetLag: number;
 }
 
-/** A replica as results are keyed by: `topic-partition-broker`. */
+/** The key of a replica in results: `topic-partition-broker`. */
 export function replicaKey(replica: Replica): string {
   return `${partitionKey(replica)}-${replica.brokerId}`;
 }

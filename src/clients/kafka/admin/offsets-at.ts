@@ -3,10 +3,13 @@ import type { Admin } from './admin.ts';
 import { partitionKey } from './item-results.ts';
 import type { OffsetSpec } from './list-offsets.ts';
 
-/** A point of the logs, one offset for all, or an offset for each partition. */
+/** A named position or timestamp, one offset for all partitions, or an offset per partition. */
 export type ResetTarget = OffsetSpec | number | ((partition: TopicPartition) => number);
 
-/** Where a group that is reset to `target` begins, within the logs, and where they end; by {@link partitionKey}. */
+/**
+ * Resolves `target` to an offset within each log, and returns it with the end offset, by {@link
+ * partitionKey}.
+ */
 export async function offsetsAt(
   admin: Admin,
   partitions: readonly TopicPartition[],
@@ -26,7 +29,7 @@ export async function offsetsAt(
       const key = partitionKey({ topic, partition });
       const end = ends.get(key)?.offset ?? 0;
       const at = found.get(key)?.offset ?? -1;
-      // Beyond the log there is nothing to begin at; after the last record of a time the end is meant.
+      // Clamp the offset to the log. A timestamp after the last record resolves to the end.
       const wanted = typeof given === 'function' ? Math.max(given({ topic, partition }), at, 0) : at;
       return [key, { topic, partition, offset: wanted < 0 ? end : Math.min(wanted, end), end }];
     }),

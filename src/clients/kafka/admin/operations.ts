@@ -1,6 +1,6 @@
 import { OPERATIONS } from '../../../wire/kafka/acl.ts';
 
-/** What a principal may do to a resource. */
+/** An operation that an ACL allows or denies. */
 export type AclOperation = (typeof OPERATIONS)[number];
 
 const NOT_REQUESTED = -0x8000_0000;
@@ -15,7 +15,7 @@ export function operationOf(code: number): AclOperation {
   return OPERATIONS[code] ?? 'UNKNOWN';
 }
 
-/** @internal The operations of a bit set (KIP-430); undefined where it was not asked for. */
+/** @internal Decodes a bit set of operations (KIP-430). Returns undefined if they were not requested. */
 export function authorizedOperations(bits: number | undefined): readonly AclOperation[] | undefined {
   if (bits === undefined || bits === NOT_REQUESTED) return undefined;
   return OPERATIONS.filter((_, code) => ((bits >>> code) & 1) === 1);

@@ -1,9 +1,9 @@
 import type { ConfigEntry } from './config-entry.ts';
 
-/** What can be wrong with a partition, the worst last. */
+/** Replication problems of a partition, in order of increasing severity. */
 export type PartitionTrouble = 'under-replicated' | 'under-min-isr' | 'offline';
 
-/** What is wrong with a partition; `minIsr` is the topic's `min.insync.replicas`. */
+/** Lists a partition's problems. `minIsr` is the topic's `min.insync.replicas`. */
 export function troubleOf(
   partition: {
     readonly leader: number;
@@ -20,7 +20,7 @@ export function troubleOf(
   return troubles;
 }
 
-/** The topic's `min.insync.replicas`; 1 where it cannot be known. */
+/** The topic's `min.insync.replicas`, or 1 if unknown. */
 export function minIsrOf(entries: readonly ConfigEntry[]): number {
   const value = Number(entries.find(({ name }) => name === 'min.insync.replicas')?.value);
   return Number.isInteger(value) && value > 0 ? value : 1;

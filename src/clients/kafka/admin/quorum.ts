@@ -20,7 +20,7 @@ const METADATA_TOPIC = '__cluster_metadata';
 
 export interface QuorumReplica {
   readonly replicaId: number;
-  /** Undefined where the broker does not tell. */
+  /** Undefined if the broker does not report it. */
   readonly directoryId: string | undefined;
   readonly logEndOffset: number;
   readonly lastFetchTimestampMs: number | undefined;
@@ -33,14 +33,14 @@ export interface VoterEndpoint {
   readonly port: number;
 }
 
-/** The controllers of a cluster without ZooKeeper. */
+/** The controller quorum of a KRaft cluster. */
 export interface MetadataQuorum {
   readonly leaderId: number;
   readonly leaderEpoch: number;
   readonly highWatermark: number;
   readonly voters: readonly QuorumReplica[];
   readonly observers: readonly QuorumReplica[];
-  /** Where the voters can be reached; empty from brokers before 3.9. */
+  /** The voters' endpoints; empty for brokers before 3.9. */
   readonly nodes: ReadonlyMap<number, readonly VoterEndpoint[]>;
 }
 
@@ -54,7 +54,7 @@ export interface NewRaftVoter extends RaftVoter {
 }
 
 export interface RaftVoterOptions extends CallOptions {
-  /** The cluster that is meant, for the controllers to check. */
+  /** The expected cluster id, which the controllers verify. */
   readonly clusterId?: string;
 }
 

@@ -11,19 +11,22 @@ import { throwIfError } from '../common/kafka-error.ts';
 import { type AdminCall, outcomeOf } from './admin-call.ts';
 import type { ItemResults } from './item-results.ts';
 
-/** Whom a quota is for: names by `user`, `client-id` and `ip`; null for the default of all that have none of their own. */
+/**
+ * The entity that a quota applies to: names by type (`user`, `client-id`, `ip`). Null means the default
+ * entity of that type.
+ */
 export type QuotaEntity = Readonly<Record<string, string | null>>;
 
-/** A part of an entity: of this name, null for the default, or left out for any. */
+/** Matches one entity type: by name, null for the default entity, or any if `name` is omitted. */
 export interface QuotaFilterComponent {
   readonly entityType: string;
   readonly name?: string | null;
 }
 
 export interface DescribeQuotasOptions extends CallOptions {
-  /** All of them must be in an entity. Default: none, which all entities meet. */
+  /** An entity must match all components. Default: none, which matches every entity. */
   readonly components?: readonly QuotaFilterComponent[];
-  /** Whether an entity may have no other parts. Default false. */
+  /** Whether to exclude entities that have additional components. Default false. */
   readonly strict?: boolean;
 }
 

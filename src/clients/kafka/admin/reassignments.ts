@@ -14,16 +14,19 @@ import { wordOf } from '../common/option-words.ts';
 import { type AdminCall, byTopic, keyed, outcomeOf } from './admin-call.ts';
 import { type ItemResults, itemResults, partitionKey } from './item-results.ts';
 
-/** PREFERRED: the first replica in sync of the assignment. UNCLEAN: any that lives, if none in sync does; loses records. */
+/**
+ * PREFERRED elects the first replica of the assignment if it is in sync. UNCLEAN elects any live replica if
+ * none is in sync, which can lose records.
+ */
 export type ElectionType = 'PREFERRED' | 'UNCLEAN';
 
 export interface ElectLeadersOptions extends CallOptions {
-  /** Default: all that there are; those that need no election are not told then. */
+  /** Default: all partitions. Those that need no election are then omitted from the result. */
   readonly partitions?: readonly TopicPartition[];
 }
 
 export interface Reassignment extends TopicPartition {
-  /** The brokers that shall have the partition, preferred leader first; null gives up a reassignment under way. */
+  /** The target replicas, preferred leader first. Null cancels a reassignment in progress. */
   readonly replicas: readonly number[] | null;
 }
 
@@ -37,9 +40,9 @@ export interface ListReassignmentsOptions extends CallOptions {
   readonly partitions?: readonly TopicPartition[];
 }
 
-/** A reassignment under way. */
+/** A reassignment in progress. */
 export interface OngoingReassignment extends TopicPartition {
-  /** All that have the partition at the moment. */
+  /** All current replicas, including those being added or removed. */
   readonly replicas: readonly number[];
   readonly addingReplicas: readonly number[];
   readonly removingReplicas: readonly number[];

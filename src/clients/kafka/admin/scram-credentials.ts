@@ -17,23 +17,23 @@ const SALT_LENGTH = 32;
 export type ScramMechanism = 'SCRAM-SHA-256' | 'SCRAM-SHA-512';
 
 export interface ScramCredential {
-  /** UNKNOWN is one that this client does not know. */
+  /** UNKNOWN stands for a mechanism that this client does not support. */
   readonly mechanism: ScramMechanism | 'UNKNOWN';
   readonly iterations: number;
 }
 
 export interface DescribeScramOptions extends CallOptions {
-  /** Default: all that have credentials. */
+  /** Default: all users that have credentials. */
   readonly users?: readonly string[];
 }
 
-/** A credential that a user gets, in the place of that of the same mechanism, or loses. */
+/** Sets or removes a user's credential for one mechanism. */
 export type ScramAlteration =
   | {
       readonly user: string;
       readonly mechanism: ScramMechanism;
       readonly password: string | Buffer;
-      /** From 4096 to 16384, says the broker. */
+      /** The broker accepts 4096 to 16384. */
       readonly iterations: number;
       /** Default: random. */
       readonly salt?: Buffer;
@@ -71,7 +71,7 @@ export function describeScramCredentials(
   );
 }
 
-/** @internal The password itself does not leave this process: brokers get what SCRAM makes of it. */
+/** @internal Sends only the salted password, never the password itself. */
 export function alterScramCredentials(
   call: AdminCall,
   alterations: readonly ScramAlteration[],
@@ -102,7 +102,7 @@ export function alterScramCredentials(
   });
 }
 
-/** What of the alterations may be sent; a user of whom one cannot be done gets none of them. */
+/** Builds the request. If one alteration of a user is invalid, none of that user's alterations is sent. */
 function wireAlterations(call: AdminCall, alterations: readonly ScramAlteration[]) {
   const refused = new Map<string, KafkaError>();
   for (const alteration of alterations) {

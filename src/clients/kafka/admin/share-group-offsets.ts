@@ -23,12 +23,12 @@ import { type ItemResults, partitionKey } from './item-results.ts';
 export interface ShareGroupOffset extends TopicPartition {
   readonly startOffset: number;
   readonly leaderEpoch: number;
-  /** How many records wait for the group; undefined from brokers before 4.2. */
+  /** The number of records that the group has yet to process; undefined for brokers before 4.2. */
   readonly lag: number | undefined;
 }
 
 export interface ListShareGroupOffsetsOptions extends CallOptions {
-  /** Also partitions that the group knows and has not begun to read; their `startOffset` is -1. */
+  /** Also lists partitions that the group knows but has not started to read. Their `startOffset` is -1. */
   readonly includeUnread?: boolean;
 }
 
@@ -87,7 +87,7 @@ function offsetsOf(
           told.errorMessage,
         );
       }
-      // -1 says that there is none.
+      // -1 means no start offset.
       if (startOffset < 0 && !includeUnread) continue;
       offsets.set(key, { topic, partition, startOffset, leaderEpoch, lag: lag < 0 ? undefined : lag });
     }

@@ -9,7 +9,7 @@ import type { GroupState, MemberIdentity } from './group-description.ts';
 import type { ItemResults } from './item-results.ts';
 import { authorizedOperations } from './operations.ts';
 
-/** The tasks of one part of a topology, by partition. */
+/** The tasks of one subtopology, by partition. */
 export interface StreamsTasks {
   readonly subtopologyId: string;
   readonly partitions: readonly number[];
@@ -48,14 +48,14 @@ export interface StreamsGroupMember extends MemberIdentity {
   readonly rackId: string | null;
   readonly topologyEpoch: number;
   readonly processId: string;
-  /** Where the application says that its state can be asked for. */
+  /** The application's endpoint for interactive queries. */
   readonly userEndpoint: { readonly host: string; readonly port: number } | null;
   readonly clientTags: Readonly<Record<string, string>>;
   readonly taskOffsets: readonly StreamsTaskOffset[];
   readonly taskEndOffsets: readonly StreamsTaskOffset[];
   readonly assignment: StreamsAssignment;
   readonly targetAssignment: StreamsAssignment;
-  /** Whether it speaks the classic protocol. */
+  /** Whether the member uses the classic protocol. */
   readonly isClassic: boolean;
 }
 
@@ -63,7 +63,7 @@ export interface StreamsGroupMember extends MemberIdentity {
 export interface StreamsGroupDescription extends GroupState {
   readonly groupEpoch: number;
   readonly assignmentEpoch: number;
-  /** Undefined before a member has told it. */
+  /** Undefined until a member has sent the topology. */
   readonly topologyEpoch: number | undefined;
   readonly subtopologies: readonly StreamsSubtopology[];
   readonly members: readonly StreamsGroupMember[];

@@ -2,13 +2,16 @@ import type { PartitionInfo, TopicInfo } from '../cluster/cluster-metadata.ts';
 import type { AclOperation } from './operations.ts';
 
 export interface PartitionDescription extends PartitionInfo {
-  /** Replicas out of sync that may lead all the same (KIP-966); undefined where the brokers do not tell. */
+  /**
+   * Out-of-sync replicas that are still eligible as leader (KIP-966); undefined if the brokers do not report
+   * them.
+   */
   readonly eligibleLeaderReplicas?: readonly number[] | undefined;
   readonly lastKnownEligibleLeaderReplicas?: readonly number[] | undefined;
 }
 
 export interface TopicDescription extends Omit<TopicInfo, 'partitions' | 'authorizedOperations'> {
   readonly partitions: readonly PartitionDescription[];
-  /** What the asker may do; undefined unless it was asked for. */
+  /** The operations that the caller is authorized for; undefined unless requested. */
   readonly authorizedOperations: readonly AclOperation[] | undefined;
 }

@@ -21,9 +21,9 @@ import { type ItemResults, partitionKey } from './item-results.ts';
 import { authorizedOperations } from './operations.ts';
 import type { TopicDescription } from './topic-description.ts';
 
-/** Brokers limit how fast topics are created and deleted (`controller_mutation_rate`): whether to wait for them. */
+/** Options of calls that brokers throttle with the `controller_mutation_rate` quota. */
 export interface MutationOptions extends CallOptions {
-  /** Default true. */
+  /** Whether to wait and retry when the quota is exceeded. Default true. */
   readonly retryOnQuotaViolation?: boolean;
 }
 
@@ -33,7 +33,9 @@ export interface NewTopic {
   readonly partitions?: number;
   /** Default: the brokers' `default.replication.factor`. */
   readonly replicationFactor?: number;
-  /** The brokers of each partition, preferred leader first, in place of the two counts. */
+  /**
+   * The replicas of each partition, preferred leader first. Replaces `partitions` and `replicationFactor`.
+   */
   readonly assignments?: readonly (readonly number[])[];
   readonly configs?: Readonly<Record<string, string | null>>;
 }
@@ -43,7 +45,10 @@ export interface CreateTopicsOptions extends MutationOptions {
   readonly validateOnly?: boolean;
 }
 
-/** A topic that was created; what an old broker does not tell, or the asker may not know, is undefined. */
+/**
+ * A created topic. Fields are undefined if the broker is too old to report them or the caller may not
+ * describe them.
+ */
 export interface CreatedTopic {
   readonly name: string;
   readonly topicId: string | undefined;
@@ -57,7 +62,7 @@ export type TopicSelection = readonly string[] | { readonly topicIds: readonly s
 
 export interface NewPartitions {
   readonly topic: string;
-  /** How many there shall be, those that there are included. */
+  /** The new total number of partitions, including the existing ones. */
   readonly totalCount: number;
   /** The brokers of each new partition, preferred leader first. */
   readonly assignments?: readonly (readonly number[])[];
@@ -68,17 +73,17 @@ export interface CreatePartitionsOptions extends MutationOptions {
 }
 
 export interface RecordsToDelete extends TopicPartition {
-  /** The first offset that stays; -1 for the high watermark, which deletes all that can be read. */
+  /** The first offset to keep. -1 means the high watermark, which deletes all readable records. */
   readonly beforeOffset: number;
 }
 
 export interface DeletedRecords extends TopicPartition {
-  /** The offset at which the partition begins now. */
+  /** The new log start offset. */
   readonly lowWatermark: number;
 }
 
 export interface ListTopicsOptions extends CallOptions {
-  /** Whether the topics of the brokers' own, such as `__consumer_offsets`, are listed too. Default false. */
+  /** Whether to include internal topics such as `__consumer_offsets`. Default false. */
   readonly includeInternal?: boolean;
 }
 
@@ -126,7 +131,7 @@ export function createTopics(
 }
 
 function countsOf({ assignments, partitions, replicationFactor }: NewTopic, version: number) {
-  // Before version 4 there is no way to say "the broker's default" (KIP-464); 1 is what Java's client takes then.
+  // Before version 4 a request cannot use the broker's default (KIP-464). Java's client then uses 1.
   const fallback = version >= 4 || assignments !== undefined ? -1 : 1;
   return { numPartitions: partitions ?? fallback, replicationFactor: replicationFactor ?? fallback };
 }
@@ -268,7 +273,7 @@ export function listTopics(
   });
 }
 
-/** @internal The topics of a request for metadata, by what `keyOf` names them by. */
+/** @internal Describes topics through a Metadata request. Results are keyed by name or id, as requested. */
 export async function topicsOfMetadata(
   call: AdminCall,
   asked: readonly { readonly name: string | null; readonly topicId?: string }[],

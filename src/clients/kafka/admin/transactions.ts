@@ -25,20 +25,20 @@ import { throwIfError } from '../common/kafka-error.ts';
 import { type AdminCall, byTopic, keyed, outcomeOf, type RequestItems } from './admin-call.ts';
 import { type ItemResults, partitionKey } from './item-results.ts';
 
-/** What a partition's log knows of a producer. */
+/** The state of a producer in one partition. */
 export interface ProducerState {
   readonly producerId: bigint;
   readonly producerEpoch: number;
   readonly lastSequence: number;
   readonly lastTimestampMs: number;
-  /** Of the last marker; undefined before there was one. */
+  /** The coordinator epoch of the last transaction marker; undefined if there is none. */
   readonly coordinatorEpoch: number | undefined;
-  /** Where its open transaction begins here. */
+  /** The first offset of the producer's open transaction in this partition. */
   readonly currentTransactionStartOffset: number | undefined;
 }
 
 export interface DescribeProducersOptions extends CallOptions {
-  /** Whose replicas are asked. Default: the leaders. */
+  /** The broker whose replicas to query. Default: the leaders. */
   readonly brokerId?: number;
 }
 
@@ -58,9 +58,9 @@ export interface TransactionDescription {
 export interface ListTransactionsOptions extends CallOptions {
   readonly states?: readonly string[];
   readonly producerIds?: readonly bigint[];
-  /** Only those that have been open for longer (from 3.8 on). */
+  /** Lists only transactions open for longer than this (Kafka 3.8 or later). */
   readonly durationMs?: number;
-  /** A regular expression of RE2 (from 4.1 on). */
+  /** An RE2 regular expression (Kafka 4.1 or later). */
   readonly transactionalIdPattern?: string;
 }
 
@@ -70,7 +70,7 @@ export interface TransactionListing {
   readonly state: string;
 }
 
-/** A transaction that hangs in one partition, as {@link ProducerState} tells. */
+/** Identifies a hanging transaction in one partition, with values from {@link ProducerState}. */
 export interface HangingTransaction extends TopicPartition {
   readonly producerId: bigint;
   readonly producerEpoch: number;
@@ -245,7 +245,7 @@ export function fenceProducers(
     },
     {
       alsoPasses: ({ code }) => code === 'CONCURRENT_TRANSACTIONS',
-      // Brokers without transactions have producer ids all the same.
+      // Brokers without transactions also serve InitProducerId, so check for another API.
       needs: AddPartitionsToTxnRequest,
     },
   );

@@ -2,7 +2,7 @@ import type { Random } from '../../../env/random.ts';
 
 const JITTER = 0.2;
 
-/** A pause that doubles with every failure up to `maxMs`, a fifth more or less (KIP-580). `failures` counts from 1. */
+/** An exponential backoff up to `maxMs`, with 20% jitter (KIP-580). `failures` counts from 1. */
 export function backoffMs(random: Random, firstMs: number, maxMs: number, failures: number): number {
   // An unlimited exponent would overflow, and 0 times infinity is NaN.
   const plain = Math.min(maxMs, firstMs * 2 ** Math.min(64, Math.max(0, failures - 1)));

@@ -1,6 +1,6 @@
 import type { Timers } from '../../../env/timers.ts';
 
-/** Wakes those who wait for something to happen; what they wait for they look at themselves. */
+/** A condition variable: wakes waiters, which then check their own condition. */
 export class Bell {
   private readonly timers: Timers;
   private readonly waiting = new Set<() => void>();
@@ -9,14 +9,14 @@ export class Bell {
     this.timers = timers;
   }
 
-  /** Ends all waits of this moment. */
+  /** Wakes all current waiters. */
   ring(): void {
     for (const end of [...this.waiting]) end();
   }
 
   /**
-   * Resolves at the next ring, or after `timeoutMs`; rejects with the signal's reason. Leaves nothing with the signal,
-   * which may live for as long as its program.
+   * Resolves at the next ring or after `timeoutMs`, and rejects with the signal's reason. Removes its abort
+   * listener, because the signal may be long-lived.
    */
   wait(timeoutMs: number, signal?: AbortSignal): Promise<void> {
     return new Promise((resolve, reject) => {

@@ -14,12 +14,12 @@ import type { Address, ConnectionSettings } from './cluster-options.ts';
 import type { ConnectionTroubles } from './connection-troubles.ts';
 
 /**
- * Requests of one channel share a connection. The coordinator has its own, so that heartbeats do not wait behind
- * fetches that the same broker holds back.
+ * Requests on one channel share a connection. Coordinator requests have their own, so that heartbeats do not
+ * queue behind long-polling fetches.
  */
 export type Channel = 'data' | 'coordinator';
 
-/** A connection, and what the broker at its other end serves. */
+/** A connection and the API versions that its broker supports. */
 export interface OpenConnection {
   readonly connection: BrokerConnection;
   readonly versions: BrokerApiVersions;
@@ -29,9 +29,9 @@ interface Slot {
   address: Address;
   opening: Promise<OpenConnection> | undefined;
   open: OpenConnection | undefined;
-  /** Failures to connect, since the last time that it succeeded. */
+  /** Consecutive failed connection attempts. */
   failures: number;
-  /** When to try again at the earliest, on the monotonic clock. */
+  /** The earliest time of the next attempt, on the monotonic clock. */
   nextAttemptMs: number;
   lastUsedMs: number;
 }
@@ -48,12 +48,12 @@ export class BrokerPool {
   private readonly settings: ConnectionSettings;
   private readonly securing: PoolSecurity;
   private readonly slots = new Map<string, Slot>();
-  /** Of connections that are being made: a handshake or a login would keep the process. */
+  /** Connection attempts in progress. `close` aborts them, or a handshake would keep the process alive. */
   private readonly attempts = new Set<AbortController>();
   private readonly probes = new Map<OpenConnection, Promise<unknown>>();
   private readonly sweep: Timer;
   private closed = false;
-  /** The newest that a broker told when it was connected to. */
+  /** The ApiVersions response with the highest feature epoch so far. */
   private newestFeatures: BrokerApiVersions | undefined;
 
   constructor(env: Env, settings: ConnectionSettings, securing: PoolSecurity = {}) {
@@ -73,18 +73,20 @@ export class BrokerPool {
     return this.to(`${address.host} ${address.port}`, address);
   }
 
-  /** Resolves when the broker has answered once more: a connection stays open to one that has frozen. */
+  /**
+   * Resolves when the broker responds to a probe. An open connection is not enough: the broker may be frozen.
+   */
   async ensureResponsive(open: OpenConnection): Promise<OpenConnection> {
     await getOrPut(this.probes, open, () => probe(open).finally(() => this.probes.delete(open)));
     return open;
   }
 
-  /** Levels of the cluster's features, as far as brokers that were connected to have told. */
+  /** The cluster's feature levels, as reported by the brokers connected so far. */
   get features(): ReadonlyMap<string, number> | undefined {
     return this.newestFeatures?.features;
   }
 
-  /** Requests under way to a broker; undefined while no connection to it is open. */
+  /** The number of requests in flight to a broker; undefined if no connection is open. */
   loadOf(node: BrokerNode): number | undefined {
     const open = this.slots.get(`data ${node.id}`)?.open;
     return open?.connection.isOpen === true ? open.connection.requestsInFlight : undefined;
@@ -120,7 +122,7 @@ export class BrokerPool {
   private slotAt(key: string, { host, port }: Address): Slot {
     const known = this.slots.get(key);
     if (known !== undefined && known.address.host === host && known.address.port === port) return known;
-    // The broker has moved.
+    // The broker's address has changed.
     known?.open?.connection.close();
     const slot: Slot = {
       address: { host, port },

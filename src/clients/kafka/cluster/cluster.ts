@@ -33,19 +33,19 @@ const COORDINATOR_KEY_TYPES: Readonly<Record<CoordinatorType, number>> = {
   share: 2,
 };
 
-/** When as many brokers have been told of for so long, no more are coming. */
+/** If the broker count has not changed for this long, no more brokers are expected. */
 const BROKERS_SETTLED_MS = 5000;
 
-/** How long a client that `isImpatient` waits for one broker alone where any would do. */
+/** With `isImpatient`, how long to wait for one broker before also trying the next. */
 const HEAD_START_MS = 250;
 
-/** Errors that say: this broker does not coordinate the key, or not any more. */
+/** Errors which mean that the broker is not, or no longer, the coordinator of the key. */
 const COORDINATOR_MOVED: ReadonlySet<number> = new Set([
   ErrorCode.NOT_COORDINATOR,
   ErrorCode.COORDINATOR_NOT_AVAILABLE,
 ]);
 
-/** Whom a request is for: a broker by its id, any broker, the controller, or the coordinator of a key. */
+/** The destination of a request: a broker id, any broker, the controller, or the coordinator of a key. */
 export type Target =
   | number
   | 'any'
@@ -53,14 +53,14 @@ export type Target =
   | { readonly coordinator: CoordinatorType; readonly key: string };
 
 export interface RequestOptions {
-  /** How long the answer may take. Default `requestTimeoutMs`. */
+  /** The response timeout. Default `requestTimeoutMs`. */
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal | undefined;
-  /** The versions that the caller can make use of. Default: all that the schema has. */
+  /** The versions that the caller supports. Default: all versions of the schema. */
   readonly versions?: { readonly min: number; readonly max: number };
   /** Default: `coordinator` for coordinators, otherwise `data`. */
   readonly channel?: Channel;
-  /** Nobody waits for the answer: the process may end before. Default false. */
+  /** Lets the process exit before the response arrives. Default false. */
   readonly inBackground?: boolean;
 }
 
@@ -68,16 +68,16 @@ export interface RetryOptions {
   /** Default `apiTimeoutMs`. */
   readonly timeoutMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** Which failures pass. Default: those that are `retriable`. */
+  /** Selects the errors to retry. Default: those that are `retriable`. */
   readonly isTransient?: (error: unknown) => boolean;
 }
 
 export interface TopicOptions extends RetryOptions {
-  /** Whether the brokers may create a topic that is not there, where their configuration allows it. Default false. */
+  /** Whether brokers may auto-create a missing topic, if they are configured to. Default false. */
   readonly allowAutoCreate?: boolean;
 }
 
-/** An answer, and in which version and by whom it was given. */
+/** A response with its API version and the broker that sent it. */
 export interface BrokerResponse<R> {
   readonly response: R;
   readonly version: number;
@@ -85,11 +85,11 @@ export interface BrokerResponse<R> {
 }
 
 /**
- * One client's view of a cluster: connections to its brokers, what is known of topics and leaders, who coordinates
- * what. Producer, consumer and admin client are built upon it.
+ * One client's view of a cluster: broker connections, topic metadata and coordinators. The producer, consumer
+ * and admin client are built on it.
  *
- * Nothing is tried again unless by {@link retry}: a request fails with what went wrong, and what is known to be
- * outdated then is forgotten, so that the next attempt asks anew.
+ * Only {@link retry} retries. A failed request invalidates whatever proved stale, so that the next attempt
+ * looks it up again.
  */
 export class Cluster {
   readonly env: Env;
@@ -98,13 +98,13 @@ export class Cluster {
   private readonly troubles: ConnectionTroubles;
   private readonly isImpatient: boolean;
   private known = ClusterMetadata.EMPTY;
-  /** Topics that every refresh asks for; `undefined` for all of the cluster. */
+  /** The topics that every refresh requests; `undefined` means all topics. */
   private tracked: Set<string> | undefined = new Set();
   private refreshing: Promise<ClusterMetadata> | undefined;
   private refreshedAtMs = Number.NEGATIVE_INFINITY;
-  /** The most brokers that any answer has told of, or that were named at the beginning. */
+  /** The highest broker count seen in a response or in the bootstrap list. */
   private maxBrokers: number;
-  /** How many the last answer has told of, and since when that many. */
+  /** The broker count of the last response, and since when it has been unchanged. */
   private reported = { brokers: 0, sinceMs: Number.NEGATIVE_INFINITY };
   private readonly coordinators = new Map<string, number>();
   private readonly listeners = new Set<(metadata: ClusterMetadata) => void>();
@@ -116,7 +116,7 @@ export class Cluster {
     this.env = env;
     this.settings = clusterSettings(options);
     this.isImpatient = options.isImpatient === true;
-    // Callers hear of what is not retriable.
+    // Non-retriable errors reach the caller, so they are not logged.
     const warn = (error: NetworkError) => (error.retriable ? env.log.warn(error.message) : undefined);
     this.troubles = new ConnectionTroubles(options.onConnectionTrouble ?? warn);
     this.pool = new BrokerPool(env, this.settings, {
@@ -126,12 +126,12 @@ export class Cluster {
     this.maxBrokers = this.settings.bootstrap.length;
   }
 
-  /** What was heard last; empty before the first answer. */
+  /** The latest metadata; empty before the first response. */
   get metadata(): ClusterMetadata {
     return this.known;
   }
 
-  /** For the end of a text on a timeout: what is known of its cause, or nothing. */
+  /** A suffix for timeout messages that names the likely cause, or an empty string. */
   get likelyCause(): string {
     const { latest } = this.troubles;
     return latest === undefined ? '' : ` (${latest.message})`;
@@ -141,18 +141,18 @@ export class Cluster {
     return this.closed;
   }
 
-  /** The level of a feature such as `transaction.version` (KIP-584); 0 while no broker told of one. */
+  /** The level of a feature such as `transaction.version` (KIP-584), or 0 if no broker has reported it. */
   finalizedFeature(name: string): number {
     return this.pool.features?.get(name) ?? 0;
   }
 
-  /** Calls back with every new metadata until the returned function is called. */
+  /** Calls `listener` after each metadata update. Returns a function that removes it. */
   onMetadata(listener: (metadata: ClusterMetadata) => void): () => void {
     this.listeners.add(listener);
     return () => this.listeners.delete(listener);
   }
 
-  /** The topics that refreshes ask for, besides those asked for by name meanwhile; 'all' for all of the cluster. */
+  /** Sets the topics that refreshes request. Topics looked up by name later are added. */
   track(topics: Iterable<string> | 'all'): void {
     this.tracked = topics === 'all' ? undefined : new Set(topics);
   }
@@ -163,7 +163,7 @@ export class Cluster {
     return ageMs < this.settings.metadataMaxAgeMs ? this.known : this.retry(() => this.refresh(), options);
   }
 
-  /** Asks for the metadata of all tracked topics. Calls at the same time share one request. */
+  /** Requests the metadata of all tracked topics. Concurrent calls share one request. */
   refresh(): Promise<ClusterMetadata> {
     this.refreshing ??= this.askMetadata(
       this.tracked === undefined ? null : [...this.tracked],
@@ -174,7 +174,10 @@ export class Cluster {
     return this.refreshing;
   }
 
-  /** Metadata of these topics and no others (null: of all), whatever is tracked. Fails for none of them: see `topicErrors`. */
+  /**
+   * Requests metadata for exactly these topics (null: all), whatever is tracked. Topic errors go to
+   * `topicErrors` and do not reject.
+   */
   askMetadata(
     topics: readonly string[] | null,
     allowAutoTopicCreation: boolean,
@@ -184,8 +187,8 @@ export class Cluster {
   }
 
   /**
-   * A topic, known already or asked for until it is there. Rejects with its {@link BrokerError} when it cannot be
-   * had, after `timeoutMs` for one that may still come, such as UNKNOWN_TOPIC_OR_PARTITION.
+   * Returns a topic's metadata, from the cache or by retrying until it exists. Rejects with the topic's
+   * {@link BrokerError}; a retriable one, such as UNKNOWN_TOPIC_OR_PARTITION, only after `timeoutMs`.
    */
   async topic(name: string, options: TopicOptions = {}): Promise<TopicInfo> {
     const known = this.known.topics.get(name);
@@ -208,18 +211,22 @@ export class Cluster {
   }
 
   /**
-   * A broker that has just started knows few others yet, and finds too few for the replicas of a topic. So it may go on where
-   * one broker was named by two addresses, or others have gone for good.
+   * A broker that has just started knows too few other brokers to place a topic's replicas. This is retried
+   * only for a while, because the count also stays low if one broker is listed twice or others are gone for
+   * good.
    */
   private isFromStartingBroker(error: unknown): boolean {
     const { brokers, sinceMs } = this.reported;
     if (!isKafkaError(error, 'INVALID_REPLICATION_FACTOR')) return false;
-    // One that knows not even itself has heard from no controller, however long that takes, and knows no topic either.
+    // A broker that does not even list itself has had no metadata from a controller yet, so keep retrying.
     if (brokers === 0) return true;
     return brokers < this.maxBrokers && this.env.clock.monotonicMs() - sinceMs < BROKERS_SETTLED_MS;
   }
 
-  /** Sends a request to its target and gives the answer, whatever errors stand in that. Rejects with a {@link KafkaError}. */
+  /**
+   * Sends a request and returns the response without checking its error codes. Rejects with a {@link
+   * KafkaError}.
+   */
   async request<Q extends Message, R extends Message>(
     target: Target,
     messages: ApiMessages<Q, R>,
@@ -229,7 +236,7 @@ export class Cluster {
     return (await this.ask(target, messages, body, options)).response;
   }
 
-  /** As {@link request}, with the version that was spoken and the broker that answered. */
+  /** Like {@link request}, but also returns the API version and the broker id. */
   async ask<Q extends Message, R extends Message>(
     target: Target,
     messages: ApiMessages<Q, R>,
@@ -255,7 +262,7 @@ export class Cluster {
     } catch (error) {
       if (error instanceof UnsupportedVersionError) throw new NetworkError('unsupported', error.message);
       if (typeof target === 'object' && isKafkaError(error, 'BROKER_NOT_AVAILABLE')) {
-        // It has died since: another will coordinate the key.
+        // The coordinator has died since the lookup, and another broker will take over.
         this.forget(target);
         const what = `the ${target.coordinator} coordinator of ${target.key}`;
         throw new BrokerError(ErrorCode.COORDINATOR_NOT_AVAILABLE, what, error.message);
@@ -268,7 +275,10 @@ export class Cluster {
     }
   }
 
-  /** The connection to a broker, for those who pipeline. Rejects with a {@link NetworkError} or BROKER_NOT_AVAILABLE. */
+  /**
+   * Returns the connection to a broker, for callers that pipeline requests. Rejects with a {@link
+   * NetworkError} or BROKER_NOT_AVAILABLE.
+   */
   async connectTo(nodeId: number, channel: Channel = 'data'): Promise<OpenConnection> {
     return this.connect(nodeId, channel);
   }
@@ -280,8 +290,8 @@ export class Cluster {
   }
 
   /**
-   * Forgets who coordinates a key when an error code of its answer says that it is not that broker: the next request
-   * finds it anew. Returns whether it did.
+   * Invalidates the cached coordinator of a key if the error code shows that it has moved. Returns whether it
+   * did.
    */
   coordinatorMoved(coordinator: CoordinatorType, key: string, errorCode: number): boolean {
     if (!COORDINATOR_MOVED.has(errorCode)) return false;
@@ -289,7 +299,7 @@ export class Cluster {
     return true;
   }
 
-  /** Has the next request to the controller ask who that is. */
+  /** Invalidates the cached controller. */
   forgetController(): void {
     this.known = this.known.withoutController();
   }
@@ -312,13 +322,15 @@ export class Cluster {
     const found = response.coordinators[0] ?? response;
     throwIfError(found.errorCode, `the ${coordinator} coordinator of ${key}`, found.errorMessage);
     const { nodeId, host, port } = found;
-    // A coordinator may be younger than the metadata.
+    // The coordinator may be missing from older metadata.
     if (!this.known.brokers.has(nodeId)) this.learnBroker({ id: nodeId, host, port, rack: null });
     this.coordinators.set(id, nodeId);
     return nodeId;
   }
 
-  /** Repeats an attempt with growing pauses while its failures pass, until `timeoutMs` are over; then its last failure. */
+  /**
+   * Retries `attempt` with backoff after transient errors. After `timeoutMs` it rejects with the last error.
+   */
   async retry<T>(attempt: () => Promise<T>, options: RetryOptions = {}): Promise<T> {
     const { clock, random, timers } = this.env;
     const { retryBackoffMs, retryBackoffMaxMs, apiTimeoutMs } = this.settings;
@@ -352,13 +364,13 @@ export class Cluster {
     });
   }
 
-  /** Takes in leaders that an answer has told of (KIP-951), and the brokers that they are. */
+  /** Applies the leader hints and broker addresses of a response (KIP-951). */
   learnLeaders(leaders: readonly NewLeader[], nodes: readonly BrokerNode[]): void {
     this.known = this.known.withLeaders(leaders, nodes);
     this.notifyListeners();
   }
 
-  /** Closes all connections; what is under way rejects. */
+  /** Closes all connections. Requests in flight reject. */
   close(): void {
     this.closed = true;
     this.pool.close();
@@ -375,7 +387,7 @@ export class Cluster {
       target,
       { request: MetadataRequest, response: MetadataResponse },
       (version) => ({
-        // Version 0 says all topics by an empty list, and cannot ask for none.
+        // In version 0 an empty list means all topics, and there is no way to request none.
         topics: topics === null ? (version === 0 ? [] : null) : topics.map((name) => ({ name })),
         ...(version >= 4 ? { allowAutoTopicCreation: autoCreate } : {}),
       }),
@@ -404,11 +416,14 @@ export class Cluster {
     throw new BrokerError(ErrorCode.NOT_CONTROLLER, 'the cluster has no controller at the moment');
   }
 
-  /** Connecting goes on after the time is over, so that a slow login serves a later request. */
+  /**
+   * The connection attempt continues after the timeout, so that a slow authentication can serve a later
+   * request.
+   */
   private connectWithTimeout(nodeId: number | undefined, channel: Channel, timeoutMs: number | undefined) {
     const connecting = this.connect(nodeId, channel);
     if (!this.isImpatient || nodeId === undefined || timeoutMs === undefined) return connecting;
-    // A refusal says more than a timeout, and is heard only after the pause between attempts.
+    // Wait out the reconnect backoff: the connection error that follows is more informative than a timeout.
     const node = this.known.brokers.get(nodeId);
     const isPausing = node !== undefined && this.pool.isBackingOff(node);
     const withinMs = Math.max(timeoutMs, isPausing ? 2 * this.settings.reconnectBackoffMaxMs : 0);
@@ -430,7 +445,8 @@ export class Cluster {
       `broker ${nodeId}`,
       'no such broker is alive',
     );
-    // Unlike a broker's own answer of that name: a leader has died since it was looked up, and another one will come.
+    // Retriable, unlike the broker's own error of that name: a leader has died since the lookup and will be
+    // replaced.
     throw Object.assign(gone, { retriable: true });
   }
 
@@ -442,7 +458,7 @@ export class Cluster {
     );
   }
 
-  /** Brokers that are connected, the least busy first; those that may be connected to; the bootstrap servers again. */
+  /** Yields connected brokers (least loaded first), then other known brokers, then the bootstrap servers. */
   private *connectCandidates(): Generator<ConnectCandidate, void> {
     const { pool, isImpatient } = this;
     const { random } = this.env;

@@ -1,24 +1,24 @@
 import { AuthenticationError } from '../network/authentication-error.ts';
 import { type NetworkError, OtherProtocolError } from '../network/network-error.ts';
 
-/** A broker that is stopping closes a connection without a word, too; but not one after another. */
+/** A broker that shuts down also closes a connection silently, but not several in a row. */
 const MISMATCHES_TO_REPORT = 3;
 
-/** Tells once of each broker that refuses a client, or seems to speak another security protocol. */
+/** Reports once for each broker that rejects the client or seems to use another security protocol. */
 export class ConnectionTroubles {
-  /** The last of them, unless a broker has answered since. */
+  /** The latest such error, cleared when a broker responds. */
   latest: NetworkError | undefined;
   private readonly report: (error: NetworkError) => void;
-  /** How often in a row, by address. */
+  /** Consecutive errors by address. */
   private readonly counts = new Map<string, number>();
 
   constructor(report: (error: NetworkError) => void) {
     this.report = report;
   }
 
-  /** A connection has ended, or was not made. */
+  /** Records that a connection has closed or could not be established. */
   ended(address: string, error: NetworkError): void {
-    // Both its owner and who waits for it hear of the end of a connection.
+    // The same error is reported by both the close callback and the connection attempt.
     if (error === this.latest) return;
     const isRefusal = error instanceof AuthenticationError;
     if (!isRefusal && !(error instanceof OtherProtocolError)) {

@@ -3,16 +3,16 @@ import { AuthenticationError } from '../network/authentication-error.ts';
 import { NetworkError } from '../network/network-error.ts';
 import type { OpenConnection } from './broker-pool.ts';
 
-/** One way into a cluster. */
+/** A broker or bootstrap address to try. */
 export interface ConnectCandidate {
-  /** Only these are named when all fail: they are what the user has given. */
+  /** If all attempts fail, the error lists only bootstrap addresses, because the user supplied those. */
   readonly isBootstrap: boolean;
   connect(): Promise<OpenConnection>;
 }
 
 /**
- * Takes the next way when one has failed, and with `headStartMs` also beside one that has not answered for so long, as RFC 8305
- * does with the addresses of a host. Those that lose go on: their connections are the pool's.
+ * Tries candidates in order until one connects. With `headStartMs`, a slow attempt does not block the next,
+ * as in RFC 8305. Losing attempts continue, and their connections stay in the pool.
  */
 export function firstReachable(
   timers: Timers,
@@ -56,7 +56,9 @@ export function firstReachable(
   });
 }
 
-/** Whether another broker is worth a try. After a refused login none is, as with Apache's clients. */
+/**
+ * Whether another broker is worth trying. After an authentication failure none is, as in Apache's clients.
+ */
 function isOfOneBroker(error: unknown): error is NetworkError {
   return error instanceof NetworkError && !(error instanceof AuthenticationError);
 }

@@ -6,9 +6,8 @@ import { type BrokerNode, ClusterMetadata, type PartitionInfo, type TopicInfo } 
 const NOT_REQUESTED = -0x8000_0000;
 
 /**
- * What is known after an answer: its brokers, its topics, and of the topics that it does not mention those that
- * `keep` wants. A partition keeps the leader of a higher epoch than the answer's (KIP-320), unless the topic has been
- * created anew.
+ * Merges a Metadata response into the known metadata. Topics missing from the response stay if `keep` selects
+ * them. A cached leader with a higher epoch wins (KIP-320), unless the topic was recreated.
  */
 export function metadataAfter(
   before: ClusterMetadata,
@@ -35,7 +34,7 @@ export function metadataAfter(
 
 type TopicResponse = Infer<typeof MetadataResponse>['topics'][number];
 
-/** `before` is what was known of the topic, if anything. */
+/** `before` is the topic's cached metadata, if any. */
 export function topicInfo(topic: TopicResponse, name: string, before: TopicInfo | undefined): TopicInfo {
   const isSame = before !== undefined && before.topicId === topic.topicId && topic.topicId !== ZERO_UUID;
   const partitions = topic.partitions
@@ -57,7 +56,8 @@ export function topicInfo(topic: TopicResponse, name: string, before: TopicInfo 
     name,
     topicId: topic.topicId,
     isInternal: topic.isInternal,
-    // Old brokers leave out what they cannot tell; nothing behind the hole could be found by its number.
+    // Old brokers omit partitions that they cannot describe. Those after a gap could not be indexed by
+    // number.
     partitions: partitions.slice(0, firstHole(partitions)),
     authorizedOperations:
       topic.topicAuthorizedOperations === NOT_REQUESTED ? undefined : topic.topicAuthorizedOperations,

@@ -1,14 +1,17 @@
 import { warnOnce } from '../../../base/unknown-options.ts';
 import type { Log } from '../../../env/log.ts';
 
-/** An option that takes words. One that it does not know is warned of, not refused: programs without types run with such. */
+/**
+ * An option with a fixed set of string values. An unknown value only causes a warning, because existing
+ * JavaScript programs pass such values.
+ */
 interface WordOption<T extends string> {
   readonly name: string;
   /** The first is the default. */
   readonly words: readonly [T, ...T[]];
-  /** What any other word stands for, if not for the default. */
+  /** The value used for an unknown string, if not the default. */
   readonly otherwise?: T;
-  /** Not to be guessed at: it counts only as it is spelled here. */
+  /** A value that is accepted only with exactly this spelling. */
   readonly exact?: T;
 }
 
@@ -17,7 +20,7 @@ export const ISOLATION_LEVEL: WordOption<'read_uncommitted' | 'read_committed'> 
   words: ['read_uncommitted', 'read_committed'],
 };
 
-/** The word that is meant, whatever its case, dashes and underscores. */
+/** Returns the matching value, ignoring case, dashes and underscores. */
 export function wordOf<const T extends string>(
   log: Pick<Log, 'warn'>,
   { name, words, otherwise = words[0], exact }: WordOption<T>,

@@ -1,6 +1,6 @@
 import type { Int64 } from '../../../base/int64.ts';
 
-/** A timestamp as users get it: a number, and beyond 2^53, where that is only the nearest, the exact value too. */
+/** A timestamp in the public API: a number, plus the exact value if the number is rounded (beyond 2^53). */
 export interface TimestampFields {
   readonly timestamp: number;
   readonly exactTimestamp?: bigint;

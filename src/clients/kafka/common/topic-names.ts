@@ -1,6 +1,8 @@
 import { KafkaError } from './kafka-error.ts';
 
-/** The topics that `subscribe` was given. Callers without types may pass on an object, as kafkajs has it, or nothing. */
+/**
+ * Validates the topics passed to `subscribe`. JavaScript callers may pass a kafkajs-style object or nothing.
+ */
 export function topicNames(topics: string | Iterable<string>): Set<string> {
   if (typeof topics === 'string') return new Set([topics]);
   if (Object(topics)[Symbol.iterator] !== undefined) return new Set(topics);

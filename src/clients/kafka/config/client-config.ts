@@ -15,22 +15,24 @@ import { redactedMap, redactedValues } from './hide-secrets.ts';
 import { securityDefs } from './security-defs.ts';
 import { LIBRDKAFKA_KEYS, securityConfigOf, securityWarnings } from './security-properties.ts';
 
-/** Settings under Apache's names, each as it is written in a file; the last of a name counts. */
+/** Settings with Apache's names and string values, as in a properties file. */
 export type ClientProperties = ReadonlyMap<string, string> | Readonly<Record<string, string>>;
 
-/** Java's `-Dname=value`, of which `java.security.auth.login.config` names the JAAS file. */
+/** Java system properties (`-Dname=value`). `java.security.auth.login.config` names the JAAS file. */
 export type SystemProperties = ReadonlyMap<string, string>;
 
-/** What a configuration gives rise to say. Apache's clients log it, the tools on standard error from `warn` on. */
+/**
+ * A message about a configuration. Apache's clients log these; the tools print warnings to standard error.
+ */
 export interface ConfigNote {
   readonly level: 'info' | 'warn';
   readonly text: string;
 }
 
-/** A client's settings: every key of Apache's under its name in camel case. */
+/** A client's parsed settings: each of Apache's keys in camel case. */
 export interface ClientConfig<D extends ConfigDefs> {
   readonly values: ConfigValues<D>;
-  /** What was set, as it was written; keys that nobody knows included. */
+  /** The raw settings as given, including unknown keys. */
   readonly given: ReadonlyMap<string, string>;
   readonly notes: readonly ConfigNote[];
 }
@@ -39,8 +41,8 @@ type SharedDefs = typeof commonDefs & typeof securityDefs;
 type SharedValues = ConfigValues<SharedDefs>;
 
 /**
- * Types and checks settings as `AbstractConfig` does. Throws ConfigError in Apache's words, and for Java
- * classes, which are refused: to go on without them would be something else than was asked for.
+ * Parses and validates settings as `AbstractConfig` does. Throws ConfigError with Apache's messages. Also
+ * rejects Java classes, because ignoring them would change the requested behavior.
  */
 export function parseClientConfig<D extends ConfigDefs & SharedDefs>(
   defs: D,
@@ -68,7 +70,7 @@ export function parseClientConfig<D extends ConfigDefs & SharedDefs>(
   };
 }
 
-/** What all clients have in common. Number of times and sizes follow Apache's rules: -1 is never or without end. */
+/** Converts the settings common to all clients. As in Apache's clients, -1 means never or unlimited. */
 export function clusterOptionsOf(
   values: SharedValues & {
     readonly bootstrapServers: readonly string[];
@@ -89,14 +91,15 @@ export function clusterOptionsOf(
     retryBackoffMs: Math.min(values.retryBackoffMs, values.retryBackoffMaxMs),
     retryBackoffMaxMs: values.retryBackoffMaxMs,
     reconnectBackoffMs,
-    // As CommonClientConfigs.postProcessReconnectBackoffConfigs: who sets one alone wants no growth.
+    // As in CommonClientConfigs.postProcessReconnectBackoffConfigs, setting only the base value disables
+    // growth.
     reconnectBackoffMaxMs: isFixedReconnect(given) ? reconnectBackoffMs : values.reconnectBackoffMaxMs,
     metadataMaxAgeMs: values.metadataMaxAgeMs,
     connectionsMaxIdleMs: values.connectionsMaxIdleMs < 0 ? MAX_TIMER_MS : values.connectionsMaxIdleMs,
   };
 }
 
-/** The longest that timers can measure; 24 days. */
+/** The maximum timer delay, about 24 days. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** `ClientUtils.parseAndValidateAddresses`. */
@@ -117,7 +120,7 @@ function bootstrapServersOf(servers: readonly string[]): readonly string[] {
   return urls;
 }
 
-/** Keys that name Java classes of the user's, which cannot be run here. */
+/** Keys that name user-supplied Java classes, which cannot run in Node. */
 const CLASS_LISTS = ['interceptor.classes', 'metric.reporters'];
 const HARMLESS_CLASSES: ReadonlySet<string> = new Set(['org.apache.kafka.common.metrics.JmxReporter']);
 
@@ -169,7 +172,7 @@ function strayNote(previous: string | undefined): ConfigNote {
   return { level: isSecretKey(previous ?? '') ? 'warn' : 'info', text: strayKeysMessage(previous) };
 }
 
-/** `AbstractConfig.logUnused`, and the keys that mean nothing here. */
+/** Notes on unknown keys, as in `AbstractConfig.logUnused`, and on keys that have no effect here. */
 function unusedNotes(defs: ConfigDefs, given: ReadonlyMap<string, string>): ConfigNote[] {
   const keys = [...given.keys()];
   const unknown = keys.filter((key) => defs[key] === undefined && !LIBRDKAFKA_KEYS.has(key));

@@ -13,10 +13,10 @@ import { consumerDefs } from './consumer-defs.ts';
 
 type ConsumerDefs = typeof consumerDefs;
 
-/** A consumer's settings, and the options that they are; deserializers come on top. */
+/** A consumer's parsed settings and the equivalent options, without deserializers. */
 export type ConsumerConfig = ClientConfig<ConsumerDefs> & { readonly options: ConsumerOptions };
 
-/** What brokers decide in groups of the new protocol. */
+/** Settings that the brokers control under the `consumer` group protocol. */
 const CLASSIC_ONLY_KEYS = ['partition.assignment.strategy', 'heartbeat.interval.ms', 'session.timeout.ms'];
 
 /** The settings of a consumer, with the rules of Apache's `ConsumerConfig`. Throws ConfigError. */
@@ -49,7 +49,7 @@ function optionsOf({ values, given }: ClientConfig<ConsumerDefs>, system: System
     apiTimeoutMs: values.defaultApiTimeoutMs,
     ...(groupId === null ? {} : { groupId }),
     ...(groupInstanceId === null ? {} : { groupInstanceId }),
-    // Texts out of the lists that the definitions check against.
+    // The definitions have already validated these strings.
     autoOffsetReset: values.autoOffsetReset as OffsetReset,
     isolationLevel: values.isolationLevel as IsolationLevel,
     enableAutoCommit: groupId !== null && values.enableAutoCommit,
@@ -78,7 +78,9 @@ const ASSIGNORS: Readonly<Record<string, AssignorName>> = {
   'org.apache.kafka.clients.consumer.CooperativeStickyAssignor': 'cooperative-sticky',
 };
 
-/** Undefined where nobody has said: the consumer's own default, which goes with Apache's. */
+/**
+ * Returns undefined if the strategy is not set, so that the consumer's default applies. It matches Apache's.
+ */
 function assignorsOf(
   { partitionAssignmentStrategy }: ConfigValues<ConsumerDefs>,
   given: ReadonlyMap<string, string>,

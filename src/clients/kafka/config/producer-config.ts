@@ -14,7 +14,7 @@ import { producerDefs } from './producer-defs.ts';
 
 type ProducerDefs = typeof producerDefs;
 
-/** A producer's settings, and the options that they are; serializers come on top. */
+/** A producer's parsed settings and the equivalent options, without serializers. */
 export type ProducerConfig = ClientConfig<ProducerDefs> & {
   readonly options: ProducerOptions<Sendable, Sendable>;
 };
@@ -49,9 +49,9 @@ function optionsOf(
     ...(values.transactionalId === null ? {} : { transactionalId: values.transactionalId }),
     transactionTimeoutMs: values.transactionTimeoutMs,
     batchBytes: values.batchSize,
-    // Said by nobody: the producer's own rule, by which a lone record does not wait either.
+    // If it is not set, the producer's own default applies, which also sends a single record without delay.
     ...(given.has('linger.ms') ? { lingerMs: values.lingerMs } : {}),
-    // One out of the list that the definition checks against.
+    // The definition has already validated this string.
     compression: values.compressionType as NonNullable<ProducerOptions['compression']>,
     ...(level === undefined ? {} : { compressionLevel: level }),
     maxRequestBytes: Math.max(1, values.maxRequestSize),
@@ -65,7 +65,7 @@ function optionsOf(
 
 const ACKS: Readonly<Record<string, 0 | 1 | 'all'>> = { 0: 0, 1: 1 };
 
-/** The level of the codec that is used, where it was set. */
+/** The level of the selected codec, if set. */
 function compressionLevelOf(
   values: ConfigValues<ProducerDefs>,
   given: ReadonlyMap<string, string>,
@@ -93,7 +93,7 @@ function partitionerOf({
   throw invalidValue('partitioner.class', partitionerClass, `Class ${partitionerClass} could not be found.`);
 }
 
-/** `KafkaProducer.configureDeliveryTimeout`: no shorter than a batch may wait and a request take. */
+/** As in `KafkaProducer.configureDeliveryTimeout`: at least `linger.ms` plus `request.timeout.ms`. */
 function deliveryTimeout({ values, given }: ClientConfig<ProducerDefs>): {
   timeoutMs: number;
   notes: readonly ConfigNote[];
@@ -106,7 +106,10 @@ function deliveryTimeout({ values, given }: ClientConfig<ProducerDefs>): {
   return { timeoutMs: minMs, notes: [{ level: 'warn', text: `${rule}. Setting it to ${minMs}.` }] };
 }
 
-/** What keeps a producer from being idempotent, and how that is said when nobody asked for idempotence. */
+/**
+ * Finds a setting that rules out idempotence. `error` applies if idempotence was requested explicitly, `note`
+ * otherwise.
+ */
 function idempotenceConflict(
   values: ConfigValues<ProducerDefs>,
 ): { error: string; note: ConfigNote } | undefined {

@@ -24,7 +24,7 @@ const JAAS = 'sasl.jaas.config';
 const VERIFICATION = 'enable.ssl.certificate.verification';
 const IDENTIFICATION = 'ssl.endpoint.identification.algorithm';
 
-/** librdkafka's names for what is PEM: Java's, and whether a file has to be read for it. */
+/** librdkafka's PEM keys, each with its Java equivalent and whether it names a file that must be read. */
 const PEM_KEYS = [
   ['ssl.ca.pem', 'ssl.truststore.certificates', false],
   ['ssl.ca.location', 'ssl.truststore.location', false],
@@ -45,7 +45,7 @@ export const LIBRDKAFKA_KEYS: ReadonlySet<string> = new Set([
 
 const OIDC = `sasl.login.callback.handler.class=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler with clientId, clientSecret and scope in ${JAAS}`;
 
-/** Those that do not, and what to use. */
+/** Unsupported librdkafka keys, and what to use instead. */
 const REFUSED: Readonly<Record<string, string>> = {
   'ssl.crl.location': 'the option ssl: { crl } of a program',
   'sasl.oauthbearer.config': `unsecuredLoginStringClaim_sub and its like in ${JAAS}`,
@@ -64,7 +64,7 @@ function protocolOf(given: Properties) {
   return { protocol, hasTls, hasSasl, ssl: keysOf('ssl'), sasl: keysOf('sasl') };
 }
 
-/** What is set and not used, where somebody may believe that it protects him. */
+/** Warns of security settings that have no effect, because the user may rely on them for protection. */
 export function securityWarnings(given: Properties): string[] {
   const { protocol, hasTls, hasSasl, ssl, sasl } = protocolOf(given);
   const isSet = (key: string) => given.get(key)?.trim() !== '';
@@ -88,7 +88,7 @@ export function securityWarnings(given: Properties): string[] {
   ];
 }
 
-/** Undefined for PLAINTEXT. Throws ConfigError; files are read when a client is made. */
+/** Returns undefined for PLAINTEXT. Throws ConfigError. Files are not read until a client is created. */
 export function securityConfigOf(given: Properties, system: Properties): SecurityConfig | undefined {
   const { protocol, hasTls, hasSasl, ssl, sasl } = protocolOf(given);
   if (protocol !== 'SSL' && protocol !== 'SASL_SSL' && protocol !== 'SASL_PLAINTEXT') return undefined;
@@ -142,14 +142,14 @@ async function tlsOf(
   for (const [name, java, isRead] of PEM_KEYS) {
     const value = given.get(name);
     const store = java.startsWith('ssl.keystore') ? 'ssl.keystore' : 'ssl.truststore';
-    // `probe` asks for the system's. A file that serves both kinds of clients has everything twice.
+    // `probe` means the system's CAs. In a file shared by Java and librdkafka clients, the Java keys win.
     if (!value || value === 'probe' || isNamed(store)) continue;
     settings.set(java, isRead ? textOfFile(await readNamedFile(env.disk, { name, value })) : value);
     settings.set(`${store}.type`, 'PEM');
     written.set(java, name);
   }
   if (!settings.get('ssl.truststore.location') && !settings.get('ssl.truststore.certificates')) {
-    // Without a store of its own a client of Java has that of its JVM.
+    // Without its own truststore, a Java client uses the JVM's.
     const store = jvmTrustStore((name) => system.get(name));
     for (const end of ['location', 'password', 'type'] as const) {
       const setting = store?.[end];

@@ -10,11 +10,13 @@ import type { Subscription } from './state/subscription.ts';
 interface RefresherOptions {
   readonly allowAutoCreateTopics: boolean;
   readonly excludeInternalTopics: boolean;
-  /** The user has yet to hear of a refusal: until he asks again, brokers are not. */
+  /**
+   * True while an authentication or authorization error is unreported. Refreshes pause until the next read.
+   */
   readonly isHalted: () => boolean;
 }
 
-/** Keeps what is known of the topics that a consumer reads up to date, in the background. */
+/** Refreshes the metadata of a consumer's topics in the background. */
 export class MetadataRefresher {
   private readonly cluster: Cluster;
   private readonly subscription: Subscription;
@@ -23,7 +25,7 @@ export class MetadataRefresher {
   private readonly fail: (error: unknown, topic?: string) => void;
   private readonly periodicRefresh: Timer;
   private running = false;
-  /** Was asked for again while a request was under way. */
+  /** Another refresh was requested while one was in flight. */
   private again = false;
   /** Refreshes in a row after which something was still missing. */
   private misses = 0;
@@ -46,12 +48,12 @@ export class MetadataRefresher {
     this.periodicRefresh = cluster.env.timers.every(intervalMs, () => this.refresh(), { inBackground: true });
   }
 
-  /** Asks when a topic is not known. */
+  /** Refreshes if a topic's metadata is missing. */
   refreshIfMissing(): void {
     if ((this.again && !this.running) || this.isMissing()) this.refresh();
   }
 
-  /** Asks soon, once for all who want it. */
+  /** Starts a refresh. Concurrent requests are coalesced. */
   refresh(): void {
     if (this.running) this.again = true;
     else void this.run();

@@ -11,8 +11,8 @@ import { backOff } from './state/partition-backoff.ts';
 import { validatePositions } from './validate-positions.ts';
 
 /**
- * Finds out where to begin in partitions, in the background: by the offset that the group has committed, else by the
- * reset policy; and whether a position is still right after a change of leaders.
+ * Resolves start positions in the background, from the committed offset or else the reset policy. Also
+ * validates positions after a leader change.
  */
 export class Positions {
   private readonly context: ConsumerContext;
@@ -28,7 +28,7 @@ export class Positions {
     this.committed = committed;
   }
 
-  /** Starts what is due. */
+  /** Starts the lookups that are due. */
   advance(): void {
     const { subscription, cluster } = this.context;
     const nowMs = cluster.env.clock.monotonicMs();
@@ -67,7 +67,7 @@ export class Positions {
     }
   }
 
-  /** Offsets of a topic that is gone say nothing of the one that has its name now: that is read from its start. */
+  /** Restarts a recreated topic from the beginning, because the old topic's offsets do not apply to it. */
   private followTopic(partition: AssignedPartition): void {
     const topicId = this.context.cluster.metadata.topics.get(partition.topic)?.topicId ?? ZERO_UUID;
     if (topicId === partition.topicId || topicId === ZERO_UUID) return;
@@ -82,7 +82,9 @@ export class Positions {
     else partition.reset('earliest');
   }
 
-  /** A new leader may not have what the old one had (KIP-320). */
+  /**
+   * Validates the position after a leader change: the new leader may lack records of the old one (KIP-320).
+   */
   private followLeader(partition: AssignedPartition): void {
     if (partition.phase !== 'fetching') return;
     const info = this.context.cluster.metadata.partition(partition.topic, partition.partition);
@@ -115,7 +117,7 @@ export class Positions {
     const { offsets, errors } = (await this.committed?.fetchOnce(partitions)) ?? {};
     const failures = [];
     for (const partition of partitions) {
-      // Somebody else has moved it meanwhile.
+      // The partition was revoked or its position moved during the lookup.
       if (partition.gone || partition.jumps !== jumps.get(partition)) continue;
       const error = errors?.get(String(partition));
       if (error !== undefined) {
@@ -167,7 +169,7 @@ export class Positions {
       if (one === undefined || one.phase !== 'resetting' || one.jumps !== jumps.get(one)) continue;
       if (offset >= 0) one.jump(offset, leaderEpoch);
       else if (one.resetTo === 'latest') backOff(cluster, one);
-      // No record is that young: the end is where such a one will come.
+      // No record is that recent, so start at the end.
       else one.reset('latest');
     }
     this.failed(
@@ -189,7 +191,7 @@ export class Positions {
     return this.context.resetPolicyOf?.(topic) ?? this.context.settings.autoOffsetReset;
   }
 
-  /** Rejects who asks for records when there is no policy. */
+  /** Fails the next read if the policy is `none`. */
   private resetByPolicy(partition: AssignedPartition, why: string): void {
     const autoOffsetReset = this.policyOf(partition);
     if (autoOffsetReset !== 'none') {
@@ -205,7 +207,9 @@ export class Positions {
     );
   }
 
-  /** The log was cut off below the position: records that were handed out are gone (KIP-320). */
+  /**
+   * Handles a log truncation below the position, which removed records that were already delivered (KIP-320).
+   */
   private truncate(partition: AssignedPartition, endOffset: number | undefined): void {
     this.context.onTruncated?.(partition, endOffset);
     const autoOffsetReset = this.policyOf(partition);
@@ -228,7 +232,7 @@ export class Positions {
     }
   }
 
-  /** Nothing is tried with it for a while: the user is told and may seek. */
+  /** Delays the next attempt, so that the application can handle the error and seek. */
   private hold(partition: AssignedPartition): void {
     const { cluster } = this.context;
     partition.notBeforeMs = cluster.env.clock.monotonicMs() + cluster.settings.retryBackoffMaxMs;

@@ -1,9 +1,12 @@
 import type { ConsumerRecord } from './state/consumer-record.ts';
 
-/** What stands in the log of a record. */
+/** The fields of a record that are stored in the log. */
 export type StoredRecord = Omit<ConsumerRecord, 'leaderEpoch' | 'deliveryCount' | 'unparsed'>;
 
-/** A record for programs; bytes that are no UTF-8 come in base64, under a name that says so. */
+/**
+ * Converts a record for JSON output. Bytes that are not valid UTF-8 are base64-encoded, under a name ending
+ * in `Base64`.
+ */
 export function recordJson(record: StoredRecord): Readonly<Record<string, unknown>> {
   const { topic, partition, offset, timestamp, exactTimestamp, timestampType, key, value, headers } = record;
   return {

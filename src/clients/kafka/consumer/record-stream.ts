@@ -2,17 +2,17 @@ import { Readable } from 'node:stream';
 import type { ConsumerRecord } from './state/consumer-record.ts';
 
 interface StreamSource<K, V> {
-  /** The next record; undefined when the consumer has been closed. Nothing counts as dealt with by that. */
+  /** Resolves to the next record, or undefined after close. Does not mark any record as processed. */
   next(signal: AbortSignal): Promise<ConsumerRecord<K, V> | undefined>;
-  /** The record has been dealt with. */
+  /** Marks the record as processed. */
   done(record: ConsumerRecord<K, V>): void;
-  /** Nobody reads on: what has not been dealt with by now may never be. */
+  /** Called when the stream is destroyed. Unprocessed records may never be processed. */
   left(): void;
 }
 
 /**
- * Records as a stream of objects, read no more than one ahead. A stream asks for the next while the one before is on its
- * way out: a record counts as dealt with when the second one after it is asked for.
+ * An object stream of records with a read-ahead of one. A stream requests the next record while it is still
+ * emitting the previous one, so a record counts as processed when the second one after it is requested.
  */
 export function recordStream<K, V>(source: StreamSource<K, V>): Readable {
   const controller = new AbortController();

@@ -9,7 +9,7 @@ import { BrokerError, isKafkaError } from '../common/kafka-error.ts';
 import type { AssignedPartition } from './state/assigned-partition.ts';
 
 const API = { request: OffsetForLeaderEpochRequest, response: OffsetForLeaderEpochResponse };
-/** Before 3, it needs rights on the cluster that consumers do not have. */
+/** Earlier versions need cluster permissions that consumers do not have. */
 const FIRST_VERSION = 3;
 
 interface Failure {
@@ -19,13 +19,13 @@ interface Failure {
 
 interface Truncation {
   readonly partition: AssignedPartition;
-  /** Where the log of the leader leaves what was read; undefined when it does not know. */
+  /** The offset at which the leader's log diverges; undefined if the leader does not know. */
   readonly endOffset: number | undefined;
 }
 
 /**
- * Asks the leaders whether the epochs of what was read last end at or behind the positions (KIP-320). Those that are
- * right go on fetching.
+ * Detects log truncation: asks the leaders where the last fetched epoch ends (KIP-320). Valid partitions
+ * resume fetching.
  */
 export async function validatePositions(
   cluster: Cluster,
@@ -68,7 +68,7 @@ export async function validatePositions(
           else if (result.endOffset < partition.fetchOffset) {
             if (result.endOffset >= partition.position) {
               partition.forgetFetched();
-              // What was handed out is of another epoch, perhaps.
+              // The delivered records may have another epoch, so validate again.
               partition.leaderEpoch = -1;
             } else truncated.push({ partition, endOffset: result.endOffset });
           }
@@ -78,7 +78,7 @@ export async function validatePositions(
           for (const partition of group) failed.push({ partition, error });
           return;
         }
-        // A broker that cannot tell is believed.
+        // The broker does not support validation, so assume that the positions are valid.
         for (const partition of group.filter(stillAsked)) {
           partition.phase = 'fetching';
           partition.leaderEpoch =

@@ -8,9 +8,12 @@ export interface AbortedTransaction {
   readonly firstOffset: number;
 }
 
-/** Tells which batches of an answer belong to aborted transactions. Batches must be shown in the order of the log. */
+/**
+ * Identifies the batches of a fetch response that belong to aborted transactions. Batches must be passed in
+ * log order.
+ */
 export class AbortedTransactions {
-  /** Those that have not begun, by first offset. */
+  /** The aborted transactions, sorted by first offset. Those from index `begun` on have not started yet. */
   private readonly upcoming: AbortedTransaction[];
   private begun = 0;
   /** Producers inside an aborted transaction. */
@@ -20,7 +23,7 @@ export class AbortedTransactions {
     this.upcoming = [...transactions].sort((a, b) => a.firstOffset - b.firstOffset);
   }
 
-  /** Whether nothing in the batch may be handed over; always for markers, whose meaning is taken in. */
+  /** Whether the batch must be skipped. Always true for markers, which also update the state. */
   covers(batch: RecordBatch): boolean {
     if (batch.hasProducerId) this.beginUpTo(batch.lastOffset);
     if (batch.isControl) {

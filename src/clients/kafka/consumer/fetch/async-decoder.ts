@@ -5,19 +5,23 @@ import { type FetchedRecords, type RawRecord, RecordDecoder } from './record-dec
 import { type RecordRules, recordOf } from './record-factory.ts';
 
 /**
- * A {@link RecordDecoder} for deserializers that take their time. Up to `maxPollRecords` records are deserialized
- * ahead, but `nextOffset` moves only with those that are given or passed over: positions and commits know nothing of the rest.
+ * A {@link RecordDecoder} for asynchronous deserializers. It deserializes up to `maxPollRecords` records
+ * ahead. `nextOffset` advances only past returned or skipped records, so read-ahead never affects positions
+ * or commits.
  */
 export class AsyncDecoder<K, V> {
   nextOffset: number;
-  /** Of the last record that was given or passed over; -1 before. */
+  /** The leader epoch of the last returned or skipped record; initially -1. */
   leaderEpoch = -1;
-  /** The last call of {@link next} gave nothing for want of a deserializer's answer; readers are woken when it comes. */
+  /**
+   * The last {@link next} returned nothing because a deserializer is pending. Readers are woken when it
+   * finishes.
+   */
   isWaiting = false;
   private readonly context: ConsumerContext;
   private readonly rules: RecordRules<K, V>;
   private readonly decoder: RecordDecoder<RawRecord>;
-  /** Those that were read ahead, from `at` on, each with where to go on behind it. */
+  /** The records read ahead, from index `at`, each with the offset that follows it. */
   private ahead: { readonly raw: RawRecord; readonly nextOffset: number }[] = [];
   private at = 0;
   private parsing: Parsing<K, V> | undefined;
@@ -29,7 +33,10 @@ export class AsyncDecoder<K, V> {
     this.nextOffset = source.fromOffset;
   }
 
-  /** The next record; undefined at the end, and while it {@link isWaiting}. What is thrown is met, or tried, again. */
+  /**
+   * Returns the next record, or undefined at the end or while {@link isWaiting}. After an error, the next
+   * call tries the same record again.
+   */
   next(): ConsumerRecord<K, V> | undefined {
     this.isWaiting = false;
     for (;;) {
@@ -52,12 +59,12 @@ export class AsyncDecoder<K, V> {
     }
   }
 
-  /** Of the record that was given last. */
+  /** The raw form of the last returned record. */
   get lastRaw(): RawRecord {
     return this.ahead[this.at - 1]?.raw ?? this.decoder.lastRaw;
   }
 
-  /** The rest is not wanted. */
+  /** Discards the remaining records. */
   stop(): void {
     this.parsing?.stop();
   }
@@ -85,7 +92,7 @@ export class AsyncDecoder<K, V> {
         this.ahead.push({ raw, nextOffset: decoder.nextOffset });
       }
     } catch (error) {
-      // Those before the damage go first; it is met again.
+      // Return the records before the corrupt one first; the next call hits the error again.
       if (this.ahead.length === 0) throw error;
     } finally {
       if (this.ahead.length === 0) this.nextOffset = decoder.nextOffset;

@@ -1,9 +1,9 @@
 import { ZERO_UUID } from '../../../../wire/kafka/schema/index.ts';
 
-/** What a fetch asks of one partition. */
+/** The fetch parameters of one partition. */
 export interface WantedPartition {
   readonly topic: string;
-  /** All zeros where it is not known. */
+  /** All zeros if unknown. */
   readonly topicId: string;
   readonly partition: number;
   readonly fetchOffset: number;
@@ -15,41 +15,41 @@ export interface WantedPartition {
 export interface SessionRequest {
   readonly sessionId: number;
   readonly sessionEpoch: number;
-  /** What the broker does not know already. */
+  /** Partitions that are new to the session or have changed. */
   readonly added: readonly WantedPartition[];
   readonly forgotten: readonly WantedPartition[];
 }
 
 const NO_SESSION = 0;
-/** Opens a session: everything is asked for in full. */
+/** The epoch of a full fetch, which opens a session. */
 const FIRST_EPOCH = 0;
-/** Closes it. */
+/** The epoch that closes a session. */
 const FINAL_EPOCH = -1;
 const MAX_EPOCH = 0x7fff_ffff;
 
 /**
- * What one broker remembers of the fetches of this consumer, so that each need only tell what has changed (KIP-227).
- * As `FetchSessionHandler`.
+ * An incremental fetch session with one broker, in which requests list only changes (KIP-227). Corresponds to
+ * `FetchSessionHandler`.
  *
- *     none --answer with an id--> open --answer with the id--> open
- *     open --error, answer without an id, no answer--> none
+ *   none --response with an id--> open --response with the id--> open
+ *   open --error, response without an id, no response--> none
  */
 export class FetchSession {
   private id = NO_SESSION;
   private epoch = FIRST_EPOCH;
-  /** What the broker will know of once it has got the request under way. */
+  /** The session's partitions once the broker has received the request in flight. */
   private partitions = new Map<string, WantedPartition>();
   private byId = true;
 
-  /** Whether the request under way, and its answer, may speak of topics by id: from version 13 on they must. */
+  /** Whether the request in flight and its response may use topic ids. Version 13 and later require them. */
   get usesTopicIds(): boolean {
     return this.byId;
   }
 
-  /** What to ask for to get all of `wanted`. One request at a time: take in its answer before the next. */
+  /** Builds the request for `wanted`. Handle its response before building the next one. */
   next(wanted: readonly WantedPartition[]): SessionRequest {
     const byId = wanted.every(({ topicId }) => topicId !== ZERO_UUID);
-    // A session speaks of topics by name or by id, not both.
+    // A session uses either topic names or topic ids, not both.
     if (byId !== this.byId) this.failed(true);
     this.byId = byId;
     const before = this.partitions;
@@ -60,7 +60,7 @@ export class FetchSession {
     const forgotten: WantedPartition[] = [];
     for (const [key, known] of before) {
       const now = this.partitions.get(key);
-      // A topic that was created anew is another one.
+      // A recreated topic has a new id and counts as a different topic.
       if (now === undefined || now.topicId !== known.topicId) forgotten.push(known);
     }
     const added: WantedPartition[] = [];
@@ -70,7 +70,7 @@ export class FetchSession {
     return { sessionId: this.id, sessionEpoch: this.epoch, added, forgotten };
   }
 
-  /** Takes in the session id of an answer without error. */
+  /** Applies the session id of a successful response. */
   handleResponse(sessionId: number): void {
     if (sessionId === NO_SESSION) {
       this.reset();
@@ -87,7 +87,7 @@ export class FetchSession {
     this.partitions = new Map();
   }
 
-  /** What closes the session; undefined when there is none. */
+  /** Returns the request that closes the session, or undefined if there is no session. */
   close(): SessionRequest | undefined {
     if (this.id === NO_SESSION) return undefined;
     const sessionId = this.id;

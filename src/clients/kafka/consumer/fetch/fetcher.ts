@@ -11,17 +11,17 @@ import { backOff } from '../state/partition-backoff.ts';
 import { FetchSession, type SessionRequest, type WantedPartition } from './fetch-session.ts';
 
 const API = { request: FetchRequest, response: FetchResponse };
-/** The last version that calls topics by name. */
+/** The last version that identifies topics by name. */
 const LAST_BY_NAME = 12;
-/** 16 brought the addresses of new leaders. */
+/** Version 16 added the addresses of new leaders. */
 const FIRST_WITH_LEADERS = 16;
-/** 4 brought transactions and the current format. */
+/** Version 4 added transactions and record format v2. */
 const FIRST_VERSION = 4;
 
 type FetchResponseData = Infer<typeof FetchResponse>;
 type PartitionResponse = FetchResponseData['responses'][number]['partitions'][number];
 
-/** A partition that was asked for, and where it stood then. */
+/** A partition in a fetch request, with its state when the request was sent. */
 interface RequestedPartition {
   readonly partition: AssignedPartition;
   readonly jumps: number;
@@ -29,7 +29,7 @@ interface RequestedPartition {
   readonly leaderEpoch: number;
 }
 
-/** What brokers say of a partition when they are not, or not now, the ones to ask. */
+/** Partition errors which mean that the metadata is stale and another broker may be the leader. */
 const STALE_METADATA_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.NOT_LEADER_OR_FOLLOWER,
   ErrorCode.REPLICA_NOT_AVAILABLE,
@@ -40,7 +40,7 @@ const STALE_METADATA_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_TOPIC_ID,
   ErrorCode.INCONSISTENT_TOPIC_ID,
 ]);
-/** What passes by itself. */
+/** Transient errors that need only a retry. */
 const TRANSIENT_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_LEADER_EPOCH,
   ErrorCode.UNKNOWN_SERVER_ERROR,
@@ -55,10 +55,11 @@ export interface FetchHooks {
 }
 
 /**
- * Asks brokers for the records of assigned partitions, one fetch under way per broker, ahead of what is handed out.
- * What waits is bounded: a broker is not asked while one of its partitions has `maxPartitionFetchBytes` waiting, and
- * nobody is while `fetchMaxBytes` wait altogether, what is paused left aside. (Fetches without that partition would hold it up when it is wanted
- * again: they wait at the broker for others.) One that slow handlers hold does not keep the others from being asked for.
+ * Prefetches records of the assigned partitions, with one fetch in flight per broker.
+ *
+ * Buffering is bounded. A broker is skipped while one of its partitions has `maxPartitionFetchBytes`
+ * buffered, because a long poll without that partition would delay its next fetch. Partitions held by slow
+ * handlers are exempt. All fetching stops while unpaused partitions have `fetchMaxBytes` buffered in total.
  */
 export class Fetcher {
   private readonly context: ConsumerContext;
@@ -66,9 +67,9 @@ export class Fetcher {
   private readonly sessions = new Map<number, FetchSession>();
   private readonly busy = new Set<number>();
   private readonly notBeforeMs = new Map<number, number>();
-  /** By broker, while it is asked without a partition that is held: how long that fetch may wait. */
+  /** The reduced fetch wait for each broker whose fetch omits a held partition. */
   private readonly shortWaitsMs = new Map<number, number>();
-  /** The row of those that have something to hand out. */
+  /** The queue of partitions that have records to deliver. */
   private readonly line: AssignedPartition[] = [];
 
   constructor(context: ConsumerContext, hooks?: FetchHooks) {
@@ -76,7 +77,7 @@ export class Fetcher {
     this.hooks = hooks;
   }
 
-  /** Asks those brokers that have something to be asked for. */
+  /** Sends a fetch to every broker that has fetchable partitions. */
   pump(): void {
     if (this.context.cluster.isClosed) return;
     for (const [nodeId, partitions] of this.fetchablePartitions()) {
@@ -84,7 +85,7 @@ export class Fetcher {
     }
   }
 
-  /** The next partition that has something to hand out, those in turn. */
+  /** The next partition with records to deliver, in round-robin order. */
   ready(): AssignedPartition | undefined {
     for (;;) {
       const partition = this.line[0];
@@ -95,14 +96,14 @@ export class Fetcher {
     }
   }
 
-  /** Puts a partition at the end of the row if it has something to hand out. */
+  /** Queues a partition if it has records to deliver. */
   enqueueIfReady(partition: AssignedPartition): void {
     if (partition.inLine || !hasDeliverableRecords(partition)) return;
     partition.inLine = true;
     this.line.push(partition);
   }
 
-  /** Takes the first chunk of the partition whose turn it is, and lets the next have its turn. */
+  /** Removes the partition's first chunk and moves the partition to the back of the queue. */
   take(partition: AssignedPartition): FetchedChunk | undefined {
     const chunk = partition.chunks.shift();
     if (this.line[0] === partition) {
@@ -113,13 +114,13 @@ export class Fetcher {
     return chunk;
   }
 
-  /** A chunk has been handed out, or fallen away. */
+  /** Releases the buffer space of a delivered or discarded chunk. */
   release(partition: AssignedPartition, chunk: FetchedChunk): void {
     partition.bufferedBytes -= chunk.bytes.length;
     partition.handedBytes += chunk.bytes.length;
   }
 
-  /** Tells the brokers that there will be no more fetches. */
+  /** Closes the fetch sessions. */
   async close(): Promise<void> {
     const open = [...this.sessions].filter(([nodeId]) => !this.busy.has(nodeId));
     await Promise.allSettled(
@@ -130,7 +131,7 @@ export class Fetcher {
     );
   }
 
-  /** By broker. */
+  /** The partitions to fetch now, by broker. */
   private fetchablePartitions(): Map<number, AssignedPartition[]> {
     const { subscription, settings, cluster } = this.context;
     const nowMs = cluster.env.clock.monotonicMs();
@@ -166,13 +167,13 @@ export class Fetcher {
     return byNode;
   }
 
-  /** The longer the data of a partition has lasted, the later it will want more. */
+  /** The longer a partition's buffered data has lasted, the longer a fetch without it may wait. */
   private shortenWait(nodeId: number, lastedMs: number): void {
     const beforeMs = this.shortWaitsMs.get(nodeId) ?? this.context.settings.fetchMaxWaitMs;
     this.shortWaitsMs.set(nodeId, Math.min(beforeMs, 1 + Math.floor(lastedMs / 2)));
   }
 
-  /** Nobody may take it for long, and others need the memory: it is fetched again once it is wanted. */
+  /** Frees the buffers of paused partitions for use by others. Their data is fetched again on resume. */
   private forgetPaused(): void {
     for (const partition of this.context.subscription.partitions) {
       if (partition.paused && partition.chunks.length > 0) partition.forgetFetched();
@@ -262,7 +263,7 @@ export class Fetcher {
       },
       {
         timeoutMs: cluster.settings.requestTimeoutMs + settings.fetchMaxWaitMs,
-        // Ahead of who reads: whoever waits for records holds the process.
+        // A prefetch does not keep the process alive; a pending read does.
         inBackground: true,
         versions: { min: FIRST_VERSION, max: byId ? FetchRequest.versions.max : LAST_BY_NAME },
       },
@@ -300,7 +301,7 @@ export class Fetcher {
   ): void {
     const { metadata } = this.context.cluster;
     this.learnLeaders(response, version);
-    // Within a session, those of which there is nothing new are left out.
+    // An incremental response omits partitions without changes.
     const succeeded = new Set(asked.values());
     for (const { topic, topicId, partitions } of response.responses) {
       const name = version > LAST_BY_NAME ? metadata.topicName(topicId) : topic;
@@ -317,7 +318,8 @@ export class Fetcher {
     for (const one of succeeded) {
       const { partition, fetchOffset } = one;
       partition.wantedSinceMs = undefined;
-      // It has come back in a rebalance, and the session, which had it all the while, does not say its end again.
+      // The partition was reassigned in a rebalance but never left the session, so the broker does not resend
+      // its end offset.
       const isAtEnd = partition.highWatermark < 0 && !isStale(one) && response.throttleTimeMs === 0;
       if (!isAtEnd) continue;
       partition.highWatermark = fetchOffset;
@@ -325,7 +327,7 @@ export class Fetcher {
     }
   }
 
-  /** Of partitions that have moved, newer brokers say where to (KIP-951). */
+  /** Applies the new leaders that recent brokers report for moved partitions (KIP-951). */
   private learnLeaders(response: FetchResponseData, version: number): void {
     if (version < FIRST_WITH_LEADERS || response.nodeEndpoints.length === 0) return;
     const { cluster } = this.context;
@@ -391,7 +393,7 @@ export class Fetcher {
   ): void {
     const { cluster } = this.context;
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
-      // A follower may be behind: the leader knows.
+      // A follower may be lagging, so retry at the leader first.
       if (partition.preferredReplica !== undefined) partition.preferredReplica = undefined;
       else partition.outOfRange = true;
       backOff(cluster, partition, 1);
@@ -400,7 +402,7 @@ export class Fetcher {
     const known = cluster.metadata.partition(partition.topic, partition.partition);
     const hasMoved = known?.leader === currentLeader.leaderId && known.leaderEpoch > leaderEpoch;
     if (STALE_METADATA_ERRORS.has(errorCode) && hasMoved) {
-      // The answer has named the new leader: it is asked at once.
+      // The response named the new leader, so fetch from it without backoff.
       partition.preferredReplica = undefined;
       return;
     }
@@ -444,7 +446,7 @@ function chunkOf(
     }
   } catch (error) {
     if (!(error instanceof MalformedError)) throw error;
-    // What stands before it is handed out; the next fetch begins with it.
+    // Deliver the batches before the corrupt one; the next fetch starts at it.
     if (endOffset <= fromOffset) return corrupt(partition, fromOffset, error.message);
   }
   if (endOffset <= fromOffset) return corrupt(partition, fromOffset, 'no whole batch came');

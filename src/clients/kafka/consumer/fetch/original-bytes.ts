@@ -5,14 +5,14 @@ export interface OriginalBytes {
   readonly value: Buffer | null;
 }
 
-/** Beside the records, not in them: they are compared, printed and sent on as they are. */
+/** Stored outside the records, because applications compare, print and forward those. */
 const originals = new WeakMap<object, OriginalBytes>();
 
 export function keepBytes(record: object, { key, value }: OriginalBytes): void {
   originals.set(record, { key, value });
 }
 
-/** Of a record whose bytes were kept, or that was made without deserializers. */
+/** The raw key and value of a record. They must have been kept, unless no deserializers were used. */
 export function originalBytes(record: ConsumerRecord<unknown, unknown>): OriginalBytes {
   return originals.get(record) ?? (record as ConsumerRecord);
 }

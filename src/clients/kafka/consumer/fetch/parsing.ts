@@ -13,7 +13,7 @@ import type { UnparsedRecord } from '../state/consumer-record.ts';
 import type { RawRecord } from './record-decoder.ts';
 import { type RecordRules, refused } from './record-factory.ts';
 
-/** A record on its way through the deserializers. */
+/** The deserialization state of one record. */
 export interface Parse<K, V> {
   readonly raw: RawRecord;
   key: K | null;
@@ -21,18 +21,18 @@ export interface Parse<K, V> {
   unparsed: UnparsedRecord | undefined;
   /** The part that is to be deserialized next; undefined once both are. */
   part: 'key' | 'value' | undefined;
-  /** The last failure that may pass. */
+  /** The last retriable error. */
   trouble: unknown;
 }
 
 /**
- * Deserializes some records side by side, for `apiTimeoutMs` at the most. A failure that may pass says nothing of the
- * record, and is tried again.
+ * Deserializes records concurrently, for at most `apiTimeoutMs`. Retriable errors are retried and not
+ * attributed to the record.
  */
 export class Parsing<K, V> {
-  /** In the order in which they were given. */
+  /** In input order. */
   readonly parses: readonly Parse<K, V>[];
-  /** The time is over: those that are not done by now never will be. */
+  /** The deadline has passed, and unfinished records are abandoned. */
   isLate = false;
   private readonly cluster: Cluster;
   private readonly timers: Timers;
@@ -46,10 +46,10 @@ export class Parsing<K, V> {
   private isStopped = false;
   private isNotifying = false;
 
-  /** `onChange` is called in a turn of its own, once for all that have been done together, and when the time is over. */
+  /** `onChange` is called in a later turn, once for all records that finish together, and at the deadline. */
   constructor(cluster: Cluster, rules: RecordRules<K, V>, raws: readonly RawRecord[], onChange: () => void) {
     this.cluster = cluster;
-    // Whoever waits for records holds the process.
+    // These timers do not keep the process alive; a pending read does.
     this.timers = inBackground(cluster.env.timers);
     this.rules = rules;
     this.onChange = onChange;
@@ -75,14 +75,14 @@ export class Parsing<K, V> {
     return this.left === 0;
   }
 
-  /** Nobody wants the rest: what deserializers still give falls away. */
+  /** Abandons the remaining records and ignores late results. */
   stop(): void {
     this.isStopped = true;
     this.retry?.cancel();
     this.deadline?.cancel();
   }
 
-  /** For a record that was not done in time. */
+  /** The error for a record that missed the deadline. */
   timeoutError({ raw, part, trouble }: Parse<K, V>): KafkaError {
     const what = `the ${part} of ${raw.topic}-${raw.partition} at offset ${raw.offset}`;
     const why = trouble instanceof Error ? trouble.message : 'the deserializer has given no answer';
@@ -109,7 +109,7 @@ export class Parsing<K, V> {
     if (--this.left === 0) this.stop();
   }
 
-  /** What a synchronous deserializer gives is the value, whatever it is. */
+  /** The result of a synchronous deserializer is never awaited, even if it is a promise. */
   private mustWait(part: 'key' | 'value', result: unknown): result is PromiseLike<unknown> {
     return isThenable(result) && isAsyncDeserializer<unknown>(this.rules[DESERIALIZERS[part]]);
   }
@@ -136,7 +136,7 @@ export class Parsing<K, V> {
     parse.part = part === 'key' ? 'value' : undefined;
   }
 
-  /** Returns whether that is the last word on the part. */
+  /** Returns true if the failure is final, and false if the part will be retried. */
   private failed(parse: Parse<K, V>, part: 'key' | 'value', error: unknown): boolean {
     if (!isRetriableSerdeError(error)) {
       parse.unparsed ??= refused(parse.raw, part, error);

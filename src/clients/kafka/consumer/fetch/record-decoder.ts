@@ -14,10 +14,10 @@ import { KafkaError } from '../../common/kafka-error.ts';
 import type { ConsumerRecord, ConsumerRecordHeader } from '../state/consumer-record.ts';
 import { type AbortedTransaction, AbortedTransactions } from './aborted-transactions.ts';
 
-/** What becomes of the bytes of a record. Gives undefined for one that is to be passed over. */
+/** Converts a raw record. Returns undefined to skip it. */
 export type RecordFactory<R> = (record: RawRecord) => R | undefined;
 
-/** One record as it stands in the log. One object is used for all records of a decoder. */
+/** A record as stored in the log. A decoder reuses one object for all its records. */
 export interface RawRecord {
   readonly topic: string;
   readonly partition: number;
@@ -28,7 +28,7 @@ export interface RawRecord {
   readonly key: Buffer | null;
   readonly value: Buffer | null;
   readonly headers: ConsumerRecord['headers'];
-  /** Of a share group. */
+  /** Set only for share groups. */
   readonly deliveryCount: number | undefined;
 }
 
@@ -37,9 +37,9 @@ export interface FetchedRecords {
   readonly partition: number;
   /** Whole batches, perhaps followed by a part of one. */
   readonly bytes: Buffer;
-  /** Records below are passed over: the first batch may begin before what was asked for. */
+  /** Earlier records are skipped: the first batch may start before the requested offset. */
   readonly fromOffset: number;
-  /** Of the answer; null when all records are to be handed over, whatever becomes of their transactions. */
+  /** From the fetch response. Null delivers all records, whatever the outcome of their transactions. */
   readonly abortedTransactions: readonly AbortedTransaction[] | null;
   readonly checkCrcs: boolean;
 }
@@ -48,26 +48,26 @@ const NO_HEADERS: readonly ConsumerRecordHeader[] = [];
 const NOTHING = Buffer.alloc(0);
 
 /**
- * The records in a partition's part of a fetch answer, decoded one by one as they are asked for. Control batches and
- * aborted transactions are passed over. Consumers of all protocols read by it.
+ * Lazily decodes one partition's records from a fetch response, skipping control batches and aborted
+ * transactions.
  */
 export class RecordDecoder<R> {
-  /** Where to go on after what has been given and passed over. */
+  /** The offset after the last returned or skipped record. */
   nextOffset: number;
   /** @internal The batch of the last record. */
   batch: RecordBatch | undefined;
   private readonly source: FetchedRecords;
   private readonly make: RecordFactory<R>;
   private readonly aborted: AbortedTransactions | undefined;
-  /** Where the next batch begins. */
+  /** The byte position of the next batch. */
   private at = 0;
-  /** The next batch, when it was looked at already. */
+  /** The next batch, if it has already been located. */
   private upcoming: RecordBatch | undefined;
   private readonly raw: { -readonly [P in keyof RawRecord]: RawRecord[P] };
-  // The batch under way.
+  // Reads the current batch.
   private reader = new ByteReader(NOTHING);
   private recordsLeft = 0;
-  /** Records of old formats, the next one last; empty for the current format. */
+  /** Records of format v0 or v1, in reverse order. Empty for v2. */
   private legacy: LogRecord[] = [];
   private baseOffset = 0;
   private baseTimestamp: Int64 = 0;
@@ -94,12 +94,12 @@ export class RecordDecoder<R> {
     };
   }
 
-  /** Leader epoch of the batch that was opened last; -1 before, and where the log does not say. */
+  /** The leader epoch of the last opened batch, or -1 if unknown. */
   get leaderEpoch(): number {
     return this.raw.leaderEpoch;
   }
 
-  /** Of the record that was given last. */
+  /** The raw form of the last returned record. */
   get lastRaw(): RawRecord {
     return this.raw;
   }
@@ -110,9 +110,9 @@ export class RecordDecoder<R> {
   }
 
   /**
-   * The next record; undefined at the end. Throws what `make` throws, and a {@link KafkaError} of code CORRUPT_MESSAGE
-   * for bytes that are not what they should be. `nextOffset` is then where the culprit is, and the next call meets it
-   * again.
+   * Returns the next record, or undefined at the end. Throws errors of `make`, and a {@link KafkaError} of
+   * code CORRUPT_MESSAGE for invalid bytes. `nextOffset` then points at the bad record, and the next call
+   * fails again.
    */
   next(): R | undefined {
     try {
@@ -138,7 +138,7 @@ export class RecordDecoder<R> {
     }
   }
 
-  /** Goes to the next batch that has something to give; undefined at the end. */
+  /** Advances to the next batch with deliverable records. Returns undefined at the end. */
   private findBatch(): RecordBatch | undefined {
     const { bytes, checkCrcs } = this.source;
     for (;;) {
@@ -180,7 +180,7 @@ export class RecordDecoder<R> {
     if (count === 0) this.nextOffset = this.batchEnd;
   }
 
-  /** Undefined for a record that is passed over. What is thrown leaves everything as it was. */
+  /** Returns undefined for a skipped record. An error leaves the decoder's position unchanged. */
   private readOne(): R | undefined {
     const { reader, raw } = this;
     const start = reader.offset;
@@ -207,7 +207,7 @@ export class RecordDecoder<R> {
     if (length < 0 || end > reader.end) {
       throw new InvalidRecordError(`a record of ${length} bytes where ${reader.remaining} are left`);
     }
-    reader.offset++; // Attributes: no bit has a meaning yet.
+    reader.offset++; // Skip the attributes, which are unused.
     const timestampDelta = reader.varlong();
     raw.offset = this.baseOffset + reader.varint();
     raw.timestamp = this.appendTime ?? addInt64(this.baseTimestamp, timestampDelta);
@@ -229,14 +229,14 @@ export class RecordDecoder<R> {
     raw.headers = NO_HEADERS;
   }
 
-  /** Behind the last record, batches that have nothing to give count as read already. */
+  /** Also advances past any following batches that have no deliverable records. */
   private endBatch(): void {
     this.legacy = [];
     this.nextOffset = this.batchEnd;
     try {
       this.upcoming = this.findBatch();
     } catch (error) {
-      // The next call meets it again: the record that has just been read is in order.
+      // The record just read is valid; the next call hits the error again.
       if (!(error instanceof MalformedError)) throw error;
     }
   }

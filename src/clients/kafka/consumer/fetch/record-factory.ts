@@ -14,7 +14,7 @@ export interface RecordRules<K, V> {
   readonly onUnparsable: UnparsablePolicy;
 }
 
-/** Rules by which a record is made without waiting. */
+/** Rules whose deserializers are both synchronous. */
 export interface SyncRules<K, V> extends RecordRules<K, V> {
   readonly keyDeserializer: Deserializer<K>;
   readonly valueDeserializer: Deserializer<V>;
@@ -24,7 +24,7 @@ export function areSyncRules<K, V>(rules: RecordRules<K, V>): rules is SyncRules
   return !isAsyncDeserializer(rules.keyDeserializer) && !isAsyncDeserializer(rules.valueDeserializer);
 }
 
-/** Makes records of a topic out of their bytes, by deserializers and the policy for what these refuse. */
+/** Returns a function that deserializes a topic's raw records and applies the `onUnparsable` policy. */
 export function recordFactory<K, V>(
   topic: string,
   rules: SyncRules<K, V>,
@@ -50,7 +50,9 @@ export function recordFactory<K, V>(
   };
 }
 
-/** Undefined for a record that the policy passes over. Throws the record's error where the policy is to fail. */
+/**
+ * Returns undefined if the policy skips the record, and throws the record's error if the policy is `fail`.
+ */
 export function recordOf<K, V>(
   raw: RawRecord,
   key: K | null,

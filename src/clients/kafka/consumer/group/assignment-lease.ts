@@ -1,17 +1,18 @@
 /**
- * How long a member can be sure of its partitions. A coordinator that hears nothing gives them to others and cannot say
- * so: the member has to tell by its own clock. Times are those at which it asked, which is before it was heard.
+ * Tracks until when a member certainly owns its partitions. A coordinator that gets no heartbeats reassigns
+ * them and cannot notify the member, which must therefore use its own clock. Times count from when a request
+ * was sent, which is before the coordinator received it.
  */
 export class AssignmentLease {
-  /** Of the last heartbeat that found the member in its place and the group at rest. */
+  /** The send time of the last heartbeat that succeeded while the group was stable. */
   confirmedMs = Number.NEGATIVE_INFINITY;
-  /** On the monotonic clock. */
+  /** When the lease expires, on the monotonic clock. */
   untilMs = Number.NEGATIVE_INFINITY;
-  /** Hears of every heartbeat that the coordinator has taken, with the time between two. */
+  /** Called for every accepted heartbeat, with the heartbeat interval. */
   onHeartbeatAccepted: ((heartbeatMs: number) => void) | undefined;
   private readonly rebalanceTimeoutMs: number;
 
-  /** A rebalance that the member does not hear of goes on without it after `rebalanceTimeoutMs`. */
+  /** A rebalance that the member misses completes without it after `rebalanceTimeoutMs`. */
   constructor(rebalanceTimeoutMs: number) {
     this.rebalanceTimeoutMs = rebalanceTimeoutMs;
   }
@@ -21,9 +22,9 @@ export class AssignmentLease {
     this.prolong(sentMs, sessionMs, heartbeatMs);
   }
 
-  /** The session goes on, but the group is rebalancing. */
+  /** Extends the session while the group is rebalancing. */
   prolong(sentMs: number, sessionMs: number, heartbeatMs: number): void {
-    // A shorter time would be over before each heartbeat.
+    // A shorter lease would expire between heartbeats.
     const rebalanceMs = Math.max(this.rebalanceTimeoutMs, 2 * heartbeatMs);
     this.untilMs = Math.max(this.untilMs, Math.min(sentMs + sessionMs, this.confirmedMs + rebalanceMs));
     this.onHeartbeatAccepted?.(heartbeatMs);

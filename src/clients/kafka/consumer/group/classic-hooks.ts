@@ -18,7 +18,7 @@ export interface CustomAssignment {
 }
 
 /**
- * What the kafkajs facade needs of a classic membership.
+ * Hooks into the classic membership for the kafkajs facade.
  * @internal
  */
 export interface ClassicHooks {

@@ -43,16 +43,16 @@ const NO_GENERATION = -1;
 const IMMEDIATE_JOINS = 4;
 
 /**
- * A member of a classic group: JoinGroup, SyncGroup, heartbeats. As `AbstractCoordinator` and `ConsumerCoordinator`.
+ * Membership in a classic group: JoinGroup, SyncGroup and heartbeats. Corresponds to `AbstractCoordinator`
+ * and `ConsumerCoordinator`.
  *
- *     unjoined --turn: joins--> joining --JoinGroup and SyncGroup answered--> joined --turn: takes over--> stable
- *     joined, stable --a rebalance, another subscription--> the same, with a reason to rejoin --turn--> joining
- *     joining, joined, stable --unknown member or generation, no poll in time--> unjoined, lost --turn--> joining
- *     all --an error that does not pass--> failed
- *     all --leave--> left
+ *   unjoined --turn--> joining --JoinGroup and SyncGroup succeed--> joined --turn--> stable
+ *   joined, stable --rebalance or new subscription, then a turn--> joining
+ *   joining, joined, stable --unknown member or generation, poll timeout--> unjoined, lost
+ *   any --fatal error--> failed;  any --leave--> left
  *
- * Eager members give up everything before they join, cooperative ones (KIP-429) only what turns out to go elsewhere,
- * and join once more then.
+ * Eager members revoke all partitions before they join. Cooperative members (KIP-429) revoke only those that
+ * move, and then rejoin.
  */
 export class ClassicMembership implements GroupMembership {
   readonly tenure: AssignmentLease;
@@ -72,10 +72,10 @@ export class ClassicMembership implements GroupMembership {
   private memberId = '';
   private generationId = NO_GENERATION;
   private protocolName: string | null = null;
-  /** What was joined with, sorted. */
+  /** The sorted topics of the last JoinGroup request. */
   private joinedTopics = '';
   private assignment: MemberAssignment = { partitions: [], userData: null };
-  /** Of the join under way; a later one, or a leave, makes it void. */
+  /** Identifies the join in progress. A later join or a leave increments it, which cancels that join. */
   private attempt = 0;
   /** JoinGroup requests since the last usable assignment. */
   private joins = 0;
@@ -210,7 +210,7 @@ export class ClassicMembership implements GroupMembership {
     const owned = [...subscription.partitions];
     const given = this.cooperative ? owned.filter(({ topic }) => !subscription.topics.has(topic)) : owned;
     if (given.length > 0) await this.host.revoke(given);
-    // Meanwhile it may have lost its place.
+    // The member may have been fenced or left during the revocation.
     if (this.state !== state || this.lost) return;
     const reason = this.rejoinReason ?? '';
     this.rejoinReason = undefined;
@@ -219,7 +219,7 @@ export class ClassicMembership implements GroupMembership {
     this.joining = this.join(attempt, reason);
   }
 
-  /** Joins until it has an assignment, or something that needs a turn. Never rejects. */
+  /** Repeats the join until there is an assignment or an event that needs a turn. Never rejects. */
   private async join(attempt: number, reason: string): Promise<void> {
     const { env, settings } = this.cluster;
     for (let failures = 0; ; ) {
@@ -256,7 +256,7 @@ export class ClassicMembership implements GroupMembership {
     }
   }
 
-  /** Undefined when it has got a member id to come back with. */
+  /** Returns undefined if the join must be repeated with the assigned member id. */
   private async joinOnce(attempt: number, reason: string): Promise<MemberAssignment | undefined> {
     if (this.leavesBeforeJoin) {
       await this.requests
@@ -317,7 +317,7 @@ export class ClassicMembership implements GroupMembership {
     }));
   }
 
-  /** Once, so that an assignor that leaves partitions out on purpose causes only one more rebalance. */
+  /** Runs only once, so that an assignor that omits partitions on purpose causes only one extra rebalance. */
   private async checkCoverage(attempt: number): Promise<void> {
     this.hasCheckedCoverage = true;
     const { cluster, identity } = this;
@@ -335,7 +335,7 @@ export class ClassicMembership implements GroupMembership {
     this.rejoin('the group has partitions that no member reads');
   }
 
-  /** The consumer was closed while it was joining: nobody is to wait for this member. */
+  /** Leaves if the consumer was closed during the join, so that the group does not wait for this member. */
   private async leaveAfterClose(response: Joined): Promise<void> {
     const { groupInstanceId } = this.options;
     if (this.state !== 'left' || groupInstanceId !== null || response.memberId === '') return;
@@ -355,7 +355,7 @@ export class ClassicMembership implements GroupMembership {
   private async take(partitions: MemberAssignment['partitions']): Promise<void> {
     const { subscription } = this.host;
     if (partitions.some(({ topic }) => !subscription.topics.has(topic))) {
-      // It is for a subscription that has changed meanwhile.
+      // The assignment is for an outdated subscription.
       this.rejoin('the assignment has topics that are not subscribed to');
       return;
     }
@@ -365,7 +365,7 @@ export class ClassicMembership implements GroupMembership {
     try {
       if (this.cooperative && revoked.length > 0) await this.host.revoke(revoked);
     } finally {
-      // Whatever a listener throws, this member has its partitions, and others are given theirs.
+      // Even if a listener throws, take the assignment and rejoin, so that others get the revoked partitions.
       if (this.cooperative && revoked.length > 0) this.rejoin('partitions have been given up for others');
       if (!this.lost) await this.host.assign(partitions);
     }
@@ -426,7 +426,7 @@ export class ClassicMembership implements GroupMembership {
     }
   }
 
-  /** Nobody has asked for records for too long: others shall have the partitions. */
+  /** Leaves the group after `maxPollIntervalMs` without a read, so that other members get the partitions. */
   private async leaveOnPollTimeout(): Promise<void> {
     const { identity } = this;
     const { maxPollIntervalMs } = this.options;
@@ -438,7 +438,7 @@ export class ClassicMembership implements GroupMembership {
     if (identity.groupInstanceId === null) await this.sendLeave(identity, reason);
   }
 
-  /** The coordinator notices by itself when it cannot be told. */
+  /** A failure is only logged: the coordinator removes the member when its session times out. */
   private async sendLeave(identity: GroupMetadata, reason: string): Promise<void> {
     try {
       await this.requests.leave(identity, reason, this.options.sessionTimeoutMs);
@@ -469,7 +469,10 @@ export class ClassicMembership implements GroupMembership {
     this.generationId = NO_GENERATION;
   }
 
-  /** After a refusal the next poll tries again, as with Apache's consumer. Without heartbeats its partitions may be gone. */
+  /**
+   * After an authorization or join error the next poll retries, as in Apache's consumer. Heartbeats have
+   * stopped, so the partitions count as lost.
+   */
   private takeFailure(): unknown {
     const { failure } = this;
     if (isRefusal(failure) || (failure instanceof BrokerError && JOIN_REFUSED.has(failure.errorCode))) {

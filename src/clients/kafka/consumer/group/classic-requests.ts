@@ -9,7 +9,9 @@ import { BrokerError } from '../../common/kafka-error.ts';
 import type { GroupMetadata } from '../state/consumer-offsets.ts';
 
 const PROTOCOL_TYPE = 'consumer';
-/** A join takes as long as the slowest member, and then some (`JOIN_GROUP_TIMEOUT_LAPSE`). */
+/**
+ * Added to the rebalance timeout, because a join waits for the slowest member (`JOIN_GROUP_TIMEOUT_LAPSE`).
+ */
 const JOIN_LAPSE_MS = 5000;
 const FIRST_STATIC = { join: 5, heartbeat: 3, sync: 3 };
 const FIRST_LEAVE_OF_MEMBERS = 3;
@@ -23,7 +25,10 @@ export interface JoinOptions {
   readonly reason: string;
 }
 
-/** The requests of a member of a classic group to its coordinator. Each rejects with the {@link BrokerError} of its answer. */
+/**
+ * The requests of a classic group member to its coordinator. Each rejects with the response's {@link
+ * BrokerError}.
+ */
 export class ClassicRequests {
   private readonly cluster: Cluster;
   private readonly target: { readonly coordinator: 'group'; readonly key: string };
@@ -33,7 +38,7 @@ export class ClassicRequests {
     this.target = { coordinator: 'group', key: groupId };
   }
 
-  /** Resolves with the answer also for MEMBER_ID_REQUIRED, which carries the id to come back with (KIP-394). */
+  /** Also resolves for MEMBER_ID_REQUIRED, whose response carries the id for the next attempt (KIP-394). */
   async join(identity: GroupMetadata, options: JoinOptions): Promise<Joined> {
     const { memberId, groupInstanceId } = identity;
     const { rebalanceTimeoutMs } = options;
@@ -62,7 +67,7 @@ export class ClassicRequests {
     return response;
   }
 
-  /** Gives this member's assignment, encoded. */
+  /** Resolves to this member's encoded assignment. */
   async sync(
     { memberId, generationId, groupInstanceId }: GroupMetadata,
     protocolName: string | null,

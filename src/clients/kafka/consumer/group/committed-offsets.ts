@@ -13,16 +13,18 @@ import { EARLIEST_TIMESTAMP } from '../state/list-offsets.ts';
 
 const COMMIT = { request: OffsetCommitRequest, response: OffsetCommitResponse };
 const FETCH = { request: OffsetFetchRequest, response: OffsetFetchResponse };
-/** From 10 on, topics go by id. Version 0 speaks of ZooKeeper, and version 1 of commits has no retention time. */
+/**
+ * Version 10 uses topic ids. Version 0 uses ZooKeeper, and version 1 of OffsetCommit has no retention time.
+ */
 const COMMIT_VERSIONS = { min: 2, max: 9 };
 const FETCH_VERSIONS = { min: 1, max: 9 };
 const FIRST_FETCH_OF_GROUPS = 8;
 const FIRST_FETCH_STABLE = 7;
 const FIRST_FETCH_OF_MEMBERS = 9;
 
-/** An offset on its way, and what makes it void: others may have the partition when it arrives. */
+/** An offset waiting to be committed. Another member may own the partition by the time it is sent. */
 export interface Commit extends OffsetToCommit, TopicPartition {
-  /** Whether this consumer still is the one to commit it. */
+  /** Whether this consumer may still commit the offset. */
   readonly isValid: () => boolean;
 }
 
@@ -32,17 +34,17 @@ export type OffsetsToCommit = ReadonlyMap<string, Commit>;
 export interface CommitPorts {
   readonly cluster: Cluster;
   readonly groupId: string;
-  /** Whether identities are those of the new protocol (KIP-848): reading offsets shows them then, too. */
+  /** Whether the group uses member epochs (KIP-848). OffsetFetch then also carries the member's identity. */
   readonly hasEpochs: boolean;
   /** @internal Whether an offset of -2, which kafkajs commits to mean the beginning, is returned instead of ignored. */
   readonly keepsEarliest?: boolean;
   identity(): GroupMetadata;
-  /** Whom to commit as, once that is certain. */
+  /** Resolves to the identity to commit with, once no join is in progress. */
   settled(): Promise<GroupMetadata>;
   refused(errorCode: number, identity: GroupMetadata): void;
 }
 
-/** Commits that were made while one was under way. */
+/** Commits made while another was in flight, merged into one. */
 interface Waiting {
   readonly offsets: Map<string, Commit>;
   readonly done: Promise<PartitionErrors>;
@@ -61,7 +63,7 @@ const OF_PARTITION: ReadonlySet<number> = new Set([
 /** A coordinator may not know a new topic yet. Retrying for longer would let a deleted one delay all later commits. */
 const UNKNOWN_TOPIC_ATTEMPTS = 3;
 
-/** Errors that say that the member is not what it believes to be. */
+/** Errors which mean that the member's identity or generation is not current. */
 const REFUSED: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_MEMBER_ID,
   ErrorCode.ILLEGAL_GENERATION,
@@ -69,7 +71,7 @@ const REFUSED: ReadonlySet<number> = new Set([
   ErrorCode.REBALANCE_IN_PROGRESS,
 ]);
 
-/** Errors that say of a member of the new protocol: it has not heard yet what has become of it. */
+/** Errors which mean that a KIP-848 member has not yet learned its current epoch. */
 const OUTDATED: ReadonlySet<number> = new Set([
   ErrorCode.STALE_MEMBER_EPOCH,
   ErrorCode.FENCED_MEMBER_EPOCH,
@@ -77,8 +79,8 @@ const OUTDATED: ReadonlySet<number> = new Set([
 ]);
 
 /**
- * The offsets that a group has committed: written and read at its coordinator. One commit is under way at a time, so
- * that offsets never go back; those made meanwhile become one.
+ * Reads and writes a group's offsets at its coordinator. Only one commit is in flight at a time, so that
+ * offsets never move backwards. Commits made meanwhile are merged.
  */
 export class CommittedOffsets {
   private readonly ports: CommitPorts;
@@ -116,12 +118,13 @@ export class CommittedOffsets {
     await this.last;
   }
 
-  /** Asks once for the offsets that are committed, by `topic-partition`; those without are left out. */
+  /** Fetches the committed offsets once, by `topic-partition`. Partitions without an offset are omitted. */
   async fetchOnce(
     partitions: readonly TopicPartition[],
   ): Promise<{ offsets: ReadonlyMap<string, CommittedPosition>; errors: PartitionErrors }> {
     const { cluster, groupId } = this.ports;
-    // At any isolation level: who begins before the offsets of an open transaction does its work again (KIP-447).
+    // At any isolation level: starting before the offsets of an open transaction would repeat its work
+    // (KIP-447).
     const requireStable = true;
     const topics = [...byTopic(partitions)].map(([name, group]) => ({
       name,
@@ -162,7 +165,7 @@ export class CommittedOffsets {
     return { offsets, errors };
   }
 
-  /** As {@link fetchOnce}, again after failures that pass. */
+  /** Like {@link fetchOnce}, but retries retriable errors. */
   fetch(
     partitions: readonly TopicPartition[],
     options: RetryOptions = {},
@@ -175,14 +178,14 @@ export class CommittedOffsets {
     }, options);
   }
 
-  /** The next heartbeat brings an epoch with which it may succeed. */
+  /** Throws a retriable error, because the next heartbeat brings the current epoch. */
   private throwIfOutdated(errorCode: number, what: string): void {
     if (!this.ports.hasEpochs || !OUTDATED.has(errorCode)) return;
     const { name, text } = errorOf(errorCode);
     throw new KafkaError(name, `${what}: ${text} (${name})`, { retriable: true });
   }
 
-  /** Whom the coordinator fences when it is not up to date. */
+  /** The member fields of OffsetFetch, with which the coordinator fences a stale member. */
   private asMember(version: number): { memberId: string; memberEpoch: number } | undefined {
     const { memberId, generationId } = this.ports.identity();
     if (!this.ports.hasEpochs || version < FIRST_FETCH_OF_MEMBERS || memberId === '') return undefined;
@@ -193,7 +196,7 @@ export class CommittedOffsets {
     before: Promise<unknown> | undefined,
     offsets: OffsetsToCommit,
   ): Promise<PartitionErrors> {
-    // Even the first commit waits for the end of the turn, so that those of one turn become one.
+    // Even the first commit yields here, so that commits made in the same turn are merged.
     await before;
     this.waiting = undefined;
     if (offsets.size === 0) return new Map();
@@ -255,7 +258,7 @@ export class CommittedOffsets {
   }
 }
 
-/** A rebalance passes as well, but not before this member has had its turn. */
+/** Rebalance errors are not retried here: they can clear only after the membership has had a turn. */
 function isRetriableCommitError(error: unknown): boolean {
   return isRetriable(error) && !(error instanceof BrokerError && REFUSED.has(error.errorCode));
 }

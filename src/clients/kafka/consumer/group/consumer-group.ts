@@ -12,27 +12,27 @@ import { HeartbeatWatch } from './heartbeat-watch.ts';
 import { ModernMembership } from './modern-membership.ts';
 
 /**
- * So often a member commits again what it has committed: a coordinator that lost power may not have it any more. Who is no
- * member does not, for nothing would keep that from undoing what an operator or another process has committed since.
+ * How often a member recommits unchanged offsets, which a coordinator may have lost in a power failure.
+ * Non-members do not, because they could overwrite a later commit by an operator or another process.
  */
 const COMMIT_AGAIN_MS = 60_000;
 
-/** Handlers, which have records at hand while more are read. */
+/** Running handlers, which hold unfinished records while more are read. */
 export interface ActiveHandlers {
   /** Sets `consumed` of all partitions to their oldest records that are not finished. */
   account(): void;
-  /** Resolves when nothing of these is at hand any more, and nothing more will be. */
+  /** Resolves when no record of these partitions is in progress and no more will start. */
   finish(partitions: readonly AssignedPartition[]): Promise<void>;
 }
 
-/** A consumer's side towards its group: membership, the assignment that comes from it, committed offsets. */
+/** The group-related part of a consumer: its membership, assignment and committed offsets. */
 export class ConsumerGroup implements MembershipHost {
   readonly offsets: CommittedOffsets;
-  /** Whether somebody waits for records; set by the consumer. */
+  /** Whether a read is waiting for records. Set by the consumer. */
   isWaiting = false;
   /** Whether records were last read by a stream; set by the consumer. */
   isStreamed = false;
-  /** Whether a transform runs, whose transactions alone may commit. */
+  /** Whether a transform is running. Only its transactions may commit offsets then. */
   isTransformed = false;
   /** Whether a transform has run. */
   wasTransformed = false;
@@ -41,12 +41,14 @@ export class ConsumerGroup implements MembershipHost {
   private readonly context: ConsumerContext;
   private readonly groupId: string;
   private membership: GroupMembership | undefined;
-  /** Who this consumer was when it was last given partitions. */
+  /** This consumer's identity at its last assignment. */
   private assignee: GroupMetadata | undefined;
   private autoCommits: Timer | undefined;
   private watch: HeartbeatWatch | undefined;
   private leaving: Promise<void> | undefined;
-  /** Whose turn is in progress, or was last. A turn that waits for a listener can outlast its membership. */
+  /**
+   * The membership of the current or last turn. A turn that waits for a listener can outlast its membership.
+   */
   private turnOf: GroupMembership | undefined;
   /** Partitions that were passed to `onRevoked`, with the end of that call. */
   private readonly revocations = new WeakMap<AssignedPartition, Promise<unknown>>();
@@ -89,7 +91,7 @@ export class ConsumerGroup implements MembershipHost {
     return this.leaving !== undefined;
   }
 
-  /** Of a consumer that assigns partitions itself, it names nobody. */
+  /** Anonymous for a consumer with manual assignment. */
   get identity(): GroupMetadata {
     const { groupInstanceId } = this.context.settings;
     return (
@@ -98,15 +100,19 @@ export class ConsumerGroup implements MembershipHost {
   }
 
   /**
-   * In whose name the records at hand were read. A member that has lost its place meanwhile stays who it was, and is refused:
-   * coordinators take the offsets of a transaction that names nobody unchecked, and the new owner has the same records.
+   * The identity under which the current records were read. A fenced member keeps its old identity, so that
+   * its transaction is rejected: coordinators do not check anonymous transactional commits, and the new owner
+   * has the same records.
    */
   private get reader(): GroupMetadata {
     const { identity, assignee = identity } = this;
     return identity.generationId >= 0 || this.subscription.kind === 'manual' ? identity : assignee;
   }
 
-  /** The {@link reader}. A stream reads ahead, and so joins again while a record of the former generation is worked on. */
+  /**
+   * Returns {@link reader}. Warns for streams, which read ahead and can rejoin while a record of the old
+   * generation is in progress.
+   */
   forTransaction(): GroupMetadata {
     if (this.isStreamed && this.subscription.usesGroup && !this.hasWarnedOfStream) {
       this.hasWarnedOfStream = true;
@@ -118,7 +124,7 @@ export class ConsumerGroup implements MembershipHost {
     return this.reader;
   }
 
-  /** The subscription is one that the group divides, or has changed. */
+  /** Called when a group subscription is created or changed. */
   subscribed(): void {
     const { settings, cluster } = this.context;
     if (this.membership !== undefined) this.membership.subscriptionChanged();
@@ -141,7 +147,8 @@ export class ConsumerGroup implements MembershipHost {
   /** Commits the positions, or these offsets. */
   async commit(offsets?: readonly (TopicPartition & OffsetToCommit)[]): Promise<void> {
     if (this.isTransformed) {
-      // All that is finished is committed; the positions are behind records whose transaction may be aborted yet.
+      // Finished records are already committed, and the positions include records whose transaction may still
+      // abort.
       if (offsets === undefined) return;
       throw new KafkaError(
         'INVALID_STATE',
@@ -166,7 +173,7 @@ export class ConsumerGroup implements MembershipHost {
     );
   }
 
-  /** Commits what was dealt with. Resolves also when it fails: a later one will have it. */
+  /** Commits the processed records. A failure is only logged, because a later commit covers them. */
   async autoCommit(
     partitions: Iterable<AssignedPartition> = this.subscription.partitions,
     isAgain = false,
@@ -214,7 +221,7 @@ export class ConsumerGroup implements MembershipHost {
   async revoke(partitions: readonly TopicPartition[]): Promise<void> {
     const known = this.known(partitions);
     await this.giveUp(known);
-    // `leave` may have been first, and nobody else may get the partitions before its listener has ended.
+    // `leave` may have revoked them first. No other member may get them before its listener has finished.
     await Promise.allSettled(known.map((one) => this.revocations.get(one)));
   }
 
@@ -235,7 +242,7 @@ export class ConsumerGroup implements MembershipHost {
     this.context.wake();
   }
 
-  /** Gives everything back and leaves the group. Concurrent calls share the first one's result. */
+  /** Revokes all partitions and leaves the group. Concurrent calls share the first one's result. */
   leave(reason: string, policy: LeavePolicy): Promise<void> {
     // In a microtask, so that a listener which is called at once finds `leaving` set.
     this.leaving ??= Promise.resolve()
@@ -261,7 +268,7 @@ export class ConsumerGroup implements MembershipHost {
       // This does not wait for a listener that a turn has called: it may be the one that unsubscribes.
       await this.giveUp([...this.subscription.partitions]);
     } finally {
-      // Whatever a listener throws, the others are not to wait for this member.
+      // Leave even if a listener throws, so that the group does not wait for this member.
       await this.offsets.idle();
       this.watch?.stop();
       await membership.leave(reason, policy);
@@ -296,18 +303,20 @@ export class ConsumerGroup implements MembershipHost {
       if (partition === undefined) continue;
       partition.committed = one.offset;
       partition.committedMetadata = one.metadata ?? '';
-      // Who commits what was handed out has dealt with it: what is committed at the end must not go back.
+      // Explicitly committed records count as processed, so that a later auto-commit cannot move backwards.
       partition.consumeTo(one.offset, one.leaderEpoch ?? -1);
     }
   }
 
-  /** A commit that is held up must not touch what belongs to others by then, or has come back from them. */
+  /**
+   * A delayed commit must not touch a partition that has been revoked since, even if it was assigned again.
+   */
   private guarded(offset: TopicPartition & OffsetToCommit): Commit {
     const owned = this.subscription.find(offset);
     const { generationId } = this.identity;
     const isValid = (): boolean => {
       if (owned !== undefined) return !owned.gone;
-      // Of a topic that the group divides, a partition that is not assigned here is another member's.
+      // An unassigned partition of a subscribed topic belongs to another member.
       if (this.subscription.usesGroup && this.subscription.topicsToKnow.has(offset.topic)) return false;
       return this.identity.generationId === generationId;
     };

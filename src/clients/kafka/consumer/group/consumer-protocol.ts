@@ -10,7 +10,10 @@ import type { TopicPartition } from '../../cluster/cluster-metadata.ts';
 import type { MemberAssignment, MemberSubscription } from './assignors/assignor.ts';
 import { comparePartitions, compareStrings } from './assignors/members.ts';
 
-/** What members of classic groups tell each other: a version, then the message. As `internals.ConsumerProtocol`. */
+/**
+ * The messages between members of a classic group: a version, then the body. See Apache's
+ * `internals.ConsumerProtocol`.
+ */
 
 export type OwnSubscription = Omit<MemberSubscription, 'memberId' | 'groupInstanceId'>;
 
@@ -37,7 +40,7 @@ export function encodeAssignment({ partitions, userData }: MemberAssignment): Bu
   return encode(ConsumerProtocolAssignment, { assignedPartitions: byTopic(partitions), userData });
 }
 
-/** No bytes are no partitions. Throws {@link MalformedError}. */
+/** An empty buffer decodes to an empty assignment. Throws {@link MalformedError}. */
 export function decodeAssignment(bytes: Buffer): MemberAssignment {
   if (bytes.length === 0) return { partitions: [], userData: null };
   const { reader, version } = open(ConsumerProtocolAssignment, bytes);
@@ -53,7 +56,7 @@ function encode(message: Message, body: unknown): Buffer {
   return writer.toBuffer();
 }
 
-/** Later versions only add at the end: they are read as the last that is known. */
+/** Later versions only append fields, so they are read as the latest known version. */
 function open(message: Message, bytes: Buffer): { reader: ByteReader; version: number } {
   const reader = new ByteReader(bytes);
   const version = reader.int16();

@@ -20,12 +20,12 @@ interface LeaderOptions {
   readonly clientRack: string;
 }
 
-/** What the leader of a classic group does for all: divides the partitions, and watches for others to divide. */
+/** The duties of a classic group's leader: computes the assignment and watches for partition changes. */
 export class GroupLeader {
   private readonly cluster: Cluster;
   private readonly options: LeaderOptions;
   private readonly subscription: Subscription;
-  /** What the assignment was made of; undefined while another member leads. */
+  /** The metadata that the assignment was based on; undefined if another member is the leader. */
   private snapshot: string | undefined;
 
   constructor(cluster: Cluster, options: LeaderOptions, subscription: Subscription) {
@@ -34,14 +34,14 @@ export class GroupLeader {
     this.subscription = subscription;
   }
 
-  /** Another member leads. */
+  /** Called when another member is the leader. */
   follow(): EncodedAssignments {
     this.snapshot = undefined;
     this.subscription.groupTopics = new Set();
     return [];
   }
 
-  /** Divides the partitions by the assignor that all members have, and gives each member's share. */
+  /** Runs the group's assignor and returns each member's encoded assignment. */
   async assign(joined: Joined, custom?: CustomAssignment): Promise<EncodedAssignments> {
     if (custom !== undefined) {
       await this.watch(new Set(joined.members.flatMap(({ metadata }) => custom.topicsOf(metadata))));
@@ -54,7 +54,7 @@ export class GroupLeader {
     const members = joined.members.map((member) => this.subscriptionOf(member));
     const wanted = new Set(members.flatMap(({ topics }) => topics));
     await this.watch(wanted);
-    // A static leader has come back, and everything stays as it is (KIP-814).
+    // A static leader has rejoined, and the assignment stays unchanged (KIP-814).
     if (joined.skipAssignment) return [];
     const topics = this.assignable(wanted);
     const shares = assignor.assign({ topics, members });
@@ -76,7 +76,10 @@ export class GroupLeader {
     this.snapshot = this.takeSnapshot();
   }
 
-  /** A partition must be given up before somebody else gets it (KIP-429): an assignor of the user's own may not know. */
+  /**
+   * Checks that no partition is reassigned before its owner has revoked it (KIP-429). A custom assignor may
+   * get this wrong.
+   */
   private checkCooperative(
     name: string,
     members: readonly MemberSubscription[],
@@ -100,7 +103,7 @@ export class GroupLeader {
     }
   }
 
-  /** Whether this member leads and the partitions are others than those that were divided. */
+  /** Whether this member is the leader and the partitions have changed since the assignment. */
   seesChange(): boolean {
     return this.snapshot !== undefined && this.snapshot !== this.takeSnapshot();
   }

@@ -4,56 +4,64 @@ import type { Subscription } from '../state/subscription.ts';
 import type { AssignmentLease } from './assignment-lease.ts';
 
 /**
- * Being a member of a group, whatever its protocol: the seam at which the consumer meets `ClassicMembership` and those of
- * later protocols.
+ * The protocol-independent interface between the consumer and its group membership.
  *
- * The consumer owns the partitions and hands out records; the membership knows which partitions it should own. It does
- * its network work (joining, heartbeats) in the background, and changes the assignment only in {@link turn}, which is
- * called while somebody waits for records: so no partition is taken away while one of its records is being dealt with.
- * Whatever needs such a turn is announced by {@link needsTurn} and `host.wake()`.
+ * The consumer owns the partitions and delivers records; the membership decides which partitions it should
+ * own. Joins and heartbeats run in the background. The assignment changes only in {@link turn}, which is
+ * called while a read waits for records, so no partition is revoked while one of its records is being
+ * processed. {@link needsTurn} and `host.wake()` signal that a turn is needed.
  */
 export interface GroupMembership {
-  /** Whether something waits for a turn. Asked before every record: cheap. */
+  /** Whether {@link turn} has work to do. Checked before every record, so it must be cheap. */
   readonly needsTurn: boolean;
   /**
-   * Somebody waits for records: does what is due, calling the host to change the assignment. Does not wait for the
-   * network longer than those calls do. Rejects with what ends the membership, or with what a listener has thrown.
+   * Applies pending assignment changes through the host, and waits only for those calls. Rejects with a fatal
+   * membership error or a listener's error.
    */
   turn(): Promise<void>;
-  /** Somebody has just asked for records: the user is alive (`max.poll.interval.ms`). Called for every record: cheap. */
+  /** Resets the `max.poll.interval.ms` timer. Called for every record, so it must be cheap. */
   polled(): void;
-  /** The wanted topics have changed, or what is known of them. */
+  /** Called when the subscribed topics or their metadata have changed. */
   subscriptionChanged(): void;
-  /** Joins anew with the next turn, so that partitions are divided again. */
+  /** Rejoins in the next turn, which triggers a rebalance. */
   enforceRebalance(reason: string): void;
   readonly tenure: AssignmentLease;
-  /** Who commits offsets. */
+  /** The current member id and generation. */
   readonly identity: GroupMetadata;
   /**
-   * Whom to commit offsets as, once that is certain: not in the middle of joining. Rejects when this is no member any more.
-   * `identity` may say the next moment that it is none, and as nobody one may commit to every group that is empty.
+   * Resolves to the identity to commit with, after any join in progress. Rejects if the consumer is no longer
+   * a member. Do not commit with `identity`: it may be anonymous, and any empty group accepts anonymous
+   * commits.
    */
   settled(): Promise<GroupMetadata>;
-  /** A commit was refused with this error code, for the identity that it had. */
+  /** Reports that a commit made with `identity` failed with this error code. */
   commitRefused(errorCode: number, identity: GroupMetadata): void;
-  /** Is no member from now on, and says so as it is wanted. Never rejects for what the network does. */
+  /**
+   * Ends the membership, and notifies the coordinator if the policy requires it. Never rejects for network
+   * errors.
+   */
   leave(reason: string, policy: LeavePolicy): Promise<void>;
 }
 
-/** Whether the coordinator is told of a leave: `if-dynamic` lets a static member come back to its place (KIP-1092). */
+/**
+ * When to send a leave request. With `if-dynamic` a static member keeps its place in the group (KIP-1092).
+ */
 export type LeavePolicy = 'if-dynamic' | 'always' | 'never';
 
-/** What a membership tells the consumer, changes of the assignment within {@link GroupMembership.turn} only. */
+/**
+ * The consumer's callbacks for a membership. Assignment changes are made only within {@link
+ * GroupMembership.turn}.
+ */
 export interface MembershipHost {
   readonly subscription: Subscription;
-  /** These are all partitions now; the listener is told of those that are new. */
+  /** Sets the complete assignment, and calls the listener with the new partitions. */
   assign(partitions: readonly TopicPartition[]): Promise<void>;
-  /** These go away: commits their offsets where that is automatic, tells the listener, then drops them. */
+  /** Auto-commits these partitions, calls the listener, then drops them. */
   revoke(partitions: readonly TopicPartition[]): Promise<void>;
-  /** These have gone already: tells the listener and drops them, committing nothing. */
+  /** Drops partitions that are already lost and calls the listener, without committing. */
   lose(partitions: readonly TopicPartition[]): Promise<void>;
-  /** Whether somebody waits for records now. */
+  /** Whether a read is waiting for records. */
   readonly isWaiting: boolean;
-  /** A turn is needed. */
+  /** Requests a turn. */
   wake(): void;
 }

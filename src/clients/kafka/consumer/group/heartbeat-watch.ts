@@ -2,11 +2,14 @@ import type { Timer } from '../../../../env/timers.ts';
 import type { ConsumerContext } from '../state/consumer-ports.ts';
 import type { HeartbeatListener } from '../state/heartbeat-listener.ts';
 
-/** Two in a row are missing then, and the third is late. */
+/** After three intervals, two heartbeats are missing and the third is late. */
 const HEARTBEATS_TO_A_STALL = 3;
 const MAX_TIMER_MS = 0x7fff_ffff;
 
-/** Tells a listener when the heartbeats of one membership stall and resume, from the first answer on. */
+/**
+ * Notifies a listener when a membership's heartbeats stall and resume. Starts with the first accepted
+ * heartbeat.
+ */
 export class HeartbeatWatch {
   private readonly context: ConsumerContext;
   private readonly groupId: string;

@@ -14,13 +14,13 @@ export interface ModernMemberOptions {
   readonly memberId: string;
   readonly groupInstanceId: string | null;
   readonly rack: string | null;
-  /** How long giving up partitions may take. */
+  /** Maximum time for revoking partitions. */
   readonly rebalanceTimeoutMs: number;
-  /** How the coordinator divides the partitions; null leaves it to it. */
+  /** The server-side assignor; null lets the coordinator choose. */
   readonly serverAssignor: string | null;
 }
 
-/** What the member wants to read: topics, and what a pattern of the broker's (RE2J) matches. */
+/** The subscription: topic names and a server-side (RE2J) pattern. */
 export interface Wanted {
   readonly topics: readonly string[];
   readonly pattern: string | null;
@@ -28,12 +28,15 @@ export interface Wanted {
 
 const JOIN_EPOCH = 0;
 const LEAVE_EPOCH = -1;
-/** A static member that means to come back: nobody gets its partitions until its session runs out. */
+/** A static member leaves temporarily: its partitions stay reserved until its session expires. */
 const LEAVE_FOR_NOW_EPOCH = -2;
 
 type State = 'joining' | 'stable' | 'reconciling' | 'acknowledging' | 'lost' | 'failed' | 'left';
 
-/** Fields that the coordinator keeps: they are said when they have changed. Undefined: not said yet. */
+/**
+ * The fields last sent to the coordinator, which are resent only when they change. Undefined means not sent
+ * yet.
+ */
 interface SentFields {
   wanted?: Wanted;
   current?: AssignedPartitions;
@@ -41,20 +44,19 @@ interface SentFields {
 }
 
 /**
- * A member of a group of the new protocol (KIP-848, `AbstractMembershipManager` of 4.3): the coordinator says in answers
- * to heartbeats which partitions it is to have, and with each epoch goes on from what members say they have.
+ * The state machine of a KIP-848 group member (`AbstractMembershipManager` in 4.3). Heartbeat responses carry
+ * the target assignment, and heartbeat requests acknowledge the partitions owned.
  *
- *     joining       --accepted--> stable; with partitions --> reconciling
- *     stable, acknowledging --accepted with other partitions--> reconciling
- *     reconciling   --reconciled: some given up, then others taken--> acknowledging
- *     acknowledging --heartbeat says so--> stable, or reconciling where the target has changed meanwhile
- *     all of these  --fenced, expire--> lost --dropped--> joining, with epoch 0
- *     all           --failed--> failed
- *     all           --leave--> left
+ *   joining --accepted--> stable, or reconciling if it has partitions
+ *   stable, acknowledging --new target--> reconciling
+ *   reconciling --revoked, then assigned--> acknowledging
+ *   acknowledging --heartbeat sent--> stable, or reconciling if the target has changed
+ *   all of these --fenced, expire--> lost --dropped--> joining, with epoch 0
+ *   any --failed--> failed;  any --leave--> left
  */
 export class ModernMember implements HeartbeatMember<ModernHeartbeat, ModernHeartbeatResponse> {
   failure: KafkaError | undefined;
-  /** An error that the user has not been told of. */
+  /** An error that has not been reported to the application yet. */
   trouble: KafkaError | undefined;
   private readonly options: ModernMemberOptions;
   private state: State = 'joining';
@@ -64,7 +66,7 @@ export class ModernMember implements HeartbeatMember<ModernHeartbeat, ModernHear
   /** Undefined before the first reconciliation since it joined. */
   private current: AssignedPartitions | undefined;
   private told: SentFields = {};
-  /** The coordinator may have one still, whichever heartbeats were lost. */
+  /** Once a pattern was sent the coordinator may still have it, because heartbeats can be lost. */
   private hasSentPattern = false;
 
   constructor(options: ModernMemberOptions, wanted: Wanted) {
@@ -89,7 +91,7 @@ export class ModernMember implements HeartbeatMember<ModernHeartbeat, ModernHear
     return this.state === 'lost';
   }
 
-  /** What it is to have, while that is something else than what it has. */
+  /** The target assignment, while it differs from the current one. */
   get toReconcile(): AssignedPartitions | undefined {
     return this.state === 'reconciling' ? this.target : undefined;
   }
@@ -140,7 +142,7 @@ export class ModernMember implements HeartbeatMember<ModernHeartbeat, ModernHear
 
   accepted(response: ModernHeartbeatResponse): void {
     const { memberEpoch } = response;
-    // An answer to what was said before it left, or lost its place.
+    // Ignore the response to a heartbeat sent before the member left or was fenced.
     if (!this.isMember || memberEpoch < 0) return;
     this.memberEpoch = memberEpoch;
     if (this.state === 'joining') this.state = 'stable';
@@ -152,16 +154,16 @@ export class ModernMember implements HeartbeatMember<ModernHeartbeat, ModernHear
     if (!this.isReconciled) this.state = 'reconciling';
   }
 
-  /** Has given up and taken what `toReconcile` said, or the part of it whose names are known. */
+  /** Records that the target, or the part with known topic names, has been applied. */
   reconciled(partitions: AssignedPartitions): void {
     if (this.state !== 'reconciling') return;
     this.current = partitions;
-    // Said again even where it is the same: the coordinator waits for it.
+    // Resend the owned partitions even if unchanged: the coordinator waits for the acknowledgement.
     delete this.told.current;
     this.state = 'acknowledging';
   }
 
-  /** Has dropped what it had, having lost its place; joins anew. */
+  /** Rejoins after the lost partitions have been dropped. */
   dropped(): void {
     if (this.state !== 'lost') return;
     this.state = 'joining';
@@ -191,10 +193,13 @@ export class ModernMember implements HeartbeatMember<ModernHeartbeat, ModernHear
     return body;
   }
 
-  /** It comes back by `dropped`. */
+  /** Nothing to do: this member rejoins through `dropped`. */
   polled(): void {}
 
-  /** Static members say that they come back, unless `always`. Undefined when there is nobody to tell. */
+  /**
+   * Returns the leave request, or undefined for a non-member. A static member leaves only temporarily, unless
+   * `always` is set.
+   */
   leave(always: boolean): ModernHeartbeat | undefined {
     const isStatic = this.options.groupInstanceId !== null && !always;
     const body = this.isMember ? this.leaveRequest(isStatic ? LEAVE_FOR_NOW_EPOCH : LEAVE_EPOCH) : undefined;
@@ -223,7 +228,7 @@ export class ModernMember implements HeartbeatMember<ModernHeartbeat, ModernHear
     return this.current !== undefined && same(this.current, this.target);
   }
 
-  /** An empty pattern takes back one that was said. */
+  /** An empty pattern clears one that was sent earlier. */
   private wantedFields(): Partial<ModernHeartbeat> {
     const { topics, pattern } = this.wanted;
     const isGone = pattern === null && this.hasSentPattern;
@@ -247,7 +252,7 @@ export class ModernMember implements HeartbeatMember<ModernHeartbeat, ModernHear
   }
 }
 
-/** Undefined where it is as it was said before. */
+/** Returns undefined if the assignment is unchanged. */
 export function assignmentOf({ assignment }: ModernHeartbeatResponse): AssignedPartitions | undefined {
   if (assignment === null) return undefined;
   return new Map(

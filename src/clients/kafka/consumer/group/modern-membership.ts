@@ -40,16 +40,18 @@ export interface ModernMembershipOptions {
 
 const HEARTBEAT = { request: ConsumerGroupHeartbeatRequest, response: ConsumerGroupHeartbeatResponse };
 const VERSIONS = ConsumerGroupHeartbeatRequest.versions;
-/** Patterns of the broker's came with Kafka 4.0. */
+/** Server-side patterns need Kafka 4.0. */
 const FIRST_WITH_PATTERNS = 1;
 const SETTLE_MS = 0x7fff_ffff;
-/** Members are not told how long their session is: by the brokers' defaults at least 45 s, which are nine heartbeats. */
+/**
+ * The session timeout is not reported to members. By broker defaults it is at least 45 s, or nine heartbeats.
+ */
 const MIN_SESSION_MS = 45_000;
 const HEARTBEATS_IN_A_SESSION = 9;
 
 /**
- * Being a member of a group of the new protocol (KIP-848): {@link ModernMember} with its heartbeats, its reconciliations
- * done in turns. Topics are assigned by their ids; what has no name here yet is taken once metadata tells it.
+ * Membership in a KIP-848 group: runs {@link ModernMember} with its heartbeats, and reconciles assignments in
+ * turns. Topics are assigned by id; one with an unknown name is applied once metadata resolves it.
  */
 export class ModernMembership implements GroupMembership {
   readonly tenure: AssignmentLease;
@@ -60,10 +62,10 @@ export class ModernMembership implements GroupMembership {
   private readonly member: ModernMember;
   private readonly heartbeats: Heartbeats<ModernHeartbeat, ModernHeartbeatResponse>;
   private readonly bell: Bell;
-  /** By topic id: of all that is or was assigned, whatever becomes of the topic. */
+  /** Topic names by id for all current and past assignments, kept even if a topic is deleted. */
   private readonly names = new Map<string, string>();
   private sentTopics = '';
-  /** All that can be done has been done until metadata tells more names. */
+  /** Reconciliation is blocked until metadata resolves more topic ids. */
   private isWaitingForNames = false;
   private isLookingUpNames = false;
   /** Metadata requests since all names were last known. */
@@ -150,7 +152,7 @@ export class ModernMembership implements GroupMembership {
     this.heartbeats.wake();
   }
 
-  /** The coordinator divides partitions when it sees fit. */
+  /** Not supported: with this protocol only the coordinator starts a rebalance. */
   enforceRebalance(reason: string): void {
     this.cluster.env.log.warn(
       `a member of a group of the new protocol cannot ask for a rebalance: ${reason}`,
@@ -168,7 +170,7 @@ export class ModernMembership implements GroupMembership {
     );
   }
 
-  /** The next heartbeat tells what it was. */
+  /** Only an unknown member id is handled here; the next heartbeat reveals any other cause. */
   commitRefused(errorCode: number, identity: GroupMetadata): void {
     if (errorCode !== ErrorCode.UNKNOWN_MEMBER_ID || identity.generationId !== this.member.epoch) return;
     this.member.fenced();
@@ -183,7 +185,7 @@ export class ModernMembership implements GroupMembership {
     try {
       await this.ask(body);
     } catch (error) {
-      // The coordinator notices by itself when it cannot be told.
+      // The coordinator removes the member anyway when its session times out.
       this.cluster.env.log.info(`could not say that group ${this.options.groupId} is left: ${String(error)}`);
     }
   }
@@ -200,14 +202,14 @@ export class ModernMembership implements GroupMembership {
     if (this.needsTurn) this.host.wake();
   }
 
-  /** Others may have the partitions already. */
+  /** Drops all partitions without committing, because other members may already own them. */
   private async drop(): Promise<void> {
     await this.host.lose([...this.host.subscription.partitions]);
     this.member.dropped();
     this.heartbeats.wake();
   }
 
-  /** Gives up first, then takes, then says so (`AbstractMembershipManager.maybeReconcile`). */
+  /** Revokes, assigns and acknowledges partitions (`AbstractMembershipManager.maybeReconcile`). */
   private async reconcile(): Promise<void> {
     const { member, host } = this;
     const target = member.toReconcile ?? new Map<string, readonly number[]>();
@@ -260,7 +262,7 @@ export class ModernMembership implements GroupMembership {
     });
   }
 
-  /** A pattern of the broker's brings topics that nobody here has heard of. */
+  /** Looks up unknown topic ids. A server-side pattern can assign topics that this client has never seen. */
   private async lookUpNames(): Promise<void> {
     if (this.isLookingUpNames) return;
     this.isLookingUpNames = true;
@@ -283,7 +285,7 @@ export class ModernMembership implements GroupMembership {
 
   private async beat(body: ModernHeartbeat): Promise<ModernHeartbeatResponse> {
     const sentMs = this.cluster.env.clock.monotonicMs();
-    // It says goodbye, for want of polls.
+    // This heartbeat leaves the group after a poll timeout.
     if (!this.member.isMember) this.changed();
     const { owned, toReconcile } = this.member;
     const response = await this.ask(body);
@@ -292,14 +294,14 @@ export class ModernMembership implements GroupMembership {
       const usualMs = Math.min(MIN_SESSION_MS, HEARTBEATS_IN_A_SESSION * heartbeatIntervalMs);
       const sessionMs = Math.max(usualMs, 2 * heartbeatIntervalMs);
       const target = assignmentOf(response) ?? toReconcile ?? owned;
-      // Who does not say in time that it has given partitions up loses all of them, however often it beats.
+      // A member that does not acknowledge a revocation in time loses all partitions, despite its heartbeats.
       if (takesAway(target, owned)) this.tenure.prolong(sentMs, sessionMs, heartbeatIntervalMs);
       else this.tenure.confirm(sentMs, sessionMs, heartbeatIntervalMs);
     }
     return response;
   }
 
-  /** Rejects with UNSUPPORTED and the remedy where the brokers do not serve it, or have it switched off. */
+  /** Rejects with UNSUPPORTED and a remedy if the brokers lack this protocol or have disabled it. */
   private async ask(body: ModernHeartbeat): Promise<ModernHeartbeatResponse> {
     const { groupId } = this.options;
     const min = body.subscribedTopicRegex == null ? VERSIONS.min : FIRST_WITH_PATTERNS;

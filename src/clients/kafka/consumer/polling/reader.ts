@@ -14,11 +14,11 @@ interface ReaderDependencies {
 interface ReadOptions {
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal;
-  /** What was handed out before is not dealt with yet. */
+  /** Do not mark the previously returned records as processed. */
   readonly keep?: boolean;
 }
 
-/** After so many records in one go, sockets and timers get their turn. */
+/** After this many records without waiting, yield to the event loop. */
 const RECORDS_PER_TURN = 1000;
 
 /** Errors that concern one topic or partition, and recur with every retry until somebody removes the cause. */
@@ -31,9 +31,9 @@ const RECURRING: ReadonlySet<string> = new Set<KafkaError['code']>([
 /** For so long after such an error was thrown, records of other partitions take precedence over its repetitions. */
 const RECORDS_FIRST_MS = 30_000;
 
-/** Waits for records on behalf of one caller at a time, who hears of failures; the membership has its turns meanwhile. */
+/** Serves one read at a time: waits for records, reports errors and gives the membership its turns. */
 export class Reader {
-  /** While the membership changes the assignment, nothing is handed out. */
+  /** The membership turn in progress. No records are returned during it. */
   turning: Promise<void> | undefined;
   private readonly parts: ReaderDependencies;
   private failure: { readonly error: unknown } | undefined;
@@ -49,12 +49,12 @@ export class Reader {
     this.parts = parts;
   }
 
-  /** Of which nobody has heard yet. */
+  /** The error that has not been reported to a read yet. */
   get error(): unknown {
     return this.failure?.error;
   }
 
-  /** Whether records may be handed out without looking at anything else first. Called for every record. */
+  /** Whether the next record can be returned without further checks. Called for every record. */
   canReadImmediately(signal: AbortSignal | undefined): boolean {
     const member = this.parts.group?.member;
     member?.polled();
@@ -81,7 +81,7 @@ export class Reader {
     }
   }
 
-  /** What `take` gives, once it gives something; undefined when the time is up or the consumer closed. */
+  /** Waits until `take` returns a value. Resolves to undefined on timeout or close. */
   async read<T>(take: () => T | undefined, options: ReadOptions): Promise<T | undefined> {
     this.check();
     const { context, source, group, sleepers } = this.parts;
@@ -130,7 +130,7 @@ export class Reader {
     this.parts.sleepers.wake();
   }
 
-  /** Once for each failure. */
+  /** Throws the pending error, once. */
   throwFailure(): void {
     if (this.failure === undefined && this.repeated === undefined) return;
     const error = this.failure === undefined ? this.repeated : this.failure.error;
@@ -145,7 +145,7 @@ export class Reader {
     this.isClosed = true;
   }
 
-  /** Lets the membership do what it needs a turn for. Returns whether it is at that. */
+  /** Starts a membership turn if one is needed. Returns whether a turn or a leave is in progress. */
   private takeTurn(): boolean {
     const { group } = this.parts;
     group?.member?.polled();

@@ -8,7 +8,7 @@ import type { AssignedPartition, FetchedChunk } from '../state/assigned-partitio
 import type { ConsumerContext } from '../state/consumer-ports.ts';
 import type { ConsumerBatch, ConsumerRecord } from '../state/consumer-record.ts';
 
-/** The chunk that is being handed out. */
+/** The chunk whose records are being returned. */
 interface OpenChunk<K, V> {
   readonly partition: AssignedPartition;
   readonly chunk: FetchedChunk;
@@ -16,20 +16,22 @@ interface OpenChunk<K, V> {
   readonly jumps: number;
 }
 
-/** Hands out what the fetcher has, and moves the positions with it. */
+/** Returns the fetcher's buffered records and advances the positions. */
 export class RecordSource<K, V> {
   private readonly context: ConsumerContext;
   private readonly fetcher: Fetcher;
   private readonly rules: RecordRules<K, V>;
   private readonly factories = new Map<string, RecordFactory<ConsumerRecord<K, V>>>();
   private current: OpenChunk<K, V> | undefined;
-  /** Partitions of which records were handed out that are not dealt with yet. */
+  /** Partitions with records that were returned but are not processed yet. */
   private readonly touched = new Set<AssignedPartition>();
   private lastTouched: AssignedPartition | undefined;
   private isUnfinished = false;
   private hasLoggedRedelivery = false;
   private keepsBytes = false;
-  /** By what is left of their chunks: a partition is held often, and in the middle of batches. */
+  /**
+   * Suspended decoders, keyed by the rest of their chunk. Partitions are often held in the middle of a batch.
+   */
   private readonly parked = new WeakMap<FetchedChunk, OpenChunk<K, V>>();
 
   constructor(context: ConsumerContext, fetcher: Fetcher, rules: RecordRules<K, V>) {
@@ -38,7 +40,7 @@ export class RecordSource<K, V> {
     this.rules = rules;
   }
 
-  /** Says of which parts `originalBytes` is to know, for the records that {@link next} gives from now on. */
+  /** Selects the raw parts that `originalBytes` can return for records from later {@link next} calls. */
   keepBytesOf(parts: 'nothing' | 'keys' | 'all'): void {
     const { keyDeserializer, valueDeserializer } = this.rules as RecordRules<unknown, unknown>;
     this.keepsBytes =
@@ -46,19 +48,19 @@ export class RecordSource<K, V> {
       (parts === 'all' && valueDeserializer !== bytesSerde);
   }
 
-  /** What was handed out has been dealt with: others are asked for. */
+  /** Marks the returned records as processed, because more are requested. */
   consume(): void {
     this.goBack();
     for (const partition of this.touched) partition.consume();
     this.forgetTouched();
   }
 
-  /** Whoever read has left without asking for more: what was handed out last may have failed. */
+  /** Notes that a loop exited early, so processing of the last records may have failed. */
   breakOff(): void {
     this.isUnfinished = true;
   }
 
-  /** Hands out again what the last reader has not finished, unless it was committed since. */
+  /** Rewinds to the records that the last loop did not finish, unless they were committed since. */
   goBack(): void {
     if (!this.isUnfinished) return;
     this.isUnfinished = false;
@@ -71,7 +73,7 @@ export class RecordSource<K, V> {
     this.forgetTouched();
   }
 
-  /** The next record; undefined when nothing is there. Throws what does not decode, again with every call. */
+  /** Returns the next buffered record, if any. A decoding error is thrown again by every call. */
   next(): ConsumerRecord<K, V> | undefined {
     for (;;) {
       const open = this.current ?? this.open();
@@ -88,7 +90,7 @@ export class RecordSource<K, V> {
     }
   }
 
-  /** All records that were fetched together and wait. */
+  /** Returns the buffered records of one partition that were fetched together. */
   nextBatch(): ConsumerBatch<K, V> | undefined {
     for (;;) {
       const open = this.current ?? this.open();
@@ -101,7 +103,7 @@ export class RecordSource<K, V> {
         if (!isWaiting(open)) this.close(open);
         else if (records.length === 0) return undefined;
       } catch (error) {
-        // What stands before it goes first; it is met again.
+        // Return the earlier records first; the next call hits the error again.
         if (records.length === 0) throw error;
       }
       const [first] = records;
@@ -133,7 +135,7 @@ export class RecordSource<K, V> {
     }
   }
 
-  /** Who leaves loops to take a few records may wonder. */
+  /** Explains the redelivery, which can surprise a user who exits a loop after a few records. */
   private logRedeliveryOnce({ topic, partition, consumed }: AssignedPartition): void {
     if (this.hasLoggedRedelivery) return;
     this.hasLoggedRedelivery = true;
@@ -181,7 +183,7 @@ export class RecordSource<K, V> {
     return maker;
   }
 
-  /** Whether the chunk is not to be handed out, at least not now. */
+  /** Closes or suspends the chunk if it must not be delivered now, and returns true in that case. */
   private isOutdated(open: OpenChunk<K, V>): boolean {
     const { partition, chunk, decoder, jumps } = open;
     const isGone = partition.gone || partition.jumps !== jumps;
@@ -197,14 +199,14 @@ export class RecordSource<K, V> {
 
   private close({ partition, chunk, decoder }: OpenChunk<K, V>): void {
     this.current = undefined;
-    // Nothing may have stood at the end but what is passed over.
+    // The chunk may end with skipped records, so advance to its end.
     partition.position = Math.max(partition.position, decoder.nextOffset, chunk.endOffset);
     this.fetcher.release(partition, chunk);
     this.context.drive();
   }
 }
 
-/** Whether the chunk has more, with which a deserializer is not done yet. */
+/** Whether the chunk has more records that are still being deserialized. */
 function isWaiting<K, V>({ decoder }: OpenChunk<K, V>): boolean {
   return decoder instanceof AsyncDecoder && decoder.isWaiting;
 }

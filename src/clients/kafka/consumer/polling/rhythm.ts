@@ -3,9 +3,9 @@ import type { Timer } from '../../../../env/timers.ts';
 
 const MAX_SLEEP_MS = 0x7fff_ffff;
 
-/** Those who wait for something to change, on the way of every record: cheaper than a `Bell`. */
+/** A condition variable for the per-record path, where it is cheaper than a `Bell`. */
 export class Sleepers {
-  /** Hears of every {@link wake}. */
+  /** Called on every {@link wake}. */
   onWake: (() => void) | undefined;
   private readonly env: Env;
   private readonly all = new Set<() => void>();
@@ -33,7 +33,7 @@ export class Sleepers {
         reject(signal?.reason);
         done();
       };
-      // The process stays for who sleeps, however long: for the timer, not for what it sleeps for.
+      // This timer keeps the process alive during a wait, because background fetches do not.
       const timer = timers.after(Math.min(MAX_SLEEP_MS, Math.max(0, Math.ceil(leftMs))), done);
       signal?.addEventListener('abort', onAbort, { once: true });
       this.all.add(done);
@@ -46,7 +46,7 @@ export class Sleepers {
   }
 }
 
-/** Has work looked for soon, once for all who want it. */
+/** Schedules a callback that starts pending work. Concurrent requests are coalesced. */
 export class Driver {
   private readonly env: Env;
   private readonly look: () => void;
@@ -55,13 +55,13 @@ export class Driver {
   private timer: Timer | undefined;
   private atMs = Number.POSITIVE_INFINITY;
 
-  /** `look` does what is to be done, and asks for another look where it is too early. */
+  /** `look` starts the work that is due, and schedules another call for work that is not due yet. */
   constructor(env: Env, look: () => void) {
     this.env = env;
     this.look = look;
   }
 
-  /** At the end of what runs now. */
+  /** Schedules the callback in a microtask. */
   drive(): void {
     if (this.isDue) return;
     this.isDue = true;

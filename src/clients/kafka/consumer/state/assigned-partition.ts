@@ -1,41 +1,41 @@
 import type { TopicPartition } from '../../cluster/cluster-metadata.ts';
 import type { OffsetReset } from './consumer-options.ts';
 
-/** Data of one partition out of one fetch answer, waiting to be handed out. */
+/** One partition's data from one fetch response, buffered for delivery. */
 export interface FetchedChunk {
-  /** The position that it was asked for; it is of no use at another one. */
+  /** The offset that was fetched. The chunk is valid only at this position. */
   readonly fromOffset: number;
-  /** Behind its last whole batch. */
+  /** The offset after its last complete batch. */
   readonly endOffset: number;
-  /** Of its last batch. */
+  /** The leader epoch of its last batch. */
   readonly leaderEpoch: number;
   readonly bytes: Buffer;
   readonly abortedTransactions: readonly { producerId: bigint; firstOffset: number }[] | null;
 }
 
 /**
- * Where a partition stands:
+ * The state of a partition's position:
  *
- *     unknown --a committed offset--> fetching
- *     unknown, fetching --no offset, seekToBeginning and the like--> resetting --ListOffsets--> fetching
- *     unknown, resetting, fetching --seek--> fetching
- *     fetching --a transaction with its offset ends nobody knows how--> unknown
- *     fetching --its leader has another epoch--> validating --OffsetForLeaderEpoch--> fetching, resetting
+ *   unknown --committed offset found--> fetching
+ *   unknown, fetching --no offset, seekToBeginning, seekToEnd--> resetting --ListOffsets--> fetching
+ *   unknown, resetting, fetching --seek--> fetching
+ *   fetching --a transaction with its offset has an unknown outcome--> unknown
+ *   fetching --new leader epoch--> validating --OffsetForLeaderEpoch--> fetching, resetting
  */
 export type PartitionPhase = 'unknown' | 'resetting' | 'validating' | 'fetching';
 
-/** What to reset a position to; a `timestamp` as ListOffsets takes it. */
+/** The target of a position reset. */
 export type ResetTarget = Exclude<OffsetReset, 'none'>;
 
 /**
- * One partition that the consumer reads. Three offsets run ahead of each other: `consumed` (of the records that have
- * been dealt with: the next was asked for), `position` (of the next record to hand out) and `fetchOffset` (of the next
- * to ask the broker for, while `chunks` wait between).
+ * The state of an assigned partition. It has three offsets, in ascending order: `consumed` (after the
+ * processed records), `position` (the next record to return) and `fetchOffset` (the next record to fetch).
+ * `chunks` buffers the records between the last two.
  */
 export class AssignedPartition implements TopicPartition {
   readonly topic: string;
   readonly partition: number;
-  /** Of the topic that the offsets belong to, once a broker has told it: one made anew under the name has another. */
+  /** The id of the topic that the offsets belong to, once known. A recreated topic has a different id. */
   topicId: string | undefined;
   phase: PartitionPhase = 'unknown';
   resetTo: ResetTarget | undefined;
@@ -44,43 +44,48 @@ export class AssignedPartition implements TopicPartition {
   positionEpoch = -1;
   consumed = -1;
   consumedEpoch = -1;
-  /** What the group has as committed, as far as this consumer knows; -1 for nothing. */
+  /** The group's committed offset as far as this consumer knows, or -1 if there is none. */
   committed = -1;
-  /** What was said with it. */
+  /** The metadata of the committed offset. */
   committedMetadata: string | null = '';
-  /** What a transaction of unknown outcome was to commit, until the group has been asked. */
+  /**
+   * The offset in a transaction with an unknown outcome. Cleared once the committed offset has been fetched.
+   */
   perhapsCommitted: number | undefined;
   fetchOffset = -1;
   fetchEpoch = -1;
-  /** Of the leader for which the position is known to be right; -1 before any. */
+  /** The leader epoch for which the position has been validated; initially -1. */
   leaderEpoch = -1;
-  /** -1 until a fetch tells. */
+  /** -1 until a fetch response reports it. */
   highWatermark = -1;
   lastStableOffset = -1;
   logStartOffset = -1;
   readonly chunks: FetchedChunk[] = [];
   bufferedBytes = 0;
-  /** Of all chunks that have been handed out. */
+  /** The total size of all delivered chunks. */
   handedBytes = 0;
   paused = false;
-  /** Handlers have enough of it at hand: it is fetched ahead, but not handed out. */
+  /** Set while the handlers' backlog is full: the partition is prefetched but not delivered. */
   isHeld = false;
-  /** When a chunk last came, and since when one is needed of which no broker says anything. On the monotonic clock. */
+  /**
+   * When the last chunk arrived, and since when data has been needed without a broker response. On the
+   * monotonic clock.
+   */
   fetchedAtMs = 0;
   wantedSinceMs: number | undefined;
-  /** Whether it stands in the row of those that have something to hand out. */
+  /** Whether the partition is in the fetcher's delivery queue. */
   inLine = false;
-  /** The replica to read from, which the leader has named, and until when (KIP-392). */
+  /** The read replica that the leader has named, and when that choice expires (KIP-392). */
   preferredReplica: { readonly nodeId: number; readonly untilMs: number } | undefined;
-  /** Not asked for before, after a failure. On the monotonic clock. */
+  /** The end of the backoff after a failure, on the monotonic clock. */
   notBeforeMs = 0;
   /** Failed requests since the last successful fetch. */
   failures = 0;
-  /** The broker has nothing at `fetchOffset`: the position is reset once what waits has been handed out. */
+  /** `fetchOffset` is out of range. The position is reset after the buffered records have been delivered. */
   outOfRange = false;
-  /** Grows whenever the position jumps: what was asked for before is of no use then. */
+  /** Incremented whenever buffered data is discarded, which invalidates requests in flight. */
   jumps = 0;
-  /** Grows when it is the user who makes it jump. */
+  /** Incremented by each seek of the application. */
   seeks = 0;
   /** The application has chosen the position, and no transform has committed it yet. */
   isSought = false;
@@ -97,7 +102,7 @@ export class AssignedPartition implements TopicPartition {
     this.partition = partition;
   }
 
-  /** Moves the position; what waits or is under way falls away. */
+  /** Moves the position, and discards buffered data and fetches in flight. */
   jump(offset: number, epoch = -1): void {
     this.phase = 'fetching';
     this.resetTo = undefined;
@@ -109,21 +114,24 @@ export class AssignedPartition implements TopicPartition {
     this.forgetFetched();
   }
 
-  /** Reading goes on at `offset` if the group turns out to have that committed, and else at the position. */
+  /**
+   * Looks up the committed offset. Reading continues at `offset` if that was committed, and otherwise at the
+   * position.
+   */
   doubt(offset: number): void {
     this.phase = 'unknown';
     this.perhapsCommitted = offset;
     this.forgetFetched();
   }
 
-  /** The position is to be looked up. */
+  /** Starts a position reset. */
   reset(to: ResetTarget): void {
     this.phase = 'resetting';
     this.resetTo = to;
     this.forgetFetched();
   }
 
-  /** What was fetched and not handed out falls away; the next fetch asks for the position. */
+  /** Discards buffered data. The next fetch starts at the position. */
   forgetFetched(): void {
     this.jumps++;
     this.fetchOffset = this.position;
@@ -133,14 +141,17 @@ export class AssignedPartition implements TopicPartition {
     this.outOfRange = false;
   }
 
-  /** The records that have been handed out count as dealt with. */
+  /** Marks all returned records as processed. */
   consume(): void {
     if (this.phase !== 'fetching' && this.phase !== 'validating') return;
     this.consumed = this.position;
     this.consumedEpoch = this.positionEpoch;
   }
 
-  /** The records before this offset count as dealt with, if they have been handed out and the position has not jumped. */
+  /**
+   * Marks the records before `offset` as processed. Ignored unless it lies between `consumed` and the
+   * position.
+   */
   consumeTo(offset: number, epoch: number): void {
     if (!this.hasPosition || offset > this.position || offset <= this.consumed) return;
     this.consumed = offset;

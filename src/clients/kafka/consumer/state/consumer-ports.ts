@@ -5,20 +5,20 @@ import type { ConsumerSettings, OffsetReset } from './consumer-options.ts';
 import type { ConsumerTraces } from './consumer-traces.ts';
 import type { Subscription } from './subscription.ts';
 
-/** What the parts of a consumer share, and how they tell it that something has happened. */
+/** The state and callbacks shared by the components of a consumer. */
 export interface ConsumerContext {
   readonly cluster: Cluster;
   readonly settings: ConsumerSettings<unknown, unknown>;
   readonly subscription: Subscription;
   readonly metrics: ClientMetrics;
   readonly traces: ConsumerTraces;
-  /** Looks soon for what is to be done; after `delayMs` when it is given. */
+  /** Schedules a check for pending work, after `delayMs` if given. */
   drive(delayMs?: number): void;
-  /** Something may be there for who waits for records. */
+  /** Wakes a read that is waiting for records. */
   wake(): void;
   /** The next read rejects with this error. `topic` is given when the error concerns only that topic. */
   fail(error: unknown, topic?: string): void;
-  /** What is known of the cluster is outdated. */
+  /** Requests a metadata refresh. */
   refreshMetadata(): void;
   /** @internal Replaces `autoOffsetReset`: kafkajs has a policy per topic. */
   resetPolicyOf?(topic: string): OffsetReset;

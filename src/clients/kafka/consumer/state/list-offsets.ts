@@ -11,24 +11,24 @@ import type { FoundOffset } from './consumer-offsets.ts';
 import type { IsolationLevel } from './consumer-options.ts';
 
 const API = { request: ListOffsetsRequest, response: ListOffsetsResponse };
-/** 1 brought the offset at a timestamp. */
+/** Version 1 added the lookup of a single offset by timestamp. */
 const FIRST_VERSION = 1;
-/** 2 brought isolation levels. */
+/** Version 2 added isolation levels. */
 const FIRST_WITH_ISOLATION = 2;
 
 export const LATEST_TIMESTAMP = -1;
 export const EARLIEST_TIMESTAMP = -2;
 
 export interface OffsetQuery extends TopicPartition {
-  /** Milliseconds since the epoch, or one of the special ones. */
+  /** Milliseconds since the epoch, `LATEST_TIMESTAMP` or `EARLIEST_TIMESTAMP`. */
   readonly timestamp: number | bigint;
 }
 
 type LookupOptions = Pick<RequestOptions, 'signal' | 'timeoutMs'>;
 
 /**
- * Asks the leaders of partitions for offsets, once. Partitions that have no leader now, or whose leader fails, get the
- * error instead; metadata is to be refreshed then.
+ * Sends one ListOffsets request to each leader. Partitions without a leader, or whose request fails, are
+ * returned as failed; the caller should then refresh the metadata.
  */
 export async function listOffsets(
   cluster: Cluster,
@@ -71,7 +71,10 @@ export async function listOffsets(
   return { found, failed };
 }
 
-/** As {@link listOffsets}, until all have been found. Rejects with the first error that does not pass. */
+/**
+ * Like {@link listOffsets}, but retries until all offsets are found. Rejects with the first non-retriable
+ * error.
+ */
 export async function findOffsets(
   cluster: Cluster,
   queries: readonly OffsetQuery[],

@@ -6,19 +6,19 @@ import { SubscriptionPattern } from './subscription-pattern.ts';
 export type SubscriptionKind = 'none' | 'topics' | 'pattern' | 'manual';
 
 /**
- * What the consumer wants to read, and what it reads: topics or a pattern whose partitions its group divides, or
- * partitions that it names itself.
+ * A consumer's subscription and current assignment. It subscribes to topics or a pattern through its group,
+ * or assigns partitions manually.
  *
- *     none --subscribe(topics)--> topics, --subscribe(pattern)--> pattern, --assign--> manual --unsubscribe--> none
+ *   none --subscribe(topics), subscribe(pattern), assign--> topics, pattern, manual --unsubscribe--> none
  */
 export class Subscription {
   kind: SubscriptionKind = 'none';
-  /** Wanted topics: those named, or those that the pattern matches so far. */
+  /** The subscribed topics: those named, or those that the pattern currently matches. */
   topics: ReadonlySet<string> = new Set();
   pattern: RegExp | undefined;
-  /** A pattern that the brokers match (RE2J), in groups of the new protocol. */
+  /** A server-side (RE2J) pattern, for the `consumer` group protocol. */
   brokerPattern: string | undefined;
-  /** What all members of the group want, while this one divides the partitions among them. */
+  /** The topics of all group members, while this member is the leader. */
   groupTopics: ReadonlySet<string> = new Set();
   /** By `topic-partition`. */
   private readonly assigned = new Map<string, AssignedPartition>();
@@ -36,7 +36,7 @@ export class Subscription {
     return this.kind === 'topics' || this.kind === 'pattern';
   }
 
-  /** Those topics of which metadata is needed. */
+  /** The topics whose metadata is needed. */
   get topicsToKnow(): ReadonlySet<string> {
     if (this.kind === 'manual') return new Set([...this.partitions].map(({ topic }) => topic));
     return new Set([...this.topics, ...this.groupTopics]);
@@ -60,7 +60,7 @@ export class Subscription {
     );
   }
 
-  /** As {@link get}, for the user to move its position. */
+  /** Like {@link get}, and records a seek by the application. */
   sought(wanted: TopicPartition): AssignedPartition {
     const partition = this.get(wanted);
     partition.seeks++;
@@ -85,7 +85,7 @@ export class Subscription {
     return true;
   }
 
-  /** Replaces the topics or the pattern that the group divides. */
+  /** Replaces the subscribed topics or pattern. */
   want(topics: ReadonlySet<string> | RegExp | SubscriptionPattern): void {
     const isPattern = topics instanceof RegExp || topics instanceof SubscriptionPattern;
     this.kind = isPattern ? 'pattern' : 'topics';
@@ -94,7 +94,7 @@ export class Subscription {
     this.brokerPattern = topics instanceof SubscriptionPattern ? topics.pattern : undefined;
   }
 
-  /** Nothing is read any more. */
+  /** Clears the subscription and the assignment. */
   clear(): void {
     this.setAssigned([]);
     this.kind = 'none';
@@ -104,7 +104,7 @@ export class Subscription {
     this.brokerPattern = undefined;
   }
 
-  /** Reads exactly these from now on; those that stay keep their positions. */
+  /** Replaces the assignment. Partitions that remain keep their positions. */
   setAssigned(partitions: readonly TopicPartition[]): void {
     const wanted = new Set(partitions.map(({ topic, partition }) => `${topic}-${partition}`));
     for (const [key, partition] of this.assigned) {
@@ -119,7 +119,7 @@ export class Subscription {
     }
   }
 
-  /** Takes from the metadata what the pattern matches. Returns whether that is something else than before. */
+  /** Updates the topics that match the pattern. Returns whether they have changed. */
   matchPattern(metadata: ClusterMetadata, excludeInternal: boolean): boolean {
     const { pattern } = this;
     if (pattern === undefined) return false;

@@ -2,62 +2,65 @@ import type { TopicPartition } from '../../../cluster/cluster-metadata.ts';
 import { KafkaError } from '../../../common/kafka-error.ts';
 
 /**
- * How members give partitions up. `eager`: all before each rebalance. `cooperative`: only those that go to others, and
- * only once it is known (KIP-429).
+ * How partitions are revoked. `eager`: all of them before each rebalance. `cooperative`: only those that
+ * move, once the new assignment is known (KIP-429).
  */
 export type RebalanceProtocol = 'eager' | 'cooperative';
 
-/** What one member of a classic group has told of itself. */
+/** The subscription that a member of a classic group sent when it joined. */
 export interface MemberSubscription {
   readonly memberId: string;
   readonly groupInstanceId: string | null;
   readonly topics: readonly string[];
-  /** What it owned when it joined; empty in eager groups. */
+  /** The partitions that the member owned when it joined; empty in eager groups. */
   readonly ownedPartitions: readonly TopicPartition[];
-  /** Of the group when it came to own them; -1 where it does not say. */
+  /** The generation in which the member got `ownedPartitions`, or -1 if unknown. */
   readonly generationId: number;
   readonly rackId: string | null;
-  /** The assignor's own. */
+  /** Assignor-specific data. */
   readonly userData: Buffer | null;
 }
 
 export interface AssignablePartition {
   readonly partition: number;
-  /** Of all its replicas, where they are known. */
+  /** The racks of the partition's replicas, if known. */
   readonly replicaRacks: readonly string[];
 }
 
-/** What is to be divided among whom. */
+/** The input of an assignor: the partitions and the members. */
 export interface GroupSubscription {
-  /** Those topics that exist, by name, partitions in order. */
+  /** The subscribed topics that exist, by name, with their partitions in order. */
   readonly topics: ReadonlyMap<string, readonly AssignablePartition[]>;
   readonly members: readonly MemberSubscription[];
 }
 
 export interface MemberAssignment {
   readonly partitions: readonly TopicPartition[];
-  /** The assignor's own. */
+  /** Assignor-specific data. */
   readonly userData: Buffer | null;
 }
 
 /**
- * Divides partitions among the members of a classic group, at the member that leads it. As
+ * Assigns partitions to the members of a classic group. Runs on the group leader. Corresponds to
  * `org.apache.kafka.clients.consumer.ConsumerPartitionAssignor`.
  */
 export interface Assignor {
-  /** All members of a group have one of the same name, or they are not let in. */
+  /** The protocol name. A member can join only if it shares an assignor name with all others. */
   readonly name: string;
-  /** Default: `eager` alone. The group is cooperative when all assignors of its members can be. */
+  /**
+   * The supported protocols. Default: only `eager`. A group is cooperative if all its members' assignors
+   * support that.
+   */
   readonly protocols?: readonly RebalanceProtocol[];
-  /** What goes into this member's subscription. */
+  /** Returns the user data for this member's subscription. */
   userData?(topics: ReadonlySet<string>): Buffer | null;
-  /** What each member gets, by its id. */
+  /** Returns the assignment of each member, by member id. */
   assign(group: GroupSubscription): ReadonlyMap<string, MemberAssignment>;
-  /** Told of what this member got. */
+  /** Called with this member's assignment. */
   onAssignment?(assignment: MemberAssignment, generationId: number): void;
 }
 
-/** The protocol that all of the assignors speak: `cooperative` if it can be. */
+/** The protocol that all assignors support, preferring `cooperative`. */
 export function protocolOf(assignors: readonly Assignor[]): RebalanceProtocol {
   const speaks = (protocol: RebalanceProtocol): boolean =>
     assignors.every(({ protocols = ['eager'] }) => protocols.includes(protocol));

@@ -9,9 +9,9 @@ export function partitionHash(topic: string, partition: number): number {
 }
 
 /**
- * A map that iterates in the order of Java's `HashMap`: Apache's sticky assignors hand partitions out in that order, and
- * the members of a group must come to the same result whoever leads it. (Trees, into which Java turns buckets of eight
- * and more, are left out.)
+ * A map with the iteration order of Java's `HashMap`. Apache's sticky assignors depend on that order, and the
+ * assignment must be the same whichever client leads the group. Java's treeification of large buckets (eight
+ * or more entries) is not reproduced.
  */
 export class JavaHashMap<V> {
   private readonly entries = new Map<string, { readonly hash: number; value: V }>();
@@ -50,7 +50,7 @@ export class JavaHashMap<V> {
     return this.entries.delete(key);
   }
 
-  /** By bucket, then in the order in which they came. */
+  /** Ordered by bucket, then by insertion. */
   keys(): string[] {
     const mask = this.capacity - 1;
     return [...this.entries]

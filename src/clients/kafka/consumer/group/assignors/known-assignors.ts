@@ -4,7 +4,7 @@ import { rangeAssignor } from './range.ts';
 import { roundRobinAssignor } from './round-robin.ts';
 import { cooperativeStickyAssignor, stickyAssignor } from './sticky.ts';
 
-/** Those that come with the client, as `partitionAssignors` names them. */
+/** The names of the built-in assignors, for `partitionAssignors`. */
 export type AssignorName = 'range' | 'roundrobin' | 'sticky' | 'cooperative-sticky';
 
 const FACTORIES: Readonly<Record<AssignorName, () => Assignor>> = {
@@ -14,7 +14,10 @@ const FACTORIES: Readonly<Record<AssignorName, () => Assignor>> = {
   'cooperative-sticky': cooperativeStickyAssignor,
 };
 
-/** The assignors of a member: its own, and those that it names. Throws a {@link KafkaError} of code INVALID_ARGUMENT. */
+/**
+ * Resolves assignor names and passes custom assignors through. Throws a {@link KafkaError} of code
+ * INVALID_ARGUMENT.
+ */
 export function assignorsOf(wanted: readonly (AssignorName | Assignor)[]): Assignor[] {
   if (wanted.length === 0) {
     throw new KafkaError('INVALID_ARGUMENT', 'partitionAssignors is empty: name at least one');

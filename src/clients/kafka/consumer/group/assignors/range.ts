@@ -4,9 +4,9 @@ import type { AssignablePartition, Assignor, MemberSubscription } from './assign
 import { compareMembers, comparePartitions, plainAssignments } from './members.ts';
 
 /**
- * Of each topic a range of partitions to each of its members, in the order of their ids, as `RangeAssignor`. Where
- * members tell racks, they get partitions that have a replica there as far as balance allows (KIP-881), the same
- * numbers of topics that have equal counts and members.
+ * Gives each subscriber a contiguous range of each topic's partitions, in member order, like `RangeAssignor`.
+ * With racks, members get partitions that have a replica in their rack as far as balance allows (KIP-881),
+ * and co-partitioned topics stay aligned.
  */
 export const rangeAssignor: Assignor = {
   name: 'range',
@@ -26,11 +26,11 @@ export const rangeAssignor: Assignor = {
   },
 };
 
-/** One topic's partitions on their way to its members. */
+/** The assignment state of one topic. */
 class TopicShares {
   readonly topic: string;
   readonly partitionCount: number;
-  /** In the order in which they are served. */
+  /** In assignment order. */
   readonly memberIds: readonly string[];
   /** Whether racks of members and replicas are known, and make a difference. */
   readonly needsRacks: boolean;

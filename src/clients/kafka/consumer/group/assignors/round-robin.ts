@@ -2,7 +2,7 @@ import type { TopicPartition } from '../../../cluster/cluster-metadata.ts';
 import type { Assignor } from './assignor.ts';
 import { compareMembers, compareStrings, plainAssignments } from './members.ts';
 
-/** One partition of all topics after the other to one member after the other, as `RoundRobinAssignor`. */
+/** Assigns the partitions of all topics to the members in turn, like `RoundRobinAssignor`. */
 export const roundRobinAssignor: Assignor = {
   name: 'roundrobin',
   assign({ topics, members }) {

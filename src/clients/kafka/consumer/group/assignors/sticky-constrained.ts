@@ -2,15 +2,16 @@ import { assert } from '../../../../../base/assert.ts';
 import { compareStrings } from './members.ts';
 import { remove, type StickyInput, type Unit } from './sticky-input.ts';
 
-/** What came out, and which partitions go from one member to another. */
+/** The assignment, and the partitions that change owner. */
 export interface StickyResult {
   readonly assignment: ReadonlyMap<string, Unit[]>;
   readonly moving: ReadonlyMap<Unit, string>;
 }
 
 /**
- * Divides partitions among members that all want the same topics: each keeps what it had up to its share, and the rest
- * is dealt out one by one. As `AbstractStickyAssignor.ConstrainedAssignmentBuilder`.
+ * Sticky assignment for members with identical subscriptions. Each member keeps its partitions up to its
+ * quota, and the rest are assigned round-robin. Corresponds to
+ * `AbstractStickyAssignor.ConstrainedAssignmentBuilder`.
  */
 export function assignConstrained(input: StickyInput): StickyResult {
   return new Constrained(input).run();
@@ -18,17 +19,17 @@ export function assignConstrained(input: StickyInput): StickyResult {
 
 class Constrained {
   private readonly input: StickyInput;
-  /** The least and the most that a member gets, and how many get the most. */
+  /** The minimum and maximum partitions per member, and how many members get the maximum. */
   private readonly minQuota: number;
   private readonly maxQuota: number;
   private readonly fullWanted: number;
   private full = 0;
-  /** Members below the least, and members that have exactly that and may get one more. */
+  /** Members below the minimum quota, and members at the minimum that may get one more partition. */
   private readonly below: string[] = [];
   private readonly atLeast: string[] = [];
   private readonly assignment = new Map<string, Unit[]>();
   private readonly kept = new Set<Unit>();
-  /** Partitions that their owners do not keep, unless they get them again. */
+  /** Partitions taken from their previous owners, which may get them back. */
   private readonly givenUp = new Map<Unit, string>();
   private readonly moving = new Map<Unit, string>();
 
@@ -76,13 +77,15 @@ class Constrained {
     for (const unit of owned.slice(count)) this.givenUp.set(unit, memberId);
   }
 
-  /** One more member has the most; when enough have, those with the least stay as they are. */
+  /**
+   * Counts a member that has reached the maximum quota. Once enough have, members at the minimum get no more.
+   */
   private countFull(): void {
     this.full++;
     if (this.full === this.fullWanted) this.atLeast.length = 0;
   }
 
-  /** Gives partitions to members in the racks of their replicas, in turn. Returns those that are left. */
+  /** Assigns partitions round-robin to members in a replica's rack. Returns the unassigned partitions. */
   private assignByRack(free: readonly Unit[]): Unit[] {
     const { racks } = this.input;
     let turn = 0;
@@ -106,7 +109,7 @@ class Constrained {
     });
   }
 
-  /** A member below the least gets one more: gives whose turn it is next. */
+  /** Accounts for one more partition of a member below the minimum. Returns the index of the next member. */
   private passTurn(memberId: string, index: number): number {
     const count = this.countOf(memberId) + 1;
     let next = index + 1;
@@ -151,7 +154,7 @@ class Constrained {
   }
 }
 
-/** Takes those that another member must give up first out of what comes next. */
+/** Removes the partitions that their previous owner must revoke first. */
 export function withoutMoving({ assignment, moving }: StickyResult): ReadonlyMap<string, Unit[]> {
   for (const [unit, memberId] of moving) remove(assignment.get(memberId) ?? [], unit);
   return assignment;

@@ -5,8 +5,9 @@ import { NO_GENERATION, remove, type StickyInput, type Unit } from './sticky-inp
 import { Movements } from './sticky-movements.ts';
 
 /**
- * Divides partitions among members that want different topics: each keeps what it had, free ones go to who has least,
- * then partitions move as long as that improves the balance. As `AbstractStickyAssignor.GeneralAssignmentBuilder`.
+ * Sticky assignment for members with different subscriptions. Members keep their partitions, unowned ones go
+ * to the least loaded member, and partitions then move while that improves the balance. Corresponds to
+ * `AbstractStickyAssignor.GeneralAssignmentBuilder`.
  */
 export function assignGenerally(input: StickyInput): ReadonlyMap<string, Unit[]> {
   return new General(input).run();
@@ -19,7 +20,7 @@ class General {
   private readonly topicsOf = new JavaHashMap<readonly string[]>();
   private assignment: Map<string, Unit[]>;
   private ownerOf = new Map<Unit, string>();
-  /** Those with the fewest potential members first. */
+  /** All partitions, those with the fewest eligible members first. */
   private all: Unit[];
   /** Members that take part in moves. */
   private readonly taking: Set<string>;
@@ -54,7 +55,7 @@ class General {
     return this.assignment;
   }
 
-  /** Owners of older generations, the latest of each. */
+  /** The latest owner of each partition among members of older generations. */
   private previousOwners(): ReadonlyMap<Unit, string> {
     const { members, units, maxGeneration } = this.input;
     const latest = new Map<Unit, { memberId: string; generation: number }>();
@@ -107,7 +108,7 @@ class General {
     }
     const assignmentBefore = new Map([...this.assignment].map(([memberId, mine]) => [memberId, [...mine]]));
     const ownersBefore = new Map(this.ownerOf);
-    // What must be given up anyway gives room; otherwise moving the free ones alone may do.
+    // If nothing has to be revoked, first try to balance by moving only the newly assigned partitions.
     if (!this.mustRevoke) this.moveAround(free, before);
     const moved = this.moveAround(this.all, before);
     if (!isNew && moved && score(this.assignment) >= score(assignmentBefore)) {
@@ -117,7 +118,7 @@ class General {
     for (const [memberId, mine] of fixed) this.assignment.set(memberId, mine);
   }
 
-  /** Gives a partition to the member that has least among those who want it (and are near it). */
+  /** Assigns a partition to the least loaded subscriber; with `near`, only to one in a replica's rack. */
   private assignOne(unit: Unit, near: boolean): boolean {
     const memberId = this.sorted().find(
       (one) =>
@@ -205,13 +206,13 @@ class General {
     return this.assignment.get(memberId)?.length ?? 0;
   }
 
-  /** Those with the fewest partitions first. */
+  /** The members, least loaded first. */
   private sorted(): string[] {
     return [...this.taking].sort((a, b) => this.countOf(a) - this.countOf(b) || compareStrings(a, b));
   }
 }
 
-/** The lower, the more even. */
+/** The imbalance of an assignment: lower is more even. */
 function score(assignment: ReadonlyMap<string, readonly Unit[]>): number {
   const counts = [...assignment.values()].map(({ length }) => length);
   let sum = 0;

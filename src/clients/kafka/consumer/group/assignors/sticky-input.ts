@@ -5,26 +5,26 @@ import { JavaHashMap } from './java-hash-map.ts';
 
 export const NO_GENERATION = -1;
 
-/** A partition; one object for each within an assignment. */
+/** A partition. Each has one object per assignment, so it can be compared by identity. */
 export interface Unit extends TopicPartition {
   /** `topic-partition`. */
   readonly key: string;
 }
 
-/** What a member had before, as its assignor has told. */
+/** A member's previous assignment, as its assignor reported it. */
 export interface Previous {
   readonly partitions: readonly TopicPartition[];
-  /** Undefined where it does not say. */
+  /** Undefined if not reported. */
   readonly generation: number | undefined;
 }
 
-/** What both ways of the sticky assignors begin with. */
+/** The common input of both sticky algorithms. */
 export interface StickyInput {
   readonly units: Units;
   readonly racks: RackRules;
   /** In Java's order. */
   readonly members: JavaHashMap<{ readonly topics: readonly string[]; readonly previous: Previous }>;
-  /** What each member may keep, of topics that exist. */
+  /** The partitions that each member may keep. Only existing topics are included. */
   readonly owned: JavaHashMap<Unit[]>;
   /** Claimed by several members of the same generation. */
   readonly contested: ReadonlySet<Unit>;
@@ -47,7 +47,7 @@ export class Units {
     return getOrPut(this.known, key, () => ({ topic, partition, key }));
   }
 
-  /** Of these topics, in this order. */
+  /** All partitions of these topics, in the given topic order. */
   all(topics: readonly string[]): Unit[] {
     return topics.flatMap((topic) =>
       (this.topics.get(topic) ?? []).map(({ partition }) => this.of(topic, partition)),
@@ -55,7 +55,7 @@ export class Units {
   }
 }
 
-/** Which members are near which partitions (KIP-881). */
+/** Matches the racks of members and replicas (KIP-881). */
 export class RackRules {
   /** Whether racks make a difference. */
   readonly isAware: boolean;
@@ -97,7 +97,7 @@ export class RackRules {
     return rack !== undefined && !this.hasReplicaIn(unit, rack);
   }
 
-  /** Those first that fewer members are near to. */
+  /** Sorts partitions by the number of members in their replicas' racks, ascending. */
   sortByMembers(units: readonly Unit[]): Unit[] {
     const near = (unit: Unit): number =>
       [...(this.replicaRacks.get(unit.key) ?? [])].reduce(
@@ -110,7 +110,9 @@ export class RackRules {
       .map(({ unit }) => unit);
   }
 
-  /** Index of the next member in the rack of a replica, from one on, around the list; -1 for none. */
+  /**
+   * The index of the next member in a replica's rack, searching cyclically from `from`; -1 if there is none.
+   */
   nextNear(unit: Unit, memberIds: readonly string[], from: number): number {
     for (let step = 0; step < memberIds.length; step++) {
       const index = (from + step) % memberIds.length;
@@ -121,7 +123,7 @@ export class RackRules {
   }
 }
 
-/** Reads what the members own; of a partition that several claim, the one of the higher generation keeps it. */
+/** Collects the owned partitions. If several members claim one, the higher generation wins. */
 export function stickyInput(
   { topics, members }: GroupSubscription,
   previousOf: (member: MemberSubscription) => Previous,
@@ -160,7 +162,7 @@ export function stickyInput(
         ownerOf.set(unit, member);
         continue;
       }
-      // As Apache has it, by the generation in the other's subscription, whatever its user data says.
+      // As in Apache, compare with the generation in the other member's subscription, not in its user data.
       if (generation < other.generationId) continue;
       if (generation === other.generationId) contested.add(unit);
       else mine.push(unit);

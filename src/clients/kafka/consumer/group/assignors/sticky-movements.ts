@@ -9,8 +9,8 @@ interface Move {
 }
 
 /**
- * Which partitions have moved from whom to whom in one assignment, so that none goes back where another of its topic has
- * just come from. As `AbstractStickyAssignor.PartitionMovements`.
+ * Records the moves made during one assignment, so that two partitions of a topic never swap owners.
+ * Corresponds to `AbstractStickyAssignor.PartitionMovements`.
  */
 export class Movements {
   private readonly moves = new Map<Unit, Move>();
@@ -32,7 +32,7 @@ export class Movements {
     if (before.from !== to) this.add(unit, { from: before.from, to });
   }
 
-  /** The partition to move in the place of this one: one that goes back the way it has come, if there is such a one. */
+  /** Returns the partition to move: one whose earlier move would be undone by this one, or else `unit`. */
   better(unit: Unit, from: string, to: string): Unit {
     const source = this.moves.get(unit)?.from ?? from;
     const back = this.byTopic.get(unit.topic)?.get(pairKey({ from: to, to: source }));

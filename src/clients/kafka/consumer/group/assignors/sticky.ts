@@ -10,8 +10,8 @@ import { assignGenerally } from './sticky-general.ts';
 import { NO_GENERATION, type Previous, stickyInput, type Unit } from './sticky-input.ts';
 
 /**
- * As even as it can be, and with as few moves as that allows. Members tell in their user data what they had: they give
- * it all up before a rebalance. As `StickyAssignor`.
+ * Balances partitions with as few moves as possible, like `StickyAssignor`. The protocol is eager, so members
+ * report their previous assignment in the user data.
  */
 export function stickyAssignor(): Assignor {
   let had: Previous | undefined;
@@ -29,8 +29,8 @@ export function stickyAssignor(): Assignor {
 }
 
 /**
- * As {@link stickyAssignor}, for members that keep what they have during a rebalance (KIP-429): what is to move is given
- * up first, and given to its new owner by the rebalance after. As `CooperativeStickyAssignor`.
+ * The cooperative form of {@link stickyAssignor} (KIP-429), like `CooperativeStickyAssignor`. A partition
+ * that moves is revoked in one rebalance and assigned in the next.
  */
 export function cooperativeStickyAssignor(): Assignor {
   let generationId = NO_GENERATION;
@@ -65,7 +65,7 @@ function plain(assignment: ReadonlyMap<string, readonly Unit[]>) {
   );
 }
 
-/** What one member gets that another must give up first. */
+/** The partitions whose new owner must wait until the old owner has revoked them. */
 function movesIn(group: GroupSubscription, assignment: ReadonlyMap<string, readonly Unit[]>) {
   const added = new Map<Unit, string>();
   const given = new Set<string>();
@@ -101,7 +101,7 @@ function previousInUserData({ userData }: MemberSubscription): Previous {
     return { partitions, generation: reader.remaining < 4 ? undefined : reader.int32() };
   } catch (error) {
     if (!(error instanceof MalformedError)) throw error;
-    // As Apache does: what cannot be read is no claim.
+    // As in Apache, unreadable user data claims no partitions.
     return { partitions: [], generation: NO_GENERATION };
   }
 }
