@@ -3,19 +3,18 @@ import { readdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from '../../../tools/peers/process.ts';
 import { Workspace } from '../../../tools/workspace.ts';
-import { find } from '../../support/docs/page.ts';
 import { readPages } from '../../support/docs/run-page.ts';
-import { installPackage } from '../../support/docs/snippets.ts';
+import { installPackage, writeShownFile } from '../../support/docs/snippets.ts';
 import type { Scenario } from '../scenario.ts';
 
 interface Runner {
   readonly name: string;
   readonly version: string;
-  /** The file that the page's example is put into. */
-  readonly file: string;
+  /** The page with the example. Its code blocks name their files in their first lines. */
+  readonly page: string;
   readonly dependencies: Readonly<Record<string, string>>;
   readonly args: readonly string[];
-  /** What it prints when both tests have passed and none has failed. */
+  /** The runner's summary when all of the page's tests have passed. */
   readonly passed: RegExp;
 }
 
@@ -23,7 +22,7 @@ const RUNNERS: readonly Runner[] = [
   {
     name: 'vitest',
     version: '5.1.2',
-    file: 'example.test.ts',
+    page: 'docs/testing/test-kit.md',
     dependencies: {},
     args: ['node_modules/vitest/vitest.mjs', 'run'],
     passed: /Tests\s+2 passed \(2\)/,
@@ -31,24 +30,21 @@ const RUNNERS: readonly Runner[] = [
   {
     name: 'jest',
     version: '30.5.2',
-    file: 'example.test.js',
+    page: 'docs/testing/jest.md',
     dependencies: { '@jest/globals': '30.5.2' },
     args: ['--experimental-vm-modules', 'node_modules/jest/bin/jest.js'],
-    passed: /Tests:\s+2 passed, 2 total/,
+    passed: /Tests:\s+4 passed, 4 total/,
   },
 ];
 
-/** The example of docs/testing/test-kit.md for a test runner which is not ours to install. */
+/** Runs the manual's example for a test runner that is not a dependency of this package. */
 const runnerScenario = (runner: Runner): Scenario => ({
   name: `documentation with ${runner.name} ${runner.version}`,
-  shows: 'the example of docs/testing/test-kit.md, in a project with the package installed',
+  shows: `the example of ${runner.page}, in a project with the package installed`,
   plan: { minutes: 1 },
   async run({ toolbox }) {
-    const blocks = readPages().get('docs/testing/test-kit.md') ?? [];
-    const [example, ...others] = blocks.filter(
-      (block) => find(block, 'needs')?.server === `npm ${runner.name}`,
-    );
-    assert(example !== undefined && others.length === 0, `one example for ${runner.name}`);
+    const blocks = readPages().get(runner.page);
+    assert(blocks !== undefined, `${runner.page} has no example`);
     const { node } = await toolbox.node();
     const installed = await toolbox.packages({ [runner.name]: runner.version, ...runner.dependencies });
     const workspace = new Workspace('runner');
@@ -59,13 +55,13 @@ const runnerScenario = (runner: Runner): Scenario => ({
         if (![runner.name, '@jest'].includes(name)) continue;
         symlinkSync(join(modules, name), join(workspace.path, 'node_modules', name), 'junction');
       }
-      workspace.file(runner.file, example.text);
+      for (const block of blocks) writeShownFile(workspace.path, block);
       const { stdout, stderr } = await run(node, runner.args, {
         cwd: workspace.path,
         env: { NO_COLOR: '1', CI: '1' },
       });
       assert.match(`${stdout}${stderr}`, runner.passed);
-      return 'both tests passed';
+      return 'all tests passed';
     } finally {
       workspace.remove();
     }

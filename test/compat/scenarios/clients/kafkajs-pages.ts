@@ -9,7 +9,7 @@ import { compileSnippets, installPackage } from '../../../support/docs/snippets.
 import type { Context, Scenario } from '../../scenario.ts';
 
 const SWITCH = 'docs/clients/migrating-from-kafkajs.md';
-const ADDONS = 'docs/howto/native-addons.md';
+const ADDONS = 'docs/getting-started/native-addons.md';
 const NODES = ['20.19.0', '22.21.1'];
 const BUNS = ['1.3.5', '1.5.0'];
 
