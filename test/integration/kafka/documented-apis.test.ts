@@ -46,7 +46,7 @@ it('docs/reference/compatibility.md says of every API what 3.9.1 advertises in Z
     .map(
       (key) => `| ${key} | ${apis.get(key)?.name} | ${apache.get(key) ?? '-'} | ${ours.get(key) ?? '-'} |`,
     );
-  const page = readFileSync(new URL('../../../../docs/COMPATIBILITY.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../../../docs/reference/compatibility.md', import.meta.url), 'utf8');
   const documented = page.split('\n').filter((line) => /^\| \d+ \| \w+ \| [\d-]+ \| [\d-]+ \|$/.test(line));
   assert.deepEqual(documented, rows);
 });

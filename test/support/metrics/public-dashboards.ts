@@ -105,7 +105,7 @@ export interface Job {
 
 /** What docs/operations/monitoring.md tells the users of these dashboards to add to a job. */
 export function documentedRules(name: string): Job | undefined {
-  const page = readFileSync(new URL('../../../../docs/metrics.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../../../docs/operations/monitoring.md', import.meta.url), 'utf8');
   const [, block = ''] = /^```yaml\n(.*?)^```/ms.exec(page) ?? [];
   return (parseYaml(block) as { scrape_configs: Job[] }).scrape_configs.find((job) => job.job_name === name);
 }

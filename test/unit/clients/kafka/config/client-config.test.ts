@@ -273,7 +273,7 @@ describe('settings of clients under the names of Apache', () => {
 
 test('docs/reference/client-settings.md lists the keys without effect', () => {
   const page = readFileSync(
-    new URL('../../../../../../docs/kafka-client-config.md', import.meta.url),
+    new URL('../../../../../../docs/reference/client-settings.md', import.meta.url),
     'utf8',
   );
   const listed = [...page.matchAll(/^- `([a-zA-Z0-9.]+)`$/gm)].map(([, key]) => key);
