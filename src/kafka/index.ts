@@ -1,4 +1,4 @@
-/** Brokers for embedding: `startBroker(env, loadBrokerConfig(given).config)`. */
+/** Entry point for embedding a broker: `startBroker(env, loadBrokerConfig(given).config)`. */
 
 import { nodeConfigSources } from '../env/node/node-config-sources.ts';
 import {
@@ -17,8 +17,8 @@ export {
 export { type Broker, type BrokerOptions, startBroker } from './server/broker.ts';
 
 /**
- * Makes the configuration of a broker; a later setting of a key replaces an earlier one. Config providers read the files and
- * the environment of this process. Throws ConfigError that names the setting and the remedy.
+ * Builds a broker configuration; a later setting of a key overrides an earlier one. Config providers read
+ * this process's files and environment. Throws a ConfigError that names the setting and the remedy.
  */
 export function loadBrokerConfig(given: readonly GivenProperty[]): LoadedBrokerConfig {
   return load(given, nodeConfigSources);

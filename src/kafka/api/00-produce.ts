@@ -31,17 +31,17 @@ type Request = Infer<typeof ProduceRequest>;
 type Response = Draft<typeof ProduceResponse>;
 type PartitionResponse = Response['responses'][number]['partitionResponses'][number];
 
-/** From here on a request carries exactly one magic 2 batch per partition. */
+/** First version that carries exactly one magic 2 batch per partition. */
 const MAGIC_2_VERSION = 3;
-/** From here on zstd is allowed (KIP-110). */
+/** First version that allows zstd (KIP-110). */
 const ZSTD_VERSION = 7;
-/** From here on a response can name the right leader (KIP-951). */
+/** First version whose response can name the current leader (KIP-951). */
 const LEADER_HINT_VERSION = 10;
-/** From here on clients know that a transaction may have to be aborted. */
+/** First version whose clients understand TRANSACTION_ABORTABLE. */
 const ABORTABLE_VERSION = 11;
-/** From here on the records of a transaction add their partitions to it (KIP-890). */
+/** First version in which producing adds the partition to the transaction (KIP-890). */
 const PROTOCOL_2_VERSION = 12;
-/** What a coordinator, or the way to it, may have against being asked just now. */
+/** Transient errors from the transaction coordinator or the connection to it. */
 const COORDINATOR_ERRORS: ReadonlySet<ErrorCode> = new Set([
   ErrorCode.CONCURRENT_TRANSACTIONS,
   ErrorCode.NETWORK_EXCEPTION,
@@ -49,25 +49,31 @@ const COORDINATOR_ERRORS: ReadonlySet<ErrorCode> = new Set([
   ErrorCode.COORDINATOR_NOT_AVAILABLE,
   ErrorCode.NOT_COORDINATOR,
 ]);
-/** Apache lets this client id write to internal topics, where ACLs do (`AuthorizationUtils.AdminUtils.AdminClientId`). */
+/**
+ * Apache lets this client id write to internal topics if ACLs allow it
+ * (`AuthorizationUtils.AdminUtils.AdminClientId`).
+ */
 const ADMIN_CLIENT_ID = '__admin_client';
 
-/** One partition of a request, with its place in the response. */
+/** One partition of a request and its result. */
 interface Entry {
   readonly topic: string;
   readonly index: number;
   result: PartitionAppended | undefined;
 }
 
-/** One that nothing speaks against so far. */
+/** A partition that has passed validation so far. */
 interface Accepted {
   readonly entry: Entry;
   readonly append: PartitionAppend;
 }
 
-/** Produce: appends the received bytes in place; acks=0 is answered by silence, or by a closed connection. */
+/**
+ * Produce: appends the received bytes in place. With acks=0 there is no response, and an error closes the
+ * connection.
+ */
 export function produceHandler({ replicas, metadata, gate }: ProduceDependencies): Handler {
-  /** Of each connection, until its last request of a transaction has come to the logs. */
+  /** Per connection: resolves when its latest transactional request has reached the logs. */
   const admitting = new WeakMap<RequestContext['connection'], Promise<void>>();
   return handler({
     request: ProduceRequest,
@@ -121,13 +127,14 @@ export function produceHandler({ replicas, metadata, gate }: ProduceDependencies
       const protocol = apiVersion >= PROTOCOL_2_VERSION ? 2 : 1;
       const transaction = { transactionalId, protocol, ...producer } as const;
       const knowsAbortable = apiVersion >= ABORTABLE_VERSION;
-      // One that needs no word of the coordinator must not overtake one that waits for it: they may share a partition.
+      // A request that needs no verification must not overtake one that is waiting for the coordinator: they
+      // may share a partition.
       const inOrder = Promise.all([
         admit(gate, transaction, accepted, knowsAbortable),
         admitting.get(connection),
       ]);
       const response = inOrder.then(([admitted]) => append(admitted));
-      // A failure is told by the answer.
+      // A failure is reported through the returned promise.
       admitting.set(
         connection,
         inOrder.then(
@@ -140,7 +147,10 @@ export function produceHandler({ replicas, metadata, gate }: ProduceDependencies
   });
 }
 
-/** Whose transaction the records are part of, as the first batch of each partition says. Undefined outside of transactions. */
+/**
+ * Returns the transactional producer named in each partition's first batch, or undefined outside
+ * transactions.
+ */
 function transactionalProducer(request: Request): ProducerIdentity | 'several' | undefined {
   let producer: ProducerIdentity | undefined;
   for (const { partitionData } of request.topicData) {
@@ -155,7 +165,10 @@ function transactionalProducer(request: Request): ProducerIdentity | 'several' |
   return producer;
 }
 
-/** Records of a transaction need a transactional id, and are those of one producer in one epoch: the coordinator is asked of no other. */
+/**
+ * Transactional records need a transactional id and a single producer id and epoch, because only one is
+ * verified with the coordinator.
+ */
 function requestError(
   { transactionalId }: Request,
   context: RequestContext,
@@ -171,13 +184,13 @@ function requestError(
   );
 }
 
-/** Looks at the first batch's attributes alone; whether it is a batch at all is found out later. */
+/** Checks only the first batch's attributes; the batch is validated later. */
 function isTransactional(records: Buffer): boolean {
   if (records.length < BATCH_OVERHEAD || records.readInt8(BatchField.magic) !== 2) return false;
   return (records.readInt16BE(BatchField.attributes) & TRANSACTIONAL_BIT) !== 0;
 }
 
-/** Those partitions that the transaction has; the others are answered. */
+/** Returns the partitions that belong to the transaction, and sets an error on the others. */
 async function admit(
   gate: TransactionGate,
   transaction: ProtocolRequest,
@@ -198,7 +211,7 @@ async function admit(
   });
 }
 
-/** Older clients would not try again after errors of coordinators. */
+/** Maps coordinator errors, which older clients would not retry, to a retriable error. */
 function notInTransaction(error: ErrorCode): PartitionAppended {
   if (error === ErrorCode.INVALID_TXN_STATE)
     return failure(error, 'Partition was not added to the transaction');
@@ -209,7 +222,7 @@ function notInTransaction(error: ErrorCode): PartitionAppended {
   );
 }
 
-/** What can be said against a partition's records before they come to the log; undefined when nothing. */
+/** Validates a partition's records before the append. Returns undefined if they pass. */
 function refuse(
   request: Request,
   { apiVersion, clientId }: RequestContext,
@@ -254,7 +267,7 @@ function failure(error: ErrorCode, message?: string): PartitionAppended {
   return message === undefined ? failed : { ...failed, message };
 }
 
-/** acks=0: the client can learn of an error only by losing its connection. */
+/** With acks=0, closing the connection is the only way to report an error. */
 function silentResult(entries: readonly Entry[]): typeof noResponse | typeof closeConnection {
   const failed = entries.some(({ result }) => result !== undefined && result.error !== ErrorCode.NONE);
   return failed ? closeConnection : noResponse;

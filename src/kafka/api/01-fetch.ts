@@ -37,36 +37,39 @@ type TopicResponse = Response['responses'][number];
 type PartitionResponse = TopicResponse['partitions'][number];
 
 const READ_COMMITTED = 1;
-/** From here on topics go by id (KIP-516). */
+/** First version that identifies topics by id (KIP-516). */
 const TOPIC_ID_VERSION = 13;
-/** From here on a consumer tells its rack, and may be sent to a follower (KIP-392). */
+/** First version in which a consumer sends its rack and may be redirected to a follower (KIP-392). */
 const RACK_VERSION = 11;
-/** From here on a follower tells the epoch of its registration (KIP-903). */
+/** First version in which a follower sends its broker epoch (KIP-903). */
 const REPLICA_STATE_VERSION = 15;
-/** From here on a response can name the right leader (KIP-951). */
+/** First version whose response can name the current leader (KIP-951). */
 const LEADER_HINT_VERSION = 16;
-/** From here on a client is supposed to know zstd (KIP-110). */
+/** First version whose clients must support zstd (KIP-110). */
 const ZSTD_VERSION = 10;
 
-/** Found before anything is read: `FetchResponse.partitionResponse` names no transactions then, instead of null. */
+/**
+ * Errors found before reading. For these, `FetchResponse.partitionResponse` returns an empty list of aborted
+ * transactions, not null.
+ */
 const UNREAD_ERRORS: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
   ErrorCode.UNKNOWN_TOPIC_ID,
   ErrorCode.TOPIC_AUTHORIZATION_FAILED,
   ErrorCode.UNSUPPORTED_COMPRESSION_TYPE,
 ]);
-/** With these `KafkaApis.maybeConvertFetchedData` gives null for the records. */
+/** For these errors, `KafkaApis.maybeConvertFetchedData` returns null records. */
 const CONVERSION_ERRORS: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   ErrorCode.UNSUPPORTED_VERSION,
   ErrorCode.UNSUPPORTED_COMPRESSION_TYPE,
   ErrorCode.CORRUPT_MESSAGE,
 ]);
 
-/** A partition of the fetch with its topic's name, when the broker knows it. */
+/** A requested partition, with its topic name if the broker knows it. */
 interface Target {
   readonly asked: SessionPartition;
   readonly topic: string | undefined;
-  /** Settled before any reading. */
+  /** An error found before reading. */
   readonly refused: ErrorCode | undefined;
 }
 
@@ -75,7 +78,7 @@ interface PartitionResult {
   readonly result: PartitionFetched;
 }
 
-/** Fetch: hands out slices of the logs, for old versions rewritten to what they understand. */
+/** Fetch: returns slices of the logs, down-converted for old versions. */
 export function fetchHandler(dependencies: FetchDependencies): Handler {
   const { replicas, metadata, sessions } = dependencies;
   const pace = new TimeSlicer(dependencies.env.timers);
@@ -115,7 +118,10 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
     },
   });
 
-  /** All partitions of a session are asked about at every fetch: what was allowed when it began may no longer be. */
+  /**
+   * Authorizes every partition of the session on each fetch, because ACLs may have changed since the session
+   * began.
+   */
   function resolveTargets(
     partitions: readonly SessionPartition[],
     context: RequestContext,
@@ -161,12 +167,12 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
       minBytes: Math.min(request.minBytes, maxBytes),
       maxBytes,
       hardMaxBytes: version <= 2,
-      // What may have to be rewritten is needed at once.
+      // Records that may need down-conversion must be read into memory.
       room: magicOf(version) === 2 ? room : undefined,
     };
   }
 
-  /** A consumer that is beyond a quota gets nothing, and its session stays as it was but for the epoch. */
+  /** A consumer over its quota gets an empty response, and only the epoch of its session changes. */
   function deliver(
     session: FetchContext,
     partitionResults: readonly PartitionResult[],
@@ -217,7 +223,7 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
     };
   }
 
-  /** Rewrites records for versions that do not know magic 2 or 1. */
+  /** Down-converts records for versions that do not support magic 2 or 1. */
   function* convertAll(
     partitionResults: readonly PartitionResult[],
     magic: LegacyMagic,
@@ -231,9 +237,9 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
   function* convert(target: Target, result: PartitionFetched, magic: LegacyMagic): Steps<PartitionFetched> {
     if (result.bytes === 0) return result;
     const bytes = Buffer.concat(result.chunks);
-    // An old client's limit may have cut the last one.
+    // An old client's size limit may have truncated the last batch.
     const batches = batchesOf(bytes);
-    // What is not even one batch cannot be rewritten, nor be told from old records by the client.
+    // A partial batch cannot be converted, and the client would mistake it for the old format.
     if (batches.length === 0) return { ...result, chunks: [], bytes: 0 };
     if (batches.every((batch) => batch.magic <= magic)) return result;
     if (target.topic !== undefined && !dependencies.settingsFor(target.topic).downConversionEnable) {
@@ -282,8 +288,8 @@ function sessionRequest(request: Request, version: number, replicaId: number) {
 }
 
 /**
- * Only followers see what is not committed yet. With Apache's brokers so does who calls itself -3, their own id for
- * copies between log directories (`FetchRequest.isConsumer`, 3.9).
+ * Only followers see uncommitted records. Apache's broker also shows them to replica id -3, which it uses for
+ * moves between log directories (`FetchRequest.isConsumer`, 3.9).
  */
 function isolationOf(request: Request, replicaId: number): ReadIsolation {
   if (replicaId >= 0) return 'log-end';

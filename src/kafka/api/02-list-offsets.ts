@@ -17,11 +17,11 @@ type Response = Draft<typeof ListOffsetsResponse>;
 type PartitionResponse = NonNullable<Response['topics'][number]['partitions']>[number];
 
 const CONSUMER = -1;
-/** A client that may ask any replica, for debugging. */
+/** Replica id of a debugging client, which may query any replica. */
 const DEBUGGING = -2;
 const READ_COMMITTED = 1;
 
-/** The first version that knows each special timestamp. */
+/** The first version that supports each special timestamp. */
 const SPECIAL_SINCE = new Map<Int64, number>([
   [ListOffsetsTimestamp.LATEST, 1],
   [ListOffsetsTimestamp.EARLIEST, 1],
@@ -30,7 +30,7 @@ const SPECIAL_SINCE = new Map<Int64, number>([
   [ListOffsetsTimestamp.LATEST_TIERED, 9],
 ]);
 
-/** ListOffsets: log start, end, or the first record that is as late as a time. */
+/** ListOffsets: returns the log start, the log end, or the first record at or after a timestamp. */
 export function listOffsetsHandler({ replicas }: { replicas: Pick<ReplicaManager, 'lookup'> }): Handler {
   return handler({
     request: ListOffsetsRequest,
@@ -111,18 +111,18 @@ function isKnownTimestamp(version: number, timestamp: Int64): boolean {
   return since !== undefined && version >= since;
 }
 
-/** The offset that this reader may come to. */
+/** The end of the range that this client may fetch. */
 function fetchableEnd(log: UnifiedLog, request: Request): number {
   if (request.replicaId !== CONSUMER) return log.logEndOffset;
   return request.isolationLevel === READ_COMMITTED ? log.lastStableOffset : log.highWatermark;
 }
 
-/** The field that versions before 4 do not have. */
+/** The leader epoch field exists from version 4. */
 function epochOf(version: number, leaderEpoch: number): { leaderEpoch?: number } {
   return version >= 4 ? { leaderEpoch } : {};
 }
 
-/** A new leader does not know yet up to where its log is committed (KIP-207). */
+/** The error returned while a new leader's high watermark has not caught up (KIP-207). */
 function endUnknown(version: number): ErrorCode {
   return version >= 5 ? ErrorCode.OFFSET_NOT_AVAILABLE : ErrorCode.LEADER_NOT_AVAILABLE;
 }
@@ -142,7 +142,7 @@ async function lookUp(
   return { errorCode: ErrorCode.NONE, timestamp: found.timestamp, offset, ...epoch };
 }
 
-/** Version 0: starts of segments, newest first; consumers see nothing beyond the high watermark. */
+/** Version 0 returns segment base offsets, newest first. Consumers see none above the high watermark. */
 function oldStyle(
   log: UnifiedLog,
   query: PartitionRequest,

@@ -15,18 +15,21 @@ import { reachableBrokers, topicMetadata, type ViewOptions } from './topics/topi
 type Request = Infer<typeof MetadataRequest>;
 type TopicDraft = Draft<typeof MetadataResponse>['topics'][number];
 
-/** The same whether the topic exists or not. */
+/** Result for an unauthorized topic; it does not reveal whether the topic exists. */
 const HIDDEN = { errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, isInternal: false, partitions: [] };
 
 export interface MetadataHandlerDependencies {
   metadata: MetadataCache;
   clusterId: string;
   autoTopicCreation: Pick<AutoTopicCreation, 'create'>;
-  /** `auto.create.topics.enable` as it is now. */
+  /** Current value of `auto.create.topics.enable`. */
   autoCreateTopicsEnable: () => boolean;
 }
 
-/** Metadata: brokers, and topics by name or id, created on the way when the client and the broker want that. */
+/**
+ * Metadata: returns brokers, and topics by name or id. Creates missing topics if both the client and the
+ * broker allow it.
+ */
 export function metadataHandler(parts: MetadataHandlerDependencies): Handler {
   return handler({
     request: MetadataRequest,
@@ -53,7 +56,7 @@ export function metadataHandler(parts: MetadataHandlerDependencies): Handler {
   });
 }
 
-/** Names may be null, and ids given, from version 12 on. */
+/** Null names and topic ids are allowed only from version 12. */
 function isMalformed(request: Request, apiVersion: number): boolean {
   return (
     apiVersion < 12 &&
@@ -61,7 +64,7 @@ function isMalformed(request: Request, apiVersion: number): boolean {
   );
 }
 
-/** As `MetadataRequest.getErrorResponse`: names no broker. */
+/** As in `MetadataRequest.getErrorResponse`, the response lists no brokers. */
 function refusal(request: Request): Draft<typeof MetadataResponse> {
   const topics = (request.topics ?? []).map(({ name, topicId }) => ({
     ...withoutPartitions(name ?? '', ErrorCode.INVALID_REQUEST),

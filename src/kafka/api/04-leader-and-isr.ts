@@ -7,7 +7,7 @@ import type { CommandOrder } from './common/command-order.ts';
 import { closeConnection, type Handler, handler } from './common/handler.ts';
 import { refusedCommand } from './common/refused-command.ts';
 
-/** LeaderAndIsr: the controller says what this broker leads and follows. */
+/** LeaderAndIsr: the controller sets which partitions this broker leads and follows. */
 export function leaderAndIsrHandler({
   commands,
   order,

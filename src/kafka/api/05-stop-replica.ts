@@ -7,7 +7,7 @@ import type { CommandOrder } from './common/command-order.ts';
 import { closeConnection, type Handler, handler } from './common/handler.ts';
 import { refusedCommand } from './common/refused-command.ts';
 
-/** StopReplica: the controller takes replicas from this broker, with or without their logs. */
+/** StopReplica: the controller stops replicas on this broker and may delete their logs. */
 export function stopReplicaHandler({
   commands,
   order,

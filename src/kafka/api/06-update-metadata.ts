@@ -9,7 +9,10 @@ import type { CommandTarget } from '../metadata/controller-commands.ts';
 import type { CommandOrder } from './common/command-order.ts';
 import { closeConnection, type Handler, handler } from './common/handler.ts';
 
-/** UpdateMetadata: the controller says which brokers live and how partitions stand, for clients to ask. */
+/**
+ * UpdateMetadata: the controller sends the live brokers and partition states that this broker serves to
+ * clients.
+ */
 export function updateMetadataHandler({
   commands,
   order,

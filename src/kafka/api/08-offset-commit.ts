@@ -9,7 +9,7 @@ import type { GroupApi } from './common/group-request.ts';
 import { type Handler, handler } from './common/handler.ts';
 import { refusedTopics } from './common/refused-topics.ts';
 
-/** Where offsets of version 0 live: `/consumers/<group>/offsets/<topic>/<partition>` in ZooKeeper. */
+/** Stores version 0 offsets in ZooKeeper at `/consumers/<group>/offsets/<topic>/<partition>`. */
 export interface ZooKeeperOffsetWriter {
   set(group: string, topic: string, partition: number, offset: Int64): Promise<void>;
 }
@@ -21,12 +21,15 @@ export interface OffsetCommitApi extends GroupApi {
   readonly log: Log;
 }
 
-/** From here on a generation may be a member epoch. */
+/** First version in which the generation may be a member epoch. */
 const EPOCHS_VERSION = 9;
 
 type CommitAll = (offsets: readonly OffsetToCommit[]) => Promise<readonly number[]>;
 
-/** OffsetCommit: to the group's coordinator; version 0, which knows no groups' members, to ZooKeeper. */
+/**
+ * OffsetCommit: commits through the group coordinator. Version 0 has no group membership and writes to
+ * ZooKeeper.
+ */
 export function offsetCommitHandler(api: OffsetCommitApi): Handler {
   return handler({
     request: OffsetCommitRequest,

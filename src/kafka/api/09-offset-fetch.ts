@@ -13,9 +13,9 @@ import type {
 import type { GroupApi } from './common/group-request.ts';
 import { type Handler, handler, type RequestContext } from './common/handler.ts';
 
-/** Where offsets of version 0 live. */
+/** Reads version 0 offsets from ZooKeeper. */
 export interface ZooKeeperOffsetReader {
-  /** Null when there is none. */
+  /** Returns null if no offset is stored. */
   get(group: string, topic: string, partition: number): Promise<Int64 | null>;
 }
 
@@ -35,8 +35,8 @@ interface RequestedTopic {
 const NOTHING = { offset: -1, leaderEpoch: -1, metadata: '' };
 
 /**
- * OffsetFetch: one group and, from version 2, all its offsets by null topics; from version 8 several groups. Version 0
- * reads ZooKeeper.
+ * OffsetFetch: returns committed offsets. From version 2, null topics mean all topics; from version 8, a
+ * request can name several groups. Version 0 reads from ZooKeeper.
  */
 export function offsetFetchHandler(api: OffsetFetchApi): Handler {
   return handler({
@@ -80,7 +80,7 @@ function singleResponse(api: OffsetFetchApi, context: RequestContext, request: R
   const { error, topics } = fetchGroup(api, context, request);
   if (context.apiVersion >= 2 || error === ErrorCode.NONE)
     return { errorCode: error, topics: topics.map(topicDraft) };
-  // Version 1 has no error of its own: every partition carries it.
+  // Version 1 has no top-level error code, so every partition carries it.
   return { topics: refusedWith(error, request.topics ?? []).map(topicDraft) };
 }
 
@@ -153,7 +153,7 @@ async function fetchOneFromZooKeeper(
   topic: string,
   partition: number,
 ): Promise<FetchedOffset> {
-  // A partition that does not exist, and an offset that does not, answer the same.
+  // A missing partition and a missing offset get the same result.
   const missing = { partition, error: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ...NOTHING };
   if (api.image().partition(topic, partition) === undefined) return missing;
   try {

@@ -21,9 +21,9 @@ export interface FindCoordinatorApi {
   readonly image: () => ClusterImage;
   readonly groupPartition: (groupId: string) => number;
   readonly transactionPartition: (transactionalId: string) => number;
-  /** Absent where share groups are not served. */
+  /** Absent if share groups are disabled. */
   readonly sharePartition?: ((key: ShareKey) => number) | undefined;
-  /** Has an internal topic created with its own settings, unless that is under way; does not wait. */
+  /** Starts creating an internal topic unless its creation is in progress. Does not wait. */
   readonly createInternalTopic: (topic: string) => void;
 }
 
@@ -38,7 +38,10 @@ function notFound(error: number): Found {
   return { error, nodeId: -1, host: '', port: -1 };
 }
 
-/** FindCoordinator: the leader of the partition that keeps a group, a transactional id or a share partition; several from version 4. */
+/**
+ * FindCoordinator: returns the leader of the partition that stores a group, transactional id or share
+ * partition. Batched from version 4.
+ */
 export function findCoordinatorHandler(api: FindCoordinatorApi): Handler {
   return handler({
     request: FindCoordinatorRequest,
@@ -53,7 +56,7 @@ export function findCoordinatorHandler(api: FindCoordinatorApi): Handler {
         return {
           coordinators: request.coordinatorKeys.map((key) => {
             const { error, ...node } = find(key);
-            // Only a request that is wrong as a whole is explained.
+            // An error message is included only if the whole request is invalid.
             const explained = error === ErrorCode.INVALID_REQUEST && request.keyType !== SHARE;
             const errorMessage = explained ? errorOf(error).text : '';
             return { key, ...node, errorCode: error, errorMessage };

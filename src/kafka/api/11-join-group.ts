@@ -5,7 +5,7 @@ import { joinError } from '../coordinator/group/state/results.ts';
 import { type GroupApi, javaHostText } from './common/group-request.ts';
 import { type Handler, handler } from './common/handler.ts';
 
-/** JoinGroup: answered when the rebalance has all its members, or at once with an error. */
+/** JoinGroup: responds when all members have joined the rebalance, or immediately on error. */
 export function joinGroupHandler({ coordinator }: Pick<GroupApi, 'coordinator'>): Handler {
   return handler({
     request: JoinGroupRequest,
@@ -23,11 +23,11 @@ export function joinGroupHandler({ coordinator }: Pick<GroupApi, 'coordinator'>)
             supportsSkippingAssignment: apiVersion >= 9,
             clientId: clientId ?? '',
             clientHost: javaHostText(connection.clientHost),
-            // Version 0 knows one timeout for both.
+            // Version 0 uses the session timeout as the rebalance timeout.
             rebalanceTimeoutMs: apiVersion === 0 ? request.sessionTimeoutMs : request.rebalanceTimeoutMs,
             sessionTimeoutMs: request.sessionTimeoutMs,
             protocolType: request.protocolType,
-            // Copied, as the group keeps them: slices would keep the whole receive buffer.
+            // Copy the metadata: the group retains it, and a slice would retain the whole receive buffer.
             protocols: request.protocols.map(({ name, metadata }) => ({
               name,
               metadata: Buffer.from(metadata),

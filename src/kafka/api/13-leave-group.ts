@@ -4,7 +4,7 @@ import { may } from '../authorizer/access.ts';
 import type { GroupApi } from './common/group-request.ts';
 import { type Handler, handler } from './common/handler.ts';
 
-/** LeaveGroup: one member before version 3, several since, static ones by their instance id too. */
+/** LeaveGroup: removes one member, or from version 3 several. Static members can be named by instance id. */
 export function leaveGroupHandler({ coordinator }: Pick<GroupApi, 'coordinator'>): Handler {
   return handler({
     request: LeaveGroupRequest,

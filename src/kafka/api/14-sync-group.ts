@@ -5,7 +5,7 @@ import { syncError } from '../coordinator/group/state/results.ts';
 import type { GroupApi } from './common/group-request.ts';
 import { type Handler, handler } from './common/handler.ts';
 
-/** SyncGroup: answered when the leader's assignment is committed. */
+/** SyncGroup: responds when the leader's assignment is committed. */
 export function syncGroupHandler({ coordinator }: Pick<GroupApi, 'coordinator'>): Handler {
   return handler({
     request: SyncGroupRequest,
@@ -26,7 +26,8 @@ export function syncGroupHandler({ coordinator }: Pick<GroupApi, 'coordinator'>)
               generation: request.generationId,
               protocolType,
               protocolName,
-              // Copied, as the group keeps them: slices would keep the whole receive buffer.
+              // Copy the assignments: the group retains them, and slices would retain the whole receive
+              // buffer.
               assignments: request.assignments.map(({ memberId, assignment }) => ({
                 memberId,
                 assignment: Buffer.from(assignment),

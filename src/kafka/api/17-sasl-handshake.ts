@@ -2,7 +2,7 @@ import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { SaslHandshakeRequest, SaslHandshakeResponse } from '../../wire/kafka/messages/17-sasl-handshake.ts';
 import { type Handler, handler } from './common/handler.ts';
 
-/** SaslHandshake on a connection that has nothing to authenticate, or has done so already. */
+/** Rejects SaslHandshake on a connection that does not use SASL or is already authenticated. */
 export function saslHandshakeHandler(): Handler {
   return handler({
     request: SaslHandshakeRequest,

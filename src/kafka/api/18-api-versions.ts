@@ -4,18 +4,20 @@ import type { Draft, Infer } from '../../wire/kafka/schema/index.ts';
 import type { FinalizedFeatures } from './common/finalized-features.ts';
 import { type ConnectionInfo, type Handler, handler } from './common/handler.ts';
 
-/** What the table of handlers tells about itself. */
+/** The version ranges that the handler table supports. */
 export interface ServedVersions {
   versions(): Iterable<{ apiKey: number; minVersion: number; maxVersion: number }>;
 }
 
 const MAX_VERSION = 4;
-/** No feature of ZooKeeper mode begins above it. */
+/** No feature in ZooKeeper mode has a higher minimum level. */
 const MIN_LEVEL = 1;
-/** Names of client software and their versions, as KIP-511 allows them. */
+/** Valid client software names and versions (KIP-511). */
 const SOFTWARE_NAME = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/;
 
-/** Also for clients that have not logged in, whose requests reach no handler. */
+/**
+ * Builds an ApiVersions response. Also used for unauthenticated connections, whose requests reach no handler.
+ */
 export type ApiVersionsResponder = (
   request: Infer<typeof ApiVersionsRequest>,
   apiVersion: number,
@@ -47,7 +49,7 @@ export function apiVersionsResponder(
   };
 }
 
-/** ApiVersions: answered from the table of handlers. */
+/** ApiVersions: lists the APIs in the handler table. */
 export function apiVersionsHandler(respond: ApiVersionsResponder): Handler {
   return handler({
     request: ApiVersionsRequest,
@@ -62,8 +64,8 @@ export function servesApiVersions(version: number): boolean {
 }
 
 /**
- * The answer to a version that is not served. It goes out in the version 0 format and lists this API alone, so
- * that any client can read it and try again (KIP-511).
+ * The response to an unsupported version. It uses the version 0 format and lists only this API, so that any
+ * client can read it and retry (KIP-511).
  */
 export function unsupportedApiVersions(): Draft<typeof ApiVersionsResponse> {
   return {

@@ -28,7 +28,7 @@ export interface CreateTopicsDependencies {
 const clusterMetadataTopic = '__cluster_metadata';
 const DENIED = apiError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, 'Authorization failed.');
 
-/** CreateTopics: answers when every new partition has a leader, or the client's time is up. */
+/** CreateTopics: responds when every new partition has a leader or the request times out. */
 export function createTopicsHandler(parts: CreateTopicsDependencies): Handler {
   return handler({
     request: CreateTopicsRequest,
@@ -62,7 +62,7 @@ export function createTopicsHandler(parts: CreateTopicsDependencies): Handler {
       }
       const late = validateOnly ? new Set<string>() : await awaitLeaders(parts, results, timeoutMs);
       return {
-        // A topic that is named twice is answered twice.
+        // A duplicate topic gets one result per occurrence.
         topics: topics.map(({ name }) => {
           const result = toResult(parts, name, {
             result: results.get(name),
@@ -85,7 +85,10 @@ function refusal(name: string, count: number): ApiError | null {
   return count > 1 ? apiError(ErrorCode.INVALID_REQUEST, 'Found multiple entries for this topic.') : null;
 }
 
-/** For who may not describe its configuration. Of a topic that was tried and has failed nothing is held back, so nothing says so. */
+/**
+ * The result for a client that may not describe the topic's configuration. A failed creation has no details
+ * to withhold, so it gets no config error code.
+ */
 function withoutDetails({ name, errorCode, errorMessage }: TopicResult, isRefused: boolean): TopicResult {
   const isHeldBack = isRefused || errorCode === ErrorCode.NONE;
   const topicConfigErrorCode = isHeldBack ? ErrorCode.TOPIC_AUTHORIZATION_FAILED : ErrorCode.NONE;
@@ -102,7 +105,7 @@ function toNewTopic(topic: RequestedTopic): NewTopic {
   };
 }
 
-/** Returns the created topics that have no leaders when the time is up. */
+/** Returns the created topics that still lack leaders at the timeout. */
 async function awaitLeaders(
   parts: CreateTopicsDependencies,
   results: ReadonlyMap<string, CreatedTopic | ApiError>,

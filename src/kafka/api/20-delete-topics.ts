@@ -22,7 +22,10 @@ export interface DeleteTopicsDependencies {
   deleteTopicEnable: boolean;
 }
 
-/** DeleteTopics, by name or id: answers when no broker shows the topics any more, or the client's time is up. */
+/**
+ * DeleteTopics, by name or id: responds when the topics are gone from this broker's metadata or the request
+ * times out.
+ */
 export function deleteTopicsHandler(parts: DeleteTopicsDependencies): Handler {
   return handler({
     request: DeleteTopicsRequest,
@@ -70,7 +73,7 @@ function resolve(
     topicId,
     ...apiError(ErrorCode.TOPIC_AUTHORIZATION_FAILED),
   });
-  // `KafkaApis.handleDeleteTopicsRequest` takes a topic without a name for one that the client may not see.
+  // `KafkaApis.handleDeleteTopicsRequest` treats a topic without a name as unauthorized.
   if (topicId === zeroUuid && name === null) return denied(null);
   if (topicId !== zeroUuid) {
     const topic = image.topicById(topicId);
@@ -84,7 +87,7 @@ function resolve(
   return { name, topicId, ...apiError(known ? ErrorCode.NONE : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) };
 }
 
-/** What became of the topics that could be resolved, by name. */
+/** Deletes the resolved topics and returns the results by name. */
 async function deleteAll(
   parts: DeleteTopicsDependencies,
   resolved: readonly TopicResult[],

@@ -9,12 +9,12 @@ import { isRefused } from '../replica/partition/partition.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
 import { type Handler, handler } from './common/handler.ts';
 
-/** One partition of a request, with what becomes of it. */
+/** One partition of a request and its result. */
 interface Entry extends PartitionDelete {
   result: PartitionDeleted | undefined;
 }
 
-/** DeleteRecords: moves the log start offset of partitions forward, on all replicas that live. */
+/** DeleteRecords: advances the log start offset of partitions on all live replicas. */
 export function deleteRecordsHandler({
   replicas,
 }: {
@@ -56,7 +56,7 @@ export function deleteRecordsHandler({
 
   function entryOf(topicPartition: TopicPartition, offset: number): Entry {
     const partition = replicas.lookup(topicPartition);
-    // A partition that is not there is told before one that must not be touched.
+    // An unknown partition takes precedence over the error for an internal topic.
     const isInternal = !isRefused(partition) && isInternalTopic(topicPartition.topic);
     const result = isInternal ? refused(ErrorCode.INVALID_TOPIC_EXCEPTION) : undefined;
     return { topicPartition, offset, result };

@@ -9,10 +9,13 @@ import { fencedAs } from './common/fenced-as.ts';
 import { type Handler, handler } from './common/handler.ts';
 import type { ProducerIdManager } from './common/producer-id-manager.ts';
 
-/** From here on clients know that another producer has taken their place. */
+/** First version whose clients understand PRODUCER_FENCED. */
 const FENCED_VERSION = 4;
 
-/** InitProducerId: an id for an idempotent producer; for a transactional one its own, in the next epoch. */
+/**
+ * InitProducerId: returns a new id for an idempotent producer, or a transactional producer's id with the next
+ * epoch.
+ */
 export function initProducerIdHandler(parts: {
   producerIds: Pick<ProducerIdManager, 'next'>;
   coordinator: Pick<TransactionCoordinator, 'init'>;
@@ -54,7 +57,7 @@ function denial(requester: Requester, transactionalId: string | null): ErrorCode
     return may(requester, 'WRITE', 'TRANSACTIONAL_ID', transactionalId)
       ? undefined
       : ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
-  // Who may write to any topic may do so idempotently (KIP-679).
+  // Write access to any topic implies idempotent write access (KIP-679).
   if (mayOnCluster(requester, 'IDEMPOTENT_WRITE', 'allowed') || mayOnSome(requester, 'WRITE', 'TOPIC'))
     return undefined;
   return ErrorCode.CLUSTER_AUTHORIZATION_FAILED;

@@ -8,7 +8,7 @@ import { isRefused } from '../replica/partition/partition.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
 import { type Handler, handler } from './common/handler.ts';
 
-/** OffsetForLeaderEpoch: where a leader epoch ends in this log; -1 for an epoch that it does not know. */
+/** OffsetForLeaderEpoch: returns the end offset of a leader epoch in this log, or -1 for an unknown epoch. */
 export function offsetForLeaderEpochHandler({
   replicas,
 }: {

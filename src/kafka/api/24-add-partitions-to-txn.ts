@@ -11,7 +11,7 @@ import { fencedAs } from './common/fenced-as.ts';
 import { type Handler, handler } from './common/handler.ts';
 import type { TransactionApi } from './common/transaction-api.ts';
 
-/** From here on brokers ask, for several transactions. */
+/** First version that brokers send, batching several transactions. */
 const BATCH_VERSION = 4;
 const FENCED_VERSION = 2;
 
@@ -23,7 +23,10 @@ interface Topic {
 /** An error for each partition. */
 type ErrorOf = (topic: string, partition: number) => number;
 
-/** AddPartitionsToTxn: what a transaction is about to write to; other brokers tell so in protocol 2, and ask in protocol 1. */
+/**
+ * AddPartitionsToTxn: adds partitions to a transaction. Other brokers use it to add partitions in protocol 2,
+ * and to verify them in protocol 1.
+ */
 export function addPartitionsToTxnHandler(api: TransactionApi): Handler {
   return handler({
     request: AddPartitionsToTxnRequest,
@@ -59,7 +62,7 @@ export function addPartitionsToTxnHandler(api: TransactionApi): Handler {
   });
 }
 
-/** Internal topics are no producer's to add, whatever ACLs say and without any. */
+/** Producers may never add internal topics, regardless of ACLs. */
 function denialOf(
   api: TransactionApi,
   requester: Requester,
@@ -101,7 +104,7 @@ function verify(api: TransactionApi, transaction: TransactionRequest, topics: re
   );
 }
 
-/** One partition that does not exist keeps the others from being added. */
+/** If any partition does not exist, none is added. */
 function unknownIn(api: TransactionApi, topics: readonly Topic[]): ErrorOf | undefined {
   const image = api.image();
   const exists = (topic: string, partition: number): boolean =>

@@ -11,7 +11,7 @@ import type { TransactionApi } from './common/transaction-api.ts';
 
 const FENCED_VERSION = 2;
 
-/** AddOffsetsToTxn: a transaction is about to commit offsets of a group. */
+/** AddOffsetsToTxn: adds a group's `__consumer_offsets` partition to a transaction. */
 export function addOffsetsToTxnHandler({ coordinator, groupPartition }: TransactionApi): Handler {
   return handler({
     request: AddOffsetsToTxnRequest,

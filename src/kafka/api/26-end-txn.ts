@@ -6,7 +6,7 @@ import { type Handler, handler } from './common/handler.ts';
 import type { TransactionApi } from './common/transaction-api.ts';
 
 const FENCED_VERSION = 2;
-/** From here on an end brings the next epoch (KIP-890). */
+/** First version in which ending a transaction bumps the producer epoch (KIP-890). */
 const PROTOCOL_2_VERSION = 5;
 
 /** EndTxn: commits or aborts. */

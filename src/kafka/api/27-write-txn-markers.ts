@@ -13,12 +13,12 @@ export interface MarkedEnd extends TransactionEnd {
   readonly protocol: TransactionProtocol;
 }
 
-/** Writes ends of transactions to partitions that this broker leads; gives errors by `topic-partition`. */
+/** Writes transaction markers to partitions that this broker leads. Returns errors by `topic-partition`. */
 export interface EndWriter {
   write(end: MarkedEnd, partitions: readonly TopicPartition[]): Promise<ReadonlyMap<string, ErrorCode>>;
 }
 
-/** WriteTxnMarkers: a transaction coordinator has partitions told that transactions have ended. */
+/** WriteTxnMarkers: writes commit or abort markers for a transaction coordinator. */
 export function writeTxnMarkersHandler({
   ends,
   servesProtocol2,
@@ -31,7 +31,7 @@ export function writeTxnMarkersHandler({
     response: WriteTxnMarkersResponse,
     versions: [0, servesProtocol2 ? 2 : 1],
     async handle(request, context) {
-      // Operators abort hanging transactions with it.
+      // ALTER is enough, because operators use this request to abort hanging transactions.
       const isAllowed = mayOnCluster(context, 'ALTER', 'allowed') || mayOnCluster(context, 'CLUSTER_ACTION');
       const markers = request.markers.map(
         async ({ transactionResult: committed, transactionVersion, topics, ...end }) => {

@@ -14,11 +14,11 @@ import { type Handler, handler } from './common/handler.ts';
 import { refusedTopics } from './common/refused-topics.ts';
 import type { TransactionGate } from './common/transaction-gate.ts';
 
-/** From here on producers know that a coordinator may be loading. */
+/** First version whose producers understand COORDINATOR_LOAD_IN_PROGRESS. */
 const LOADING_VERSION = 2;
-/** From here on they know that a transaction may have to be aborted. */
+/** First version whose producers understand TRANSACTION_ABORTABLE. */
 const ABORTABLE_VERSION = 4;
-/** From here on the offsets add their partition to the transaction (KIP-890). */
+/** First version in which the commit adds its partition to the transaction (KIP-890). */
 const PROTOCOL_2_VERSION = 5;
 
 type Request = Infer<typeof TxnOffsetCommitRequest>;
@@ -27,7 +27,7 @@ export interface TxnOffsetCommitApi extends GroupApi {
   readonly gate: TransactionGate;
 }
 
-/** TxnOffsetCommit: offsets of a group that take effect with the commit of a transaction. */
+/** TxnOffsetCommit: stores group offsets that take effect when the transaction commits. */
 export function txnOffsetCommitHandler(api: TxnOffsetCommitApi): Handler {
   return handler({
     request: TxnOffsetCommitRequest,

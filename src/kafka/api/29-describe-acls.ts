@@ -6,7 +6,7 @@ import { entryFields, filterOf, hasUnknown, patternFields } from './common/acl-r
 import { type ApiError, apiError, clusterAuthorizationError } from './common/api-error.ts';
 import { closeConnection, type Handler, handler } from './common/handler.ts';
 
-/** DescribeAcls: those that match a filter. `acls` is undefined without an authorizer. */
+/** DescribeAcls: returns the ACLs that match a filter. `acls` is undefined without an authorizer. */
 export function describeAclsHandler(acls: Pick<AclAdmin, 'describe'> | undefined): Handler {
   return handler({
     request: DescribeAclsRequest,

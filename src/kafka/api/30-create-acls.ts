@@ -25,13 +25,13 @@ const NOT_KNOWN = apiError(
   ErrorCode.INVALID_REQUEST,
   'Failed to create ACL: it has a code that this broker does not know',
 );
-/** The code is Apache's, which gives no reason with it. */
+/** Apache returns the same error code, without a message. */
 const IS_FILTER = apiError(
   ErrorCode.UNKNOWN_SERVER_ERROR,
   'ANY and MATCH are for filters: no ACL of the request is created',
 );
 
-/** CreateAcls: on any broker. `acls` is undefined without an authorizer. */
+/** CreateAcls: any broker can handle it. `acls` is undefined without an authorizer. */
 export function createAclsHandler(acls: Pick<AclAdmin, 'create'> | undefined): Handler {
   return handler({
     request: CreateAclsRequest,

@@ -5,7 +5,9 @@ import { entryFields, filterOf, hasUnknown, NO_AUTHORIZER, patternFields } from 
 import { type ApiError, clusterAuthorizationError, noError } from './common/api-error.ts';
 import { closeConnection, type Handler, handler } from './common/handler.ts';
 
-/** DeleteAcls: removes those that match filters, and names them. `acls` is undefined without an authorizer. */
+/**
+ * DeleteAcls: deletes and returns the ACLs that match the filters. `acls` is undefined without an authorizer.
+ */
 export function deleteAclsHandler(acls: Pick<AclAdmin, 'delete'> | undefined): Handler {
   return handler({
     request: DeleteAclsRequest,

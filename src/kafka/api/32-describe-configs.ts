@@ -14,7 +14,7 @@ type Result = Draft<typeof DescribeConfigsResponse>['results'][number];
 
 const defaultSource = 5;
 
-/** DescribeConfigs: every key of a topic or of this broker, with where its value comes from. */
+/** DescribeConfigs: returns the keys of a topic or of this broker, with the source of each value. */
 export function describeConfigsHandler(parts: { configAdmin: Pick<ConfigAdmin, 'describe'> }): Handler {
   return handler({
     request: DescribeConfigsRequest,
@@ -36,7 +36,7 @@ export function describeConfigsHandler(parts: { configAdmin: Pick<ConfigAdmin, '
   });
 }
 
-/** Version 0 knows defaults, but no other sources. */
+/** Version 0 reports only whether a value is the default. */
 function versionZero(entry: ConfigEntry): ConfigEntry {
   return { ...entry, isDefault: entry.configSource === defaultSource };
 }

@@ -7,7 +7,10 @@ import { mayOnCluster } from '../authorizer/access.ts';
 import type { LogDirMoves } from '../replica/log-dir-moves.ts';
 import { type Handler, handler } from './common/handler.ts';
 
-/** AlterReplicaLogDirs: has replicas moved to other log directories of this broker; answered when that has begun. */
+/**
+ * AlterReplicaLogDirs: moves replicas between this broker's log directories. Responds once the moves have
+ * started.
+ */
 export function alterReplicaLogDirsHandler({ moves }: { moves: Pick<LogDirMoves, 'move'> }): Handler {
   return handler({
     request: AlterReplicaLogDirsRequest,

@@ -9,12 +9,12 @@ import type { LogDirDescription, LogManager } from '../log/log-manager.ts';
 import type { UnifiedLog } from '../log/unified-log.ts';
 import { type Handler, handler } from './common/handler.ts';
 
-/** The log that is copied is not here, or offline. */
+/** Reported when the source log of a future replica is missing or offline. */
 const UNKNOWN_LAG = -1;
 
 type Topics = Infer<typeof DescribeLogDirsRequest>['topics'];
 
-/** DescribeLogDirs: what lies in each log directory, and how full its volume is. */
+/** DescribeLogDirs: returns the replicas in each log directory and the usage of its volume. */
 export function describeLogDirsHandler({ logs }: { logs: Pick<LogManager, 'describe' | 'get'> }): Handler {
   const lagOf = (future: UnifiedLog): number => {
     const log = logs.get(future.topicPartition);
@@ -36,7 +36,7 @@ export function describeLogDirsHandler({ logs }: { logs: Pick<LogManager, 'descr
   });
 }
 
-/** Undefined means all. */
+/** Returns a filter, or undefined for all partitions. */
 function wantedPartitions(topics: Topics): ((log: UnifiedLog) => boolean) | undefined {
   if (topics === null) return undefined;
   const keys = new Set<string>();
@@ -62,7 +62,8 @@ function describe(
     topics.set(topic, partitions);
     partitions.push({ partitionIndex, partitionSize: log.sizeBytes, offsetLag, isFutureKey });
   };
-  // How far a follower is behind what it knows to be committed, and a copy behind its log.
+  // Lag is measured against the high watermark for a current log, and against the source log for a future
+  // log.
   for (const log of logs) add(log, Math.max(0, log.highWatermark - log.logEndOffset), false);
   for (const future of futures) add(future, lagOf(future), true);
   return {

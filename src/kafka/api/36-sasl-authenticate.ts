@@ -5,7 +5,7 @@ import {
 } from '../../wire/kafka/messages/36-sasl-authenticate.ts';
 import { type Handler, handler } from './common/handler.ts';
 
-/** SaslAuthenticate on a connection that has nothing to authenticate, or has done so already. */
+/** Rejects SaslAuthenticate on a connection that does not use SASL or is already authenticated. */
 export function saslAuthenticateHandler(): Handler {
   return handler({
     request: SaslAuthenticateRequest,

@@ -25,7 +25,7 @@ export interface CreatePartitionsDependencies {
   isTopicQueuedForDeletion: (topic: string) => boolean;
 }
 
-/** CreatePartitions: answers when every partition has a leader, or the client's time is up. */
+/** CreatePartitions: responds when every partition has a leader or the request times out. */
 export function createPartitionsHandler(parts: CreatePartitionsDependencies): Handler {
   return handler({
     request: CreatePartitionsRequest,
@@ -84,7 +84,7 @@ function grow(
   );
 }
 
-/** Returns the topics that have no leaders when the time is up. */
+/** Returns the topics that still lack leaders at the timeout. */
 async function awaitLeaders(
   parts: CreatePartitionsDependencies,
   results: ReadonlyMap<string, { partitions: number } | ApiError>,

@@ -22,7 +22,9 @@ const NO_TOKEN = {
   hmac: Buffer.alloc(0),
 };
 
-/** CreateDelegationToken: for the asker, or from version 3 on for another (KIP-373). */
+/**
+ * CreateDelegationToken: creates a token for the requester or, from version 3, for another owner (KIP-373).
+ */
 export function createDelegationTokenHandler(tokens: Tokens): Handler {
   return handler({
     request: CreateDelegationTokenRequest,
@@ -66,7 +68,10 @@ export function createDelegationTokenHandler(tokens: Tokens): Handler {
   });
 }
 
-/** A token logs in as the user of its owner's name, whatever the type. `KafkaApis` (3.9) asks for the owner as it is written alone. */
+/**
+ * A token authenticates as `User:` plus the owner's name, whatever the principal type, so both forms are
+ * authorized. `KafkaApis` (3.9) checks only the owner as written.
+ */
 function mayActAs(asker: Requester, owner: string): boolean {
   const user = `User:${principalFields(owner).principalName}`;
   return [...new Set([owner, user])].every((name) => may(asker, 'CREATE_TOKENS', 'USER', name));

@@ -5,7 +5,7 @@ import {
 import { type Handler, handler } from './common/handler.ts';
 import { changedExpiry, type Tokens } from './common/token-request.ts';
 
-/** RenewDelegationToken: for its owner and its renewers. */
+/** RenewDelegationToken: allowed for the token's owner and renewers. */
 export function renewDelegationTokenHandler(tokens: Tokens): Handler {
   return handler({
     request: RenewDelegationTokenRequest,

@@ -5,7 +5,7 @@ import {
 import { type Handler, handler } from './common/handler.ts';
 import { changedExpiry, type Tokens } from './common/token-request.ts';
 
-/** ExpireDelegationToken: for its owner and its renewers. */
+/** ExpireDelegationToken: allowed for the token's owner and renewers. */
 export function expireDelegationTokenHandler(tokens: Tokens): Handler {
   return handler({
     request: ExpireDelegationTokenRequest,

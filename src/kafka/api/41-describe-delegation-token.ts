@@ -14,7 +14,10 @@ import {
   type Tokens,
 } from './common/token-request.ts';
 
-/** DescribeDelegationToken: with their secrets, so that who may describe a token can log in by it. */
+/**
+ * DescribeDelegationToken: the response includes the HMAC, so a user who may describe a token can
+ * authenticate with it.
+ */
 export function describeDelegationTokenHandler(tokens: Tokens): Handler {
   return handler({
     request: DescribeDelegationTokenRequest,

@@ -21,7 +21,7 @@ export interface ElectLeadersDependencies {
   readonly timers: Timers;
 }
 
-/** ElectLeaders: answers when this broker knows the new leaders, or the client's time is up. */
+/** ElectLeaders: responds when this broker's metadata has the new leaders or the request times out. */
 export function electLeadersHandler(parts: ElectLeadersDependencies): Handler {
   return handler({
     request: ElectLeadersRequest,
@@ -29,7 +29,7 @@ export function electLeadersHandler(parts: ElectLeadersDependencies): Handler {
     versions: [0, 2],
     async handle(request, context) {
       if (!mayOnCluster(context, 'ALTER')) return denied(request, context.apiVersion, parts.metadata.image);
-      // Version 0 knows preferred elections only.
+      // Version 0 supports only preferred elections.
       const type = context.apiVersion === 0 ? PREFERRED : request.electionType;
       if (type !== PREFERRED && type !== UNCLEAN) return closeConnection;
       const asked = requested(request, parts.metadata.image);
@@ -45,7 +45,7 @@ export function electLeadersHandler(parts: ElectLeadersDependencies): Handler {
       );
       const { image } = parts.metadata;
       const late = new Set(expected.filter((outcome) => !isKnown(image, outcome)));
-      // Who asks for all partitions is told of those where something was to be done.
+      // A request for all partitions omits those that needed no election.
       const shown = outcomes.filter(
         ({ errorCode }) => request.topicPartitions !== null || errorCode !== ErrorCode.ELECTION_NOT_NEEDED,
       );
@@ -70,7 +70,7 @@ function denied(request: Infer<typeof ElectLeadersRequest>, version: number, ima
   const named = request.topicPartitions === null ? [] : requested(request, image);
   return {
     throttleTimeMs: 0,
-    // Version 0 has no error of its own.
+    // Version 0 has no top-level error code.
     errorCode: version === 0 ? ErrorCode.NONE : error.errorCode,
     replicaElectionResults: Array.from(byTopic(named), ([topic, partitions]) => ({
       topic,

@@ -11,7 +11,7 @@ import { type Handler, handler } from './common/handler.ts';
 
 const NO_MOVE = { replicas: [], addingReplicas: [], removingReplicas: [] };
 
-/** ListPartitionReassignments: moves of replicas that are under way (KIP-455). */
+/** ListPartitionReassignments: returns the reassignments in progress (KIP-455). */
 export function listPartitionReassignmentsHandler(parts: {
   controller: Pick<Controller, 'listReassignments'>;
 }): Handler {

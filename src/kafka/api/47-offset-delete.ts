@@ -5,7 +5,7 @@ import type { GroupApi } from './common/group-request.ts';
 import { type Handler, handler } from './common/handler.ts';
 import { refusedTopics } from './common/refused-topics.ts';
 
-/** OffsetDelete (KIP-496): not of topics that the group reads. */
+/** OffsetDelete (KIP-496): deletes committed offsets, except for topics that the group subscribes to. */
 export function offsetDeleteHandler({ coordinator, image }: GroupApi): Handler {
   return handler({
     request: OffsetDeleteRequest,
@@ -29,7 +29,7 @@ export function offsetDeleteHandler({ coordinator, image }: GroupApi): Handler {
       return {
         errorCode: ErrorCode.NONE,
         throttleTimeMs: 0,
-        // The answer names the topics in the order of the request.
+        // The coordinator returns topics in request order.
         topics: refusedTopics(denied, ErrorCode.TOPIC_AUTHORIZATION_FAILED).concat(
           allowed.map(({ name, partitions }, i) => {
             const errors = new Map(topics[i]?.partitions.map((each) => [each.partition, each.error]));

@@ -22,7 +22,7 @@ export function alterClientQuotasHandler(parts: { quotas: Pick<ClientQuotaAdmin,
         const error = withText(ErrorCode.CLUSTER_AUTHORIZATION_FAILED);
         return { throttleTimeMs: 0, entries: entries.map(({ entity }) => ({ entity, ...error })) };
       }
-      // An entity that is named more than once is altered each time, and answered once.
+      // A duplicate entity is altered once per occurrence but gets a single result.
       const results = new Map<string, Entry>();
       for (const { entity, ops } of entries) {
         const changes = ops.map(({ key, value, remove }) => ({ key, value: remove ? null : value }));

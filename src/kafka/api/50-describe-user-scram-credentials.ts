@@ -8,7 +8,7 @@ import { apiError } from './common/api-error.ts';
 import { type Handler, handler } from './common/handler.ts';
 import type { ScramAdmin } from './scram/scram-admin.ts';
 
-/** DescribeUserScramCredentials: which mechanisms users have credentials for, with how many iterations (KIP-554). */
+/** DescribeUserScramCredentials: returns each user's SCRAM mechanisms and iteration counts (KIP-554). */
 export function describeUserScramCredentialsHandler(parts: { scram: Pick<ScramAdmin, 'describe'> }): Handler {
   return handler({
     request: DescribeUserScramCredentialsRequest,

@@ -13,7 +13,7 @@ export interface AlterUserScramCredentialsDependencies {
   isController: () => boolean;
 }
 
-/** AlterUserScramCredentials: sets and deletes credentials; only the controller does (KIP-554). */
+/** AlterUserScramCredentials: sets and deletes credentials. Only the controller handles it (KIP-554). */
 export function alterUserScramCredentialsHandler({
   scram,
   isController,

@@ -11,7 +11,7 @@ import { type Handler, handler } from './common/handler.ts';
 
 export interface UpdateFeaturesDependencies {
   readonly controller: Pick<Controller, 'updateFeatures' | 'isActive'>;
-  /** Whether `inter.broker.protocol.version` has finalized features at all. */
+  /** Whether `inter.broker.protocol.version` supports finalized features. */
   readonly isFeatureVersioningSupported: () => boolean;
 }
 

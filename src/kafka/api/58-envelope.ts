@@ -2,8 +2,8 @@ import { EnvelopeRequest, EnvelopeResponse } from '../../wire/kafka/messages/58-
 import { closeConnection, type Handler, handler } from './common/handler.ts';
 
 /**
- * Envelope, by which KRaft's brokers forward requests to the controller. In ZooKeeper mode nobody forwards: who sends one
- * is not understood, and its connection ends (`KafkaApis.handleEnvelope`, 3.9).
+ * Envelope: KRaft brokers use it to forward requests to the controller. ZooKeeper mode has no forwarding, so
+ * the connection is closed (`KafkaApis.handleEnvelope`, 3.9).
  */
 export function envelopeHandler(): Handler {
   return handler({

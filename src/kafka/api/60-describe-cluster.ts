@@ -8,7 +8,7 @@ import { clusterOperations } from './common/authorized-operations.ts';
 import { type Handler, handler } from './common/handler.ts';
 import { reachableBrokers } from './topics/topic-metadata.ts';
 
-/** Kinds of endpoints that a client may want to reach (KIP-919). */
+/** Endpoint types (KIP-919). */
 const brokerEndpoint = 1;
 const controllerEndpoint = 2;
 

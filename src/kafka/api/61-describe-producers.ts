@@ -17,7 +17,7 @@ export interface DescribeProducersDependencies {
   replicas: Pick<ReplicaManager, 'lookup'>;
 }
 
-/** DescribeProducers: what the replicas here, followers included, know of idempotent and transactional producers. */
+/** DescribeProducers: returns the producer state of local replicas, including followers. */
 export function describeProducersHandler({ metadata, replicas }: DescribeProducersDependencies): Handler {
   const topicError = (requester: Requester, topic: string): ApiError => {
     const nameError = topicNameError(topic);

@@ -8,7 +8,7 @@ import type { DescribedTransaction } from '../coordinator/transaction/transactio
 import { type Handler, handler } from './common/handler.ts';
 import type { TransactionApi } from './common/transaction-api.ts';
 
-/** DescribeTransactions: what is going on under transactional ids. */
+/** DescribeTransactions: returns the state of transactional ids. */
 export function describeTransactionsHandler({ coordinator }: Pick<TransactionApi, 'coordinator'>): Handler {
   return handler({
     request: DescribeTransactionsRequest,

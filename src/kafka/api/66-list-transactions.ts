@@ -6,7 +6,7 @@ import { byAccess } from '../authorizer/access.ts';
 import { type Handler, handler } from './common/handler.ts';
 import type { TransactionApi } from './common/transaction-api.ts';
 
-/** ListTransactions: the transactional ids that are kept here. */
+/** ListTransactions: returns the transactional ids that this broker coordinates. */
 export function listTransactionsHandler({ coordinator }: Pick<TransactionApi, 'coordinator'>): Handler {
   return handler({
     request: ListTransactionsRequest,

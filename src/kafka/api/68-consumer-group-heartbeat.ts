@@ -9,7 +9,10 @@ import type { GroupApi } from './common/group-request.ts';
 import { type Handler, handler } from './common/handler.ts';
 import { heartbeatDenial, heartbeatResponse, senderOf } from './common/modern-groups.ts';
 
-/** ConsumerGroupHeartbeat (KIP-848). Where such groups are switched off: version 0, refused, as Apache 3.9 in ZooKeeper mode. */
+/**
+ * ConsumerGroupHeartbeat (KIP-848). If the consumer protocol is disabled, version 0 is advertised and
+ * rejected, as in Apache 3.9 in ZooKeeper mode.
+ */
 export function consumerGroupHeartbeatHandler({ coordinator: { epochs } }: GroupApi): Handler {
   const isServed = epochs.serves('consumer');
   return handler({

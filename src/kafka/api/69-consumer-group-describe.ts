@@ -9,7 +9,10 @@ import { describeModernGroups, namedPartitions } from './common/modern-groups.ts
 const CLASSIC_MEMBER = 0;
 const CONSUMER_MEMBER = 1;
 
-/** ConsumerGroupDescribe (KIP-848). Where such groups are switched off: version 0, refused, as Apache 3.9 in ZooKeeper mode. */
+/**
+ * ConsumerGroupDescribe (KIP-848). If the consumer protocol is disabled, version 0 is advertised and
+ * rejected, as in Apache 3.9 in ZooKeeper mode.
+ */
 export function consumerGroupDescribeHandler(api: GroupApi): Handler {
   return handler({
     request: ConsumerGroupDescribeRequest,

@@ -6,7 +6,7 @@ import type { GroupApi } from './common/group-request.ts';
 import { type Handler, handler } from './common/handler.ts';
 import { describeModernGroups } from './common/modern-groups.ts';
 
-/** ShareGroupDescribe (KIP-932). Version 0 was an unstable one of 3.9. */
+/** ShareGroupDescribe (KIP-932). Version 0, unstable in 3.9, is not supported. */
 export function shareGroupDescribeHandler(api: GroupApi): Handler {
   return handler({
     request: ShareGroupDescribeRequest,

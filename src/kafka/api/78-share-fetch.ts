@@ -27,10 +27,12 @@ type PartitionResponse = Response['responses'][number]['partitions'][number];
 
 const BATCH_OPTIMIZED = 0;
 const RECORD_LIMIT = 1;
-/** Partitions that do not exist, of which a session may have no more: it would grow without end. */
+/** Maximum number of nonexistent partitions in a session, which could otherwise grow without bound. */
 const MAX_UNKNOWN_PARTITIONS = 1000;
 
-/** ShareFetch: takes a member's acknowledgements, then acquires records for it in the partitions of its session. */
+/**
+ * ShareFetch: applies a member's acknowledgements, then acquires records from the partitions of its session.
+ */
 export function shareFetchHandler(api: ShareDeliveryApi): Handler {
   const { sessions } = api;
   return handler({
@@ -53,7 +55,7 @@ export function shareFetchHandler(api: ShareDeliveryApi): Handler {
           ? sessions.open(member, connection.closeListeners)
           : sessions.resume(member, epoch);
       if ('errorCode' in session) {
-        // The client would ask again at once.
+        // Delay the error, or the client would retry immediately.
         if (session.errorCode === ErrorCode.SHARE_SESSION_LIMIT_REACHED)
           await pause(api, request.maxWaitMs, connection);
         return refused(session.errorCode);
@@ -67,9 +69,11 @@ export function shareFetchHandler(api: ShareDeliveryApi): Handler {
         : [];
       if (epoch === CLOSING_EPOCH) sessions.close(session);
       else sessions.update(session, named, epoch === OPENING_EPOCH ? [] : forgottenIn(request));
-      // First, so that locks do not run while the answer waits for the coordinator.
+      // Wait before acquiring, so that acquisition locks do not run down while the response waits for the
+      // coordinator.
       const acknowledged = await acknowledging;
-      // Apache's `KafkaApis` (4.3) acquires records first: those of a throttled answer stay locked, and lose an attempt.
+      // Check the quota first. Apache's `KafkaApis` (4.3) acquires first, so the records of a throttled
+      // response stay locked and lose a delivery attempt.
       const mayFetch = context.meter?.mayDeliver(() => 0) ?? true;
       const fetched = mayFetch ? await fetchIn(api, session, { barrier, ...request }, context) : [];
       const { shareRecordLockDurationMs } = api.settingsOf(member.groupId);
@@ -88,7 +92,7 @@ export function shareFetchHandler(api: ShareDeliveryApi): Handler {
   });
 }
 
-/** Whoever renews locks is busy with records, and asks for no more. */
+/** A request that renews locks must not also ask for records. */
 function isContradictory({
   isRenewAck,
   maxBytes,
@@ -133,7 +137,7 @@ async function fetchIn(
   );
   if (request.isRenewAck) return [];
   if (!session.isOpen || maxRecords <= 0 || maxBytes <= 0) return barred;
-  // They do not cut short the wait for the others: a member that goes on would spin.
+  // Unauthorized partitions do not end the wait for the others, or a member that keeps fetching would spin.
   const denied = barred.filter(({ problem }) => problem.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED);
   const fetched = await new ShareFetch(env, partitions, session, {
     memberId: session.memberId,
@@ -180,7 +184,7 @@ function fill(
   }
 }
 
-/** Ends early when the client goes. */
+/** Resolves early if the connection closes. */
 function pause(
   { env }: ShareDeliveryApi,
   delayMs: number,

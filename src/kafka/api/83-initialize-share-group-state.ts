@@ -6,7 +6,7 @@ import type { StateKeeper } from '../coordinator/share/state-requests.ts';
 import { type Handler, handler } from './common/handler.ts';
 import { handleEachPartition } from './common/share-state-request.ts';
 
-/** InitializeShareGroupState: a group's coordinator has share partitions begin anew. */
+/** InitializeShareGroupState: the group coordinator creates or resets the state of share partitions. */
 export function initializeShareGroupStateHandler(coordinator: StateKeeper): Handler {
   return handler({
     request: InitializeShareGroupStateRequest,

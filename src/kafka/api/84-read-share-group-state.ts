@@ -6,7 +6,7 @@ import type { StateKeeper } from '../coordinator/share/state-requests.ts';
 import { type Handler, handler } from './common/handler.ts';
 import { handleEachPartition } from './common/share-state-request.ts';
 
-/** ReadShareGroupState: a leader takes the state of share partitions over. */
+/** ReadShareGroupState: a partition leader loads the state of share partitions. */
 export function readShareGroupStateHandler(coordinator: StateKeeper): Handler {
   return handler({
     request: ReadShareGroupStateRequest,

@@ -6,7 +6,7 @@ import type { StateKeeper } from '../coordinator/share/state-requests.ts';
 import { type Handler, handler } from './common/handler.ts';
 import { handleEachPartition } from './common/share-state-request.ts';
 
-/** WriteShareGroupState: a leader tells what has become of records. */
+/** WriteShareGroupState: a partition leader persists the delivery state of records. */
 export function writeShareGroupStateHandler(coordinator: StateKeeper): Handler {
   return handler({
     request: WriteShareGroupStateRequest,

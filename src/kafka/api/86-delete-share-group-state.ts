@@ -6,7 +6,7 @@ import type { StateKeeper } from '../coordinator/share/state-requests.ts';
 import { type Handler, handler } from './common/handler.ts';
 import { handleEachPartition } from './common/share-state-request.ts';
 
-/** DeleteShareGroupState: a group's coordinator has share partitions forgotten. */
+/** DeleteShareGroupState: the group coordinator deletes the state of share partitions. */
 export function deleteShareGroupStateHandler(coordinator: StateKeeper): Handler {
   return handler({
     request: DeleteShareGroupStateRequest,

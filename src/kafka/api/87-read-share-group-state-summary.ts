@@ -6,7 +6,7 @@ import type { StateKeeper } from '../coordinator/share/state-requests.ts';
 import { type Handler, handler } from './common/handler.ts';
 import { handleEachPartition } from './common/share-state-request.ts';
 
-/** ReadShareGroupStateSummary: how far share partitions have come. */
+/** ReadShareGroupStateSummary: returns the start offsets of share partitions. */
 export function readShareGroupStateSummaryHandler(coordinator: StateKeeper): Handler {
   return handler({
     request: ReadShareGroupStateSummaryRequest,

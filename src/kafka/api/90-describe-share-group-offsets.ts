@@ -18,7 +18,10 @@ type RequestedGroup = Infer<typeof DescribeShareGroupOffsetsRequest>['groups'][n
 
 const UNINITIALIZED = { startOffset: -1, leaderEpoch: 0, lag: -1, errorCode: ErrorCode.NONE };
 
-/** DescribeShareGroupOffsets (KIP-932): of the partitions that are asked for, or with null topics of all that a group reads. */
+/**
+ * DescribeShareGroupOffsets (KIP-932): describes the requested partitions, or all of the group's partitions
+ * if topics is null.
+ */
 export function describeShareGroupOffsetsHandler(api: GroupApi): Handler {
   return handler({
     request: DescribeShareGroupOffsetsRequest,
@@ -85,7 +88,10 @@ async function describeGroup({ coordinator, image }: GroupApi, { groupId, topics
   return { groupId, topics: [...known, ...unknown], errorCode: ErrorCode.NONE };
 }
 
-/** Apache 4.3 answers every failure as if the group had not begun; here only a partition that there is not. */
+/**
+ * Apache 4.3 reports every failure as an uninitialized partition. This broker does so only for a partition
+ * that does not exist.
+ */
 function partitionDraft(summary: ShareStateSummary) {
   const { partition: partitionIndex, error, startOffset, leaderEpoch, lag } = summary;
   if (error === ErrorCode.NONE) return { partitionIndex, startOffset, leaderEpoch, lag, errorCode: error };

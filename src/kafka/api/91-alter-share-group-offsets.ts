@@ -17,7 +17,7 @@ const NO_SUCH_PARTITION = new Refusal(
   'There is no such topic or partition.',
 );
 
-/** AlterShareGroupOffsets (KIP-932): a share group without members begins anew at these offsets. */
+/** AlterShareGroupOffsets (KIP-932): resets the start offsets of an empty share group. */
 export function alterShareGroupOffsetsHandler({ coordinator, image }: GroupApi): Handler {
   return handler({
     request: AlterShareGroupOffsetsRequest,
@@ -30,7 +30,8 @@ export function alterShareGroupOffsetsHandler({ coordinator, image }: GroupApi):
         topics.map(({ topicName }) => topicName).filter((name) => !may(context, 'READ', 'TOPIC', name)),
       );
       const cluster = image();
-      // `KafkaApis.handleAlterShareGroupOffsetsRequest` (4.3) gives away the id of a topic that is denied, and so that it exists.
+      // Hide the id of an unauthorized topic. `KafkaApis.handleAlterShareGroupOffsetsRequest` (4.3) returns
+      // it, revealing that the topic exists.
       const idOf = (name: string) => (denied.has(name) ? undefined : cluster.topic(name)?.id) ?? zeroUuid;
       const starts = new Map<string, ShareStart>();
       for (const { topicName, partitions } of topics) {

@@ -16,7 +16,7 @@ const NO_OFFSETS = new Refusal(
   'The group has no offsets of such a topic.',
 );
 
-/** DeleteShareGroupOffsets (KIP-932): a share group without members forgets what it has done with these topics. */
+/** DeleteShareGroupOffsets (KIP-932): deletes an empty share group's state for the given topics. */
 export function deleteShareGroupOffsetsHandler({ coordinator, image }: GroupApi): Handler {
   return handler({
     request: DeleteShareGroupOffsetsRequest,

@@ -32,7 +32,7 @@ const SHARE_HANDLERS = [
   deleteShareGroupOffsetsHandler,
 ];
 
-/** The handlers of all that has to do with groups, for the broker's table. */
+/** Creates the handlers of all group APIs. */
 export function groupHandlers(api: GroupHandlersApi): Handler[] {
   const groupPartition = (groupId: string): number => api.coordinator.partitionFor(groupId);
   return [

@@ -9,7 +9,9 @@ import { readShareGroupStateSummaryHandler } from './87-read-share-group-state-s
 import type { Handler } from './common/handler.ts';
 import type { ShareDeliveryApi } from './common/share-request.ts';
 
-/** The handlers of delivery to share groups and of its state; their members are the group coordinator's. */
+/**
+ * Creates the handlers for share group delivery and state. Membership is handled by the group coordinator.
+ */
 export function shareHandlers(delivery: ShareDeliveryApi, coordinator: StateKeeper): Handler[] {
   return [
     shareFetchHandler(delivery),

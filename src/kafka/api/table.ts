@@ -7,12 +7,12 @@ import type { Handler } from './common/handler.ts';
 const API_KEYS = Object.values(ApiKey);
 
 /**
- * Key -> handler. What is in this table is served and advertised; ApiVersions is answered from it and always
- * there. Handlers come from the factories of the files beside this one, `NN-name.ts`, each of which takes the few
- * things that it needs.
+ * Maps API keys to handlers. ApiVersions is always present and advertises the table's contents. Each handler
+ * is created by a factory in a neighboring `NN-name.ts` file, which takes only the dependencies that it
+ * needs.
  */
 export class HandlerTable {
-  /** @internal No part of the published declarations, for it drags in the schemas of messages. */
+  /** @internal Excluded from the published declarations, because it would pull in the message schemas. */
   readonly apiVersions: ApiVersionsResponder;
   private readonly byKey = new Map<number, Handler>();
 

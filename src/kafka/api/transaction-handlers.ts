@@ -7,7 +7,7 @@ import { listTransactionsHandler } from './66-list-transactions.ts';
 import type { Handler } from './common/handler.ts';
 import type { TransactionApi } from './common/transaction-api.ts';
 
-/** The handlers of transactions, but for the ids of producers and the offsets of groups. */
+/** Creates the transaction handlers, except InitProducerId and TxnOffsetCommit. */
 export function transactionHandlers(api: TransactionApi & { readonly ends: EndWriter }): Handler[] {
   return [
     addPartitionsToTxnHandler(api),

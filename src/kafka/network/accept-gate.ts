@@ -5,8 +5,9 @@ import type { Timer } from '../../env/timers.ts';
 import type { ConnectionRates } from '../quota/connection-rates.ts';
 
 /**
- * Connections of one listener that wait for their turn, and likewise those that wait to be closed. More than a socket's
- * backlog, beyond which clients of Apache's broker are not refused either: their systems try again.
+ * Per-listener limit on connections waiting to be accepted, and on those waiting to be closed. It exceeds a
+ * socket backlog because Apache's broker does not refuse clients beyond the backlog either: their TCP stacks
+ * retry.
  */
 const MAX_HELD = 1024;
 
@@ -15,19 +16,19 @@ interface Arrival {
   readonly accept: () => void;
 }
 
-/** What is held at one listener. */
+/** The connections held at one listener. */
 interface ListenerQueue {
   readonly listenerName: string;
-  /** The first is counted already, and waits for `timer`. */
+  /** The first has already been counted against the rate, and waits for `timer`. */
   readonly waiting: Arrival[];
   timer: Timer | undefined;
   readonly closing: Map<Connection, Timer>;
 }
 
 /**
- * Holds new connections, unread, as the rates of their making ask for. Like Apache's `Acceptor` a listener takes one after
- * the other: it waits while it or the broker is beyond its rate; a connection from an address that is beyond its own is closed
- * when that would have been kept, without holding up the others.
+ * Holds new connections, unread, to enforce connection creation rates. Like Apache's `Acceptor`, a listener
+ * accepts one at a time and waits while it or the broker exceeds its rate. A connection over its per-IP rate
+ * is closed after the throttle time, without delaying others.
  */
 export class AcceptGate {
   private readonly env: Pick<Env, 'clock' | 'timers' | 'log'>;
@@ -41,7 +42,7 @@ export class AcceptGate {
     this.refusals = new RefusalLog(env);
   }
 
-  /** Calls `accept`, at once as a rule, or closes the connection. */
+  /** Calls `accept`, usually immediately, or closes the connection. */
   pass(connection: Connection, listenerName: string, accept: () => void): void {
     const queue: ListenerQueue = this.queues.get(listenerName) ?? {
       listenerName,
@@ -62,7 +63,7 @@ export class AcceptGate {
     this.advance(queue);
   }
 
-  /** Closes what is held at a listener. */
+  /** Closes the connections held at a listener. */
   close(listenerName: string): void {
     const queue = this.queues.get(listenerName);
     if (queue === undefined) return;

@@ -15,20 +15,20 @@ import type { DispatchResult, RequestDispatcher } from './request-dispatcher.ts'
 import { type ResponseMemoryPool, ResponseReservation } from './response-memory-pool.ts';
 import { type ResponsePart, ResponseSender } from './response-sender.ts';
 
-/** Requests that may wait behind the one under way before the socket is no longer read. */
+/** Number of queued requests at which the socket stops being read. */
 const MAX_WAITING_REQUESTS = 64;
-/** Their size, likewise: requests may be large, and there may be many clients. */
+/** The same limit in bytes: requests may be large, and there may be many clients. */
 const MAX_WAITING_BYTES = 1024 * 1024;
-/** What is kept of a client that is not served yet; it sends one request as a rule, and waits. */
+/** Bytes buffered for a client that is not admitted yet. It usually sends one request and waits. */
 const MAX_EARLY_BYTES = 64 * 1024;
-/** Produce requests that may wait for replicas at the same time. */
+/** Maximum number of Produce requests per connection that wait for replication at once. */
 const MAX_IN_FLIGHT_PRODUCES = 64;
 
-/** A connection as the socket server keeps it. */
+/** A client connection as seen by the socket server. */
 export interface Client {
   readonly info: ConnectionInfo;
   start(): void;
-  /** After `start`: there is a place for it. */
+  /** Called after `start`, when a connection slot is free. */
   admit(): void;
   idleMs(nowMs: number): number;
   destroy(): void;
@@ -48,20 +48,20 @@ export interface ClientConnectionOptions {
   readonly onClose: () => void;
 }
 
-/** The place of an answer in the order of answers; undefined until it has come. */
+/** A position in the response order. `result` is undefined until the handler completes. */
 interface ResponseSlot {
   result: DispatchResult | undefined;
   readonly trace: RequestTrace;
 }
 
 /**
- * One client. Requests are answered strictly in order and one at a time, as Apache does by muting a channel until
- * the response is out; what can be answered at once is, all in one turn and one write. Unlike in Apache, Produce
- * requests that follow one another need not wait for each other's replicas: each is appended in its turn, and one
- * round of replication serves all of them. Nobody can tell but by the time it takes.
+ * One client connection. Requests are handled one at a time and in order, as Apache does by muting a channel
+ * until the response is sent. Responses that are ready immediately go out in one turn and one write. Unlike
+ * in Apache, consecutive Produce requests are appended in order without waiting for each other's replication,
+ * so one replication round serves them all. Only the latency differs.
  *
- * States: new -> (there is a place for it) reading; reading -> (a handler waits) busy -> reading; any -> (the client has not taken a large answer yet)
- * blocked -> reading; any -> (beyond a quota) muted -> reading; any -> closed.
+ * States: new -> (slot is free) reading; reading -> (a handler waits) busy -> reading; any -> (a large
+ * response is still being sent) blocked -> reading; any -> (over quota) muted -> reading; any -> closed.
  */
 export class ClientConnection implements Client, ConnectionHandler {
   readonly info: ConnectionInfo;
@@ -71,31 +71,31 @@ export class ClientConnection implements Client, ConnectionHandler {
   private readonly splitter: FrameSplitter;
   private readonly waiting: Buffer[] = [];
   private waitingBytes = 0;
-  /** Counted for the request that is coming in. */
+  /** Bytes reserved for the request being received. */
   private reservedBytes = 0;
   private lacksMemory = false;
   private readonly reserveAgain = (): void => {
     this.reserve();
     this.applyBackpressure();
   };
-  /** Requests that wait for their handlers, and answers that wait behind those: in order. */
+  /** Requests waiting for their handlers, and responses queued behind them, in order. */
   private readonly inFlight: ResponseSlot[] = [];
-  /** What is under way is Produce requests alone. */
+  /** Whether all in-flight requests are Produce requests. */
   private onlyProduces = false;
   private blocked = false;
-  /** Runs while a request waits for the end of a throttle time. */
+  /** Runs while a request waits for the throttle time to end. */
   private muted: Timer | undefined;
-  /** Of the Fetch under way: there is never more than one. */
+  /** Memory and files held for the in-flight Fetch; there is at most one. */
   private readonly hold: ResponseReservation;
   private sender: ResponseSender | undefined;
-  /** Of the request whose answer the socket has not taken yet. */
+  /** Trace of the request whose response the socket has not yet accepted. */
   private sending: RequestTrace | undefined;
   private readonly spareTraces: RequestTrace[] = [];
-  /** When the last answer began to leave. */
+  /** When sending of the last response began. */
   private respondedMs = 0;
   private paused = false;
   private closed = false;
-  /** What has come from a client that nobody serves yet. */
+  /** Bytes received before the client was admitted. */
   private early: Buffer[] | undefined = [];
   /** Monotonic time of the last byte in either direction. */
   private lastActiveMs: number;
@@ -115,7 +115,10 @@ export class ClientConnection implements Client, ConnectionHandler {
     return { requests: this.waiting.length, responses: ready + Number(this.blocked) };
   }
 
-  /** Hears the client, also that it goes, before it is served. Who has started the connection itself passes on its events. */
+  /**
+   * Starts receiving data and close events, before admission. A caller that has already started the
+   * connection forwards its events instead.
+   */
   start(): void {
     this.connection.start(this);
   }
@@ -131,7 +134,7 @@ export class ClientConnection implements Client, ConnectionHandler {
     else this.sender.drained();
   }
 
-  /** There is a place for it: from now on requests are answered, those first that have come already. */
+  /** Starts handling requests, beginning with the buffered ones, once a connection slot is free. */
   admit(): void {
     const { early = [] } = this;
     this.early = undefined;
@@ -140,8 +143,8 @@ export class ClientConnection implements Client, ConnectionHandler {
   }
 
   /**
-   * Milliseconds since anything happened; 0 while a request is being answered. Who keeps files open that the log has
-   * removed counts as idle from when the answer began, however slowly it is read.
+   * Milliseconds since the last activity; 0 while a request is in flight. A client that keeps deleted segment
+   * files open counts as idle from the start of the response, however slowly it reads.
    */
   idleMs(nowMs: number): number {
     if (this.inFlight.length > 0) return 0;
@@ -180,7 +183,7 @@ export class ClientConnection implements Client, ConnectionHandler {
     this.work();
   }
 
-  /** Nothing more is read of a request for which there is no memory. */
+  /** Reserves memory for the incoming request. Reading pauses if there is none. */
   private reserve(): void {
     const { announcedBytes } = this.splitter;
     const isCounted = announcedBytes === 0 || this.reservedBytes > 0;
@@ -204,7 +207,7 @@ export class ClientConnection implements Client, ConnectionHandler {
     return this.onlyProduces && isProduce(request) && this.inFlight.length < MAX_IN_FLIGHT_PRODUCES;
   }
 
-  /** Sees to it that work goes on when the throttle time is over. */
+  /** If the connection is throttled, also schedules processing for the end of the throttle time. */
   private isMuted(): boolean {
     const { mutedUntilMs } = this.info;
     if (mutedUntilMs === undefined) return false;
@@ -262,7 +265,7 @@ export class ClientConnection implements Client, ConnectionHandler {
       const slot = this.inFlight[0];
       if (slot?.result === undefined) return;
       this.inFlight.shift();
-      // Only a producer has several requests under way, whose answers may come in one turn.
+      // Only a producer has several requests in flight, whose responses may be ready in one turn.
       this.respond(slot.result, slot.trace, nowMs, !this.onlyProduces && this.waiting.length === 0);
     }
   }
@@ -276,7 +279,7 @@ export class ClientConnection implements Client, ConnectionHandler {
     }
     this.lastActiveMs = nowMs;
     this.respondedMs = nowMs;
-    // Producers' answers may follow one that the socket has not taken.
+    // A Produce response may follow one that the socket has not yet accepted.
     this.completeSending();
     this.sending = trace;
     const { hold, connection } = this;
@@ -309,7 +312,7 @@ export class ClientConnection implements Client, ConnectionHandler {
     this.spareTraces.push(trace);
   }
 
-  /** The socket has taken a large answer: the client may have the next one. */
+  /** Called when the socket has accepted a large response, so the next request can be handled. */
   private responseSent(): void {
     this.completeSending();
     this.sender = undefined;
@@ -330,7 +333,7 @@ export class ClientConnection implements Client, ConnectionHandler {
     this.destroy();
   }
 
-  /** Stops reading while too many requests wait, so that a client cannot fill the memory. */
+  /** Stops reading while too many requests are queued, so that a client cannot exhaust memory. */
   private applyBackpressure(): void {
     if (this.closed) return;
     const full =
@@ -363,7 +366,7 @@ export class ClientConnection implements Client, ConnectionHandler {
     this.destroy();
   }
 
-  /** A producer that wants no answers (acks=0) goes when it has sent its last records, which may still wait here. */
+  /** An acks=0 producer may disconnect right after sending, so its queued requests are still processed. */
   close(): void {
     while (!this.closed) {
       const request = this.waiting.shift();
@@ -400,7 +403,10 @@ function isProduce(request: Buffer): boolean {
   return request.length >= 2 && request.readInt16BE(0) === ApiKey.Produce;
 }
 
-/** Who waits for an answer in vain sends the records again. False for bytes that are no request. */
+/**
+ * Whether this is a Produce request with acks=0; other producers resend when they get no response. False for
+ * malformed bytes.
+ */
 function expectsNoResponse(request: Buffer): boolean {
   if (!isProduce(request)) return false;
   try {

@@ -2,16 +2,16 @@ import type { Fields, Message } from '../../wire/kafka/schema/index.ts';
 import { type FieldPath, type Visit, visitorOfFields } from '../../wire/kafka/schema/struct-code.ts';
 import { inVersions } from '../../wire/kafka/schema/version-range.ts';
 
-/** How often answers have had each error code. */
+/** Counts of the error codes in responses. */
 export interface ErrorCounts {
   none: number;
   readonly others: Map<number, number>;
 }
 
-/** Takes a draft that has been encoded, and so fits its schema. */
+/** Takes a draft that has already been encoded, and therefore matches its schema. */
 export type ErrorCounter = Visit<ErrorCounts>;
 
-/** Every code of an answer counts, NONE too, as in Apache's `errorCounts`. */
+/** Counts every error code in a response, including NONE, like Apache's `errorCounts`. */
 export function errorCounterOf({ fields }: Message, version: number): ErrorCounter {
   return visitorOfFields(pathsOfCodes(fields, version), countCode);
 }

@@ -1,15 +1,14 @@
 /**
- * Memory for the requests of all connections that are coming in, wait or are being answered: `queued.max.request.bytes`. A
- * request is counted as a whole once its length is known. As with Apache's `SimpleMemoryPool`, the last one may go beyond the
- * limit.
+ * Enforces `queued.max.request.bytes` over all requests being received, queued or handled. A request counts
+ * in full once its length is known. As with Apache's `SimpleMemoryPool`, the last one may exceed the limit.
  */
 export class RequestBudget {
   private readonly limitBytes: number;
   private takenBytes = 0;
-  /** Those that want room, in order. */
+  /** Callbacks waiting for memory, in order. */
   private readonly waiting = new Set<() => void>();
 
-  /** Without a limit when it is not positive. */
+  /** A limit that is not positive means unlimited. */
   constructor(limitBytes: number) {
     this.limitBytes = limitBytes > 0 ? limitBytes : Number.POSITIVE_INFINITY;
   }
@@ -18,7 +17,10 @@ export class RequestBudget {
     return this.takenBytes;
   }
 
-  /** When there is no room, `retry` is called once there is some; until then nothing more is to be read. */
+  /**
+   * Reserves memory. If there is none, returns false and calls `retry` later; the caller must stop reading
+   * until then.
+   */
   take(bytes: number, retry: () => void): boolean {
     if (this.takenBytes >= this.limitBytes) {
       this.waiting.add(retry);
@@ -28,7 +30,7 @@ export class RequestBudget {
     return true;
   }
 
-  /** Counts a request that came as a whole before anybody could be asked. */
+  /** Counts a request that arrived complete, before memory could be reserved. */
   add(bytes: number): void {
     this.takenBytes += bytes;
   }
@@ -42,7 +44,7 @@ export class RequestBudget {
     }
   }
 
-  /** Whoever waited is gone. */
+  /** Cancels a waiting callback. */
   forget(retry: () => void): void {
     this.waiting.delete(retry);
   }

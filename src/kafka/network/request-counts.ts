@@ -10,21 +10,21 @@ import { type ErrorCounter, type ErrorCounts, errorCounterOf } from './error-cou
 import { CLIENT_ID_LENGTH } from './request-log.ts';
 import { isFromFollower } from './request-throttle.ts';
 
-/** One request on its way, with times on the monotonic clock. A connection uses the same ones again and again. */
+/** Timings of one request, on the monotonic clock. A connection reuses these objects. */
 export class RequestTrace {
-  /** Undefined for what the dispatcher has not seen. */
+  /** Undefined if the dispatcher has not decoded the request. */
   api: Api | undefined;
   version = 0;
   clientId: string | null = null;
   bytes = 0;
   isFromFollower = false;
-  /** For how long its client wants it to wait. */
+  /** How long the client allows the request to wait. */
   wantedWaitMs = 0;
   throttleMs = 0;
-  /** It has been read, and its connection is free for it. */
+  /** When the request had been read and its connection was free to handle it. */
   arrivedMs = 0;
   beganMs = 0;
-  /** The handler has returned, perhaps with a promise. */
+  /** When the handler returned, possibly with a promise. */
   handledMs = 0;
   readyMs = 0;
   leavingMs = 0;
@@ -56,26 +56,29 @@ const COLUMN = {
 } as const;
 const WIDTH = 8;
 const ROWS = 1024;
-/** Beyond this the rows would tell of a fraction of a second, and writing them would show in the throughput. */
+/**
+ * Request rate above which timings are sampled. Otherwise the rows would cover less than a second, and
+ * writing them would reduce throughput.
+ */
 const BUSY_PER_SECOND = 2000;
-/** Prime, so that it does not keep step with a client that sends a few requests at a time. */
+/** A prime, so that sampling does not align with a client that sends a few requests at a time. */
 const BUSY_STRIDE = 17;
-/** More than any API has. */
+/** More versions than any API has. */
 const VERSIONS = 32;
 
-/** All requests of one name. */
+/** Statistics for one request type. */
 export class RequestKind {
   readonly name: string;
   readonly byVersion = new Float64Array(VERSIONS);
   readonly errors: ErrorCounts = { none: 0, others: new Map() };
   readonly errorCounters: ErrorCounter[] = [];
-  /** Requests until the next one whose times are written down. */
+  /** Requests remaining until the next sample. */
   private untilRow = 1;
   private stride = 1;
   private secondBeganMs = 0;
   private countOfSecond = 0;
   private rows = 0;
-  /** A row for each of the latest requests, which is cheaper to write than a summary for each column. */
+  /** One row per recent request, which is cheaper to write than a summary per column. */
   private latest: Float64Array | undefined;
 
   constructor(name: string) {
@@ -127,7 +130,7 @@ export class RequestKind {
   }
 }
 
-/** A connection that is served, as metrics see it. */
+/** An admitted connection, as seen by metrics. */
 export interface ServedConnection {
   readonly info: ConnectionInfo;
   readonly queued: { readonly requests: number; readonly responses: number };
@@ -143,7 +146,7 @@ export class RequestCounts {
   readonly accepted = new Map<string, { count: number }>();
   private readonly env: Pick<Env, 'clock'>;
   private readonly slowLog: RefusalLog;
-  /** Without an endpoint nobody would read the times. */
+  /** Whether a metrics endpoint exists. Without one, timings are not recorded. */
   private readonly isScraped: boolean;
   /** By API key. */
   private readonly byKey: RequestKind[] = [new RequestKind('Produce'), new RequestKind('Fetch')];
@@ -165,7 +168,7 @@ export class RequestCounts {
     getOrPut(this.accepted, connection.info.listenerName, () => ({ count: 0 })).count += 1;
   }
 
-  /** An answer has been encoded. */
+  /** Counts the error codes of an encoded response. */
   countErrors(api: Api, response: Message, version: number, draft: unknown): void {
     if (!this.isScraped) return;
     const kind = this.kindOf(api);
@@ -173,7 +176,7 @@ export class RequestCounts {
     kind.errorCounters[version](draft, kind.errors);
   }
 
-  /** The socket has taken the answer, or there is none to send. */
+  /** Called when the socket has accepted the response, or there is none to send. */
   completed(trace: RequestTrace, connection: ConnectionInfo): void {
     const { api } = trace;
     if (api === undefined) return;

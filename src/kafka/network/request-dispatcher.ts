@@ -24,8 +24,8 @@ import type { RequestThrottle } from './request-throttle.ts';
 import type { ResponsePart } from './response-sender.ts';
 
 /**
- * Stands between the connections and the handlers: may answer a request itself, delay it or change its answer.
- * The place for injected faults. `next` may be given another request or context to go on with.
+ * Runs between connections and handlers, for fault injection. It may respond itself, delay the request or
+ * change the response. `next` accepts a replacement request or context.
  */
 export type RequestInterceptor = (
   request: unknown,
@@ -33,7 +33,7 @@ export type RequestInterceptor = (
   next: (request?: unknown, context?: RequestContext) => HandlerReturn<unknown>,
 ) => HandlerReturn<unknown>;
 
-/** The frame to send back, or what else happens to the connection. */
+/** The response frame, or an instruction for the connection. */
 export type DispatchResult = readonly ResponsePart[] | typeof noResponse | typeof closeConnection;
 
 /** Turns a request frame into the chunks of its response frame. */
@@ -64,9 +64,9 @@ export class RequestDispatcher {
   }
 
   /**
-   * Throws {@link MalformedError} for bytes that are no request, for unknown APIs and for versions that are not
-   * served, upon which Apache too closes the connection (`SocketServer.processCompletedReceives`). Whoever gives `room` sends
-   * parts that are not in memory.
+   * Throws {@link MalformedError} for malformed requests, unknown APIs and unsupported versions, for which
+   * Apache also closes the connection (`SocketServer.processCompletedReceives`). A caller that passes `room`
+   * must be able to send file-backed parts.
    */
   dispatch(
     bytes: Buffer,
@@ -133,7 +133,7 @@ export class RequestDispatcher {
     return this.intercept(interceptor, handler, request, context, depth);
   }
 
-  /** Apart from `run`, which would pay for the closure at every request. */
+  /** Separate from `run`, which would otherwise allocate a closure for every request. */
   private intercept(
     interceptor: RequestInterceptor,
     handler: Handler,

@@ -1,10 +1,12 @@
 import type { Env } from '../../env/env.ts';
 import type { HandlerReturn, RequestContext } from '../api/common/handler.ts';
 
-/** A client chooses its id, of up to 32 KiB. */
+/** Logged client ids are truncated to this length; a client can send up to 32 KiB. */
 export const CLIENT_ID_LENGTH = 256;
 
-/** A line for a request when it has its answer. Bodies stay out, unlike in Apache's: they hold records and passwords. */
+/**
+ * Logs a completed request. Unlike in Apache, bodies are omitted, because they contain records and passwords.
+ */
 export function logRequest(
   { log, clock }: Pick<Env, 'log' | 'clock'>,
   request: string,
@@ -25,7 +27,7 @@ export function logRequest(
       tookMs: Math.round((clock.monotonicMs() - receivedMs) * 1000) / 1000,
     });
   if (!(returned instanceof Promise)) write('completed a request');
-  // Why it failed is told by the connection, which waits for the same promise.
+  // The connection awaits the same promise and logs the cause.
   else
     returned.then(
       () => write('completed a request'),

@@ -14,7 +14,10 @@ import {
 import type { ClientQuotas } from '../quota/client-quotas.ts';
 import { RequestMeter } from '../quota/request-meter.ts';
 
-/** What brokers ask of each other takes no time from a quota, unless the sender may not ask it (`KafkaApis`, 3.9). */
+/**
+ * Inter-broker requests are exempt from the request quota, unless the sender is unauthorized (`KafkaApis`,
+ * 3.9).
+ */
 const EXEMPT_APIS: ReadonlySet<number> = new Set([
   ApiKey.LeaderAndIsr,
   ApiKey.StopReplica,
@@ -24,7 +27,9 @@ const EXEMPT_APIS: ReadonlySet<number> = new Set([
   ApiKey.AlterPartition,
 ]);
 
-/** Tells clients that are beyond a quota how long to wait, and has their connections muted for that long (KIP-219). */
+/**
+ * Reports the throttle time to clients over their quota, and mutes their connections for that long (KIP-219).
+ */
 export class RequestThrottle {
   private readonly clock: Clock;
   private readonly quotas: ClientQuotas;
@@ -45,7 +50,7 @@ export class RequestThrottle {
     return new RequestMeter(this.quotas, this.clock, user, clientId ?? '', receivedMs);
   }
 
-  /** Takes what a handler has just returned, and has it encoded with its throttle time. */
+  /** Encodes a handler's result with its throttle time. */
   answer<Encoded>(
     meter: RequestMeter,
     request: unknown,
@@ -59,7 +64,8 @@ export class RequestThrottle {
     }
     const expectsNoResponse = apiKey === ApiKey.Produce && fieldOf(request, 'acks') === 0;
     if (apiKey === ApiKey.Produce) {
-      // Apache counts when it answers. Here further requests would be appended while this one waits for replicas.
+      // Apache records usage when it responds. Here that is too late: more requests would be appended while
+      // this one waits for replication.
       meter.produced(context.requestBytes);
       if (!expectsNoResponse) meter.judgeTime();
       this.mute(connection, meter.throttleTimeMs);
@@ -89,7 +95,7 @@ export class RequestThrottle {
   }
 }
 
-/** The id stands in the one place or the other, by version; the other has its default of -1. */
+/** The replica id is in one of two fields, depending on the version; the other keeps its default of -1. */
 export function isFromFollower(request: unknown): boolean {
   const { replicaId, replicaState } = request as Infer<typeof FetchRequest>;
   return replicaId >= 0 || replicaState.replicaId >= 0;

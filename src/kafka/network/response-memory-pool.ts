@@ -2,21 +2,21 @@ import type { FileSlice } from '../log/common/file-slices.ts';
 import type { ReadRoom } from '../log/common/read-memory-budget.ts';
 
 const KIB = 1024;
-/** Pieces that are kept for the next answers: new memory for each has the collector run all the time. */
+/** Chunks kept for reuse. Allocating for each response would keep the garbage collector busy. */
 const MAX_SPARE_CHUNKS = 8;
 
-/** Memory for the answers of all connections that their clients have not taken yet. */
+/** Memory for the unsent responses of all connections. */
 export class ResponseMemoryPool {
-  /** What one answer may have in memory as a whole: about what a socket takes at once. */
+  /** Maximum bytes that one response may hold in memory: about what a socket accepts at once. */
   readonly responseBytes: number;
-  /** What is read of a larger one at a time. */
+  /** Size of the chunks in which a larger response is read. */
   readonly chunkBytes: number;
   /**
-   * A piece where the budget is used up. It is not counted, nor are answers of that size: whoever reads is served, and
-   * clients that stand still keep nobody waiting.
+   * Chunk size when the pool is exhausted. Such chunks, and responses this small, are not counted, so stalled
+   * clients cannot block clients that read.
    */
   readonly minChunkBytes: number;
-  /** From here on a part of a file is worth a call of its own, by which it goes to the socket without being read. */
+  /** Minimum size of a file slice that is worth sending directly to the socket, without reading it. */
   readonly directBytes: number;
   private readonly limitBytes: number;
   private takenBytes = 0;
@@ -44,25 +44,25 @@ export class ResponseMemoryPool {
     this.takenBytes -= bytes;
   }
 
-  /** Memory for a piece, counted until it is released; undefined when there is no room. */
+  /** Reserves a chunk until it is released. Returns undefined if the pool is exhausted. */
   takePiece(): Buffer | undefined {
     if (!this.take(this.chunkBytes)) return undefined;
     return this.spare.pop() ?? Buffer.allocUnsafeSlow(this.chunkBytes);
   }
 
-  /** Neither a socket nor a read has the piece any more. */
+  /** Recycles a chunk that no socket or read uses any more. */
   recycleChunk(chunk: Buffer): void {
     if (this.spare.length < MAX_SPARE_CHUNKS) this.spare.push(chunk);
   }
 }
 
-/** What the answer that is under way on one connection holds of the budget, and of the log's files. */
+/** The pool memory and log file slices held by a connection's current response. */
 export class ResponseReservation implements ReadRoom {
   private readonly budget: ResponseMemoryPool;
   private heldBytes = 0;
   private slices: FileSlice[] = [];
   private isClosed = false;
-  /** Whether the connection takes bytes straight from files: so until it has declined once. */
+  /** Whether the connection can send directly from files. True until it first declines. */
   sendsFiles: boolean;
 
   constructor(budget: ResponseMemoryPool, sendsFiles: boolean) {
@@ -70,12 +70,12 @@ export class ResponseReservation implements ReadRoom {
     this.budget = budget;
   }
 
-  /** Too little to be counted. */
+  /** Whether the response is too small to be counted. */
   get isSmall(): boolean {
     return this.heldBytes <= this.budget.minChunkBytes;
   }
 
-  /** Something is left to be read from a file that the log itself has given up. */
+  /** Whether the response still reads from a file that the log has deleted. */
   get hasLeftOvers(): boolean {
     return this.slices.some((slice) => slice.isLeftOver);
   }
@@ -87,7 +87,7 @@ export class ResponseReservation implements ReadRoom {
     return true;
   }
 
-  /** So much of the answer has left memory; it has some bytes that were never counted. */
+  /** Releases sent bytes, some of which may never have been counted. */
   release(bytes: number): void {
     const counted = Math.min(bytes, this.heldBytes);
     this.heldBytes -= counted;
@@ -111,7 +111,7 @@ export class ResponseReservation implements ReadRoom {
     this.slices = [];
   }
 
-  /** The client is gone: nothing is held from now on, whatever is read for it yet. */
+  /** Called when the client disconnects. Reads that complete later reserve nothing. */
   close(): void {
     this.clear();
     this.isClosed = true;

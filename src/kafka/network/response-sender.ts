@@ -2,7 +2,7 @@ import type { LateBytes } from '../../base/byte-writer.ts';
 import type { Connection } from '../../env/net.ts';
 import type { ResponseMemoryPool, ResponseReservation } from './response-memory-pool.ts';
 
-/** An answer as it is sent: what is in memory, and what is read when its turn comes. */
+/** Part of a response: bytes in memory, or bytes that are read when they are about to be sent. */
 export type ResponsePart = Buffer | LateBytes;
 
 export interface ResponseSenderOptions {
@@ -10,40 +10,41 @@ export interface ResponseSenderOptions {
   readonly connection: Pick<Connection, 'write' | 'sendFile'>;
   readonly budget: ResponseMemoryPool;
   readonly hold: ResponseReservation;
-  /** The socket has taken all of it. */
+  /** Called when the socket has accepted the whole response. */
   readonly onEnd: () => void;
-  /** The rest cannot be read: its length was promised, so that nothing else can be sent either. */
+  /** Called if the rest cannot be read. The frame length has been sent, so the connection is unusable. */
   readonly onFailure: (error: unknown) => void;
 }
 
 /**
- * An answer that leaves the log's files as its client takes it. Large parts go to the socket without being read, where that can be
- * done; when the socket is full, one small piece is read and written, for only a write hears that there is room again. All else is read
- * piece by piece: while the socket has one the next is read, if the budget allows, and their two buffers are used again and again.
+ * Streams a response from log files at the rate that the client reads it. Large parts go directly from file
+ * to socket if possible. When the socket is full, one small chunk is read and written, because only a write
+ * triggers a drain event. Everything else is read in chunks: the next is read while the socket sends the
+ * current one, if the pool allows, and the two buffers are reused.
  *
- *     start -> (a piece is read) -> with the socket -> (drained) -> ... -> all taken
- *           -> (the socket takes from the file) -> ...
- *     any -> stopped, by the client's going or a piece that cannot be read
+ *   start -> (chunk is read) -> sending -> (drained) -> ... -> done
+ *         -> (socket sends from the file) -> ...
+ *   any   -> stopped, on disconnect or a read error
  */
 export class ResponseSender {
   private readonly options: ResponseSenderOptions;
   private readonly parts: ResponsePart[];
-  /** Of the first part; what lies before it has been read. */
+  /** Read position in the first part. */
   private offset = 0;
   private unreadBytes: number;
-  /** What the socket has of the parts that were in memory from the start. */
+  /** Bytes of in-memory parts that have been written to the socket. */
   private readyBytes = 0;
   private readonly spare: Buffer[] = [];
-  /** Bridges the time in which there is no room for a piece. */
+  /** Fallback buffer for when the pool has no chunk available. */
   private small: Buffer | undefined;
-  /** What this answer has of the budget, besides its hold. */
+  /** Bytes taken from the pool, in addition to the reservation. */
   private takenBytes = 0;
-  /** With the socket; {@link NOTHING} for what was in memory. */
+  /** The chunk being sent; {@link NOTHING} for in-memory parts. */
   private sending: Buffer | undefined;
-  /** Read, and waits for the socket. */
+  /** The chunk that has been read and waits for the socket. */
   private next: Buffer | undefined;
   private isReading = false;
-  /** The socket has taken less of a file than it was offered. */
+  /** Whether the socket accepted only part of a file slice. */
   private isFull = false;
   private isStopped = false;
 
@@ -53,12 +54,11 @@ export class ResponseSender {
     this.unreadBytes = this.parts.reduce((sum, { length }) => sum + length, 0);
   }
 
-  /** Sends what is in memory at once. */
   start(): void {
     this.sendReady();
   }
 
-  /** Sends the parts in front that are in memory. */
+  /** Sends the leading parts that are in memory. */
   private sendReady(): void {
     const ready: Buffer[] = [];
     this.readyBytes = 0;
@@ -73,7 +73,7 @@ export class ResponseSender {
     this.advance();
   }
 
-  /** The socket has taken all that was written. */
+  /** Called when the socket has accepted everything written so far. */
   drained(): void {
     if (this.sending === NOTHING) this.options.hold.release(this.readyBytes);
     else if (this.sending !== undefined) this.reuse(this.sending);
@@ -100,7 +100,7 @@ export class ResponseSender {
     else if (this.sending === undefined) this.sendNext(late);
   }
 
-  /** The socket has taken all so far, and nothing has to be read before `late`. */
+  /** Called when the socket is drained and nothing has to be read before `late`. */
   private sendNext(late: LateBytes | undefined): void {
     if (late !== undefined && late === this.parts[0]) this.sendDirectly(late);
     else if (this.unreadBytes > 0) this.sendReady();
@@ -139,7 +139,8 @@ export class ResponseSender {
   private send(chunk: Buffer, chunks: readonly Buffer[]): void {
     this.sending = chunk;
     if (!this.options.connection.write(chunks, true, true)) return;
-    // A connection of the user's own may know nothing of `waits`: no `drain` tells when the piece is free, so another takes its place.
+    // A user-supplied connection may ignore `waits`. No `drain` then signals that the chunk is free, so
+    // replace it.
     if (chunk === NOTHING) this.options.hold.release(this.readyBytes);
     else this.reuse(Buffer.allocUnsafeSlow(chunk.length));
     this.sending = undefined;
@@ -171,7 +172,7 @@ export class ResponseSender {
     );
   }
 
-  /** Undefined where memory is short and the client has something to take already. */
+  /** Returns undefined if the pool is exhausted and a chunk is already being sent. */
   private newBuffer(): Buffer | undefined {
     const { budget } = this.options;
     const chunk = budget.takePiece();
@@ -194,7 +195,7 @@ export class ResponseSender {
     else if (buffer.byteLength === leastBytes) this.small = Buffer.from(buffer);
   }
 
-  /** Fills a piece with what comes next, up to a part that need not be read. */
+  /** Fills a chunk with the next parts, stopping at a part that can be sent directly. */
   private async read(chunk: Buffer): Promise<Buffer> {
     const reads: Promise<void>[] = [];
     let at = 0;

@@ -13,7 +13,7 @@ import type { RequestCounts } from './request-counts.ts';
 import type { RequestDispatcher } from './request-dispatcher.ts';
 import { ResponseMemoryPool } from './response-memory-pool.ts';
 
-/** Where clients of listeners other than PLAINTEXT shake hands and log in. */
+/** Handles the TLS handshake and authentication on listeners other than PLAINTEXT. */
 export interface SecureAcceptor {
   isReadyFor(endpoint: Endpoint): boolean;
   receive(client: ClientConnectionOptions, onLogin: () => void): Client;
@@ -22,23 +22,23 @@ export interface SecureAcceptor {
 export interface SocketServerOptions {
   /** `socket.request.max.bytes` */
   readonly requestMaxBytes: number;
-  /** `socket.listen.backlog.size`: also as many wait for a place, in each listener. */
+  /** `socket.listen.backlog.size`. Also the number of connections per listener that may wait for a slot. */
   readonly backlog: number;
-  /** `connections.max.idle.ms`; negative never. */
+  /** `connections.max.idle.ms`; negative disables the timeout. */
   readonly connectionsMaxIdleMs: number;
-  /** `queued.max.request.bytes`; without a limit when it is not positive. */
+  /** `queued.max.request.bytes`; unlimited if not positive. */
   readonly queuedMaxRequestBytes: number;
   /** `streamkeeper.queued.max.response.bytes` */
   readonly queuedMaxResponseBytes: number;
-  /** Keeps new connections to their rates; without it they are taken as they come. */
+  /** Enforces connection creation rates. Without it, connections are accepted immediately. */
   readonly gate?: Pick<AcceptGate, 'pass' | 'close'>;
-  /** Without it there are listeners of PLAINTEXT alone. */
+  /** Without it, only PLAINTEXT listeners are supported. */
   readonly entrance?: SecureAcceptor;
   readonly counts?: RequestCounts;
 }
 
 export interface BoundListener extends Endpoint {
-  /** The port in fact bound. */
+  /** The port actually bound. */
   readonly port: number;
 }
 
@@ -52,7 +52,7 @@ interface Refusal {
   readonly limit: Readonly<Record<string, number>>;
 }
 
-/** How often idle connections are looked for, as a part of the idle time. */
+/** Number of idle checks per `connections.max.idle.ms`. */
 const IDLE_CHECKS_PER_LIMIT = 4;
 
 /** Listens, accepts, limits and closes the connections of one broker. */
@@ -66,7 +66,7 @@ export class SocketServer {
   /** By the name of the listener. */
   private readonly listeners = new Map<string, OpenListener>();
   private readonly connections = new Set<Client>();
-  /** Those that have come when there was no place; what Apache's broker leaves to the backlog of its socket. */
+  /** Connections waiting for a slot. Apache's broker leaves these in the socket backlog. */
   private waiting: Client[] = [];
   private readonly refusals: RefusalLog;
   private nextConnectionId = 0;
@@ -88,7 +88,7 @@ export class SocketServer {
     this.refusals = new RefusalLog(env);
   }
 
-  /** Binds every listener; when one fails, those bound before it are freed again. */
+  /** Binds every listener. If one fails, those already bound are closed. */
   async start(endpoints: readonly Endpoint[]): Promise<BoundListener[]> {
     const bound = await this.setListeners(endpoints);
     const { connectionsMaxIdleMs } = this.options;
@@ -100,9 +100,9 @@ export class SocketServer {
   }
 
   /**
-   * Closes listeners whose names are gone or have another protocol, with their connections, and binds new ones; those that stay are left alone,
-   * whatever address they are given (`DynamicListenerConfig`, 3.9). Rejects when one cannot be bound, and then has none
-   * of the new ones.
+   * Closes listeners that were removed or changed protocol, with their connections, and binds new ones.
+   * Remaining listeners are untouched even if their address changed (`DynamicListenerConfig`, 3.9). If a bind
+   * fails, closes all new listeners and rejects.
    */
   async setListeners(endpoints: readonly Endpoint[]): Promise<BoundListener[]> {
     const protocols = new Map(endpoints.map((each) => [each.listenerName, each.securityProtocol]));
@@ -124,11 +124,11 @@ export class SocketServer {
     return endpoints.flatMap(({ listenerName }) => this.listeners.get(listenerName)?.bound ?? []);
   }
 
-  /** From now on. Who is connected already stays, but for those that lowered `max.connections` leave no room for. */
+  /** Applies new limits. Existing connections stay open unless they exceed a lowered `max.connections`. */
   setLimits(limits: ConnectionLimits): void {
     this.quotas.limits = limits;
     while (this.quotas.isExceeded && this.closeLongestIdle()) {
-      // One more is gone.
+      // Each iteration closes one connection.
     }
     this.serveWaiting();
   }
@@ -161,7 +161,7 @@ export class SocketServer {
       },
     );
     this.listeners.set(address.listenerName, { listener, bound: { ...address, port: listener.port } });
-    // Stopped in the meantime.
+    // The server was stopped while binding.
     if (this.stopped) await this.closeListener(address.listenerName);
   }
 
@@ -221,7 +221,7 @@ export class SocketServer {
     else this.waiting.push(client);
   }
 
-  /** Why a connection cannot be taken, and the setting that says so. */
+  /** Returns the reason for refusing a connection and the limit that applies, or undefined. */
   private refusalOf(host: string, listenerName: string): Refusal | undefined {
     if (!this.quotas.hasCapacityFor(host)) {
       const limit = { 'max.connections.per.ip': this.quotas.limitOf(host) };
@@ -237,7 +237,8 @@ export class SocketServer {
   private serve(client: Client): void {
     this.connections.add(client);
     this.quotas.served(client.info.listenerName);
-    // Unlike in Apache, a stranger at the inter-broker listener takes nobody's place before it has logged in.
+    // Unlike in Apache, a connection to the inter-broker listener evicts no other connection until it has
+    // authenticated.
     if (client.info.securityProtocol === 'PLAINTEXT') this.makeRoom();
     client.admit();
   }
@@ -262,7 +263,9 @@ export class SocketServer {
     }
   }
 
-  /** Makes room for a protected connection; false when there are no others. */
+  /**
+   * Frees a slot for a connection to the protected listener. Returns false if no connection can be closed.
+   */
   private closeLongestIdle(): boolean {
     const nowMs = this.env.clock.monotonicMs();
     let longest: Client | undefined;

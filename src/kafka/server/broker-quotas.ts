@@ -13,11 +13,11 @@ type Config = ReadonlyMap<string, string>;
 /** An entry below `/config/ips`. */
 interface AddressQuota {
   readonly limit: number;
-  /** None until its name is resolved; null stands for the default. */
+  /** Empty until the host name is resolved; null means the default entity. */
   addresses: readonly (string | null)[];
 }
 
-/** Keeps the quotas of clients and of connections at what the configuration says. */
+/** Keeps client and connection quotas in sync with the dynamic configuration. */
 export class BrokerQuotas {
   readonly clients: ClientQuotas;
   readonly gate: AcceptGate;
@@ -47,7 +47,7 @@ export class BrokerQuotas {
 
   private setUser(path: string, stored: Config): void {
     const [user = '', , client] = path.split('/');
-    // Users are looked up by their sanitized names: a node that is spelled otherwise is nobody's.
+    // Users are looked up by sanitized name, so a znode with another spelling matches no user.
     if (user !== defaultEntity && sanitize(desanitize(user)) !== user) return;
     const clientId = client === undefined ? undefined : nameOf(client);
     this.setClient(`users/${path}`, { user: nameOf(user), clientId }, stored);

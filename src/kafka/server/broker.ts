@@ -65,65 +65,71 @@ const NO_OVERRIDES: ReadonlyMap<string, string> = new Map();
 
 const UNCLEAN_ELECTION = 'unclean.leader.election.enable';
 
-/** How long closing waits for what the controller has begun. */
+/** How long shutdown waits for the controller's work in progress. */
 const CONTROLLER_STOP_TIMEOUT_MS = 3_000;
 
 export interface BrokerOptions {
-  /** Where sessions come from, instead of `zookeeper.connect`. */
+  /** Opens ZooKeeper sessions, instead of connecting to `zookeeper.connect`. */
   readonly zookeeper?: OpenSession;
-  /** Java's `-Dname=value`, of which `java.security.auth.login.config` names the JAAS file. */
+  /** Java's `-Dname=value` properties. `java.security.auth.login.config` names the JAAS file. */
   readonly systemProperties?: ReadonlyMap<string, string>;
-  /** Stand before every request, first one outermost. */
+  /** Run before every request handler; the first is outermost. */
   readonly interceptors?: readonly RequestInterceptor[];
-  /** All log directories have failed: the owner must stop the broker. */
+  /** Called when all log directories have failed. The owner must stop the broker. */
   readonly onFatal?: (reason: string) => void;
   /**
-   * Given the replicas before the broker serves: for who watches them from within the process.
-   * @internal No part of the published declarations, for it drags in half of the broker.
+   * Receives the replica manager before the broker starts serving, for in-process observers.
+   * @internal Excluded from the published declarations, because it would pull in much of the broker.
    */
   readonly onReplicas?: (replicas: ReplicaManager) => void;
-  /** @internal Given the handlers and what they know of the cluster before the broker serves, for the test kit. */
+  /**
+   * @internal For the test kit: receives the handlers and the metadata cache before the broker starts
+   * serving.
+   */
   readonly onHandlers?: (table: HandlerTable, metadata: MetadataCache) => void;
   /** @internal For metrics of the process and its event loop. */
   readonly process?: ProcessFacts;
-  /** @internal Given the broker's metrics and readiness before it starts, for an endpoint of the owner's. */
+  /** @internal Receives the broker's metrics and readiness before it starts, for the owner's own endpoint. */
   readonly onObserved?: (observed: Observed) => void;
-  /** @internal In the place of `zookeeper.ssl.*` and a JAAS file. */
+  /** @internal Replaces `zookeeper.ssl.*` and the JAAS file. */
   readonly zookeeperSecurity?: LoadedSecurity;
   /** @internal Set when `zookeeper.connect` names a standalone server of this process. */
   readonly ownZooKeeper?: OwnZooKeeper;
-  /** @internal Called when the directories are this broker's, and before it reads users and opens a port. */
+  /**
+   * @internal Called after the broker has claimed its log directories, before it loads users and opens a
+   * port.
+   */
   readonly provision?: (parts: ProvisionDependencies) => Promise<void>;
-  /** Rules of replication to go without, to show what they are for. */
+  /** For tests only: disables replication safety checks. */
   readonly replicationGuards?: Partial<ReplicationGuards>;
-  /** Likewise, of delivery to share groups. */
+  /** For tests only: disables safety checks of share group delivery. */
   readonly shareGuards?: Partial<ShareGuards>;
-  /** Likewise, of groups and transactions. */
+  /** For tests only: disables safety checks of the group and transaction coordinators. */
   readonly coordinatorGuards?: Partial<CoordinatorGuards>;
 }
 
-/** A Kafka broker that serves. */
+/** A running Kafka broker. */
 export interface Broker extends AsyncDisposable {
   readonly brokerId: number;
   readonly clusterId: string;
-  /** In the order of `listeners`, with the ports in fact bound. */
+  /** In the order of `listeners`, with the ports actually bound. */
   readonly listeners: readonly BoundListener[];
-  /** `host:port` of the advertised listeners, comma-separated: what clients need. */
+  /** Comma-separated `host:port` of the advertised listeners, for clients to connect to. */
   readonly bootstrapServers: string;
-  /** Of `/metrics`, where `streamkeeper.metrics.listener` is set. */
+  /** URL of `/metrics`, if `streamkeeper.metrics.listener` is set. */
   readonly metricsUrl?: string | undefined;
-  /** @internal What it knows of the cluster. */
+  /** @internal The broker's cluster metadata. */
   readonly metadata: MetadataCache;
-  /** Stops serving, flushes the logs and leaves ZooKeeper. */
+  /** Stops serving, flushes the logs and closes the ZooKeeper session. */
   close(): Promise<void>;
 }
 
-/** Nothing leads yet that could ask the controller for anything. */
+/** Thrown for a controller request made before the broker has a controller client. */
 class BrokerStartingError extends Error {
   override name = 'BrokerStartingError';
 }
 
-/** Starts a broker in ZooKeeper mode. Rejects with what is wrong, having let go of everything it held. */
+/** Starts a broker in ZooKeeper mode. On failure, releases all resources and rejects with the cause. */
 export async function startBroker(
   env: Env,
   config: BrokerConfig,
@@ -204,7 +210,7 @@ class BrokerServer implements Broker {
     );
   }
 
-  /** As it is now. */
+  /** The current configuration. */
   private get config(): BrokerConfig {
     return this.dynamicConfig.current;
   }
@@ -228,7 +234,7 @@ class BrokerServer implements Broker {
   async start(): Promise<void> {
     const { env, options } = this;
     rejectUnsupportedSecuritySettings(this.config);
-    // First of all: whoever has the log directories is this broker.
+    // Lock the log directories first: the process that holds them is this broker.
     const logs = this.openLogs();
     const [logDir = ''] = logs.liveLogDirs;
     const { streamkeeperMetricsListener: metricsListener } = this.config;
@@ -250,7 +256,7 @@ class BrokerServer implements Broker {
     const presence = new BrokerRegistrar({ env, brokerId, config, brokers: stores.brokers });
     presence.ownSessions.add(firstSession);
     this.presence = presence;
-    // Log directories whose file system keeps no locks may be in the hands of a broker that serves.
+    // On a file system without locks, a running broker may be using the same log directories.
     await presence.vacant();
     claimDirectories(env, logs, identity);
     this.authorization = await startAuthorization(env, this.config, zk);
@@ -290,7 +296,7 @@ class BrokerServer implements Broker {
     await this.serve({ identity, stores, zk, logs, replicas }, presence);
   }
 
-  /** Opens the ports, then lets the cluster know of this broker. */
+  /** Opens the ports, then registers the broker. */
   private async serve(
     parts: {
       identity: BrokerIdentity;
@@ -417,7 +423,7 @@ class BrokerServer implements Broker {
 
   private logDirFailed(logDir: string, partitions: readonly TopicPartition[]): void {
     this.replication?.replicas.markOffline(partitions);
-    // Before the registration the controller learns of it by the replicas that cannot be opened.
+    // Before registration, the controller learns of the failure from the replicas that fail to open.
     if (this.brokerEpoch < 0 || this.stores === undefined) return;
     this.stores.notifications.logDirFailed(this.brokerId).catch((error: unknown) => {
       this.env.log.error('cannot tell the controller of a failed log directory', { logDir, error });
@@ -555,7 +561,7 @@ class BrokerServer implements Broker {
       this.replication?.close();
     } finally {
       this.security.close();
-      // Whatever went wrong before, the logs are closed properly and the cluster learns that the broker is gone.
+      // Even after an error, close the logs cleanly and deregister the broker.
       try {
         await this.logs?.shutdown(this.brokerEpoch);
       } finally {
@@ -565,7 +571,7 @@ class BrokerServer implements Broker {
     }
   }
 
-  /** Has others take over what this broker leads, while it still serves. */
+  /** Controlled shutdown: moves leadership to other brokers while this one is still serving. */
   private async leaveCluster(): Promise<void> {
     const { config, env } = this;
     if (!config.controlledShutdownEnable) return;
@@ -580,7 +586,7 @@ class BrokerServer implements Broker {
     );
   }
 
-  /** What the controller is about may wait for ZooKeeper, and its last command for a disk; closing does not. */
+  /** Stops the controller with a timeout, because it may be blocked on ZooKeeper or a disk. */
   private async stopController(): Promise<void> {
     const { controller, channel, env } = this;
     if (controller === undefined) return;

@@ -2,7 +2,7 @@ import type { BrokerConfig } from '../config/broker-config.ts';
 import type { ControllerOptions } from '../controller/controller.ts';
 import { interBrokerVersions } from '../inter-broker/inter-broker-versions.ts';
 
-/** What the configuration says about the controller, as it was when the broker started. */
+/** The controller's settings, fixed at broker startup. */
 export function controllerSettings(
   config: BrokerConfig,
 ): Pick<ControllerOptions, 'protocol' | 'autoBalance'> {

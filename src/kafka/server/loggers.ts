@@ -5,8 +5,8 @@ import type { LoggerLevel, LoggerLevels } from '../api/configs/logger-configs.ts
 const ROOT = 'root';
 
 /**
- * The names that Apache's broker has for the same parts. A part takes one by `log.child({ logger: NAME })`; lines of the
- * others are those of `kafka.server`.
+ * Apache's logger names for the same components. A component selects one with `log.child({ logger: NAME })`;
+ * the default is `kafka.server`.
  */
 const NAMES = [
   'kafka',
@@ -32,19 +32,25 @@ const RANKS = { TRACE: 0, DEBUG: 1, INFO: 2, WARN: 3, ERROR: 4, FATAL: 5, OFF: 6
 const LINE_RANKS: Readonly<Record<LogLevel, number>> = { trace: 0, debug: 1, info: 2, warn: 3, error: 4 };
 type Level = keyof typeof RANKS;
 
-/** These have a line for each request or partition, and go below this level only when they are asked by name. */
+/**
+ * These loggers write a line per request or partition, so they are more verbose than this only if set by
+ * name.
+ */
 const QUIET: Readonly<Record<string, Level>> = {
   'kafka.request.logger': 'WARN',
   'state.change.logger': 'INFO',
 };
 
-/** The least severe lines that a logger writes now; all its logs look here. */
+/** A logger's current threshold, shared by all its child logs. */
 interface Threshold {
   level: Level;
   rank: number;
 }
 
-/** The loggers of one broker: a level is its own, or that of the nearest name above it, as in log4j. */
+/**
+ * The loggers of one broker. As in log4j, a logger without its own level inherits that of its nearest
+ * ancestor.
+ */
 export class Loggers implements LoggerLevels {
   /** The broker's log, of which all others are children. */
   readonly log: Log;

@@ -15,27 +15,27 @@ import type { ReplicaSelection } from '../replica/read-replica.ts';
 import { ReplicaManager } from '../replica/replica-manager.ts';
 import type { ZkStores } from '../zk/stores.ts';
 
-/** What one compressed batch may unpack to while it is checked. */
+/** Maximum decompressed size of a batch during validation. */
 const UNCOMPRESSED_LIMIT_BYTES = 256 * 1024 * 1024;
-/** The selector that sends consumers to their rack; without one they stay at the leader. */
+/** The selector that redirects consumers to a replica in their rack. Without it they read from the leader. */
 const RACK_AWARE_SELECTOR = 'org.apache.kafka.common.replica.RackAwareReplicaSelector';
 
 export interface ReplicationDependencies {
   readonly env: Env;
-  /** As it is now. */
+  /** Returns the current configuration. */
   readonly config: () => BrokerConfig;
   readonly brokerId: number;
-  /** Epoch of the registration that stands. */
+  /** Returns the current broker epoch. */
   readonly brokerEpoch: () => number;
   readonly logs: LogManager;
-  /** The way to the inter-broker listener of others. */
+  /** Connects to the inter-broker listener of other brokers. */
   readonly dial: Dial;
   readonly metadata: MetadataCache;
   readonly topicConfigs: TopicConfigs;
   readonly throttles: ReplicationThrottles;
   readonly stores: Pick<ZkStores, 'topics' | 'notifications'>;
   readonly controller: AlterPartitionPort;
-  /** Rules to go without; none by default. */
+  /** Safety checks to disable; none by default. */
   readonly guards: Partial<ReplicationGuards> | undefined;
 }
 
@@ -44,7 +44,7 @@ export interface Replication {
   close(): void;
 }
 
-/** The replicas of a broker with their ways to other brokers, to the controller and to ZooKeeper. */
+/** Creates the replica manager and connects it to other brokers, the controller and ZooKeeper. */
 export function createReplication(parts: ReplicationDependencies): Replication {
   const { env, brokerId, brokerEpoch, metadata, throttles, topicConfigs, stores } = parts;
   const config = parts.config();
@@ -61,7 +61,8 @@ export function createReplication(parts: ReplicationDependencies): Replication {
     verifiesTransactions: () => parts.config().transactionPartitionVerificationEnable,
     replicaLagTimeMaxMs: config.replicaLagTimeMaxMs,
     isrChanges,
-    // The event of a failed log directory: the controller sends everything again, and learns what is online.
+    // A log directory failure event makes the controller resend all partition states and learn which replicas
+    // are online.
     askController() {
       stores.notifications.logDirFailed(brokerId).catch((error: unknown) => {
         env.log.error('cannot ask the controller to tell of the replicas again', { error });
@@ -102,7 +103,9 @@ export function createReplication(parts: ReplicationDependencies): Replication {
   };
 }
 
-/** Throws ConfigError for a class that is not here: consumers would be kept from where they are meant to read. */
+/**
+ * Throws ConfigError for an unsupported class. Ignoring it would make consumers read from the wrong replicas.
+ */
 function selectionOf({ replicaSelectorClass }: BrokerConfig): ReplicaSelection {
   if (replicaSelectorClass === null || replicaSelectorClass === '') return 'leader';
   if (replicaSelectorClass === RACK_AWARE_SELECTOR) return 'rack-aware';

@@ -11,14 +11,17 @@ import {
 import type { TokenInfo } from '../zk/znodes/delegation-token.ts';
 
 export interface Token extends TokenInfo {
-  /** Its secret. In base64 it is the password of SCRAM, and the id the name. */
+  /** The token's secret. For SCRAM, its base64 form is the password and the token id is the user name. */
   readonly hmac: Buffer;
 }
 
-/** Secrets are looked up by their hashes, so that the time of a search tells nothing of them. */
+/** Secrets are looked up by hash, so that lookup time reveals nothing about them. */
 const keyOf = (hmac: Buffer): string => hash('sha256', hmac, 'base64');
 
-/** The delegation tokens that a broker knows. Their secrets are stored nowhere: each broker derives them from the common key. */
+/**
+ * A broker's cache of delegation tokens. Secrets are never stored: each broker derives them from the shared
+ * key.
+ */
 export class TokenCache {
   readonly #random: Random;
   readonly #secretKey: string;
@@ -56,7 +59,7 @@ export class TokenCache {
     return this.#ids.get(keyOf(hmac));
   }
 
-  /** Salted at the first login: for all tokens at once it would hold up a broker's start. */
+  /** Derives the SCRAM credential on first use; deriving all of them up front would delay startup. */
   account(mechanism: ScramMechanism, tokenId: string): ScramAccount | undefined {
     const known = this.#tokens.get(tokenId);
     if (known === undefined) return undefined;

@@ -18,16 +18,16 @@ import { type Token, TokenCache } from './token-cache.ts';
 export interface TokenSettings {
   readonly secretKey: string;
   readonly maxLifetimeMs: number;
-  /** How long a token is good after its making, or after a renewal that names no period. */
+  /** How long a token is valid after creation, or after a renewal without a period. */
   readonly expiryTimeMs: number;
 }
 
 export interface TokenSpec extends Pick<TokenInfo, 'owner' | 'requester' | 'renewers'> {
-  /** Not above 0: as long as can be. */
+  /** Zero or negative means the maximum. */
   readonly maxLifetimeMs: number;
 }
 
-/** What comes of a renewal or an expiry. */
+/** The result of a renew or expire request. */
 export interface Expiry {
   readonly errorCode: number;
   readonly expiryTimestampMs: number;
@@ -35,7 +35,10 @@ export interface Expiry {
 
 export const refusedExpiry = (errorCode: number): Expiry => ({ errorCode, expiryTimestampMs: -1 });
 
-/** `DelegationTokenManagerZk` (3.9.2) lets the sum overflow, and so ends a token that is renewed for ever. */
+/**
+ * Saturates. `DelegationTokenManagerZk` (3.9.2) overflows, which expires a token that is renewed with the
+ * maximum period.
+ */
 const after = (atMs: number, periodMs: number): number => Math.min(atMs + periodMs, Number.MAX_SAFE_INTEGER);
 
 const hasEnded = (token: TokenInfo, nowMs: number): boolean =>
@@ -43,7 +46,7 @@ const hasEnded = (token: TokenInfo, nowMs: number): boolean =>
 
 type TokenEnv = Pick<Env, 'clock' | 'timers' | 'random' | 'log'>;
 
-/** Makes, renews and ends delegation tokens (KIP-48), and keeps a cache as ZooKeeper has them. */
+/** Creates, renews and expires delegation tokens (KIP-48), and keeps the cache in sync with ZooKeeper. */
 export class TokenManager {
   readonly cache: TokenCache;
   readonly #env: TokenEnv;
@@ -78,7 +81,7 @@ export class TokenManager {
     this.#follower.stop();
   }
 
-  /** Undefined when it has more renewers than a node holds. */
+  /** Returns undefined if the token has too many renewers to fit in a znode. */
   async create({ maxLifetimeMs, ...principals }: TokenSpec): Promise<Token | undefined> {
     const { maxLifetimeMs: mostMs, expiryTimeMs } = this.#settings;
     const issueTimestampMs = this.#env.clock.nowMs();
@@ -90,7 +93,7 @@ export class TokenManager {
     const tokenId = randomUuid(this.#env.random);
     const info = { tokenId, issueTimestampMs, maxTimestampMs, expiryTimestampMs, ...principals };
     if (!fitsZnode(info)) return undefined;
-    // After a lost connection the node that is in the way is its own.
+    // After a lost connection, an existing znode is the result of the earlier attempt.
     for (let isThere = false; !isThere; ) {
       const isMade = await this.#store.create(info);
       isThere = (await this.#refresh(tokenId)) !== undefined || isMade;
@@ -103,14 +106,18 @@ export class TokenManager {
     return this.expire(principal, hmac, periodMs < 0 ? this.#settings.expiryTimeMs : periodMs);
   }
 
-  /** Has a token end so long from now, be that sooner or later than before; with a negative period it is removed. */
+  /**
+   * Sets a token to expire `periodMs` from now, whether earlier or later than before. A negative period
+   * removes it.
+   */
   async expire(principal: string, hmac: Buffer, periodMs: number): Promise<Expiry> {
     const tokenId = this.cache.idOf(hmac);
     let stored = tokenId === undefined ? undefined : await this.#refresh(tokenId);
     while (stored !== undefined) {
       const { info, version } = stored;
       const nowMs = this.#env.clock.nowMs();
-      // As with Apache, who has asked for a token in another's name is no renewer unless listed.
+      // As in Apache, a user who requested a token for another owner can renew it only if listed as a
+      // renewer.
       if (principal !== info.owner && !info.renewers.includes(principal))
         return refusedExpiry(ErrorCode.DELEGATION_TOKEN_OWNER_MISMATCH);
       const removes = periodMs < 0;
@@ -129,7 +136,7 @@ export class TokenManager {
     return refusedExpiry(ErrorCode.DELEGATION_TOKEN_NOT_FOUND);
   }
 
-  /** Removes those that have ended. */
+  /** Removes expired tokens. */
   async sweep(): Promise<void> {
     const nowMs = this.#env.clock.nowMs();
     const ended = this.cache.all().filter((token) => hasEnded(token, nowMs));
@@ -141,7 +148,9 @@ export class TokenManager {
     });
   }
 
-  /** What is read goes into the cache as it arrives; a session never reads what is older than its last answer. */
+  /**
+   * Updates the cache as each read completes. This is safe because a session's reads never go back in time.
+   */
   async #refresh(tokenId: string): Promise<StoredToken | undefined> {
     let stored: StoredToken | undefined;
     try {

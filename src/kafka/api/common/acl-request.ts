@@ -1,4 +1,4 @@
-/** What the requests about ACLs have in common. */
+/** Helpers shared by the ACL handlers. */
 import {
   type AclEntry,
   OPERATIONS,
@@ -17,7 +17,7 @@ type WireFilter = Infer<typeof DescribeAclsRequest>;
 
 export const NO_AUTHORIZER = apiError(ErrorCode.SECURITY_DISABLED, 'No Authorizer is configured.');
 
-/** Apache's broker does not take a request with the code of UNKNOWN in it for one, and closes the connection. */
+/** Apache's broker treats a request that contains UNKNOWN as malformed and closes the connection. */
 export const UNKNOWN_CODE = 0;
 
 export function hasUnknown({

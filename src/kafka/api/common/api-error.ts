@@ -1,7 +1,7 @@
 import { type Operation, pascalCase } from '../../../wire/kafka/acl.ts';
 import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
 
-/** An error of the protocol as an answer carries it. */
+/** A protocol error as it appears in a response. */
 export interface ApiError {
   errorCode: ErrorCode;
   /** Null where Kafka sends none. */
@@ -14,18 +14,18 @@ export function apiError(errorCode: ErrorCode, errorMessage: string | null = nul
   return { errorCode, errorMessage };
 }
 
-/** With the sentence that the protocol has for it. */
+/** Returns the error with its standard message. */
 export function withText(errorCode: ErrorCode): ApiError {
   return apiError(errorCode, errorOf(errorCode).text);
 }
 
-/** Where Apache's answer repeats the request, and says that it is not authorized. */
+/** Used where Apache's message repeats the request and says that it is not authorized. */
 export function clusterAuthorizationError(operation: Operation): ApiError {
   const text = `The request is not authorized: it takes ${pascalCase(operation)} on the cluster.`;
   return apiError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, text);
 }
 
-/** Tells an error from the value that a function would have given. */
+/** Distinguishes an error from a function's normal result. */
 export function isApiError(value: object): value is ApiError {
   return 'errorCode' in value && 'errorMessage' in value;
 }

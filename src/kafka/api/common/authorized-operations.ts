@@ -1,10 +1,10 @@
 import { CLUSTER_NAME, OPERATIONS, OPERATIONS_ON, type ResourceType } from '../../../wire/kafka/acl.ts';
 import { may, mayOnCluster, type Requester } from '../../authorizer/access.ts';
 
-/** The client did not ask. */
+/** The value returned when the client did not request authorized operations. */
 export const operationsNotRequested = -0x8000_0000;
 
-/** What a client may do to a resource, as bits by operation code (KIP-430). */
+/** Returns the operations allowed on a resource, as a bit set indexed by operation code (KIP-430). */
 export function authorizedOperations(
   requester: Requester,
   type: ResourceType,
@@ -18,7 +18,7 @@ export function authorizedOperations(
   return bits;
 }
 
-/** Who may not describe the cluster is told of none. */
+/** A client that may not describe the cluster gets an empty set. */
 export function clusterOperations(requester: Requester, isRequested: boolean): number {
   if (!isRequested) return operationsNotRequested;
   return mayOnCluster(requester, 'DESCRIBE') ? authorizedOperations(requester, 'CLUSTER', CLUSTER_NAME) : 0;

@@ -1,4 +1,4 @@
-/** What is said of partitions, by topic as answers list it; topics in the order in which they come first. */
+/** Groups per-partition items by topic, in order of first appearance. */
 export function byTopic<T extends { readonly topic: string }>(items: Iterable<T>): Map<string, T[]> {
   const topics = new Map<string, T[]>();
   for (const item of items) {

@@ -2,10 +2,10 @@ import type { Log } from '../../../env/log.ts';
 import type { CommandHeader } from '../../metadata/controller-commands.ts';
 import type { RequestContext } from './handler.ts';
 
-/** Connections count their requests from 0 or 1 on. */
+/** Correlation ids on a new connection start at 0 or 1. */
 const FIRST_CORRELATION_ID = 1;
 
-/** Where a command came from, and the epochs in it. */
+/** The epochs of a controller request and the connection that carried it. */
 interface Received {
   readonly controllerEpoch: number;
   readonly brokerEpoch: number;
@@ -14,10 +14,10 @@ interface Received {
 }
 
 /**
- * Tells which commands of the controller come late. A controller has one connection to a broker; when no answer comes it
- * gives that up and sends the command again over a new one. What it had sent before may still arrive, up to minutes later
- * when a path heals, and no epoch in it is out of date: carried out, it deletes a topic that was made anew meanwhile, or
- * makes a second leader. Apache's broker (`KafkaApis.handleStopReplicaRequest`, 3.9) does carry it out.
+ * Detects controller requests that arrive late. A controller has one connection to each broker; after a
+ * timeout it reconnects and resends. The original may still arrive minutes later, when the network recovers,
+ * with valid epochs. Applying it could delete a recreated topic or create a second leader. Apache's broker
+ * (`KafkaApis.handleStopReplicaRequest`, 3.9) applies it.
  */
 export class CommandOrder {
   readonly #log: Log;
@@ -30,13 +30,13 @@ export class CommandOrder {
   }
 
   /**
-   * To be asked once for each command, as it comes in. A late one is answered by closing its connection: a controller that
-   * does still use it connects anew, and sends the command again.
+   * Call once per request, on arrival. The caller closes the connection of a late request; a controller that
+   * still uses that connection reconnects and resends.
    */
   isLate({ controllerId, controllerEpoch, brokerEpoch }: CommandHeader, request: RequestContext): boolean {
     const { correlationId, connection } = request;
     const received = { controllerEpoch, brokerEpoch, connectionId: connection.id, correlationId };
-    // Commands of replaced controllers are refused by their epoch.
+    // Requests from a previous controller are rejected later by the epoch check.
     if (!this.#isEnforced || controllerEpoch < this.#last.controllerEpoch) return false;
     if (!isBefore(received, this.#last)) {
       this.#last = received;
@@ -53,9 +53,9 @@ export class CommandOrder {
 }
 
 /**
- * Connections are accepted in the order in which they were made, but for those whose handshake had to be repeated. What
- * comes over one of these shows by its number: controllers count on from one connection to the next, for as long as the
- * broker keeps its registration.
+ * Connections are accepted in the order they were opened, unless a TCP handshake was retransmitted. The
+ * correlation id reveals that case: a controller keeps counting across connections while the broker epoch
+ * stays the same.
  */
 function isBefore(received: Received, last: Received): boolean {
   if (received.controllerEpoch !== last.controllerEpoch) return false;

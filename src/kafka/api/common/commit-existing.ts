@@ -16,7 +16,10 @@ interface Topic {
   }[];
 }
 
-/** Commits what names a partition that exists, of a topic that the asker may read; the rest answers why not. */
+/**
+ * Commits offsets for existing partitions of topics that the requester may read, and returns errors for the
+ * rest.
+ */
 export async function commitExisting(
   requester: Requester,
   image: ClusterImage,

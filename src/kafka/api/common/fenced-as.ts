@@ -1,6 +1,6 @@
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 
-/** Old clients know a producer that another has taken the place of by the error of old epochs. */
+/** Maps PRODUCER_FENCED to INVALID_PRODUCER_EPOCH for clients that predate it. */
 export function fencedAs(error: number, isKnown: boolean): number {
   return error === ErrorCode.PRODUCER_FENCED && !isKnown ? ErrorCode.INVALID_PRODUCER_EPOCH : error;
 }

@@ -1,6 +1,6 @@
-/** Features that all of the cluster has agreed on (KIP-584). */
+/** The cluster's finalized features (KIP-584). */
 export interface FinalizedFeatures {
-  /** Grows with every change; -1 when the cluster keeps none. */
+  /** Increases with every change; -1 if the cluster has no finalized features. */
   readonly epoch: number;
   /** Highest level in use, by name. */
   readonly levels: ReadonlyMap<string, number>;
@@ -9,8 +9,8 @@ export interface FinalizedFeatures {
 export const noFeatures: FinalizedFeatures = { epoch: -1, levels: new Map() };
 
 /**
- * Has producers use transaction protocol 2. The feature is never written to ZooKeeper: a broker of Apache's 3.9 ends when it finds
- * one there that it does not know. Clients pass over features without an epoch.
+ * Advertises transaction protocol 2 to producers. The feature is never written to ZooKeeper, because an
+ * Apache 3.9 broker exits on an unknown feature. Clients ignore features without an epoch.
  */
 export function withTransactionProtocol2({ epoch, levels }: FinalizedFeatures): FinalizedFeatures {
   return { epoch: Math.max(epoch, 0), levels: new Map([...levels, ['transaction.version', 2]]) };

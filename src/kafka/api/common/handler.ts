@@ -3,63 +3,65 @@ import type { Authorizer } from '../../authorizer/access.ts';
 import type { ReadRoom } from '../../log/common/read-memory-budget.ts';
 import type { RequestMeter } from '../../quota/request-meter.ts';
 
-/** Where a request came from. */
+/** The connection that a request arrived on. */
 export interface ConnectionInfo {
-  /** Unique in this broker's life. */
+  /** Unique within this broker process. */
   readonly id: number;
-  /** Name of the listener that accepted it, such as `PLAINTEXT`; answers with addresses are chosen by it. */
+  /** Name of the accepting listener, such as `PLAINTEXT`. It selects the addresses in responses. */
   readonly listenerName: string;
   readonly securityProtocol: string;
   readonly clientHost: string;
   readonly clientPort: number;
-  /** `User:ANONYMOUS` without authentication. Settled before any request but those of the login is served. */
+  /** `User:ANONYMOUS` without authentication. Set before any request other than authentication is handled. */
   principal: string;
-  /** The login was by a delegation token, of which `principal` is the owner. */
+  /** Whether the client authenticated with a delegation token. `principal` is then the token's owner. */
   isByToken?: boolean;
-  /** What the client says about itself in ApiVersions (KIP-511). */
+  /** The software name and version from the client's ApiVersions request (KIP-511). */
   clientSoftware: { name: string; version: string };
-  /** Set by quotas: no further request is served before this time, on the monotonic clock. */
+  /** Set by quotas: no further request is handled before this monotonic time. */
   mutedUntilMs?: number | undefined;
-  /** Called once, when the connection has ended. */
+  /** Called once, when the connection closes. */
   readonly closeListeners: Set<() => void>;
 }
 
-/** All that goes with a request besides its body. */
+/** The header fields and context of a request. */
 export interface RequestContext {
   readonly apiKey: number;
   readonly apiVersion: number;
   readonly correlationId: number;
   readonly clientId: string | null;
   readonly connection: ConnectionInfo;
-  /** When the request was complete, on the monotonic clock. */
+  /** Monotonic time at which the request was fully received. */
   readonly receivedMs: number;
-  /** Whole size of the request's frame. */
+  /** Size of the request frame. */
   readonly requestBytes: number;
-  /** What the answer may hold on to until it has left. */
+  /** Memory and file slices that the response may hold until it is sent. */
   readonly room?: ReadRoom | undefined;
-  /** @internal Counts against the client's quotas. None on a broker that has no quotas. */
+  /** @internal Records usage against the client's quotas. Absent if the broker has no quotas. */
   readonly meter?: RequestMeter | undefined;
-  /** @internal Asked by way of `may`. None unless `authorizer.class.name` is set. */
+  /** @internal Consulted through `may`. Absent unless `authorizer.class.name` is set. */
   readonly authorizer?: Authorizer | undefined;
 }
 
-/** The client expects no answer (acks=0). */
+/** Handler result: the client expects no response (acks=0). */
 export const noResponse = Symbol('no response');
-/** The connection ends without an answer: how an error of a request without response reaches the client. */
+/**
+ * Handler result: close the connection without a response. This is how an acks=0 error reaches the client.
+ */
 export const closeConnection = Symbol('close connection');
 
 export type HandlerResult<R> = R | typeof noResponse | typeof closeConnection;
 
-/** One API as this broker serves it. */
+/** The broker's implementation of one API. */
 export interface Handler {
   readonly request: Message;
   readonly response: Message;
-  /** First and last version served; advertised by ApiVersions. */
+  /** Supported version range, as advertised by ApiVersions. */
   readonly minVersion: number;
   readonly maxVersion: number;
   /**
-   * Answers one request with the draft of its response, in the same turn where it can. The next request of the
-   * connection waits for the answer. An exception is a bug: it is logged and the connection closed.
+   * Handles one request and returns the response draft, synchronously if possible. The connection's next
+   * request waits for it. An exception is a bug: it is logged and the connection is closed.
    */
   handle(request: unknown, context: RequestContext): HandlerReturn<unknown>;
 }
@@ -73,7 +75,7 @@ export interface HandlerSpec<Q extends Message, R extends Message> {
   readonly handle: (request: Infer<Q>, context: RequestContext) => HandlerReturn<Draft<R>>;
 }
 
-/** Declares a handler, its types taken from the messages. */
+/** Declares a handler, inferring its types from the message schemas. */
 export function handler<Q extends Message, R extends Message>(spec: HandlerSpec<Q, R>): Handler {
   return {
     request: spec.request,

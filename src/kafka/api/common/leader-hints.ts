@@ -9,8 +9,8 @@ export interface NodeEndpoint {
 }
 
 /**
- * Tells clients that came to the wrong broker where the leader is, so that they need no new metadata (KIP-951).
- * Collects the addresses that go with one response.
+ * Adds the current leader to leadership errors, so that clients need not refresh metadata (KIP-951). Collects
+ * the node endpoints for one response.
  */
 export class LeaderHints {
   private readonly metadata: MetadataCache;
@@ -18,14 +18,17 @@ export class LeaderHints {
   private readonly enabled: boolean;
   private nodes: Map<number, NodeEndpoint> | undefined;
 
-  /** `enabled` is false for versions whose responses have no room for it. */
+  /** `enabled` is false for response versions without these fields. */
   constructor(metadata: MetadataCache, listenerName: string, enabled: boolean) {
     this.enabled = enabled;
     this.metadata = metadata;
     this.listenerName = listenerName;
   }
 
-  /** The leader to name beside an error; undefined when the error is another or the leader not known. */
+  /**
+   * Returns the leader to report with an error, or undefined if it is not a leadership error or the partition
+   * is unknown.
+   */
   leaderOf(
     error: number,
     topic: string,

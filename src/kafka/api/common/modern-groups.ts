@@ -14,7 +14,7 @@ import { authorizedOperations } from './authorized-operations.ts';
 import { type GroupApi, javaHostText } from './group-request.ts';
 import type { RequestContext } from './handler.ts';
 
-/** What the requests of consumer groups and of share groups have in common. */
+/** Helpers shared by the consumer group and share group handlers. */
 
 export function senderOf({ clientId, connection }: RequestContext): { clientId: string; clientHost: string } {
   return { clientId: clientId ?? '', clientHost: javaHostText(connection.clientHost) };
@@ -47,7 +47,7 @@ export function heartbeatResponse(result: HeartbeatResult | Refusal) {
   };
 }
 
-/** Without those of topics that are gone. */
+/** Adds topic names, and omits partitions of deleted topics. */
 export function namedPartitions(image: ClusterImage, ...parts: readonly (Partitions | HeldPartitions)[]) {
   const topicPartitions = listPartitions(...parts).flatMap(({ topicId, partitions }) => {
     const topicName = image.topicById(topicId)?.name;
@@ -56,7 +56,7 @@ export function namedPartitions(image: ClusterImage, ...parts: readonly (Partiti
   return { topicPartitions };
 }
 
-/** A group is described as a whole or not at all: one topic that the asker may not know of hides it. */
+/** A group is hidden entirely if the requester may not describe one of its topics. */
 function findVisible(
   { coordinator: { epochs }, image }: GroupApi,
   asker: Requester,
@@ -82,7 +82,7 @@ function findVisible(
   );
 }
 
-/** `more` gives what members of that kind have besides. */
+/** `more` returns the member fields specific to the group type. */
 export function describeModernGroups<M>(
   api: GroupApi,
   kind: ModernGroupKind,

@@ -1,6 +1,6 @@
 import type { ProducerIdBlock } from '../../zk/znodes/producer-id-block.ts';
 
-/** Gives out producer ids, each once in the life of the cluster, from blocks that this broker has claimed. */
+/** Issues cluster-wide unique producer ids from blocks that this broker has claimed. */
 export class ProducerIdManager {
   readonly #nextBlock: () => Promise<ProducerIdBlock>;
   #next = 0n;

@@ -2,7 +2,7 @@ import type { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { TopicPartition } from '../../../wire/kafka/topic-partition.ts';
 import type { CommandResult } from '../../metadata/controller-commands.ts';
 
-/** The same error for a controller's command and for each of its partitions. */
+/** Builds a result with the same error for a controller request and each of its partitions. */
 export function refusedCommand(
   { partitions }: { readonly partitions: readonly TopicPartition[] },
   errorCode: ErrorCode,

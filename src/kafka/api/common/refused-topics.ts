@@ -3,7 +3,7 @@ interface Topic {
   readonly partitions: readonly { readonly partitionIndex: number }[];
 }
 
-/** The same error for each partition of a request, as answers about offsets have it. */
+/** Builds offset response topics with the same error for every partition. */
 export function refusedTopics(topics: readonly Topic[], errorCode: number) {
   return topics.map(({ name, partitions }) => ({
     name,

@@ -17,7 +17,7 @@ import type { ShareMember, ShareSessions } from '../../share/share-sessions.ts';
 import { LeaderHints } from './leader-hints.ts';
 import { fitsStateKey } from './share-state-request.ts';
 
-/** What ShareFetch and ShareAcknowledge need. */
+/** Dependencies of the ShareFetch and ShareAcknowledge handlers. */
 export interface ShareDeliveryApi {
   readonly env: Pick<Env, 'clock' | 'timers'>;
   readonly metadata: MetadataCache;
@@ -28,7 +28,7 @@ export interface ShareDeliveryApi {
   readonly maxBytes: number;
 }
 
-/** What both requests have. */
+/** Fields common to both requests. */
 interface ShareRequest {
   readonly groupId: string | null;
   readonly memberId: string | null;
@@ -50,17 +50,17 @@ export interface Acknowledged extends SharePartitionId {
   readonly problem: Problem;
 }
 
-/** That of a UUID with dashes. */
+/** The length of a UUID with dashes. */
 const MAX_MEMBER_ID_LENGTH = 36;
 
-/** Undefined for ids that cannot be. */
+/** Returns undefined if the group id or member id is invalid. */
 export function memberOf({ groupId, memberId }: ShareRequest): ShareMember | undefined {
   if (groupId === null || !fitsStateKey(groupId)) return undefined;
   if (memberId === null || memberId === '' || memberId.length > MAX_MEMBER_ID_LENGTH) return undefined;
   return { groupId, memberId };
 }
 
-/** Each once, with all that is acknowledged in it. */
+/** Returns the request's distinct partitions, each with all its acknowledgement batches. */
 export function partitionsOf({ topics }: ShareRequest): NamedPartition[] {
   const named = new Map<string, NamedPartition>();
   for (const { topicId, partitions } of topics) {
@@ -74,15 +74,15 @@ export function partitionsOf({ topics }: ShareRequest): NamedPartition[] {
   return [...named.values()];
 }
 
-/** A request without a group is wrong in another way. */
+/** A null group id is not an authorization failure; it is rejected as invalid. */
 export function isGroupDenied(requester: Requester, { groupId }: ShareRequest): boolean {
   return groupId !== null && !may(requester, 'READ', 'GROUP', groupId);
 }
 
-/** Why a member gets nothing of a partition, wherever that is led; undefined when nothing stands in the way. */
+/** Returns the error that keeps a member from using a partition on any broker, or undefined. */
 export type Barrier = (id: SharePartitionId) => Problem | undefined;
 
-/** For one request. Whether a topic has a partition is told only to who may read it. */
+/** Creates the check for one request. Only clients that may read a topic learn whether a partition exists. */
 export function barrierFor({ metadata, partitions }: ShareDeliveryApi, requester: Requester): Barrier {
   if (requester.authorizer === undefined) return (id) => partitions.absenceOf(id);
   const verdicts = new Map<string, boolean>();
@@ -94,7 +94,7 @@ export function barrierFor({ metadata, partitions }: ShareDeliveryApi, requester
   };
 }
 
-/** Takes effect at once, and resolves when that is durable. */
+/** Applies acknowledgements immediately, and resolves when they are durable. */
 export async function acknowledge(
   { partitions }: ShareDeliveryApi,
   member: ShareMember,
@@ -113,11 +113,11 @@ export async function acknowledge(
     return { problem: await partitions.acknowledge(member, id, batches), ...id };
   });
   const all = await Promise.all(outcomes);
-  // As Apache: partitions without acknowledgements are named only beside those with some.
+  // As in Apache, partitions without acknowledgements are listed only if another partition has some.
   return isAnyPassedOn ? all : all.filter((each) => each.problem !== NO_PROBLEM);
 }
 
-/** Collects what an answer says of partitions, by topic, and where their leaders are if they are not here. */
+/** Collects the partition results of a response by topic, with leader hints for partitions led elsewhere. */
 export class ShareResponseBuilder<P> {
   private readonly metadata: MetadataCache;
   private readonly hints: LeaderHints;
@@ -143,7 +143,7 @@ export class ShareResponseBuilder<P> {
     const topic = errorCode === ErrorCode.NONE ? undefined : this.metadata.image.topicById(topicId)?.name;
     const leader = topic === undefined ? undefined : this.hints.leaderOf(errorCode, topic, partition);
     if (leader !== undefined) return leader;
-    // Beside this error clients would take 0 for a broker.
+    // With this error, clients would read 0 as a broker id.
     const none = errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER ? -1 : 0;
     return { leaderId: none, leaderEpoch: none };
   }
@@ -159,7 +159,7 @@ export class ShareResponseBuilder<P> {
   }
 }
 
-/** The answer to a request that is refused as a whole. */
+/** The response for a top-level error. */
 export function refused(errorCode: number) {
   return { throttleTimeMs: 0, errorCode, acquisitionLockTimeoutMs: 0, responses: [], nodeEndpoints: [] };
 }

@@ -9,7 +9,7 @@ import {
 } from '../../coordinator/share/state-requests.ts';
 import { withText } from './api-error.ts';
 
-/** What the requests about the state of share partitions have in common. */
+/** Helpers shared by the share group state handlers. */
 interface StateRequest<Q extends StateRequestKind> {
   readonly groupId: string;
   readonly topics: readonly {
@@ -25,15 +25,18 @@ interface StateResponse {
   }[];
 }
 
-/** What the key of a record holds. */
+/** The longest string that a record key can hold. */
 const MAX_GROUP_ID_BYTES = 0x7fff;
 
-/** Whether state can be kept under it. */
+/** Whether the group id fits in the key of a state record. */
 export function fitsStateKey(groupId: string): boolean {
   return Buffer.byteLength(groupId) <= MAX_GROUP_ID_BYTES;
 }
 
-/** Answers every partition in the order of the request; as in Apache, a request that lacks something gets no results. */
+/**
+ * Returns a result for every partition, in request order. As in Apache, an incomplete request gets no
+ * results.
+ */
 export async function handleEachPartition<Q extends StateRequestKind>(
   keeper: StateKeeper,
   requester: Requester,

@@ -1,4 +1,4 @@
-/** What the APIs of delegation tokens have in common. */
+/** Helpers shared by the delegation token handlers. */
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { type Expiry, refusedExpiry, type TokenManager } from '../../tokens/token-manager.ts';
 import type { ConnectionInfo, RequestContext } from './handler.ts';
@@ -8,7 +8,10 @@ export type Tokens = TokenManager | undefined;
 
 export const ANONYMOUS = 'User:ANONYMOUS';
 
-/** Only who has logged in may, and not by a token: that would make it last for ever. */
+/**
+ * Token requests need an authenticated client that did not use a token, which could otherwise extend its
+ * access forever.
+ */
 export function mayAskForTokens({ isByToken, securityProtocol, principal }: ConnectionInfo): boolean {
   if (isByToken === true || securityProtocol === 'PLAINTEXT') return false;
   return securityProtocol !== 'SSL' || principal !== ANONYMOUS;
@@ -37,7 +40,7 @@ export function ownerFields(owner: string, requester: string, apiVersion: number
   };
 }
 
-/** The answer to a renewal or an expiry. */
+/** Builds the response to a renew or expire request. */
 export async function changedExpiry(
   tokens: Tokens,
   { connection }: RequestContext,

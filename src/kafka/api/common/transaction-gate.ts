@@ -5,11 +5,11 @@ import type { ReplicaManager } from '../../replica/replica-manager.ts';
 
 export interface Admission {
   readonly error: ErrorCode;
-  /** What the first records have to come with; see {@link ReplicaManager.beginVerification}. */
+  /** Token to pass with the first append; see {@link ReplicaManager.beginVerification}. */
   readonly verification: symbol | undefined;
 }
 
-/** Records on their way to a partition. */
+/** Records that are about to be appended to a partition. */
 export interface PendingAppend {
   readonly topicPartition: TopicPartition;
   readonly firstSequence: number;
@@ -18,7 +18,7 @@ export interface PendingAppend {
 export interface TransactionGateOptions {
   readonly replicas: Pick<ReplicaManager, 'beginVerification'>;
   readonly verifier: {
-    /** In protocol 2 it has the partitions added. */
+    /** Verifies the partitions; in protocol 2 it adds them to the transaction. */
     verify(
       request: ProtocolRequest,
       partitions: readonly TopicPartition[],
@@ -27,7 +27,10 @@ export interface TransactionGateOptions {
   readonly servesProtocol2: boolean;
 }
 
-/** Lets records of a transaction into a partition once the transaction's coordinator knows of it. */
+/**
+ * Admits transactional records to a partition once the coordinator confirms that it is part of the
+ * transaction.
+ */
 export class TransactionGate {
   readonly servesProtocol2: boolean;
   private readonly options: TransactionGateOptions;
@@ -37,7 +40,10 @@ export class TransactionGate {
     this.servesProtocol2 = options.servesProtocol2;
   }
 
-  /** In the order of what enters. `knowsAbortable`: whether the client knows what to do with TRANSACTION_ABORTABLE. */
+  /**
+   * Returns results in the order of `entering`. `knowsAbortable`: whether the client understands
+   * TRANSACTION_ABORTABLE.
+   */
   async open(
     request: ProtocolRequest,
     entering: readonly PendingAppend[],
@@ -58,7 +64,7 @@ export class TransactionGate {
             unsure.map(({ topicPartition }) => topicPartition),
           );
     return begun.map(({ topicPartition, verification }) => {
-      // This broker may lead the partition by now, of which the coordinator has not been asked.
+      // Keep the earlier error: this broker may have become leader since, but the partition was not verified.
       if (typeof verification === 'object') return { error: verification.error, verification: undefined };
       const error = errors.get(topicPartitionKey(topicPartition)) ?? ErrorCode.NONE;
       const isAbortable = error === ErrorCode.TRANSACTION_ABORTABLE && !knowsAbortable;

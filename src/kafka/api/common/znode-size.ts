@@ -3,7 +3,7 @@ import { MAX_ZNODE_BYTES } from '../../zk/port.ts';
 import { encodeEntityConfig } from '../../zk/znodes/entity-config.ts';
 import { type ApiError, apiError } from './api-error.ts';
 
-/** What to answer when a configuration does not fit into its node; null when it does. */
+/** Returns an error if the configuration is too large for its znode, otherwise null. */
 export function configSizeError(configs: ReadonlyMap<string, string>): ApiError | null {
   const bytes = encodeEntityConfig(configs).length;
   if (bytes <= MAX_ZNODE_BYTES) return null;

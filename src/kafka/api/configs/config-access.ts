@@ -10,8 +10,9 @@ const OF_CLUSTER: readonly number[] = [
 ];
 
 /**
- * The error for who may not do this to a resource's configuration. It is asked first: `ConfigAdminManager.preprocess` (3.9)
- * validates the settings of brokers for anybody, opening the files that they name.
+ * Returns the authorization error for a config operation, if any. Called before validation:
+ * `ConfigAdminManager.preprocess` (3.9) validates broker settings for any client, opening the files that they
+ * name.
  */
 export function configDenial(
   requester: Requester,
@@ -26,7 +27,7 @@ export function configDenial(
     return may(requester, operation, 'GROUP', resourceName)
       ? undefined
       : ErrorCode.GROUP_AUTHORIZATION_FAILED;
-  // Other types are refused to everybody.
+  // Other resource types are rejected later, for all clients.
   if (!OF_CLUSTER.includes(resourceType) || mayOnCluster(requester, operation)) return undefined;
   return ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
 }

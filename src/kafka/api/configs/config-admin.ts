@@ -32,21 +32,21 @@ export interface ConfigAdminDependencies {
   configs: Pick<ZkStores['configs'], 'get' | 'set' | 'setOrRemove'>;
   rules: ConfigRules;
   loggers: LoggerLevels;
-  /** Told before the client is, which may start the group's members at once. */
+  /** Called before the response is sent, because the client may start the group's members immediately. */
   groupWritten(groupId: string, overrides: ReadonlyMap<string, string>): void;
   log: Log;
 }
 
-/** Where the overrides of a resource are kept. */
+/** The config entity in ZooKeeper that stores a resource's overrides. */
 type Target =
   | { type: 'topics'; entity: string }
   | { type: 'groups'; entity: string; groupId: string }
   | { type: 'brokers'; entity: string; scope: 'broker' | 'default' };
 
 /**
- * Describes and alters configuration (`ConfigHelper`, `ConfigAdminManager` and `ZkAdminManager`, 3.9). Changes are
- * written to ZooKeeper and take effect when their notification comes back, here as on every broker. Alterations
- * are done one at a time, for an incremental one starts from what is there.
+ * Describes and alters configuration (`ConfigHelper`, `ConfigAdminManager` and `ZkAdminManager`, 3.9).
+ * Changes are written to ZooKeeper and take effect on every broker, including this one, when the notification
+ * arrives. Alterations run one at a time, because an incremental one starts from the stored value.
  */
 export class ConfigAdmin {
   readonly #parts: ConfigAdminDependencies;
@@ -96,7 +96,8 @@ export class ConfigAdmin {
     validateOnly: boolean,
   ): Promise<ApiError> {
     if (resource.resourceType === ResourceType.brokerLogger) {
-      // Not in turn with the others, which may wait for ZooKeeper: that is when more of the log is wanted.
+      // Not queued behind other alterations: they may be stuck on ZooKeeper, which is when more logging is
+      // needed.
       const malformed = malformation(alterations);
       if (malformed !== undefined) return apiError(ErrorCode.INVALID_REQUEST, malformed);
       const refusal = nodeError(resource.resourceName, this.#parts.brokerId);
@@ -114,7 +115,7 @@ export class ConfigAdmin {
     }).catch(ofDamagedZnode);
   }
 
-  /** AlterConfigs of one resource: what is not given goes back to its default. */
+  /** AlterConfigs for one resource: omitted keys revert to their defaults. */
   replace(resource: Resource, given: readonly GivenConfig[], validateOnly: boolean): Promise<ApiError> {
     return this.#change(resource, validateOnly, async (target) => {
       const { rules } = this.#parts;
@@ -131,7 +132,7 @@ export class ConfigAdmin {
     resource: Resource,
     validateOnly: boolean,
     decide: (target: Target) => Promise<{
-      /** What the change started from; undefined when it replaces whatever is there. */
+      /** The configuration that the change is based on; undefined for a full replacement. */
       current: ReadonlyMap<string, string> | undefined;
       outcome: AlterOutcome;
     }>,
@@ -198,7 +199,10 @@ export class ConfigAdmin {
   }
 }
 
-/** It concerns this resource alone, and is no fault of the request, for which the connection would be closed. */
+/**
+ * Reports a corrupt znode as an error of this resource only. Otherwise it would count as a malformed request
+ * and close the connection.
+ */
 function ofDamagedZnode(error: unknown): ApiError {
   if (!(error instanceof MalformedError)) throw error;
   return apiError(
@@ -207,7 +211,9 @@ function ofDamagedZnode(error: unknown): ApiError {
   );
 }
 
-/** Departs from `RuntimeLoggerManager` (3.9), whose message has the broker's own id as the one received. */
+/**
+ * Differs from `RuntimeLoggerManager` (3.9), whose message reports the broker's own id as the one received.
+ */
 function nodeError(name: string, brokerId: number): ApiError | null {
   if (!/^[+-]?\d+$/.test(name)) return brokerError(name, brokerId, 'Node id', '');
   if (Number(name) === brokerId) return null;
@@ -217,7 +223,7 @@ function nodeError(name: string, brokerId: number): ApiError | null {
   );
 }
 
-/** Only a broker itself knows (and changes) its own configuration. */
+/** A broker describes and alters only its own configuration. */
 function brokerError(name: string, brokerId: number, what: string, expected: string): ApiError | null {
   if (!/^[+-]?\d+$/.test(name)) {
     return apiError(ErrorCode.INVALID_REQUEST, `${what} must be an integer, but it is: ${name}`);

@@ -1,8 +1,8 @@
 import { ConfigChangedError } from '../../zk/config-store.ts';
 
 /**
- * Runs alterations of configuration one after the other, in the order in which they came; one that fails does not hold up
- * the next. One that another broker was faster than starts again from what stands then.
+ * Runs config alterations one at a time, in arrival order; a failure does not block the next. An alteration
+ * that loses a race with another broker is retried against the new value.
  */
 export class ConfigAlterations {
   #tail: Promise<unknown> = Promise.resolve();

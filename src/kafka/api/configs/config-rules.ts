@@ -14,11 +14,11 @@ export interface ConfigAlteration extends GivenConfig {
   readonly operation: number;
 }
 
-/** The overrides that result, or why there are none. */
+/** The resulting overrides, or an error. */
 export type AlterOutcome =
   | {
       readonly configs: ReadonlyMap<string, string>;
-      /** Awaited when they stand in ZooKeeper, before the client is told. */
+      /** Awaited after the write to ZooKeeper, before the response is sent. */
       readonly written?: () => Promise<void>;
     }
   | { readonly errorCode: ErrorCode; readonly message: string };
@@ -30,7 +30,7 @@ export interface DescribeOptions {
   readonly includeDocumentation: boolean;
 }
 
-/** What the broker knows about configuration keys, given its own configuration as it is now. */
+/** Describes and validates config keys against the broker's current configuration. */
 export interface ConfigRules {
   describeTopic(overrides: ReadonlyMap<string, string>, options: DescribeOptions): readonly ConfigEntry[];
   describeBroker(options: DescribeOptions): readonly ConfigEntry[];
@@ -41,14 +41,14 @@ export interface ConfigRules {
     alterations: readonly ConfigAlteration[],
   ): AlterOutcome;
   replaceTopic(topic: string, given: readonly GivenConfig[]): AlterOutcome;
-  /** `current` and the outcome are as they stand in ZooKeeper, with their passwords encoded. */
+  /** `current` and the result are in their stored form, with passwords encoded. */
   alterBroker(
     scope: 'broker' | 'default',
     current: ReadonlyMap<string, string>,
     alterations: readonly ConfigAlteration[],
   ): Promise<AlterOutcome>;
   replaceBroker(scope: 'broker' | 'default', given: readonly GivenConfig[]): Promise<AlterOutcome>;
-  /** Whether groups are resources: with the classic protocol alone they are none, as in 3.9. */
+  /** Whether groups are config resources. With only the classic protocol they are not, as in 3.9. */
   hasGroups(): boolean;
   describeGroup(overrides: ReadonlyMap<string, string>, options: DescribeOptions): readonly ConfigEntry[];
   alterGroup(current: ReadonlyMap<string, string>, alterations: readonly ConfigAlteration[]): AlterOutcome;

@@ -4,7 +4,9 @@ import { type ApiError, apiError, withText } from '../common/api-error.ts';
 import { configDenial } from './config-access.ts';
 import type { Resource } from './config-admin.ts';
 
-/** Alters the resources of a request in order, as far as the asker may; one that is named more than once is refused each time. */
+/**
+ * Authorizes and alters a request's resources in order. Every occurrence of a duplicate resource is rejected.
+ */
 export async function eachResourceOnce<R extends Resource>(
   requester: Requester,
   resources: readonly R[],
@@ -16,7 +18,7 @@ export async function eachResourceOnce<R extends Resource>(
   const handleAllowed = (resource: R) => {
     const denied = configDenial(requester, 'ALTER_CONFIGS', resource);
     if (denied === undefined) return handle(resource);
-    // Those of groups are answered as by 4.3, which has a sentence.
+    // Group errors include a message, as in 4.3.
     return denied === ErrorCode.GROUP_AUTHORIZATION_FAILED ? withText(denied) : apiError(denied);
   };
   const results: (ApiError & Resource)[] = [];

@@ -6,9 +6,9 @@ import type { ConfigAlteration, ConfigEntry, DescribeOptions } from './config-ru
 const LEVELS = ['DEBUG', 'ERROR', 'FATAL', 'INFO', 'TRACE', 'WARN'] as const;
 export type LoggerLevel = (typeof LEVELS)[number];
 
-/** The loggers of a broker. Their levels are kept nowhere: they last until it stops. */
+/** A broker's loggers. Level changes are not persisted and last until the broker stops. */
 export interface LoggerLevels {
-  /** Of every logger, the level that holds for it. */
+  /** The effective level of every logger. */
   levels(): ReadonlyMap<string, string>;
   /** Without a level the logger inherits one again. */
   set(name: string, level: LoggerLevel | undefined): void;
@@ -32,7 +32,7 @@ export function describeLoggers(loggers: LoggerLevels, { keys }: DescribeOptions
     }));
 }
 
-/** All of the changes or none (`RuntimeLoggerManager`, 3.9). */
+/** Applies all of the changes or none (`RuntimeLoggerManager`, 3.9). */
 export function alterLoggers(
   { loggers, log }: { loggers: LoggerLevels; log: Log },
   alterations: readonly ConfigAlteration[],

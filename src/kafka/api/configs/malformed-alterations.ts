@@ -2,7 +2,10 @@ import type { ConfigAlteration } from './config-rules.ts';
 
 const DELETE = 1;
 
-/** What is wrong with alterations whatever they are of (`ConfigAdminManager.preprocess`, 3.9): INVALID_REQUEST. */
+/**
+ * Checks common to all resource types (`ConfigAdminManager.preprocess`, 3.9). Returns the message for
+ * INVALID_REQUEST, if any.
+ */
 export function malformation(alterations: readonly ConfigAlteration[]): string | undefined {
   if (new Set(alterations.map(({ name }) => name)).size < alterations.length) {
     return 'Error due to duplicate config keys';

@@ -10,7 +10,7 @@ import type { ConfigAlterations } from '../configs/config-alterations.ts';
 import type { EntityMatch, QuotaFilter } from './quota-filter.ts';
 import { clientQuotaKeys, ipQuotaKeys, quotaText } from './quota-keys.ts';
 
-/** One part of what a quota is for; a null name is that of the default entity. */
+/** One component of a quota entity; a null name means the default entity. */
 export interface EntityPart {
   readonly entityType: string;
   readonly entityName: string | null;
@@ -30,12 +30,12 @@ export interface QuotaOp {
 export interface ClientQuotaAdminDependencies {
   readonly configs: Pick<ZkStores['configs'], 'get' | 'entities' | 'clientsOf' | 'setOrRemove'>;
   readonly net: Pick<Net, 'resolve'>;
-  /** Shared by all who change the configuration of users. */
+  /** Shared with everything else that alters user configuration. */
   readonly alterations: ConfigAlterations;
   readonly log: Log;
 }
 
-/** Where quotas of an entity are kept, and which it may have. */
+/** The config entity that stores the quotas, and its valid keys. */
 interface Target {
   readonly type: 'users' | 'clients' | 'ips';
   /** Sanitized path below the type. */
@@ -105,7 +105,7 @@ export class ClientQuotaAdmin {
     return (await Promise.all(found)).flat();
   }
 
-  /** Sanitized names that match. Nothing has the empty name. */
+  /** Returns the matching sanitized names. The empty name matches nothing. */
   async #names(match: EntityMatch | undefined, all: () => Promise<string[]>): Promise<string[]> {
     if (match === undefined || match === 'any') return all();
     return match.name === '' ? [] : [pathName(match.name)];
@@ -176,7 +176,7 @@ export class ClientQuotaAdmin {
     return invalid('The entity is empty.');
   }
 
-  /** Apache too takes the name as it stands in the path, so that IPv6 addresses are none. */
+  /** Like Apache, this resolves the sanitized name, so IPv6 addresses are rejected. */
   async #isAddress(ip: string): Promise<boolean> {
     if (ip === defaultEntity) return true;
     try {
@@ -187,7 +187,7 @@ export class ClientQuotaAdmin {
   }
 }
 
-/** A quota in ZooKeeper is no number, which only happens when it was written past the brokers. */
+/** A quota in ZooKeeper is not a number. This happens only if it was written to ZooKeeper directly. */
 class BadQuotaError extends Error {
   override name = 'BadQuotaError';
 }
@@ -209,7 +209,7 @@ function checkedText({ type, keys }: Target, key: string, value: number): string
   if (text === undefined) {
     return apiError(ErrorCode.INVALID_REQUEST, `Configuration ${key} must be a ${quotaType} value`);
   }
-  // Apache's answer to this is UNKNOWN_SERVER_ERROR.
+  // Apache returns UNKNOWN_SERVER_ERROR here.
   if (type === 'ips' && value < 0) {
     return apiError(ErrorCode.INVALID_REQUEST, `Configuration ${key} must be at least 0`);
   }

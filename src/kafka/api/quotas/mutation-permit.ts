@@ -2,10 +2,15 @@ import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { type ApiError, apiError } from '../common/api-error.ts';
 import type { RequestContext } from '../common/handler.ts';
 
-/** Counts partitions that are about to be made or deleted against `controller_mutation_rate`, or refuses them. */
+/**
+ * Counts partitions about to be created or deleted against `controller_mutation_rate`, or returns an error.
+ */
 export type MutationPermit = (partitions: number) => ApiError | null;
 
-/** From `strictVersion` on clients know THROTTLING_QUOTA_EXCEEDED (KIP-599); none for topics that are made unasked. */
+/**
+ * `strictVersion` is the first version that understands THROTTLING_QUOTA_EXCEEDED (KIP-599). Omit it for
+ * automatic topic creation.
+ */
 export function mutationPermit(
   { meter, apiVersion }: RequestContext,
   strictVersion?: number,

@@ -1,14 +1,14 @@
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { type ApiError, apiError, isApiError } from '../common/api-error.ts';
 
-/** Kinds of entities that have quotas, as requests name them. */
+/** Quota entity types, as named in requests. */
 export const entityTypes = ['user', 'client-id', 'ip'] as const;
 export type EntityType = (typeof entityTypes)[number];
 
-/** What an entity of one type must be: the one of this name (null: the default one), or any. */
+/** Matches an entity by name (null for the default entity), or any entity of the type. */
 export type EntityMatch = { readonly name: string | null } | 'any';
 
-/** Which quotas are asked for. A type that is not named may be there, unless the filter is strict. */
+/** Selects quotas. Unless the filter is strict, an entity may also have types that the filter omits. */
 export interface QuotaFilter {
   readonly user: EntityMatch | undefined;
   readonly clientId: EntityMatch | undefined;

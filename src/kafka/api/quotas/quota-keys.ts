@@ -13,11 +13,11 @@ export const clientQuotaKeys: ReadonlyMap<string, QuotaType> = new Map([
 /** Quotas of addresses. */
 export const ipQuotaKeys: ReadonlyMap<string, QuotaType> = new Map([['connection_creation_rate', 'INT']]);
 
-/** How far from a whole number a value may be. */
+/** Tolerance for accepting a double as an integer. */
 const EPSILON = 1e-6;
 const limits = { LONG: 2n ** 63n - 1n, INT: 2n ** 31n - 1n } as const;
 
-/** A quota as it stands in ZooKeeper; undefined when it cannot be one of this type. */
+/** Formats a quota for ZooKeeper. Returns undefined if the value does not fit the type. */
 export function quotaText(type: QuotaType, value: number): string | undefined {
   if (Number.isNaN(value)) return undefined;
   if (type === 'DOUBLE') return javaDoubleText(value);
@@ -25,7 +25,7 @@ export function quotaText(type: QuotaType, value: number): string | undefined {
   const whole = Math.trunc(value + EPSILON);
   if (Math.abs(whole - value) > EPSILON) return undefined;
   const [exact, most] = [BigInt(whole), limits[type]];
-  // As a double, the largest LONG is one more than it is.
+  // The maximum LONG rounds up by one as a double.
   if (exact === most + 1n && type === 'LONG') return String(most);
   return exact > most || exact < -most - 1n ? undefined : String(exact);
 }

@@ -33,7 +33,7 @@ export interface UserCredentials extends ApiError {
 
 export interface ScramAdminDependencies {
   readonly configs: Pick<ZkStores['configs'], 'get' | 'entities' | 'setOrRemove'>;
-  /** Shared by all who change the configuration of users. */
+  /** Shared with everything else that alters user configuration. */
   readonly alterations: ConfigAlterations;
   readonly log: Log;
 }
@@ -46,7 +46,7 @@ export class ScramAdmin {
     this.#parts = parts;
   }
 
-  /** Null or none for all users that have credentials. */
+  /** A null or empty list describes all users that have credentials. */
   async describe(users: readonly string[] | null): Promise<UserCredentials[]> {
     if (users === null || users.length === 0) {
       const all = (await this.#parts.configs.entities('users')).map(desanitize).sort();
@@ -81,7 +81,7 @@ export class ScramAdmin {
     return credentialInfos.length === 0 ? undefined : { user, ...done, credentialInfos };
   }
 
-  /** Applies what is asked for user by user: all that concerns one user, or nothing. Gives the result by user. */
+  /** Applies the changes atomically per user, and returns the result for each user. */
   async alter(
     deletions: readonly ScramDeletion[],
     upsertions: readonly ScramUpsertion[],
@@ -129,7 +129,7 @@ export class ScramAdmin {
   }
 }
 
-/** No error, as answers about credentials carry it. */
+/** Success, as SCRAM responses report it: with an empty message. */
 const done: ApiError = { errorCode: ErrorCode.NONE, errorMessage: '' };
 
 function damaged(user: string, what: string): UserCredentials {
@@ -139,7 +139,7 @@ function damaged(user: string, what: string): UserCredentials {
 
 const EMPTY_NAME = 'The name of a user must not be empty.';
 
-/** What is wrong with all that is asked for one user. Where several things are, the last counts, as in Apache. */
+/** Validates all changes for one user. If several are invalid, the last error wins, as in Apache. */
 function refusal(
   user: string,
   deletions: readonly ScramDeletion[],

@@ -11,7 +11,7 @@ import { type ApiError, isApiError } from '../common/api-error.ts';
 import type { MutationPermit } from '../quotas/mutation-permit.ts';
 import { brokerDefault, type TopicAdmin } from './topic-admin.ts';
 
-/** How an internal topic is created, as the broker's configuration says now. */
+/** Settings for creating an internal topic, from the broker's current configuration. */
 export interface InternalTopicSettings {
   numPartitions: number;
   replicationFactor: number;
@@ -25,8 +25,8 @@ const REPLICATION_KEYS: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * Creates topics that clients ask for before they exist (`kafka.server.AutoTopicCreationManager`, 3.9): any broker does,
- * by writing the topic's node, not the controller alone.
+ * Creates topics that clients request before they exist (`kafka.server.AutoTopicCreationManager`, 3.9). Any
+ * broker can do this, by writing the topic's znode.
  */
 export class AutoTopicCreation {
   readonly #admin: Pick<TopicAdmin, 'create'>;
@@ -36,7 +36,7 @@ export class AutoTopicCreation {
   readonly #log: Log;
   readonly #knowsBrokers: () => boolean;
   readonly #inFlight = new Set<string>();
-  /** What was last logged of each internal topic: clients ask for those many times a second. */
+  /** The last logged failure per internal topic, because clients request these topics many times a second. */
   readonly #told = new Map<string, string | null>();
 
   constructor(parts: {
@@ -45,9 +45,9 @@ export class AutoTopicCreation {
     offsetsTopic: () => InternalTopicSettings;
     /** `__transaction_state`. */
     transactionsTopic: () => InternalTopicSettings;
-    /** `__share_group_state`, where share groups are served. */
+    /** `__share_group_state`, if share groups are enabled. */
     shareStateTopic?: (() => InternalTopicSettings) | undefined;
-    /** False until the controller has told of the cluster: any topic seems to be missing until then. */
+    /** False until the controller has sent metadata; until then every topic appears to be missing. */
     knowsBrokers: () => boolean;
     log: Log;
   }) {
@@ -60,8 +60,8 @@ export class AutoTopicCreation {
   }
 
   /**
-   * Starts the creation of topics and answers at once: LEADER_NOT_AVAILABLE for what is on its way, so that the
-   * client asks again.
+   * Starts creating topics without waiting for leaders. Returns LEADER_NOT_AVAILABLE for topics being
+   * created, so that the client retries.
    */
   async create(topics: Iterable<string>, permit?: MutationPermit): Promise<Map<string, ErrorCode>> {
     const outcomes = [...topics].map(async (topic) => [topic, await this.#createOne(topic, permit)] as const);

@@ -2,7 +2,7 @@ import type { Timers } from '../../../env/timers.ts';
 import type { ClusterImage } from '../../metadata/cluster-image.ts';
 import type { MetadataCache } from '../../metadata/metadata-cache.ts';
 
-/** Waits until this broker's image satisfies a condition; false when the time runs out first. */
+/** Waits until this broker's metadata satisfies a condition. Resolves to false on timeout. */
 export function awaitMetadata(
   { metadata, timers }: { metadata: MetadataCache; timers: Timers },
   timeoutMs: number,

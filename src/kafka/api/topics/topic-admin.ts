@@ -22,7 +22,7 @@ import {
   type Replicas,
 } from './topic-plan.ts';
 
-/** A count that the client leaves to the broker (KIP-464). */
+/** Selects the broker's default partition count or replication factor (KIP-464). */
 export const brokerDefault = -1;
 
 export interface NewTopic {
@@ -47,17 +47,18 @@ export interface TopicAdminDependencies {
   stores: Pick<ZkStores, 'topics'>;
   random: Random;
   log: Log;
-  /** `num.partitions` and `default.replication.factor` as they are now. */
+  /** Current values of `num.partitions` and `default.replication.factor`. */
   defaults: () => { numPartitions: number; replicationFactor: number };
-  /** What is wrong with a topic's configuration; null when it is good. */
+  /** Validates a topic configuration. Returns an error message or null. */
   configError: (configs: ReadonlyMap<string, string>) => string | null;
   /** Whether topics get ids (KIP-516). */
   hasTopicIds: () => boolean;
 }
 
 /**
- * Creates, deletes and grows topics by writing them down; the controller sees the znodes and does the rest
- * (`kafka.server.ZkAdminManager` and `kafka.zk.AdminZkClient`, 3.9). Errors of the protocol are return values.
+ * Creates, deletes and expands topics by writing znodes, which the controller then acts on
+ * (`kafka.server.ZkAdminManager` and `kafka.zk.AdminZkClient`, 3.9). Protocol errors are returned, not
+ * thrown.
  */
 export class TopicAdmin {
   readonly #parts: TopicAdminDependencies;
@@ -69,8 +70,8 @@ export class TopicAdmin {
   }
 
   /**
-   * Creates a topic, or only says whether it could be. Colliding names are created one after the other, so that the second
-   * is refused; AdminZkClient (3.9) validates and writes without a lock.
+   * Creates or only validates a topic. Colliding names are created one at a time, so that the second is
+   * rejected; AdminZkClient (3.9) validates and writes without a lock.
    */
   async create(
     topic: NewTopic,
@@ -117,7 +118,7 @@ export class TopicAdmin {
     });
   }
 
-  /** Asks for a topic's deletion. */
+  /** Marks a topic for deletion. */
   async delete(name: string, permit?: MutationPermit): Promise<ApiError> {
     const { stores, metadata } = this.#parts;
     const refused = permit?.(metadata.image.topic(name)?.partitions.size ?? 0);
@@ -133,7 +134,7 @@ export class TopicAdmin {
     return noError;
   }
 
-  /** Raises the number of partitions; returns how many there are then. */
+  /** Increases the number of partitions and returns the new count. */
   async grow(
     name: string,
     count: number,
@@ -147,7 +148,7 @@ export class TopicAdmin {
       return apiError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, `The topic '${name}' does not exist.`);
     }
     if (isInternalTopic(name)) {
-      // Apache's brokers (3.9) let it grow, and after their next restart look for the groups elsewhere.
+      // Apache's brokers (3.9) allow this, and after a restart look for groups in the wrong partitions.
       return apiError(
         ErrorCode.INVALID_PARTITIONS,
         `The number of partitions of '${name}' cannot be changed: it decides where offsets and transactions are kept.`,

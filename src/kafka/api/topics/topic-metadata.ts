@@ -8,13 +8,13 @@ import { isInternalTopic } from '../../metadata/topic-name.ts';
 type TopicDraft = Draft<typeof MetadataResponse>['topics'][number];
 type PartitionDraft = TopicDraft['partitions'][number];
 
-/** What old clients are to see instead of brokers that they cannot reach. */
+/** Controls how unreachable brokers are reported, which depends on the request version. */
 export interface ViewOptions {
   /** The client's listener: addresses are those of this listener. */
   listenerName: string;
-  /** Version 0: leave out unreachable replicas and say so. */
+  /** Version 0: omit unreachable replicas and set an error. */
   errorUnavailableEndpoints: boolean;
-  /** Version 6 and later: tell a leader without this listener from one that is down. */
+  /** Version 6 and later: distinguish a leader that lacks this listener from one that is down. */
   errorUnavailableListeners: boolean;
 }
 

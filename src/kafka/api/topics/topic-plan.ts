@@ -12,12 +12,12 @@ export interface AssignmentSpec {
   brokers: readonly Broker[];
   partitions: number;
   replicationFactor: number;
-  /** Where the first replica goes, by place among the brokers; random when not given. */
+  /** Index of the broker that gets the first replica; random by default. */
   startIndex?: number;
   startPartition?: number;
 }
 
-/** Whether the topic's node can hold entries such as `"12345":[1,2],`, before any of them is made. */
+/** Estimates whether entries such as `"12345":[1,2],` fit in the topic's znode, before any are built. */
 function fitsIntoZnode(partitions: number, replicationFactor: number): boolean {
   const digits = String(partitions).length;
   return partitions * (digits + 5 + 2 * replicationFactor) <= MAX_ZNODE_BYTES;
@@ -71,7 +71,7 @@ export function planAssignment(spec: AssignmentSpec, random: Random): { replicas
   return { replicas: assignReplicasRackAware(racks, request) };
 }
 
-/** Checks an assignment that a client gives for a new topic; null when it is good. */
+/** Validates a client's assignment for a new topic. Returns null if it is valid. */
 export function newTopicAssignmentError(replicas: Replicas): ApiError | null {
   const invalid = (text: string) => apiError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, text);
   if (new Set([...replicas.values()].map((list) => list.length)).size !== 1) {
@@ -89,7 +89,7 @@ export function newTopicAssignmentError(replicas: Replicas): ApiError | null {
   return null;
 }
 
-/** Checks an assignment that a client gives for partitions to be added; null when it is good. */
+/** Validates a client's assignment for added partitions. Returns null if it is valid. */
 export function addedPartitionsError(
   added: Replicas,
   replicationFactor: number,

@@ -25,7 +25,7 @@ export interface Coordination {
   readonly groups: GroupCoordinator;
   readonly transactions: Transactions;
   readonly shares: Shares;
-  /** To be awaited before this broker leads any partition of the topic. */
+  /** Await this before the broker leads any partition of the topic. */
   loadTopic(topic: string): Promise<void>;
   close(): void;
 }
@@ -34,7 +34,7 @@ export interface CoordinationDependencies {
   readonly env: Env;
   readonly config: () => BrokerConfig;
   readonly brokerId: number;
-  /** The way to the inter-broker listener of others. */
+  /** Connects to the inter-broker listener of other brokers. */
   readonly dial: Dial;
   readonly metadata: MetadataCache;
   readonly topicConfigs: TopicConfigs;

@@ -25,7 +25,7 @@ import { ScramAdmin } from '../../api/scram/scram-admin.ts';
 import { configRules } from './config-rules.ts';
 import type { HandlerDependencies } from './handler-dependencies.ts';
 
-/** Handlers for those who look after a cluster: configuration, quotas, credentials, ACLs, tokens, producers. */
+/** Creates the admin handlers: configuration, quotas, credentials, ACLs, tokens and producers. */
 export function adminHandlers(parts: HandlerDependencies): Handler[] {
   const { metadata, replicas, acls, tokens } = parts;
   return [
@@ -80,7 +80,7 @@ function userHandlers({
   ];
 }
 
-/** APIs that a broker in ZooKeeper mode advertises as Apache's does, and refuses as it does. */
+/** APIs that Apache's broker advertises but rejects in ZooKeeper mode; this broker does the same. */
 function refusingHandlers(): Handler[] {
   return [saslHandshakeHandler(), saslAuthenticateHandler(), envelopeHandler()];
 }

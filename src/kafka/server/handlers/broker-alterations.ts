@@ -16,12 +16,12 @@ type Settings = ReadonlyMap<string, string>;
 
 export interface BrokerAlterationDependencies {
   readonly random: Random;
-  /** As it is now. */
+  /** Returns the current configuration. */
   readonly config: () => BrokerConfig;
   readonly security: Pick<ListenerSecurity, 'check' | 'exchangeStores'>;
 }
 
-/** Changes to the settings of brokers, from what stands in ZooKeeper to what is to stand there. */
+/** Alters broker settings. Input and output are in the form stored in ZooKeeper. */
 export function brokerAlterations(
   parts: BrokerAlterationDependencies,
 ): Pick<ConfigRules, 'alterBroker' | 'replaceBroker'> {
@@ -29,7 +29,8 @@ export function brokerAlterations(
   return {
     alterBroker(scope, current, alterations) {
       const clear = inClear(config().passwordEncoderSecret, current);
-      // Apache drops the passwords that it cannot decode, although the right secret may only be missing for now.
+      // Keep passwords that cannot be decoded, since the secret may be missing only temporarily. Apache drops
+      // them.
       const untouched = new Map(
         [...current].filter(([key]) => !alterations.some(({ name }) => name === key)),
       );

@@ -25,11 +25,11 @@ export interface ClusterHandlersDependencies {
   readonly commands: CommandTarget;
   readonly controller: Controller;
   readonly metadata: MetadataCache;
-  /** Rules to go without; none by default. */
+  /** Safety checks to disable; none by default. */
   readonly guards: Partial<ReplicationGuards> | undefined;
 }
 
-/** What the controller asks of brokers, and what brokers and operators ask of the controller. */
+/** Creates the handlers for requests from and to the controller. */
 export function clusterHandlers(parts: ClusterHandlersDependencies): Handler[] {
   const { env, config, commands, controller, metadata } = parts;
   const { refusesLateCommands } = { ...REPLICATION_GUARDS, ...parts.guards };

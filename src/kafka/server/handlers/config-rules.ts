@@ -14,7 +14,7 @@ import {
 import { hasGroupConfigs } from '../../config/group-rules.ts';
 import { type BrokerAlterationDependencies, brokerAlterations } from './broker-alterations.ts';
 
-/** The rules of configuration keys, over the broker's configuration as it is at each call. */
+/** Binds the config rules to the broker's configuration at the time of each call. */
 export function configRules(parts: BrokerAlterationDependencies): ConfigRules {
   const { config } = parts;
   return {

@@ -16,10 +16,10 @@ import type { ZkStores } from '../../zk/stores.ts';
 import type { Coordination } from '../coordinators/coordination.ts';
 import type { BrokerIdentity } from '../startup/broker-identity.ts';
 
-/** The parts of a broker, as its handlers reach them. */
+/** The broker components that handlers use. */
 export interface HandlerDependencies {
   readonly env: Env;
-  /** As it is now: dynamic configuration replaces it. */
+  /** Returns the current configuration, which dynamic updates replace. */
   readonly config: () => BrokerConfig;
   readonly identity: BrokerIdentity;
   readonly stores: ZkStores;
@@ -37,6 +37,6 @@ export interface HandlerDependencies {
   readonly acls: AclAdmin | undefined;
   /** Undefined without a key for delegation tokens. */
   readonly tokens: TokenManager | undefined;
-  /** Rules of replication to go without; none by default. */
+  /** Replication safety checks to disable; none by default. */
   readonly guards: Partial<ReplicationGuards> | undefined;
 }

@@ -23,10 +23,10 @@ import { adminHandlers } from './admin-handlers.ts';
 import { clusterHandlers } from './cluster-handlers.ts';
 import type { HandlerDependencies } from './handler-dependencies.ts';
 
-/** `min.incremental.fetch.session.eviction.ms`, which no configuration changes. */
+/** `min.incremental.fetch.session.eviction.ms`, which is not configurable. */
 const FETCH_SESSION_EVICTION_MS = 120_000;
 
-/** Every handler of the broker, with what it needs. */
+/** Creates all of the broker's handlers. */
 export function createHandlers(parts: HandlerDependencies): Handler[] {
   return [
     ...dataHandlers(parts),
@@ -104,7 +104,7 @@ function topicHandlers(parts: HandlerDependencies): Handler[] {
   ];
 }
 
-/** The configuration of a new topic, as CreateTopics answers it (KIP-525). */
+/** The configuration of a new topic, as CreateTopics returns it (KIP-525). */
 function createdConfigs(config: BrokerConfig, overrides: ReadonlyMap<string, string>) {
   const options = { keys: null, includeSynonyms: false, includeDocumentation: false };
   return describeTopic(config, overrides, options).map((entry) => ({

@@ -22,7 +22,7 @@ const PHASES = {
   stopping: { state: 7, whyNotReady: 'the broker is stopping' },
 } as const;
 
-/** How a broker is, from before it starts until it has stopped: its readiness, its metrics, and its own port for them. */
+/** A broker's readiness, metrics and metrics endpoint, from before startup until shutdown. */
 export class BrokerStatus implements Observed, MetricSource {
   phase: keyof typeof PHASES = 'starting';
   readonly requests: RequestCounts;
@@ -62,7 +62,7 @@ export class BrokerStatus implements Observed, MetricSource {
     this.phase = 'serving';
   }
 
-  /** Before the parts are closed: nothing is read from them any more. */
+  /** Stops reading metrics from the components. Call before closing them. */
   stop(): void {
     this.phase = 'stopping';
     this.serving?.close();

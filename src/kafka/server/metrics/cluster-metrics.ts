@@ -20,7 +20,10 @@ const OF_EACH: readonly (readonly [name: string, help: string, (of: PartitionIma
     ],
   ];
 
-/** What kafka_exporter reads from Metadata. For the controller alone, which also knows partitions that nobody leads. */
+/**
+ * The metrics that kafka_exporter derives from Metadata. Only the controller exports them, as it also knows
+ * leaderless partitions.
+ */
 export function* clusterMetrics(image: ClusterImage): Iterable<MetricFamily> {
   yield gauge('kafka_brokers', 'Brokers of the cluster.', image.brokers.size);
   yield gauge(
@@ -50,14 +53,14 @@ function* partitionsOf(image: ClusterImage): Iterable<PartitionImage> {
   for (const topic of image.topics()) yield* topic.partitions.values();
 }
 
-/** What kafka_exporter asks the leaders of partitions. */
+/** The metrics that kafka_exporter fetches from partition leaders. */
 export function* leaderMetrics(replicas: readonly Partition[]): Iterable<MetricFamily> {
   const labels = ({ topicPartition }: Partition) => partitionLabels(topicPartition);
   const ledLog = (replica: Partition) => (replica.isLeader ? replica.localLog : undefined);
   yield gauge(
     'kafka_topic_partition_current_offset',
     'The high watermark.',
-    // A new leader's may lie below the last one's, which rate() would take for a reset.
+    // A new leader's high watermark may be below the previous leader's, which rate() would treat as a reset.
     each(replicas, labels, (replica) => (replica.isEndUnknown ? undefined : ledLog(replica)?.highWatermark)),
   );
   yield gauge(

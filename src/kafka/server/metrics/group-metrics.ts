@@ -13,13 +13,13 @@ import { countOf, each } from './series.ts';
 
 const MANAGER = 'kafka_coordinator_group_groupmetadatamanager';
 const STATES = ['Stable', 'Empty', 'PreparingRebalance', 'CompletingRebalance', 'Dead'];
-/** What a group takes, and each of its offsets. */
+/** Estimated cost of one group or one offset, in microseconds. */
 const STEP_US = 1;
 
 interface Group {
   readonly consumergroup: string;
   readonly state: string;
-  /** Undefined for a share group, of which kafka_exporter knows nothing. */
+  /** Undefined for share groups, which kafka_exporter does not support. */
   readonly members: number | undefined;
 }
 
@@ -33,7 +33,7 @@ interface Progress {
 export interface GroupSnapshot {
   readonly groups: Group[];
   readonly progress: Progress[];
-  /** Partitions with offsets that other brokers lead. */
+  /** Partitions with committed offsets that other brokers lead. */
   readonly elsewhere: Set<PartitionImage>;
 }
 
@@ -44,7 +44,7 @@ export async function snapshotGroups(
 ): Promise<GroupSnapshot> {
   const snapshot: GroupSnapshot = { groups: [], progress: [], elsewhere: new Set() };
   for (const shard of shards) await pace.run(readShard(shard, parts, snapshot), () => true);
-  // The ends after the offsets: none is then behind an offset that a consumer has come to by reading.
+  // Read high watermarks after the offsets, so that none is behind an offset that a consumer has reached.
   const ends = await remoteHighWatermarks(parts, snapshot.elsewhere);
   await pace.run(findLags(snapshot.progress, parts, ends), () => true);
   return snapshot;

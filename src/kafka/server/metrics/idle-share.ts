@@ -1,9 +1,9 @@
-/** Of two scrapers one may come just behind the other, and the time between them is then all spent on scraping. */
+/** Minimum measurement interval. Between two back-to-back scrapes, all the time is spent on scraping. */
 const MIN_SPAN_MS = 4000;
 
-/** The share of the latest time in which the event loop was idle: since the last scrape, or an earlier one if that was just now. */
+/** The event loop's idle ratio since the last scrape, or since an earlier one if the last was too recent. */
 export class IdleShare {
-  /** Before the first scrape, when the process began, which is where the real clock counts from. */
+  /** Initially the process start, which is the origin of the real monotonic clock. */
   private from = { atMs: 0, idleSeconds: 0 };
   private next = this.from;
 

@@ -88,7 +88,7 @@ export function* replicaMetrics(replicas: ReplicaManager): Iterable<MetricFamily
 }
 
 function* traffic({ topics, retired }: ReplicaCounts, which: TrafficCount): Iterable<Sample> {
-  // In one turn: a topic that is retired meanwhile would count twice, or not at all.
+  // Read in one turn: a topic removed meanwhile would be counted twice or not at all.
   const samples = Array.from(topics, ([topic, counted]) => ({ value: counted[which], labels: { topic } }));
   yield { value: samples.reduce((sum, { value }) => sum + value, retired[which]) };
   yield* samples;

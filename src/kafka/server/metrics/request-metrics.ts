@@ -43,7 +43,7 @@ export function* requestMetrics(counts: RequestCounts, listeners: readonly strin
   );
   const byListener = (read: (listener: string) => number) =>
     each(listeners, (listener) => ({ listener }), read);
-  // The second is the name by Strimzi's rules.
+  // The second name follows Strimzi's rules.
   for (const name of ['streamkeeper_connections', 'kafka_server_socket_server_metrics_connection_count']) {
     yield gauge(
       name,

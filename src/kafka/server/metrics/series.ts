@@ -6,7 +6,7 @@ import type { TopicPartition } from '../../../wire/kafka/topic-partition.ts';
 const QUANTILES = ['0.50', '0.75', '0.95', '0.98', '0.99', '0.999'];
 const FRACTIONS = QUANTILES.map(Number);
 
-/** A sample of each thing that has a value, made when its turn has come. */
+/** Lazily yields a sample for each item that has a value. */
 export function* each<T>(
   things: Iterable<T>,
   labelsOf: (thing: T) => Labels,
@@ -19,8 +19,8 @@ export function* each<T>(
 }
 
 /**
- * The number stays one. The engine knows objects by the names of their fields, and once it has seen a `{ topic, partition }`
- * with text in the second, it compiles every request's path anew, and slower.
+ * The partition must stay a number. V8 shares object shapes by field names, so one `{ topic, partition }`
+ * with a string partition would deoptimize the request path.
  */
 export function partitionLabels({ topic, partition }: TopicPartition): Labels {
   return { topic, partition };
@@ -32,7 +32,7 @@ export function countOf<T>(things: Iterable<T>, counts: (thing: T) => boolean): 
   return count;
 }
 
-/** What jmx_exporter makes of a histogram or a timer: a gauge of quantiles, and a counter. */
+/** Exports a histogram or timer as jmx_exporter does: a gauge of quantiles, and a counter. */
 export function histogram(
   name: string,
   help: string,

@@ -21,10 +21,10 @@ import { replicaMetrics } from './replica-metrics.ts';
 import { requestMetrics } from './request-metrics.ts';
 import { histogram } from './series.ts';
 
-/** Well within the 10 s for which Prometheus waits. */
+/** Well below Prometheus's 10 s scrape timeout. */
 const LEADER_TIMEOUT_MS = 2000;
 
-/** The parts of a broker that serves. */
+/** The components of a running broker. */
 export interface ServingDependencies {
   readonly brokerId: number;
   readonly metadata: MetadataCache;
@@ -38,7 +38,7 @@ export interface ServingDependencies {
   readonly dial: Dial;
 }
 
-/** All that a broker which serves has to tell. */
+/** All metrics of a running broker. */
 export class ServingMetrics implements MetricSource {
   private readonly env: Env;
   private readonly parts: ServingDependencies;
@@ -99,7 +99,7 @@ export class ServingMetrics implements MetricSource {
     if (this.census !== undefined) yield* groupMetrics(this.census);
   }
 
-  /** One event loop does the work of both of Apache's pools of threads. */
+  /** One event loop does the work of Apache's network and I/O thread pools. */
   private *idleMetrics(): Iterable<MetricFamily> {
     const idleSeconds = this.process?.idleSeconds?.();
     if (idleSeconds === undefined) return;

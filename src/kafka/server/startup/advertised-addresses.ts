@@ -3,7 +3,7 @@ import type { BrokerAddress } from '../../inter-broker/broker-link.ts';
 import type { BrokerStore } from '../../zk/broker-store.ts';
 import type { BrokerRegistration } from '../../zk/znodes/broker-id.ts';
 
-/** Another broker is registered at an address of this one. */
+/** Another broker is registered with one of this broker's advertised addresses. */
 export class AddressTakenError extends Error {
   override name = 'AddressTakenError';
 }
@@ -12,9 +12,9 @@ const POLL_INTERVAL_MS = 500;
 const CONNECT_TIMEOUT_MS = 1000;
 
 /**
- * Makes sure that no other broker is registered at an address that this one is to advertise: nobody could tell the two
- * apart. A broker that was killed stays registered for a while; where nobody listens any more that is waited for, up to
- * `waitMs`. Kafka (`KafkaServer.createBrokerInfo`, 3.9) gives up at once. To be called before the own ports are open. Fails
+ * Checks that no other broker is registered with an address that this one will advertise. A killed broker
+ * stays registered for a while, so if nothing listens at the address, waits up to `waitMs`. Kafka
+ * (`KafkaServer.createBrokerInfo`, 3.9) fails immediately. Call before opening this broker's ports. Rejects
  * with {@link AddressTakenError}.
  */
 export async function checkAdvertisedAddresses(
@@ -47,7 +47,7 @@ async function findTaken(
   const ids = (await brokers.ids()).filter((id) => id !== brokerId);
   const others = (await Promise.all(ids.map((id) => brokers.broker(id)))).flatMap((found) => found ?? []);
   for (const other of others) {
-    // Port 0 is bound only later, and is nobody else's then.
+    // Port 0 is bound later, to a free port.
     const taken = other.endpoints.find(({ host, port }) =>
       endpoints.some((own) => own.port !== 0 && own.host === host && own.port === port),
     );

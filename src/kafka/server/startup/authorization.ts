@@ -9,14 +9,14 @@ import { isProtocolAtLeast } from '../../config/broker-defs/protocol-version.ts'
 import { AclStore } from '../../zk/acl-store.ts';
 import type { ZkConnection } from '../../zk/zk-connection.ts';
 
-/** The ACLs of a cluster: what they allow, and the way to change them. */
+/** The authorizer and ACL administration of a broker. */
 export interface Authorization {
   readonly authorizer: Authorizer;
   readonly acls: AclAdmin;
   stop(): void;
 }
 
-/** Resolves when all ACLs have been read; to undefined without `authorizer.class.name`. */
+/** Resolves when all ACLs are loaded, or to undefined without `authorizer.class.name`. */
 export async function startAuthorization(
   env: Env,
   config: BrokerConfig,

@@ -16,9 +16,9 @@ export interface BrokerIdentity {
 }
 
 /**
- * Finds out who this broker is: the cluster's id from ZooKeeper (made by the first broker), its own id from the
- * configuration, from the log directories or, as the last resort, a new one. Another broker's directories are refused
- * with MetaPropertiesError.
+ * Reads the cluster id from ZooKeeper (the first broker creates it). Takes the broker id from the
+ * configuration or the log directories, or else generates one. Throws MetaPropertiesError for another
+ * broker's directories.
  */
 export async function establishIdentity(
   env: Env,
@@ -37,8 +37,8 @@ export async function establishIdentity(
 }
 
 /**
- * From now on the directories say whose they are. To be called once nobody else has the id: new directories must not
- * keep one that was mistyped, for they would be refused when it is put right.
+ * Writes `meta.properties`. Call only once the broker id is known to be free: a new directory that recorded a
+ * mistyped id would be rejected after the correction.
  */
 export function claimDirectories(env: Env, logs: LogManager, identity: BrokerIdentity): void {
   forEachLogDir(logs, 'write meta.properties', (logDir) => {
@@ -66,7 +66,7 @@ function forEachLogDir(
   }
 }
 
-/** An id that no broker has had: above `reserved.broker.max.id`, from the version of a node that all write to. */
+/** Generates an unused id above `reserved.broker.max.id` from the version of a shared znode. */
 async function generateBrokerId(config: BrokerConfig, zk: ZkConnection): Promise<number> {
   if (!config.brokerIdGenerationEnable) {
     throw new ConfigError(

@@ -8,25 +8,28 @@ import type { ZkStores } from '../../zk/stores.ts';
 import type { BrokerRegistration } from '../../zk/znodes/broker-id.ts';
 import { checkAdvertisedAddresses } from './advertised-addresses.ts';
 
-/** How much longer than a session's life the registration of an earlier life of this broker is waited for. */
+/**
+ * How long beyond the session timeout to wait for the registration of this broker's previous process to
+ * expire.
+ */
 const REGISTRATION_GRACE_MS = 2_000;
 
 export interface RegistrarDependencies {
   readonly env: Env;
   readonly brokerId: number;
-  /** As it is now. */
+  /** Returns the current configuration. */
   readonly config: () => BrokerConfig;
   readonly brokers: ZkStores['brokers'];
 }
 
-/** Where a broker listens, and the registration in ZooKeeper by which others find it there. */
+/** Manages a broker's listeners and its registration in ZooKeeper. */
 export class BrokerRegistrar {
   listeners: readonly BoundListener[] = [];
-  /** Of the registration that stands (KIP-380). */
+  /** The current broker epoch (KIP-380). */
   epoch = -1;
-  /** False from the end of a session until the next one has registered. */
+  /** False from session expiry until the next session has registered. */
   isRegistered = false;
-  /** What these have registered is this broker's own. */
+  /** This process's sessions. A registration owned by one of them is not a conflict. */
   readonly ownSessions = new Set<bigint>();
   private readonly parts: RegistrarDependencies;
   private ownName = '';
@@ -44,7 +47,7 @@ export class BrokerRegistrar {
     await this.parts.brokers.vacant(this.parts.brokerId, this.registrationTimeoutMs(), this.ownSessions);
   }
 
-  /** Opens the ports, then lets the cluster know of them. */
+  /** Opens the ports, then registers them. */
   async open(sockets: SocketServer): Promise<void> {
     const { env, brokers, config } = this.parts;
     await checkAdvertisedAddresses(env, brokers, this.registration(), this.registrationTimeoutMs());
@@ -62,7 +65,7 @@ export class BrokerRegistrar {
     this.isRegistered = true;
   }
 
-  /** Where this broker listens, and how others find it, may change while it runs. */
+  /** Applies dynamic changes to connection limits, listeners and advertised listeners. */
   async reconfigure(sockets: SocketServer, config: BrokerConfig, before: BrokerConfig): Promise<void> {
     const { env, brokers } = this.parts;
     try {
@@ -87,12 +90,12 @@ export class BrokerRegistrar {
     env.log.info('listeners have changed', { bootstrapServers: this.bootstrapServers });
   }
 
-  /** How long the registration of a broker that was killed may stand. */
+  /** How long the registration of a killed broker may remain. */
   private registrationTimeoutMs(): number {
     return this.parts.config().zookeeperSessionTimeoutMs + REGISTRATION_GRACE_MS;
   }
 
-  /** Told to others where a listener names no host. */
+  /** Looks up the host name to advertise for listeners without a host. */
   private async findOwnName(): Promise<void> {
     const { net } = this.parts.env;
     const isAskedFor = this.parts.config().resolvedListeners.advertised.some(({ host }) => host === '');

@@ -9,7 +9,7 @@ export interface DelegationTokens {
   stop(): void;
 }
 
-/** Resolves when all tokens have been read; to undefined without a secret key. */
+/** Resolves when all tokens are loaded, or to undefined without a secret key. */
 export async function startDelegationTokens(
   env: Env,
   config: BrokerConfig,
@@ -24,7 +24,7 @@ export async function startDelegationTokens(
     expiryTimeMs: config.delegationTokenExpiryTimeMs,
   });
   await manager.start();
-  // The controller removes what has expired: when it is elected, and from time to time.
+  // The controller removes expired tokens on election and periodically.
   const sweep = (controllerId: number | null): void => {
     if (controllerId !== brokerId) return;
     manager.sweep().catch((error: unknown) => {

@@ -8,8 +8,8 @@ import { visitZooKeeper } from './zookeeper.ts';
 export type { AclFilter } from '../../authorizer/acl-filter.ts';
 
 /**
- * Works on the ACLs in ZooKeeper as a broker with these settings would, without being one. Throws ConfigError, and what
- * ZooKeeper fails with.
+ * Operates on the ACLs in ZooKeeper with a broker's settings, without starting a broker. Throws ConfigError
+ * and ZooKeeper errors.
  */
 export async function withStoredAcls(
   env: Env,

@@ -10,14 +10,14 @@ import type { ZkConnection } from '../../zk/zk-connection.ts';
 
 const RETRY_MS = 1000;
 
-/** Follows the finalized features of the cluster in ZooKeeper (KIP-584), as ApiVersions tells of them. */
+/** Watches the cluster's finalized features in ZooKeeper (KIP-584), for ApiVersions responses. */
 export class FeatureWatcher {
   private readonly env: Env;
   private readonly store: ZkStores['election'];
   private readonly hasProtocol2: boolean;
   private known = noFeatures;
   private tail: Promise<void> = Promise.resolve();
-  /** Watches that are out belong to this reading; those of an earlier session or reading do nothing. */
+  /** Numbers the reads, so that watches from an earlier read or session are ignored. */
   private reading = 0;
   private stopped = false;
 
@@ -27,7 +27,7 @@ export class FeatureWatcher {
     this.hasProtocol2 = config.streamkeeperTransactionsV2 === 'on';
   }
 
-  /** As they are now. */
+  /** The current features. */
   get features(): FinalizedFeatures {
     return this.hasProtocol2 ? withTransactionProtocol2(this.known) : this.known;
   }

@@ -6,7 +6,7 @@ import type { ControllerStore } from '../../zk/controller-store.ts';
 const FIRST_WARNING_MS = 1000;
 const WARNING_INTERVAL_MS = 10_000;
 
-/** Resolves when the controller has sent metadata that includes this broker: clients find something then. */
+/** Resolves when the controller has sent metadata that includes this broker, so that clients can use it. */
 export function firstMetadata(
   env: Env,
   metadata: MetadataCache,

@@ -1,4 +1,7 @@
-/** Users and ACLs that stand in ZooKeeper before a broker opens a port: who could put them there later needs them first. */
+/**
+ * Writes users and ACLs to ZooKeeper before a broker opens a port. A client could not add them later without
+ * already having credentials.
+ */
 import { assert } from '../../../base/assert.ts';
 import { ConfigError } from '../../../base/config-keys/config-error.ts';
 import type { Random } from '../../../env/random.ts';
@@ -33,7 +36,10 @@ export interface ProvisionDependencies {
   readonly acls: AclAdmin | undefined;
 }
 
-/** An ACL from anywhere, with defaults for pattern, permission and host; or what is wrong with it. */
+/**
+ * Validates an untrusted ACL and fills in the default pattern, permission and host. Returns a message if it
+ * is invalid.
+ */
 export function storedAclOf(given: Readonly<Record<string, unknown>>): StoredAcl | string {
   const { principal, resourceName, host = '*' } = given;
   const mistakes: string[] = [];
@@ -55,7 +61,10 @@ export function storedAclOf(given: Readonly<Record<string, unknown>>): StoredAcl
   return { resourceType, resourceName, patternType, principal, host, operation, permissionType };
 }
 
-/** Gives a user credentials of SCRAM for `mechanisms` alone, or without a password none; those that fit stay. */
+/**
+ * Sets a user's SCRAM credentials for exactly `mechanisms`, or removes them if there is no password. Matching
+ * credentials are kept.
+ */
 export async function setScramPassword(
   random: Random,
   configs: ConfigStore,
@@ -84,7 +93,10 @@ function credentialFor(random: Random, mechanism: ScramMechanism, password: stri
   return salt !== undefined && salted(salt) === stored ? stored : salted(random.bytes(24));
 }
 
-/** Adds what is new in `after`, and removes what was only in `before`. The rest stays as operators have left it. */
+/**
+ * Adds the ACLs that are new in `after` and removes those only in `before`. Changes made by operators are
+ * kept.
+ */
 export async function changeAcls(
   acls: AclAdmin | undefined,
   before: readonly StoredAcl[],

@@ -6,10 +6,10 @@ import { leaderDuringDelete } from '../../metadata/model.ts';
 import type { TopicStore } from '../../zk/topic-store.ts';
 
 /**
- * Takes topics out of the image that are gone from ZooKeeper. Brokers are told once that a topic is deleted; one that had
- * no session then, or was not reached before the controller died, would go on telling clients of it, and refuse a new one of
- * that name as the next controller. Apache's brokers (`ZkMetadataCache`, 3.9) do so until they are started again. Looks when
- * another controller speaks, and when this broker has been registered anew. Returns the function that ends it.
+ * Removes topics that no longer exist in ZooKeeper from the metadata cache. The controller announces a
+ * deletion only once. A broker that missed it, through session loss or a controller crash, would keep
+ * reporting the topic and, as controller, refuse to recreate it. Apache's brokers (`ZkMetadataCache`, 3.9) do
+ * so until restarted. Runs when the controller epoch or broker epoch changes. Returns a stop function.
  */
 export function removeStaleTopics(
   env: Env,

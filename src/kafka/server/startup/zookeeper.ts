@@ -12,10 +12,10 @@ import type { OpenSession } from '../../zk/port.ts';
 import { SessionFile } from '../../zk/session-file.ts';
 import { ZkConnection } from '../../zk/zk-connection.ts';
 
-/** The broker's way to ZooKeeper. */
+/** The broker's connection to ZooKeeper. */
 export interface ZooKeeperLink {
   readonly connection: ZkConnection;
-  /** Ends the session in good order. */
+  /** Closes the session cleanly. */
   close(): Promise<void>;
 }
 
@@ -24,22 +24,22 @@ export interface ZooKeeperLink {
  * the data, so a session in an unlocked log directory has no running owner, whatever the address and the lock's identity were.
  */
 export interface OwnZooKeeper {
-  /** Of the other brokers that were started with it. One of their sessions may hold `/controller`. */
+  /** Log directories of the other brokers started with it. One of their sessions may hold `/controller`. */
   readonly otherLogDirs: readonly string[];
   /** The saved password is outdated when `--secure` has been switched, or its secrets have been replaced. */
   passwordOf(sessionId: bigint): Buffer;
 }
 
-/** Opens sessions that someone else provides. */
+/** Connects with sessions that the caller provides. */
 export async function linkTo(env: Env, open: OpenSession): Promise<ZooKeeperLink> {
   const connection = await ZkConnection.open(env, open);
   return { connection, close: () => connection.close() };
 }
 
 /**
- * Connects as `zookeeper.connect` says. A session that this broker's earlier life left in a log directory is ended
- * first: its registration would be in the way until it runs out. `lockIdentity` is that of the lock on the directory,
- * undefined from when it is lost.
+ * Connects to `zookeeper.connect`. First closes the session that this broker's previous process saved in a
+ * log directory, whose registration would block startup until it expired. `lockIdentity` returns the identity
+ * of the directory lock, or undefined once the lock is lost.
  */
 export async function connectZooKeeper(
   env: Env,
@@ -101,7 +101,10 @@ async function endAbandonedSession(
   }
 }
 
-/** For a command that works in a broker's stead. One that logs in keeps what it creates for itself, unless it is told otherwise. */
+/**
+ * Connects for a command that acts on behalf of a broker. If it authenticates, it sets ACLs on the znodes
+ * that it creates, unless `zookeeper.set.acl` is set otherwise.
+ */
 export async function visitZooKeeper(
   env: Env,
   config: BrokerConfig,
@@ -154,7 +157,9 @@ async function securityOf(env: Env, config: BrokerConfig, systemProperties: Read
   return security;
 }
 
-/** The file of the session only shortens the next start: neither a new session nor a stop is to fail for its sake. */
+/**
+ * The session file only speeds up the next start, so a disk error must not fail a new session or a shutdown.
+ */
 function ifDiskAllows({ log }: Env, change: () => void): void {
   try {
     change();

@@ -4,7 +4,7 @@ import { LogError } from '../../../log/common/log-error.ts';
 import { isRefused } from '../../../replica/partition/partition.ts';
 import type { ReplicaManager } from '../../../replica/replica-manager.ts';
 
-/** An internal topic's replicas on this broker, in the shape that its coordinator asks for. */
+/** Adapts the local replicas of an internal topic to the log interface of its coordinator. */
 export class ReplicaCoordinatorLog implements CoordinatorLog {
   private readonly topic: string;
   private readonly replicas: ReplicaManager;

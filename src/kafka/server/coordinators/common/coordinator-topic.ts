@@ -1,10 +1,10 @@
 import type { ZkStores } from '../../../zk/stores.ts';
 
 /**
- * How many partitions a coordinator's topic has, on which it depends where a group or a transactional id is kept. The topic
- * decides, as long as there is one; the configuration says only how it is made. Once known the number stays until the topic is
- * deleted: groups would lose their offsets if it changed. Apache's `GroupMetadataManager` (3.9) learns it once in a broker's
- * life, and has no coordinator for most groups when the topic is made anew with fewer partitions.
+ * Tracks the partition count of a coordinator's topic, which determines where a group or transactional id is
+ * stored. An existing topic takes precedence over the configuration. The count is fixed until the topic is
+ * deleted, because groups would lose their offsets if it changed. Apache's `GroupMetadataManager` (3.9) reads
+ * it once per process, so most groups have no coordinator if the topic is recreated with fewer partitions.
  */
 export class CoordinatorTopic {
   readonly name: string;
@@ -22,7 +22,7 @@ export class CoordinatorTopic {
     return this.known ?? this.configured();
   }
 
-  /** To be awaited before this broker leads any of its partitions. */
+  /** Reads the partition count. Await it before this broker leads any of the topic's partitions. */
   async learn(): Promise<void> {
     if (this.known !== undefined) return;
     const found = await this.topics.assignment(this.name);

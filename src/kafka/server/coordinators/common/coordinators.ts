@@ -42,22 +42,19 @@ function groupConfig(config: BrokerConfig): GroupConfig {
   };
 }
 
-/** The codec that `offsets.topic.compression.codec` numbers. */
+/** The codec selected by `offsets.topic.compression.codec`. */
 function offsetsCodec(config: BrokerConfig): CompressionName {
   return COMPRESSION_NAMES[config.offsetsTopicCompressionCodec] ?? 'none';
 }
 
-/** A coordinator whose state is kept by the partitions of a topic. */
+/** A coordinator that stores its state in the partitions of a topic. */
 export interface TopicCoordinator {
   elect(partition: number, leaderEpoch: number): Promise<void>;
   resign(partition: number, leaderEpoch: number | undefined): void;
   highWatermarkAdvanced(partition: number, highWatermark: number): void;
 }
 
-/**
- * Ties a coordinator to the replicas of its topic: it is elected and resigns with their leadership, and hears of their high
- * watermarks.
- */
+/** Notifies a coordinator of leadership and high watermark changes in its topic's replicas. */
 export function bindCoordinator(
   coordinator: TopicCoordinator,
   parts: { env: Env; topic: CoordinatorTopic; replicas: ReplicaManager; metadata: MetadataCache },
@@ -80,7 +77,7 @@ export function bindCoordinator(
     },
     becameFollower: resign,
     resigned(partition, isGone) {
-      // A topic that is made anew begins at epoch 0 again.
+      // A recreated topic starts again at leader epoch 0.
       if (isGone && isOurs(partition)) coordinator.resign(partition.topicPartition.partition, undefined);
       else resign(partition);
     },
@@ -96,7 +93,7 @@ export function bindCoordinator(
       topic.deleted();
       return;
     }
-    // Until then clients may be sent to a broker that tells them to look again.
+    // Until the count is read, clients may be sent to the wrong broker and have to retry.
     topic.learn().catch((error: unknown) => {
       env.log.error("cannot read how many partitions a coordinator's topic has", {
         topic: topic.name,
@@ -106,7 +103,7 @@ export function bindCoordinator(
   });
 }
 
-/** Makes the group coordinator, which hears of deleted topics too. */
+/** Creates the group coordinator and subscribes it to topic deletions. */
 export function createGroupCoordinator(parts: {
   env: Env;
   config: BrokerConfig;

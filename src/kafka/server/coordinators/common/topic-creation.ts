@@ -11,11 +11,11 @@ import type { ZkStores } from '../../../zk/stores.ts';
 export interface TopicCreation {
   readonly admin: TopicAdmin;
   readonly autoTopicCreation: AutoTopicCreation;
-  /** With its own settings, unless that is under way; does not wait. */
+  /** Starts creating an internal topic unless its creation is in progress. Does not wait. */
   readonly createInternalTopic: (topic: string) => void;
 }
 
-/** How this broker makes topics: those that are asked for, and its own. */
+/** Sets up the creation of requested and internal topics. */
 export function createTopicCreation(parts: {
   readonly env: Env;
   readonly config: () => BrokerConfig;

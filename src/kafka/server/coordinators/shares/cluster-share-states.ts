@@ -6,7 +6,7 @@ import type {
 } from '../../../coordinator/share/share-states.ts';
 import { type StateAnswer, type StateKeeper, UNSET } from '../../../coordinator/share/state-requests.ts';
 
-/** The state of share partitions as the coordinator of groups asks for it. */
+/** Gives the group coordinator access to the state of share partitions. */
 export function clusterShareStates(
   keeper: StateKeeper,
   endsOf: (partitions: readonly SharePartitionId[]) => Promise<readonly (number | undefined)[]>,
@@ -23,7 +23,7 @@ export function clusterShareStates(
       Promise.all(
         partitions.map(async (id) => {
           const response = await keeper.ask('delete', { groupId, ...id }, {});
-          // Its state has gone with the topic.
+          // The state was deleted with the topic.
           const isGone = response.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
           return outcome(id, isGone ? { errorCode: ErrorCode.NONE, errorMessage: null } : response);
         }),
@@ -33,7 +33,7 @@ export function clusterShareStates(
       const summaries = await Promise.all(
         partitions.map(async (id) => ({ id, answer: await keeper.ask('summarize', { groupId, ...id }, {}) })),
       );
-      // Afterwards: no end lies below what was delivered by then.
+      // Read the high watermarks after the summaries, so that none is below a delivered offset.
       const ends = await endsOf(partitions);
       return summaries.map(({ id, answer }, at) => {
         const { leaderEpoch, deliveryCompleteCount } = answer;

@@ -13,8 +13,9 @@ export interface DeletedTopicsDependencies {
 }
 
 /**
- * Has the share state of deleted topics deleted: when this broker hears of a deletion, and now and then for those that no
- * coordinator has heard of, whose state ShareCoordinatorService (4.3) keeps for ever. Returns the function that ends it.
+ * Deletes the share state of deleted topics: on each deletion that this broker sees, and periodically for
+ * deletions that no coordinator saw, whose state ShareCoordinatorService (4.3) keeps forever. Returns a stop
+ * function.
  */
 export function forgetDeletedTopics({
   env,
@@ -28,7 +29,7 @@ export function forgetDeletedTopics({
       [...coordinator.topicIds()].filter((id) => metadata.image.topicById(id) === undefined),
     );
     if (ids.size === 0) return;
-    // An image may be behind, so ZooKeeper has the last word.
+    // The metadata cache may be stale, so confirm with ZooKeeper.
     for (const name of await topics.currentTopics())
       ids.delete((await topics.assignment(name))?.topicId ?? '');
     coordinator.forgetTopics(ids);

@@ -5,8 +5,9 @@ import { isRefused } from '../../../replica/partition/partition.ts';
 import type { ReplicaManager } from '../../../replica/replica-manager.ts';
 
 /**
- * Has a partition of `__share_group_state` begin at the offset, if this broker leads it still; followers do the same with their next
- * fetch. Unlike ShareCoordinatorService (4.3) it flushes first: a power loss could take the snapshots that replace what is deleted.
+ * Advances the log start offset of a `__share_group_state` partition if this broker still leads it; followers
+ * do so on their next fetch. Unlike ShareCoordinatorService (4.3) it flushes first, because a power loss
+ * could lose the snapshots that replace the deleted records.
  */
 export async function pruneState(
   { replicas, log }: { readonly replicas: Pick<ReplicaManager, 'lookup'>; readonly log: Log },

@@ -25,9 +25,9 @@ import { forgetDeletedTopics } from './deleted-topics.ts';
 import { pruneState } from './prune-state.ts';
 import { StateRouter } from './state-router.ts';
 
-/** What a broker has for share groups, but for their members. It does nothing until it is asked. */
+/** A broker's share group components, except membership. They are idle until first used. */
 export interface Shares {
-  /** Whether `group.coordinator.rebalance.protocols` has them. */
+  /** Whether `group.coordinator.rebalance.protocols` includes `share`. */
   readonly areServed: boolean;
   readonly coordinator: ShareCoordinator;
   readonly states: ShareStates;
@@ -46,11 +46,11 @@ export interface SharesDependencies {
   readonly replicas: ReplicaManager;
   readonly stores: ZkStores;
   readonly stateTopic: CoordinatorTopic;
-  /** Rules of delivery to go without; none by default. */
+  /** Safety checks to disable; none by default. */
   readonly shareGuards?: Partial<ShareGuards> | undefined;
 }
 
-/** What an answer of another broker may take beyond the time that it gives a write. */
+/** Time allowed for another broker's response, on top of its write timeout. */
 const RESPONSE_GRACE_MS = 3000;
 
 export function createShares(parts: SharesDependencies): Shares {

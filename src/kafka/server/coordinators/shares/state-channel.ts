@@ -31,7 +31,7 @@ import {
 import type { BrokerLink } from '../../../inter-broker/broker-link.ts';
 
 type Link = Pick<BrokerLink, 'request'>;
-/** Has the fields of every question, so that one list serves all five requests. */
+/** Has the fields of all five request types, so that one list serves them all. */
 type PartitionRequest = StateRequests['write'] & { readonly partition: number };
 
 interface Body {
@@ -64,7 +64,7 @@ const SEND: Record<StateRequestKind, (link: Link, body: Body) => Promise<Results
     ),
 };
 
-/** What goes into one request. */
+/** The partitions batched into one request. */
 interface Batch {
   readonly question: StateRequestKind;
   readonly groupId: string;
@@ -76,8 +76,9 @@ interface Batch {
 }
 
 /**
- * The share coordinator of another broker. A broker answers one request of a connection at a time, and a write waits for replicas:
- * so there are several links, and what comes while all are taken gathers, by group and question.
+ * Client for another broker's share coordinator. A broker handles one request per connection at a time, and
+ * writes wait for replication, so several connections are used. While all are busy, requests are batched by
+ * group and type.
  */
 export class StateChannel implements StateKeeper {
   private readonly timers: Timers;
@@ -118,7 +119,8 @@ export class StateChannel implements StateKeeper {
   private async send(link: Link, { question, groupId, items }: Batch): Promise<void> {
     const topics = items.map(({ topicId, asked }) => ({ topicId, partitions: [asked] }));
     try {
-      // Ours answer in the order of the request, and no other broker in ZooKeeper mode answers at all.
+      // Streamkeeper brokers respond in request order, and no other broker in ZooKeeper mode supports these
+      // APIs.
       const { results } = await SEND[question](link, { groupId, topics });
       for (const [at, { answer }] of items.entries()) {
         answer({
@@ -132,7 +134,8 @@ export class StateChannel implements StateKeeper {
         ErrorCode.COORDINATOR_NOT_AVAILABLE,
         `The share coordinator cannot be reached: ${reason}`,
       );
-      // Those behind would each wait as long for the same, and the coordinator may be another by then.
+      // Fail queued requests too: each would wait for the same error, and the coordinator may have moved by
+      // then.
       const behind = [...this.batches.values()].flatMap((request) => request.items);
       this.batches.clear();
       for (const { answer } of [...items, ...behind]) answer(failed);

@@ -18,23 +18,28 @@ import { StateChannel } from './state-channel.ts';
 export interface StateRouterOptions extends BrokerLinksOptions {
   readonly metadata: MetadataCache;
   readonly coordinator: ShareCoordinator;
-  /** Has `__share_group_state` created, unless that is under way; does not wait. */
+  /** Starts creating `__share_group_state` unless its creation is in progress. Does not wait. */
   readonly createTopic: () => void;
 }
 
 const LINKS_PER_BROKER = 4;
-/** For how long a question is repeated; with its last attempt that is less than clients wait for an answer. */
+/**
+ * How long a request is retried. Including the last attempt, this is less than the clients' request timeout.
+ */
 const RETRY_TIMEOUT_MS = 10_000;
 const FIRST_BACKOFF_MS = 20;
 const MAX_BACKOFF_MS = 500;
 
-/** Brings questions to the coordinator of their share partition, here or elsewhere, and repeats them while it moves or loads. */
+/**
+ * Routes state requests to the local or remote coordinator of their share partition, and retries while it
+ * moves or loads.
+ */
 export class StateRouter implements StateKeeper {
   private readonly env: Env;
   private readonly options: StateRouterOptions;
   private readonly links: readonly BrokerLinks[];
   private readonly channels = new Map<number, StateChannel>();
-  /** Each ends a backoff. */
+  /** Callbacks that end pending backoffs early. */
   private readonly pauses = new Set<() => void>();
   private createdMs = -Infinity;
   private isClosed = false;
@@ -54,7 +59,7 @@ export class StateRouter implements StateKeeper {
     const deadlineMs = clock.monotonicMs() + RETRY_TIMEOUT_MS;
     for (let backoffMs = FIRST_BACKOFF_MS; ; backoffMs = Math.min(2 * backoffMs, MAX_BACKOFF_MS)) {
       const response = (await this.keeperOf(key)?.ask(question, key, details)) ?? noCoordinator();
-      // The coordinator may hear of a new topic later than this broker.
+      // The coordinator may learn of a new topic later than this broker.
       const isEarly = response.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION && this.exists(key);
       if (
         !(isCoordinatorUnavailable(response) || isEarly) ||
@@ -94,7 +99,7 @@ export class StateRouter implements StateKeeper {
     return channel;
   }
 
-  /** Not for each of a thousand partitions that wait for it. */
+  /** Rate-limited, because a thousand partitions may be waiting for the topic. */
   private createTopic(): void {
     const nowMs = this.env.clock.monotonicMs();
     if (nowMs - this.createdMs < MAX_BACKOFF_MS) return;

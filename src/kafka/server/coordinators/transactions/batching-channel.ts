@@ -4,13 +4,16 @@ interface Waiting<Q, A> {
 }
 
 export interface BatchingOptions<K, Q, A> {
-  /** What answers go by. */
+  /** The key that matches a response to its request. */
   readonly keyOf: (question: Q) => K;
-  /** Asks all in one request. Never rejects: what has no answer is left out. */
+  /** Sends one batch. Never rejects: entries without a response are omitted. */
   readonly ask: (questions: Q[]) => Promise<ReadonlyMap<K, A>>;
 }
 
-/** Questions to one broker, a request at a time: those that come meanwhile go out together with the next, each key once. */
+/**
+ * Sends requests to one broker, one batch at a time. Requests that arrive meanwhile form the next batch, with
+ * each key at most once.
+ */
 export class BatchingChannel<K, Q, A> {
   private readonly options: BatchingOptions<K, Q, A>;
   private waiting: Waiting<Q, A>[] = [];
@@ -20,7 +23,7 @@ export class BatchingChannel<K, Q, A> {
     this.options = options;
   }
 
-  /** Undefined when no answer has come. */
+  /** Resolves to undefined if no response arrives. */
   send(question: Q): Promise<A | undefined> {
     return new Promise((settle) => {
       this.waiting.push({ question, settle });

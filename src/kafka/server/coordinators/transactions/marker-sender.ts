@@ -14,9 +14,9 @@ import type { MetadataCache } from '../../../metadata/metadata-cache.ts';
 import { BatchingChannel } from './batching-channel.ts';
 import type { EndErrors, TransactionEnds } from './transaction-ends.ts';
 
-/** Until partitions that could not be told are told again. */
+/** Backoff before resending markers that were not written. */
 const RETRY_MS = 100;
-/** Of WriteTxnMarkers, which names the protocol. */
+/** The WriteTxnMarkers version that carries the transaction protocol. */
 const PROTOCOL_2_VERSION = 2;
 
 export interface MarkerSenderOptions {
@@ -25,34 +25,36 @@ export interface MarkerSenderOptions {
   /** For the partitions that this broker leads itself. */
   readonly ends: Pick<TransactionEnds, 'write'>;
   readonly links: BrokerLinks;
-  /** Of WriteTxnMarkers, as all brokers know it. */
+  /** The WriteTxnMarkers version that all brokers support. */
   readonly version: () => number;
-  /** Of a topic that this broker does not know all of: those that it has and will keep. */
+  /**
+   * Looks up a topic's partitions when the metadata cache lacks some. Empty if the topic is being deleted.
+   */
   readonly partitionsOf: (topic: string) => Promise<ReadonlySet<number>>;
 }
 
 type Ended = Parameters<TransactionMarkers['write']>[0];
 
-/** Partitions will not take the end any more: a newer coordinator or producer has written to them. */
+/** Errors meaning that a newer coordinator or producer has written to the partition. */
 const FENCED: ReadonlySet<ErrorCode> = new Set([
   ErrorCode.INVALID_PRODUCER_EPOCH,
   ErrorCode.TRANSACTION_COORDINATOR_FENCED,
 ]);
-/** These can have no transactions in them. */
+/** Errors meaning that the partition cannot contain transactions. */
 const WITHOUT_TRANSACTIONS: ReadonlySet<ErrorCode> = new Set([
   ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT,
   ErrorCode.UNSUPPORTED_VERSION,
 ]);
 
 /**
- * Has the leaders of a transaction's partitions write down its end (`TransactionMarkerChannelManager`), until all have. What is
- * to go to one broker while a request to it is under way goes out together with the next.
+ * Sends transaction markers to partition leaders until all have written them
+ * (`TransactionMarkerChannelManager`). Markers for a broker are batched while a request to it is in flight.
  */
 export class MarkerSender implements TransactionMarkers {
   private readonly env: Env;
   private readonly options: MarkerSenderOptions;
   private readonly channels = new Map<number, BatchingChannel<bigint, Marker, MarkerResponse>>();
-  /** One object for each time that this broker keeps a partition of `__transaction_state`. */
+  /** One object per period in which this broker leads a `__transaction_state` partition. */
   private readonly terms = new Map<number, { isOver: boolean }>();
 
   constructor(env: Env, options: MarkerSenderOptions) {
@@ -94,7 +96,7 @@ export class MarkerSender implements TransactionMarkers {
     }
   }
 
-  /** What became of each partition; nothing is said of those that cannot be told at the moment. */
+  /** Returns the result per partition, omitting partitions whose leader is unreachable. */
   private async sendToLeaders(ended: Ended, partitions: readonly TopicPartition[]): Promise<EndErrors> {
     const { metadata } = this.options;
     const { image } = metadata;
@@ -107,7 +109,7 @@ export class MarkerSender implements TransactionMarkers {
       else if (image.broker(leader) !== undefined)
         byLeader.set(leader, [...(byLeader.get(leader) ?? []), each]);
     }
-    // Their records have gone with them.
+    // Deleted partitions need no marker.
     for (const each of await this.gone(unknown)) errors.set(topicPartitionKey(each), ErrorCode.NONE);
     const { producerId, producerEpoch, committed, coordinatorEpoch, protocol } = ended;
     const end = { producerId, producerEpoch, committed, coordinatorEpoch, protocol };
@@ -158,7 +160,7 @@ export class MarkerSender implements TransactionMarkers {
     const link = this.options.links.to(leader);
     const messages = { request: WriteTxnMarkersRequest, response: WriteTxnMarkersResponse };
     try {
-      // A transaction of protocol 2 may be left when that has been turned off.
+      // A protocol 2 transaction may remain after the protocol has been turned off.
       const namesProtocol =
         markers.some(({ transactionVersion }) => transactionVersion > 0) &&
         (await link.serves(WriteTxnMarkersRequest, PROTOCOL_2_VERSION));

@@ -20,7 +20,7 @@ export interface TransactionEndsOptions {
 /** An error for each partition, by `topic-partition`. */
 export type EndErrors = ReadonlyMap<string, ErrorCode>;
 
-/** Writes the ends of transactions, as their coordinators decide them, to partitions that this broker leads. */
+/** Writes commit and abort markers to partitions that this broker leads. */
 export class TransactionEnds {
   private readonly options: TransactionEndsOptions;
 
@@ -28,7 +28,7 @@ export class TransactionEnds {
     this.options = options;
   }
 
-  /** Resolves when all in-sync replicas have them. */
+  /** Resolves when all in-sync replicas have the markers. */
   async write({ protocol, ...end }: MarkedEnd, partitions: readonly TopicPartition[]): Promise<EndErrors> {
     const errors = new Map<string, ErrorCode>();
     const plain: TopicPartition[] = [];
@@ -42,7 +42,8 @@ export class TransactionEnds {
       this.append(end, plain, errors),
       ...ofGroups.map(async (topicPartition) => {
         const error = await this.options.groups.endTransaction(topicPartition.partition, end);
-        // Nobody keeps the groups there, as when they cannot be read: who reads them next finds the end in the log.
+        // No coordinator has the partition, for example after a failed load. Append directly; the next load
+        // finds the marker in the log.
         if (error === ErrorCode.NOT_COORDINATOR) await this.append(end, [topicPartition], errors);
         else errors.set(topicPartitionKey(topicPartition), asLeaderError(error));
       }),
@@ -50,7 +51,7 @@ export class TransactionEnds {
     return errors;
   }
 
-  /** `bumping`: an end that brings an epoch of its own. */
+  /** `bumping` is set for a marker that bumps the producer epoch. */
   private refusal(
     topicPartition: TopicPartition,
     bumping: TransactionEnd | undefined,
@@ -73,7 +74,7 @@ export class TransactionEnds {
     const marker = { type: committed ? 'COMMIT' : 'ABORT', coordinatorEpoch } as const;
     const requests = partitions.map((topicPartition) => ({
       topicPartition,
-      // Each log writes its own offset into it.
+      // Each log needs its own copy, because it writes its offset into the batch.
       records: buildEndTransactionMarker(marker, { timestampMs: clock.nowMs(), producerId, producerEpoch }),
     }));
     const results = await replicas.appendMarkers(timeoutMs(), requests);
@@ -84,7 +85,7 @@ export class TransactionEnds {
   }
 }
 
-/** Coordinators of transactions know the errors of leaders, and not those of groups. */
+/** Maps group coordinator errors to the leader errors that transaction coordinators understand. */
 function asLeaderError(error: number): ErrorCode {
   switch (error) {
     case ErrorCode.COORDINATOR_NOT_AVAILABLE:

@@ -15,11 +15,12 @@ import type { MetadataCache } from '../../../metadata/metadata-cache.ts';
 import { transactionStateTopic } from '../../../metadata/topic-name.ts';
 import { BatchingChannel } from './batching-channel.ts';
 
-/** The first version that is for brokers. */
+/** First AddPartitionsToTxn version that brokers send. */
 const BROKERS_VERSION = 4;
 /**
- * Between attempts to add partitions while the coordinator ends the transaction before, or adds those of another leader. Then it is
- * left to the producer, after about as long as `add.partitions.to.txn.retry.backoff.max.ms` of Apache's 4.3.
+ * Backoffs for adding partitions while the coordinator completes the previous transaction or serves another
+ * leader. After these the producer retries. The total is close to
+ * `add.partitions.to.txn.retry.backoff.max.ms` in Apache 4.3.
  */
 const ADD_RETRY_BACKOFFS_MS = [1, 2, 4, 8, 15, 20, 25, 25];
 
@@ -28,11 +29,11 @@ export interface TransactionVerifierOptions {
   readonly metadata: MetadataCache;
   readonly coordinator: Pick<TransactionCoordinator, 'partitionFor' | 'verify' | 'addPartitions'>;
   readonly verifyingLinks: BrokerLinks;
-  /** Answers on these wait for the replicas of `__transaction_state`. */
+  /** Responses on these connections wait for replication of `__transaction_state`. */
   readonly addingLinks: BrokerLinks;
 }
 
-/** Errors by `topic-partition`, for those that the transaction does not have. */
+/** Errors by `topic-partition`, for partitions that are not in the transaction. */
 export type VerificationErrors = ReadonlyMap<string, ErrorCode>;
 
 interface VerificationRequest extends TransactionRequest {
@@ -44,8 +45,8 @@ type ErrorOf = (partition: TopicPartition) => number;
 type Channel = BatchingChannel<string, VerificationRequest, ErrorOf>;
 
 /**
- * Asks the coordinator of a transaction whether that has partitions, before its first records there are taken; in protocol 2 has it
- * add them (KIP-890).
+ * Verifies with the coordinator that partitions belong to a transaction before their first append. In
+ * protocol 2 it adds them instead (KIP-890).
  */
 export class TransactionVerifier {
   private readonly env: Env;
@@ -113,7 +114,7 @@ export class TransactionVerifier {
     const toAll = (errorOf: (question: VerificationRequest) => number) =>
       new Map(transactions.map((each) => [each.transactionalId, () => errorOf(each)]));
     try {
-      // Apache's brokers before 3.5 do not know the question; then their word is done without.
+      // Apache's brokers before 3.5 do not support this version, so verification is skipped.
       if (!(await link.serves(AddPartitionsToTxnRequest, BROKERS_VERSION)))
         return toAll(({ verifyOnly }) => (verifyOnly ? ErrorCode.NONE : ErrorCode.TRANSACTION_ABORTABLE));
       const messages = { request: AddPartitionsToTxnRequest, response: AddPartitionsToTxnResponse };
@@ -142,10 +143,12 @@ function errorsIn({
 }
 
 function forProducers(error: ErrorCode): ErrorCode {
-  // They know that of the coordinator by another name here.
+  // Producers expect a different error code for fencing here.
   if (error === ErrorCode.PRODUCER_FENCED) return ErrorCode.INVALID_PRODUCER_EPOCH;
-  // It is this broker that is not authorized, which the coordinator's log says; the producer would take it for itself.
+  // This broker is the unauthorized party, as the coordinator logs. The producer would assume that it was
+  // meant.
   if (error === ErrorCode.CLUSTER_AUTHORIZATION_FAILED) return ErrorCode.INVALID_TXN_STATE;
-  // The coordinator has yet to hear of another partition of the request, which is no reason to give this one up.
+  // Another partition in the request is not yet known to the coordinator. Return a retriable error for this
+  // one.
   return error === ErrorCode.OPERATION_NOT_ATTEMPTED ? ErrorCode.COORDINATOR_NOT_AVAILABLE : error;
 }

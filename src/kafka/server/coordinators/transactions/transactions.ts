@@ -20,7 +20,7 @@ import { MarkerSender } from './marker-sender.ts';
 import { TransactionEnds } from './transaction-ends.ts';
 import { TransactionVerifier } from './transaction-verifier.ts';
 
-/** What a broker has for transactions. */
+/** A broker's transaction components. */
 export interface Transactions {
   readonly coordinator: TransactionCoordinator;
   readonly producerIds: ProducerIdManager;
@@ -55,7 +55,8 @@ export function createTransactions(parts: TransactionsDependencies): Transaction
     connectTimeouts: connectTimeouts(now),
     requestTimeoutMs: now.requestTimeoutMs,
   };
-  // Ends wait for replicas, and all that comes behind them on their connection: producers do not.
+  // Markers wait for replication and block their connection, so they get connections that producers do not
+  // wait on.
   const markerLinks = new BrokerLinks(linkOptions);
   const verifyingLinks = new BrokerLinks(linkOptions);
   const addingLinks = new BrokerLinks(linkOptions);
@@ -68,7 +69,7 @@ export function createTransactions(parts: TransactionsDependencies): Transaction
     version: () => interBrokerVersions(config().interBrokerProtocolVersion).writeTxnMarkers,
     async partitionsOf(topic) {
       const found = await stores.topics.assignment(topic);
-      // A deletion may have to wait for a broker that is away.
+      // A deletion may be waiting for an offline broker.
       const isGoing = (await stores.topics.deletions()).includes(topic);
       return new Set(isGoing ? [] : found?.partitions.keys());
     },
