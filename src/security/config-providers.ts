@@ -37,7 +37,7 @@ const CLASSES: ReadonlyMap<string, (lookup: Lookup) => string> = new Map([
 ]);
 
 export interface ResolveOptions {
-  /** Without them no reference can be resolved. */
+  /** Required to resolve any reference. */
   readonly sources: ConfigSources | undefined;
   /** A key that is not used keeps a reference that cannot be resolved. Default: every key is used. */
   readonly isUsed?: (key: string) => boolean;

@@ -1,12 +1,15 @@
-/** Which settings hold a secret, told by their names, known or not: what the tools and ZooKeeper keep from sight. */
+/**
+ * Identifies secret settings by name, including unknown ones, so that the tools and ZooKeeper can hide their
+ * values.
+ */
 
 export const HIDDEN = '[hidden]';
 
 const ENDING = String.raw`(?:passw(?:or)?d|secret\w{0,40}|superDigest|jaas\.conf(?:ig)?|\.key(?:\.pem)?)`;
 const SECRET_KEY = new RegExp(`${ENDING}$`, 'i');
-/** A value may hold commas and brackets, so where it ends cannot be told. */
+/** Hides the rest of the text, because a value may contain commas and brackets and has no reliable end. */
 const FROM_A_SECRET_ON = new RegExp(String.raw`((?:${ENDING}|SCRAM-SHA-\d+)\s*=).*`, 'is');
-/** Also one that is commented out, and with the lines that continue it. */
+/** Also matches commented-out lines and continuation lines. */
 const SECRET_LINE = new RegExp(
   String.raw`(?<=^|[\r\n])([\s#!]{0,80}[\w.-]{0,200}${ENDING}[ \t\f]*[=: \t\f][ \t\f]*)(?:\\(?:\r\n|[^])|[^\r\n])*`,
   'gi',
@@ -16,17 +19,17 @@ export function isSecretKey(key: string): boolean {
   return SECRET_KEY.test(key);
 }
 
-/** A setting's value, for a log or an answer. */
+/** Returns a setting's value for a log or response, hiding secrets. */
 export function shownValue(key: string, value: string): string {
   return isSecretKey(key) ? HIDDEN : value;
 }
 
-/** A word of a command line, which may be `key=value` or a list of those. */
+/** Hides secrets in a command-line argument, which may be `key=value` or a list of those. */
 export function shownArgument(word: string): string {
   return word.replace(FROM_A_SECRET_ON, `$1${HIDDEN}`);
 }
 
-/** The text of a file of properties. */
+/** Hides secrets in the text of a properties file. */
 export function withoutSecrets(text: string): string {
   return text.replace(SECRET_LINE, `$1${HIDDEN}`);
 }

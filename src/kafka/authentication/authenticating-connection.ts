@@ -12,11 +12,11 @@ import type { ListenerAuthenticator } from './listener-authenticator.ts';
 import type { ListenerSasl } from './listener-sasl.ts';
 import { type LoginFailure, oversized, SaslSession } from './sasl-session.ts';
 
-/** For a client that is refused to take its answer and go. */
+/** Time for a rejected client to read the error and disconnect. */
 const CLOSE_GRACE_MS = 2000;
 
 export interface AuthenticatingConnectionOptions {
-  /** For when it has logged in. */
+  /** Options for the connection once it has authenticated. */
   readonly client: ClientConnectionOptions;
   readonly guard: Pick<ListenerAuthenticator, 'tls' | 'sasl' | 'userOf'>;
   readonly lobby: PreAuthLimiter;
@@ -28,25 +28,26 @@ export interface AuthenticatingConnectionOptions {
   readonly onLogin: () => void;
 }
 
-/** The first login by SASL. */
+/** State of the initial SASL authentication. */
 interface Login {
   readonly sasl: ListenerSasl;
   readonly session: SaslSession;
   readonly frames: FrameByFrame;
-  /** A frame waits for its turn. */
+  /** Whether a frame is waiting to be scheduled. */
   isBusy: boolean;
 }
 
 /**
- * A client of a listener other than PLAINTEXT. Until it has logged in there is nothing that could serve it: only then a
- * {@link ClientConnection} is made, whose requests pass the session first.
+ * A connection to a listener other than PLAINTEXT. Its {@link ClientConnection} is created only after
+ * authentication, so no request can reach a handler earlier. Later requests pass through the SASL session
+ * first.
  *
- *     new -> (there is a place for it) TLS handshake -> SASL login -> served;  any -> refused -> closed
+ *   new -> (slot is free) TLS handshake -> SASL authentication -> served;  any -> refused -> closed
  */
 export class AuthenticatingConnection implements Client, UnauthenticatedConnection {
   readonly info: ConnectionInfo;
   private readonly options: AuthenticatingConnectionOptions;
-  /** That of TLS, once there is one. */
+  /** The TLS connection, once the handshake is complete. */
   private connection: Connection;
   private login: Login | undefined;
   private served: ClientConnection | undefined;
@@ -170,7 +171,7 @@ export class AuthenticatingConnection implements Client, UnauthenticatedConnecti
       this.refuse(step);
       return;
     }
-    // Nothing waits for the client to take it: a login has few answers, and none much longer than its request.
+    // No backpressure is needed: authentication has few responses, none much larger than its request.
     this.connection.write(step.answer);
     if (!login.session.isLoggedIn) {
       this.takeFrame(login);
@@ -203,7 +204,10 @@ export class AuthenticatingConnection implements Client, UnauthenticatedConnecti
     if (!this.isClosed) onLogin();
   }
 
-  /** Each request is judged when its turn has come, as in Apache, which reads no other while it serves one. */
+  /**
+   * The session is checked when a request is dispatched, as in Apache, which reads no request while it
+   * handles another.
+   */
   private dispatcherOf(session: SaslSession): ClientConnectionOptions['dispatcher'] {
     const { dispatcher } = this.options.client;
     let closing: Promise<typeof closeConnection> | undefined;
@@ -242,10 +246,10 @@ export class AuthenticatingConnection implements Client, UnauthenticatedConnecti
     if (this.isClosed) return;
     const { log } = this.options.client.env;
     if (error instanceof TlsError) {
-      // Whoever only looks whether the port is open closes.
+      // Port probes and health checks simply disconnect.
       if (error.kind === 'closed') log.debug(error.message, this.where());
       else this.warn('a TLS handshake has failed', { reason: error.message });
-      // It is closed already, or will be when its alert has left.
+      // The connection is already closed, or will be once the TLS alert is sent.
       this.handleClosed();
       return;
     }

@@ -1,7 +1,7 @@
 import type { Connection, ConnectionHandler } from '../../env/net.ts';
 import type { Timers } from '../../env/timers.ts';
 
-/** Two ends of a byte stream within the process, for the few bytes of a handshake: nothing holds a writer back. */
+/** Creates an in-process pair of connected streams for trial handshakes. There is no backpressure. */
 export function connectionPair(timers: Timers): [Connection, Connection] {
   const [left, right] = [new End(timers), new End(timers)];
   left.other = right;

@@ -2,11 +2,14 @@ import { MalformedError } from '../../base/malformed-error.ts';
 import { FrameSplitter } from '../../wire/kafka/frame.ts';
 
 const LENGTH_BYTES = 4;
-/** Taken for a frame of which only the length has come. */
+/** Initial allocation for a frame of which only the length has arrived. */
 const FIRST_BYTES = 256;
 const NOTHING = Buffer.alloc(0);
 
-/** Cuts one frame at a time off a stream and leaves the rest unread: what follows a login has other limits. */
+/**
+ * Reads one frame at a time and leaves the rest unparsed, because different limits apply after
+ * authentication.
+ */
 export class FrameByFrame {
   private readonly maxFrameBytes: number;
   private splitter: FrameSplitter;
@@ -17,12 +20,12 @@ export class FrameByFrame {
     this.splitter = new FrameSplitter(maxFrameBytes, FIRST_BYTES);
   }
 
-  /** What has come behind the last frame that was given. */
+  /** The bytes received after the last returned frame. */
   get rest(): Buffer {
     return this.unread;
   }
 
-  /** Copies. */
+  /** Copies the bytes. */
   push(bytes: Buffer): void {
     this.unread = Buffer.concat([this.unread, bytes]);
   }
@@ -41,7 +44,7 @@ export class FrameByFrame {
       }
       this.unread = count < this.unread.length ? this.unread.subarray(count) : NOTHING;
       if (frames.length === 0) continue;
-      // A splitter would take as much at once for the next frame as this one had.
+      // Use a new splitter: the old one would size its next allocation by this frame.
       this.splitter = new FrameSplitter(this.maxFrameBytes, FIRST_BYTES);
       return frames[0];
     }

@@ -23,10 +23,13 @@ const importPrincipalMapper = lazyImport(() => import('../../security/tls/princi
 
 const MAPPING_RULES = 'ssl.principal.mapping.rules';
 
-/** What a listener other than PLAINTEXT asks of its clients, and how this broker meets that at other brokers. */
+/**
+ * The TLS and SASL configuration of one secured listener, for incoming clients and for connections to other
+ * brokers.
+ */
 export class ListenerAuthenticator {
   readonly role: ListenerRole;
-  /** Replaced when the stores are; connections that are there go on. */
+  /** Replaced when the stores change; existing connections are unaffected. */
   tls: ListenerTls | undefined;
   sasl: ListenerSasl | undefined;
   private readonly env: Env;
@@ -47,7 +50,7 @@ export class ListenerAuthenticator {
     this.systemProperties = systemProperties;
   }
 
-  /** Reads the stores and fetches what logins are checked against. Rejects with a ConfigError. */
+  /** Loads the stores and the data needed to verify credentials. Rejects with a ConfigError. */
   static async open(
     env: Env,
     config: BrokerConfig,
@@ -79,22 +82,25 @@ export class ListenerAuthenticator {
     return this.tls === undefined ? [] : tlsWarnings(this.tls);
   }
 
-  /** For a connection to another broker that is made now. */
+  /** The current settings for a new connection to another broker. */
   get outgoing(): BrokerSecurity {
     const context = this.tls?.client;
     const verifies = this.source.setting('ssl.endpoint.identification.algorithm') ? 'host' : 'chain';
     return { tls: context && { context, verifies }, login: this.login };
   }
 
-  /** Who a client of SSL is (`DefaultKafkaPrincipalBuilder`, 3.9); undefined where no rule fits. Throws MalformedError. */
+  /**
+   * Maps an SSL client to a user name (`DefaultKafkaPrincipalBuilder`, 3.9); undefined if no rule matches.
+   * Throws MalformedError.
+   */
   userOf(session: TlsSession | undefined): string | undefined {
     const certificate = session?.certificates[0];
     return certificate === undefined ? 'ANONYMOUS' : this.userOfSubject(subjectOf(certificate));
   }
 
   /**
-   * The stores that a configuration names, checked and ready to take the place of {@link ListenerAuthenticator.tls}; undefined where
-   * they are the same. With `comparesFiles` a file that was written anew is another store. Rejects with a ConfigError.
+   * Loads and validates a configuration's stores as a replacement for `tls`. Returns undefined if they are
+   * unchanged. With `comparesFiles`, a rewritten file counts as a change. Rejects with a ConfigError.
    */
   async nextTls(config: BrokerConfig, comparesFiles: boolean): Promise<ListenerTls | undefined> {
     const { env, tls } = this;
@@ -109,7 +115,7 @@ export class ListenerAuthenticator {
     return next;
   }
 
-  /** Keys that have other values by now, which this listener does not take while it is open. */
+  /** Returns changed keys that cannot be applied while the listener is open. */
   outdatedKeys(config: BrokerConfig): string[] {
     const now = ListenerSource.of(config, this.source.listenerName);
     return this.source.withStoresOf(now).differencesFrom(now).map(now.nameOf);

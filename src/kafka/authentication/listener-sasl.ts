@@ -14,26 +14,26 @@ const MAX_REAUTH = 'connections.max.reauth.ms';
 
 export interface EnabledMechanism {
   readonly server: ServerMechanism;
-  /** `connections.max.reauth.ms`; sessions have no such end unless it is positive. */
+  /** `connections.max.reauth.ms`; applies only if positive. */
   readonly maxSessionMs: number;
 }
 
-/** How a listener has its clients log in. */
+/** A listener's SASL settings. */
 export interface ListenerSasl {
-  /** By name, in the order in which they are told to clients. */
+  /** By name, in the order reported to clients. */
   readonly mechanisms: ReadonlyMap<string, EnabledMechanism>;
   /** `sasl.server.max.receive.size` */
   readonly maxFrameBytes: number;
 }
 
-/** What the logins of all listeners of a broker go by. */
+/** SASL dependencies shared by all of a broker's listeners. */
 export interface SaslDependencies {
   readonly systemProperties: ReadonlyMap<string, string>;
   readonly jaasFile: JaasSections | undefined;
   readonly scramLookup: ScramLookup;
 }
 
-/** Its mechanisms are still to be prepared. Throws ConfigError. */
+/** The caller must still `prepare` the mechanisms. Throws ConfigError. */
 export function listenerSasl(env: Env, source: ListenerSource, parts: SaslDependencies): ListenerSasl {
   const { setting, listenerName: listener } = source;
   const names = listOf(settingOf(ENABLED, setting(ENABLED))) ?? [];
@@ -53,12 +53,13 @@ export function listenerSasl(env: Env, source: ListenerSource, parts: SaslDepend
     },
   ]);
   const limit = Number(setting('sasl.server.max.receive.size'));
-  // As in Apache's NetworkReceive; the bytes of all logins together stay bounded.
+  // -1 means unlimited, as in Apache's NetworkReceive. The total over unauthenticated connections is still
+  // bounded.
   const maxFrameBytes = limit === -1 ? 0x7fff_ffff : limit;
   return { mechanisms: new Map(enabled), maxFrameBytes };
 }
 
-/** How this broker logs in at the same listener of others. Throws ConfigError. */
+/** Creates the SASL client login for the same listener on other brokers. Throws ConfigError. */
 export function interBrokerLogin(
   env: Env,
   source: ListenerSource,
@@ -76,7 +77,7 @@ export function interBrokerLogin(
   return kafkaClientLogin(env, { mechanism, listener, setting, ...parts });
 }
 
-/** Clients show the list as they get it. */
+/** Matches the order of Apache's HashSet, because clients display the list as received. */
 function inOrderOfHashSet(names: readonly string[]): string[] {
   const binOf = (name: string) => (javaStringHash(name) ^ (javaStringHash(name) >>> 16)) & 15;
   return [...new Set(names)].sort((left, right) => binOf(left) - binOf(right));

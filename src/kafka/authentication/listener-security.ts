@@ -9,7 +9,9 @@ import type { SecuredListeners, SecurityDependencies } from './secured-listeners
 
 const importSecuredListeners = lazyImport(() => import('./secured-listeners.ts'));
 
-/** TLS and SASL of one broker, coming and going. Their code is loaded with the first listener that has either. */
+/**
+ * Manages a broker's incoming and outgoing TLS and SASL. Their code is loaded only when a listener needs it.
+ */
 export class ListenerSecurity {
   private readonly parts: SecurityDependencies;
   private readonly config: () => BrokerConfig;
@@ -17,29 +19,32 @@ export class ListenerSecurity {
   private tail: Promise<unknown> = Promise.resolve();
   private isClosed = false;
 
-  /** `config` gives it as it is now. */
+  /** `config` returns the current configuration. */
   constructor(parts: SecurityDependencies, config: () => BrokerConfig) {
     this.parts = parts;
     this.config = config;
   }
 
-  /** Makes all listeners ready. Rejects with a ConfigError. */
+  /** Prepares all listeners. Rejects with a ConfigError. */
   open(): Promise<void> {
     const config = this.config();
     return this.inOrder(config, (secured) => secured.open(config));
   }
 
-  /** Follows the configuration. */
+  /** Applies the current configuration. */
   update(): Promise<void> {
     return this.inOrder(this.config(), (secured) => secured.update(this.config()));
   }
 
-  /** Takes the key and trust stores of a configuration that is on its way, also those written anew under their old names. */
+  /**
+   * Switches to the key and trust stores of a pending configuration, including files rewritten under the same
+   * name.
+   */
   exchangeStores(config: BrokerConfig): Promise<void> {
     return this.inOrder(config, (secured) => secured.exchangeStores(config));
   }
 
-  /** Whether the listeners could go on with a configuration. Rejects with a ConfigError. */
+  /** Validates a configuration for the listeners. Rejects with a ConfigError. */
   check(config: BrokerConfig): Promise<void> {
     return this.inOrder(config, (secured) => secured.check(config));
   }
@@ -51,7 +56,7 @@ export class ListenerSecurity {
     };
   }
 
-  /** The way to that listener of other brokers. */
+  /** Returns the function that connects to the named listener on other brokers. */
   dialOf(listenerName: string): Dial {
     const { endpoints } = this.config().resolvedListeners;
     const own = endpoints.find((endpoint) => endpoint.listenerName === listenerName);
@@ -83,7 +88,7 @@ export class ListenerSecurity {
         if (this.isClosed) this.secured.close();
       }
     });
-    // Its caller hears of a failure.
+    // The caller gets the failure through `done`.
     this.tail = done.catch(() => undefined);
     return done;
   }

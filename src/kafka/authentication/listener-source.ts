@@ -5,7 +5,10 @@ import { listenerPrefix, listenerSettings } from '../config/listener-settings.ts
 
 const SECURITY_KEY = /(?:^|\.)(?:ssl\.|sasl\.|connections\.max\.reauth\.ms$|principal\.builder\.class$)/;
 
-/** What holds for one listener: what is set for it alone, else for the broker (`valuesWithPrefixOverride`, 3.9). */
+/**
+ * A listener's effective security settings: prefixed keys override the broker's (`valuesWithPrefixOverride`,
+ * 3.9).
+ */
 export class ListenerSource {
   readonly listenerName: string;
   private readonly own: ReadonlyMap<string, string>;
@@ -30,10 +33,10 @@ export class ListenerSource {
     return new ListenerSource(listenerName, own, new Map(all.map(([key, value]) => [key, value.trim()])));
   }
 
-  /** Keys of one mechanism (`plain.sasl.jaas.config`) exist behind the listener's prefix alone. */
+  /** Per-mechanism keys (`plain.sasl.jaas.config`) exist only under the listener prefix. */
   readonly setting = (key: string): string | undefined => this.values.get(key);
 
-  /** As the user has written it, or would. */
+  /** The key as the user wrote it, or would write it. */
   readonly nameOf = (key: string): string => (this.own.has(key) ? this.prefixed(key) : key);
 
   prefixed(key: string): string {
@@ -44,7 +47,7 @@ export class ListenerSource {
     return this.own.has(key);
   }
 
-  /** Throws ConfigError for a value that its key cannot have. */
+  /** Throws ConfigError for an invalid value. */
   check(): void {
     for (const [key, value] of this.values) {
       const name = this.nameOf(key);
@@ -53,7 +56,10 @@ export class ListenerSource {
     }
   }
 
-  /** This with the key and trust store of `newer`: all of a listener that can change while it is open. */
+  /**
+   * Returns a copy with the key and trust store of `newer`, the only settings that can change on an open
+   * listener.
+   */
   withStoresOf(newer: ListenerSource): ListenerSource {
     const mixed = (old: ReadonlyMap<string, string>, now: ReadonlyMap<string, string>) =>
       new Map([
@@ -67,7 +73,7 @@ export class ListenerSource {
     );
   }
 
-  /** The keys whose values are others there. */
+  /** The keys whose values differ in `other`. */
   differencesFrom(other: ListenerSource): string[] {
     const keys = new Set([...this.values.keys(), ...other.values.keys()]);
     return [...keys].filter((key) => this.values.get(key) !== other.values.get(key));

@@ -23,29 +23,29 @@ const CLIENT_AUTHS: Readonly<Record<string, TlsAcceptOptions['clientAuth']>> = {
   required: 'need',
   requested: 'want',
 };
-/** Nothing but this process takes part, which may have other things to do. */
+/** Generous, because the trial handshake runs in this process, which may be busy. */
 const TRIAL_TIMEOUT_MS = 60_000;
 
-/** The keys and certificates of a listener, as they were read once. */
+/** A snapshot of a listener's keys and certificates. */
 export interface ListenerTls {
   readonly source: ListenerSource;
   readonly server: TlsContext;
-  /** For this broker's connections to the same listener of others; absent where it makes none. */
+  /** For connections to the same listener on other brokers; undefined if it is not used between brokers. */
   readonly client: TlsContext | undefined;
   readonly clientAuth: TlsAcceptOptions['clientAuth'];
   readonly certificate: Buffer;
-  /** Whether `ssl.truststore.*` names one. */
+  /** Whether `ssl.truststore.*` configures a trust store. */
   readonly hasTrustStore: boolean;
   /** Whether peers are verified against the system's CAs, because the JVM flags name no trust store either. */
   readonly trustsSystem: boolean;
-  /** Of what the files of the stores held. */
+  /** Digest of the contents of the store files. */
   readonly filesDigest: string;
 }
 
-/** What a listener is there for. */
+/** A listener's protocol and purpose. */
 export interface ListenerRole {
   readonly securityProtocol: SecurityProtocol;
-  /** Brokers reach each other by it. */
+  /** Whether brokers connect to each other through it. */
   readonly linksBrokers: boolean;
 }
 
@@ -57,7 +57,7 @@ export async function loadListenerTls(
   systemProperties: ReadonlyMap<string, string>,
 ): Promise<ListenerTls> {
   const { setting, nameOf } = source;
-  // First: a file that changes meanwhile is taken for changed next time.
+  // Digest first, so that a file that changes during loading is detected next time.
   const filesDigest = await digestOfFiles(env, source);
   const flag = (name: string): string | undefined => systemProperties.get(name);
   const settingsOf = async (side: 'server' | 'client'): Promise<TlsSettings> =>
@@ -69,7 +69,7 @@ export async function loadListenerTls(
     );
   }
   const asClient = linksBrokers && (await settingsOf('client'));
-  // Before 2.8 the key meant nothing to SASL_SSL, so it has to be set for the listener itself (KIP-684).
+  // SASL_SSL ignored this key before 2.8, so it applies only with the listener prefix (KIP-684).
   const asks = securityProtocol === 'SSL' || source.isOwn(CLIENT_AUTH);
   const clientAuth = (asks && CLIENT_AUTHS[setting(CLIENT_AUTH) ?? '']) || 'none';
   // A listener that verifies no peer does not depend on the JVM's trust store.
@@ -94,7 +94,7 @@ export async function loadListenerTls(
   }
 }
 
-/** What is likely to be meant otherwise. */
+/** Returns warnings about likely misconfigurations. */
 export function tlsWarnings({ source, clientAuth, trustsSystem }: ListenerTls): string[] {
   const { listenerName } = source;
   if (clientAuth === 'none' && source.setting(CLIENT_AUTH) !== 'none') {
@@ -118,8 +118,8 @@ export async function digestOfFiles({ disk }: Env, { setting, nameOf }: Listener
 }
 
 /**
- * Whether new stores may take the place of those in use. `SslFactory` (3.9) compares every entry of the two key stores;
- * here it is the certificate that is shown. Throws ConfigError.
+ * Checks that new stores may replace those in use. `SslFactory` (3.9) compares every key store entry; this
+ * compares only the presented certificate. Throws ConfigError.
  */
 export async function checkStoreReplacement(env: Env, old: ListenerTls, next: ListenerTls): Promise<void> {
   const refuse = (problem: string): never => {
@@ -150,7 +150,7 @@ export async function checkStoreReplacement(env: Env, old: ListenerTls, next: Li
   );
 }
 
-/** Brokers with the same stores have to take each other. Throws ConfigError. */
+/** Checks that brokers with the same stores accept each other. Throws ConfigError. */
 export async function checkOwnHandshake(env: Env, tls: ListenerTls): Promise<void> {
   const failure = await tryHandshake(env, tls, tls);
   if (failure === undefined) return;
@@ -159,7 +159,10 @@ export async function checkOwnHandshake(env: Env, tls: ListenerTls): Promise<voi
   );
 }
 
-/** Why a broker with the one cannot connect to a broker with the other. Names of hosts are not looked at. */
+/**
+ * Runs a handshake between two TLS configurations, without host name verification. Returns the failure
+ * message, if any.
+ */
 async function tryHandshake(env: Env, { client }: ListenerTls, to: ListenerTls): Promise<string | undefined> {
   if (client === undefined) return undefined;
   const [near, far] = connectionPair(env.timers);
@@ -174,7 +177,7 @@ async function tryHandshake(env: Env, { client }: ListenerTls, to: ListenerTls):
     else if (outcome.reason instanceof TlsError) failures.push(outcome.reason);
     else throw outcome.reason;
   }
-  // Of the side that has judged; the other has only been left.
+  // Prefer the error of the side that rejected the certificate; the other only saw the disconnect.
   return (failures.find(({ kind }) => kind === 'certificate') ?? failures[0])?.message;
 }
 

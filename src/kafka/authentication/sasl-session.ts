@@ -29,20 +29,28 @@ import {
 import type { ConnectionInfo } from '../api/common/handler.ts';
 import type { ListenerSasl } from './listener-sasl.ts';
 
-/** A handshake that comes sooner after the last renewal is none (`KafkaChannel`, 3.9). */
+/**
+ * A handshake that comes sooner after the last reauthentication does not start another (`KafkaChannel`, 3.9).
+ */
 const MIN_REAUTHENTICATION_INTERVAL_MS = 1000;
-/** Of one login; the longest has five. Apache answers a wrong ApiVersions as often as it comes. */
+/**
+ * Maximum frames per authentication; the longest exchange has five. Apache responds to any number of invalid
+ * ApiVersions requests.
+ */
 const MAX_FRAMES = 16;
-/** Of a Metadata request that is refused topic by topic; its answer, which is longer, is kept for the time of the delay. */
+/**
+ * Maximum size of a Metadata request that gets per-topic errors. Its larger response is held during the
+ * failure delay.
+ */
 const MAX_REFUSED_BYTES = 512;
 
 export interface LoginFailure {
   readonly kind: 'failed';
   /** For the log; never holds a secret. */
   readonly reason: string;
-  /** The last thing that the client is told, if anything. */
+  /** The final response to the client, if any. */
   readonly answer?: readonly Buffer[] | undefined;
-  /** Whether `connection.failed.authentication.delay.ms` passes first. */
+  /** Whether to wait `connection.failed.authentication.delay.ms` first. */
   readonly isDelayed: boolean;
 }
 
@@ -52,7 +60,7 @@ interface Request {
   readonly api: Api;
   readonly version: number;
   readonly correlationId: number;
-  /** Stands at the body. */
+  /** Positioned at the body. */
   readonly reader: ByteReader;
 }
 
@@ -61,7 +69,7 @@ interface Exchange {
   readonly mechanism: string;
   readonly server: SaslServer;
   readonly maxSessionMs: number;
-  /** After a handshake of version 0 tokens come and go as bare frames. */
+  /** After a version 0 handshake, tokens are exchanged as raw frames. */
   readonly isBare: boolean;
 }
 
@@ -74,23 +82,25 @@ export interface SaslSessionDependencies {
   readonly clock: Clock;
   readonly sasl: ListenerSasl;
   readonly apiVersions: ApiVersionsResponder;
-  /** Gets its principal here. */
+  /** The session sets its principal. */
   readonly info: ConnectionInfo;
 }
 
 /**
- * The logins of one connection, frame by frame, as `SaslServerAuthenticator` (3.9) leads them.
+ * The SASL state machine of one connection, following `SaslServerAuthenticator` (3.9).
  *
- *     greeting --ApiVersions--> handshake --SaslHandshake--> exchange --tokens--> in --SaslHandshake--> handshake
- *     greeting --SaslHandshake--> exchange;  handshake --(renewing)--> other mechanism;  any --> failed
+ * greeting --ApiVersions--> handshake --SaslHandshake--> exchange --tokens--> in --SaslHandshake--> handshake
+ *   greeting --SaslHandshake--> exchange;  handshake --(reauthenticating)--> other mechanism;  any --> failed
  */
 export class SaslSession {
   private readonly parts: SaslSessionDependencies;
   private state: State = { name: 'greeting' };
   private frames = 0;
-  /** Of the first login: later ones have to be the same. */
+  /** From the initial authentication; reauthentication must match it. */
   private first: { readonly mechanism: string; readonly user: string } | undefined;
-  /** On the monotonic clock; undefined for a session without an end, which cannot be renewed either. */
+  /**
+   * Monotonic expiry time. Undefined for a session that never expires, which cannot reauthenticate either.
+   */
   private endsAtMs: number | undefined;
   private renewedAtMs = Number.NEGATIVE_INFINITY;
 
@@ -102,7 +112,10 @@ export class SaslSession {
     return this.state.name === 'in';
   }
 
-  /** What becomes of a frame: it is served as a request, is for {@link SaslSession.step}, or has come too late. */
+  /**
+   * Classifies a frame: a normal request, input for {@link SaslSession.step}, or a request on an expired
+   * session.
+   */
   route(bytes: Buffer): 'serve' | 'login' | 'expired' {
     if (this.state.name !== 'in') return 'login';
     if (this.endsAtMs === undefined) return 'serve';
@@ -117,16 +130,16 @@ export class SaslSession {
     return 'login';
   }
 
-  /** Takes any bytes. After a failure every step fails. */
+  /** Accepts untrusted bytes. After a failure, every step fails. */
   step(bytes: Buffer): LoginStep {
     const { state } = this;
-    // Whatever does not lead on, be it an exception, is the end.
+    // Fail by default, so that an exception also ends the session.
     this.state = { name: 'failed' };
     try {
       return this.advance(state, bytes);
     } catch (error) {
       if (!(error instanceof MalformedError)) throw error;
-      // Without the error's words, which may quote a password that was sent in place of a request.
+      // Omit the error's message, which may quote a password sent instead of a request.
       return failure('what came in is no request that can be served', { isDelayed: false });
     }
   }
@@ -198,11 +211,12 @@ export class SaslSession {
     });
   }
 
-  /** `request` has carried the token, unless that is bare. */
+  /** `request` is the request that carried the token; undefined for a raw token. */
   private exchange(state: Exchange, token: Buffer, request?: Request): LoginStep {
     const refuse = (reason: string, errorMessage: string): LoginFailure => {
       const draft = { errorCode: ErrorCode.SASL_AUTHENTICATION_FAILED, errorMessage, authBytes: NO_BYTES };
-      // Apache closes at once upon a wrong bare token of SCRAM, which spares who guesses passwords the delay.
+      // Always delay. Apache closes immediately on a wrong raw SCRAM token, which lets password guessing
+      // avoid the delay.
       return failure(reason, { answer: request && responseTo(request, SaslAuthenticateResponse, draft) });
     };
     const { first } = this;
@@ -223,7 +237,7 @@ export class SaslSession {
     return { kind: 'answer', answer };
   }
 
-  /** Gives the time that the session has; 0 also for one without an end. */
+  /** Starts the session and returns its lifetime; 0 if it never expires. */
   private begin({ mechanism, maxSessionMs }: Exchange, identity: SaslIdentity): number {
     const { clock, info } = this.parts;
     this.first ??= { mechanism, user: identity.name };
@@ -239,7 +253,7 @@ export class SaslSession {
   }
 }
 
-/** For a frame that is longer than a login's may be, by its first bytes. */
+/** Builds the failure for an oversized authentication frame, from its first bytes. */
 export function oversized(start: Buffer, { maxFrameBytes }: ListenerSasl): LoginFailure {
   const speaksTls = start.length >= 2 && start.readUInt16BE(0) === 0x1603;
   return failure(
@@ -277,8 +291,9 @@ function responseTo<R extends Message>(request: Request, message: R, draft: Draf
 }
 
 /**
- * Apache reads any request here, to refuse each of its parts. Of strangers only those of a login are read, and a short Metadata:
- * kafkajs takes the refusal of its OAUTHBEARER token for a yes, and learns better from this answer alone.
+ * Apache parses any request here, to return an error per item. From unauthenticated clients, this parses only
+ * authentication requests and a short Metadata request: kafkajs mistakes a rejected OAUTHBEARER token for
+ * success, and notices only from this response.
  */
 function illegalStateResponse(request: Request): Buffer[] | undefined {
   const errorCode = ErrorCode.ILLEGAL_SASL_STATE;

@@ -8,10 +8,10 @@ import {
 import type { EntityConfigs } from '../dynamic-config/entity-configs.ts';
 import { defaultEntity, desanitize, sanitize } from '../zk/znodes/entity-config.ts';
 
-/** The credentials that stand in the configuration of users, kept up with ZooKeeper (`CredentialProvider`, 3.9). */
+/** Caches the SCRAM credentials in user configs, in sync with ZooKeeper (`CredentialProvider`, 3.9). */
 export class ScramUsers {
   private readonly log: Log;
-  /** By the names of mechanism and user, with a blank between them. */
+  /** Keyed by mechanism and user name, separated by a space. */
   private readonly credentials = new Map<string, ScramCredential>();
 
   constructor(entities: EntityConfigs, log: Log) {
@@ -25,7 +25,8 @@ export class ScramUsers {
 
   private set(entity: string, config: ReadonlyMap<string, string>): void {
     const user = desanitize(entity);
-    // Also passes over the clients of a user. A node that is spelled otherwise could not be altered or deleted by name.
+    // This also skips user/client entities. A znode with a noncanonical name could not be altered or deleted
+    // by user name.
     if (entity === defaultEntity || sanitize(user) !== entity) return;
     for (const { name: mechanism } of scramMechanisms) {
       const text = config.get(mechanism);

@@ -27,13 +27,16 @@ export interface SecurityDependencies {
   /** Java's `-Dname=value`. */
   readonly systemProperties: ReadonlyMap<string, string>;
   readonly entities: EntityConfigs;
-  /** What a login by a delegation token is checked against; without it there are no tokens. */
+  /** Looks up the account of a delegation token. Absent if tokens are not supported. */
   readonly tokenAccount?:
     | ((mechanism: ScramMechanism, tokenId: string) => ScramAccount | undefined)
     | undefined;
 }
 
-/** The guards of a broker's listeners. Of the calls that take a configuration one runs at a time. */
+/**
+ * The authenticators of a broker's secured listeners. Methods that take a configuration must run one at a
+ * time.
+ */
 export class SecuredListeners {
   private readonly parts: SecurityDependencies;
   private readonly config: BrokerConfig;
@@ -43,7 +46,7 @@ export class SecuredListeners {
   private readonly refusals: RefusalLog;
   private sasl: SaslDependencies | undefined;
 
-  /** Of `config` it keeps to what cannot change. */
+  /** Only settings that cannot change are read from `config`. */
   constructor(parts: SecurityDependencies, config: BrokerConfig) {
     this.parts = parts;
     this.config = config;
@@ -59,12 +62,12 @@ export class SecuredListeners {
     return this.authenticatorOf(endpoint) !== undefined;
   }
 
-  /** At the start of a broker. Rejects with a ConfigError. */
+  /** Opens all secured listeners at startup. Rejects with a ConfigError. */
   async open(config: BrokerConfig): Promise<void> {
     for (const endpoint of securedEndpoints(config)) await this.add(config, endpoint);
   }
 
-  /** Takes over what can be used, listener by listener, and logs the rest. */
+  /** Applies the valid changes, listener by listener, and logs the rest. */
   async update(config: BrokerConfig): Promise<void> {
     const endpoints = securedEndpoints(config);
     const kept = new Set(endpoints.map((endpoint) => this.authenticatorOf(endpoint)));
@@ -82,7 +85,7 @@ export class SecuredListeners {
     }
   }
 
-  /** Rejects with a ConfigError where something would be left out. */
+  /** Rejects with a ConfigError if a change could not be applied. */
   async check(config: BrokerConfig): Promise<void> {
     for (const endpoint of securedEndpoints(config)) {
       const authenticator = this.authenticatorOf(endpoint);
@@ -91,7 +94,7 @@ export class SecuredListeners {
     }
   }
 
-  /** For a listener that it {@link SecuredListeners.isReadyFor}. */
+  /** Accepts a connection. {@link SecuredListeners.isReadyFor} must be true for its listener. */
   receive(client: ClientConnectionOptions, apiVersions: ApiVersionsResponder, onLogin: () => void): Client {
     const authenticator = this.authenticators.get(client.info.listenerName);
     assert(authenticator !== undefined, 'a secured listener has a guard');
@@ -106,12 +109,15 @@ export class SecuredListeners {
     });
   }
 
-  /** Connects to another broker as a client of the listener has to. Those who link brokers try again in silence. */
+  /**
+   * Connects and authenticates to another broker. Logs authentication failures, because callers retry
+   * silently.
+   */
   async connect(listenerName: string, options: BrokerConnectionOptions): Promise<BrokerConnection> {
     const authenticator = this.authenticators.get(listenerName);
     assert(authenticator !== undefined, 'a secured listener has a guard');
     let logged: unknown;
-    // A certificate may be refused after the handshake, and a session when it is renewed.
+    // A certificate may be rejected after the handshake, and a session on reauthentication.
     const onClose = (error: unknown): void => {
       if (!(error instanceof AuthenticationError) || error === logged) return;
       logged = error;

@@ -1,22 +1,22 @@
-/** How a handler asks whether a request may do something. Without an authorizer everybody may do everything. */
+/** Authorization checks for handlers. Without an authorizer, everything is allowed. */
 import type { Operation, ResourceType } from '../../wire/kafka/acl.ts';
 import { CLUSTER_NAME } from '../../wire/kafka/acl.ts';
 
-/** A request, as far as it matters to what it may do. A handler's context is one. */
+/** The parts of a request that authorization needs. A handler's context satisfies this. */
 export interface Requester {
   readonly apiKey: number;
   readonly connection: { readonly principal: string; readonly clientHost: string };
   readonly authorizer?: Authorizer | undefined;
 }
 
-/** Which outcomes are written to the log. A question that only shapes an answer is no attempt at anything. */
+/** Which outcomes are logged. A check that only filters a response is not an access attempt. */
 export type Audit = 'both' | 'allowed' | 'none';
 
 export interface Authorizer {
-  /** Another one whenever it may have come to answer otherwise. */
+  /** Changes whenever a decision may have changed. */
   readonly revision: number;
   allows(requester: Requester, operation: Operation, type: ResourceType, name: string, audit: Audit): boolean;
-  /** Whether there can be any resource of the type to which the asker may do this. */
+  /** Whether the operation may be allowed on at least one resource of the type. */
   allowsSome(requester: Requester, operation: Operation, type: ResourceType): boolean;
 }
 
@@ -40,7 +40,7 @@ export function mayOnSome(requester: Requester, operation: Operation, type: Reso
   return requester.authorizer === undefined || requester.authorizer.allowsSome(requester, operation, type);
 }
 
-/** The items whose resources the asker may do this to, and the others; each in their order. */
+/** Splits items into allowed and denied, preserving their order. */
 export function byAccess<T>(
   requester: Requester,
   [operation, type]: readonly [Operation, ResourceType],

@@ -19,7 +19,7 @@ import { aclPath } from '../zk/znodes/acl.ts';
 import { type AclFilter, matchesEntry, matchesEveryEntry } from './acl-filter.ts';
 import type { AclMirror } from './acl-mirror.ts';
 
-/** Why ACLs have not been changed. */
+/** The reason that an ACL change failed. */
 export interface AclFailure {
   readonly errorCode: ErrorCode;
   readonly errorMessage: string;
@@ -34,14 +34,14 @@ export interface AclAdminDependencies {
   readonly env: Pick<Env, 'timers' | 'random' | 'log'>;
   readonly store: AclStore;
   readonly mirror: AclMirror;
-  /** Brokers before 2.0 would not see ACLs of prefixes. */
+  /** Whether prefixed ACLs are allowed; brokers before 2.0 would not see them. */
   readonly takesPrefixes: boolean;
 }
 
-/** What a node is to hold; undefined to leave it as it is. */
+/** Computes a znode's new entries; undefined leaves it unchanged. */
 type Change = (stored: StoredAcls) => readonly AclEntry[] | AclFailure | undefined;
 
-/** Against other brokers that change the same node, as `AclAuthorizer.updateResourceAcls` (3.9). */
+/** Retries after a conflicting write by another broker, as in `AclAuthorizer.updateResourceAcls` (3.9). */
 const MAX_RETRIES = 10;
 const BACKOFF_MS = 100;
 const JITTER_MS = 50;
@@ -50,16 +50,19 @@ const invalid = (errorMessage: string): AclFailure => ({
   errorCode: ErrorCode.INVALID_REQUEST,
   errorMessage,
 });
-/** The code is Apache's, which gives no reason with it. */
+/** Apache returns the same error code, without a message. */
 const failed = (errorMessage: string): AclFailure => ({
   errorCode: ErrorCode.UNKNOWN_SERVER_ERROR,
   errorMessage,
 });
 
-/** Lists, adds and removes ACLs. A change holds on this broker before it is answered, on the others a moment later. */
+/**
+ * Lists, adds and removes ACLs. A change applies on this broker before the response, and on the others
+ * shortly after.
+ */
 export class AclAdmin {
   readonly #parts: AclAdminDependencies;
-  /** Requests to this broker do not race each other for a node. */
+  /** Serializes this broker's changes, so that they do not conflict with each other. */
   readonly #turn = new ConcurrencyLimiter(1);
 
   constructor(parts: AclAdminDependencies) {
@@ -73,7 +76,7 @@ export class AclAdmin {
     })).filter(({ entries }) => entries.length > 0);
   }
 
-  /** What has become of each; the ACLs of one pattern stand or fall together. */
+  /** Returns the failure, if any, for each ACL. The ACLs of one pattern succeed or fail together. */
   async create(acls: readonly Acl[]): Promise<(AclFailure | undefined)[]> {
     const failures = acls.map((acl) => this.#mistakeIn(acl));
     const byPath = new Map<string, { pattern: ResourcePattern; entries: AclEntry[]; places: number[] }>();
@@ -97,7 +100,7 @@ export class AclAdmin {
     return failures;
   }
 
-  /** What each filter has removed; an ACL that several mean counts for the first. */
+  /** Returns the ACLs that each filter removed. An ACL that matches several filters counts for the first. */
   delete(filters: readonly AclFilter[]): Promise<DeletedAcl[][]> {
     return this.#turn.run(async () => {
       const byPath = new Map<string, { pattern: ResourcePattern; meant: Deletion[] }>();
@@ -114,7 +117,7 @@ export class AclAdmin {
   }
 
   async #deleteFrom(pattern: ResourcePattern, meant: readonly Deletion[]): Promise<void> {
-    // Over all tries: one whose answer was lost may have been the one that took effect.
+    // Accumulated over all attempts: one whose response was lost may have taken effect.
     const gone = new Map<string, { entry: AclEntry; by: Deletion }>();
     const failure = await this.#update(pattern, ({ entries, damage }) => {
       if (damage !== undefined)
@@ -129,7 +132,7 @@ export class AclAdmin {
     for (const { entry, by } of gone.values()) by.deleted.push({ acl: { ...pattern, ...entry }, failure });
   }
 
-  /** A filter that names a pattern finds it before this broker has heard of it. */
+  /** A filter that names a pattern finds it even if it is not cached yet. */
   #patternsOf(filter: AclFilter): ResourcePattern[] {
     const { resourceName } = filter;
     const resourceType = concrete(RESOURCE_TYPES).find((type) => type === filter.resourceType);
@@ -169,7 +172,7 @@ export class AclAdmin {
     }
   }
 
-  /** False when somebody else was faster. */
+  /** Returns false on a version conflict. */
   async #write(
     pattern: ResourcePattern,
     entries: readonly AclEntry[] | undefined,
@@ -206,7 +209,10 @@ function withAdded({ entries, damage }: StoredAcls, added: readonly AclEntry[]):
   return all.size > sizeBefore ? [...all.values()] : undefined;
 }
 
-/** What it takes to remove a node that cannot be read. */
+/**
+ * Whether the filter matches all ACLs of exactly this resource, which is required to remove an unreadable
+ * znode.
+ */
 function isAllOfOne(filter: AclFilter, { resourceName }: ResourcePattern): boolean {
   return filter.resourceName === resourceName && matchesEveryEntry(filter);
 }

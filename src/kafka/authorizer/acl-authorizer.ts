@@ -15,7 +15,7 @@ export interface AuthorizerSettings {
 
 const EVERYBODY = 'User:*';
 
-/** Who may do one of these may do the other too. Denials imply nothing. */
+/** Operations whose permission implies the key's. Denials imply nothing. */
 const IMPLIED_BY: Partial<Record<Operation, readonly Operation[]>> = {
   DESCRIBE: ['READ', 'WRITE', 'DELETE', 'ALTER'],
   DESCRIBE_CONFIGS: ['ALTER_CONFIGS'],
@@ -27,7 +27,7 @@ interface AccessRequest {
   readonly operation: Operation;
 }
 
-/** Decides by ACLs as `kafka.security.authorizer.AclAuthorizer` (3.9) does, and writes the audit lines. */
+/** Authorizes by ACLs like `kafka.security.authorizer.AclAuthorizer` (3.9), and writes the audit log. */
 export class AclAuthorizer implements Authorizer {
   readonly #env: Pick<Env, 'clock' | 'log'>;
   readonly #table: AclTable;
@@ -72,7 +72,7 @@ export class AclAuthorizer implements Authorizer {
     return !patterns.some((acls) => denies(acls, access)) && patterns.some((acls) => grants(acls, access));
   }
 
-  /** Whether something is allowed that no denial covers as a whole. */
+  /** Whether some allowed pattern is not entirely covered by a denial. */
   #decideForSome(access: AccessRequest, type: ResourceType): boolean {
     const table = this.#table;
     const ofAll = table.get(type, 'LITERAL', WILDCARD);
@@ -112,7 +112,9 @@ function accessRequestOf(
   return { principal, host: hostAddress(clientHost), operation };
 }
 
-/** As `InetAddress.getHostAddress` writes it, which is what ACLs are compared with: IPv6 with all its eight groups. */
+/**
+ * Formats a host like `InetAddress.getHostAddress`, which ACLs are compared with: IPv6 has all eight groups.
+ */
 function hostAddress(host: string): string {
   if (!host.includes('::')) return host;
   const [address = '', ...zone] = host.split('%');

@@ -6,11 +6,11 @@ import type {
   RESOURCE_TYPES,
 } from '../../wire/kafka/acl.ts';
 
-/** Which ACLs are meant. Null and ANY stand for all; UNKNOWN is what none has. */
+/** Selects ACLs. Null and ANY match everything; UNKNOWN matches nothing. */
 export interface AclFilter {
   readonly resourceType: (typeof RESOURCE_TYPES)[number];
   readonly resourceName: string | null;
-  /** MATCH: all patterns that the name falls under. */
+  /** MATCH selects all patterns that apply to the name. */
   readonly patternType: (typeof PATTERN_TYPES)[number];
   readonly principal: string | null;
   readonly host: string | null;
@@ -18,7 +18,7 @@ export interface AclFilter {
   readonly permissionType: (typeof PERMISSION_TYPES)[number];
 }
 
-/** Wildcards are taken by the letter here: a filter for `User:ann` does not find `User:*`. */
+/** Wildcards are compared literally: a filter for `User:ann` does not match `User:*`. */
 export function matchesEntry(
   { principal, host, operation, permissionType }: AclFilter,
   entry: AclEntry,

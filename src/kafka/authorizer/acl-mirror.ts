@@ -9,8 +9,8 @@ import { AclTable, PatternAcls } from './acl-table.ts';
 const EVERYTHING = { resourceType: 'ANY', resourceName: null, patternType: 'ANY' } as const;
 
 /**
- * Keeps a table as ZooKeeper has the ACLs. Whatever is read goes into the table as it arrives; a session never reads what is
- * older than its last answer, so that needs no lock.
+ * Keeps an ACL table in sync with ZooKeeper. Each read is applied as it completes. No lock is needed, because
+ * a session's reads never go back in time.
  */
 export class AclMirror {
   readonly table = new AclTable();
@@ -23,7 +23,7 @@ export class AclMirror {
     this.#store = store;
   }
 
-  /** Resolves when the table is complete; it follows from then on. */
+  /** Resolves when the table is loaded, then keeps it up to date. */
   start(zk: ZkConnection): Promise<void> {
     const store = this.#store;
     const known = () => Array.from(this.table.matching(EVERYTHING), ({ pattern }) => pattern);

@@ -13,7 +13,7 @@ import type { AclFilter } from './acl-filter.ts';
 
 export const WILDCARD = '*';
 
-/** So many entries are gone through faster than they are looked up. */
+/** Up to this many entries, a linear scan is faster than a map lookup. */
 const FEW_ENTRIES = 8;
 const NO_ENTRIES: readonly AclEntry[] = [];
 
@@ -21,7 +21,7 @@ const NO_ENTRIES: readonly AclEntry[] = [];
 export class PatternAcls {
   readonly pattern: ResourcePattern;
   readonly entries: readonly AclEntry[];
-  /** Its node cannot be read: it may deny anything to anybody. */
+  /** The znode is unreadable and could contain any denial, so it denies everything. */
   readonly isDamaged: boolean;
   readonly #byPrincipal: Map<string, AclEntry[]> | undefined;
 
@@ -43,7 +43,7 @@ export class PatternAcls {
 class OfType {
   readonly LITERAL = new Map<string, PatternAcls>();
   readonly PREFIXED = new Map<string, PatternAcls>();
-  /** How many prefixes there are of each length: a name is looked up once for each length. */
+  /** Number of prefixes per length. A name is looked up once for each length. */
   readonly prefixLengths = new Map<number, number>();
   /** The patterns that allow something, by {@link grantKey}. */
   readonly granting = new Map<string, Set<PatternAcls>>();
@@ -59,13 +59,13 @@ function grantKeys(acls: PatternAcls | undefined): string[] {
     .map(({ principal, operation }) => grantKey(principal, operation));
 }
 
-/** All ACLs, in memory. Finding those of a resource takes no longer for there being many. */
+/** All ACLs, in memory. The lookup time for a resource does not grow with the number of ACLs. */
 export class AclTable {
-  /** Another one after each change. */
+  /** Incremented on each change. */
   revision = 0;
   readonly #types = new Map<ResourceType, OfType>();
 
-  /** Replaces what is known of its pattern. */
+  /** Replaces the entries of a pattern. */
   set(acls: PatternAcls): void {
     const { resourceType, resourceName, patternType } = acls.pattern;
     const ofType = getOrPut(this.#types, resourceType, () => new OfType());
@@ -90,7 +90,7 @@ export class AclTable {
     return this.#types.get(type)?.[patternType].get(name);
   }
 
-  /** The prefixes that a name has. */
+  /** The prefixed patterns that match a name. */
   prefixesOf(type: ResourceType, name: string): PatternAcls[] {
     const ofType = this.#types.get(type);
     const found: PatternAcls[] = [];
@@ -102,7 +102,7 @@ export class AclTable {
     return found;
   }
 
-  /** The patterns that a resource falls under. */
+  /** All patterns that apply to a resource. */
   covering(type: ResourceType, name: string): PatternAcls[] {
     const found = this.prefixesOf(type, name);
     const own = this.get(type, 'LITERAL', name);
@@ -112,12 +112,12 @@ export class AclTable {
     return found;
   }
 
-  /** The patterns with an entry that allows this very principal this very operation, from whatever host. */
+  /** The patterns with an ALLOW entry for exactly this principal and operation, from any host. */
   granting(type: ResourceType, principal: string, operation: Operation): Iterable<PatternAcls> {
     return this.#types.get(type)?.granting.get(grantKey(principal, operation)) ?? [];
   }
 
-  /** The patterns that a filter means. */
+  /** The patterns that match a filter. */
   *matching(
     filter: Pick<AclFilter, 'resourceType' | 'resourceName' | 'patternType'>,
   ): Generator<PatternAcls> {

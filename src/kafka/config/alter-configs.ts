@@ -1,4 +1,6 @@
-/** Validation of AlterConfigs and IncrementalAlterConfigs, as ConfigAdminManager and LogConfig of 3.9 do it. */
+/**
+ * Validation for AlterConfigs and IncrementalAlterConfigs, following ConfigAdminManager and LogConfig in 3.9.
+ */
 
 import { type ConfigDef, type ConfigDefs, checkValue } from '../../base/config-keys/config-def.ts';
 import { ConfigError } from '../../base/config-keys/config-error.ts';
@@ -23,7 +25,7 @@ export interface ConfigAlteration {
   readonly value: string | null;
 }
 
-/** The configuration that results, or why there is none. */
+/** The resulting configuration, or an error. */
 export type AlterOutcome =
   | { readonly configs: ReadonlyMap<string, string> }
   | { readonly errorCode: ErrorCode; readonly message: string };
@@ -71,8 +73,8 @@ function validated(config: BrokerConfig, topic: string, configs: ReadonlyMap<str
 }
 
 /**
- * Checks the overrides of a topic, also of one that is being created; undefined when they are fine. `context`
- * goes in front of what is said about a single value.
+ * Validates the overrides of a new or existing topic; returns undefined if they are valid. `context` is
+ * prepended to errors about a single value.
  */
 export function checkTopicConfigs(
   config: BrokerConfig,
@@ -174,7 +176,10 @@ export function replaceBrokerConfigs(
   return checkBrokerConfigs(config, scope, configs) ?? { configs };
 }
 
-/** The configuration with other dynamic settings, whose passwords are not encoded. Throws ConfigError. */
+/**
+ * Returns the configuration with replaced dynamic settings, given with plaintext passwords. Throws
+ * ConfigError.
+ */
 export function withAltered(
   config: BrokerConfig,
   scope: BrokerScope,
@@ -230,7 +235,7 @@ function toMap(
   return new Map(given.flatMap(({ name, value }) => (value === null ? [] : [[name, value]])));
 }
 
-/** What is wrong with the request itself. */
+/** Validates the request itself, independently of the resource. */
 function checkAlterations(alterations: readonly ConfigAlteration[]): Refusal | undefined {
   const operations: readonly number[] = Object.values(AlterOperation);
   const malformed = malformation(alterations);
@@ -265,7 +270,7 @@ function applyAlterations(
   return { configs };
 }
 
-/** A list without its own value starts from Kafka's default, not from the broker's. */
+/** A list without an override starts from Kafka's default, not from the broker's value. */
 function changeList(
   verb: 'append' | 'subtract',
   old: string | undefined,
@@ -274,12 +279,12 @@ function changeList(
 ): string {
   const before = elements(old ?? definition.defaultText ?? '');
   const changed = change.split(',');
-  // A list of throttled replicas has up to a hundred thousand elements: it is not searched once for each change.
+  // Use a set: a list of throttled replicas can have a hundred thousand elements.
   if (verb === 'append') {
     const present = new Set(before);
     return [...before, ...changed.filter((element) => !present.has(element))].join(',');
   }
-  // An element goes as often as it is named, from the front.
+  // Remove one occurrence, from the front, for each time an element is named.
   const toGo = new Map<string, number>();
   for (const element of changed) toGo.set(element, (toGo.get(element) ?? 0) + 1);
   const kept: string[] = [];

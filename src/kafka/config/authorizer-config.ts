@@ -10,7 +10,10 @@ const SUPER_USERS = 'super.users';
 const ALLOW_EVERYONE = 'allow.everyone.if.no.acl.found';
 const OTHER_ZOOKEEPER = 'authorizer.zookeeper.url';
 
-/** They are the authorizer's, not the broker's: as in Apache, they come from the file alone, and DescribeConfigs hides their values. */
+/**
+ * These keys belong to the authorizer, not the broker. As in Apache, they are static only and DescribeConfigs
+ * hides their values.
+ */
 export const authorizerKeys: readonly string[] = [SUPER_USERS, ALLOW_EVERYONE];
 
 /** Undefined without an authorizer. Throws ConfigError. */
@@ -52,7 +55,7 @@ function superUsersOf(text: string): Set<string> {
   );
 }
 
-/** What is probably not meant with one of {@link authorizerKeys}. */
+/** Returns a warning if one of {@link authorizerKeys} is probably misconfigured. */
 export function authorizerWarning(key: string, given: ReadonlyMap<string, string>): string | undefined {
   if ((given.get(CLASS_KEY)?.trim() ?? '') === '')
     return `${key} has no effect, and everybody may do everything, without ${CLASS_KEY}=${ACL_AUTHORIZER}`;

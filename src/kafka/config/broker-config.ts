@@ -37,7 +37,7 @@ import { groupWarnings, servedAssignors } from './group-rules.ts';
 import { type Listeners, resolveListeners } from './listeners.ts';
 import { topicDefaults } from './topic-config.ts';
 
-/** Where values come from, each as it was written; the first layer that has a key wins. */
+/** The sources of raw config values. The first layer that has a key wins. */
 export interface ConfigLayers {
   /** Set for this broker with AlterConfigs. */
   readonly dynamicBroker: ReadonlyMap<string, string>;
@@ -45,13 +45,13 @@ export interface ConfigLayers {
   readonly dynamicDefault: ReadonlyMap<string, string>;
   /** From server.properties or options. */
   readonly static: ReadonlyMap<string, string>;
-  /** The keys of `static` whose values come from config providers, and are not shown. */
+  /** The keys of `static` whose values come from config providers and are hidden. */
   readonly provided?: ReadonlySet<string>;
-  /** @internal Replaces their values in an error by the references. */
+  /** @internal Replaces provided values in an error with their references. */
   readonly redactInPlace?: (error: unknown) => unknown;
 }
 
-/** The configuration of one broker: every key of Kafka under its name in camel case, frozen. */
+/** The frozen configuration of one broker, with every Kafka key in camel case. */
 export type BrokerConfig = BrokerValues & {
   readonly layers: ConfigLayers;
   /** Values of all known keys with the text in which they are reported. */
@@ -59,11 +59,11 @@ export type BrokerConfig = BrokerValues & {
   /** `log.dirs`, else `log.dir`. */
   readonly logDirectories: readonly string[];
   readonly resolvedListeners: Listeners;
-  /** Topic configuration as the broker gives it. */
+  /** The defaults for topic configs, derived from the broker's values. */
   readonly topicDefaults: ReadonlyMap<string, CheckedValue>;
 };
 
-/** One setting and where it was made, for error texts. */
+/** One setting and its origin, for error messages. */
 export interface GivenProperty {
   readonly key: string;
   readonly value: string;
@@ -73,7 +73,7 @@ export interface GivenProperty {
 
 export interface LoadedBrokerConfig {
   readonly config: BrokerConfig;
-  /** One line each: unknown keys, and keys without effect here. */
+  /** One line each, for unknown keys and keys that have no effect. */
   readonly warnings: readonly string[];
 }
 
@@ -89,8 +89,8 @@ export function readServerProperties(content: Buffer, file: string): GivenProper
 }
 
 /**
- * Makes the configuration of a broker; a later setting of a key replaces an earlier one. Throws ConfigError
- * that names where the value stands and what to do.
+ * Builds a broker configuration; a later setting of a key overrides an earlier one. Throws a ConfigError that
+ * names the setting's origin and the remedy.
  */
 export function loadBrokerConfig(
   given: readonly GivenProperty[],
@@ -154,9 +154,8 @@ function dynamicReferences({ static: file, dynamicDefault, dynamicBroker }: Conf
 }
 
 /**
- * The configuration with settings that were made while brokers run. An entry that cannot be one, which only happens when
- * it was written past the brokers, is left out and reported in the warnings. Throws ConfigError when they contradict each
- * other.
+ * Returns the configuration with dynamic settings applied. An invalid entry, possible only if written to
+ * ZooKeeper directly, is skipped with a warning. Throws ConfigError if the settings conflict.
  */
 export function withDynamicConfig(
   config: BrokerConfig,
@@ -165,7 +164,7 @@ export function withDynamicConfig(
 ): LoadedBrokerConfig {
   const warnings: string[] = [];
   const before = [config.layers.dynamicDefault, config.layers.dynamicBroker];
-  // As at most starts.
+  // The usual case at startup.
   if ([...before, dynamicDefault, dynamicBroker].every(({ size }) => size === 0)) return { config, warnings };
   const usable = (stored: ReadonlyMap<string, string>, isDefault: boolean): Map<string, string> => {
     const layer = inClear(config.passwordEncoderSecret, stored);
@@ -207,7 +206,7 @@ function dynamicProblem(key: string, value: string | undefined, isDefault: boole
   }
 }
 
-/** What is known about a key, with or without the prefix of a listener and of a mechanism. */
+/** Looks up a key's definition, ignoring listener and mechanism prefixes. */
 export function definitionOf(key: string): ConfigDef | undefined {
   const defs: ConfigDefs = allBrokerDefs;
   return defs[key] ?? dynamicOnlyDefs[key] ?? defs[definedKey(key)];
@@ -248,7 +247,7 @@ function build(layers: ConfigLayers): BrokerConfig {
     resolvedListeners,
     topicDefaults: topics,
   };
-  // Who prints a broker, or its configuration, gets no password.
+  // Inspecting a broker or its configuration must not print passwords.
   const shown = () =>
     [...checked].filter(([key]) => definitionOf(key)?.type !== 'PASSWORD' && !layers.provided?.has(key));
   const inspect = () => Object.fromEntries(shown().map(([key, { value }]) => [key, value]));
@@ -257,7 +256,7 @@ function build(layers: ConfigLayers): BrokerConfig {
   );
 }
 
-/** A dynamic setting puts aside what was said in other units: log.retention.ms also drops minutes and hours. */
+/** A dynamic setting overrides its synonyms in other units: log.retention.ms also hides minutes and hours. */
 function givenValues(layers: ConfigLayers): Map<string, string> {
   const given = new Map(layers.static);
   for (const layer of [layers.dynamicDefault, layers.dynamicBroker]) {
@@ -270,7 +269,7 @@ function givenValues(layers: ConfigLayers): Map<string, string> {
   return given;
 }
 
-/** Absolute, as LogManager makes them: the broker tells them to clients. */
+/** Absolute paths, as in LogManager, because the broker reports them to clients. */
 function logDirectoriesOf({ logDirs, logDir }: BrokerValues): readonly string[] {
   const directories = (logDirs ?? logDir).split(',').map((directory) => directory.trim());
   return Object.freeze(
@@ -290,7 +289,7 @@ function withIdSynonyms(layer: ReadonlyMap<string, string>): Map<string, string>
   return both;
 }
 
-/** Says which line is wrong, as it was written, and how to put it right. */
+/** Adds the location, the value as written, and a remedy to an error. */
 function located(error: ConfigError, given: readonly GivenProperty[]): ConfigError {
   const { key, reason } = error;
   if (key === undefined) return error;
@@ -306,14 +305,14 @@ function located(error: ConfigError, given: readonly GivenProperty[]): ConfigErr
     const advice = isQuoted(written.value) ? 'Leave out the quotes' : remedy(written.key);
     return new ConfigError(`${written.where}: ${message}. ${advice}`, key, reason);
   }
-  // A rule between keys, which says itself what to do.
+  // An error from a rule across keys already contains its remedy.
   const isSecret = definitionOf(written.key)?.type === 'PASSWORD';
   const line = isSecret ? written.key : `${written.key}=${shortened(written.value)}`;
   const what = isQuoted(written.value) ? 'leave out the quotes' : withoutKey(error.message, written.key);
   return new ConfigError(`${written.where}: ${line}: ${what}`, key);
 }
 
-/** The setting that a key has its value from: it may have been written in another unit, or under its other name. */
+/** Finds the setting that supplied a key's value, which may be a synonym or in another unit. */
 function writtenAs(key: string, given: readonly GivenProperty[]): GivenProperty | undefined {
   const names = ID_KEYS.includes(key) ? [key, ...ID_KEYS] : [key, ...brokerSynonyms(key)];
   for (const name of names) {

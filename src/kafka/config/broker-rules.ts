@@ -11,7 +11,9 @@ function require(condition: boolean, key: string, message: string): void {
   if (!condition) throw new ConfigError(message, key);
 }
 
-/** Rules between keys, as KafkaConfig.validateValues has them for ZooKeeper mode. Throws ConfigError. */
+/**
+ * Checks the rules across keys that KafkaConfig.validateValues applies in ZooKeeper mode. Throws ConfigError.
+ */
 export function checkBrokerConfig(
   config: BrokerValues,
   logDirectories: readonly string[],

@@ -1,7 +1,7 @@
 import type { CleanerConfig } from '../log/cleaner/cleaner-config.ts';
 import type { BrokerValues } from './broker-defs/index.ts';
 
-/** What the log cleaner needs to know of the broker's configuration. */
+/** Extracts the log cleaner's settings from the broker configuration. */
 export function cleanerConfig(broker: BrokerValues): CleanerConfig {
   return {
     enabled: broker.logCleanerEnable,

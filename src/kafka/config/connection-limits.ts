@@ -5,7 +5,7 @@ import type { CreationRates } from '../quota/connection-rates.ts';
 import type { BrokerConfig } from './broker-config.ts';
 import { listenerSettings } from './listener-settings.ts';
 
-/** How many connections a broker takes. Rejects with ConfigError. */
+/** The broker's connection count limits. Rejects with ConfigError. */
 export async function connectionLimits(
   config: BrokerConfig,
   net: Pick<Net, 'resolve'>,
@@ -19,7 +19,7 @@ export async function connectionLimits(
   };
 }
 
-/** How fast a broker takes connections. */
+/** The broker's connection creation rate limits. */
 export function creationRates(config: BrokerConfig): CreationRates {
   return {
     ofBroker: config.maxConnectionCreationRate,
@@ -57,7 +57,7 @@ function parseOverrides(text: string): Map<string, number> {
   return overrides;
 }
 
-/** Connections come from addresses, not from names. */
+/** Resolves host names, because connections are counted by address. */
 async function byAddress(
   overrides: ReadonlyMap<string, number>,
   net: Pick<Net, 'resolve'>,

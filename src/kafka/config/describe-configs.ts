@@ -1,4 +1,4 @@
-/** The data of DescribeConfigs, as ConfigHelper of 3.9 puts it together. */
+/** Builds DescribeConfigs entries, following ConfigHelper in 3.9. */
 
 import type { ConfigDef, ConfigDefs, ConfigType } from '../../base/config-keys/config-def.ts';
 import type { DescribeConfigsResponse } from '../../wire/kafka/messages/32-describe-configs.ts';
@@ -40,7 +40,7 @@ const UNKNOWN_TYPE = 0;
 export type ConfigEntry = Draft<typeof DescribeConfigsResponse>['results'][number]['configs'][number];
 type ConfigSynonym = NonNullable<ConfigEntry['synonyms']>[number];
 
-/** What a client asked for. */
+/** The options of a DescribeConfigs request. */
 export interface DescribeOptions {
   /** Null or empty for all keys. */
   readonly keys: readonly string[] | null;
@@ -86,7 +86,7 @@ export function describeGroup(
     const definition = (groupDefs as ConfigDefs)[name];
     const value = values.get(name)?.text ?? null;
     const inherited = synonymsOf(config, definition?.synonyms?.[0]?.name ?? '', false);
-    // A key of our own is told of only where it is set.
+    // A Streamkeeper-specific key is listed only if it is set.
     const synonyms = inherited.filter(
       (one) => Object.hasOwn(brokerDefs, one.name) || one.source !== ConfigSource.default,
     );
@@ -129,7 +129,7 @@ export function describeBroker(config: BrokerConfig, options: DescribeOptions): 
   });
 }
 
-/** The values that AlterConfigs gave to all brokers at once, by name. */
+/** The dynamic cluster-wide defaults, sorted by name. */
 export function describeBrokerDefaults(config: BrokerConfig, options: DescribeOptions): ConfigEntry[] {
   const { dynamicDefault } = config.layers;
   return wanted([...dynamicDefault.keys()], options).map((name) => {
@@ -148,7 +148,7 @@ function wanted(names: readonly string[], { keys }: DescribeOptions): string[] {
   return asked.toSorted();
 }
 
-/** What is not known might be secret. */
+/** Unknown keys are treated as sensitive. */
 function isSensitive(definition: ConfigDef | undefined): boolean {
   return definition === undefined || definition.type === 'PASSWORD';
 }
@@ -177,7 +177,7 @@ function entry(
   };
 }
 
-/** Every place that says something about a broker's key, the one that counts first. */
+/** Lists every source of a broker key's value, in order of precedence. */
 function synonymsOf(config: BrokerConfig, name: string, sensitive: boolean): ConfigSynonym[] {
   const { dynamicBroker, dynamicDefault, static: given } = config.layers;
   const found: ConfigSynonym[] = [];
@@ -194,7 +194,7 @@ function synonymsOf(config: BrokerConfig, name: string, sensitive: boolean): Con
   collect(ConfigSource.dynamicDefaultBroker, (key) => dynamicDefault.get(key));
   collect(ConfigSource.staticBroker, (key) => given.get(key));
   collect(ConfigSource.default, (key) => (allBrokerDefs as ConfigDefs)[key]?.defaultText);
-  // Apache lists from the key itself on: a value of log.retention.hours alone does not show up for retention.ms.
+  // Apache's list starts at the key itself, so log.retention.hours alone does not appear for retention.ms.
   const start = found.findIndex((synonym) => synonym.name === name);
   return start < 0 ? [] : found.slice(start);
 }

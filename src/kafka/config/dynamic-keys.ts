@@ -2,14 +2,14 @@ import { type ConfigDef, type ConfigDefs, long, MAX_LONG } from '../../base/conf
 import { atLeast } from '../../base/config-keys/validators.ts';
 import { allBrokerDefs, brokerDefs } from './broker-defs/index.ts';
 
-/** Broker configurations that exist only while brokers run: the rates of replication throttles. */
+/** Broker configs that can only be set dynamically: the replication throttle rates. */
 export const dynamicOnlyDefs: ConfigDefs = {
   'leader.replication.throttled.rate': long(MAX_LONG, { valid: atLeast(0) }),
   'follower.replication.throttled.rate': long(MAX_LONG, { valid: atLeast(0) }),
   'replica.alter.log.dirs.io.max.bytes.per.second': long(MAX_LONG, { valid: atLeast(0) }),
 };
 
-/** The key of `listener.name.NAME.key`; other keys are their own. */
+/** Strips the prefix from `listener.name.NAME.key`; returns other keys unchanged. */
 export function baseKey(key: string): string {
   return /^listener\.name\.[^.]*\.(.*)$/.exec(key)?.[1] ?? key;
 }
@@ -18,7 +18,7 @@ export function hasListenerPrefix(key: string): boolean {
   return baseKey(key) !== key;
 }
 
-/** Keys of one setting in several units, the one that wins first. */
+/** Keys of one setting in different units, in order of precedence. */
 const synonymGroups: readonly (readonly string[])[] = [
   ['log.roll.ms', 'log.roll.hours'],
   ['log.roll.jitter.ms', 'log.roll.jitter.hours'],
@@ -34,7 +34,7 @@ const mechanismKeys = [
   'connections.max.reauth.ms',
 ];
 
-/** The key without the prefix of a listener, and without that of a mechanism behind it. */
+/** Strips the listener prefix and any mechanism prefix after it. */
 export function definedKey(key: string): string {
   const base = baseKey(key);
   return base === key ? key : (mechanismKeys.find((mechanismKey) => base.endsWith(mechanismKey)) ?? base);
@@ -44,12 +44,12 @@ export function definedKey(key: string): string {
 export function brokerSynonyms(key: string): readonly string[] {
   const group = synonymGroups.find((keys) => keys.includes(key));
   if (group !== undefined) return group;
-  // The scheduler's interval is only the default of the other, not its second name.
+  // The scheduler interval is only this key's default, not a synonym in both directions.
   if (key === 'log.flush.interval.ms') return [key, 'log.flush.scheduler.interval.ms'];
   return hasListenerPrefix(key) ? [key, definedKey(key)] : [key];
 }
 
-/** Whether a broker can be told a new value of this key while it runs. */
+/** Whether the key can be changed while the broker runs. */
 export function isDynamic(key: string): boolean {
   const definition = (allBrokerDefs as ConfigDefs)[key];
   return definition?.update !== undefined;

@@ -1,4 +1,7 @@
-/** Between dynamic settings as brokers go by them and as they stand in ZooKeeper, where passwords are encoded. */
+/**
+ * Converts dynamic settings between their plaintext form and their form in ZooKeeper, where passwords are
+ * encoded.
+ */
 import type { ConfigDef } from '../../base/config-keys/config-def.ts';
 import type { Random } from '../../env/random.ts';
 import { securityDefs } from './broker-defs/security.ts';
@@ -10,12 +13,12 @@ const PASSWORD_KEYS = Object.entries<ConfigDef>(securityDefs).flatMap(([key, { t
   type === 'PASSWORD' && update !== undefined ? [key] : [],
 );
 
-/** With whatever prefix (`DynamicBrokerConfig.isPasswordConfig`, 3.9). */
+/** Matches keys with any prefix (`DynamicBrokerConfig.isPasswordConfig`, 3.9). */
 export function isDynamicPassword(key: string): boolean {
   return PASSWORD_KEYS.some((password) => key.endsWith(password));
 }
 
-/** Passwords that the secret does not open are left out. */
+/** Decodes passwords, omitting those that the secret cannot decode. */
 export function inClear(secret: string | null, stored: Settings): Map<string, string> {
   const clear = new Map<string, string>();
   for (const [key, text] of stored) {
@@ -26,7 +29,7 @@ export function inClear(secret: string | null, stored: Settings): Map<string, st
   return clear;
 }
 
-/** Throws ConfigError. */
+/** Encodes passwords. Throws ConfigError. */
 export function asStored(random: Random, settings: EncoderSettings, clear: Settings): Map<string, string> {
   const stored = (key: string, value: string) =>
     isDynamicPassword(key) ? encodePassword(random, settings, value) : value;

@@ -1,4 +1,4 @@
-/** What a group's own values and the broker's make together (`GroupConfig`, 4.3). */
+/** Combines a group's overrides with the broker's values (`GroupConfig`, 4.3). */
 
 import {
   type CheckedValue,
@@ -16,7 +16,7 @@ import { groupBounds, heartbeatKinds, numberAt } from './group-rules.ts';
 
 type Overrides = ReadonlyMap<string, string>;
 
-/** Every key of a group with these overrides. Throws ConfigError for one that is no value of its key. */
+/** Resolves every group key with these overrides. Throws ConfigError for an invalid value. */
 export function checkedGroupConfig(broker: BrokerConfig, overrides: Overrides): Map<string, CheckedValue> {
   const values = new Map<string, CheckedValue>();
   for (const [name, definition] of Object.entries<ConfigDef>(groupDefs)) {
@@ -61,8 +61,8 @@ export function checkGroupOverrides(broker: BrokerConfig, overrides: Overrides):
 }
 
 /**
- * What holds for a group. Its numbers are kept within this broker's bounds, which may be other than those that they were
- * checked against. Throws ConfigError.
+ * A group's effective settings. Numbers are clamped to this broker's bounds, which may differ from those used
+ * to validate them. Throws ConfigError.
  */
 export function groupSettings(broker: BrokerConfig, overrides: Overrides): GroupSettings {
   const checked = checkedGroupConfig(broker, overrides);

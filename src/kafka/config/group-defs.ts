@@ -2,7 +2,7 @@ import { bool, int, string } from '../../base/config-keys/config-def.ts';
 import { atLeast, oneOf } from '../../base/config-keys/validators.ts';
 import { shareStart } from './broker-defs/share-start.ts';
 
-/** A number whose default is the broker's key of the same name behind `group.`. */
+/** Defines a number that defaults to the broker key `group.<name>`. */
 function inherited(name: string, byDefault: number, min: number, doc: string) {
   return int(byDefault, { valid: atLeast(min), synonyms: [{ name: `group.${name}` }], doc });
 }
@@ -63,7 +63,7 @@ export const groupDefs = {
   ),
 };
 
-/** Keys of 4.3 that would change nothing here. */
+/** Keys of 4.3 that have no effect on this broker. */
 export const groupKeysWithoutEffect: readonly string[] = [
   'consumer.assignment.interval.ms',
   'share.assignment.interval.ms',

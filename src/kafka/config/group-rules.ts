@@ -1,4 +1,4 @@
-/** Rules between the broker's keys of groups. */
+/** Rules across the broker's group keys. */
 
 import type { CheckedValue } from '../../base/config-keys/config-def.ts';
 import { assignorNames } from '../coordinator/group/modern/targets.ts';
@@ -33,17 +33,20 @@ export const groupBounds: readonly GroupBounds[] = [
   bounds('share', 'partition.max.record.locks'),
 ];
 
-/** The kinds of groups whose members live by heartbeats alone. */
+/** The group types whose membership is managed by heartbeats alone. */
 export const heartbeatKinds = ['consumer', 'share'] as const;
 
 const ASSIGNORS = DEFAULT_GROUP_CONFIG.assignors;
 
-/** Whether groups have a configuration: those of the classic protocol have none. */
+/** Whether group configs are supported; classic groups have none. */
 export function hasGroupConfigs({ groupCoordinatorRebalanceProtocols: served }: BrokerValues): boolean {
   return heartbeatKinds.some((kind) => served.includes(kind));
 }
 
-/** What Apache's `GroupCoordinatorConfig` and `ShareGroupConfig` refuse. Brokers of ours have started with it, and go on to. */
+/**
+ * Warns about settings that Apache's `GroupCoordinatorConfig` and `ShareGroupConfig` reject. Earlier releases
+ * started with them, so they are not errors.
+ */
 export function groupWarnings(config: BrokerValues, checked: Checked): string[] {
   const warnings = groupBounds.flatMap((bounded) => outOfBounds(bounded, checked) ?? []);
   if (!config.groupCoordinatorRebalanceProtocols.includes('classic'))
@@ -65,13 +68,13 @@ export function groupWarnings(config: BrokerValues, checked: Checked): string[] 
   return warnings;
 }
 
-/** Those of the named assignors that exist here; all that exist when that leaves none. */
+/** Filters the named assignors to the supported ones, or returns all supported ones if none is left. */
 export function servedAssignors(named: readonly string[]): readonly string[] {
   const known = named.filter(isAssignor);
   return Object.freeze(known.length > 0 ? known : [...ASSIGNORS]);
 }
 
-/** By its short name, or that of Apache's class. */
+/** Accepts the short name or Apache's class name. */
 function isAssignor(name: string): boolean {
   return assignorNames([name]).length > 0;
 }

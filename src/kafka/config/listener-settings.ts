@@ -4,7 +4,10 @@ export function listenerPrefix(listenerName: string): string {
   return `listener.name.${listenerName.toLowerCase()}.`;
 }
 
-/** What is set for one listener alone (`listener.name.NAME.key`), by key; for this broker over all brokers over the file. */
+/**
+ * Returns the `listener.name.NAME.key` settings by key. Per-broker values override cluster-wide ones, which
+ * override the file.
+ */
 export function listenerSettings(layers: ConfigLayers, listenerName: string): Map<string, string> {
   const prefix = listenerPrefix(listenerName);
   const settings = new Map<string, string>();

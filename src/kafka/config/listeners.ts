@@ -5,7 +5,7 @@ export type SecurityProtocol = (typeof securityProtocols)[number];
 
 /** A named address of the broker. */
 export interface Endpoint {
-  /** In capitals, as Kafka normalises it. */
+  /** Upper case, as Kafka normalizes it. */
   readonly listenerName: string;
   readonly securityProtocol: SecurityProtocol;
   /** Empty: every interface when listening, this host's name when advertised. */
@@ -30,11 +30,11 @@ export interface Listeners {
   readonly endpoints: readonly Endpoint[];
   readonly advertised: readonly Endpoint[];
   readonly interBrokerListener: string;
-  /** Where the controller reaches this broker, and the others. */
+  /** The listener that the controller uses to reach brokers. */
   readonly controlPlaneListener: string;
 }
 
-/** Reads all that is said about listeners and checks that it fits together. Throws ConfigError. */
+/** Parses the listener settings and checks their consistency. Throws ConfigError. */
 export function resolveListeners(settings: ListenerSettings): Listeners {
   const protocols = parseProtocolMap(settings.listenerSecurityProtocolMap);
   const endpoints = parseEndpoints('listeners', settings.listeners, protocols);
@@ -154,7 +154,7 @@ function checkDistinctNames(key: string, endpoints: readonly Endpoint[], text: s
   throw new ConfigError(`Each listener must have a different name, listeners: ${text}`, key);
 }
 
-/** But for an IPv4 and an IPv6 address, which may share one. */
+/** An IPv4 and an IPv6 address may share a port. */
 function checkDistinctPorts(endpoints: readonly Endpoint[], text: string): void {
   const key = 'listeners';
   const seen = new Map<number, Endpoint>();

@@ -1,10 +1,10 @@
 import type { BrokerConfig } from './broker-config.ts';
 import { cleanerConfig } from './cleaner-config.ts';
 
-/** Memory for what was appended last, over all partitions: what a follower is behind that keeps up. */
+/** Cache for recently appended bytes over all partitions, sized for followers that keep up. */
 const HOT_TAIL_BYTES = 8 * 1024 * 1024;
 
-/** What the log manager takes from the configuration, once. */
+/** The log manager's settings, read once at startup. */
 export function logOptions(config: BrokerConfig) {
   return {
     logDirs: config.logDirectories,
@@ -21,7 +21,7 @@ export function logOptions(config: BrokerConfig) {
   };
 }
 
-/** Likewise, the socket server. */
+/** The socket server's settings, read once at startup. */
 export function socketOptions(config: BrokerConfig) {
   return {
     requestMaxBytes: config.socketRequestMaxBytes,

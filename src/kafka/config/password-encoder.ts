@@ -1,4 +1,4 @@
-/** Passwords among the dynamic settings of brokers, as they stand in ZooKeeper (`EncryptingPasswordEncoder`, 3.9). */
+/** Encodes the passwords in dynamic broker configs for ZooKeeper (`EncryptingPasswordEncoder`, 3.9). */
 import { type CipherGCMTypes, createCipheriv, createDecipheriv, pbkdf2Sync } from 'node:crypto';
 import { ConfigError } from '../../base/config-keys/config-error.ts';
 import type { Random } from '../../env/random.ts';
@@ -22,7 +22,7 @@ const MODES: ReadonlyMap<string, 'cbc' | 'gcm' | 'ctr' | 'cfb' | 'ofb'> = new Ma
 ]);
 const SALT_BYTES = 256;
 const TAG_BITS = 128;
-/** The broker waits for them. */
+/** Bounded, because key derivation blocks the event loop. */
 const MAX_ITERATIONS = 1_000_000;
 
 interface Recipe {
@@ -63,7 +63,7 @@ export function encodePassword(random: Random, settings: EncoderSettings, passwo
     .join(',');
 }
 
-/** Undefined for what was not encoded, or not with this secret. */
+/** Returns undefined if the text was not encoded with this secret. */
 export function decodePassword(secret: string, encoded: string): string | undefined {
   const fields = new Map(
     encoded.split(/\s*,\s*/).map((field) => field.split(':', 2) as [string, string | undefined]),
@@ -86,7 +86,7 @@ export function decodePassword(secret: string, encoded: string): string | undefi
     const password = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(clear);
     return String(password.length) === text('passwordLength') ? password : undefined;
   } catch {
-    // A wrong secret shows as wrong padding, a wrong tag or bytes that are no text, and damage as any of these.
+    // A wrong secret or corrupt data causes a padding, tag or UTF-8 error.
     return undefined;
   }
 }

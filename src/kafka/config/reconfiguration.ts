@@ -4,7 +4,7 @@ import { needsListenerPrefix } from './dynamic-keys.ts';
 import { listenerSettings } from './listener-settings.ts';
 import { rejectUnsupportedSecuritySettings } from './unsupported-security-settings.ts';
 
-/** Sizes of pools of threads; they may not be changed to less than half or more than double at once. */
+/** Thread pool sizes. One change may at most halve or double them. */
 const THREAD_KEYS = [
   'num.io.threads',
   'num.network.threads',
@@ -13,11 +13,11 @@ const THREAD_KEYS = [
   'background.threads',
   'log.cleaner.threads',
 ];
-/** Settings of a listener that may be changed while it is there, besides key and trust stores. */
+/** Settings that may change on an existing listener, besides key and trust stores. */
 const LISTENER_KEYS = ['max.connections', 'max.connection.creation.rate', 'num.network.threads'];
 
 /**
- * Checks whether a broker that runs may go from one configuration to another (the `validateReconfiguration` of Apache's
+ * Checks that a running broker may switch between two configurations (`validateReconfiguration` in Apache's
  * `DynamicBrokerConfig`, 3.9). Throws ConfigError.
  */
 export function checkReconfiguration(before: BrokerConfig, after: BrokerConfig): void {
@@ -75,13 +75,13 @@ function checkListeners(before: BrokerConfig, after: BrokerConfig): void {
   }
 }
 
-/** Apache looks at the settings of listeners that stay only where the listeners are changed too. */
+/** Apache checks the settings of existing listeners only if one of these keys changes. */
 function areListenersChanged(before: BrokerConfig, after: BrokerConfig): boolean {
   const keys = ['listeners', 'advertised.listeners', 'listener.security.protocol.map', ...LISTENER_KEYS];
   return keys.some((key) => before.checked.get(key)?.text !== after.checked.get(key)?.text);
 }
 
-/** Limits that hold for each listener, whether they are set for it or for all. */
+/** Validates a listener's effective connection limits. */
 function checkListenerValues(config: BrokerConfig, settings: ReadonlyMap<string, string>): void {
   for (const key of ['max.connections', 'max.connection.creation.rate']) {
     const value = Number(settings.get(key) ?? numberOf(config, key));

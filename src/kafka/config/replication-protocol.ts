@@ -3,7 +3,7 @@ import { isProtocolAtLeast } from './broker-defs/protocol-version.ts';
 
 type Steps = readonly (readonly [version: number, since: string])[];
 
-/** Newest first; the last holds for everything before. */
+/** Newest first; older protocols use version 0. */
 const FETCH: Steps = [
   [17, '3.9-IV0'],
   [16, '3.7-IV4'],
@@ -43,7 +43,10 @@ function versionIn(steps: Steps, protocol: string): number {
   return steps.find(([, since]) => isProtocolAtLeast(protocol, since))?.[0] ?? 0;
 }
 
-/** What followers speak with an `inter.broker.protocol.version`, as Apache's MetadataVersion has it. */
+/**
+ * The request versions that followers use for an `inter.broker.protocol.version`, as in Apache's
+ * MetadataVersion.
+ */
 export function replicationProtocol(protocol: string): ReplicationProtocol {
   return {
     fetchVersion: versionIn(FETCH, protocol),

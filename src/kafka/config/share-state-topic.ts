@@ -7,15 +7,16 @@ export function servesShareGroups(config: BrokerConfig): boolean {
   return config.groupCoordinatorRebalanceProtocols.includes('share');
 }
 
-/** With how many partitions `__share_group_state` is made: unless that is set, as `__consumer_offsets`. */
+/** The partition count for creating `__share_group_state`; defaults to that of `__consumer_offsets`. */
 export function shareStatePartitions(config: BrokerConfig): number {
   const isSet = config.layers.static.has('share.coordinator.state.topic.num.partitions');
   return isSet ? config.shareCoordinatorStateTopicNumPartitions : config.offsetsTopicNumPartitions;
 }
 
 /**
- * How `__share_group_state` is made. Unless they are set it has as many replicas as `__consumer_offsets`: with Apache's three
- * (ShareCoordinatorConfig, 4.3), a lone broker would need two more settings for its first share group.
+ * Settings for creating `__share_group_state`. The replication factor defaults to that of
+ * `__consumer_offsets`: with Apache's default of three (ShareCoordinatorConfig, 4.3), a single broker would
+ * need two more settings to use share groups.
  */
 export function shareStateTopic(config: BrokerConfig, image: ClusterImage): InternalTopicSettings {
   const offsetsReplicas =
@@ -29,7 +30,7 @@ export function shareStateTopic(config: BrokerConfig, image: ClusterImage): Inte
       ['cleanup.policy', 'delete'],
       ['compression.type', 'producer'],
       ['min.insync.replicas', String(Math.min(config.shareCoordinatorStateTopicMinIsr, replicationFactor))],
-      // Its coordinators say what may go, whatever the broker's defaults are.
+      // Only the share coordinators delete records, whatever the broker's retention defaults are.
       ['retention.bytes', '-1'],
       ['retention.ms', '-1'],
       ['segment.bytes', String(config.shareCoordinatorStateTopicSegmentBytes)],

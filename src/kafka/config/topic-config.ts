@@ -15,16 +15,16 @@ import { topicDefs } from './topic-defs.ts';
 /** The configuration of one topic, every key of Kafka under its name in camel case. */
 export type TopicConfig = ConfigValues<typeof topicDefs>;
 
-/** What the configuration of a broker has for its topics. */
+/** The part of the broker configuration that topics depend on. */
 interface BrokerOfTopics {
-  /** Values that topics have where nothing else is set for them. */
+  /** Values for keys that a topic does not override. */
   readonly topicDefaults: ReadonlyMap<string, CheckedValue>;
   readonly interBrokerProtocolVersion: string;
 }
 
 const defs: ConfigDefs = topicDefs;
 
-/** What topics get from the broker's own values; keys without a broker's counterpart have Kafka's default. */
+/** Derives topic defaults from the broker's values. Keys without a broker counterpart get Kafka's default. */
 export function topicDefaults(broker: ReadonlyMap<string, CheckedValue>): Map<string, CheckedValue> {
   const defaults = new Map<string, CheckedValue>();
   for (const [name, definition] of Object.entries(defs)) {
@@ -47,7 +47,7 @@ function fromBroker(
     const given = broker.get(synonym.name);
     if (given === undefined || given.value === null) continue;
     const checked = inMilliseconds(given, synonym.unitMs);
-    // Any negative retention means none, whatever its unit.
+    // Any negative retention means unlimited, whatever its unit.
     if (name === 'retention.ms' && Number(checked.value) < 0) return { value: -1, text: '-1' };
     return checked;
   }
@@ -60,7 +60,7 @@ function inMilliseconds(given: CheckedValue, unitMs: number | undefined): Checke
   return { value, text: String(value) };
 }
 
-/** The old limit counts as long as the new ones are at their default (KIP-937). */
+/** The old limit applies while the new ones are at their default (KIP-937). */
 function adjustTimestampLimits(values: Map<string, CheckedValue>): void {
   const difference = values.get('message.timestamp.difference.max.ms');
   for (const name of ['message.timestamp.before.max.ms', 'message.timestamp.after.max.ms']) {
@@ -82,8 +82,8 @@ export function checkedTopicConfig(
 }
 
 /**
- * The configuration of a topic with these overrides; unknown overrides are passed over. Throws ConfigError for
- * an override that is invalid, which only happens when it was written past the brokers.
+ * Resolves a topic's configuration, ignoring unknown overrides. Throws ConfigError for an invalid override,
+ * possible only if written to ZooKeeper directly.
  */
 export function topicConfig(broker: BrokerOfTopics, overrides: ReadonlyMap<string, string>): TopicConfig {
   const values = checkedTopicConfig(broker, overrides);
@@ -95,7 +95,7 @@ export function topicConfig(broker: BrokerOfTopics, overrides: ReadonlyMap<strin
   return configValues(topicDefs, values);
 }
 
-/** What a log needs to know of its topic's configuration. */
+/** Extracts a log's settings from its topic's configuration. */
 export function logConfig(topic: TopicConfig): LogConfig {
   return {
     segmentBytes: topic.segmentBytes,

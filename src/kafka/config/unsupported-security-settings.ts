@@ -4,7 +4,7 @@ import type { BrokerConfig } from './broker-config.ts';
 import { securityDefs } from './broker-defs/security.ts';
 import { listenerPrefix, listenerSettings } from './listener-settings.ts';
 
-/** Whether it is to keep anybody out. */
+/** Whether the broker has a secured listener or an authorizer. */
 export function isSecured({ resolvedListeners, authorizerClassName }: BrokerConfig): boolean {
   const hasSecureListener = resolvedListeners.endpoints.some(
     ({ securityProtocol }) => securityProtocol !== 'PLAINTEXT',
@@ -13,12 +13,12 @@ export function isSecured({ resolvedListeners, authorizerClassName }: BrokerConf
 }
 
 /**
- * Refuses settings that keep somebody out and cannot here. To ignore them would leave a door open that the
- * operator believes shut.
+ * Rejects unsupported settings that restrict access. Ignoring them would allow access that the operator
+ * believes is blocked.
  */
 export function rejectUnsupportedSecuritySettings(config: BrokerConfig): void {
   for (const { listenerName, securityProtocol } of config.resolvedListeners.endpoints) {
-    // Who a client of PLAINTEXT is matters to an authorizer alone.
+    // The principal of a PLAINTEXT client matters only to an authorizer.
     if (securityProtocol !== 'PLAINTEXT' || config.authorizerClassName !== '')
       refuseForeignClasses(config, listenerName);
   }
@@ -38,8 +38,8 @@ export function rejectUnsupportedSecuritySettings(config: BrokerConfig): void {
 }
 
 /**
- * Refuses to go without a dynamic setting that says who may come in. Apache's `DynamicBrokerConfig` (3.9) logs that it cannot
- * decode it and goes by the file, whose users and authorities it may have been set to shut out.
+ * Rejects a dynamic authentication setting that cannot be decoded. Apache's `DynamicBrokerConfig` (3.9) logs
+ * the failure and falls back to the file, whose users and CAs the setting may have revoked.
  */
 export function rejectUndecodableSecuritySettings(
   config: BrokerConfig,

@@ -10,31 +10,34 @@ import {
 
 type Settings = ReadonlyMap<string, string>;
 
-/** What a znode below `/config/brokers` says, or why nobody can tell. */
+/** The contents of a znode under `/config/brokers`, or its parse error. */
 export type StoredSettings = Settings | MalformedError;
 
-/** In place of settings that nobody has been able to read: what they were to keep is not removed by a default. */
+/**
+ * Fallback for settings that have never been readable. It disables retention, so that a default deletes no
+ * records.
+ */
 const KEEP_RECORDS: Settings = new Map([
   ['log.retention.ms', '-1'],
   ['log.retention.bytes', '-1'],
 ]);
 const ZNODE_REMEDY = "write the znode anew with zookeeper-shell, or delete it to go by the broker's file";
 
-/** Does what a change of the broker's configuration asks for. */
+/** Applies a change of the broker's configuration. */
 export type ConfigChangeListener = (config: BrokerConfig, before: BrokerConfig) => void | Promise<void>;
 
 /**
- * The broker's configuration as it is now, and who has to know when it changes (`DynamicBrokerConfig`, 3.9). What is
- * damaged, contradicts itself, or asks for what a broker cannot do, is logged, and what was before holds. A secured broker
- * does not start with it: before there is only its file, with the passwords and authorities that may have been replaced
- * since. Apache's `ConfigEntityZNode` (3.9) takes what is no JSON, or has no object `config`, for no settings.
+ * Holds the broker's current configuration and notifies listeners of changes (`DynamicBrokerConfig`, 3.9).
+ * Corrupt, conflicting or unsupported settings are logged, and the previous ones stay in effect. A secured
+ * broker refuses to start with them, because its file may have passwords and CAs that were since replaced.
+ * Apache's `ConfigEntityZNode` (3.9) treats invalid JSON, or a missing `config` object, as empty.
  */
 export class DynamicConfig {
   private readonly log: Log;
   private readonly reactions: ConfigChangeListener[] = [];
   private config: BrokerConfig;
   private isStarting = true;
-  /** What has been taken over last. */
+  /** The settings that were last applied. */
   private taken = { forAll: KEEP_RECORDS, forThis: KEEP_RECORDS };
 
   constructor(config: BrokerConfig, log: Log) {
@@ -46,12 +49,15 @@ export class DynamicConfig {
     return this.config;
   }
 
-  /** Reactions run in the order in which they were added, one after the other. */
+  /** Adds a listener. Listeners run sequentially, in the order added. */
   react(reaction: ConfigChangeListener): void {
     this.reactions.push(reaction);
   }
 
-  /** Takes over what stands in ZooKeeper for all brokers, and for this one. The first call may reject with a ConfigError. */
+  /**
+   * Applies the cluster-wide and per-broker settings from ZooKeeper. The first call may reject with a
+   * ConfigError.
+   */
   async apply(storedForAll: StoredSettings, storedForThis: StoredSettings): Promise<void> {
     const { config: before, isStarting } = this;
     const forThis = this.readable(storedForThis, this.taken.forThis);
@@ -68,7 +74,7 @@ export class DynamicConfig {
       this.taken = { forAll, forThis };
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
-      // To start without would also drop what else keeps somebody out, such as a dynamic ssl.client.auth.
+      // Starting without these settings could drop access restrictions, such as a dynamic ssl.client.auth.
       if (isStarting && (isSecurityError || isSecured(before))) {
         const remedy = isSecurityError ? '' : `; correct the file, or ${ZNODE_REMEDY}`;
         throw new ConfigError(`in ZooKeeper below /config/brokers: ${error.message}${remedy}`, error.key);
@@ -83,7 +89,7 @@ export class DynamicConfig {
     for (const reaction of this.reactions) await reaction(this.config, before);
   }
 
-  /** What stands there, or in place of a damaged znode `otherwise`. */
+  /** Returns the stored settings, or `otherwise` if the znode is corrupt. */
   private readable(stored: StoredSettings, otherwise: Settings): Settings {
     if (!(stored instanceof MalformedError)) return stored;
     const reason = stored.message;

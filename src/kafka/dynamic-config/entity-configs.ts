@@ -2,17 +2,17 @@ export const followedEntityTypes = ['users', 'clients', 'ips'] as const;
 export type FollowedEntityType = (typeof followedEntityTypes)[number];
 
 /**
- * `entity` is the sanitized path below the type: `alice`, `<default>`, `alice/clients/app%201`. `config` is all that stands
- * there now; empty when the entity is gone or cannot be read.
+ * `entity` is the sanitized path below the type: `alice`, `<default>`, `alice/clients/app%201`. `config` is
+ * its complete configuration; empty if it is deleted or unreadable.
  */
 export type EntityFollower = (entity: string, config: ReadonlyMap<string, string>) => void;
 
-/** What stands in ZooKeeper for users, clients and addresses, for all who go by it: quotas, and credentials of SCRAM. */
+/** Caches the ZooKeeper configs of users, clients and IP addresses, for quotas and SCRAM credentials. */
 export class EntityConfigs {
   private readonly configs = byType(() => new Map<string, ReadonlyMap<string, string>>());
   private readonly followers = byType((): EntityFollower[] => []);
 
-  /** Tells of every entity that there is within the call, and of every change from then on. */
+  /** Calls `follower` synchronously for every existing entity, and then for every change. */
   follow(type: FollowedEntityType, follower: EntityFollower): void {
     this.followers[type].push(follower);
     for (const [entity, config] of this.configs[type]) follower(entity, config);

@@ -17,21 +17,21 @@ import type { GroupConfigs } from './group-configs.ts';
 
 export interface ConfigListener {
   topicChanged(topic: string, overrides: ReadonlyMap<string, string>): void;
-  /** Nobody can make sense of what stands there for a topic. */
+  /** Called when a topic's config znode cannot be parsed. */
   topicUnreadable(topic: string, reason: string): void;
   /** Settings of all brokers (`<default>`) or of this one have changed. */
   brokerChanged(dynamicDefault: StoredSettings, dynamicBroker: StoredSettings): Promise<void>;
-  /** Of users, clients and addresses. */
+  /** Receives the configs of users, clients and IP addresses. */
   readonly entities: EntityConfigs;
-  /** Undefined where groups have no configuration. */
+  /** Undefined if group configs are not supported. */
   readonly groups: GroupConfigs | undefined;
 }
 
 const BROKER_DEFAULT = '<default>';
-/** Stands for the settings of all brokers and those of this one. */
+/** One key for both the cluster-wide and the per-broker settings. */
 const BROKER: ConfigChange = { type: 'brokers', entity: BROKER_DEFAULT };
 
-/** Dynamic configuration in ZooKeeper, for a `ChangeFollower` to keep the broker up with. */
+/** Describes the dynamic configuration in ZooKeeper for a `ChangeFollower` to watch. */
 export class FollowedConfigs implements Followed<ConfigChange> {
   readonly what = 'configuration';
   readonly queues = [configChangesPath];
@@ -50,7 +50,7 @@ export class FollowedConfigs implements Followed<ConfigChange> {
 
   about(_queue: string, path: string, data: Buffer | null): ConfigChange {
     const change = decodeConfigChange(path, data);
-    // The two are read together, and must not be so twice at a time.
+    // Both znodes are read together, so use one key to prevent concurrent reads.
     const isOwn = change.type === 'brokers' && change.entity === String(this.brokerId);
     return isOwn ? BROKER : change;
   }
@@ -73,7 +73,7 @@ export class FollowedConfigs implements Followed<ConfigChange> {
     else if (entity === BROKER_DEFAULT) await this.loadBroker();
   }
 
-  /** Reads the overrides of one topic, for a replica that is about to be made. */
+  /** Loads a topic's overrides, for example before one of its replicas is created. */
   async loadTopic(topic: string): Promise<void> {
     try {
       this.listener.topicChanged(topic, await this.configs.get('topics', topic));
@@ -104,7 +104,7 @@ export class FollowedConfigs implements Followed<ConfigChange> {
 
   private async loadEntity(type: FollowedEntityType, entity: string): Promise<void> {
     const config = await this.configs.get(type, entity).catch((error: unknown) => {
-      // Also where it is closed to this broker: the password from before must not go on holding.
+      // Also clear the config on NOAUTH: an old password must not stay valid.
       if (!(error instanceof MalformedError) && !isZooKeeperError(error, 'NOAUTH')) throw error;
       const text = 'the configuration of an entity cannot be read: it has none until it is written anew';
       this.log.error(text, { type, entity, reason: error.message });

@@ -4,7 +4,7 @@ import type { BrokerConfig } from '../config/broker-config.ts';
 import { groupSettings } from '../config/group-config.ts';
 import type { GroupSettings } from '../metadata/group-settings.ts';
 
-/** The configuration of groups, as this broker knows it now. The broker's keys behind it do not change while it runs. */
+/** Caches group configs. The broker keys that provide their defaults are static. */
 export class GroupConfigs {
   private readonly broker: BrokerConfig;
   private readonly log: Log;
@@ -17,7 +17,7 @@ export class GroupConfigs {
     this.defaults = groupSettings(broker, new Map());
   }
 
-  /** Asked at every heartbeat and fetch. */
+  /** Called on every heartbeat and fetch. */
   settingsOf(groupId: string): GroupSettings {
     return this.own.get(groupId) ?? this.defaults;
   }
@@ -38,7 +38,7 @@ export class GroupConfigs {
     }
   }
 
-  /** What stands there for a group was written past the brokers, and makes no sense. */
+  /** Logs an invalid group config, which was written to ZooKeeper directly. */
   setUnusable(groupId: string, reason: string): void {
     this.log.error('the configuration of a group cannot be used: what was before holds until it is mended', {
       groupId,

@@ -3,13 +3,13 @@ import { ReplicationQuota, type ThrottledPartitions } from '../quota/replication
 
 const NONE: ReadonlySet<number> = new Set();
 
-/** The throttles of this broker's replication, kept as dynamic configuration says. */
+/** This broker's replication throttles, kept in sync with the dynamic configuration. */
 export class ReplicationThrottles {
-  /** What followers elsewhere get from this broker. */
+  /** Throttles data sent to followers. */
   readonly leader: ReplicationQuota;
-  /** What this broker fetches. */
+  /** Throttles data fetched from leaders. */
   readonly follower: ReplicationQuota;
-  /** What is moved between log directories. */
+  /** Throttles moves between log directories. */
   readonly alterLogDirs: ReplicationQuota;
 
   constructor(config: BrokerConfig) {
@@ -25,7 +25,7 @@ export class ReplicationThrottles {
     });
   }
 
-  /** Takes over the rates that the broker has now. */
+  /** Applies the configured rates. */
   setRates({ layers }: BrokerConfig): void {
     const rate = (key: string): number => {
       const given = layers.dynamicBroker.get(key) ?? layers.dynamicDefault.get(key);
@@ -36,7 +36,7 @@ export class ReplicationThrottles {
     this.alterLogDirs.setRate(rate('replica.alter.log.dirs.io.max.bytes.per.second'));
   }
 
-  /** Takes over which replicas of a topic are throttled, from the topic's overrides. */
+  /** Applies a topic's lists of throttled replicas. */
   setTopic(topic: string, overrides: ReadonlyMap<string, string>, brokerId: number): void {
     const partitions = (key: string) => throttledPartitions(overrides.get(key) ?? '', brokerId);
     this.leader.setThrottled(topic, partitions('leader.replication.throttled.replicas'));
@@ -44,7 +44,10 @@ export class ReplicationThrottles {
   }
 }
 
-/** Reads `partition:broker` pairs, or `*` for all. What is neither, which was checked before, throttles nothing. */
+/**
+ * Parses `partition:broker` pairs, or `*` for all. Anything else, which validation rejects earlier, is
+ * ignored.
+ */
 function throttledPartitions(text: string, brokerId: number): ThrottledPartitions {
   const trimmed = text.trim();
   if (trimmed === '*') return 'all';

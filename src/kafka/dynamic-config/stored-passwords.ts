@@ -5,8 +5,9 @@ import { asStored, inClear, isDynamicPassword } from '../config/dynamic-password
 import type { ConfigStore } from '../zk/config-store.ts';
 
 /**
- * At a start, encodes with `password.encoder.secret` what `password.encoder.old.secret` opens of a broker's dynamic settings
- * (`DynamicBrokerConfig.maybeReEncodePasswords`, 3.9). Rejects with a ConfigError where there is no new secret.
+ * At startup, re-encodes a broker's dynamic passwords from `password.encoder.old.secret` to
+ * `password.encoder.secret` (`DynamicBrokerConfig.maybeReEncodePasswords`, 3.9). Rejects with a ConfigError
+ * if the new secret is not set.
  */
 export async function renewStoredPasswords(
   env: Env,
@@ -18,7 +19,7 @@ export async function renewStoredPasswords(
   const change = { type: 'brokers', entity: String(brokerId) } as const;
   const stored = await configs.get(change.type, change.entity).catch((error: unknown) => {
     if (!(error instanceof MalformedError)) throw error;
-    // The broker says so when it reads its configuration.
+    // The broker reports the corrupt znode when it loads its configuration.
     return new Map<string, string>();
   });
   const opened = new Map(

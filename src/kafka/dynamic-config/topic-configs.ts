@@ -11,7 +11,10 @@ interface Resolved {
 }
 
 const NO_OVERRIDES: ReadonlyMap<string, string> = new Map();
-/** In place of overrides that cannot be used: what they were to keep is not removed by a default. */
+/**
+ * Fallback for unusable overrides. It disables retention and compaction, so that a default deletes no
+ * records.
+ */
 const KEEP_RECORDS: ReadonlyMap<string, string> = new Map([
   ['cleanup.policy', 'delete'],
   ['retention.ms', '-1'],
@@ -54,9 +57,9 @@ export class TopicConfigs {
   }
 
   /**
-   * What stands there for a topic cannot be used. What was before holds; at the start, the defaults, but without
-   * retention. Apache's `ZkData.ConfigEntityZNode` (3.9) takes what it cannot read for no overrides, and deletes the
-   * records of a topic that was to keep them.
+   * Handles an unusable topic config: keeps the previous one or, at startup, uses the defaults without
+   * retention. Apache's `ZkData.ConfigEntityZNode` (3.9) treats it as empty, and so deletes records that the
+   * topic was meant to keep.
    */
   setUnusable(topic: string, reason: string): void {
     this.log.error(
@@ -100,18 +103,20 @@ function resolve(config: TopicConfig): Resolved {
   };
 }
 
-/** The largest number of a configuration stands for all beyond it; timestamps may get there (nanoseconds, say). */
+/**
+ * The maximum config value means unlimited, because timestamps can exceed it (in nanoseconds, for example).
+ */
 function limitOf(ms: number): number {
   return ms === Number.MAX_SAFE_INTEGER ? Number.POSITIVE_INFINITY : ms;
 }
 
-/** LZ4 has one level here: the library that packs it knows no other. */
+/** The LZ4 library supports only one level. */
 function levelOf(config: TopicConfig): number | undefined {
   if (config.compressionType === 'gzip') return config.compressionGzipLevel;
   return config.compressionType === 'zstd' ? config.compressionZstdLevel : undefined;
 }
 
-/** `uncompressed` is the name of no codec for topics. */
+/** Maps the topic setting `uncompressed` to the codec `none`. */
 function codecOf(name: string): TopicSettings['compressionType'] {
   switch (name) {
     case 'gzip':

@@ -12,7 +12,7 @@ import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import { isRefused } from '../replica/partition/partition.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
 
-/** From controllers of before broker epochs (KIP-380). */
+/** Sent by controllers that predate broker epochs (KIP-380). */
 const NO_BROKER_EPOCH = -1;
 
 export interface BrokerCommandsDependencies {
@@ -24,20 +24,19 @@ export interface BrokerCommandsDependencies {
     'lookup' | 'accepts' | 'applyLeaderAndIsr' | 'applyStopReplica' | 'abandon'
   >;
   /**
-   * Resolves when this process has registered. What comes before may be meant for an earlier life, whose registration
-   * stands until its session ends: it waits, and is judged then.
+   * Resolves when this process has registered. Earlier commands may be meant for a previous process, whose
+   * registration lasts until its session expires, so they wait and are checked then.
    */
   readonly registered: Promise<void>;
-  /** Epoch of the registration that stands. */
+  /** Returns the current broker epoch. */
   readonly brokerEpoch: () => number;
-  /** Reads what there is to know of a topic of which a replica comes to this broker. */
+  /** Loads a topic's configuration before this broker creates a replica of it. */
   readonly loadTopic: (topic: string) => Promise<void>;
 }
 
 /**
- * What this broker does when a controller tells it to, by its own process or over the network. Commands are carried
- * out one after the other, whoever sent them. One that was meant for an earlier registration, or comes from a
- * controller that has been replaced, is refused.
+ * Applies controller commands, whether local or from the network, one at a time. Rejects commands with a
+ * stale broker epoch or controller epoch.
  */
 export class BrokerCommands implements CommandTarget {
   private readonly parts: BrokerCommandsDependencies;
@@ -51,7 +50,7 @@ export class BrokerCommands implements CommandTarget {
   leaderAndIsr(command: LeaderAndIsrCommand): Promise<CommandResult> {
     return this.enqueue(command, async () => {
       const { replicas, loadTopic } = this.parts;
-      // A replica's log is made with its topic's own configuration, which nobody has told us of yet.
+      // A new replica's log needs its topic's configuration, for which there has been no notification yet.
       const missing = command.partitions.filter((partition) => isRefused(replicas.lookup(partition)));
       await Promise.all([...new Set(missing.map(({ topic }) => topic))].map(loadTopic));
       this.logCommand('LeaderAndIsr', command, command.partitions);
@@ -78,9 +77,8 @@ export class BrokerCommands implements CommandTarget {
   }
 
   /**
-   * Partitions have been moved away while the controller that was to say so did not reach this broker, and is none any more.
-   * The next one speaks to those that have the replicas: Apache's broker goes on serving whoever asks it, until it is started
-   * again.
+   * Drops replicas that were reassigned while the previous controller could not reach this broker. The new
+   * controller contacts only the current replicas, so Apache's broker keeps serving them until it restarts.
    */
   private abandonReplaced({ change }: UpdateMetadataCommand): void {
     const { replicas, brokerId, log } = this.parts;
@@ -111,7 +109,7 @@ export class BrokerCommands implements CommandTarget {
   ): Promise<CommandResult> {
     const result = this.tail.then(() => {
       const current = this.parts.brokerEpoch();
-      // A larger one comes before this broker has heard that it has registered anew.
+      // A larger epoch can arrive before this broker has seen the result of its new registration.
       if (brokerEpoch !== NO_BROKER_EPOCH && brokerEpoch < current) {
         const from = { controllerId, controllerEpoch, brokerEpoch, current };
         this.parts.log.info('refused a command for an earlier registration of this broker', from);

@@ -13,7 +13,7 @@ export interface BrokerAddress {
   readonly port: number;
 }
 
-/** How long a connection may take: first `firstMs`, then double with each failure, up to `maxMs`. */
+/** The connect timeout starts at `firstMs` and doubles with each failure, up to `maxMs`. */
 export interface ConnectTimeouts {
   readonly firstMs: number;
   readonly maxMs: number;
@@ -27,16 +27,16 @@ export function connectTimeouts(config: BrokerConfig): ConnectTimeouts {
   };
 }
 
-/** Makes a connection to another broker, with the TLS and the login that its listener asks for. */
+/** Connects to another broker, with the TLS and SASL that its listener requires. */
 export type Dial = (options: BrokerConnectionOptions) => Promise<BrokerConnection>;
 
 export interface BrokerLinkOptions {
   readonly dial: Dial;
-  /** What this broker calls itself. */
+  /** The client id that this broker sends. */
   readonly clientId: string;
   readonly connectTimeouts: ConnectTimeouts;
   readonly requestTimeoutMs: number;
-  /** Where the other broker is now; undefined when that is not known. */
+  /** The other broker's current address; undefined if unknown. */
   readonly address: () => BrokerAddress | undefined;
 }
 
@@ -45,33 +45,33 @@ class NoAddressError extends Error {
   override name = 'NoAddressError';
 }
 
-/** The link was given up while it was being made. */
+/** The link was closed before it connected. */
 class LinkClosedError extends Error {
   override name = 'LinkClosedError';
 }
 
 /**
- * Requests to another broker over one connection, which is opened when it is needed and missing. They are numbered across
- * connections, so that the other broker can tell what comes late over an old one.
+ * Sends requests to another broker over one lazily opened connection. Correlation ids continue across
+ * connections, so that the receiver can detect late requests from an old one.
  */
 export class BrokerLink {
   private readonly options: BrokerLinkOptions;
   private connection: BrokerConnection | undefined;
-  /** For all who ask while it is being made. */
+  /** Shared by all callers while the connection is being established. */
   private connecting: Promise<BrokerConnection> | undefined;
-  /** By connection: behind the next one may be a broker of another make or release. */
+  /** Cached per connection: after a reconnect, the peer may be another implementation or release. */
   private readonly versions = new WeakMap<BrokerConnection, Promise<BrokerApiVersions>>();
-  /** Connections that failed, since the last that came about. */
+  /** Failed connection attempts since the last success. */
   private failures = 0;
   private closed = false;
-  /** Ends the wait for connections that are being made. */
+  /** Callbacks that abort the wait for pending connections. */
   private readonly waits = new Set<() => void>();
 
   constructor(options: BrokerLinkOptions) {
     this.options = options;
   }
 
-  /** Rejects with what went wrong on the way; the next request connects anew. */
+  /** Rejects on a network error; the next request reconnects. */
   async request<Q extends Message, R extends Message>(
     messages: { readonly request: Q; readonly response: R },
     version: number,
@@ -81,7 +81,7 @@ export class BrokerLink {
     return connection.request(messages, version, body);
   }
 
-  /** Whether the other broker knows a request in this version. Rejects as {@link request} does. */
+  /** Whether the other broker supports this request version. Rejects as {@link request} does. */
   async serves(request: Message, version: number): Promise<boolean> {
     const connection = await this.connected();
     const versions = this.versions.get(connection) ?? connection.apiVersions();
@@ -89,7 +89,7 @@ export class BrokerLink {
     return (await versions).serves(request, version);
   }
 
-  /** For good; what is under way rejects. */
+  /** Closes permanently; in-flight requests reject. */
   close(): void {
     this.closed = true;
     this.connection?.close();

@@ -10,7 +10,7 @@ export interface BrokerLinksOptions {
   readonly requestTimeoutMs: number;
 }
 
-/** A link to each other broker that one was needed to. */
+/** Lazily created links to other brokers, by broker id. */
 export class BrokerLinks {
   private readonly options: BrokerLinksOptions;
   private readonly links = new Map<number, BrokerLink>();

@@ -27,7 +27,7 @@ import type { Broker } from '../metadata/model.ts';
 import { addressOn, BrokerLink, type ConnectTimeouts, type Dial } from './broker-link.ts';
 import type { InterBrokerVersions } from './inter-broker-versions.ts';
 
-/** The way from the controller to the broker in its own process: no network, and no failure on the way. */
+/** Delivers controller commands to the broker in the same process, without network failures. */
 export function localCommandPath(env: Env, target: CommandTarget): CommandPath {
   return {
     async deliver(command) {
@@ -38,7 +38,7 @@ export function localCommandPath(env: Env, target: CommandTarget): CommandPath {
         return { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, partitions: [] };
       }
     },
-    // What the broker has begun it finishes.
+    // A command in progress runs to completion.
     close() {},
   };
 }
@@ -50,14 +50,14 @@ export interface NetworkCommandPathOptions {
   /** Listener of the other broker that is connected to (`control.plane.listener.name` or the inter-broker one). */
   readonly listenerName: string;
   readonly dial: Dial;
-  /** Listener by which replicas reach their leaders. */
+  /** The listener that followers use to reach their leaders. */
   readonly interBrokerListener: string;
   readonly versions: () => InterBrokerVersions;
   readonly connectTimeouts: ConnectTimeouts;
   readonly requestTimeoutMs: number;
 }
 
-/** The way from the controller to another broker: LeaderAndIsr, UpdateMetadata and StopReplica over the network. */
+/** Delivers LeaderAndIsr, UpdateMetadata and StopReplica from the controller to a remote broker. */
 export class NetworkCommandPath implements CommandPath {
   private readonly options: NetworkCommandPathOptions;
   private readonly link: BrokerLink;

@@ -20,13 +20,13 @@ import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import { BrokerLink, type ConnectTimeouts, controllerAddress, type Dial } from './broker-link.ts';
 import type { InterBrokerVersions } from './inter-broker-versions.ts';
 
-/** Until the controller is looked for again (`BrokerToControllerRequestThread`, 3.9, which polls). */
+/** Backoff before looking up the controller again (`BrokerToControllerRequestThread`, 3.9, also polls). */
 const RETRY_MS = 50;
 
 export interface ControllerClientOptions {
   readonly brokerId: number;
   readonly metadata: MetadataCache;
-  /** The controller of this process, which is asked when it is the active one. */
+  /** The controller of this process, called directly when it is active. */
   readonly controller: Pick<Controller, 'alterPartition' | 'controlledShutdown'>;
   readonly interBrokerListener: string;
   readonly versions: () => InterBrokerVersions;
@@ -35,14 +35,14 @@ export interface ControllerClientOptions {
   readonly requestTimeoutMs: number;
 }
 
-/** The broker stops while a request waits for a controller. */
+/** The broker shut down while a request was waiting for the controller. */
 export class ControllerClientClosedError extends Error {
   override name = 'ControllerClientClosedError';
 }
 
 /**
- * This broker's way to the controller, whichever broker that is: the image says. The controller of the own process
- * is called directly.
+ * Sends requests to the active controller named in the metadata. A controller in this process is called
+ * directly.
  */
 export class ControllerClient {
   private readonly env: Env;
@@ -65,9 +65,9 @@ export class ControllerClient {
   }
 
   /**
-   * Asks for other ISRs until a controller has answered: a lost connection or a controller that is none any more
-   * leads to another try, which the controller recognises when the first one was carried out. One request at a time.
-   * Rejects with ControllerClientClosedError.
+   * Sends AlterPartition, retrying after a lost connection or NOT_CONTROLLER. The controller recognizes a
+   * retry of a change that it already applied. Allows one request at a time. Rejects with
+   * ControllerClientClosedError.
    */
   async alterPartition(command: AlterPartitionCommand): Promise<AlterPartitionResult> {
     for (;;) {
@@ -79,9 +79,9 @@ export class ControllerClient {
   }
 
   /**
-   * Has this broker's leaderships moved away before it stops, unless there is nobody to take them: all brokers may be
-   * stopping, and the last one would ask for nothing. False when that did not come to an end in `maxRetries` tries, as
-   * with partitions that nobody else can lead.
+   * Asks the controller to move this broker's leaderships away, unless it is the last live broker. Returns
+   * false if that is incomplete after `maxRetries` attempts, for example because a partition has no other
+   * eligible leader.
    */
   async controlledShutdown(
     brokerEpoch: number,
@@ -112,7 +112,7 @@ export class ControllerClient {
     return this.options.metadata.image.controllerId === this.options.brokerId;
   }
 
-  /** Null when no answer came. */
+  /** Returns null if no response arrived. */
   private async tryAlterPartition(command: AlterPartitionCommand): Promise<AlterPartitionResult | null> {
     if (this.isHere) return this.options.controller.alterPartition(command);
     const version = this.options.versions().alterPartition;

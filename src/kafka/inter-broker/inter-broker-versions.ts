@@ -1,6 +1,6 @@
 import { isProtocolAtLeast } from '../config/broker-defs/protocol-version.ts';
 
-/** Which versions brokers use among themselves, decided by `inter.broker.protocol.version` as in Apache's 3.9. */
+/** The inter-broker request versions for an `inter.broker.protocol.version`, as in Apache 3.9. */
 export interface InterBrokerVersions {
   readonly leaderAndIsr: number;
   readonly stopReplica: number;
@@ -10,17 +10,17 @@ export interface InterBrokerVersions {
   readonly writeTxnMarkers: number;
   /** Whether topics have ids (KIP-516). */
   readonly topicIds: boolean;
-  /** Whether a leader elected out of sync is marked until it has recovered (KIP-704). */
+  /** Whether an uncleanly elected leader is marked as recovering (KIP-704). */
   readonly leaderRecovery: boolean;
   /** Whether leaders change their ISRs through the controller (KIP-497), or else in ZooKeeper. */
   readonly isAlterPartitionSupported: boolean;
   /** Whether the cluster has finalized features (KIP-584). */
   readonly isFeatureVersioningSupported: boolean;
-  /** Version of their node in ZooKeeper. */
+  /** Format version of the `/feature` znode. */
   readonly featureFormat: 1 | 2;
 }
 
-/** The first protocol of which each version of a request is, latest first. */
+/** The protocol that introduced each request version, newest first. */
 type Steps = readonly (readonly [protocol: string, version: number])[];
 
 const leaderAndIsr: Steps = [
@@ -53,7 +53,10 @@ const controlledShutdown: Steps = [
   ['2.2-IV0', 2],
   ['0.9.0', 1],
 ];
-/** Apache's broker asks for the controller's highest; each came with the release of this protocol. */
+/**
+ * Apache's broker negotiates this version with the controller. These are the releases that introduced each
+ * one.
+ */
 const alterPartition: Steps = [
   ['3.5-IV1', 3],
   ['3.3-IV0', 2],

@@ -21,10 +21,10 @@ export interface PartitionEndsDependencies {
 
 const LIST_OFFSETS_VERSION = 5;
 const CONSUMER = -1;
-/** So many take either broker a few milliseconds. */
+/** A request of this size costs each broker a few milliseconds. */
 const MAX_PARTITIONS_PER_REQUEST = 1000;
 
-/** The high watermarks of partitions, in their order; undefined where the leader does not tell. */
+/** Returns the high watermarks of partitions, in order; undefined where the leader does not report one. */
 export async function partitionEnds(
   parts: PartitionEndsDependencies,
   ids: readonly SharePartitionId[],
@@ -48,7 +48,7 @@ export function localHighWatermark(
   return isRefused(log) ? undefined : log.highWatermark;
 }
 
-/** What other brokers tell of the partitions that they lead, by the partitions' keys. */
+/** Fetches the high watermarks of partitions that other brokers lead, by partition key. */
 export async function remoteHighWatermarks(
   parts: PartitionEndsDependencies,
   partitions: ReadonlySet<PartitionImage>,

@@ -6,14 +6,15 @@ import type { IsrChange, IsrChangeOutcome, IsrChanges } from '../replica/partiti
 import type { NotificationStore } from '../zk/notification-store.ts';
 import type { TopicStore } from '../zk/topic-store.ts';
 
-/** As `ZkAlterPartitionManager` and its IsrChangePropagationConfig have it. */
+/** The values of `ZkAlterPartitionManager`'s IsrChangePropagationConfig. */
 const CHECK_INTERVAL_MS = 2_500;
 const LINGER_MS = 5_000;
 const MAX_DELAY_MS = 60_000;
 
 /**
- * Changes ISRs in ZooKeeper itself, as leaders did before inter-broker protocol 2.7 (KIP-497), and tells the controller
- * of it by a node in `/isr_change_notification`: when no change has come for five seconds, or after a minute.
+ * Writes ISR changes directly to ZooKeeper, as leaders did before inter-broker protocol 2.7 (KIP-497).
+ * Notifies the controller through `/isr_change_notification` after five seconds without a change, or after a
+ * minute at most.
  */
 export class ZooKeeperIsrChanges implements IsrChanges {
   private readonly env: Env;
@@ -42,7 +43,7 @@ export class ZooKeeperIsrChanges implements IsrChanges {
     const isr = change.isr.map(({ brokerId }) => brokerId);
     this.topics.changeIsr({ topic, partition }, { isr, leaderEpoch, controllerEpoch, partitionEpoch }).then(
       (written) => {
-        // Another version than the leader's: the controller has changed the state, and will say so.
+        // Version conflict: the controller has changed the state and will send it.
         if (written === null) {
           done({ error: ErrorCode.INVALID_UPDATE_VERSION });
           return;

@@ -19,16 +19,16 @@ import {
   encodeAcls,
 } from './znodes/acl.ts';
 
-/** The node of a pattern. */
+/** The contents of a resource pattern's znode. */
 export interface StoredAcls {
   readonly entries: readonly AclEntry[];
-  /** Undefined where there is no node. */
+  /** Undefined if the znode does not exist. */
   readonly version?: number;
-  /** Why nobody can tell what the node says. */
+  /** The reason that the znode is unreadable. */
   readonly damage?: string;
 }
 
-/** The entries of a pattern do not fit into a node. */
+/** A pattern's entries do not fit in a znode. */
 export class TooManyAclsError extends Error {
   override name = 'TooManyAclsError';
 }
@@ -39,7 +39,10 @@ const FOLDERS = concrete(PATTERN_TYPES).flatMap((patternType) =>
   concrete(RESOURCE_TYPES).map((resourceType) => ({ patternType, resourceType })),
 );
 
-/** ACLs as `kafka.security.authorizer.AclAuthorizer` (3.9) keeps them, and the news of their changes. */
+/**
+ * Stores ACLs and their change notifications in the format of `kafka.security.authorizer.AclAuthorizer`
+ * (3.9).
+ */
 export class AclStore {
   readonly #zk: ZkConnection;
 
@@ -54,7 +57,7 @@ export class AclStore {
     );
   }
 
-  /** All that have a node. */
+  /** Lists all patterns that have a znode. */
   async patterns(): Promise<ResourcePattern[]> {
     const lists = FOLDERS.map(async ({ patternType, resourceType }) => {
       const path = aclTypePath(patternType, resourceType);
@@ -70,7 +73,7 @@ export class AclStore {
     try {
       node = await this.#zk.run((session) => session.getData(path));
     } catch (error) {
-      // What is no path has no node.
+      // An invalid path has no znode.
       if (isZooKeeperError(error, 'NONODE') || isZooKeeperError(error, 'BADARGUMENTS')) return NO_NODE;
       if (isZooKeeperError(error, 'NOAUTH')) return { entries: [], version: -1, damage: error.message };
       throw error;
@@ -85,8 +88,9 @@ export class AclStore {
   }
 
   /**
-   * Replaces the entries of a pattern; false when its node is not at `version` any more. All brokers are told in the same
-   * transaction: Apache's tells them afterwards, and they never learn of the change if it dies in between.
+   * Replaces a pattern's entries; returns false if its znode is no longer at `version`. The change
+   * notification is in the same transaction. Apache's broker writes it afterwards, so a crash in between
+   * hides the change from other brokers.
    */
   async write(
     pattern: ResourcePattern,
@@ -111,7 +115,10 @@ export class AclStore {
     ]);
   }
 
-  /** Whether the node is still at that version; a server that is behind does not know, the leader does. */
+  /**
+   * Checks the znode's version with the ZooKeeper leader, because a read from a lagging server could be
+   * stale.
+   */
   isAt(pattern: ResourcePattern, version: number): Promise<boolean> {
     return this.#attempt([{ op: 'check', path: aclPath(pattern), version }]);
   }

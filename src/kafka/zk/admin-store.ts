@@ -11,14 +11,14 @@ import {
   type TopicPartition,
 } from './znodes/admin.ts';
 
-/** A request that stands in a node of its own. */
+/** An admin request stored in its own znode. */
 export interface AdminRequest<T> {
-  /** The zxid that created the node: tells one request from the next. */
+  /** The zxid that created the znode, which distinguishes successive requests. */
   created: number;
   partitions: T[];
 }
 
-/** What old tools ask of the controller by writing a node: to move replicas, to elect preferred leaders. */
+/** Reassignment and preferred election requests that old tools write to ZooKeeper for the controller. */
 export class AdminStore {
   readonly #zk: ZkConnection;
 
@@ -26,12 +26,12 @@ export class AdminStore {
     this.#zk = zk;
   }
 
-  /** Null without a request. The watch also waits for one to come. Throws MalformedError. */
+  /** Returns null if there is no request; the watch then fires on its creation. Throws MalformedError. */
   reassignment(watch?: Watch): Promise<AdminRequest<PartitionReplicas> | null> {
     return this.#read(reassignPartitionsPath, decodeReassignPartitions, watch);
   }
 
-  /** Replaces the request, for the controller of an epoch. */
+  /** Replaces the request, conditional on the controller epoch. */
   async setReassignment(partitions: readonly PartitionReplicas[], epochZkVersion: number): Promise<void> {
     const path = reassignPartitionsPath;
     const data = encodeReassignPartitions(partitions);
@@ -42,7 +42,7 @@ export class AdminStore {
     return this.#remove(reassignPartitionsPath, epochZkVersion);
   }
 
-  /** Null without a request. The watch also waits for one to come. Throws MalformedError. */
+  /** Returns null if there is no request; the watch then fires on its creation. Throws MalformedError. */
   preferredElection(watch?: Watch): Promise<AdminRequest<TopicPartition> | null> {
     return this.#read(preferredReplicaElectionPath, decodePreferredReplicaElection, watch);
   }

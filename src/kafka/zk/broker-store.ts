@@ -17,7 +17,7 @@ export interface RegisteredBroker extends BrokerRegistration {
   epoch: number;
 }
 
-/** The id is taken by a broker that is alive, or whose session has not run out in time. */
+/** The id belongs to a live broker, or to a session that did not expire in time. */
 export class BrokerIdTakenError extends Error {
   override name = 'BrokerIdTakenError';
 }
@@ -35,8 +35,8 @@ export class BrokerStore {
   }
 
   /**
-   * Registers a broker and returns its epoch. A node of another session is what a broker leaves that was killed:
-   * it is waited for, up to `waitMs`, where Kafka (`KafkaZkClient.CheckedEphemeral`, 3.9) gives up at once.
+   * Registers a broker and returns its epoch. A killed broker leaves a znode of another session, so this
+   * waits up to `waitMs` for it to expire. Kafka (`KafkaZkClient.CheckedEphemeral`, 3.9) fails immediately.
    */
   async register(
     broker: BrokerRegistration,
@@ -51,8 +51,8 @@ export class BrokerStore {
   }
 
   /**
-   * Waits until no other session has a broker's id, up to `waitMs`; a node that this broker's own earlier session left
-   * is removed. Resolves to the epoch of a registration by the session of now, or null when there is none.
+   * Waits up to `waitMs` until no other session holds the broker id, deleting a znode left by this broker's
+   * earlier session. Returns the epoch if the current session is registered, otherwise null.
    */
   async vacant(
     brokerId: number,
@@ -89,7 +89,7 @@ export class BrokerStore {
     }
   }
 
-  /** Writes changed listeners into the registration that stands. */
+  /** Writes changed listeners to the existing registration. */
   async update(broker: BrokerRegistration): Promise<void> {
     const data = encodeBrokerId(broker, this.#env.clock.nowMs());
     await this.#zk.run((session) => session.setData(brokerIdPath(broker.brokerId), data, -1));
@@ -104,7 +104,7 @@ export class BrokerStore {
       .sort((left, right) => left - right);
   }
 
-  /** Null when the broker has gone. */
+  /** Returns null if the broker is not registered. */
   async broker(brokerId: number, watch?: Watch): Promise<RegisteredBroker | null> {
     try {
       const node = await this.#zk.run((session) => session.getData(brokerIdPath(brokerId), watch));

@@ -6,25 +6,25 @@ import { isZooKeeperError } from './port.ts';
 import { MAX_IN_FLIGHT_REQUESTS, type ZkConnection } from './zk-connection.ts';
 
 const RETRY_MS = 1000;
-/** How long a notification stands for brokers that are behind, as in `ZkNodeChangeNotificationListener` (3.9). */
+/** How long a notification is kept for lagging brokers, as in `ZkNodeChangeNotificationListener` (3.9). */
 const NOTIFICATION_TTL_MS = 15 * 60_000;
 const PURGE_INTERVAL_MS = 60_000;
 
-/** So many nodes at a time, which leaves room for what else the broker asks of ZooKeeper. */
+/** Concurrent znode reads. Leaves capacity for the broker's other ZooKeeper requests. */
 export const LANES = MAX_IN_FLIGHT_REQUESTS / 2;
 
-/** Nodes that every broker keeps a copy of, and whose changes are told by sequential nodes. */
+/** A set of znodes that every broker caches, whose changes are announced by sequential znodes. */
 export interface Followed<Key> {
-  /** For the log. */
+  /** Name for log messages. */
   readonly what: string;
-  /** The parents of the notifications, and what their names begin with. */
+  /** The parent paths of the notifications, and the prefix of their names. */
   readonly queues: readonly string[];
   readonly prefix: string;
-  /** Absent where they are among those that every broker makes at its start. */
+  /** Absent if every broker already creates the paths at startup. */
   ensurePaths?(): Promise<void>;
-  /** What a notification is about; undefined, or a `MalformedError`, when nobody can tell. */
+  /** Decodes a notification's key. Returns undefined, or throws `MalformedError`, if it is unreadable. */
   about(queue: string, path: string, data: Buffer | null): Key | undefined;
-  /** With those that are known, which may have lost their nodes. */
+  /** Lists all keys, including cached ones whose znodes may have been deleted. */
   all(): Promise<Key[]>;
   pathOf(key: Key): string;
   refresh(key: Key): Promise<unknown>;
@@ -32,12 +32,15 @@ export interface Followed<Key> {
 
 type FollowerEnv = Pick<Env, 'clock' | 'timers' | 'log'>;
 
-/** Has everything read at the start and in a new session, and then what notifications name. Removes old notifications. */
+/**
+ * Reads everything at startup and after a new session, and otherwise the znodes named by notifications.
+ * Purges old notifications.
+ */
 export class ChangeFollower<Key> {
   readonly #env: FollowerEnv;
   readonly #zk: ZkConnection;
   readonly #followed: Followed<Key>;
-  /** The paths of the notifications that stand and have been dealt with, and since when. */
+  /** The existing notifications that have been processed, with the time each was first seen. */
   #seen = new Map<string, number>();
   #due: 'nothing' | 'news' | 'all' = 'nothing';
   #isBusy = false;
@@ -52,7 +55,7 @@ export class ChangeFollower<Key> {
     this.#followed = followed;
   }
 
-  /** Resolves when everything has been read; it follows from then on. */
+  /** Resolves after the initial load, then keeps watching. */
   async start(): Promise<void> {
     this.#isBusy = true;
     this.#zk.listen({ sessionRenewed: () => this.#want('all') });
@@ -94,11 +97,11 @@ export class ChangeFollower<Key> {
   async #catchUp(readsAll: boolean): Promise<void> {
     const followed = this.#followed;
     if (readsAll) await followed.ensurePaths?.();
-    // The watches are set before the reading, so that nothing falls in between.
+    // Set the watches before reading, so that no change is missed.
     const notifications = await this.#news();
     const named = readsAll ? [] : await mapConcurrently(notifications, LANES, (path) => this.#about(path));
     const changed = named.filter((key) => key !== undefined);
-    // A notification that cannot be read may have been about anything.
+    // An unreadable notification could refer to any key.
     const keys = readsAll || changed.length < named.length ? await followed.all() : changed;
     const once = new Map(keys.map((key) => [followed.pathOf(key), key]));
     await mapConcurrently([...once.values()], LANES, async (key) => void (await followed.refresh(key)));
@@ -126,7 +129,9 @@ export class ChangeFollower<Key> {
     }
   }
 
-  /** By how long this broker has known them: its clock need not agree with ZooKeeper's. */
+  /**
+   * Age counts from when this broker first saw a notification, because its clock may differ from ZooKeeper's.
+   */
   async #purge(): Promise<void> {
     const sinceMs = this.#env.clock.monotonicMs() - NOTIFICATION_TTL_MS;
     const old = [...this.#seen].filter(([, atMs]) => atMs < sinceMs);

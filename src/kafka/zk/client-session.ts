@@ -25,14 +25,14 @@ export interface ZooKeeperOptions {
   security?: ZooKeeperSecurity;
   /** `zookeeper.set.acl`. */
   setsAcls?: boolean;
-  /** Told of every session that was opened, so that it can be ended after a crash. */
+  /** Called for every new session, so that it can be closed after a crash. */
   opened?: (session: { id: bigint; password: Buffer }) => void;
 }
 
-/** How long a session may be on its way before the log says what is waited for. */
+/** How long to wait for a session before logging a warning. */
 const SILENT_MS = 1000;
 
-/** Opens a session; the wait for a ZooKeeper that is not there is long, and looks like a hang. */
+/** Opens a session. Warns if ZooKeeper is unreachable, because the long wait looks like a hang. */
 async function connect(
   env: Env,
   { connectString, sessionTimeoutMs, connectTimeoutMs, security = {} }: ZooKeeperOptions,
@@ -57,7 +57,7 @@ async function connect(
   }
 }
 
-/** Sessions of the real client. */
+/** Opens sessions with the ZooKeeper client. */
 export function clientSessions(env: Env, options: ZooKeeperOptions): OpenSession {
   return async (listener) => {
     let established = false;
@@ -78,21 +78,22 @@ export function clientSessions(env: Env, options: ZooKeeperOptions): OpenSession
   };
 }
 
-/** Creates the chroot of a connect string, which ZooKeeper wants to exist. */
+/** Creates the chroot path of a connect string, which ZooKeeper requires to exist. */
 export async function ensureChroot(env: Env, options: ZooKeeperOptions): Promise<void> {
   const slash = options.connectString.indexOf('/');
   const chroot = slash < 0 ? '' : options.connectString.slice(slash).replace(/\/+$/, '');
   if (chroot === '') return;
   const client = await connect(env, { ...options, connectString: options.connectString.slice(0, slash) });
   try {
-    // Who may not create nodes beside it is refused before it is told that it exists.
+    // Check first: without create permission on the parent, creating fails with NOAUTH even if the znode
+    // exists.
     if ((await client.exists(chroot)) === null) await ensureNode(client, chroot, options.setsAcls === true);
   } finally {
     await client.close();
   }
 }
 
-/** Creates an empty node and its parents, as far as they are missing. */
+/** Creates an empty znode and any missing parents. */
 export async function ensureNode(client: ZooKeeperClient, path: string, setsAcls: boolean): Promise<void> {
   try {
     await withRetries(client, () => client.create(path, null, { acl: nodeAcl(setsAcls, path) }));
@@ -105,8 +106,8 @@ export async function ensureNode(client: ZooKeeperClient, path: string, setsAcls
 }
 
 /**
- * Ends a session that an earlier process left, so that its ephemeral nodes go at once. Silent when it has expired
- * by itself. Only for a session whose owner is certainly gone.
+ * Closes a previous process's session, so that its ephemeral znodes disappear immediately. Does nothing if it
+ * has expired. Use only if its owner is certainly gone.
  */
 export async function endSession(
   env: Env,
@@ -181,7 +182,7 @@ class ClientSession implements ZooKeeperSession {
 
 type ClientWatch = NonNullable<Parameters<ZooKeeperClient['getData']>[1]>;
 
-/** A change wakes the watch; the end of the session does not, for its owner hears of that another way. */
+/** Forwards only znode events. The owner learns of session events through its listener. */
 function onChange(watch: Watch | undefined): ClientWatch | undefined {
   if (watch === undefined) return undefined;
   return ({ type }) => {

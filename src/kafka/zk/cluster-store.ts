@@ -4,7 +4,7 @@ import type { ZkConnection } from './zk-connection.ts';
 import { clusterIdPath, decodeClusterId, encodeClusterId } from './znodes/cluster-id.ts';
 import { persistentPaths } from './znodes/persistent-paths.ts';
 
-/** Nodes that the cluster as a whole shares. */
+/** Cluster-wide znodes. */
 export class ClusterStore {
   readonly #zk: ZkConnection;
 
@@ -12,15 +12,16 @@ export class ClusterStore {
     this.#zk = zk;
   }
 
-  /** Creates the nodes that every broker counts on, in Kafka's order. */
+  /** Creates the znodes that every broker needs, in Kafka's order. */
   async ensurePersistentPaths(): Promise<void> {
     if (await this.#hasPersistentPaths()) return;
     for (const path of persistentPaths) await ensurePath(this.#zk, path);
   }
 
   /**
-   * At all starts but the first they are there, and each creation would be refused by a transaction of its own, with a wait for
-   * ZooKeeper's disk (`KafkaZkClient.createTopLevelPaths`, 3.9). A multi is judged by the leader too, where a read may be behind.
+   * The paths exist after the first start, and each failed creation would cost a transaction and a ZooKeeper
+   * disk write (`KafkaZkClient.createTopLevelPaths`, 3.9). A multi goes through the leader, whereas a read
+   * could be stale.
    */
   async #hasPersistentPaths(): Promise<boolean> {
     const checks = persistentPaths.map((path) => ({ op: 'check', path, version: -1 }) as const);
@@ -28,13 +29,13 @@ export class ClusterStore {
       await this.#zk.run((session) => session.multi(checks));
       return true;
     } catch (error) {
-      // Whether a broker that may not read one of them is to start is told by the creations.
+      // On NOAUTH, the creations decide whether the broker can start.
       if (isZooKeeperError(error, 'NONODE') || isZooKeeperError(error, 'NOAUTH')) return false;
       throw error;
     }
   }
 
-  /** Null before the first broker. */
+  /** Returns null before the first broker has started. */
   async clusterId(): Promise<string | null> {
     try {
       return decodeClusterId((await this.#zk.run((session) => session.getData(clusterIdPath))).data);
@@ -44,7 +45,7 @@ export class ClusterStore {
     }
   }
 
-  /** Proposes an id for a new cluster; returns the one that holds. */
+  /** Proposes an id for a new cluster, and returns the stored id. */
   async createOrGetClusterId(proposed: string): Promise<string> {
     const found = await this.clusterId();
     if (found !== null) return found;

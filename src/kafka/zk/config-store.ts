@@ -19,12 +19,15 @@ import {
   entityConfigPath,
 } from './znodes/entity-config.ts';
 
-/** Somebody else has changed the configuration that a change started from. */
+/** The configuration was changed concurrently. */
 export class ConfigChangedError extends Error {
   override name = 'ConfigChangedError';
 }
 
-/** Undefined for a damaged node. Of a user's, client's or address's nothing holds then, so nothing is lost when it is replaced. */
+/**
+ * Returns undefined for a corrupt znode. A corrupt user, client or IP config has no effect, so replacing it
+ * loses nothing.
+ */
 export async function unlessDamaged<T>(reading: Promise<T>): Promise<T | undefined> {
   try {
     return await reading;
@@ -34,12 +37,15 @@ export async function unlessDamaged<T>(reading: Promise<T>): Promise<T | undefin
   }
 }
 
-/** Dynamic configuration of topics, brokers, groups, users, clients and addresses, and the news of its changes. */
+/**
+ * Stores the dynamic configuration of topics, brokers, groups, users, clients and IP addresses, and its
+ * change notifications.
+ */
 export class ConfigStore {
   readonly #zk: ZkConnection;
   readonly #needsController: boolean;
 
-  /** Commands write without a controller: no broker may have run yet. */
+  /** Command-line tools write without a controller, because no broker may have run yet. */
   constructor(zk: ZkConnection, { needsController = true } = {}) {
     this.#zk = zk;
     this.#needsController = needsController;
@@ -51,12 +57,12 @@ export class ConfigStore {
     return decodeEntityConfig(path, (await this.#node(path))?.data ?? null);
   }
 
-  /** Names of the entities of a type that have configuration, as they are in the path. */
+  /** The sanitized names of the entities of a type that have a configuration. */
   entities(type: ConfigEntityType): Promise<string[]> {
     return this.#children(configTypePath(type));
   }
 
-  /** Names of the clients that have configuration together with a user, all as they are in the path. */
+  /** The sanitized client ids that have a configuration under a sanitized user name. */
   clientsOf(user: string): Promise<string[]> {
     return this.#children(clientsPath(user));
   }
@@ -71,10 +77,10 @@ export class ConfigStore {
   }
 
   /**
-   * Replaces the configuration of an entity, only while the controller that stood at the start still stands
-   * (`KafkaZkClient.setOrCreateEntityConfigs`). With `before`, what the caller started from, it fails with
-   * {@link ConfigChangedError} when that is not what stands any more; Apache's brokers lose one of two changes that are made
-   * by different brokers at the same time. The notification for all brokers is part of the same transaction.
+   * Replaces an entity's configuration, provided that the controller has not changed meanwhile
+   * (`KafkaZkClient.setOrCreateEntityConfigs`). With `before`, fails with {@link ConfigChangedError} if the
+   * stored value differs from it; Apache loses one of two concurrent changes made on different brokers. The
+   * change notification is in the same transaction.
    */
   async set(
     type: ConfigEntityType,
@@ -88,7 +94,7 @@ export class ConfigStore {
     const notification = await this.#notification({ type, entity });
     for (let tries = 1; ; tries++) {
       const found = await this.#node(path);
-      // The answer to the last try may have been lost.
+      // The previous attempt may have succeeded with its response lost.
       if (tries > 1 && found?.data?.equals(data)) return;
       if (before !== undefined) this.#assertUnchanged(path, found, before);
       try {
@@ -109,8 +115,8 @@ export class ConfigStore {
   }
 
   /**
-   * As {@link ConfigStore.set}, for groups, users, clients and addresses: nodes that then say nothing are removed, a user's with
-   * them that was there for its client alone (`AdminZkClient.tryCleanQuotaNodes`).
+   * Like {@link ConfigStore.set}, but deletes znodes that become empty, including a user znode that only held
+   * a client (`AdminZkClient.tryCleanQuotaNodes`).
    */
   async setOrRemove(
     type: 'groups' | 'users' | 'clients' | 'ips',
@@ -126,10 +132,10 @@ export class ConfigStore {
     const found = await this.#node(path);
     if (before !== undefined) this.#assertUnchanged(path, found, before);
     const notification = await this.#notification({ type, entity });
-    // A node that has got a child meanwhile stays, and is emptied.
+    // A znode that has gained a child meanwhile is emptied instead.
     if (!(await this.#remove(path, found?.stat.version, [notification])))
       return this.set(type, entity, config, before);
-    // The transaction has failed for lack of a node. Apache's broker notifies in this case too.
+    // The transaction failed because the znode is missing. Apache's broker notifies in this case too.
     if (found === null) await this.#zk.run((session) => session.multi([notification]));
     if (client === undefined || !(await this.#remove(clientsPath(user)))) return;
     if ((await this.get('users', user)).size === 0) await this.#remove(entityConfigPath('users', user));
@@ -140,7 +146,7 @@ export class ConfigStore {
     throw new ConfigChangedError(`${path} has been changed by somebody else`);
   }
 
-  /** Whether the node is gone; it stays when something is below it. */
+  /** Returns whether the znode is gone; it stays if it has children. */
   async #remove(path: string, version = -1, alongWith: readonly ZooKeeperOp[] = []): Promise<boolean> {
     try {
       await this.#zk.run((session) => session.multi([{ op: 'delete', path, version }, ...alongWith]));
@@ -165,7 +171,7 @@ export class ConfigStore {
     return { op: 'create', path: configChangePath(), data, mode: 'persistentSequential' };
   }
 
-  /** Null when there is none. */
+  /** Returns null if the znode does not exist. */
   async #node(path: string): Promise<Znode | null> {
     try {
       return await this.#zk.run((session) => session.getData(path));

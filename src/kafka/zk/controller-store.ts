@@ -18,19 +18,22 @@ import {
   settledEpochsPath,
 } from './znodes/settled-epochs.ts';
 
-/** The epoch of an election, and the version of `/controller_epoch` that guards the writes of that epoch. */
+/** A controller epoch, and the version of `/controller_epoch` that fences its writes. */
 interface ControllerEpoch {
   epoch: number;
   epochZkVersion: number;
 }
 
-/** A won election. */
+/** The result of winning the controller election. */
 export interface ElectedController extends ControllerEpoch {
-  /** Registrations, by broker, that controllers have dealt with; null when nobody knows. */
+  /** The broker epochs that controllers have already processed, by broker id; null if unknown. */
   settledEpochs: ReadonlyMap<number, number> | null;
 }
 
-/** Controller election: `/controller` and `/controller_epoch`; and `/feature`, which every controller sees to. */
+/**
+ * Controller election (`/controller` and `/controller_epoch`), and the `/feature` znode that the controller
+ * maintains.
+ */
 export class ControllerStore {
   /** What `/controller` held when it was last read. */
   lastSeen: { readonly brokerId: number; readonly kraftControllerEpoch: number } | null = null;
@@ -42,7 +45,9 @@ export class ControllerStore {
     this.#env = env;
   }
 
-  /** The broker that is the controller; null without one. The watch also waits for one to appear. */
+  /**
+   * Returns the controller's broker id, or null if there is none; the watch then fires when one is elected.
+   */
   async controllerId(watch?: Watch): Promise<number | null> {
     const stat = await this.#zk.run((session) => session.exists(controllerPath, watch));
     const found = stat === null ? null : await this.registration();
@@ -66,9 +71,9 @@ export class ControllerStore {
   }
 
   /**
-   * Becomes the controller: creates `/controller` and raises `/controller_epoch` in one multi, and with it the epoch beside
-   * the settled registrations, so that a gap tells of a controller that does not keep them. Fails with
-   * {@link ControllerMovedError} when another broker was faster.
+   * Becomes the controller: one multi creates `/controller`, increments `/controller_epoch` and writes the
+   * new epoch to the settled znode. A gap there reveals a controller that did not maintain that znode. Fails
+   * with {@link ControllerMovedError} if another broker won.
    */
   async register(brokerId: number): Promise<ElectedController> {
     const current = (await this.#epoch()) ?? (await this.#createEpoch());
@@ -107,13 +112,13 @@ export class ControllerStore {
     }
   }
 
-  /** Writes down which registrations of brokers have been dealt with by now. */
+  /** Records the broker epochs that the controller has processed. */
   async settleEpochs(settled: SettledEpochs, epochZkVersion: number): Promise<void> {
     const node = { path: settledEpochsPath, data: encodeSettledEpochs(settled) };
     try {
       await fencedWrite(this.#zk, epochZkVersion, { op: 'setData', ...node, version: -1 });
     } catch (error) {
-      // Somebody has removed what no Kafka is known to have.
+      // The znode may have been deleted by someone who did not recognize it, since Apache Kafka has none.
       if (!isZooKeeperError(error, 'NONODE')) throw error;
       await fencedWrite(this.#zk, epochZkVersion, { op: 'create', ...node, mode: 'persistent' });
     }
@@ -133,7 +138,7 @@ export class ControllerStore {
     }
   }
 
-  /** Deletes `/controller` if it is of this very session, whose term has ended without that. Says whether it was. */
+  /** Deletes `/controller` if this session still owns it after resigning. Returns whether it did. */
   async abandon(): Promise<boolean> {
     const [stat, sessionId] = await Promise.all([
       this.#zk.run((session) => session.exists(controllerPath)),
@@ -149,8 +154,8 @@ export class ControllerStore {
   }
 
   /**
-   * Makes `/feature` say whether finalized features are in use, in the format of the cluster's protocol. What an
-   * earlier controller left switched off has no features (`KafkaController.maybeSetupFeatureVersioning`, 3.9).
+   * Records in `/feature` whether finalized features are enabled, in the format of the cluster's protocol. A
+   * znode that was disabled has its features cleared (`KafkaController.maybeSetupFeatureVersioning`, 3.9).
    */
   async setUpFeatures({ version, enabled }: { version: 1 | 2; enabled: boolean }): Promise<void> {
     const found = await this.features();
@@ -170,7 +175,7 @@ export class ControllerStore {
     await this.#writeFeatures({ version, enabled, features });
   }
 
-  /** Replaces the finalized features, which are in use. */
+  /** Replaces the finalized features and marks them enabled. */
   async setFeatures(features: ReadonlyMap<string, number>): Promise<void> {
     const found = await this.features();
     await this.#writeFeatures({ version: found?.node.version ?? 2, enabled: true, features });
@@ -182,7 +187,7 @@ export class ControllerStore {
 
   /** `/feature` and its version, which is the epoch of the features; null when the node is not there. */
   async features(watch?: Watch): Promise<{ node: FinalizedFeatures; epoch: number } | null> {
-    // The watch is set first, and also on a node that is not there yet.
+    // Set the watch first; `exists` also watches a missing znode.
     const stat = await this.#zk.run((session) => session.exists(featurePath, watch));
     if (stat === null) return null;
     try {
@@ -200,7 +205,7 @@ export class ControllerStore {
     } catch (error) {
       if (isZooKeeperError(error, 'NONODE')) return null;
       if (!(error instanceof MalformedError)) throw error;
-      // No reason to be without a controller.
+      // A corrupt znode must not prevent the election.
       this.#env.log.warn('writing anew what is known of restarted brokers', { error });
       return { controllerEpoch: -1, brokerEpochs: null };
     }
@@ -230,7 +235,7 @@ export class ControllerStore {
     return created;
   }
 
-  /** The multi may have been done although the answer to its first try was lost. */
+  /** The multi may have succeeded on an attempt whose response was lost. */
   async #wonAfterAll(brokerId: number, epoch: number): Promise<ControllerEpoch> {
     const registration = await this.registration();
     const current = await this.#epoch();

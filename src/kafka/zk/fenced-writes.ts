@@ -3,18 +3,18 @@ import type { ZkConnection } from './zk-connection.ts';
 import { controllerPath, decodeController } from './znodes/controller.ts';
 import { controllerEpochPath } from './znodes/controller-epoch.ts';
 
-/** The writer is no longer the controller: `/controller_epoch` or `/controller` has moved on. */
+/** The controller has changed: `/controller_epoch` or `/controller` no longer has the expected version. */
 export class ControllerMovedError extends Error {
   override name = 'ControllerMovedError';
 }
 
-/** That a node still has a version. */
+/** A check that a znode still has a given version. */
 export type VersionCheck = ZooKeeperOp & { op: 'check' };
 
 /**
- * Writes of the controller, all or none, done only while `/controller_epoch` still has the version that the controller
- * wrote, so that a deposed controller changes nothing. Fails with {@link ControllerMovedError}, or with the
- * {@link ZooKeeperError} of the write that cannot be done.
+ * Applies controller writes atomically, provided that `/controller_epoch` still has this controller's
+ * version, which fences a previous controller. Fails with {@link ControllerMovedError}, or with the {@link
+ * ZooKeeperError} of the failed write.
  */
 export function fencedWrites(
   zk: ZkConnection,
@@ -24,7 +24,7 @@ export function fencedWrites(
   return checkedWrites(zk, { op: 'check', path: controllerEpochPath, version: epochZkVersion }, writes);
 }
 
-/** As {@link fencedWrites}, for a single one. */
+/** Like {@link fencedWrites}, for a single write. */
 export async function fencedWrite(
   zk: ZkConnection,
   epochZkVersion: number,
@@ -34,7 +34,7 @@ export async function fencedWrite(
   return result;
 }
 
-/** Writes, all or none, done only while another node has the expected version. */
+/** Applies writes atomically, provided that another znode has the expected version. */
 export async function checkedWrites(
   zk: ZkConnection,
   check: VersionCheck,
@@ -53,7 +53,10 @@ export async function checkedWrites(
   }
 }
 
-/** That the controller of now still stands, for who writes beside it. Fails with {@link ControllerMovedError} without one. */
+/**
+ * Returns a check that the current controller is still in place, for writers other than the controller. Fails
+ * with {@link ControllerMovedError} if there is none.
+ */
 export async function controllerCheck(zk: ZkConnection, path: string): Promise<VersionCheck> {
   try {
     const node = await zk.run((session) => session.getData(controllerPath));

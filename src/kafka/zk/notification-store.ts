@@ -17,13 +17,13 @@ import {
   logDirEventsPath,
 } from './znodes/log-dir-event.ts';
 
-/** One notification: the name of its node, and what it says. */
+/** A notification's znode name and decoded value. */
 export interface Notification<T> {
   node: string;
   value: T;
 }
 
-/** What brokers tell the controller by sequential nodes: changed ISRs and failed log directories. */
+/** Sequential znodes that notify the controller of ISR changes and log directory failures. */
 export class NotificationStore {
   readonly #zk: ZkConnection;
 
@@ -41,7 +41,7 @@ export class NotificationStore {
     await this.#zk.run((session) => session.create(isrChangePath(), data, 'persistentSequential'));
   }
 
-  /** Brokers of which a log directory has failed. */
+  /** Returns the ids of brokers that reported a failed log directory. */
   logDirEvents(watch?: Watch): Promise<Notification<number>[]> {
     return this.#read(logDirEventsPath, logDirEventPrefix, decodeLogDirEvent, watch);
   }

@@ -1,7 +1,7 @@
 import { isZooKeeperError } from './port.ts';
 import type { ZkConnection } from './zk-connection.ts';
 
-/** Creates an empty persistent node and its parents, as far as they are missing. */
+/** Creates an empty persistent znode and any missing parents. */
 export async function ensurePath(zk: ZkConnection, path: string): Promise<void> {
   try {
     await createRecursive(zk, path, null);
@@ -10,7 +10,7 @@ export async function ensurePath(zk: ZkConnection, path: string): Promise<void> 
   }
 }
 
-/** Creates a persistent node with data, after its empty parents where they are missing. Fails when it exists. */
+/** Creates a persistent znode with data, and any missing parents. Fails if it exists. */
 export async function createRecursive(zk: ZkConnection, path: string, data: Buffer | null): Promise<void> {
   const create = () => zk.run((session) => session.create(path, data, 'persistent'));
   try {

@@ -1,8 +1,8 @@
-/** What the broker needs of a ZooKeeper client. Paths are below the chroot. */
+/** The ZooKeeper client interface that the broker uses. Paths are relative to the chroot. */
 
 /**
- * ZooKeeper takes no larger request by default (`jute.maxbuffer`, of which a little is for the rest of the request). It
- * answers a larger one by closing the connection, upon which it would be sent again, and so on.
+ * ZooKeeper's default `jute.maxbuffer`, less a margin for the rest of the request. ZooKeeper closes the
+ * connection on a larger request, which would then be retried forever.
  */
 export const MAX_ZNODE_BYTES = 1_000_000;
 
@@ -41,8 +41,8 @@ export interface ZooKeeperOpResult {
 export type Watch = () => void;
 
 /**
- * One session. Every call fails with a `ZooKeeperError`; CONNECTIONLOSS leaves open whether a write
- * happened. Calls are sent in order and without waiting for each other.
+ * One session. Calls fail with a `ZooKeeperError`; after CONNECTIONLOSS, a write may or may not have
+ * happened. Calls are pipelined in order.
  */
 export interface ZooKeeperSession {
   readonly sessionId: bigint;
@@ -61,7 +61,7 @@ export interface ZooKeeperSession {
   close(): Promise<void>;
 }
 
-/** Events of a session for its owner. `expired` is the last one. */
+/** Session events. `expired` is final. */
 export interface SessionListener {
   disconnected(): void;
   reconnected(): void;

@@ -8,9 +8,9 @@ import { controllerPath } from './znodes/controller.ts';
 import { nodeAcl, secureRootPaths } from './znodes/node-acls.ts';
 
 const MAX_IN_FLIGHT = 256;
-/** An empty one would be taken for a controller, or for a move to KRaft. */
+/** An empty znode here would be mistaken for a controller or a KRaft migration. */
 const NEVER_CREATED = [controllerPath, '/migration'];
-/** Apache's command makes these too, without the data that brokers expect in them. */
+/** Apache's tool also creates these, but without the data that brokers expect. */
 const CREATED_BY_BROKERS = ['/controller_epoch', '/feature'];
 
 export async function missingRoots(client: ZooKeeperClient): Promise<string[]> {
@@ -20,7 +20,7 @@ export async function missingRoots(client: ZooKeeperClient): Promise<string[]> {
   return secureRootPaths.filter((_, index) => stats[index] === null);
 }
 
-/** May be run again after a failure, and while brokers serve. */
+/** Safe to rerun after a failure, and to run while brokers are up. */
 export async function migrateAcls(client: ZooKeeperClient, isSecure: boolean): Promise<void> {
   const setAcl = (path: string) => withRetries(client, () => client.setACL(path, nodeAcl(isSecure, path)));
   await setAcl('/');

@@ -3,21 +3,22 @@ import type { Disk } from '../../env/disk.ts';
 const fileName = '.zookeeper-session';
 const ownerOnly = 0o600;
 
-/** A session as a later life of the broker needs it. */
+/** The session details that the broker's next process needs. */
 export interface SavedSession {
   id: bigint;
   password: Buffer;
-  /** The connect string that the session was opened with: no other ensemble knows it. */
+  /** The connect string of the session, which is valid only on that ensemble. */
   connectString: string;
-  /** Of the lock that its owner had on the log directory (`DiskLock.identity`); empty in what earlier releases wrote. */
+  /**
+   * Identity of the owner's log directory lock (`DiskLock.identity`); empty in files from earlier releases.
+   */
   lockIdentity: string;
 }
 
 /**
- * Keeps the broker's ZooKeeper session in its log directory, so that after a crash the next process can end it
- * instead of waiting until it runs out: its registration is in the way. Whoever has the lock that the owner had knows
- * that this one is gone; in a copy of the directory the file tells of a broker that may be alive. Kafka has no such
- * file and ignores it.
+ * Saves the broker's ZooKeeper session in its log directory. After a crash, the next process can close it
+ * instead of waiting for the old registration to expire. Holding the same lock proves that the owner is gone;
+ * in a copy of the directory, the owner may be alive. Apache Kafka has no such file and ignores it.
  */
 export class SessionFile {
   readonly #disk: Disk;
@@ -29,7 +30,7 @@ export class SessionFile {
     this.#path = `${logDirectory}/${fileName}`;
   }
 
-  /** Null when there is none, or none that can be read: then the session has to run out by itself. */
+  /** Returns null if the file is missing or invalid; the session must then expire on its own. */
   read(): SavedSession | null {
     if (this.#disk.stat(this.#path)?.kind !== 'file') return null;
     const [id = '', password = '', connectString = '', lockIdentity = ''] = this.#disk
@@ -53,7 +54,7 @@ export class SessionFile {
     }
   }
 
-  /** The session has been closed in good order. What another process has written meanwhile is left alone. */
+  /** Removes the file after a clean close, unless another process has rewritten it. */
   remove(id = this.#written): void {
     if (id !== undefined && this.read()?.id === id) this.#disk.remove(this.#path);
   }

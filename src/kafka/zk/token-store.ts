@@ -16,15 +16,15 @@ export interface StoredToken {
   readonly version: number;
 }
 
-/** Whether a node can hold it. */
+/** Whether the encoded token fits in a znode. */
 export function fitsZnode(token: TokenInfo): boolean {
   return encodeToken(token).length <= MAX_ZNODE_BYTES;
 }
 
 /**
- * Delegation tokens as `DelegationTokenManagerZk` (3.9) keeps them. A write tells all brokers in the same transaction, and
- * resolves to false when the node is not as it was read. Apache's writes whatever is there, so that a renewal at one broker
- * can bring back what was expired at another.
+ * Stores delegation tokens in the format of `DelegationTokenManagerZk` (3.9). A write includes the change
+ * notification in its transaction, and resolves to false on a version conflict. Apache writes
+ * unconditionally, so a renewal on one broker can restore a token that was expired on another.
  */
 export class TokenStore {
   readonly #zk: ZkConnection;
@@ -41,13 +41,13 @@ export class TokenStore {
     return this.#zk.run((session) => session.getChildren(tokensPath));
   }
 
-  /** Throws `MalformedError` for a node that holds no token. */
+  /** Throws `MalformedError` if the znode is not a valid token. */
   async read(tokenId: string): Promise<StoredToken | undefined> {
     try {
       const { data, stat } = await this.#zk.run((session) => session.getData(tokenPath(tokenId)));
       return { info: decodeToken(tokenId, data), version: stat.version };
     } catch (error) {
-      // What is no path has no node.
+      // An invalid path has no znode.
       if (isZooKeeperError(error, 'NONODE') || isZooKeeperError(error, 'BADARGUMENTS')) return undefined;
       throw error;
     }

@@ -35,13 +35,13 @@ export interface VersionedPartitionState extends PartitionState {
 
 export interface PartitionStateWrite extends TopicPartition {
   state: PartitionState;
-  /** Version that the node must have; not looked at when creating. */
+  /** Expected znode version; ignored on creation. */
   partitionEpoch: number;
 }
 
 /**
- * What became of one guarded write: the new version of the node, `conflict` when the node had another version or was there
- * already (also by the write itself, when the first answer to it was lost), or any other refusal.
+ * The result of a fenced write: the new znode version, `conflict` if the version differed or the znode
+ * existed (possibly from this same write, if its response was lost), or another failure.
  */
 export type PartitionWriteResult =
   | { kind: 'written'; partitionEpoch: number }
@@ -56,14 +56,14 @@ export class TopicStore {
     this.#zk = zk;
   }
 
-  /** Names of all topics. The watch waits for topics to come or go. */
+  /** Lists all topics. The watch fires when a topic is created or deleted. */
   topics(watch?: Watch): Promise<string[]> {
     return this.#children(topicsPath, watch);
   }
 
   /**
-   * Names of all topics, at least as new as all that this process has heard of: the server that it is connected to may be
-   * behind, and catches up with a write, be it of nothing.
+   * Lists all topics, at least as recently as this process has seen. The connected server may lag, so a no-op
+   * write first makes it catch up.
    */
   async currentTopics(): Promise<string[]> {
     await this.#zk.run((session) => session.multi([{ op: 'check', path: topicsPath, version: -1 }]));
@@ -74,16 +74,17 @@ export class TopicStore {
     return (await this.#zk.run((session) => session.exists(topicPath(topic)))) !== null;
   }
 
-  /** Null when the topic does not exist. The watch waits for a change of its assignment. */
+  /** Returns null if the topic does not exist. The watch fires when its assignment changes. */
   async assignment(topic: string, watch?: Watch): Promise<VersionedTopic | null> {
     const node = await this.#node(topicPath(topic), watch);
     return node === null ? null : { ...decodeTopic(topic, node.data), zkVersion: node.stat.version };
   }
 
   /**
-   * Creates a topic with its configuration, only while the controller that stood at the start still stands; fails with
-   * NODEEXISTS, and has written nothing then. Apache's broker (`AdminZkClient.createTopicWithAssignment`, 3.9) writes the
-   * configuration first, over that of a topic that somebody else has just created.
+   * Atomically creates a topic and its configuration, provided that the controller has not changed meanwhile.
+   * Fails with NODEEXISTS without writing anything. Apache's broker
+   * (`AdminZkClient.createTopicWithAssignment`, 3.9) writes the configuration first, overwriting that of a
+   * concurrently created topic.
    */
   async create(
     topic: string,
@@ -95,7 +96,7 @@ export class TopicStore {
     const configPath = entityConfigPath('topics', topic);
     const check = await controllerCheck(this.#zk, path);
     for (;;) {
-      // Without its topic it may have been left by Apache's tools.
+      // Apache's tools may have left a config znode without its topic.
       const isLeft = (await this.#zk.run((session) => session.exists(configPath))) !== null;
       const encoded = { path: configPath, data: encodeEntityConfig(config) };
       try {
@@ -108,7 +109,7 @@ export class TopicStore {
         return;
       } catch (error) {
         if (isZooKeeperError(error, 'NONODE')) {
-          // The folders are there since the first broker began, unless somebody has removed them.
+          // The parents exist since the first broker started, unless someone deleted them.
           for (const each of [path, configPath]) {
             await ensurePath(this.#zk, each.slice(0, each.lastIndexOf('/')));
           }
@@ -116,7 +117,7 @@ export class TopicStore {
         }
         if (!isZooKeeperError(error, 'NODEEXISTS')) throw error;
         if (error.opIndex === 2) continue;
-        // Whose answer was lost has created it all the same.
+        // An attempt whose response was lost may have created the topic.
         if ((await this.#node(path))?.data?.equals(data)) return;
         throw error;
       }
@@ -124,9 +125,9 @@ export class TopicStore {
   }
 
   /**
-   * Rewrites a topic that still has the version with which it was read, for the controller of an epoch, or for anyone with
-   * `epochZkVersion` null. False when somebody else has rewritten it: partitions are added and moved in the same node, and
-   * Apache (`KafkaZkClient.setTopicAssignment`, 3.9) loses the one change or the other.
+   * Rewrites a topic's assignment if its version is unchanged, fenced by the controller epoch unless
+   * `epochZkVersion` is null. Returns false on a conflict. Partition additions and reassignments share this
+   * znode, and Apache (`KafkaZkClient.setTopicAssignment`, 3.9) loses one of two concurrent changes.
    */
   async setAssignment(
     topic: string,
@@ -142,7 +143,7 @@ export class TopicStore {
       return true;
     } catch (error) {
       if (!isZooKeeperError(error, 'BADVERSION')) throw error;
-      // Whose answer was lost has written it all the same.
+      // An attempt whose response was lost may have written it.
       return (await this.#node(path))?.data?.equals(data) === true;
     }
   }
@@ -194,8 +195,8 @@ export class TopicStore {
   }
 
   /**
-   * Replaces the ISR of a partition as its leader, if the state still has the version that the leader knows; what
-   * stands then, or null when it has another. A write whose answer was lost is recognised by what it left
+   * Replaces a partition's ISR as its leader, if the state has the expected version. Returns the new state,
+   * or null on a conflict. A write whose response was lost is recognized by its result
    * (`ReplicationUtils.updateLeaderAndIsr`).
    */
   async changeIsr(
@@ -224,12 +225,12 @@ export class TopicStore {
     }
   }
 
-  /** Topics that are to be deleted. The watch waits for more. */
+  /** Lists the topics marked for deletion. The watch fires when the list changes. */
   deletions(watch?: Watch): Promise<string[]> {
     return this.#children(deleteTopicsPath, watch);
   }
 
-  /** Asks the controller to delete a topic; fails with NODEEXISTS when that is under way. */
+  /** Marks a topic for deletion; fails with NODEEXISTS if it is already marked. */
   requestDeletion(topic: string): Promise<void> {
     return createRecursive(this.#zk, deleteTopicPath(topic), null);
   }
@@ -239,8 +240,9 @@ export class TopicStore {
   }
 
   /**
-   * Removes a topic: what is below it, leaves first, then at once the topic, its configuration and the request, so that
-   * none of them is taken from a topic of that name that is created next. Every step is guarded.
+   * Deletes a topic's children, leaves first. Then deletes the topic, its configuration and the deletion
+   * marker atomically, so that a recreated topic loses none of them. Every step is fenced by the controller
+   * epoch.
    */
   async deleteTopic(topic: string, epochZkVersion: number): Promise<void> {
     const path = topicPath(topic);
@@ -259,7 +261,7 @@ export class TopicStore {
         return;
       } catch (error) {
         if (!isZooKeeperError(error, 'NONODE') && !isZooKeeperError(error, 'NOTEMPTY')) throw error;
-        // The first answer may have been lost, and another topic of that name been created since.
+        // The first response may have been lost, and the topic recreated since.
         if ((await stat(path))?.czxid !== created) return;
       }
     }
@@ -315,7 +317,7 @@ export class TopicStore {
     }
   }
 
-  /** Null when there is none. */
+  /** Returns null if the znode does not exist. */
   async #node(path: string, watch?: Watch): Promise<Znode | null> {
     try {
       return await this.#zk.run((session) => session.getData(path, watch));

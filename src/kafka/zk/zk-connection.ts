@@ -6,15 +6,15 @@ import type { Log } from '../../env/log.ts';
 import type { Timers } from '../../env/timers.ts';
 import { endsSession, isZooKeeperError, type OpenSession, type ZooKeeperSession } from './port.ts';
 
-/** Who wants to know of a change of session. */
+/** Receives session changes. */
 export interface SessionChangeListener {
   /** The session has expired: everything ephemeral and every watch is gone. */
   sessionLost?(): void;
-  /** A new session stands; watches must be set again, ephemeral nodes created again. */
+  /** A new session is established; watches and ephemeral znodes must be recreated. */
   sessionRenewed?(): void;
 }
 
-/** Thrown to callers that still wait when the connection is closed. */
+/** Thrown to callers that are still waiting when the connection is closed. */
 export class ZkClosedError extends Error {
   override name = 'ZkClosedError';
   constructor() {
@@ -23,15 +23,18 @@ export class ZkClosedError extends Error {
 }
 
 const reopenDelayMs = 1000;
-/** So many answers at once are dealt with in a few milliseconds, whatever a controller has to write for a large topic. */
+/**
+ * Bounds the responses that arrive together to a few milliseconds of work, even when the controller writes a
+ * large topic.
+ */
 export const MAX_IN_FLIGHT_REQUESTS = 32;
 
 /**
- * One broker's standing connection to ZooKeeper, through as many sessions as it takes.
+ * A broker's long-lived connection to ZooKeeper, which replaces expired sessions.
  *
- * States: open (a session that is attached, or on its way back to a server) -> renewing (it has expired; a new
- * one is being opened, until it stands) -> open; closed from anywhere, for good. Operations wait while there is
- * no server and are tried again after a lost connection, as `KafkaZkClient.retryRequestsUntilConnected` does.
+ * States: open (connected or reconnecting) -> renewing (expired; retrying until a new session is established)
+ * -> open; any -> closed, permanently. Operations wait while no server is available and are retried after a
+ * connection loss, as in `KafkaZkClient.retryRequestsUntilConnected`.
  */
 export class ZkConnection {
   readonly counts = { connects: 0, disconnects: 0, expiries: 0, latencyMs: new Summary() };
@@ -42,11 +45,11 @@ export class ZkConnection {
   readonly #listeners = new Set<SessionChangeListener>();
   readonly #lanes = new ConcurrencyLimiter(MAX_IN_FLIGHT_REQUESTS);
   #session: Promise<ZooKeeperSession>;
-  /** Grows with every session, so that a late event of an old one does nothing. */
+  /** Incremented for every session, so that late events from an old one are ignored. */
   #generation = 0;
   #closed = false;
   #isConnected = false;
-  /** Rejects those who wait for ZooKeeper: any number of them while it is away. */
+  /** Reject callbacks of the operations waiting for ZooKeeper, which can be many during an outage. */
   readonly #waiting = new Set<(error: ZkClosedError) => void>();
 
   private constructor(env: Pick<Env, 'clock' | 'timers' | 'log'>, open: OpenSession) {
@@ -65,7 +68,7 @@ export class ZkConnection {
     return connection;
   }
 
-  /** Whether a session stands, and has a server. */
+  /** Whether there is a session that is connected to a server. */
   get isConnected(): boolean {
     return this.#isConnected;
   }
@@ -75,12 +78,12 @@ export class ZkConnection {
     this.counts.connects += 1;
   }
 
-  /** The id of the session that stands now (or is being opened). */
+  /** The id of the current session, once it is established. */
   async sessionId(): Promise<bigint> {
     return (await this.#current()).sessionId;
   }
 
-  /** Does one operation, as often as it takes to get an answer to it. */
+  /** Runs an operation, retrying until ZooKeeper responds. */
   run<T>(operation: (session: ZooKeeperSession) => Promise<T>): Promise<T> {
     return this.#lanes.run(() => this.#repeat(operation));
   }
@@ -103,7 +106,7 @@ export class ZkConnection {
     }
   }
 
-  /** Returns the function that ends the listening. */
+  /** Returns a function that removes the listener. */
   listen(listener: SessionChangeListener): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);

@@ -1,38 +1,39 @@
 import { getOrPut } from '../../base/get-or-put.ts';
 import type { Env } from '../../env/env.ts';
 
-/** The work of one turn of the event loop, in small frames. The beginning of a TLS handshake takes all of it. */
+/** Work budget per event loop turn, in units of one small frame. Starting a TLS handshake uses all of it. */
 const WORK_PER_TURN = 16;
 const FRAME_BYTES_PER_WORK = 4096;
-/** Work may be owed up to this before anybody has to wait for it. */
+/** Debt allowed before throttling starts. */
 const CREDIT = 32 * WORK_PER_TURN;
-/** So that a few logins after a flood make up for it. */
+/** Caps the debt, so that a few successful authentications clear it after a flood. */
 const MAX_OWED = 2 * CREDIT;
-/** More than a login takes, so that clients who are far away, and many of them under way, gain speed. */
+/** Exceeds the cost of one authentication, so that many concurrent high-latency clients speed up. */
 const PAID_BY_LOGIN = 3 * WORK_PER_TURN;
-/** Of a turn that took longer, the rest had other reasons. */
+/** Time beyond this in a turn is attributed to other work. */
 const MAX_TURN_MS = 50;
 const THROTTLE_FACTOR = 19;
 const MAX_THROTTLE_MS = 250;
 
 export interface LoginJob {
   readonly host: string;
-  /** The length of a frame. */
+  /** A TLS handshake, or the length of a frame. */
   readonly what: 'handshake' | number;
   readonly run: () => void;
 }
 
 /**
- * Spreads the work on those who have not logged in over the turns of the event loop. Addresses take turns, and so do the new
- * handshakes of one and its logins under way.
+ * Spreads the work for unauthenticated connections over event loop turns. Addresses are served round-robin,
+ * and so are each address's new handshakes and its authentications in progress.
  *
- * Their number does not tell a flood from clients who all come back at once; that these log in does. So work is owed until
- * logins pay for it. While too much is owed in all, the work gets half of the time, and the handshakes of addresses that owe too
- * much themselves, the debtors, get a twentieth together: a stranger chooses the curve, and with it milliseconds for each.
+ * Volume does not distinguish a flood from a mass reconnect, but successful authentication does. Work
+ * therefore accrues as debt, which successful authentications repay. While the total debt is too high, this
+ * work gets half of the time. Handshakes from addresses with too much debt of their own ("debtors") share a
+ * twentieth, because a client chooses the curve and can make each cost milliseconds.
  */
 export class LoginScheduler {
   private readonly env: Pick<Env, 'clock' | 'timers'>;
-  /** The first is next. */
+  /** Queues in round-robin order; the first is next. */
   private readonly queues = new Map<string, LoginJob[]>();
   private readonly owedByHost = new Map<string, number>();
   private owed = 0;
@@ -43,13 +44,13 @@ export class LoginScheduler {
     this.env = env;
   }
 
-  /** Runs it within the call if this turn has room for it. */
+  /** Runs the job synchronously if this turn has capacity. */
   add(job: LoginJob): void {
     getOrPut(this.queues, queueOf(job), () => []).push(job);
     this.work();
   }
 
-  /** False where it does not wait any more. */
+  /** Returns false if the job is no longer queued. */
   remove(job: LoginJob): boolean {
     const queue = this.queues.get(queueOf(job)) ?? [];
     const at = queue.indexOf(job);
@@ -65,7 +66,7 @@ export class LoginScheduler {
     if (wasDebtor && !this.isDebtor(host)) this.env.timers.soon(() => this.work());
   }
 
-  /** Nobody of this address waits any more. */
+  /** Drops the debt of an address that has no unauthenticated connections left. */
   forget(host: string): void {
     this.owedByHost.delete(host);
   }
@@ -87,7 +88,8 @@ export class LoginScheduler {
       const isOfDebtor = line[0]?.what === 'handshake' && this.isDebtor(line[0].host);
       if (isOfDebtor && this.debtors !== 'may go') continue;
       if (isOfDebtor) this.debtors = 'had this turn';
-      // The newest, or a client that shares its address with a flood would wait for all that the flood has left behind.
+      // Take a debtor's newest job, or a client that shares an address with a flood would wait for the
+      // flood's whole backlog.
       const job = isOfDebtor ? line.pop() : line.shift();
       this.queues.delete(name);
       if (line.length > 0) this.queues.set(name, line);
@@ -96,13 +98,13 @@ export class LoginScheduler {
     return undefined;
   }
 
-  /** It is timed as a whole, for OpenSSL does its part when the job has returned. */
+  /** Times the whole turn, because OpenSSL does its work after the job returns. */
   private beginTurn(): void {
     const { clock, timers } = this.env;
     const beganMs = clock.monotonicMs();
     timers.soon(() => {
       const tookMs = Math.min(clock.monotonicMs() - beganMs, MAX_TURN_MS);
-      // Work during the rest would be of no turn, and nothing would ever end it for the debtors.
+      // Block work during the pause. It would belong to no timed turn, and the debtors' turn would never end.
       this.workOfTurn = WORK_PER_TURN;
       if (this.debtors === 'had this turn') {
         this.debtors = 'rest';

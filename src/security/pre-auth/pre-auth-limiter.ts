@@ -2,34 +2,37 @@ import { getOrPut } from '../../base/get-or-put.ts';
 import type { Env } from '../../env/env.ts';
 import { type LoginJob, LoginScheduler } from './login-scheduler.ts';
 
-/** What all who have not logged in may have sent together; a login takes a few hundred bytes, with a token a few thousand. */
+/**
+ * Total bytes accepted from all unauthenticated connections. Authentication takes a few hundred bytes, or a
+ * few thousand with a token.
+ */
 const MAX_BYTES = 16 * 1024 * 1024;
 
-/** A connection that has not logged in yet. */
+/** A connection that has not authenticated yet. */
 export interface UnauthenticatedConnection {
   readonly host: string;
-  /** Has to close and leave. */
+  /** Must close the connection and call `leave`. */
   evict(reason: string): void;
 }
 
 /**
- * Bounds what strangers cost a server: their number, the memory for what they send, and their share of each turn. Beyond a
- * bound it is not the newcomer who is turned away, or a flood would keep everybody out.
+ * Limits the number of unauthenticated connections, their memory and their share of each turn. At a limit it
+ * evicts an existing connection, because refusing new ones would let a flood lock everyone out.
  */
 export class PreAuthLimiter {
   private readonly turns: LoginScheduler;
   private readonly maxConnections: number;
   private readonly evictionReason: string;
   private readonly connections = new Set<UnauthenticatedConnection>();
-  /** Of those who have sent anything. */
+  /** Bytes received, for each connection that has sent any. */
   private readonly sent = new Map<UnauthenticatedConnection, number>();
-  /** Of each address, first the one that has not got on for longest. */
+  /** Connections per address, least recently active first. */
   private readonly byHost = new Map<string, Set<UnauthenticatedConnection>>();
   private bytes = 0;
-  /** The last of each. */
+  /** The latest job of each connection. */
   private readonly jobs = new Map<UnauthenticatedConnection, LoginJob>();
 
-  /** `evictionReason` is told to who makes way for one more than `maxConnections`. */
+  /** `evictionReason` is passed to a connection that is evicted to stay within `maxConnections`. */
   constructor(env: Pick<Env, 'clock' | 'timers'>, maxConnections: number, evictionReason: string) {
     this.turns = new LoginScheduler(env);
     this.maxConnections = maxConnections;
@@ -49,7 +52,10 @@ export class PreAuthLimiter {
     getOrPut(this.byHost, connection.host, () => new Set()).add(connection);
   }
 
-  /** Counts until the guest leaves, for a mechanism may keep what it was given. The guest itself may have to make way. */
+  /**
+   * Counts bytes until the connection leaves, because a mechanism may retain them. May evict this same
+   * connection.
+   */
   received(connection: UnauthenticatedConnection, bytes: number): void {
     if (!this.connections.has(connection)) return;
     this.sent.set(connection, (this.sent.get(connection) ?? 0) + bytes);
@@ -60,7 +66,7 @@ export class PreAuthLimiter {
     }
   }
 
-  /** Runs `action` within the call if this turn has room for it, else in a later one; at the latest when the guest leaves. */
+  /** Runs `action` now if this turn has capacity, otherwise in a later turn or when the connection leaves. */
   inTurn(connection: UnauthenticatedConnection, what: LoginJob['what'], action: () => void): void {
     const run = () => {
       const ofHost = this.byHost.get(connection.host);
@@ -81,7 +87,7 @@ export class PreAuthLimiter {
     return new Promise((resolve) => this.inTurn(connection, 'handshake', resolve));
   }
 
-  /** It leaves, and the work on it was not in vain. */
+  /** Removes an authenticated connection and credits its address for the work. */
   loggedIn(connection: UnauthenticatedConnection): void {
     if (this.connections.has(connection)) this.turns.loggedIn(connection.host);
     this.leave(connection);
@@ -106,7 +112,7 @@ export class PreAuthLimiter {
   }
 }
 
-/** The first of equals. */
+/** Returns the largest item; the first wins a tie. */
 function largest<T>(items: Iterable<T>, sizeOf: (item: T) => number): T | undefined {
   let found: T | undefined;
   let max = -1;

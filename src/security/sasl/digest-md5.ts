@@ -15,12 +15,15 @@ import {
   type UserAndPassword,
 } from './common/exchange.ts';
 
-/** RFC 2831 with the quality of protection `auth`, as ZooKeeper uses the JDK's. Values are held a byte a character. */
+/**
+ * RFC 2831 with quality of protection `auth`, as ZooKeeper uses the JDK's implementation. Values are held as
+ * Latin-1 strings, one byte per character.
+ */
 
 export interface DigestService {
   readonly realm: string;
   readonly uri: string;
-  /** Whether a wish to act as somebody else is overheard; else it is refused. Nobody ever becomes another. */
+  /** Whether a different authorization id is ignored instead of rejected. It is never honored. */
   readonly ignoresAuthorizationId: boolean;
 }
 
@@ -47,10 +50,13 @@ const toUtf8 = (text: string): string => Buffer.from(text).toString('latin1');
 const quoted = (value: string): string => `"${value.replace(/["\\]/g, '\\$&')}"`;
 const md5 = (value: string, as: 'hex' | 'binary'): string =>
   createHash('md5').update(value, 'latin1').digest(as);
-/** Section 2.1.2.1: what can be said in ISO 8859-1 is hashed so. */
+/** Section 2.1.2.1: text that fits in ISO 8859-1 is hashed in that encoding. */
 const hashed = (text: string): string => (/[\u0100-\uffff]/.test(text) ? toUtf8(text) : text);
 
-/** Undefined for what is no list of directives, or has one twice; of the realms that a server offers the first counts. */
+/**
+ * Returns undefined for invalid syntax or a duplicate directive. If a server offers several realms, the first
+ * is used.
+ */
 function parseDirectives(bytes: Buffer, from: 'client' | 'server'): Map<string, string> | undefined {
   if (bytes.length > (from === 'client' ? MAX_RESPONSE_BYTES : MAX_CHALLENGE_BYTES)) return undefined;
   const text = bytes.toString('latin1');
@@ -89,7 +95,7 @@ function proofs({ username, password, realm, nonce, cnonce, uri, authzid }: Sess
   return { ofClient: proof('AUTHENTICATE'), ofServer: proof('') };
 }
 
-/** What is wrong with a response, but for its proof. */
+/** Validates a response, except for its proof. Returns the problem, if any. */
 function violation(
   given: ReadonlyMap<string, string>,
   service: DigestService,
@@ -114,7 +120,7 @@ export function digestServer(
   nonceOf: (random: Random) => string = newNonce,
 ): ServerMechanism {
   const { realm } = service;
-  // What a client sends first asks to go on with an earlier session, which the JDK does not do either.
+  // An initial client message requests session resumption. It is ignored, as in the JDK.
   function* steps(): ServerSteps {
     const nonce = nonceOf(env.random);
     const challenge = `realm=${quoted(realm)},nonce=${quoted(nonce)},charset=utf-8,algorithm=md5-sess`;
@@ -140,7 +146,7 @@ export function digestServer(
   return { name: 'DIGEST-MD5', start: () => exchangeOf(steps) };
 }
 
-/** The first thing sent is empty: the server begins. */
+/** The first message is empty, because the server starts the exchange. */
 export function digestLogin(
   env: { readonly random: Random },
   { uri }: DigestService,

@@ -21,7 +21,10 @@ import { plainLogin, plainServer } from './plain.ts';
 import { type ScramLookup, scramLogin, scramServer } from './scram.ts';
 import { scramMechanism, scramMechanisms } from './scram-credential.ts';
 
-/** From Kafka's settings to mechanisms. Making one throws a `ConfigError` at once, and reads and starts nothing. */
+/**
+ * Creates SASL mechanisms from Kafka's settings. Creation throws `ConfigError` synchronously, does no I/O and
+ * starts nothing.
+ */
 
 export const KAFKA_MECHANISMS: readonly string[] = [
   'PLAIN',
@@ -31,9 +34,11 @@ export const KAFKA_MECHANISMS: readonly string[] = [
 
 export interface KafkaSaslOptions extends SaslSource {
   readonly mechanism: string;
-  /** For where no `sasl.jaas.config` is set; see `readJaasFile`. */
+  /** Used if `sasl.jaas.config` is not set; see `readJaasFile`. */
   readonly jaasFile?: JaasSections | undefined;
-  /** Of a broker, also when it logs in at another: its JAAS entries are those of this listener. */
+  /**
+   * The broker listener whose JAAS entries apply, including when the broker authenticates to another broker.
+   */
   readonly listener?: string | undefined;
 }
 
@@ -53,7 +58,7 @@ const MODULE: Readonly<Record<Family, string>> = {
 };
 const withPasswords = (name: string) => ({ PLAIN: [`${SECURITY}.${name}`], SCRAM: [`${SECURITY}.${name}`] });
 
-/** The classes of Apache's that settings may name. */
+/** The Apache class names that settings may use. */
 const CLASSES = {
   'sasl.server.callback.handler.class': {
     PLAIN: [`${SECURITY}.plain.internals.PlainServerCallbackHandler`],
@@ -91,8 +96,9 @@ function familyOf(mechanism: string): Family {
 }
 
 /**
- * The class that is set, or the empty text. A broker of 3.9.2 (SaslChannelBuilder) overhears one that is set without the
- * mechanism in front, and then takes unsecured tokens: here it counts for the mechanism that it is made for.
+ * Returns the configured class, or an empty string. A 3.9.2 broker (SaslChannelBuilder) ignores a class
+ * without the mechanism prefix and then accepts unsecured tokens; here it applies to the mechanism that it
+ * was written for.
  */
 function classOf(settings: SaslSettings, key: keyof typeof CLASSES, family: Family): string {
   const name = settings.text(key);
@@ -138,7 +144,10 @@ function entriesFor(family: Family, { entries, where }: Jaas): [JaasEntry, ...Ja
   return [first, ...more];
 }
 
-/** How a client logs in, or with `listener` a broker at another. A `tokenProvider` stands for all of JAAS under OAUTHBEARER. */
+/**
+ * Creates the login of a client or, with `listener`, of a broker. With OAUTHBEARER, a `tokenProvider`
+ * replaces the JAAS configuration.
+ */
 export function kafkaClientLogin(
   env: Env,
   options: KafkaSaslOptions & { readonly tokenProvider?: TokenProvider | undefined },
@@ -158,14 +167,14 @@ export function kafkaClientLogin(
     const provider = isReal ? endpointTokens(env, entry, settings) : unsecuredTokens(env.clock, entry);
     return bearerLogin(env, provider, refreshRuleOf(settings));
   }
-  // Java's modules for passwords stand in for each other.
+  // Java's password login modules are interchangeable.
   const own = jaas.entries.filter(({ module }) => module === MODULE[family]);
   const user = userAndPasswordOf([...own, ...jaas.entries], jaas.where);
   const scram = scramMechanism(options.mechanism);
   return scram === undefined ? plainLogin(user) : scramLogin(env, scram, user);
 }
 
-/** How a listener checks logins by one mechanism. */
+/** Creates the server side of one mechanism for a listener. */
 export function kafkaServerMechanism(
   env: Env,
   options: KafkaSaslOptions & { readonly listener: string; readonly scramLookup: ScramLookup },

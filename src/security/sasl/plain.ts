@@ -16,7 +16,7 @@ import {
 export const OTHER_AUTHORIZATION_ID =
   'Authentication failed: Client requested an authorization id that is different from username';
 
-/** RFC 4616, with the answers of Kafka's PlainSaslServer. */
+/** RFC 4616, with the error messages of Kafka's PlainSaslServer. */
 export function plainServer(passwords: ReadonlyMap<string, string>): ServerMechanism {
   return {
     name: 'PLAIN',

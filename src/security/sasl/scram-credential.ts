@@ -19,12 +19,12 @@ export const scramMechanisms: readonly ScramMechanism[] = Object.values(SCRAM);
 export const MIN_ITERATIONS = 4096;
 export const MAX_ITERATIONS = 16_384;
 
-/** By its number or its name. */
+/** Looks up a mechanism by number or name. */
 export function scramMechanism(which: number | string): ScramMechanism | undefined {
   return scramMechanisms.find(({ type, name }) => type === which || name === which);
 }
 
-/** What is kept of a password: keys by which it can be checked, but not be found out. */
+/** The stored form of a password: keys that verify it without revealing it. */
 export interface ScramCredential {
   readonly salt: Buffer;
   readonly storedKey: Buffer;
@@ -39,8 +39,8 @@ export interface SaltedPassword {
 }
 
 /**
- * Some milliseconds; off this thread they would be time that no clock of `env` knows of. Kafka does not prepare passwords by
- * SASLprep: they count by their bytes of UTF-8.
+ * Blocks for a few milliseconds; on another thread it would be invisible to the clocks of `env`. Like Kafka,
+ * it uses the password's UTF-8 bytes without SASLprep.
  */
 export function saltPassword(
   { hash, keyLength }: ScramMechanism,
@@ -71,14 +71,14 @@ export function credentialOf(
   return { salt, storedKey, serverKey: hmac(mechanism, saltedPassword, 'Server Key'), iterations };
 }
 
-/** A credential as it stands in a user's configuration. */
+/** Formats a credential as it is stored in a user's configuration. */
 export function credentialText(mechanism: ScramMechanism, salted: SaltedPassword): string {
   const { salt, storedKey, serverKey, iterations } = credentialOf(mechanism, salted);
   const keys = `stored_key=${storedKey.toString('base64')},server_key=${serverKey.toString('base64')}`;
   return `salt=${salt.toString('base64')},${keys},iterations=${iterations}`;
 }
 
-/** Undefined for a text that is no credential. */
+/** Returns undefined for invalid text. */
 export function parseCredential(text: string): ScramCredential | undefined {
   const fields = new Map(
     text.split(',').map((field) => {

@@ -33,12 +33,12 @@ import {
 
 /** Kafka's ScramSaslClient (3.9.2) has no bound: a server could keep this thread busy for an hour. */
 const MAX_CLIENT_ITERATIONS = 100_000;
-/** Each broker salts a delegation token in its own way. */
+/** Each broker uses its own salt for a delegation token. */
 const MAX_CACHED_SALTS = 64;
 
 export interface ScramAccount {
   readonly credential: ScramCredential;
-  /** Of a delegation token: the name of its owner, without which it is refused, and its end. */
+  /** For a delegation token: its owner, without which it is rejected, and its expiry. */
   readonly owner?: string | undefined;
   readonly expiresAtMs?: number | undefined;
 }
@@ -53,7 +53,7 @@ export type ScramLookup = (
 const newNonce = (random: Random): string => BigInt(`0x${random.bytes(17).toString('hex')}`).toString(36);
 const xor = (a: Buffer, b: Buffer): Buffer => Buffer.from(a.map((byte, at) => byte ^ (b[at] ?? 0)));
 
-/** RFC 5802 as Kafka's ScramSaslServer has it. */
+/** RFC 5802, as implemented by Kafka's ScramSaslServer. */
 export function scramServer(
   env: { readonly random: Random },
   mechanism: ScramMechanism,
@@ -85,7 +85,7 @@ export function scramServer(
 
     const final = parseClientFinal(yield { kind: 'challenge', bytes: Buffer.from(challenge) });
     if (final === undefined) return failed(`the final message of ${who} is not one of SCRAM`);
-    // Older versions of librdkafka put their own nonce in front once more.
+    // Older versions of librdkafka prepend their own nonce a second time.
     if (!final.nonce.endsWith(nonce)) return failed(`${who} answers with another nonce`);
     const signed = `${first.bare},${challenge},${final.withoutProof}`;
     const clientKey = xor(final.proof, hmac(mechanism, storedKey, signed));

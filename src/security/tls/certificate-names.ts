@@ -1,4 +1,4 @@
-/** The names in a certificate, as Java prints them. To be imported late, as it loads the library for ASN.1. */
+/** The names in a certificate, as Java prints them. Import lazily: it loads the ASN.1 library. */
 import { MalformedError } from '../../base/malformed-error.ts';
 import { Der, TAG } from './der.ts';
 
@@ -23,7 +23,7 @@ export interface AlternativeName {
   readonly value: string;
 }
 
-/** The Name of the subject, as it stands there. */
+/** The raw ASN.1 Name of the subject. */
 export function subjectElement(certificate: Buffer): Der {
   const signed = Der.parse(certificate).at(0);
   return signed.at(signed.at(0).tag === TAG.explicit ? 5 : 4);
@@ -63,7 +63,7 @@ function attributeText(attribute: Der): string {
   if (keyword === undefined || !TEXT_TAGS.includes(value.tag)) {
     return `${keyword ?? type}=#${value.bytes.toString('hex')}`;
   }
-  // Java 17 takes the bytes for UTF-8 whatever the type of string is.
+  // Java 17 decodes the bytes as UTF-8, whatever the string type.
   return `${keyword}=${escaped(value.content.toString('utf8'))}`;
 }
 
@@ -85,7 +85,7 @@ function extensionsOf(certificate: Buffer): { id: string; value: Buffer }[] {
   }));
 }
 
-/** Those that are text in `getSubjectAlternativeNames()`, in their order. Throws `MalformedError`. */
+/** The entries that `getSubjectAlternativeNames()` returns as strings, in order. Throws `MalformedError`. */
 export function alternativeNamesOf(certificate: Buffer): AlternativeName[] {
   const extension = extensionsOf(certificate).find(({ id }) => id === ALTERNATIVE_NAMES);
   if (extension === undefined) return [];

@@ -3,19 +3,19 @@ import type { KeyEntry } from './store.ts';
 
 export type TlsSide = 'server' | 'client';
 
-/** Java's key managers: Kafka's default, and ZooKeeper's, which looks at dates and uses. */
+/** Java's key managers: Kafka's default, and ZooKeeper's, which checks validity dates and key usage. */
 export type KeyManager =
   | { readonly name: 'SunX509' }
   | { readonly name: 'PKIX'; readonly nowMs: number; readonly side: TlsSide };
 
-/** In the order in which Java's peers ask for them. */
+/** In the order of preference of Java peers. */
 const KEY_TYPES = ['ec', 'ed25519', 'ed448', 'rsa', 'rsa-pss'];
 export const KEY_USES = { server: '1.3.6.1.5.5.7.3.1', client: '1.3.6.1.5.5.7.3.2' } as const;
 export const ANY_USE = '2.5.29.37.0';
 
 /**
- * The key that Java shows to a peer that takes every kind of key from every issuer. Java chooses anew in each handshake;
- * here one key serves them all.
+ * Chooses the key that Java presents to a peer that accepts any key type and issuer. Java chooses per
+ * handshake; here one key is used for all.
  */
 export function chooseKey(keys: readonly KeyEntry[], manager: KeyManager): KeyEntry | undefined {
   const typeOf = (key: KeyEntry): number => KEY_TYPES.indexOf(key.chain[0].publicKey.asymmetricKeyType ?? '');
@@ -34,7 +34,7 @@ function hashMapBin(alias: string, entries: number): number {
 }
 
 function flawOf({ chain: [own] }: KeyEntry, { nowMs, side }: { nowMs: number; side: TlsSide }): number {
-  // Node's `keyUsage` is the extended one.
+  // Node's `keyUsage` is the extended key usage.
   const uses: readonly string[] | undefined = own.keyUsage;
   if (uses !== undefined && !uses.includes(KEY_USES[side]) && !uses.includes(ANY_USE)) return 2;
   return nowMs < Date.parse(own.validFrom) || nowMs > Date.parse(own.validTo) ? 1 : 0;

@@ -1,4 +1,7 @@
-/** ASN.1 as certificates and stores use it. Its library takes time to load: what imports this file is imported late. */
+/**
+ * ASN.1 for certificates and stores. Its library is slow to load, so import modules that use this file
+ * lazily.
+ */
 import { type AsnType, fromBER, ObjectIdentifier } from 'asn1js';
 import { MalformedError } from '../../base/malformed-error.ts';
 
@@ -19,7 +22,7 @@ export const TAG = {
   bmp: 0x1e,
   sequence: 0x30,
   set: 0x31,
-  /** Plus the number in brackets. */
+  /** Add the context-specific tag number to these. */
   implicit: 0x80,
   explicit: 0xa0,
 } as const;
@@ -27,7 +30,7 @@ export const TAG = {
 const CONSTRUCTED = 0x20;
 const LIMITS = { maxDepth: 32, maxNodes: 100_000, parseEmbedded: false, copyInput: false };
 
-/** One element. Asking it for what it is not throws {@link MalformedError}. */
+/** One ASN.1 element. Accessors throw {@link MalformedError} if it has another type. */
 export class Der {
   private readonly block: AsnType;
 
@@ -35,20 +38,20 @@ export class Der {
     this.block = block;
   }
 
-  /** Takes BER too, which Windows and Bouncy Castle write into stores. */
+  /** Also accepts BER, which Windows and Bouncy Castle write in stores. */
   static parse(bytes: Uint8Array): Der {
     let parsed: ReturnType<typeof fromBER>;
     try {
       parsed = fromBER(bytes, LIMITS);
     } catch (cause) {
-      // The library throws for some texts and times.
+      // The library throws on some strings and times.
       throw new MalformedError('no ASN.1', { cause });
     }
     if (parsed.offset < 0 || parsed.offset > bytes.length) throw new MalformedError('no ASN.1, or cut short');
     return new Der(parsed.result);
   }
 
-  /** With tag and length. */
+  /** The whole encoding, including tag and length. */
   get bytes(): Buffer {
     const view = this.block.valueBeforeDecodeView;
     return Buffer.from(view.buffer, view.byteOffset, view.length);
@@ -74,7 +77,7 @@ export class Der {
     return item;
   }
 
-  /** Of an OCTET STRING under any tag, in one piece or many. */
+  /** The bytes of a primitive or constructed OCTET STRING, with any tag. */
   get octets(): Buffer {
     return (this.tag & CONSTRUCTED) === 0
       ? this.content

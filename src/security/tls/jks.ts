@@ -1,4 +1,4 @@
-/** Reading Java's own format of stores. */
+/** Reads Java's JKS store format. */
 import { hash, type KeyObject, timingSafeEqual, type X509Certificate } from 'node:crypto';
 import { ByteReader } from '../../base/byte-reader.ts';
 import { javaStringHash } from '../../base/java-string-hash.ts';
@@ -23,7 +23,7 @@ const DIGEST_WORDS = Buffer.from('Mighty Aphrodite');
 
 const sha1 = (...parts: Buffer[]): Buffer => hash('sha1', Buffer.concat(parts), 'buffer');
 
-/** Without a password nothing is checked, as in Java. */
+/** Without a password, integrity is not checked, as in Java. */
 export function readJks(bytes: Buffer, password: string | undefined): Store {
   const reader = new ByteReader(bytes, 4);
   const version = reader.int32();
@@ -54,7 +54,7 @@ export function readJks(bytes: Buffer, password: string | undefined): Store {
   return { keys: inHashtableOrder(keys, count), trusted };
 }
 
-/** A `Hashtable` lists its bins from the last, and in each what came last first. */
+/** A `Hashtable` iterates its bins in reverse, and each bin newest first. */
 function inHashtableOrder(keys: readonly KeyEntry[], entries: number): KeyEntry[] {
   let bins = 11;
   while (entries > Math.floor(bins * 0.75)) bins = 2 * bins + 1;
@@ -62,7 +62,7 @@ function inHashtableOrder(keys: readonly KeyEntry[], entries: number): KeyEntry[
   return keys.toSorted((a, b) => binOf(a) - binOf(b)).reverse();
 }
 
-/** A salt, the key under a stream of digests, and a digest of the key. */
+/** The format is a salt, the key XORed with a stream of digests, and a digest of the key. */
 function openKey(info: Buffer, password: string): KeyObject {
   const parsed = Der.parse(info);
   const sealed = parsed.at(1).octets;

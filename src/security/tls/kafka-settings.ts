@@ -1,4 +1,6 @@
-/** Kafka's `ssl.*`, with the checks and the meaning of `DefaultSslEngineFactory` 3.9. Cheap to import. */
+/**
+ * Kafka's `ssl.*` settings, validated and interpreted like `DefaultSslEngineFactory` 3.9. Cheap to import.
+ */
 import type { Env } from '../../env/env.ts';
 import type { TlsIdentity, TlsSettings } from '../../env/tls.ts';
 import type { KeyManager, TlsSide } from './choose-key.ts';
@@ -20,7 +22,10 @@ import { versionsOf, versionsOfContext } from './versions.ts';
 
 export interface KafkaTlsOptions {
   readonly side: TlsSide;
-  /** For errors: how the user has written `ssl.keystore.type` and the like, say with a listener's prefix. */
+  /**
+   * For errors: maps a key such as `ssl.keystore.type` to the name that the user wrote, for example with a
+   * listener prefix.
+   */
   readonly nameOf?: ((name: string) => string) | undefined;
 }
 
@@ -28,7 +33,7 @@ type Settings = (name: string) => Setting;
 
 const TRUST_KEYS = ['ssl.truststore.location', 'ssl.truststore.certificates'];
 
-/** Code of Java cannot be plugged in; these are the names of what is built in. */
+/** Java classes cannot be loaded, so only these built-in names are accepted. */
 const BUILT_IN: Readonly<Record<string, readonly string[]>> = {
   'ssl.engine.factory.class': ['org.apache.kafka.common.security.ssl.DefaultSslEngineFactory'],
   'ssl.provider': ['SunJSSE'],
@@ -36,7 +41,10 @@ const BUILT_IN: Readonly<Record<string, readonly string[]>> = {
   'ssl.trustmanager.algorithm': ['PKIX', 'SunX509', 'SunPKIX', 'X509', 'X.509'],
 };
 
-/** `source` is asked for names such as `ssl.keystore.location`; where it has none, Kafka's default holds. Throws `ConfigError`. */
+/**
+ * Reads keys such as `ssl.keystore.location` from `source`, with Kafka's defaults for missing ones. Throws
+ * `ConfigError`.
+ */
 export async function kafkaTlsSettings(
   env: Pick<Env, 'disk' | 'clock'>,
   source: SettingSource,
@@ -51,7 +59,7 @@ export async function kafkaTlsSettings(
   const protocol = get('ssl.protocol');
   versionsOfContext(protocol);
   const ciphers = listOf(get('ssl.cipher.suites'));
-  // In Java the protocol works by the ciphers that a client has unless it is told others.
+  // In Java, `ssl.protocol` takes effect only through a client's default cipher suites.
   const isCapped = side === 'client' && ciphers === undefined;
   const versions = versionsOf(get('ssl.enabled.protocols'), isCapped ? protocol : undefined);
   const isPkix = (get('ssl.keymanager.algorithm').value ?? 'SunX509').toLowerCase() !== 'sunx509';
@@ -59,7 +67,8 @@ export async function kafkaTlsSettings(
   const hasPassword = typeof source('ssl.keystore.password') === 'string';
   const identity = await identityOf(env, get, manager, side, hasPassword);
   const trust = await trustOf(env, get);
-  // A variable of a template that was not set. Taken for no store, it would let in whom the system believes.
+  // An empty value is probably an unset template variable. Treating it as no store would trust all system
+  // CAs.
   const empty =
     side === 'server' && trust.trusted === undefined && TRUST_KEYS.find((name) => source(name) === '');
   if (empty) throw settingError(get(empty), 'is empty: set it, or remove it to believe whom the system does');
@@ -80,7 +89,7 @@ function needs(given: Setting, needed: Setting): void {
   throw settingError(given, `is set, but ${needed.name} is not: set both or neither`);
 }
 
-/** What holds for both stores. */
+/** Checks common to key and trust stores. */
 function checkStore({ location, type, password, keyPassword }: StoreSettings, inline: Setting): void {
   if (inline.value === undefined && location.value === undefined) {
     needs(password, location);
@@ -117,7 +126,7 @@ async function identityOf(
     return withConfigErrors(store, chain, () => readPemIdentity(opened, chain.value ?? ''));
   }
   if (store.location.value === undefined) return undefined;
-  // The empty password is one.
+  // An empty password counts as set.
   if (!isPem(store.type) && !hasPassword) {
     throw settingError(
       store.location,

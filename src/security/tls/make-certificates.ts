@@ -1,4 +1,4 @@
-/** Certificates for development and tests, with keys on P-256. To be imported late, as it loads the library for ASN.1. */
+/** Creates P-256 certificates for development and tests. Import lazily: it loads the ASN.1 library. */
 import {
   createECDH,
   createPrivateKey,
@@ -21,16 +21,16 @@ import { pemOfKey } from './store.ts';
 export interface AuthorityOptions {
   /** As Java prints it: `CN=alice,OU=sales,O=Example\, Inc.`. */
   readonly subject: string;
-  /** Without it: an hour ago, for the clocks of others. */
+  /** Default: an hour ago, to allow for clock skew. */
   readonly validFromMs?: number | undefined;
-  /** Without it: 825 days, the most that macOS takes of a server. */
+  /** Default: 825 days, the maximum that macOS accepts for a server. */
   readonly validForMs?: number | undefined;
 }
 
 export interface CertificateOptions extends AuthorityOptions {
-  /** Names of DNS, and addresses of IPv4 and IPv6. */
+  /** DNS names and IPv4 or IPv6 addresses. */
   readonly hosts?: readonly string[] | undefined;
-  /** Without it: both. */
+  /** Default: both. */
   readonly uses?: readonly TlsSide[] | undefined;
 }
 
@@ -53,7 +53,7 @@ const SIGNS_HANDSHAKES = Buffer.of(7, 0x80);
 const extension = (id: string, value: Buffer): Buffer => sequence(oid(id), octets(value));
 const critical = (id: string, value: Buffer): Buffer => sequence(oid(id), TRUE, octets(value));
 
-/** A root, or with `issuer` one below it. Its `chain[0]` is what others are to trust. */
+/** Creates a root CA or, with `issuer`, an intermediate CA. Peers should trust its `chain[0]`. */
 export function makeAuthority(env: Maker, options: AuthorityOptions, issuer?: TlsIdentity): TlsIdentity {
   return issue(env, options, issuer, [
     critical(EXTENSION.constraints, sequence(TRUE)),
@@ -61,7 +61,10 @@ export function makeAuthority(env: Maker, options: AuthorityOptions, issuer?: Tl
   ]);
 }
 
-/** Issued by an authority of {@link makeAuthority}, whose chain follows its own; signed by itself without one. */
+/**
+ * Creates a certificate issued by a CA from {@link makeAuthority}, whose chain is appended. Self-signed
+ * without `issuer`.
+ */
 export function makeCertificate(env: Maker, options: CertificateOptions, issuer?: TlsIdentity): TlsIdentity {
   const { hosts = [], uses = ['server', 'client'] } = options;
   return issue(env, options, issuer, [
@@ -143,7 +146,7 @@ function nameOf(subject: string): Buffer {
 }
 
 function hostName(host: string): Buffer {
-  // The parser of URLs checks addresses, and writes each in one way.
+  // The URL parser validates and normalizes addresses.
   const name = domainToASCII(host.includes(':') && !host.startsWith('[') ? `[${host}]` : host);
   if (name === '') throw new ConfigError(`${host} is neither the name of a host nor an address: correct it`);
   if (/^[\d.]+$/.test(name)) return element(TAG.implicit + 7, Buffer.from(name.split('.').map(Number)));

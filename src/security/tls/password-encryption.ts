@@ -1,4 +1,4 @@
-/** Encryption by password: PKCS5 (RFC 8018) and the older schemes of PKCS12 (RFC 7292). */
+/** Password-based encryption: PKCS5 (RFC 8018) and the older PKCS12 schemes (RFC 7292). */
 import { createCipheriv, createDecipheriv, hash, type KeyObject, pbkdf2Sync } from 'node:crypto';
 import { MalformedError } from '../../base/malformed-error.ts';
 import type { Random } from '../../env/random.ts';
@@ -6,9 +6,9 @@ import { Der, element, integer, octets, oid, sequence, TAG } from './der.ts';
 import { decryptRc2 } from './rc2.ts';
 import { privateKeyOf, StoreError, utf16be, wrongKeyPassword } from './store.ts';
 
-/** Java allows that many for each derivation; here they are for a whole file, as the process waits for them. */
+/** Java's limit per derivation. Here it applies to a whole file, because hashing blocks the process. */
 const MAX_ROUNDS = 5_000_000;
-/** OpenSSL's. */
+/** OpenSSL's default. */
 export const WRITTEN_ITERATIONS = 2048;
 
 const PBES2 = '1.2.840.113549.1.5.13';
@@ -43,7 +43,7 @@ const PBES1_DIGESTS = new Map([
   ['1.2.840.113549.1.5.10', 'sha1'],
 ]);
 
-/** The rounds of hashing that one file may still ask for. */
+/** The remaining hash iterations allowed for one file. */
 export class IterationBudget {
   private left = MAX_ROUNDS;
 
@@ -75,14 +75,14 @@ export interface Derivation {
   readonly iterations: number;
 }
 
-/** Writers disagree on whether the empty password has an end mark. */
+/** Implementations disagree on whether the empty password has a null terminator. */
 export function pkcs12Secrets(password: string): [Buffer, ...Buffer[]] {
   return password === '' ? [Buffer.alloc(2), Buffer.alloc(0)] : [utf16be(`${password}\0`)];
 }
 
 const PURPOSES = { key: 1, iv: 2, mac: 3 };
 
-/** RFC 7292, appendix B. Without a length: one digest. */
+/** RFC 7292, appendix B. The default length is one digest. */
 export function pkcs12Derive(from: Derivation, purpose: keyof typeof PURPOSES, length?: number): Buffer {
   const { digest, secret, salt, iterations } = from;
   const block = digest === 'sha384' || digest === 'sha512' ? 128 : 64;
@@ -110,7 +110,9 @@ function hashed(digest: string, input: Buffer, times: number): Buffer {
   return bytes;
 }
 
-/** From the AlgorithmIdentifier of PBKDF2. The key has `length` bytes, or as many as the parameters say. */
+/**
+ * Derives a key from a PBKDF2 AlgorithmIdentifier. Its size is `length`, or else the size in the parameters.
+ */
 export function pbkdf2Key(
   derivation: Der,
   password: string,
@@ -148,7 +150,7 @@ function attemptsAt(algorithm: Der, password: string, budget: IterationBudget): 
   if (digest !== undefined) {
     const input = Buffer.concat([Buffer.from(password), parameters.at(0).octets]);
     const derived = hashed(digest, input, budget.spend(parameters.at(1).count));
-    // Triple DES with one key thrice is DES, which Node has no more.
+    // Triple DES with the same key three times is DES, which Node no longer has.
     return [[['des-ede3-cbc', 24, 8], Buffer.alloc(24, derived.subarray(0, 8)), derived.subarray(8, 16)]];
   }
   const cipher = algorithmOf(PKCS12_CIPHERS, id);
@@ -174,7 +176,10 @@ function decipher([[name, , blockBytes], key, iv]: Attempt, encrypted: Buffer): 
   return isPadded ? padded.subarray(0, -padding) : undefined;
 }
 
-/** Undefined for a wrong password. One in 256 of them gets past the padding, so `read` has a say too. */
+/**
+ * Returns undefined for a wrong password. One in 256 wrong passwords passes the padding check, so `read` must
+ * also succeed.
+ */
 export function decrypt<T>(
   algorithm: Der,
   encrypted: Buffer,
@@ -193,7 +198,7 @@ export function decrypt<T>(
   return undefined;
 }
 
-/** Of an EncryptedPrivateKeyInfo. */
+/** Decrypts an EncryptedPrivateKeyInfo. */
 export function decryptKey(info: Buffer, password: string, budget: IterationBudget): KeyObject {
   const parsed = Der.parse(info);
   const key = decrypt(parsed.at(0), parsed.at(1).octets, password, budget, privateKeyOf);

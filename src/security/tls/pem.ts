@@ -1,4 +1,4 @@
-/** PEM as files have it, and as values of properties do, where line breaks have become blanks or nothing. */
+/** Parses PEM from files and from property values, where line breaks have become spaces or been removed. */
 import { createPrivateKey, type KeyObject, type X509Certificate } from 'node:crypto';
 import { MalformedError } from '../../base/malformed-error.ts';
 import { decryptKey, IterationBudget } from './password-encryption.ts';
@@ -10,7 +10,7 @@ interface Block {
 }
 
 const MARK = /---(BEGIN|END)([A-Z0-9\s]{1,80})---/g;
-/** Of OpenSSL's older encryption. The vector has two digits for each byte of a block. */
+/** The header of OpenSSL's legacy encryption. The IV has two hex digits per byte of a block. */
 const ENCRYPTION = /DEK-Info:\s{0,80}(AES-\d{3}-CBC,[0-9A-F]{32}|DES-EDE3-CBC,[0-9A-F]{16})/i;
 
 function blocksOf(text: string): Block[] {
@@ -88,7 +88,7 @@ function olderKey(kind: string, body: string, passphrase: string): KeyObject {
   try {
     return createPrivateKey({ key: lines.join('\n'), passphrase });
   } catch {
-    // This format has no check that tells damage from a wrong password.
+    // This format cannot distinguish corruption from a wrong password.
     throw wrongKeyPassword();
   }
 }

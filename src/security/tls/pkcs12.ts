@@ -1,4 +1,4 @@
-/** Reading PKCS12 (RFC 7292), with the meaning that Java's `PKCS12KeyStore` gives to what is in it. */
+/** Reads PKCS12 (RFC 7292), interpreting entries like Java's `PKCS12KeyStore`. */
 import { createHmac, timingSafeEqual, type X509Certificate } from 'node:crypto';
 import { MalformedError } from '../../base/malformed-error.ts';
 import { Der, TAG } from './der.ts';
@@ -55,7 +55,7 @@ interface Bag {
 
 type CertificateBag = Bag & { readonly certificate: X509Certificate };
 
-/** Without a password nothing is checked, as in Java. */
+/** Without a password, integrity is not checked, as in Java. */
 export function readPkcs12(bytes: Buffer, password: string | undefined): Store {
   const budget = new IterationBudget();
   const pfx = Der.parse(bytes);
@@ -128,13 +128,14 @@ function storeOf(bags: readonly Bag[], budget: IterationBudget): Store {
     return [{ alias: bag.alias ?? String(index + 1), chain: chainOf(own.certificate, certificates), open }];
   });
   const marked = certificates.filter((bag) => bag.isTrusted);
-  // Java finds nothing in what `openssl pkcs12 -nokeys` writes, for want of its mark. Such a file has no other purpose.
+  // Java finds nothing in the output of `openssl pkcs12 -nokeys`, which lacks its trust attribute. Such a
+  // file can only be a trust store.
   const trusted = marked.length === 0 && keyBags.length === 0 ? certificates : marked;
   return { keys, trusted: trusted.map((bag) => bag.certificate) };
 }
 
 function certificateFor(key: Bag, certificates: readonly CertificateBag[]): CertificateBag | undefined {
-  // keytool's ids are times, so two keys may have the same.
+  // keytool's key ids are timestamps, so two keys may share one.
   const byId = certificates.filter((bag) => bag.keyId !== undefined && bag.keyId === key.keyId);
   const hasAlias = (bag: Bag): boolean => bag.alias !== undefined && bag.alias === key.alias;
   return byId.find(hasAlias) ?? byId[0] ?? certificates.find(hasAlias);

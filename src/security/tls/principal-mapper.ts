@@ -1,15 +1,18 @@
-/** Kafka's `ssl.principal.mapping.rules` (`SslPrincipalMapper` 3.9). To be imported late, as it loads RE2. */
+/** Kafka's `ssl.principal.mapping.rules` (`SslPrincipalMapper` 3.9). Import lazily: it loads RE2. */
 import { type Matcher, RE2JS, RE2JSException } from 're2js';
 import { ConfigError } from '../../base/config-keys/config-error.ts';
 
-/** From the subject of a certificate to the name of a user; undefined where no rule applies, and the login fails. */
+/**
+ * Maps a certificate subject to a user name. Returns undefined if no rule applies, and authentication then
+ * fails.
+ */
 export type PrincipalMapper = (subject: string) => string | undefined;
 
 const RULE = /RULE:((?:\\.|[^\\/])*)\/((?:\\.|[^\\/])*)\/([LU]?)/y;
-/** Replacing every match may take the square of the length. No authority issues longer names. */
+/** Replacing every match can take quadratic time. No CA issues longer names. */
 const MAX_SUBJECT_LENGTH = 2048;
 
-/** Throws ConfigError, which calls the setting `name`. */
+/** Throws ConfigError, referring to the setting as `name`. */
 export function principalMapper(
   rules: string | null | undefined,
   name = 'ssl.principal.mapping.rules',
@@ -122,14 +125,17 @@ function repeated(atom: string, min: number, max: number, lazy: string): string 
   return `${atom}{${first},${MAX_RE2_COUNT}}${lazy}${repeated(atom, rest, limit - MAX_RE2_COUNT, lazy)}`;
 }
 
-/** Java's engine backtracks, so that a name could keep it busy for ever. What only such an engine can do is refused. */
+/**
+ * Compiles with RE2, because a crafted name could keep a backtracking engine like Java's busy indefinitely.
+ * Features that need backtracking are rejected.
+ */
 function compile(source: string, refuse: Refuse): RE2JS {
   const dot = /\(\?[a-zA-Z]*s[a-zA-Z]*[-):]/.test(source) ? '.' : JAVA_DOT;
   const translate = (token: string): string => {
     if (token === '.') return dot;
     if (token.startsWith('\\Q')) return token;
     const isClass = token.startsWith('[');
-    // RE2 would read these as letters.
+    // RE2 would read these as literal characters.
     if (isClass && /&&|\[/.test(token.slice(1).replace(/\\./gs, '_'))) {
       refuse('whose classes within classes are not supported: list the characters');
     }
@@ -153,7 +159,7 @@ function compile(source: string, refuse: Refuse): RE2JS {
   }
 }
 
-/** Texts, and numbers of groups. */
+/** Parses a replacement into literal strings and group numbers. */
 function replacementOf(text: string, pattern: RE2JS, refuse: Refuse): (string | number)[] {
   const groups = pattern.groupCount();
   const named = new Map(Object.entries(pattern.namedGroups()));
@@ -162,7 +168,8 @@ function replacementOf(text: string, pattern: RE2JS, refuse: Refuse): (string | 
     if (name !== undefined) return [named.get(name) ?? refuse(`whose pattern has no group ${name}: add it`)];
     if (token === '$') refuse('whose replacement has a $ without a group: write \\$');
     if (digits === undefined) return [token];
-    // As many digits as name a group; Kafka takes the reference for text where even the first names none.
+    // Use the longest run of digits that names a group. If even the first digit names none, Kafka treats the
+    // reference as literal text.
     let length = digits.length;
     while (length > 0 && Number(digits.slice(0, length)) > groups) length--;
     if (length > 0) return [Number(digits.slice(0, length)), digits.slice(length)];

@@ -1,4 +1,7 @@
-/** RC2 (RFC 2268), for reading only. keytool 8 and OpenSSL 1.1 hide certificates with it; Node's OpenSSL has it no more. */
+/**
+ * RC2 (RFC 2268) decryption. keytool 8 and OpenSSL 1.1 encrypt certificates with it, and Node's OpenSSL no
+ * longer has it.
+ */
 
 const PI_TABLE = Buffer.from(
   'd978f9c419ddb5ed28e9fd794aa0d89dc67e37832b76538e624c6488448bfba2' +
@@ -26,7 +29,7 @@ function expand(key: Buffer): Buffer {
   return table;
 }
 
-/** In CBC mode; the padding stays. */
+/** Decrypts in CBC mode, without removing the padding. */
 export function decryptRc2(key: Buffer, iv: Buffer, encrypted: Buffer): Buffer {
   const table = expand(key);
   const chained = Buffer.concat([iv, encrypted]);

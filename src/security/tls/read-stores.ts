@@ -1,4 +1,4 @@
-/** From the bytes of stores to what TLS takes. Throws {@link StoreError} alone. To be imported late. */
+/** Converts store bytes to TLS keys and certificates. Throws only {@link StoreError}. Import lazily. */
 import type { KeyObject } from 'node:crypto';
 import { MalformedError } from '../../base/malformed-error.ts';
 import type { TlsIdentity } from '../../env/tls.ts';
@@ -25,7 +25,7 @@ function withStoreErrors<T>(read: () => T): T {
 const isBinary = (bytes: Buffer): boolean =>
   bytes.toString('hex', 0, 4) === JKS_MAGIC || (bytes[0] === TAG.sequence && (bytes[1] ?? 0) >= 0x80);
 
-/** Java opens each of the two formats under the name of the other. */
+/** Detects the format, because Java opens JKS and PKCS12 under either type name. */
 function readStore(bytes: Buffer, password: string | undefined): Store {
   const magic = bytes.toString('hex', 0, 4);
   if (magic === JKS_MAGIC) return readJks(bytes, password);
@@ -78,7 +78,10 @@ export function readKeyStore(
   });
 }
 
-/** With `trustsOwn` the certificates of keys count too, but not their issuers: so it is in Kafka, and not in ZooKeeper. */
+/**
+ * With `trustsOwn`, the certificates of key entries are also trusted, but not their issuers. Kafka does this;
+ * ZooKeeper does not.
+ */
 export function readTrustStore(
   bytes: Buffer,
   { password, trustsOwn }: { password?: string | undefined; trustsOwn: boolean },
@@ -86,13 +89,13 @@ export function readTrustStore(
   return withStoreErrors(() => {
     const { keys, trusted } = readStore(bytes, password);
     const all = [...trusted, ...(trustsOwn ? keys.map((key) => key.chain[0]) : [])];
-    // None would mean those of the system.
+    // An empty list would mean the system's CAs.
     if (all.length > 0) return all.map(String);
     throw new StoreError('content', 'has no trusted certificate: add one by keytool -importcert');
   });
 }
 
-/** The private key, not encrypted. */
+/** Returns the decrypted key. */
 export function readPemKey(pem: Buffer | string, password: string | undefined): KeyObject {
   return withStoreErrors(() => pemKey(textOf(pem), password));
 }

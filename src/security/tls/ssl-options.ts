@@ -1,26 +1,29 @@
-/** Options of Node's `tls.connect`; those that are not named here work too. Keys and certificates are PEM, not paths. */
+/**
+ * Options for Node's `tls.connect`; options not listed here also work. Keys and certificates are PEM
+ * contents, not paths.
+ */
 export interface SslOptions {
-  /** The authorities to trust, in the place of the system's. */
+  /** The CAs to trust instead of the system's. */
   ca?: string | Buffer | (string | Buffer)[] | undefined;
-  /** For servers that ask for a certificate: this client's, followed by those that sign it. */
+  /** The client certificate, followed by its issuers, for servers that request one. */
   cert?: string | Buffer | undefined;
   key?: string | Buffer | undefined;
-  /** A PKCS12 store in the place of `cert` and `key`. */
+  /** A PKCS12 store, instead of `cert` and `key`. */
   pfx?: Buffer | undefined;
-  /** Of `key` or `pfx`. */
+  /** The passphrase of `key` or `pfx`. */
   passphrase?: string | undefined;
-  /** The name that certificates must have, where it is not the one by which servers are reached. */
+  /** The name that server certificates must have, if it differs from the host name used to connect. */
   servername?: string | undefined;
-  /** With false any certificate is taken, and so anybody for a server. */
+  /** If false, any certificate is accepted, so anyone can impersonate a server. */
   rejectUnauthorized?: boolean | undefined;
   checkServerIdentity?: ((host: string, certificate: object) => Error | undefined) | undefined;
   minVersion?: 'TLSv1.2' | 'TLSv1.3' | undefined;
   maxVersion?: 'TLSv1.2' | 'TLSv1.3' | undefined;
-  /** By the names of OpenSSL, with colons between them. */
+  /** OpenSSL cipher names, separated by colons. */
   ciphers?: string | undefined;
 }
 
-/** Node overlooks these mistakes, and the handshake fails for what seems another reason. */
+/** Detects mistakes that Node ignores, after which the handshake would fail with a misleading error. */
 export function mistakeInSsl(ssl: true | SslOptions): string | undefined {
   if (ssl === true) return undefined;
   if (typeof ssl !== 'object') return `ssl is a ${typeof ssl}: give true, or { ca, cert, key }`;

@@ -1,4 +1,4 @@
-/** What Kafka's and ZooKeeper's settings of stores have in common. The readers are loaded when a store is named. */
+/** Store settings shared by Kafka and ZooKeeper. The readers are loaded only when a store is configured. */
 import { ConfigError } from '../../base/config-keys/config-error.ts';
 import { lazyImport } from '../../base/lazy-import.ts';
 import type { Disk } from '../../env/disk.ts';
@@ -10,7 +10,7 @@ import { StoreError } from './store.ts';
 
 export const importStoreReaders = lazyImport(() => import('./read-stores.ts'));
 
-/** Twenty times the roots that a system believes. */
+/** Twenty times the size of a system's root CA bundle. */
 const MAX_FILE_BYTES = 4 * 1024 * 1024;
 const JVM_TRUST_STORE = 'javax.net.ssl.trustStore';
 
@@ -18,9 +18,9 @@ const JVM_TRUST_STORE = 'javax.net.ssl.trustStore';
 export type SettingSource = (name: string) => string | readonly string[] | boolean | null | undefined;
 
 export interface Setting {
-  /** As the user has written it. */
+  /** The name as the user wrote it. */
   readonly name: string;
-  /** Undefined where it is empty. */
+  /** Undefined if empty. */
   readonly value: string | undefined;
 }
 
@@ -52,7 +52,7 @@ export function isPem(type: Setting): boolean {
   );
 }
 
-/** What is left of `C:\kafka` in a file of properties, where a backslash escapes. */
+/** Matches what remains of `C:\kafka` in a properties file, where a backslash is an escape. */
 const LOST_SLASH = /^[a-z]:[^/\\]/i;
 const SLASHES = ', and write / or \\\\ for each \\ in a file of properties';
 
@@ -80,7 +80,10 @@ export async function readNamedFile(disk: Disk, location: Setting): Promise<Buff
   }
 }
 
-/** Runs a reader, and says its complaint in the names of settings. `source` is the store's location, or an inline text. */
+/**
+ * Runs a reader and converts its error to a ConfigError that names the setting. `source` is the store's
+ * location or inline text.
+ */
 export function withConfigErrors<T>(store: StoreSettings, source: Setting, read: () => T): T {
   try {
     return read();

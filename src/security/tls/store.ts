@@ -1,7 +1,7 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { MalformedError } from '../../base/malformed-error.ts';
 
-/** What is in a JKS or PKCS12 file. */
+/** The contents of a JKS or PKCS12 file. */
 export interface Store {
   /** In the order in which Java lists them. */
   readonly keys: readonly KeyEntry[];
@@ -14,7 +14,10 @@ export interface KeyEntry {
   open(password: string): KeyObject;
 }
 
-/** What is wrong with a store, to be said behind its name. `fault` tells which setting is the remedy. */
+/**
+ * A problem with a store. The message is appended to the store's name; `fault` identifies the setting to
+ * correct.
+ */
 export class StoreError extends Error {
   override name = 'StoreError';
   readonly fault: 'content' | 'type' | 'password' | 'keyPassword';
@@ -34,7 +37,7 @@ export const wrongKeyPassword = (): StoreError =>
 export function certificateOf(der: Buffer): X509Certificate {
   try {
     const certificate = new X509Certificate(der);
-    // OpenSSL reads the key only when it is asked for.
+    // OpenSSL parses the key lazily, so force it here.
     void certificate.publicKey;
     return certificate;
   } catch (cause) {

@@ -2,10 +2,10 @@ import type { TlsVersion } from '../../env/net.ts';
 import { listOf, type Setting, settingError } from './store-settings.ts';
 
 const SERVED: readonly TlsVersion[] = ['TLSv1.2', 'TLSv1.3'];
-/** Java knows them by name and speaks none of them (`jdk.tls.disabledAlgorithms`). */
+/** Java recognizes these names but disables the protocols (`jdk.tls.disabledAlgorithms`). */
 const RETIRED = ['SSLv2Hello', 'SSLv3', 'TLSv1', 'TLSv1.1'];
 
-/** What a client of Java's `SSLContext` of this name speaks. */
+/** The versions that a Java client uses with the `SSLContext` of this name. */
 export function versionsOfContext(protocol: Setting): readonly TlsVersion[] {
   const name = (protocol.value ?? 'TLS').toUpperCase();
   if (['TLS', 'SSL', 'TLSV1.3'].includes(name)) return SERVED;
@@ -14,7 +14,7 @@ export function versionsOfContext(protocol: Setting): readonly TlsVersion[] {
   throw settingError(protocol, `is ${protocol.value}, which is no protocol: use TLSv1.3 or TLSv1.2`);
 }
 
-/** Those of `enabled` that may be spoken. `protocol`, where it is given, sets the highest. */
+/** The usable versions in `enabled`. `protocol`, if given, sets the highest. */
 export function versionsOf(enabled: Setting, protocol?: Setting): readonly TlsVersion[] {
   const names = listOf(enabled) ?? SERVED;
   const unknown = names.find((name) => ![...SERVED, ...RETIRED].includes(name));

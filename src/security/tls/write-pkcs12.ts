@@ -1,4 +1,4 @@
-/** Key and trust stores that Java opens. To be imported late, as it loads the library for ASN.1. */
+/** Writes key and trust stores that Java can open. Import lazily: it loads the ASN.1 library. */
 import { createHmac, createPrivateKey, hash, X509Certificate } from 'node:crypto';
 import type { Random } from '../../env/random.ts';
 import type { TlsIdentity } from '../../env/tls.ts';
@@ -34,7 +34,7 @@ function pfx(random: Random, bags: readonly Buffer[], password: string | undefin
   return sequence(...signed, sequence(digest, octets(salt), integer(WRITTEN_ITERATIONS)));
 }
 
-/** One password is for store and key. Java takes only ASCII for it. */
+/** The store and the key share one password, which Java requires to be ASCII. */
 export function pkcs12KeyStore(random: Random, identity: TlsIdentity, password: string): Buffer {
   const id = hash('sha1', identity.chain.join(''), 'buffer');
   const attributes = [named('key'), attribute(PKCS12_OID.localKeyId, octets(id))];
@@ -43,7 +43,7 @@ export function pkcs12KeyStore(random: Random, identity: TlsIdentity, password: 
   return pfx(random, [bag(PKCS12_OID.shroudedKeyBag, key, attributes), ...chain], password);
 }
 
-/** The certificates are not encrypted: it opens without its password too. */
+/** The certificates are not encrypted, so the store also opens without its password. */
 export function pkcs12TrustStore(random: Random, trusted: readonly string[], password?: string): Buffer {
   const mark = attribute(PKCS12_OID.trustedByJava, oid(ANY_USE));
   const bags = trusted.map((pem, index) => certificateBag(pem, [named(`ca-${index + 1}`), mark]));

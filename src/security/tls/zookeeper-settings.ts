@@ -1,4 +1,4 @@
-/** ZooKeeper's settings of TLS, with the meaning of `X509Util` 3.9. Cheap to import. */
+/** ZooKeeper's TLS settings, interpreted like `X509Util` 3.9. Cheap to import. */
 import type { Disk } from '../../env/disk.ts';
 import type { Env } from '../../env/env.ts';
 import type { TlsSettings } from '../../env/tls.ts';
@@ -21,7 +21,10 @@ export interface ZooKeeperTlsOptions {
   readonly side: TlsSide;
   /** Such as `ssl.`, `ssl.quorum.` or `zookeeper.ssl.`. */
   readonly prefix: string;
-  /** Behind the prefix a broker has other words than ZooKeeper: `keystore.location`, `enabled.protocols`. */
+  /**
+   * A broker spells the keys after the prefix differently from ZooKeeper: `keystore.location`,
+   * `enabled.protocols`.
+   */
   readonly spelling?: 'zookeeper' | 'kafka' | undefined;
 }
 
@@ -34,7 +37,7 @@ const KAFKA_WORDS: Readonly<Record<string, string>> = {
   ocsp: 'ocsp.enable',
 };
 
-/** `source` is asked for whole names, the prefix included. Throws `ConfigError`. */
+/** Reads full key names, including the prefix, from `source`. Throws `ConfigError`. */
 export async function zooKeeperTlsSettings(
   { disk, clock }: Pick<Env, 'disk' | 'clock'>,
   source: SettingSource,
@@ -59,7 +62,7 @@ export async function zooKeeperTlsSettings(
   };
 }
 
-/** To pass them over would let in whom they keep out. */
+/** Rejects unsupported settings, because ignoring them would admit peers that they should block. */
 function refuseUnserved(get: Settings): void {
   for (const check of [get('crl'), get('ocsp')]) {
     if (check.value?.trim().toLowerCase() !== 'true') continue;

@@ -73,7 +73,7 @@ export const groupsDefs = {
   'offsets.topic.segment.bytes': int(104_857_600, { valid: atLeast(1), importance: 'HIGH' }),
 };
 
-/** For a key of groups to which Apache's broker gives a fixed default. */
+/** Broker-level default for a group config whose default is fixed in Apache. */
 export const ownGroupsDefs = {
   'streamkeeper.share.auto.offset.reset': string('latest', {
     valid: shareStart,

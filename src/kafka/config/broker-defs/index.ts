@@ -28,8 +28,8 @@ export const brokerDefs = {
   ...generalDefs,
 };
 
-/** With those of 4.x for share groups, and those of this broker alone. */
+/** Also includes the share group keys of 4.x and Streamkeeper's own keys. */
 export const allBrokerDefs = { ...brokerDefs, ...sharesDefs, ...ownGroupsDefs, ...ownDefs };
 
-/** Their values, under the names of the keys in camel case. */
+/** The parsed values, with keys in camel case. */
 export type BrokerValues = ConfigValues<typeof allBrokerDefs>;

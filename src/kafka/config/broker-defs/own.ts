@@ -2,7 +2,9 @@ import { int, long, string } from '../../../base/config-keys/config-def.ts';
 import { atLeast, oneOf } from '../../../base/config-keys/validators.ts';
 import { metricsAddress } from './metrics-listener.ts';
 
-/** Keys that Apache's broker does not know, and ignores. They are described to clients only where they are set. */
+/**
+ * Streamkeeper's own keys, which Apache's broker ignores. DescribeConfigs lists them only if they are set.
+ */
 export const ownDefs = {
   'streamkeeper.login.max.connections': int(4096, {
     valid: atLeast(1),

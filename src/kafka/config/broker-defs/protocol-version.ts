@@ -59,13 +59,16 @@ export const protocolVersions: readonly string[] = [
   '4.0-IV1',
 ];
 
-/** The version that a setting such as `3.9`, `3.9.1`, `3.9-IV0` or `0.10.2.1` means; undefined for none. */
+/**
+ * Resolves a setting such as `3.9`, `3.9.1`, `3.9-IV0` or `0.10.2.1` to a version; undefined if it is
+ * invalid.
+ */
 export function resolveProtocolVersion(text: string): string | undefined {
   const segments = text.split('.');
   const kept = text.startsWith('0.') ? 3 : 2;
   const key = segments.length <= kept ? text : segments.slice(0, kept).join('.');
   if (protocolVersions.includes(key)) return key;
-  // A release stands for the last version that it brought.
+  // A release number means that release's latest version.
   return protocolVersions.findLast((version) => version.replace(/-IV\d+$/, '') === key);
 }
 
@@ -79,7 +82,7 @@ export function isProtocolAtLeast(text: string, base: string): boolean {
   return resolved !== undefined && protocolVersions.indexOf(resolved) >= protocolVersions.indexOf(base);
 }
 
-/** The record format (magic) that a version of the protocol can store at most. */
+/** The highest record format (magic) that a protocol version supports. */
 export function highestMagic(text: string): 0 | 1 | 2 {
   if (isProtocolAtLeast(text, '0.11.0-IV0')) return 2;
   return isProtocolAtLeast(text, '0.10.0-IV0') ? 1 : 0;

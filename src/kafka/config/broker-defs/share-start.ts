@@ -6,7 +6,7 @@ import type { ShareStart } from '../../metadata/group-settings.ts';
 
 const BY_DURATION = 'by_duration:';
 
-/** What a value of `share.auto.offset.reset` means. Throws ConfigError. */
+/** Parses a value of `share.auto.offset.reset`. Throws ConfigError. */
 export function shareStartOf(key: string, text: string): ShareStart {
   if (text === 'earliest' || text === 'latest') return { kind: text };
   const durationMs = text.startsWith(BY_DURATION) ? isoDurationMs(text.slice(BY_DURATION.length)) : undefined;

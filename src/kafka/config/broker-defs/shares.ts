@@ -1,7 +1,7 @@
 import { int, short } from '../../../base/config-keys/config-def.ts';
 import { atLeast, between } from '../../../base/config-keys/validators.ts';
 
-/** Keys of share groups that came after 3.9. They are described to clients only where they are set. */
+/** Share group keys added after 3.9. DescribeConfigs lists them only if they are set. */
 export const sharesDefs = {
   'group.share.max.delivery.count.limit': int(10, { valid: between(5, 25) }),
   'group.share.max.partition.max.record.locks': int(4000, { valid: between(2000, 10000) }),

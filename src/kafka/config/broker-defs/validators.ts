@@ -2,7 +2,7 @@ import { invalidValue } from '../../../base/config-keys/config-error.ts';
 import type { Validator } from '../../../base/config-keys/validators.ts';
 import { isProtocolVersion, protocolVersions } from './protocol-version.ts';
 
-/** -1 for the size of another pool. */
+/** A pool size, or -1 to inherit `remote.log.manager.thread.pool.size`. */
 export const poolSizeOrInherited: Validator = {
   text: '[1,...] or -1 for remote.log.manager.thread.pool.size',
   check(key, { value }) {

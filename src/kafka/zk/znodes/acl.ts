@@ -25,7 +25,7 @@ export const aclChangesPaths = {
 } as const;
 export const aclChangePrefix = 'acl_changes_';
 
-/** Its children are named as the resources, or the prefixes. */
+/** The parent znode whose children are named after the resources or prefixes. */
 export function aclTypePath(patternType: PatternType, resourceType: ResourceType): string {
   return `${ROOTS[patternType]}/${FOLDER_NAMES.get(resourceType)}`;
 }
@@ -67,7 +67,10 @@ const readPermission = wordReader(concrete(PERMISSION_TYPES), 'permission');
 const readResourceType = wordReader(concrete(RESOURCE_TYPES), 'type of resource');
 const readPatternType = wordReader(concrete(PATTERN_TYPES), 'type of pattern');
 
-/** Throws MalformedError also where `AclEntry.fromBytes` (3.9) passes over what it cannot read, which may be a denial. */
+/**
+ * Throws MalformedError even for entries that `AclEntry.fromBytes` (3.9) skips, because an unreadable entry
+ * may be a denial.
+ */
 export function decodeAcls(path: string, data: Buffer | null): AclEntry[] {
   if (data === null || data.length === 0) return [];
   return versioned(path, data)

@@ -1,6 +1,6 @@
 import { encodeJson, members, ZnodeObject } from './json.ts';
 
-/** `/cluster/id`, version "1": the id of the cluster, made by the first broker. */
+/** `/cluster/id`, version "1": the cluster id, created by the first broker. */
 export const clusterIdPath = '/cluster/id';
 
 export function encodeClusterId(id: string): Buffer {

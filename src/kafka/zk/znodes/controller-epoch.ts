@@ -1,6 +1,6 @@
 import { decimal } from './json.ts';
 
-/** `/controller_epoch`: a bare number. Its version guards every write of the controller. */
+/** `/controller_epoch`: a plain number. Its znode version fences every controller write. */
 export const controllerEpochPath = '/controller_epoch';
 
 export function encodeControllerEpoch(epoch: number): Buffer {

@@ -9,7 +9,10 @@ export const tokensPath = '/delegation_token/tokens';
 
 const VERSION = 3;
 
-/** What is kept of a delegation token (KIP-48): all but its secret. Principals are written `User:alice`. */
+/**
+ * The stored fields of a delegation token (KIP-48), which exclude its secret. Principals have the form
+ * `User:alice`.
+ */
 export interface TokenInfo {
   readonly tokenId: string;
   readonly owner: string;
@@ -40,7 +43,7 @@ export function encodeToken(token: TokenInfo): Buffer {
   );
 }
 
-/** Versions 1 to 3; before 3 the owner has asked for it. */
+/** Reads versions 1 to 3. Before version 3, the requester is the owner. */
 export function decodeToken(tokenId: string, data: Buffer | null): TokenInfo {
   const path = tokenPath(tokenId);
   const json = ZnodeObject.parse(path, data);

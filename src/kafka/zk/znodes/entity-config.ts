@@ -8,13 +8,13 @@ export const configPath = '/config';
 /** The kinds of entities that have dynamic configuration in 3.9, in the order in which Kafka creates their parents. */
 export const apacheEntityTypes = ['topics', 'clients', 'users', 'brokers', 'ips'] as const;
 /**
- * The parent of groups is made on first use. Apache's brokers never read it; of a notification that names a group they log
- * an error and go on with the next (`ZkNodeChangeNotificationListener`, 3.9.2).
+ * The parent znode for groups is created on first use. Apache's brokers never read it; they log an error for
+ * a group notification and continue (`ZkNodeChangeNotificationListener`, 3.9.2).
  */
 export const configEntityTypes = [...apacheEntityTypes, 'groups'] as const;
 export type ConfigEntityType = (typeof configEntityTypes)[number];
 
-/** Name of the entity that stands for all entities without a configuration of their own. */
+/** Name of the default entity, which applies to entities without their own configuration. */
 export const defaultEntity = '<default>';
 
 export function configTypePath(type: ConfigEntityType): string {
@@ -26,7 +26,7 @@ export function entityConfigPath(type: ConfigEntityType, entity: string): string
   return `${configTypePath(type)}/${entity}`;
 }
 
-/** Parent of the configurations of a user, whose name is sanitized, together with a client. */
+/** Parent path of the user/client configs of a sanitized user name. */
 export function clientsPath(user: string): string {
   return `${entityConfigPath('users', user)}/clients`;
 }
@@ -42,8 +42,8 @@ export function encodeEntityConfig(config: ReadonlyMap<string, string>): Buffer 
 }
 
 /**
- * A node without data is an empty configuration. So is one without `config`, unless it is of brokers, whose file would take
- * the place of what has been lost there.
+ * A znode without data is an empty configuration. So is one without `config`, except for brokers, where the
+ * file's values would silently replace the lost ones.
  */
 export function decodeEntityConfig(path: string, data: Buffer | null): Map<string, string> {
   if (data === null) return new Map();
@@ -53,13 +53,13 @@ export function decodeEntityConfig(path: string, data: Buffer | null): Map<strin
     return isOfBrokers || json.has('config') ? json.object('config').textMembers() : new Map();
   } catch (error) {
     if (!(error instanceof MalformedError) || !holdsSecrets(path)) throw error;
-    // Without the error's words, which quote the node.
+    // Omit the original message, which quotes the znode's secrets.
     throw new MalformedError(`znode ${path} does not hold JSON of the form {"config":{"key":"text"}}`);
   }
 }
 
 /**
- * Makes a user or client name safe for a path: `java.net.URLEncoder` with `+` and `*` put right
+ * Makes a user or client name safe for a path: `java.net.URLEncoder` with `+` and `*` also percent-encoded
  * (`org.apache.kafka.common.utils.Sanitizer`).
  */
 export function sanitize(name: string): string {
@@ -69,12 +69,12 @@ export function sanitize(name: string): string {
   );
 }
 
-/** The name of a group's node. `.` and `..` are ids like any other, but no names of nodes. */
+/** The znode name of a group. `.` and `..` are valid group ids but not valid znode names. */
 export function groupEntity(groupId: string): string {
   return groupId === '.' || groupId === '..' ? groupId.replaceAll('.', '%2E') : sanitize(groupId);
 }
 
-/** What is no encoded name, which only other tools write, stands for itself. */
+/** A name with invalid encoding, which only other tools write, is returned unchanged. */
 export function desanitize(name: string): string {
   try {
     return decodeURIComponent(name.replaceAll('+', ' '));

@@ -20,7 +20,7 @@ function spread(text: string): number {
 export function scalaHashMapOrder(keys: readonly string[]): string[] {
   let size = 16;
   while (keys.length >= size * 0.75) size *= 2;
-  // Bins that are sorted each by itself: few have two keys.
+  // Sort each bin separately; few have more than one key.
   const bins = new Array<string[]>(size);
   for (const key of keys) {
     const at = spread(key) & (size - 1);

@@ -1,6 +1,8 @@
 import { decodePartitionList, encodePartitionList, type TopicPartition } from './admin.ts';
 
-/** `/isr_change_notification`: sequential children that tell the controller of changed ISRs (before KIP-497). */
+/**
+ * `/isr_change_notification`: sequential children that notify the controller of ISR changes (before KIP-497).
+ */
 export const isrChangesPath = '/isr_change_notification';
 export const isrChangePrefix = 'isr_change_';
 

@@ -28,7 +28,8 @@ function text(value: JsonValue): string {
   if (typeof value === 'string') return quoted(value);
   if (typeof value === 'number' || value === null) return String(value);
   if (value instanceof JsonMembers) {
-    // By index: code that is not compiled yet makes an iterator to take a pair apart, for each of thousands of partitions.
+    // Index instead of destructuring: unoptimized code would create an iterator for each of thousands of
+    // partitions.
     return `{${value.entries.map((entry) => `${quoted(entry[0])}:${text(entry[1])}`).join(',')}}`;
   }
   return `[${value.map(text).join(',')}]`;
@@ -44,8 +45,8 @@ function quoted(value: string): string {
 }
 
 /**
- * A JSON object read from a znode. Every getter throws a {@link MalformedError} that names the znode when the
- * member is missing or of another type, for znodes are also written by hand and by old tools.
+ * A JSON object read from a znode. Znodes may be written manually or by old tools, so every getter throws a
+ * {@link MalformedError} naming the znode if the member is missing or has the wrong type.
  */
 export class ZnodeObject {
   readonly path: string;
@@ -81,7 +82,7 @@ export class ZnodeObject {
     return this.#as(key, 'an integer', isInteger);
   }
 
-  /** One of 64 bits; beyond 2^53 it is the largest, or smallest, that a number tells exactly. */
+  /** Reads a 64-bit integer, clamped to the safe integer range. */
   long(key: string): number {
     const value: number = this.#as(key, 'an integer', Number.isInteger);
     return Math.max(Number.MIN_SAFE_INTEGER, Math.min(value, Number.MAX_SAFE_INTEGER));

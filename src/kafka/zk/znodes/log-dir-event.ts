@@ -1,6 +1,8 @@
 import { encodeJson, members, ZnodeObject } from './json.ts';
 
-/** `/log_dir_event_notification`: sequential children that tell the controller of a failed log directory. */
+/**
+ * `/log_dir_event_notification`: sequential children that notify the controller of a failed log directory.
+ */
 export const logDirEventsPath = '/log_dir_event_notification';
 export const logDirEventPrefix = 'log_dir_event_';
 

@@ -1,4 +1,4 @@
-/** Who may touch the nodes of a cluster (`ZkData` 3.9). Paths are below the chroot. */
+/** The ZooKeeper ACLs of a cluster's znodes (`ZkData` 3.9). Paths are relative to the chroot. */
 import { OPEN_ACL } from '../../../clients/zookeeper/core/multi-operations.ts';
 import type { ACL } from '../../../wire/zookeeper/data.ts';
 import { consumersPath } from './consumer-offset.ts';
@@ -6,10 +6,10 @@ import { consumersPath } from './consumer-offset.ts';
 const CREATOR_ALL: ACL = { perms: 31, id: { scheme: 'auth', id: '' } };
 const WORLD_READ: ACL = { perms: 1, id: { scheme: 'world', id: 'anyone' } };
 
-/** Beginnings of the paths that hold credentials of SCRAM, passwords of brokers and tokens. */
+/** Path prefixes that hold SCRAM credentials, broker passwords and delegation tokens. */
 const SENSITIVE = ['/config/users', '/config/brokers', '/delegation_token/tokens'];
 
-/** All that a cluster keeps lies below these, but for what old consumers write. */
+/** The roots of all cluster data, except the data of old consumers. */
 export const secureRootPaths: readonly string[] = [
   '/admin',
   '/brokers',
@@ -34,7 +34,7 @@ export function holdsSecrets(path: string): boolean {
   return SENSITIVE.some((root) => path.startsWith(root));
 }
 
-/** `isSecure` is `zookeeper.set.acl`. Old consumers write below `/consumers` whoever they are. */
+/** `isSecure` is `zookeeper.set.acl`. `/consumers` stays open, because any old consumer writes there. */
 export function nodeAcl(isSecure: boolean, path: string): readonly ACL[] {
   if (!isSecure || path === consumersPath) return OPEN_ACL;
   return holdsSecrets(path) ? [CREATOR_ALL] : [CREATOR_ALL, WORLD_READ];

@@ -8,7 +8,7 @@ import { logDirEventsPath } from './log-dir-event.ts';
 import { producerIdBlockPath } from './producer-id-block.ts';
 import { topicsPath } from './topic.ts';
 
-/** Nodes without data that every broker makes sure of when it starts, with their parents, in this order. */
+/** Empty znodes that every broker creates at startup if missing, with their parents, in this order. */
 export const persistentPaths: readonly string[] = [
   consumersPath,
   brokerIdsPath,

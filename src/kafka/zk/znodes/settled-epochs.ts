@@ -1,15 +1,18 @@
 import { encodeJson, members, ZnodeObject } from './json.ts';
 
 /**
- * `/controller_epoch/settled`: which registrations of brokers controllers have dealt with, by the broker epochs. Apache's
- * cluster has no such node, and takes no notice of it.
+ * `/controller_epoch/settled`: the broker epochs that controllers have processed. Apache Kafka has no such
+ * znode and ignores it.
  */
 export const settledEpochsPath = '/controller_epoch/settled';
 
 export interface SettledEpochs {
-  /** Of the last controller that keeps this node: with a later one in `/controller_epoch`, another kind has ruled since. */
+  /**
+   * Epoch of the last controller that maintained this znode. A higher `/controller_epoch` means that another
+   * implementation has been controller since.
+   */
   controllerEpoch: number;
-  /** Epoch by broker; null while nobody knows. */
+  /** Epoch by broker id; null if unknown. */
   brokerEpochs: ReadonlyMap<number, number> | null;
 }
 

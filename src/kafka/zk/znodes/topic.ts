@@ -9,7 +9,7 @@ export function topicPath(topic: string): string {
   return `${topicsPath}/${topic}`;
 }
 
-/** Where the replicas of one partition are, and what a reassignment under way adds and removes (KIP-455). */
+/** A partition's replicas, and those that a reassignment in progress adds and removes (KIP-455). */
 export interface ReplicaAssignment {
   /** All replicas, preferred leader first; during a reassignment the targets, then the ones to be removed. */
   replicas: readonly number[];

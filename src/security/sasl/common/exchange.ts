@@ -1,12 +1,12 @@
 import { shortened } from '../../../base/shortened.ts';
 
-/** Who has logged in. */
+/** An authenticated identity. */
 export interface SaslIdentity {
   /** The user; for a delegation token its owner. */
   readonly name: string;
-  /** Whether by a delegation token. */
+  /** Whether a delegation token was used. */
   readonly isToken: boolean;
-  /** When the credential ends, on the wall clock. That of a delegation token may have passed. */
+  /** Wall-clock expiry of the credential. For a delegation token it may be in the past. */
   readonly expiresAtMs?: number | undefined;
   readonly extensions: ReadonlyMap<string, string>;
 }
@@ -15,7 +15,7 @@ export interface SaslFailure {
   readonly kind: 'failed';
   /** For this side's log or error; never holds a secret. */
   readonly reason: string;
-  /** What Kafka tells the client. Without it, it tells no more than {@link invalidCredentials}. */
+  /** The message that Kafka sends to the client. Defaults to {@link invalidCredentials}. */
   readonly message?: string | undefined;
 }
 
@@ -24,15 +24,17 @@ export type ServerStep =
   | { readonly kind: 'done'; readonly bytes: Buffer; readonly identity: SaslIdentity }
   | SaslFailure;
 
-/** A server's side of one login. It takes any bytes; after `done` or `failed` every step fails. */
+/**
+ * The server side of one authentication. Accepts untrusted bytes; after `done` or `failed`, every step fails.
+ */
 export interface SaslServer {
   step(response: Buffer): ServerStep;
 }
 
-/** What all logins by one mechanism at one listener share. */
+/** State shared by all authentications with one mechanism on one listener. */
 export interface ServerMechanism {
   readonly name: string;
-  /** Fetches what logins are checked against: await it before listening. Rejects with a `ConfigError`. */
+  /** Loads the data needed to verify credentials; await it before listening. Rejects with a `ConfigError`. */
   prepare?(): Promise<void>;
   start(): SaslServer;
   close?(): void;
@@ -44,23 +46,23 @@ export type ClientStep =
   | SaslFailure;
 
 /**
- * A client's side of one login. The first step is given {@link NO_BYTES}; whatever is sent, be it empty, gets an answer of
- * the server, which is given to the next step.
+ * The client side of one authentication. The first step receives {@link NO_BYTES}. Every message sent, even
+ * an empty one, gets a server response, which is passed to the next step.
  */
 export interface SaslClient {
   step(challenge: Buffer): ClientStep;
 }
 
-/** What all connections of one client share. */
+/** Login state shared by all connections of one client. */
 export interface ClientLogin {
   readonly mechanism: string;
-  /** A promise only while a token has to be fetched; it rejects with a {@link SaslLoginError}. */
+  /** Returns a promise only if a token has to be fetched; it rejects with a {@link SaslLoginError}. */
   start(): SaslClient | Promise<SaslClient>;
-  /** Ends the refreshing of tokens. */
+  /** Stops refreshing tokens. */
   close?(): void;
 }
 
-/** A client has nothing to log in with. */
+/** The client could not obtain credentials. */
 export class SaslLoginError extends Error {
   override name = 'SaslLoginError';
 }
@@ -83,12 +85,14 @@ export function failed(reason: string, message?: string): SaslFailure {
   return { kind: 'failed', reason, message };
 }
 
-/** A name that a peer has chosen, fit for one line of a log. */
+/** Shortens and quotes a peer-supplied name for a log line. */
 export function shownName(name: string): string {
   return JSON.stringify(shortened(name, 100));
 }
 
-/** An exchange written from top to bottom: it yields what is sent, is given the answer, and returns the end. */
+/**
+ * Adapts a generator to a SASL exchange: it yields each message, receives the reply, and returns the result.
+ */
 export function exchangeOf<Step>(run: (first: Buffer) => Generator<Step, Step, Buffer>): {
   step(bytes: Buffer): Step | SaslFailure;
 } {

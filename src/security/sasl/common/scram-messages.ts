@@ -1,9 +1,9 @@
-/** The messages of RFC 5802 in the grammar of Kafka's ScramMessages. Parsers give undefined for what does not follow it. */
+/** RFC 5802 messages, in the grammar of Kafka's ScramMessages. Parsers return undefined for invalid input. */
 
-/** Beyond any client's; it bounds what a peer that is not known yet makes a server keep. */
+/** Larger than any real message; bounds the memory that an unauthenticated peer can occupy. */
 const MAX_BYTES = 65_536;
 
-/** A name as the headers of SCRAM and OAUTHBEARER have it: ASCII, with `,` and `=` escaped. */
+/** Validates a name in a SCRAM or OAUTHBEARER header: ASCII, with `,` and `=` escaped. */
 export function isSaslName(text: string): boolean {
   return isValue(text) && !/=(?!2C|3D)/.test(text);
 }
@@ -47,13 +47,13 @@ export interface ClientFirst {
   readonly name: string;
   readonly nonce: string;
   readonly extensions: ReadonlyMap<string, string>;
-  /** What of it is signed. */
+  /** The signed part of the message (client-first-message-bare). */
   readonly bare: string;
 }
 
 export function parseClientFirst(bytes: Buffer): ClientFirst | undefined {
   const [binding, authorization, ...fields] = fieldsOf(bytes);
-  // Kafka reads over a mandatory extension and leaves it out of what is signed, so that the proof fails.
+  // Kafka skips a mandatory extension and omits it from the signed text, so the proof fails.
   if (attribute(fields[0], 'm', isValue) !== undefined) fields.shift();
   const authorizationId = authorization === '' ? '' : attribute(authorization, 'a', isSaslName);
   const name = attribute(fields[0], 'n', isSaslName);

@@ -1,17 +1,18 @@
 import { invalidValue } from '../../../base/config-keys/config-error.ts';
 
-/** Where Kafka's `sasl.*` come from. */
+/** A source of Kafka's `sasl.*` settings. */
 export interface SaslSource {
   /**
-   * The value of a key as text, number, boolean or list; undefined or null where it is not set. Keys are asked for with the
-   * mechanism in front (`plain.sasl.jaas.config`) and without; for a listener, look behind `listener.name.NAME.` first.
+   * Returns a key's value as a string, number, boolean or list; undefined or null if unset. Keys are
+   * requested with the mechanism prefix (`plain.sasl.jaas.config`) and without. For a listener, check under
+   * `listener.name.NAME.` first.
    */
   setting(key: string): unknown;
   /** Java's `-Dname=value`. */
   readonly systemProperties?: ReadonlyMap<string, string> | undefined;
 }
 
-/** The settings of one mechanism: those with its name in front, else those without. */
+/** The settings of one mechanism. Keys with its prefix override those without. */
 export class SaslSettings {
   private readonly source: SaslSource;
   readonly prefix: string;
@@ -21,7 +22,7 @@ export class SaslSettings {
     this.prefix = `${mechanism.toLowerCase()}.`;
   }
 
-  /** Of this very key. Undefined for a blank one too. */
+  /** Reads exactly this key. A blank value counts as unset. */
   exact(key: string): string | undefined {
     return String(this.source.setting(key) ?? '').trim() || undefined;
   }

@@ -9,9 +9,9 @@ export const JAAS_FILE_PROPERTY = 'java.security.auth.login.config';
 
 const MAX_BYTES = 16 << 20;
 
-/** The file that system properties name, read at a start; undefined where they name none. */
+/** Reads the JAAS file named by the system properties at startup; undefined if none is named. */
 export function readJaasFile(disk: Disk, properties: ReadonlyMap<string, string>): JaasSections | undefined {
-  // A second `=` tells Java to read no other file, and none is read here.
+  // A second `=` makes Java read only this file, which is always the case here.
   const named = properties.get(JAAS_FILE_PROPERTY)?.replace(/^=/, '');
   if (named === undefined) return undefined;
   let content: Buffer;

@@ -10,7 +10,7 @@ export const DIGEST_MODULE = 'org.apache.zookeeper.server.auth.DigestLoginModule
 
 const MODULES = [PLAIN_MODULE, SCRAM_MODULE, OAUTH_MODULE, DIGEST_MODULE];
 
-/** Refuses classes of Java that have no counterpart here. `where` is the setting or section that has the entries. */
+/** Rejects unsupported Java login modules. `where` names the setting or section that contains the entries. */
 export function checkModules(entries: readonly JaasEntry[], where: string): void {
   const foreign = entries.find(({ module }) => !MODULES.includes(module))?.module;
   if (foreign === undefined) return;
@@ -23,20 +23,20 @@ export function checkModules(entries: readonly JaasEntry[], where: string): void
   );
 }
 
-/** The options whose names begin with `prefix`, without it. */
+/** The options whose names begin with `prefix`, with the prefix removed. */
 export function optionsWith({ options }: JaasEntry, prefix: string): [string, string][] {
   return [...options].flatMap(([name, value]): [string, string][] =>
     name.startsWith(prefix) ? [[name.slice(prefix.length), value]] : [],
   );
 }
 
-/** Who may log in at a server: the options `user_NAME="password"`. Of a name that several entries have the last counts. */
+/** A server's users, from the options `user_NAME="password"`. For a duplicate name, the last entry wins. */
 export function usersOf(entries: readonly JaasEntry[], where: string): Map<string, string> {
   checkModules(entries, where);
   return new Map(entries.flatMap((entry) => optionsWith(entry, 'user_')));
 }
 
-/** Whom a client logs in as: the options `username` and `password` of the first entry that names a user. */
+/** A client's credentials: the options `username` and `password` of the first entry that has a user name. */
 export function userAndPasswordOf(
   entries: readonly JaasEntry[],
   where: string,

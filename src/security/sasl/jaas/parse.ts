@@ -17,7 +17,7 @@ const FORM = 'write LOGIN_MODULE required name="value" ...;';
 const ENDING = 'end it with ;, and in a file each of its lines but the last with \\';
 const QUOTES = 'write name="value", with double quotes around the value and \\ before a " or \\ in it';
 
-/** Where Apache's errors quote what they have found, which may be part of a password, these tell the place alone. */
+/** Errors report only the position. Apache's quote the token, which may be part of a password. */
 type Refuse = (token: Token, problem: string, remedy: string) => never;
 
 function refuser(source: string, what: string, key?: string): Refuse {
@@ -111,7 +111,10 @@ export function parseJaasFile(
   return new Map([...sections].filter(([name, entries]) => name !== '' && entries.length > 0));
 }
 
-/** As the JDK's PropertyExpander; undefined where a property is missing, or nothing is left. */
+/**
+ * Follows the JDK's PropertyExpander. Returns undefined if a property is missing or the value expands to
+ * nothing.
+ */
 function expanded(value: string, properties: ReadonlyMap<string, string>): string | undefined {
   let isMissing = false;
   const result = value.replace(

@@ -1,7 +1,7 @@
 export interface Token {
   /** `word`, `number`, `end`, the quote of a quoted text, or any other character itself. */
   readonly kind: string;
-  /** Of a word or a quoted text. */
+  /** The text of a word or quoted string. */
   readonly text?: string;
   /** Where it begins in the source. */
   readonly at: number;
@@ -28,8 +28,9 @@ function matchAt(pattern: RegExp, source: string, at: number): string {
 }
 
 /**
- * Java's StreamTokenizer as JAAS sets it up: what begins with a digit is a number and no word, a single `/` begins a comment
- * too (which swallows the next character, be it the end of the line), and the end of a line ends a quoted text. Each call gives the next token.
+ * Java's StreamTokenizer as JAAS configures it. A leading digit starts a number, not a word. A single `/`
+ * also starts a comment, and consumes the next character even if it is a line break. A line break ends a
+ * quoted string. Each call returns the next token.
  */
 export function tokenizer(source: string, of: 'setting' | 'file'): () => Token {
   let next = 0;

@@ -11,16 +11,19 @@ import {
 } from '../common/exchange.ts';
 import { escapeName, isSaslName, unescapeName } from '../common/scram-messages.ts';
 
-/** RFC 7628 as Kafka's OAuthBearerSaslServer and OAuthBearerSaslClient have it. */
+/** RFC 7628, as implemented by Kafka's OAuthBearerSaslServer and OAuthBearerSaslClient. */
 
 const SEPARATOR = '\x01';
-/** Kafka has no bound but the size of a frame; a session keeps its extensions. */
+/** Bounded because a session retains its extensions. Kafka limits only the frame size. */
 const MAX_PAIRS = 1000;
 const KEY = /^[A-Za-z]+$/;
 const VALUE = /^[ -~\t\r\n]+$/;
 const TOKEN = /^[\w~+/.-]+=*$/;
 
-/** Gives whom a token is for, or throws a `MalformedError` that says what is wrong with it and quotes nothing of it. */
+/**
+ * Returns the token's principal, or throws a `MalformedError` that explains the problem without quoting the
+ * token.
+ */
 export type TokenValidator = (token: string) => { readonly name: string; readonly expiresAtMs: number };
 
 export class InsufficientScope extends MalformedError {
@@ -67,7 +70,8 @@ export function bearerServer(validate: TokenValidator): SaslServer {
           ? `{"status":"insufficient_scope", "scope":"[${error.required.join(', ')}]"}`
           : '{"status":"invalid_token"}';
       const reply = yield { kind: 'challenge', bytes: Buffer.from(status) };
-      // OAuthBearerSaslServer (3.9.2) takes another token in the place of the acknowledgement: guesses without the delay of a failure.
+      // Always fail here. OAuthBearerSaslServer (3.9.2) accepts another token instead of the acknowledgement,
+      // which allows guessing without the failure delay.
       return failed(
         `the token is refused: ${error.message}`,
         reply.toString('latin1') === SEPARATOR ? status : undefined,
@@ -83,17 +87,20 @@ export function bearerServer(validate: TokenValidator): SaslServer {
   });
 }
 
-/** What a client logs in with. */
+/** A client's OAUTHBEARER token. */
 export interface BearerToken {
   readonly value: string;
   readonly extensions?: Readonly<Record<string, string>> | undefined;
   readonly authorizationId?: string | undefined;
-  /** A token that tells its end is used for all connections and renewed in time; any other is asked for at each login. */
+  /**
+   * A token with an expiry is shared by all connections and refreshed in time. Without one, the provider is
+   * called for each authentication.
+   */
   readonly expiresAtMs?: number | undefined;
   readonly issuedAtMs?: number | undefined;
 }
 
-/** Why extensions cannot be sent, if so. */
+/** Validates extensions. Returns the problem, if any. */
 export function extensionsProblem(extensions: Readonly<Record<string, string>>): string | undefined {
   for (const [name, value] of Object.entries(extensions)) {
     if (name === 'auth' || !KEY.test(name)) {
@@ -105,7 +112,7 @@ export function extensionsProblem(extensions: Readonly<Record<string, string>>):
   return undefined;
 }
 
-/** Why a token cannot be sent, if so. Programs without types give anything. */
+/** Validates a token, which may come from untyped code. Returns the problem, if any. */
 export function tokenProblem(token: BearerToken | undefined): string | undefined {
   if (typeof token?.value !== 'string' || !VALUE.test(token.value)) {
     return 'it has no value of printable ASCII: give { value: "the token" }';

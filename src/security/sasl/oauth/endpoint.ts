@@ -10,13 +10,13 @@ import { textOfFile } from '../../../storage/text-file.ts';
 /** Where keys or tokens come from: a file, or an identity provider. */
 export interface Endpoint {
   readonly url: URL;
-  /** For https. Made anew for each fetch, which is seldom, so that renewed stores are seen. */
+  /** For https. Recreated for each of the infrequent fetches, so that renewed stores take effect. */
   readonly tls: (() => Promise<TlsContext>) | undefined;
   readonly connectTimeoutMs: number;
-  /** For the whole answer. */
+  /** Timeout for the whole response. */
   readonly readTimeoutMs: number;
   readonly backoffMs: number;
-  /** How long it is tried again. */
+  /** Total time allowed for retries. */
   readonly backoffMaxMs: number;
 }
 
@@ -30,27 +30,30 @@ export interface Post {
 const MAX_FILE_BYTES = 1 << 20;
 const MAX_REDIRECTS = 5;
 const REDIRECTS = [301, 302, 303, 307, 308];
-/** Statuses after which Kafka does not ask again. */
+/** HTTP statuses that Kafka does not retry. */
 const FINAL = [400, 401, 402, 403, 404, 405, 406, 407, 409, 410, 411, 412, 413, 414, 415, 501, 505];
 
 export const textOfError = (error: unknown): string =>
   error instanceof Error ? error.message : String(error);
 
-/** Without what may hold a secret. */
+/** Formats a URL without the parts that may contain a secret. */
 export const shownUrl = ({ protocol, host, pathname }: URL): string => `${protocol}//${host}${pathname}`;
 
 class StatusError extends Error {
   readonly isFinal: boolean;
 
   constructor({ status, body }: IncomingResponse) {
-    // The code of RFC 6749 alone: descriptions repeat what was sent.
+    // Report only the RFC 6749 error code; descriptions may echo the request.
     const code = /"error"\s*:\s*"([a-z_]{1,40})"/.exec(body.toString('latin1', 0, 4096))?.[1];
     super(`the answer has the status ${status}${code === undefined ? '' : ` (${code})`}`);
     this.isFinal = FINAL.includes(status);
   }
 }
 
-/** The text at an endpoint. Failures are tried again as by Kafka's Retry: waits double, and the first failure is told. */
+/**
+ * Fetches an endpoint's text. Retries like Kafka's Retry: the backoff doubles, and the first failure is
+ * reported.
+ */
 export async function fetchText(
   env: Env,
   endpoint: Endpoint,
@@ -96,7 +99,7 @@ async function follow(
     const response = await exchange(env, requestOf(url, post), endpoint, signal);
     if (response.status === 200 || response.status === 201) return textOfFile(response.body);
     const location = REDIRECTS.includes(response.status) ? response.headers.get('location') : undefined;
-    // A secret goes to the address that was set and to no other, and https never becomes http.
+    // Never redirect a request that carries a secret, and never downgrade https to http.
     if (location === undefined || post !== undefined || redirects === MAX_REDIRECTS)
       throw new StatusError(response);
     url = new URL(location, url);

@@ -15,12 +15,12 @@ import { signedValidator } from './signed.ts';
 import { DEFAULT_REFRESH, type RefreshRule, type TokenProvider } from './token-login.ts';
 import { extensionsOf } from './unsecured.ts';
 
-/** What Kafka's `sasl.oauthbearer.*` and `sasl.login.*` mean for identity providers. */
+/** Configures identity provider access from Kafka's `sasl.oauthbearer.*` and `sasl.login.*` settings. */
 
 export const JWKS_URL = 'sasl.oauthbearer.jwks.endpoint.url';
 const TOKEN_URL = 'sasl.oauthbearer.token.endpoint.url';
 const ALLOWED_URLS = 'org.apache.kafka.sasl.oauthbearer.allowed.urls';
-/** jose4j's. Kafka waits for a token for ever unless it is told otherwise. */
+/** jose4j's default. By default, Kafka waits for a token indefinitely. */
 const TIMEOUT_MS = 20_000;
 const MAX_DELAY_MS = 2 ** 31 - 1;
 
@@ -129,7 +129,10 @@ function credentialsPost({ options }: JaasEntry, settings: SaslSettings): Post {
   };
 }
 
-/** As OAuthBearerLoginCallbackHandler, which in 3.9.2 reads a file once and so never sees a newer token in it. */
+/**
+ * Follows OAuthBearerLoginCallbackHandler, but rereads a token file; 3.9.2 reads it once and never sees a
+ * newer token.
+ */
 export function endpointTokens(env: Env, entry: JaasEntry, settings: SaslSettings): TokenProvider {
   const endpoint = endpointOf(env, entry, settings, TOKEN_URL, 'sasl.login');
   const post = endpoint.url.protocol === 'file:' ? undefined : credentialsPost(entry, settings);

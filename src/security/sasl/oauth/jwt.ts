@@ -1,13 +1,13 @@
 import { parseJson } from '../../../base/json.ts';
 import { MalformedError } from '../../../base/malformed-error.ts';
 
-/** The members of an object of JSON; a map, so that no name finds what objects inherit. */
+/** The members of a JSON object, as a map so that inherited properties never match. */
 export type Members = ReadonlyMap<string, unknown>;
 
 export interface Jwt {
   readonly header: Members;
   readonly claims: Members;
-  /** What the signature is of. */
+  /** The bytes covered by the signature. */
   readonly signed: Buffer;
   readonly signature: Buffer;
 }
@@ -17,7 +17,7 @@ export function membersOf(value: unknown): Members | undefined {
   return isObject ? new Map(Object.entries(value)) : undefined;
 }
 
-/** Undefined for what is no object of JSON. The parser's own error would quote the text. */
+/** Returns undefined unless the text is a JSON object. The parser's own error would quote the text. */
 export function parseObject(text: string): Members | undefined {
   try {
     return membersOf(parseJson(text));
@@ -30,7 +30,7 @@ export function refuse(reason: string): never {
   throw new MalformedError(reason);
 }
 
-/** Both alphabets of base64 are read; OAuthBearerUnsecuredJws (3.9.2) writes one and reads the other alone. */
+/** Accepts both base64 alphabets; OAuthBearerUnsecuredJws (3.9.2) writes one and reads only the other. */
 export function parseJwt(token: string): Jwt {
   const parts = token.split('.', 4);
   if (parts.length !== 3 || !parts.every((part) => /^[\w+/-]*={0,2}$/.test(part))) {
@@ -54,12 +54,12 @@ export function timeClaim(claims: Members, name: string): number | undefined {
   return refuse(`its claim ${name} is no number`);
 }
 
-/** Seconds as milliseconds that can be reckoned with, however far away they are. */
+/** Converts seconds to milliseconds, capped at the maximum safe integer. */
 export function toMs(seconds: number): number {
   return Math.min(Math.round(seconds * 1000), Number.MAX_SAFE_INTEGER);
 }
 
-/** Java's `trim`, which leaves blanks beyond ASCII: a name with one of those is another name. */
+/** Java's `trim`, which keeps non-ASCII whitespace, so names that differ by it stay distinct. */
 export function trimmed(text: string): string {
   let [start, end] = [0, text.length];
   while (start < end && text.charAt(start) <= ' ') start++;
@@ -72,7 +72,10 @@ export interface ClaimNames {
   readonly scope: string;
 }
 
-/** What Kafka asks of every token from an identity provider, at the client and at the broker (ClaimValidationUtils). */
+/**
+ * The claim checks that Kafka applies to every identity provider token, on clients and brokers
+ * (ClaimValidationUtils).
+ */
 export function checkedClaims(claims: Members, names: ClaimNames) {
   const scope = claims.get(names.scope);
   const listed: unknown[] = Array.isArray(scope) ? scope : typeof scope === 'string' ? [scope] : [];

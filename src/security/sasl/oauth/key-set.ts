@@ -3,17 +3,23 @@ import type { Timer } from '../../../env/timers.ts';
 import { type Endpoint, fetchText, shownUrl, textOfError } from './endpoint.ts';
 import { type KeySource, parseJwks, type WebKey } from './signed.ts';
 
-/** RefreshingHttpsJwks (3.9.2) fetches once for each unknown id, of which anybody can make up as many as they like. */
+/**
+ * Rate-limits refreshes. RefreshingHttpsJwks (3.9.2) fetches once per unknown key id, and any client can
+ * invent ids.
+ */
 const MIN_MISS_REFRESH_INTERVAL_MS = 10_000;
 
-/** The keys of an identity provider, fetched anew in the background. While that fails the last ones serve. */
+/**
+ * An identity provider's keys, refreshed in the background. If a refresh fails, the previous keys stay in
+ * use.
+ */
 export class KeySet implements KeySource {
   keys: readonly WebKey[] = [];
   private readonly env: Env;
   private readonly endpoint: Endpoint;
   private readonly refreshMs: number;
   private readonly closing = new AbortController();
-  /** Undefined while keys are fetched, and before the first are there. */
+  /** The scheduled refresh. Undefined during a fetch and before the first load. */
   private next: { readonly timer: Timer; readonly atMs: number } | undefined;
   private earliestForMissMs = Number.NEGATIVE_INFINITY;
 

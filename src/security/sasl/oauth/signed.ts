@@ -15,8 +15,9 @@ import {
 } from './jwt.ts';
 
 /**
- * Signed tokens, checked as Kafka's OAuthBearerValidatorCallbackHandler has jose4j do it. The package `jose` verifies by
- * WebCrypto, on the thread pool: a step could not be synchronous, and would end at a time that the simulation does not know of.
+ * Validates signed tokens as Kafka's OAuthBearerValidatorCallbackHandler does with jose4j. The `jose` package
+ * is not used: it verifies with WebCrypto on the thread pool, which is asynchronous and invisible to the
+ * simulation.
  */
 
 export interface WebKey {
@@ -25,7 +26,7 @@ export interface WebKey {
 }
 
 interface Algorithm {
-  /** A key of another kind is never used: a public key cannot be made to serve as the secret of an HMAC. */
+  /** Whether the key type matches the algorithm. Prevents the use of a public key as an HMAC secret. */
   fits(key: KeyObject): boolean;
   verifies(key: KeyObject, jwt: Jwt): boolean;
 }
@@ -87,12 +88,15 @@ function keyOf(members: Members, takesSecrets: boolean): KeyObject | undefined {
       return createPublicKey({ key: Object.fromEntries(members), format: 'jwk' });
     return takesSecrets && typeof secret === 'string' ? createSecretKey(secret, 'base64url') : undefined;
   } catch {
-    // RFC 7517, section 5: keys that are not understood are left out, and the others serve.
+    // RFC 7517, section 5: ignore unsupported keys and use the rest.
     return undefined;
   }
 }
 
-/** The keys for signatures in a JWKS. jose4j (0.9.6) takes secrets from anywhere, also where everybody can fetch them. */
+/**
+ * Returns the signing keys of a JWKS. Symmetric keys need `takesSecrets`; jose4j (0.9.6) accepts them even
+ * from a public URL.
+ */
 export function parseJwks(text: string, takesSecrets: boolean): WebKey[] {
   const listed = parseObject(text)?.get('keys');
   if (!Array.isArray(listed)) return refuse('it is no JWKS, which is an object of JSON with a list "keys"');
@@ -105,7 +109,7 @@ export function parseJwks(text: string, takesSecrets: boolean): WebKey[] {
 
 export interface KeySource {
   readonly keys: readonly WebKey[];
-  /** A token has named a key that is not among them. */
+  /** Called when a token names an unknown key. */
   missed(): void;
 }
 
@@ -146,7 +150,7 @@ function checkParties(claims: Members, { issuer, audiences }: Expectations): voi
     refuse('its issuer is not sasl.oauthbearer.expected.issuer');
   const audience = claims.get('aud') ?? undefined;
   if (audience === undefined && audiences.length === 0) return;
-  // Also where none is expected: a token that is meant for somebody is not meant for everybody.
+  // Checked even if no audience is configured: a token for a specific audience is not valid for everyone.
   const named: unknown[] = [audience].flat();
   if (!named.every((item) => typeof item === 'string') || !audiences.some((item) => named.includes(item))) {
     refuse('its audience is not in sasl.oauthbearer.expected.audience');

@@ -4,7 +4,7 @@ import { type ClientLogin, type SaslClient, SaslLoginError } from '../common/exc
 import { type BearerToken, bearerClient, tokenProblem } from './bearer.ts';
 import { textOfError } from './endpoint.ts';
 
-/** `signal` tells that the client is closed. */
+/** `signal` is aborted when the client closes. */
 export type TokenProvider = (signal: AbortSignal) => BearerToken | Promise<BearerToken>;
 
 /** Kafka's `sasl.login.refresh.*`. */
@@ -23,15 +23,17 @@ export const DEFAULT_REFRESH: RefreshRule = {
 };
 
 const RETRY_MS = 10_000;
-/** A provider that never answers one call must not keep all later logins waiting for that. */
+/** How long a pending fetch is shared, so that one hung provider call does not block all later logins. */
 const MAX_SHARED_FETCH_MS = 30_000;
-/** A provider that gives the same token until it ends would be asked ever more often. */
+/**
+ * Without a minimum, a provider that returns the same token until it expires would be called ever more often.
+ */
 const MIN_REFRESH_MS = 500;
 const MAX_REFRESH_MS = 2 ** 31 - 1;
 
 type LoginEnv = Pick<Env, 'clock' | 'timers' | 'random' | 'log'>;
 
-/** When a token is renewed, as by Kafka's ExpiringCredentialRefreshingLogin. */
+/** Computes the refresh time like Kafka's ExpiringCredentialRefreshingLogin. */
 function refreshAtMs(env: LoginEnv, rule: RefreshRule, endMs: number, startMs: number | undefined): number {
   const nowMs = env.clock.nowMs();
   if (nowMs >= endMs) return nowMs + RETRY_MS;
@@ -42,7 +44,7 @@ function refreshAtMs(env: LoginEnv, rule: RefreshRule, endMs: number, startMs: n
   return Math.max(earliestMs, Math.min(latestMs, fromMs + (endMs - fromMs) * share));
 }
 
-/** OAUTHBEARER with the tokens of a provider, which is first asked when the first connection logs in. */
+/** OAUTHBEARER with tokens from a provider, which is first called when a connection authenticates. */
 export function bearerLogin(env: LoginEnv, provider: TokenProvider, rule = DEFAULT_REFRESH): ClientLogin {
   const closing = new AbortController();
   let kept: BearerToken | undefined;

@@ -5,7 +5,7 @@ import type { JaasEntry } from '../jaas/parse.ts';
 import { type BearerToken, extensionsProblem, InsufficientScope, type TokenValidator } from './bearer.ts';
 import { parseJwt, refuse, timeClaim, toMs, trimmed } from './jwt.ts';
 
-/** Tokens without a signature, for development: anybody can make one for any name. */
+/** Unsigned tokens, for development only: anyone can create one for any name. */
 
 const nameOption = ({ options }: JaasEntry, option: string, otherwise: string): string =>
   options.get(option)?.trim() || otherwise;
@@ -17,7 +17,10 @@ function badOption(option: string, remedy: string): never {
 /** A value as Jackson's `asText` gives it. */
 const asText = (value: unknown): string => (typeof value === 'object' && value !== null ? '' : String(value));
 
-/** As OAuthBearerUnsecuredValidatorCallbackHandler, whose options are checked here at once and not at each login. */
+/**
+ * Follows OAuthBearerUnsecuredValidatorCallbackHandler, but validates options once instead of on each
+ * authentication.
+ */
 export function unsecuredValidator(clock: Clock, entry: JaasEntry): TokenValidator {
   const subjectClaim = nameOption(entry, 'unsecuredValidatorPrincipalClaimName', 'sub');
   const scopeClaim = nameOption(entry, 'unsecuredValidatorScopeClaimName', 'scope');
@@ -55,7 +58,7 @@ export function unsecuredValidator(clock: Clock, entry: JaasEntry): TokenValidat
   };
 }
 
-/** The options with a prefix as extensions of a login. */
+/** Reads the options with a prefix as SASL extensions. */
 export function extensionsOf(entry: JaasEntry, prefix: string): Record<string, string> {
   const extensions = Object.fromEntries(optionsWith(entry, prefix));
   const problem = extensionsProblem(extensions);
@@ -69,7 +72,7 @@ function claimsOf(entry: JaasEntry): Map<string, unknown> {
       badOption(`unsecuredLoginNumberClaim_${name}`, 'give a number');
     claims.set(name, Number(text));
   }
-  // The first character is the one between the items.
+  // The first character is the list delimiter.
   for (const [name, text] of optionsWith(entry, 'unsecuredLoginListClaim_')) {
     claims.set(name, text.length <= 1 ? [] : text.slice(1).split(text.charAt(0)));
   }
