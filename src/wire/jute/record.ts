@@ -50,7 +50,7 @@ interface Codec<T> {
   write(writer: ByteWriter, value: T): void;
 }
 
-/** Field names come from definitions in this source tree only; they are quoted all the same. */
+/** Field names come only from this source tree, but are quoted anyway. */
 function compile<T>(fields: Fields): Codec<T> {
   const names = Object.keys(fields).map((name) => JSON.stringify(name));
   const types = Object.values(fields);

@@ -2,9 +2,9 @@ import type { ByteReader } from '../../base/byte-reader.ts';
 import type { ByteWriter } from '../../base/byte-writer.ts';
 
 /**
- * Strings as `org.apache.jute.BinaryOutputArchive` writes them: an int32 length in bytes, then every UTF-16
- * unit for itself as one to three bytes. A character outside the BMP therefore takes two three-byte sequences
- * (CESU-8), which Java's reader turns into two replacement characters, and so does ours.
+ * Strings as `org.apache.jute.BinaryOutputArchive` writes them: an int32 byte length, then each UTF-16 code
+ * unit as one to three bytes. A character outside the BMP takes two three-byte sequences (CESU-8), which both
+ * Java's reader and this one decode as two replacement characters.
  */
 
 /** Bytes of `text` in this encoding, without the length. */
@@ -55,8 +55,8 @@ export function readString(reader: ByteReader, length: number): string {
 }
 
 /**
- * Java and the WHATWG decoder replace malformed bytes alike, but for an encoded surrogate: Java makes one
- * replacement character of the whole sequence, Node one of each byte.
+ * Java and the WHATWG decoder replace malformed bytes the same way, except for an encoded surrogate: Java
+ * emits one replacement character per sequence, Node one per byte.
  */
 function decodeAsJava(bytes: Buffer): string {
   let text = '';

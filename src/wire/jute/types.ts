@@ -14,7 +14,7 @@ export interface FieldType<T> {
   write(writer: ByteWriter, value: T): void;
 }
 
-/** A length or count: -1 stands for null, everything below is hostile. */
+/** Reads a length or count: -1 means null, and anything lower is malformed. */
 function readLength(reader: ByteReader, what: string): number {
   const length = reader.int32();
   if (length < -1) throw new MalformedError(`${what} length ${length} before byte ${reader.offset}`);
@@ -64,7 +64,7 @@ export const ustring: FieldType<string | null> = {
   },
 };
 
-/** Bytes. What is read is a view of the frame: copy it to keep it beyond the frame's life. */
+/** A decoded buffer is a view of the frame; copy it to keep it longer than the frame. */
 export const buffer: FieldType<Buffer | null> = {
   name: 'buffer',
   minBytes: 4,

@@ -1,4 +1,4 @@
-/** The words of ACLs. The protocol's number of each is its place in its list. */
+/** ACL enums. The protocol code of each value is its index in the list. */
 
 export const RESOURCE_TYPES = [
   'UNKNOWN',
@@ -34,7 +34,7 @@ export const OPERATIONS = [
   'TWO_PHASE_COMMIT',
 ] as const;
 
-/** What a binding can have, as opposed to a filter or to bytes from anywhere. */
+/** The values valid in an ACL binding, as opposed to a filter or unvalidated input. */
 type Concrete<Words extends readonly string[]> = Exclude<Words[number], 'UNKNOWN' | 'ANY' | 'MATCH'>;
 
 export type ResourceType = Concrete<typeof RESOURCE_TYPES>;
@@ -45,7 +45,7 @@ export type Operation = Concrete<typeof OPERATIONS>;
 /** The name of the one resource of type CLUSTER. */
 export const CLUSTER_NAME = 'kafka-cluster';
 
-/** The operations that mean something on each type of resource (`AclEntry.supportedOperations`, 3.9). */
+/** The operations that apply to each resource type (`AclEntry.supportedOperations`, 3.9). */
 export const OPERATIONS_ON: Readonly<Record<ResourceType, readonly Operation[]>> = {
   TOPIC: ['READ', 'WRITE', 'CREATE', 'DESCRIBE', 'DELETE', 'ALTER', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS'],
   GROUP: ['READ', 'DESCRIBE', 'DELETE'],
@@ -70,14 +70,14 @@ export const OPERATIONS_ON_NEW_GROUPS: readonly Operation[] = [
   'ALTER_CONFIGS',
 ];
 
-/** What ACLs are about: a resource, all of its type (the literal `*`), or all whose names have a prefix. */
+/** The target of an ACL: one resource, all of a type (the literal `*`), or all with a name prefix. */
 export interface ResourcePattern {
   readonly resourceType: ResourceType;
   readonly resourceName: string;
   readonly patternType: PatternType;
 }
 
-/** Who may, or may not, do what from where. */
+/** Allows or denies an operation for a principal and host. */
 export interface AclEntry {
   readonly principal: string;
   readonly host: string;
@@ -87,13 +87,13 @@ export interface AclEntry {
 
 export type Acl = ResourcePattern & AclEntry;
 
-/** Those of the words that a binding can have on a broker of 3.9, which knows no two-phase commit. */
+/** Filters to the values valid in a binding on a 3.9 broker, which has no two-phase commit. */
 export function concrete<Words extends readonly string[]>(words: Words): Concrete<Words>[] {
   const others = ['UNKNOWN', 'ANY', 'MATCH', 'TWO_PHASE_COMMIT'];
   return words.filter((word): word is Concrete<Words> => !others.includes(word));
 }
 
-/** `DescribeConfigs` for DESCRIBE_CONFIGS: how znodes and command lines spell the words. */
+/** Converts DESCRIBE_CONFIGS to `DescribeConfigs`, the spelling in znodes and command lines. */
 export function pascalCase(word: string): string {
   return word.toLowerCase().replace(/(?:^|_)(.)/g, (_, first: string) => first.toUpperCase());
 }

@@ -402,7 +402,7 @@ const table: readonly Api[] = [
   api('DeleteShareGroupOffsets', DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse),
 ];
 
-/** The APIs by key, in ascending order. Which of them, and which versions, a server offers is its own matter. */
+/** All APIs by key, in ascending order. A server may support only some APIs and versions. */
 export const apis: ReadonlyMap<number, Api> = new Map(table.map((entry) => [entry.key, entry]));
 
 function api(name: ApiName, request: Message, response: Message): Api {
@@ -419,7 +419,7 @@ function api(name: ApiName, request: Message, response: Message): Api {
       return key === ApiKey.ControlledShutdown && version === 0 ? 0 : 1;
     },
     responseHeaderVersion(version) {
-      // A client must be able to read this answer before it knows what the server speaks (KIP-511).
+      // A client must be able to read this response before it knows the server's versions (KIP-511).
       if (key === ApiKey.ApiVersions) return 0;
       return hasVersion(response.flexible, version) ? 1 : 0;
     },

@@ -1,4 +1,4 @@
-/** Every message there is, by name: for tools that show whatever record or request they meet. */
+/** All message schemas by name, for tools that display arbitrary records or requests. */
 import { apis } from './apis.ts';
 import { RequestHeader, ResponseHeader } from './headers.ts';
 import type { Message } from './schema/index.ts';

@@ -1,4 +1,4 @@
-/** The protocol's error codes: errors are values of this table, in requests' answers and in clients. */
+/** The protocol's error codes, used in responses and by the clients. */
 import { assert } from '../../base/assert.ts';
 
 export const ErrorCode = {
@@ -147,7 +147,7 @@ export interface ProtocolError {
   readonly name: ErrorName;
   /** Whether the same request may succeed later, after a refresh of metadata or coordinator. */
   readonly retriable: boolean;
-  /** One sentence for people; empty for NONE. */
+  /** A one-sentence description; empty for NONE. */
   readonly text: string;
 }
 

@@ -2,32 +2,35 @@ import { ByteWriter, type LateBytes } from '../../base/byte-writer.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 
 const LENGTH_BYTES = 4;
-/** What is allocated for a frame of which next to nothing has come yet. */
+/** Initial allocation for a frame of which little has arrived. */
 const FIRST_BYTES = 16 * 1024;
 const NOTHING = Buffer.alloc(0);
 
 /**
- * Cuts a byte stream into frames: an int32 length, then as many bytes. Each frame is a copy of its own: keeping one
- * keeps nothing else, and the memory of the stream may be used anew. Memory grows with the bytes that have arrived,
- * never with an announced length beyond `firstBytes` and twice the frame before.
+ * Splits a byte stream into frames with an int32 length prefix. Each frame is a separate copy, so keeping it
+ * retains nothing else and the input buffer can be reused. Memory grows with the bytes received; a declared
+ * length alone allocates at most `firstBytes` or twice the previous frame.
  */
 export class FrameSplitter {
   private readonly maxFrameBytes: number;
   private readonly firstBytes: number;
-  /** The length under way, of which `prefixBytes` are there. */
+  /** The length prefix being received; `prefixBytes` have arrived. */
   private readonly prefix = Buffer.alloc(LENGTH_BYTES);
   private prefixBytes = 0;
-  /** Length of the frame under way; undefined while its length is not complete. */
+  /** Length of the current frame; undefined until its prefix is complete. */
   private frameBytes: number | undefined;
-  /** Room for the frame under way, perhaps not yet for all of it; `bodyBytes` are there. */
+  /** Buffer for the current frame, possibly not yet full size; `bodyBytes` have arrived. */
   private body = NOTHING;
   private bodyBytes = 0;
-  /** Of the frame before: a producer's requests are of one size, and each would be copied as it grows. */
+  /**
+   * Size of the previous frame. A producer's requests have similar sizes, so this avoids regrowing the buffer
+   * for each.
+   */
   private lastBytes = 0;
 
   /**
-   * `firstBytes` is how much is taken for a frame of which only the length is known: more where its sender is trusted, for
-   * every growth copies what is there.
+   * `firstBytes` is the initial allocation per frame. Use more for a trusted sender, because each growth
+   * copies the data.
    */
   constructor(maxFrameBytes: number, firstBytes = FIRST_BYTES) {
     this.maxFrameBytes = maxFrameBytes;
@@ -35,8 +38,8 @@ export class FrameSplitter {
   }
 
   /**
-   * Takes the next bytes and gives the frames that they complete, without their lengths. Throws MalformedError for
-   * a length that is negative or above the limit; the stream can't be read any further then.
+   * Consumes bytes and returns the completed frames, without length prefixes. Throws MalformedError for a
+   * negative or oversized length; the stream is then unusable.
    */
   push(chunk: Buffer): Buffer[] {
     const frames: Buffer[] = [];
@@ -102,14 +105,14 @@ export class FrameSplitter {
   }
 }
 
-/** A writer that has room for the length in front: a small frame is one chunk then. */
+/** Returns a writer with space reserved for the length prefix, so that a small frame is a single chunk. */
 export function beginFrame(): ByteWriter {
   const writer = new ByteWriter();
   writer.int32(0);
   return writer;
 }
 
-/** The parts of a frame that {@link beginFrame} has begun. */
+/** Fills in the length of a frame from {@link beginFrame} and returns its parts. */
 export function endFrame(writer: ByteWriter): (Buffer | LateBytes)[] {
   const parts = writer.parts();
   (parts[0] as Buffer).writeInt32BE(writer.length - LENGTH_BYTES, 0);

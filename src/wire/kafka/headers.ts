@@ -1,4 +1,4 @@
-/** What precedes the body of every request and response. */
+/** Request and response headers. */
 import type { ByteReader } from '../../base/byte-reader.ts';
 import { type Api, apis } from './apis.ts';
 import { type Infer, int16, int32, message, string } from './schema/index.ts';
@@ -32,10 +32,10 @@ export interface RequestStart {
 }
 
 /**
- * Reads the header of a request and leaves the reader at its body.
+ * Reads a request header and leaves the reader at the body.
  *
- * An unknown key, and a version that the schema does not know, still give key, version and correlation id, so
- * that a server can answer ApiVersions of any version (KIP-511) and name what it refuses.
+ * Returns the key, version and correlation id even for an unknown key or version, so that a server can
+ * respond to any ApiVersions version (KIP-511) and report what it rejects.
  */
 export function readRequestHeader(reader: ByteReader): RequestStart {
   const start = reader.offset;

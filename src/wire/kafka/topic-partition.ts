@@ -6,15 +6,18 @@ export interface TopicPartition {
   readonly partition: number;
 }
 
-/** Clients may name whatever they like: the keys that are remembered are bounded in count and length. */
+/** Clients can send any name, so the key cache is bounded in count and key length. */
 const MAX_KEYS = 65_536;
 const MAX_TOPIC_LENGTH = 249;
 
-/** A request looks its partitions up a dozen times, and a text that is new has to be copied and hashed for each. */
+/**
+ * Caches keys: a request looks up each partition a dozen times, and a new string must be copied and hashed
+ * each time.
+ */
 const keys = new Map<string, Map<number, string>>();
 let keyCount = 0;
 
-/** `topic-partition`: unique, as topic names and partition numbers go; also the name of the log's directory. */
+/** Returns `topic-partition`, a unique key that is also the name of the log directory. */
 export function topicPartitionKey({ topic, partition }: TopicPartition): string {
   const known = keys.get(topic)?.get(partition);
   if (known !== undefined) return known;

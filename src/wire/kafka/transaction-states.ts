@@ -1,4 +1,4 @@
-/** In the order of the numbers by which the log names them. `Dead` and `PrepareEpochFence` are never written. */
+/** Indexed by the state's code in the log. `Dead` and `PrepareEpochFence` are never written. */
 export const TRANSACTION_STATES = [
   'Empty',
   'Ongoing',

@@ -3,8 +3,8 @@ import { record } from '../jute/record.ts';
 import { ConnectRequest, ConnectResponse } from './protocol.ts';
 
 /**
- * The first frame of a connection, either way. Clients and servers before 3.4 leave out the last field,
- * `readOnly`; a server answers such a client without it.
+ * The first frame in each direction. Clients and servers before 3.4 omit the last field, `readOnly`, and a
+ * server omits it in its response to such a client.
  */
 
 const { readOnly: requestReadOnly, ...oldRequestFields } = ConnectRequest.fields;

@@ -2,9 +2,12 @@ import { ByteReader } from '../../base/byte-reader.ts';
 import { ByteWriter } from '../../base/byte-writer.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 
-/** What travels over election connections (QuorumCnxManager and FastLeaderElection of 3.9), which is not jute. */
+/**
+ * The wire format of election connections (QuorumCnxManager and FastLeaderElection in 3.9), which is not
+ * jute.
+ */
 
-/** Java's Long.MIN_VALUE, exact as a number: what servers without a vote put in place of leader, zxid and epoch. */
+/** Java's Long.MIN_VALUE, exact as a number. Servers without a vote send it as leader, zxid and epoch. */
 export const LONG_MIN_VALUE = -(2 ** 63);
 /** The id of observers that have none of their own (QuorumPeer.OBSERVER_ID, Long.MAX_VALUE). */
 const OBSERVER_ID = 2n ** 63n - 1n;
@@ -16,7 +19,7 @@ export const ElectionProtocol = { V1: -65_536, V2: -65_535 } as const;
 const MAX_ADDRESS_BYTES = 2048;
 const LONG_BYTES = 8;
 
-/** How a server introduces itself after it has connected. */
+/** The first message on an election connection, which identifies the sender. */
 export interface InitialMessage {
   /** Undefined for an observer that has no id. */
   readonly serverId: number | undefined;
@@ -39,8 +42,8 @@ export function encodeInitialMessage(message: {
 }
 
 /**
- * Reads an initial message from the front of what has arrived; undefined until all of it is there. `byteLength` is
- * where the notifications begin. Throws MalformedError.
+ * Decodes an initial message from the start of the received bytes; undefined until it is complete.
+ * Notifications begin at `byteLength`. Throws MalformedError.
  */
 export function decodeInitialMessage(
   received: Buffer,
@@ -73,11 +76,11 @@ function serverIdFrom(id: bigint): number | undefined {
 /** Longest notification (QuorumCnxManager.PACKETMAXSIZE). */
 export const MAX_NOTIFICATION_BYTES = 512 * 1024;
 
-/** A vote on its way, without the length in front of it. */
+/** A vote notification, without its length prefix. */
 export interface ElectionNotification {
   /** 0 LOOKING, 1 FOLLOWING, 2 LEADING, 3 OBSERVING. */
   readonly state: number;
-  /** LONG_MIN_VALUE where the sender has no vote, as `zxid` and `peerEpoch`. */
+  /** LONG_MIN_VALUE if the sender has no vote; likewise `zxid` and `peerEpoch`. */
   readonly leader: number;
   readonly zxid: number;
   readonly electionEpoch: number;
@@ -104,7 +107,7 @@ export function decodeNotification(bytes: Buffer): ElectionNotification {
     return { ...vote, peerEpoch: Math.floor(zxid / EPOCH_UNIT), version: 0, config: undefined };
   }
   const peerEpoch = readLong(reader);
-  // The last four of the 40 bytes hold nothing that was ever read.
+  // The last four of the 40 bytes are unused.
   if (bytes.length === BYTES_WITHOUT_VERSION) return { ...vote, peerEpoch, version: 0, config: undefined };
   const version = reader.int32();
   const config = version > 1 ? reader.utf8(reader.int32()) : undefined;

@@ -37,7 +37,7 @@ export type MultiOp =
   | { type: typeof OpCode.getChildren; request: GetChildrenRequest }
   | { type: typeof OpCode.getData; request: GetDataRequest };
 
-/** The answer to one operation. A create of a container or TTL node is answered with type create2. */
+/** The result of one operation. Creating a container or TTL znode returns type create2. */
 export type MultiResult =
   | { type: typeof OpCode.create; response: CreateResponse }
   | { type: typeof OpCode.create2; response: Create2Response }

@@ -1,7 +1,10 @@
 import { MalformedError } from '../../base/malformed-error.ts';
 import { QuorumAuthPacket } from './quorum.ts';
 
-/** SASL between servers (QuorumAuth of 3.9): packets without a frame, in front of all else but an election's first message. */
+/**
+ * SASL between servers (QuorumAuth in 3.9). The packets are unframed and precede everything except an
+ * election's initial message.
+ */
 
 export const AuthStatus = { IN_PROGRESS: 0, SUCCESS: 1, ERROR: -1 } as const;
 
@@ -15,12 +18,15 @@ export function encodeAuthPacket(status: number, token: Buffer): Buffer {
   return QuorumAuthPacket.encode({ magic: MAGIC, status, token });
 }
 
-/** Undefined until it can be told. */
+/** Returns undefined until enough bytes have arrived. */
 export function beginsWithAuthPacket(received: Buffer): boolean | undefined {
   return received.length < MAGIC_BYTES ? undefined : received.readBigInt64BE(0) === MAGIC;
 }
 
-/** The packet in front of what has arrived; undefined until all of it is there. Throws MalformedError. */
+/**
+ * Decodes the packet at the start of the received bytes; undefined until it is complete. Throws
+ * MalformedError.
+ */
 export function decodeAuthPacket(
   received: Buffer,
 ): { status: number; token: Buffer; rest: Buffer } | undefined {

@@ -50,7 +50,7 @@ export const PacketType = {
 } as const;
 export type PacketType = (typeof PacketType)[keyof typeof PacketType];
 
-/** What a learner sends back for a PING: a session that it has heard from. */
+/** An entry in a learner's response to PING: a session that has been active. */
 export const SessionPing = record('quorum.SessionPing', { sessionId: bigLong, timeoutMs: int });
 export type SessionPing = Infer<typeof SessionPing>;
 

@@ -1,4 +1,6 @@
-/** Below it lies, for every path with a quota, a copy of the path with its limits and its usage (Quotas). */
+/**
+ * Root of the quota tree, which mirrors each path that has a quota and holds its limits and usage (Quotas).
+ */
 export const QUOTA_PATH = '/zookeeper/quota';
 export const LIMIT_NODE = 'zookeeper_limits';
 export const USAGE_NODE = 'zookeeper_stats';
@@ -24,7 +26,7 @@ export interface StatsTrack {
   byteHardLimit: number;
 }
 
-/** Reads `count=N,bytes=N[=;byteHardLimit=N;countHardLimit=N]`. Pairs that make no sense count as absent. */
+/** Parses `count=N,bytes=N[=;byteHardLimit=N;countHardLimit=N]`. Invalid pairs count as absent. */
 export function parseStatsTrack(data: Buffer | null): StatsTrack {
   const track: StatsTrack = { count: -1, bytes: -1, countHardLimit: -1, byteHardLimit: -1 };
   if (data === null) return track;

@@ -141,7 +141,7 @@ function readCloseSession(reader: ByteReader): CloseSessionTxn | null {
   }
 }
 
-/** Servers before 3.4 logged no parent version: -1 makes the tree count for itself. */
+/** Servers before 3.4 logged no parent version; -1 makes the tree increment it itself. */
 function readCreate(reader: ByteReader): CreateTxn {
   const { path, data, acl, ephemeral } = CreateTxnV0.read(reader);
   const parentCVersion = reader.remaining === 0 ? -1 : reader.int32();

@@ -15,9 +15,9 @@ export function makeZxid(epoch: number, counter: number): number {
 }
 
 /**
- * Whether a transaction may come right after another: the next of its epoch, or the first of a later epoch. Everything else
- * tells of transactions that are missing. Apache's leader gives a request that it cannot read the number of the one before it,
- * which is 0 when there was none in its epoch.
+ * Whether a zxid may directly follow another: the next in its epoch, or the first of a later epoch. Anything
+ * else means missing transactions. Apache's leader gives an unreadable request the previous request's
+ * counter, which is 0 at the start of an epoch.
  */
 export function follows(zxid: number, next: number): boolean {
   return next === zxid + 1 || (epochOf(next) > epochOf(zxid) && counterOf(next) <= 1);

@@ -8,7 +8,10 @@ const HEADER_BYTES = 10;
 const TRAILER_BYTES = 8;
 const Flag = { headerChecksum: 2, extra: 4, name: 8, comment: 16, unknown: 0xe0 } as const;
 
-/** Unpacks gzip members (RFC 1952) piece by piece; each piece is good until the next. Zeros may follow the last one. */
+/**
+ * Decompresses gzip members (RFC 1952) in chunks, each valid until the next. Zeros may follow the last
+ * member.
+ */
 export function* gunzipChunks(bytes: Buffer): Generator<Buffer, void> {
   let at = 0;
   do {

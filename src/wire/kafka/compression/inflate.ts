@@ -1,8 +1,8 @@
-// Not left to fflate, which unpacks in pieces too: it does not tell where a stream ends, and lets damage pass that zlib
-// refuses, so that a batch could be appended which consumers cannot read.
+// fflate also decompresses in chunks, but it does not report where a stream ends, and it accepts corruption
+// that zlib rejects. The broker could then append a batch that consumers cannot read.
 import { DecompressionError } from './errors.ts';
 
-/** How far back DEFLATE refers. */
+/** The DEFLATE window size. */
 const WINDOW_BYTES = 32 * 1024;
 const CHUNK_BYTES = 128 * 1024;
 const MAX_MATCH_BYTES = 258;
@@ -21,17 +21,17 @@ const DISTANCE_BASES = [
 const DISTANCE_BITS = [
   0, 0, 0, 0, 1, 1, 2, 2, 3, 3, 4, 4, 5, 5, 6, 6, 7, 7, 8, 8, 9, 9, 10, 10, 11, 11, 12, 12, 13, 13,
 ];
-/** In which order a block tells the lengths of the codes for its code lengths. */
+/** The order in which a block lists the code lengths of its code length alphabet. */
 const LENGTHS_ORDER = [16, 17, 18, 0, 8, 7, 9, 6, 10, 5, 11, 4, 12, 3, 13, 2, 14, 1, 15];
 
-/** By the next bits: a symbol above the four bits that tell the length of its code; 0 where no code begins so. */
+/** Indexed by the next input bits. Each entry is `symbol << 4 | code length`, or 0 for an invalid code. */
 type CodeTable = Uint16Array;
 
 function damaged(what: string): DecompressionError {
   return new DecompressionError(`deflate stream: ${what}`);
 }
 
-/** `mayBeShort`: a single code of one bit is allowed, and none at all. */
+/** `mayBeShort` allows a single one-bit code, or no code. */
 function codeTable(lengths: Uint8Array, mayBeShort: boolean): CodeTable {
   const counts = new Uint16Array(MAX_CODE_BITS + 1);
   for (const length of lengths) counts[length] = (counts[length] ?? 0) + 1;
@@ -73,16 +73,16 @@ const FIXED_LITERALS = codeTable(
 const FIXED_DISTANCES = codeTable(new Uint8Array(32).fill(5), false);
 
 /**
- * Unpacks a DEFLATE stream (RFC 1951) a piece at a time, which `node:zlib` does only off the main thread. For what is
- * too long to be unpacked at once: with a window and a piece in memory, whatever comes out.
+ * Decompresses a DEFLATE stream (RFC 1951) in chunks, which `node:zlib` does only off the main thread. Used
+ * for data too large to decompress at once: it holds one window and one chunk, whatever the output size.
  */
 export class Inflate {
-  /** Index of the next byte of the input: after the stream, once there are no more pieces. */
+  /** Index of the next input byte. After the last chunk, it is just past the stream. */
   position: number;
   private readonly input: Buffer;
   private readonly out = Buffer.allocUnsafeSlow(WINDOW_BYTES + CHUNK_BYTES + MAX_MATCH_BYTES);
   private outAt = 0;
-  /** Bits that have been taken from the input and not been used, and how many. */
+  /** The bit buffer and the number of bits in it. */
   private hold = 0;
   private held = 0;
   private block: 'none' | 'stored' | 'coded' = 'none';
@@ -97,8 +97,8 @@ export class Inflate {
   }
 
   /**
-   * The next piece, of one block at most, which may be empty; good until the one after it is asked for. Undefined at the end
-   * of the stream.
+   * Returns the next chunk, which covers at most one block and may be empty. It is valid until the next call.
+   * Returns undefined at the end of the stream.
    */
   next(): Buffer | undefined {
     if (this.block === 'none') {
@@ -178,7 +178,7 @@ export class Inflate {
     if (this.storedLeft === 0) this.block = 'none';
   }
 
-  /** The loop that takes the time: up to the end of the block or of the piece. */
+  /** The hot loop: decodes to the end of the block or chunk. */
   private decode(): void {
     const { input, out, literals, distances } = this;
     const end = out.length - MAX_MATCH_BYTES;
@@ -196,7 +196,7 @@ export class Inflate {
         out[outAt++] = symbol;
         continue;
       }
-      // Behind its end the input reads as zeros, which may stand for a match for ever.
+      // Past its end, the input reads as zeros, which could decode as matches forever.
       if (position - (held >> 3) > input.length) throw damaged('it is cut short');
       if (symbol === END_OF_BLOCK) {
         this.block = 'none';
@@ -252,7 +252,7 @@ export class Inflate {
     if (this.position - (this.held >> 3) > this.input.length) throw damaged('it is cut short');
   }
 
-  /** Gives back whole bytes that have been taken ahead. */
+  /** Returns whole bytes from the bit buffer to the input. */
   private alignToByte(): void {
     this.position -= this.held >> 3;
     this.hold = 0;
@@ -263,7 +263,7 @@ export class Inflate {
 /** Below this a loop is faster than a call. */
 const SHORT_MATCH = 24;
 
-/** Copies what lies `distance` back, which may run into what is being written: then it repeats itself. */
+/** Copies bytes from `distance` back. If the ranges overlap, the pattern repeats. */
 export function copyMatch(out: Buffer, at: number, distance: number, length: number): void {
   if (length < SHORT_MATCH) {
     for (let to = at; to < at + length; to++) out[to] = out[to - distance] ?? 0;
@@ -273,7 +273,7 @@ export function copyMatch(out: Buffer, at: number, distance: number, length: num
     out.fill(out[at - 1] ?? 0, at, at + length);
     return;
   }
-  // Each copy doubles what there is to copy from.
+  // Each copy doubles the available source.
   for (let done = 0; done < length; ) {
     const count = Math.min(distance + done, length - done);
     out.copyWithin(at + done, at - distance, at - distance + count);

@@ -2,8 +2,8 @@ import * as lz4 from 'lz4-napi';
 import { DecompressionError, DecompressionLimitError } from './errors.ts';
 
 /**
- * LZ4 in its standard frame format. Magic 0 carries a historic mistake: the header checksum there also covers
- * the frame's magic number, so writers must make that wrong byte and readers must not check it (KIP-57).
+ * The standard LZ4 frame format. Magic 0 has a historical bug: its header checksum also covers the frame's
+ * magic number, so writers must reproduce the wrong byte and readers must not check it (KIP-57).
  */
 const FRAME_MAGIC = 0x184d2204;
 const BLOCK_CHECKSUM = 0x10;
@@ -14,7 +14,7 @@ const RESERVED_FLAGS = 0x02;
 const RESERVED_IN_DESCRIPTOR = 0x8f;
 const UNCOMPRESSED_BLOCK = 0x8000_0000;
 const MAX_BLOCK_BYTES = [64 * 1024, 256 * 1024, 1024 * 1024, 4 * 1024 * 1024];
-/** One compressed byte stands for at most 255: a length byte of a long match. */
+/** Maximum expansion of one compressed byte: a length byte of a long match. */
 const MAX_RATIO = 255;
 /** How far back a block may refer. */
 const WINDOW_BYTES = 64 * 1024;
@@ -23,7 +23,7 @@ const INDEPENDENT_BLOCKS = 0x20;
 interface FrameHeader {
   flags: number;
   maxBlockBytes: number;
-  /** Where the header checksum stands. */
+  /** Index of the header checksum. */
   checksumAt: number;
 }
 
@@ -36,7 +36,9 @@ export function compressLz4(bytes: Buffer, historicHeaderChecksum: boolean): Buf
   return frame;
 }
 
-/** Of a frame of independent blocks of up to 64 KiB, as Java's clients write it. Four zeros end the frame. */
+/**
+ * The header for independent blocks of up to 64 KiB, as Java clients write it. Four zero bytes end the frame.
+ */
 export function lz4FrameHeader(historicHeaderChecksum: boolean): Buffer {
   const header = Buffer.from('04224d18604000', 'hex');
   header[6] = headerChecksum(header.subarray(historicHeaderChecksum ? 0 : 4, 6));
@@ -45,7 +47,7 @@ export function lz4FrameHeader(historicHeaderChecksum: boolean): Buffer {
 
 /** One block of such a frame. */
 export function lz4Block(bytes: Buffer): Buffer {
-  // The library puts the unpacked length in front.
+  // The library prepends the uncompressed length.
   const packed = lz4.compressSync(bytes).subarray(4);
   const isSmaller = packed.length < bytes.length;
   const length = Buffer.allocUnsafe(4);
@@ -65,8 +67,8 @@ export function decompressLz4(bytes: Buffer, limitBytes: number, historicHeaderC
 }
 
 /**
- * Unpacks a frame block by block. Checksums of the content are not looked at: those of Kafka's batches cover what is
- * packed.
+ * Decompresses a frame block by block. Content checksums are not verified, because the batch CRC covers the
+ * compressed bytes.
  */
 export function* lz4Chunks(bytes: Buffer, historicHeaderChecksum: boolean): Generator<Buffer, void> {
   const header = readHeader(bytes);
@@ -77,10 +79,11 @@ export function* lz4Chunks(bytes: Buffer, historicHeaderChecksum: boolean): Gene
   const isLinked = (header.flags & INDEPENDENT_BLOCKS) === 0;
   let window = Buffer.alloc(0);
   for (const { start, end, compressed } of blocksIn(bytes, header)) {
-    // Java's consumers take an empty block for the end mark: what follows it would be accepted, and never read.
+    // Java consumers treat an empty block as the end mark, so anything after it would be accepted but never
+    // read.
     if (start === end) return;
     const block = bytes.subarray(start, end);
-    // As much memory is taken for the block as it may unpack to.
+    // The library allocates this maximum for the block.
     const mostBytes = Math.min(header.maxBlockBytes, block.length * MAX_RATIO);
     const chunk = compressed ? decompressBlock(block, mostBytes, window) : block;
     yield chunk;
@@ -88,7 +91,10 @@ export function* lz4Chunks(bytes: Buffer, historicHeaderChecksum: boolean): Gene
   }
 }
 
-/** Whether packing has won nothing, as with what is encrypted or packed already, and there is no checksum to be looked at. */
+/**
+ * Whether all blocks are stored uncompressed, as happens with encrypted or already compressed data, and there
+ * is no checksum to verify.
+ */
 export function isStoredLz4(bytes: Buffer): boolean {
   const header = readHeader(bytes);
   if (
@@ -100,7 +106,7 @@ export function isStoredLz4(bytes: Buffer): boolean {
   return true;
 }
 
-/** The blocks, packed. */
+/** Iterates the blocks without decompressing them. */
 export function lz4Blocks(bytes: Buffer): Iterable<unknown> {
   return blocksIn(bytes, readHeader(bytes));
 }
@@ -144,8 +150,7 @@ function readHeader(bytes: Buffer): FrameHeader {
 }
 
 /**
- * Returns where the frame ends. The sizes of its blocks give an upper bound of what can come out, so that a bomb is
- * refused before it is unpacked.
+ * Returns the end of the frame. Block sizes bound the output, so a decompression bomb is rejected up front.
  */
 function checkBlocks(bytes: Buffer, header: FrameHeader, limitBytes: number): number {
   let bound = 0;

@@ -11,8 +11,8 @@ const MAGIC = HEADER.subarray(0, 8);
 /** Uncompressed bytes per block: the Java library's default. */
 const BLOCK_BYTES = 32 * 1024;
 /**
- * The largest number of bytes that one compressed byte can stand for: a copy element of three bytes makes at
- * most 64. A raw block that announces more is damaged, and nothing is allocated for it.
+ * Maximum expansion of one compressed byte: a three-byte copy element yields at most 64. A block that
+ * declares more is corrupt, and nothing is allocated for it.
  */
 const MAX_RATIO = 22;
 
@@ -33,7 +33,7 @@ export function decompressSnappy(bytes: Buffer, limitBytes: number): Buffer {
   return parts.length === 1 && only !== undefined ? only : Buffer.concat(parts);
 }
 
-/** Unpacks block by block. */
+/** Decompresses block by block. */
 export function* snappyChunks(bytes: Buffer, limitBytes: number): Generator<Buffer, void> {
   let total = 0;
   for (const block of snappyBlocks(bytes)) {
@@ -43,7 +43,7 @@ export function* snappyChunks(bytes: Buffer, limitBytes: number): Generator<Buff
   }
 }
 
-/** The raw blocks, packed. */
+/** Iterates the raw blocks without decompressing them. */
 export function* snappyBlocks(bytes: Buffer): Generator<Buffer, void> {
   if (bytes.length < HEADER.length || !bytes.subarray(0, MAGIC.length).equals(MAGIC)) {
     yield bytes;
@@ -51,7 +51,7 @@ export function* snappyBlocks(bytes: Buffer): Generator<Buffer, void> {
   }
   let at = HEADER.length;
   while (at < bytes.length) {
-    // A stream that was appended to another one brings its header along.
+    // A concatenated stream has its own header.
     if (bytes.length - at >= HEADER.length && bytes.subarray(at, at + MAGIC.length).equals(MAGIC)) {
       at += HEADER.length;
       continue;

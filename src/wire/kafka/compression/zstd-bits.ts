@@ -1,8 +1,8 @@
 import { DecompressionError } from './errors.ts';
 
 /**
- * Reads a bit stream of zstd from its end to its start (RFC 8878, section 4.1). Before the start it reads zeros, and
- * `left` tells how far it has gone: below 0 for too far.
+ * Reads a zstd bit stream backward (RFC 8878, section 4.1). Past the start it reads zeros, and `left` becomes
+ * negative.
  */
 export class BackwardBits {
   /** Bits that have not been read. */
@@ -25,7 +25,7 @@ export class BackwardBits {
 
   private bitsAt(from: number, bits: number): number {
     const { bytes } = this;
-    // Also where `from` lies before the start, as the shift then brings in the zeros.
+    // Also works for a negative `from`: the missing bytes read as zeros.
     const at = from >> 3;
     const word =
       (bytes[at] ?? 0) |
@@ -36,7 +36,7 @@ export class BackwardBits {
   }
 }
 
-/** States of a finite state entropy decoder: which symbol each stands for, and how the next one is found. */
+/** A finite state entropy (FSE) decoding table: each state's symbol and transition. */
 export interface EntropyTable {
   readonly log: number;
   readonly symbols: Uint8Array;
@@ -44,12 +44,12 @@ export interface EntropyTable {
   readonly bases: Uint16Array;
 }
 
-/** A table that knows a single symbol. */
+/** A table with a single symbol. */
 export function singleSymbol(symbol: number): EntropyTable {
   return { log: 0, symbols: Uint8Array.of(symbol), bits: new Uint8Array(1), bases: new Uint16Array(1) };
 }
 
-/** Spreads symbols over the states by how probable they are; -1 is less than one state's worth. */
+/** Distributes symbols over the states by probability; -1 means "less than one". */
 export function entropyTable(probabilities: readonly number[], log: number): EntropyTable {
   const size = 1 << log;
   const table = {
@@ -82,7 +82,7 @@ export function entropyTable(probabilities: readonly number[], log: number): Ent
   return table;
 }
 
-/** Reads a table's description, which begins at `start`; gives the index after it. */
+/** Reads the table description at `start`, and returns the table and its end index. */
 export function readEntropyTable(
   bytes: Buffer,
   start: number,
@@ -100,7 +100,7 @@ export function readEntropyTable(
   const probabilities: number[] = [];
   let left = 1 << log;
   while (left > 0) {
-    // As many bits as the largest value needs, or one less for the lower ones.
+    // Uses as many bits as the largest value needs, or one fewer for small values.
     const bits = 32 - Math.clz32(left + 1);
     const lower = (1 << (bits - 1)) - 1;
     const threshold = (1 << bits) - 2 - left;

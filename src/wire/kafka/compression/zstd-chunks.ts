@@ -10,12 +10,13 @@ import {
 import { ZstdLiterals } from './zstd-literals.ts';
 import { countSequences, RecentOffsets, SequenceReader } from './zstd-sequences.ts';
 
-/** Farther back no frame may refer, as in the decoders of Java clients: that much is kept of what has been unpacked. */
+/** Maximum window size, as in the decoders of Java clients. This much output is retained. */
 const MAX_WINDOW_BYTES = 128 * 1024 * 1024;
 
 /**
- * Unpacks zstd frames (RFC 8878) block by block, which neither `node:zlib` nor the WebAssembly program does at once; each
- * piece is good until the next. Checksums of the content are not looked at: those of Kafka's batches cover what is packed.
+ * Decompresses zstd frames (RFC 8878) block by block, which neither `node:zlib` nor the WebAssembly library
+ * does synchronously. Each chunk is valid until the next. Content checksums are not verified, because the
+ * batch CRC covers the compressed bytes.
  */
 export function* unzstdChunks(bytes: Buffer): Generator<Buffer, void> {
   const literals = new ZstdLiterals();
@@ -32,7 +33,7 @@ const NOTHING = Buffer.alloc(0);
 class FrameReader {
   private readonly bytes: Buffer;
   private readonly frame: FrameMeasure;
-  /** What has been unpacked last, at least a window of it. */
+  /** Recent output, at least one window of it. */
   private readonly out: Buffer;
   private outAt = 0;
   private readonly literals: ZstdLiterals;
@@ -48,7 +49,7 @@ class FrameReader {
     this.frame = frame;
     this.literals = literals;
     literals.begin();
-    // With room for as much again the window is moved once in a while, not for each block.
+    // With twice the window, the data is shifted occasionally instead of for every block.
     this.out = Buffer.allocUnsafeSlow(Math.min(boundBytes, 2 * window + MAX_BLOCK_BYTES));
   }
 
@@ -81,7 +82,7 @@ class FrameReader {
     this.outAt = kept;
   }
 
-  /** Gives how much of the block's size it has dealt with: a repeated byte may stand for much. */
+  /** Returns how much of the block's size it consumed; an RLE block may need several calls. */
   private decodeBlock(type: number, block: Buffer, size: number): number {
     if (type === BlockType.compressed) {
       this.decompress(block);
@@ -102,7 +103,7 @@ class FrameReader {
     this.copyLiterals(literalsAt, this.literals.length - literalsAt, this.outAt + MAX_BLOCK_BYTES);
   }
 
-  /** Each copies literals and then what lies some way back. Gives how many literals have been used. */
+  /** Executes the sequences, each a literal copy and a match. Returns the number of literals used. */
   private runSequences(count: number, section: Buffer): number {
     const { out } = this;
     const end = this.outAt + MAX_BLOCK_BYTES;

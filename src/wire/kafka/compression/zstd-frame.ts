@@ -3,10 +3,10 @@ import { DecompressionError } from './errors.ts';
 const FRAME_MAGIC = 0xfd2f_b528;
 const SKIPPABLE_MAGIC = 0x184d_2a50;
 const SIZE_IN_FOUR_BYTES = 0x80;
-/** No block holds more, packed or not. */
+/** Maximum block size, compressed or not. */
 export const MAX_BLOCK_BYTES = 128 * 1024;
 
-/** How the three bytes in front of a block say what it is. */
+/** The block types in the three-byte block header. */
 export const BlockType = { raw: 0, repeated: 1, compressed: 2 } as const;
 
 export interface FrameMeasure {
@@ -20,21 +20,21 @@ export interface FrameMeasure {
   /** Upper bound of the bytes in it, from its block headers. */
   boundBytes: number;
   blockCount: number;
-  /** What the header announces, if anything. */
+  /** The content size declared in the header, if any. */
   contentBytes?: number;
 }
 
 export interface BlockHeader {
   type: number;
-  /** What it unpacks to, or, for a compressed one, what it takes up. */
+  /** The decompressed size or, for a compressed block, its stored size. */
   size: number;
   isLast: boolean;
-  /** Where its content lies. */
+  /** The range of the block's content. */
   start: number;
   end: number;
 }
 
-/** Walks over a frame's blocks without unpacking them (RFC 8878, section 3.1). */
+/** Scans a frame's blocks without decompressing them (RFC 8878, section 3.1). */
 export function measureFrame(bytes: Buffer, start: number): FrameMeasure {
   need(bytes, start, 8);
   const magic = bytes.readUInt32LE(start);
@@ -63,7 +63,7 @@ export function measureFrame(bytes: Buffer, start: number): FrameMeasure {
   return contentBytes === undefined ? measure : { ...measure, contentBytes };
 }
 
-/** The window descriptor: an exponent, and eighths of what it gives. */
+/** Decodes the window descriptor: an exponent and a mantissa in eighths. */
 function windowSize(descriptor: number): number {
   return 2 ** (10 + (descriptor >> 3)) * (1 + (descriptor & 7) / 8);
 }
@@ -98,7 +98,10 @@ export function blockHeader(type: number, size: number, isLast = false): Buffer 
   return header;
 }
 
-/** Of a frame without a checksum. It tells the size: kafka-python unpacks no more than 1 MiB of one that does not. */
+/**
+ * The header of a frame without a checksum. It declares the content size, without which kafka-python
+ * decompresses at most 1 MiB.
+ */
 export function frameHeader(windowBytes: number, contentBytes: number): Buffer {
   const header = Buffer.allocUnsafe(10);
   header.writeUInt32LE(FRAME_MAGIC);

@@ -6,7 +6,7 @@ const MAX_CODE_BITS = 11;
 const WEIGHTS_LIMITS = { log: 6, symbols: MAX_CODE_BITS + 2 };
 const LiteralsType = { raw: 0, repeated: 1, compressed: 2, treeless: 3 } as const;
 
-/** By the next bits: a symbol, and how many of the bits are its code. */
+/** Indexed by the next input bits: the symbol and the length of its code. */
 interface HuffmanTable {
   readonly log: number;
   readonly symbols: Uint8Array;
@@ -22,19 +22,22 @@ interface LiteralsHeader {
   readonly start: number;
 }
 
-/** Unpacks the literals of blocks (RFC 8878, section 3.1.1.3.1), whose codes later blocks may use again. */
+/**
+ * Decodes the literals sections of blocks (RFC 8878, section 3.1.1.3.1). Later blocks may reuse the Huffman
+ * table.
+ */
 export class ZstdLiterals {
-  /** Of the last block, good for `length` bytes. */
+  /** The literals of the last block; the first `length` bytes are valid. */
   readonly bytes = Buffer.allocUnsafeSlow(MAX_BLOCK_BYTES);
   length = 0;
   private codes: HuffmanTable | undefined;
 
-  /** Another frame begins, with codes of its own. */
+  /** Resets the Huffman table for a new frame. */
   begin(): void {
     this.codes = undefined;
   }
 
-  /** Gives the index after them. */
+  /** Decodes a block's literals and returns the index after them. */
   read(block: Buffer): number {
     const header = readHeader(block);
     const { type, size, packedSize, start } = header;
@@ -131,7 +134,7 @@ function readCodes(compressed: Buffer): { table: HuffmanTable; end: number } {
   return { table: huffmanTable(weights), end: 1 + ((weights.length + 1) >> 1) };
 }
 
-/** Weights are packed by two states in turn, until the bits are used up. */
+/** Weights are decoded by two alternating FSE states until the bits run out. */
 function decodeWeights(compressed: Buffer): number[] {
   const { table, end } = readEntropyTable(compressed, 0, WEIGHTS_LIMITS);
   const stream = new BackwardBits(compressed.subarray(end));
@@ -151,7 +154,7 @@ function decodeWeights(compressed: Buffer): number[] {
   throw new DecompressionError('zstd codes for too many symbols');
 }
 
-/** The last symbol's weight is what is missing for a whole power of two. */
+/** The last symbol's weight is implied: it completes the sum to a power of two. */
 function huffmanTable(weights: readonly number[]): HuffmanTable {
   let sum = 0;
   for (const weight of weights) if (weight > 0) sum += 2 ** (weight - 1);

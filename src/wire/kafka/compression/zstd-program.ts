@@ -4,19 +4,22 @@ import { dirname, join, sep } from 'node:path';
 import { checkFreeDescriptors } from '../../../base/lazy-import.ts';
 
 const PACKAGE = '@bokuweb/zstd-wasm';
-/** What a program may keep. It takes several times what it packs or unpacks, and its memory never shrinks. */
+/**
+ * Maximum memory that an instance may keep. It uses several times the data size, and its memory never
+ * shrinks.
+ */
 const MAX_KEPT_BYTES = 32 * 1024 * 1024;
 
 type Library = typeof import('@bokuweb/zstd-wasm');
 
-/** The part of the library that starts its program; its own `init` does that with promises. */
+/** The library's WebAssembly loader, used directly because the public `init` is asynchronous. */
 interface Loader {
   readonly HEAPU8?: Uint8Array;
   instantiateWasm?: (imports: object, receive: (instance: object) => object) => object;
   init(): void;
 }
 
-/** What is used of the runtime's global, which the types of Node 20 do not have. */
+/** The used parts of the WebAssembly global, which Node 20's types lack. */
 interface WebAssemblyGlobal {
   readonly Module: new (bytes: Buffer) => object;
   readonly Instance: new (module: object, imports: object) => object;
@@ -28,8 +31,8 @@ let program: object | undefined;
 let running: { readonly library: Library; readonly loader: Loader } | undefined;
 
 /**
- * Has the library do something. Its program is started when it is needed first, at once and not by a top-level `await`: a
- * module with one cannot be required, nor can any that imports it. One whose memory has grown makes way for another.
+ * Runs an action with the library. The WebAssembly instance is created synchronously on first use, because
+ * top-level `await` would break `require` for all importers. An instance whose memory has grown is replaced.
  */
 export function useZstd<T>(action: (library: Library) => T): T {
   running ??= start();
@@ -44,7 +47,7 @@ export function useZstd<T>(action: (library: Library) => T): T {
 function start(): { library: Library; loader: Loader } {
   // Throws EMFILE if no descriptor is free. Node's resolver would report a missing package instead, and cache that.
   checkFreeDescriptors(1);
-  // All of the package anew, as each of its modules refers to the program that it was loaded for.
+  // Reload the whole package, because each of its modules is bound to one instance.
   const load = createRequire(import.meta.url);
   // Node 20 leaves links unresolved when the last file that it looked at was a pipe, and would load the modules twice.
   const main = realpathSync.native(load.resolve(PACKAGE));

@@ -6,10 +6,13 @@ export interface Sequence {
   readonly matchLength: number;
 }
 
-/** Three states and three numbers come to no more. */
+/** Upper bound for the three states and three values of a sequence. */
 const MAX_SEQUENCE_BYTES = 10;
 
-/** The part of a block that begins with the modes, by the usual tables. It is read from its end, so all is written in reverse. */
+/**
+ * Encodes a block's sequences section, from the modes byte on, with the predefined tables. It is read
+ * backward, so it is written in reverse.
+ */
 export function writeSequences(sequences: readonly Sequence[]): Buffer {
   const out = new Bits((sequences.length + 1) * MAX_SEQUENCE_BYTES);
   out.write(0, 8);
@@ -52,7 +55,7 @@ class Bits {
 class CodeWriter {
   private readonly kind: CodeKind;
   private readonly out: Bits;
-  /** By a code and a state: the one state of that code from which a reader can come there. */
+  /** Indexed by code and next state: the state of that code from which a decoder reaches the next state. */
   private readonly before: Uint8Array;
   private code = 0;
   private state: number | undefined;
@@ -78,7 +81,7 @@ class CodeWriter {
     this.state = state;
   }
 
-  /** What the code leaves open of its value. */
+  /** Writes the value's extra bits. */
   writeRest(value: number): void {
     const { bases, bits } = this.kind;
     this.out.write(value - (bases[this.code] ?? 0), bits[this.code] ?? 0);

@@ -7,7 +7,9 @@ import {
   singleSymbol,
 } from './zstd-bits.ts';
 
-/** One of the three numbers of a sequence: what its codes stand for, and the table that blocks have without telling. */
+/**
+ * One of the three values of a sequence: the baselines and extra bits of its codes, and its predefined table.
+ */
 export interface CodeKind {
   readonly bases: readonly number[];
   readonly bits: readonly number[];
@@ -62,10 +64,10 @@ export const OFFSETS: CodeKind = {
   ),
 };
 
-/** How a block tells the table of one kind of codes. */
+/** How a block specifies the table for one kind of code. */
 export const TableMode = { usual: 0, single: 1, described: 2, asBefore: 3 } as const;
 
-/** Codes of one kind, as the blocks of a frame are gone through. */
+/** Decoder state for one kind of code across the blocks of a frame. */
 class Codes {
   private readonly kind: CodeKind;
   private table: EntropyTable | undefined;
@@ -75,7 +77,7 @@ class Codes {
     this.kind = kind;
   }
 
-  /** Takes up the table of a block; gives the index after its description. */
+  /** Selects a block's table and returns the index after its description. */
   begin(mode: number, block: Buffer, at: number): number {
     const { bases, maxLog, usual } = this.kind;
     if (mode === TableMode.usual) this.table = usual;
@@ -109,10 +111,10 @@ class Codes {
   }
 }
 
-/** Literals are copied, and then what lies some way back; {@link RecentOffsets} tells how far. */
+/** Receives one sequence: literals to copy, then a match. {@link RecentOffsets} resolves its offset. */
 type SequenceVisitor = (literalLength: number, offsetValue: number, matchLength: number) => void;
 
-/** How many sequences a block has behind its literals, and where the modes of their tables stand. */
+/** Returns a block's sequence count and the index of its modes byte. */
 export function countSequences(block: Buffer, at: number): { count: number; modesAt: number } {
   const [first = 0, second = 0, third = 0] = block.subarray(at);
   const [count, headerBytes] =
@@ -156,11 +158,11 @@ export class SequenceReader {
   }
 }
 
-/** The last offsets, latest first: sequences may name them by their place. */
+/** The repeat offsets, most recent first, which sequences can refer to by position. */
 export class RecentOffsets {
   recent: readonly [number, number, number] = [1, 4, 8];
 
-  /** Values up to 3 name one of the recent offsets, or the latest less one. */
+  /** Values up to 3 select a repeat offset, or the most recent one minus one. */
   offsetOf(value: number, literalLength: number): number {
     const [latest, second, third] = this.recent;
     if (value > 3) {

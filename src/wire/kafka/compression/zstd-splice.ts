@@ -4,8 +4,8 @@ import { type Sequence, writeSequences } from './zstd-sequence-writer.ts';
 import { countSequences, RecentOffsets, SequenceReader, TableMode } from './zstd-sequences.ts';
 
 /**
- * The blocks of a frame, fit to stand in the middle of another: the library packs whole frames only, and not every client
- * reads on behind the first frame of a batch. `content` is what the frame unpacks to.
+ * Adapts a frame's blocks for use in the middle of another frame. The library compresses only whole frames,
+ * and some clients read only the first frame of a batch. `content` is the frame's decompressed data.
  */
 export function splicedBlocks(frame: Buffer, content: Buffer): Buffer {
   const splice = new Splice();
@@ -15,7 +15,7 @@ export function splicedBlocks(frame: Buffer, content: Buffer): Buffer {
     const block = frame.subarray(header.start, header.end);
     if (header.type === BlockType.compressed) {
       const fitted = splice.fit(block);
-      // Not this block alone: later ones may need its codes.
+      // Store all blocks raw, not just this one: later blocks may depend on its tables.
       if (fitted.length >= MAX_BLOCK_BYTES) return rawBlocks(content);
       parts.push(blockHeader(header.type, fitted.length), fitted);
     } else parts.push(blockHeader(header.type, header.size), block);
@@ -35,14 +35,15 @@ function rawBlocks(content: Buffer): Buffer {
 }
 
 /**
- * All that blocks take from the start of their frame is three recent offsets (RFC 8878, section 3.1.1.5). In the middle of
- * another a reader has different ones, so sequences that rely on them get their offsets spelled out.
+ * Blocks depend on the start of their frame only through the three repeat offsets (RFC 8878, section
+ * 3.1.1.5). These differ in the middle of another frame, so sequences that use them are rewritten with
+ * explicit offsets.
  */
 class Splice {
   private readonly reader = new SequenceReader();
   private readonly ofCompressor = new RecentOffsets();
   private readonly ofReader = new RecentOffsets();
-  /** The last sequences were written anew, without their tables. */
+  /** Whether the last sequences were rewritten without their tables. */
   private lacksTables = false;
 
   constructor() {

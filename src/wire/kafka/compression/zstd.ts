@@ -4,7 +4,7 @@ import { DecompressionError, DecompressionLimitError } from './errors.ts';
 import { measureFrame } from './zstd-frame.ts';
 import { useZstd } from './zstd-program.ts';
 
-/** What Node 22.15 and 23.8 brought to `node:zlib`; older ones use WebAssembly. */
+/** The zstd API of `node:zlib` since Node 22.15 and 23.8. Older versions use WebAssembly. */
 interface NativeZstd {
   zstdCompressSync(bytes: Buffer, options?: { params: Record<number, number> }): Buffer;
   zstdDecompressSync(bytes: Buffer, options: { maxOutputLength: number }): Buffer;
@@ -12,7 +12,7 @@ interface NativeZstd {
 
 const native: Partial<NativeZstd> = zlib as unknown as Partial<NativeZstd>;
 
-/** The wasm library's name for "the output does not fit", inside its error's text. */
+/** Matches the WebAssembly library's error for an output buffer that is too small. */
 const DESTINATION_TOO_SMALL = /code (-70|4294967226)$/;
 
 /** `ZSTD_c_compressionLevel` */
@@ -30,9 +30,12 @@ export function compressZstd(bytes: Buffer, level?: number): Buffer {
   return Buffer.from(result.buffer, result.byteOffset, result.byteLength);
 }
 
-/** A frame that may refer to `history` as to what came before it. By WebAssembly: not every `node:zlib` takes a dictionary. */
+/**
+ * Compresses a frame that may refer back to `history`. Uses WebAssembly, because not every `node:zlib`
+ * accepts a dictionary.
+ */
 export function compressZstdBehind(history: Buffer, bytes: Buffer, level: number): Buffer {
-  // What begins like a trained dictionary would be read as one.
+  // Data that starts with the dictionary magic would be parsed as a trained dictionary.
   const content = history.subarray(0, 4).equals(DICTIONARY_MAGIC) ? history.subarray(1) : history;
   const result = useZstd((library) => {
     const context = library.createCCtx();
@@ -52,7 +55,7 @@ export function decompressZstd(bytes: Buffer, limitBytes: number): Buffer {
     const frame = measureFrame(bytes, at);
     if (!frame.skippable) {
       const left = limitBytes - total;
-      // An announced size is exact, or the frame is damaged: the bound of its blocks keeps it honest.
+      // A declared size must be exact, so a size above the blocks' bound means corruption.
       if (frame.contentBytes !== undefined && frame.contentBytes > Math.min(left, frame.boundBytes)) {
         if (frame.contentBytes > left) throw new DecompressionLimitError(limitBytes);
         throw new DecompressionError(`zstd frame announces ${frame.contentBytes} bytes`);

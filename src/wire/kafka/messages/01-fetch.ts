@@ -1,8 +1,9 @@
 /**
- * Fetch: record batches from an offset on, for consumers and followers.
+ * Fetch: reads record batches from an offset, for consumers and followers.
  *
- * Version 7 brought incremental sessions (KIP-227), 12 diverging epochs (KIP-595), 13 topic ids (KIP-516), 15 the
- * replica's epoch as a tagged struct (KIP-903). Versions 0 to 3 may be answered with down-converted batches.
+ * Version 7 added incremental sessions (KIP-227), 12 diverging epochs (KIP-595), 13 topic ids (KIP-516), 15
+ * the replica's epoch as a tagged struct (KIP-903). Responses in versions 0 to 3 may contain down-converted
+ * batches.
  */
 import {
   array,
@@ -44,13 +45,13 @@ export const FetchRequest = message(
       partitions: array('0+', {
         partition: int32('0+'),
         currentLeaderEpoch: int32('9+', { default: -1, ignorable: true }),
-        // No log reaches 2^53: larger offsets are as much out of range.
+        // No log reaches 2^53, so a larger offset is still out of range when clamped.
         fetchOffset: int64('0+'),
         lastFetchedEpoch: int32('12+', { default: -1 }),
         logStartOffset: int64('5+', { default: -1, ignorable: true }),
         partitionMaxBytes: int32('0+'),
         replicaDirectoryId: uuid('17+', { tag: 0, ignorable: true }),
-        // The default means that the follower says nothing, so all 64 bits are needed.
+        // The default means that the follower sent no value, so all 64 bits are needed.
         highWatermark: bigint64('18+', { tag: 1, default: 9223372036854775807n, ignorable: true }),
       }),
     }),

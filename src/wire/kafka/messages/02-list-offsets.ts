@@ -1,8 +1,8 @@
 /**
- * ListOffsets: the offset at a point of time, or at one of the special points.
+ * ListOffsets: looks up an offset by timestamp.
  *
- * Timestamps: -1 latest, -2 earliest, -3 largest timestamp, -4 earliest local, -5 latest tiered. Version 0 asks
- * for several offsets per partition and is answered in `oldStyleOffsets`.
+ * Special timestamps: -1 latest, -2 earliest, -3 largest timestamp, -4 earliest local, -5 latest tiered.
+ * Version 0 returns several offsets per partition, in `oldStyleOffsets`.
  */
 import { array, exactInt64, int8, int16, int32, int64, message, string } from '../schema/index.ts';
 

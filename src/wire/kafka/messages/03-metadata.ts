@@ -1,7 +1,8 @@
 /**
  * Metadata: brokers, and topics with their partitions' leaders and replicas.
  *
- * No topics: all of them in version 0 as an empty list, from version 1 on as null. Version 10 brought topic ids.
+ * All topics are requested with an empty list in version 0, and with null from version 1. Version 10 added
+ * topic ids.
  */
 import { array, bool, int16, int32, message, string, uuid } from '../schema/index.ts';
 

@@ -1,7 +1,8 @@
 /**
- * JoinGroup: a member enters a classic group and waits for the rebalance.
+ * JoinGroup: a member joins a classic group and waits for the rebalance.
  *
- * Version 4 makes a member without an id come back with the one it is given (KIP-394), 5 brings static members.
+ * From version 4, a member without an id must rejoin with the id that it is given (KIP-394). Version 5 added
+ * static members.
  */
 import { array, bool, bytes, int16, int32, message, string } from '../schema/index.ts';
 

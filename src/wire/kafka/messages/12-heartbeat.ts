@@ -1,4 +1,4 @@
-/** Heartbeat: keeps a member of a classic group alive and tells it of rebalances. */
+/** Heartbeat: keeps a member of a classic group alive and notifies it of rebalances. */
 import { int16, int32, message, string } from '../schema/index.ts';
 
 export const HeartbeatRequest = message(

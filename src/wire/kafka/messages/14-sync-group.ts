@@ -1,4 +1,4 @@
-/** SyncGroup: the leader of a classic group hands in the assignment, every member gets its part. */
+/** SyncGroup: the leader of a classic group submits the assignment, and every member receives its part. */
 import { array, bytes, int16, int32, message, string } from '../schema/index.ts';
 
 export const SyncGroupRequest = message(

@@ -1,8 +1,8 @@
 /**
- * ApiVersions: which APIs and versions a broker speaks, and its features (KIP-511, KIP-584).
+ * ApiVersions: the APIs, versions and features that a broker supports (KIP-511, KIP-584).
  *
- * The response header is always version 0, and an unsupported version is answered in the version 0 format, so that
- * any client can read the answer.
+ * The response header is always version 0, and an unsupported version gets a version 0 response, so that any
+ * client can read it.
  */
 import { array, bool, int16, int32, int64, message, string } from '../schema/index.ts';
 

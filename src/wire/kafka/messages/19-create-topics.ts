@@ -1,7 +1,8 @@
 /**
- * CreateTopics: new topics, with counts or explicit assignments; can only validate.
+ * CreateTopics: creates or only validates topics, with counts or explicit assignments.
  *
- * Version 4 takes -1 for the broker's default counts (KIP-464), 5 answers with the resulting configs (KIP-525).
+ * Version 4 accepts -1 for the broker's default counts (KIP-464); version 5 returns the resulting configs
+ * (KIP-525).
  */
 import { array, bool, int8, int16, int32, message, string, uuid } from '../schema/index.ts';
 

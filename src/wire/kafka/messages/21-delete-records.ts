@@ -9,7 +9,7 @@ export const DeleteRecordsRequest = message(
       name: string('0+'),
       partitions: array('0+', {
         partitionIndex: int32('0+'),
-        // No log reaches 2^53: larger offsets are as much out of range.
+        // No log reaches 2^53, so a larger offset is still out of range when clamped.
         offset: int64('0+'),
       }),
     }),

@@ -1,4 +1,4 @@
-/** EndTxn: commits or aborts; version 5 answers with the bumped epoch (KIP-890). */
+/** EndTxn: commits or aborts a transaction; version 5 returns the bumped epoch (KIP-890). */
 import { bigint64, bool, int16, int32, message, string } from '../schema/index.ts';
 
 export const EndTxnRequest = message(

@@ -1,7 +1,7 @@
 /**
- * WriteTxnMarkers: the transaction coordinator has leaders write commit or abort markers (KIP-98).
+ * WriteTxnMarkers: the transaction coordinator asks leaders to write commit or abort markers (KIP-98).
  *
- * Version 2 tells whether a marker has an epoch of its own (KIP-1228).
+ * Version 2 indicates whether a marker bumps the producer epoch (KIP-1228).
  */
 import { array, bigint64, bool, int8, int16, int32, message, string } from '../schema/index.ts';
 

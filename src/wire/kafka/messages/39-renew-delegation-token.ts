@@ -1,4 +1,4 @@
-/** RenewDelegationToken: puts off the expiry of a delegation token (KIP-48). */
+/** RenewDelegationToken: extends the expiry of a delegation token (KIP-48). */
 import { bytes, int16, int32, int64, message } from '../schema/index.ts';
 
 export const RenewDelegationTokenRequest = message(

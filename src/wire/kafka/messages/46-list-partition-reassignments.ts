@@ -1,4 +1,4 @@
-/** ListPartitionReassignments: reassignments under way (KIP-455). */
+/** ListPartitionReassignments: the reassignments in progress (KIP-455). */
 import { array, int16, int32, message, string } from '../schema/index.ts';
 
 export const ListPartitionReassignmentsRequest = message(

@@ -1,4 +1,4 @@
-/** ConsumerGroupHeartbeat: the one call by which members of new-style groups live (KIP-848). */
+/** ConsumerGroupHeartbeat: joins, maintains and leaves membership in a consumer protocol group (KIP-848). */
 import { array, int16, int32, message, string, struct, uuid } from '../schema/index.ts';
 
 export const ConsumerGroupHeartbeatRequest = message(

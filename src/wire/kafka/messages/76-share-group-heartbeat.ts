@@ -1,4 +1,4 @@
-/** ShareGroupHeartbeat: the one call by which members of share groups live (KIP-932). */
+/** ShareGroupHeartbeat: joins, maintains and leaves membership in a share group (KIP-932). */
 import { array, int16, int32, message, string, struct, uuid } from '../schema/index.ts';
 
 export const ShareGroupHeartbeatRequest = message(

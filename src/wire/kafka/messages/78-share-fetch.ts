@@ -1,4 +1,7 @@
-/** ShareFetch: acquires records for a share group (KIP-932). Version 0 was an unstable one of 3.9; 2 came with 4.2 (KIP-1206, KIP-1222). */
+/**
+ * ShareFetch: acquires records for a share group (KIP-932). Version 0 was unstable in 3.9; version 2 came
+ * with 4.2 (KIP-1206, KIP-1222).
+ */
 import {
   array,
   bool,
@@ -25,7 +28,7 @@ export const ShareFetchRequest = message(
     maxBytes: int32('0+', { default: 0x7fff_ffff, ignorable: true }),
     maxRecords: int32('1+'),
     batchSize: int32('1+'),
-    /** 0: whole batches may exceed `maxRecords`; 1: no more than those. */
+    /** 0: whole batches, which may exceed `maxRecords`; 1: at most `maxRecords`. */
     shareAcquireMode: int8('2+', { default: 0, ignorable: true }),
     isRenewAck: bool('2+', { default: false }),
     topics: array('0+', {

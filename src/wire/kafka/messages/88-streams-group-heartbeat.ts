@@ -1,4 +1,4 @@
-/** StreamsGroupHeartbeat: the one call by which members of streams groups live (KIP-1071). */
+/** StreamsGroupHeartbeat: joins, maintains and leaves membership in a streams group (KIP-1071). */
 import { array, bool, int8, int16, int32, int64, message, string, struct, uint16 } from '../schema/index.ts';
 
 const KeyValue = {

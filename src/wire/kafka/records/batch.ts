@@ -5,7 +5,7 @@ import { CorruptBatchError, UnsupportedCompressionError } from './errors.ts';
 
 export type Magic = 0 | 1 | 2;
 
-/** Codec ids as they stand in the low three bits of a batch's attributes. */
+/** Codec ids, stored in the low three bits of a batch's attributes. */
 export const Compression = { none: 0, gzip: 1, snappy: 2, lz4: 3, zstd: 4 } as const;
 export type CompressionName = keyof typeof Compression;
 
@@ -19,9 +19,9 @@ export const NO_PRODUCER_EPOCH = -1;
 export const NO_SEQUENCE = -1;
 export const NO_LEADER_EPOCH = -1;
 
-/** Base offset and length: what precedes the bytes that the length counts, in every magic. */
+/** Size of the base offset and length fields, which the length does not count, in every magic. */
 export const LOG_OVERHEAD = 12;
-/** The least that tells a batch's magic. */
+/** Bytes needed to read a batch's magic. */
 export const HEADER_SIZE_UP_TO_MAGIC = 17;
 /** Header of a magic 2 batch, with its base offset and length; its records follow. */
 export const BATCH_OVERHEAD = 61;
@@ -85,8 +85,9 @@ export class RecordBatch {
   }
 
   /**
-   * The first offset of a magic 2 batch (kept by compaction). In magic 0 and 1 it is the offset field, which for
-   * a compressed wrapper is its *last* offset: only unpacking tells the first (see `records.ts`).
+   * The first offset of a magic 2 batch (preserved by compaction). In magic 0 and 1 it is the offset field,
+   * which for a compressed wrapper is the *last* offset; finding the first requires decompression (see
+   * `records.ts`).
    */
   get baseOffset(): number {
     return readOffset(this.buffer, this.start);
@@ -100,7 +101,7 @@ export class RecordBatch {
     return this.lastOffset + 1;
   }
 
-  /** Difference of last and base offset, at least 0 in a sound batch; 0 in magic 0 and 1. */
+  /** Last offset minus base offset: at least 0 in a valid batch, and 0 in magic 0 and 1. */
   get lastOffsetDelta(): number {
     return this.magic === 2 ? this.buffer.readInt32BE(this.start + BatchField.lastOffsetDelta) : 0;
   }
@@ -120,7 +121,7 @@ export class RecordBatch {
       : this.buffer.readInt8(this.start + LegacyField.attributes);
   }
 
-  /** The codec's number, not yet known to be one that exists. */
+  /** The codec id, not validated. */
   get compressionId(): number {
     return this.attributes & COMPRESSION_MASK;
   }
@@ -151,13 +152,13 @@ export class RecordBatch {
     return this.magic === 2 && (this.attributes & CONTROL_BIT) !== 0;
   }
 
-  /** When the tombstones and markers in here may go (KIP-534), if the cleaner has said so. */
+  /** When the batch's tombstones and markers may be deleted (KIP-534), if the cleaner has set it. */
   get deleteHorizonMs(): Int64 | undefined {
     const has = this.magic === 2 && (this.attributes & DELETE_HORIZON_BIT) !== 0;
     return has ? this.baseTimestamp : undefined;
   }
 
-  /** What the records' timestamps are relative to; the timestamp field itself in magic 1. */
+  /** The base of the records' timestamp deltas; in magic 1, the timestamp itself. */
   get baseTimestamp(): Int64 {
     if (this.magic === 0) return NO_TIMESTAMP;
     return readInt64(
@@ -199,12 +200,12 @@ export class RecordBatch {
     return base === NO_SEQUENCE ? NO_SEQUENCE : incrementSequence(base, this.lastOffsetDelta);
   }
 
-  /** Announced record count of a magic 2 batch; undefined in magic 0 and 1, which do not say. */
+  /** The declared record count of a magic 2 batch; undefined in magic 0 and 1, which have none. */
   get count(): number | undefined {
     return this.magic === 2 ? this.buffer.readInt32BE(this.start + BatchField.count) : undefined;
   }
 
-  /** The checksum that the bytes in fact have. */
+  /** Computes the checksum of the current bytes. */
   computeCrc(): number {
     if (this.magic === 2) {
       return crc32c(this.buffer.subarray(this.start + BatchField.attributes, this.end));
@@ -241,7 +242,7 @@ export class RecordBatch {
     writeInt64(this.buffer, this.start, offset);
   }
 
-  /** Moves a batch so that it ends at `offset`: what {@link setBaseOffset} is for magic 0 and 1. */
+  /** Moves a batch so that it ends at `offset`. Use it instead of {@link setBaseOffset} for magic 0 and 1. */
   setLastOffset(offset: number): void {
     this.setBaseOffset(offset - this.lastOffsetDelta);
   }
@@ -267,7 +268,7 @@ export class RecordBatch {
     this.updateCrc();
   }
 
-  /** Writes the checksum that the bytes have. */
+  /** Recomputes and stores the checksum. */
   updateCrc(): void {
     this.buffer.writeUInt32BE(
       this.computeCrc(),
@@ -282,15 +283,15 @@ export function incrementSequence(sequence: number, increment: number): number {
   return sum > 0x7fff_ffff ? sum - 0x8000_0000 : sum;
 }
 
-/** Takes from a producer's sequence number, wrapping from 0 to 2147483647. */
+/** Subtracts from a producer's sequence number, wrapping from 0 to 2147483647. */
 export function decrementSequence(sequence: number, decrement: number): number {
   const difference = sequence - decrement;
   return difference < 0 ? difference + 0x8000_0000 : difference;
 }
 
 /**
- * The whole batch that begins at `start`, or undefined when `end` comes before its end: a partial batch at the
- * end of a buffer is normal. Throws {@link CorruptBatchError} for a size or magic that cannot be.
+ * Returns the batch at `start`, or undefined if it extends past `end`; a partial batch at the end of a buffer
+ * is normal. Throws {@link CorruptBatchError} for an invalid size or magic.
  */
 export function batchAt(buffer: Buffer, start: number, end = buffer.length): RecordBatch | undefined {
   const left = end - start;
@@ -314,7 +315,7 @@ export function batchAt(buffer: Buffer, start: number, end = buffer.length): Rec
   return new RecordBatch(buffer, start, size, magic);
 }
 
-/** {@link batchesIn} all at once, which takes a fraction of the time. */
+/** Like {@link batchesIn}, but returns an array, which is much faster. */
 export function batchesOf(buffer: Buffer): RecordBatch[] {
   const batches: RecordBatch[] = [];
   for (let batch = batchAt(buffer, 0); batch !== undefined; batch = batchAt(buffer, batch.end))

@@ -12,7 +12,7 @@ export class BodyWriter {
     return this.fullBytes + this.writer.length;
   }
 
-  /** Where the next record goes. */
+  /** Returns the writer for the next record. */
   next(): ByteWriter {
     const { writer } = this;
     if (writer.length < PART_BYTES) return writer;

@@ -35,8 +35,8 @@ export interface BatchOptions {
   transactional?: boolean;
   control?: boolean;
   /**
-   * Makes every record's timestamp this one, by the batch's maximum timestamp and a bit in its attributes. The
-   * deltas inside keep what the producer said.
+   * Sets LogAppendTime: every record gets this timestamp through the batch's maximum timestamp and an
+   * attribute bit. The records' deltas keep the producer's values.
    */
   logAppendTimeMs?: Int64;
   deleteHorizonMs?: Int64;
@@ -46,7 +46,7 @@ export interface BatchOptions {
   maxTimestamp?: Int64;
 }
 
-/** Builds one magic 2 batch. Records without an offset of their own follow each other. */
+/** Builds one magic 2 batch. Records without an explicit offset get consecutive offsets. */
 export class RecordBatchBuilder {
   private readonly options: BatchOptions;
   private readonly baseOffset: number;
@@ -78,7 +78,7 @@ export class RecordBatchBuilder {
     return this;
   }
 
-  /** Appends a record of another batch: `content` is its key, value and headers as they were written there. */
+  /** Appends a record from another batch; `content` is its encoded key, value and headers. */
   appendContent(timestamp: Int64, offset: number, content: Uint8Array): void {
     const timestampDelta = this.add(timestamp, offset);
     writeRecordContent(this.body.next(), timestampDelta, offset - this.baseOffset, content);
@@ -103,7 +103,7 @@ export class RecordBatchBuilder {
     return batch;
   }
 
-  /** As {@link build}, with pauses where the batch is large. */
+  /** Like {@link build}, but yields periodically for a large batch. */
   *buildInSteps(): Steps<Buffer> {
     const { compression: codec = 'none', compressionLevel: level } = this.options;
     const compressed = yield* compressInSteps(this.body.parts(), { codec, magic: 2, level });

@@ -4,17 +4,17 @@ import type { CompressionName, Magic } from './batch.ts';
 import { compress, decompress, decompressInChunks, hasManyBlocks } from './compression.ts';
 import { type CompressorOptions, compressorOf } from './compressors.ts';
 
-/** So much is packed, unpacked or copied without a pause: what producers send as a rule, and soon done. */
+/** Maximum bytes compressed, decompressed or copied without yielding. Covers typical batches and is quick. */
 export const AT_ONCE_BYTES = 2 * 1024 * 1024;
-/** About as many bytes are unpacked and packed again in a microsecond. */
+/** Approximate throughput of decompressing and recompressing. */
 export const RECOMPRESSED_BYTES_PER_US = 30;
 const DECOMPRESSED_BYTES_PER_US = 100;
-/** Into memory that has not been touched yet. */
+/** Approximate throughput of copying into untouched memory. */
 const COPIED_BYTES_PER_US = 1000;
-/** What a piece takes besides, which may be a block of next to nothing. */
+/** Fixed cost per chunk, which may be a nearly empty block. */
 const CHUNK_US = 20;
 
-/** As {@link decompress}. */
+/** Like {@link decompress}, but in steps. */
 export function* decompressInSteps(
   codec: CompressionName,
   bytes: Buffer,
@@ -38,7 +38,7 @@ export function* decompressInSteps(
   return yield* joinInSteps(parts);
 }
 
-/** As {@link compress}, of parts and to parts. */
+/** Like {@link compress}, but in steps, with input and output in parts. */
 export function* compressInSteps(
   parts: readonly Buffer[],
   options: CompressorOptions,
@@ -49,7 +49,10 @@ export function* compressInSteps(
   return yield* compressChunks(parts, options, Number.POSITIVE_INFINITY);
 }
 
-/** The parts of one stream, which is broken off once it is longer than the limit. A piece need only be good until the next. */
+/**
+ * Compresses chunks into the parts of one stream, stopping once it exceeds the limit. A chunk need only be
+ * valid until the next.
+ */
 export function* compressChunks(
   chunks: Iterable<Buffer>,
   options: CompressorOptions,
@@ -79,7 +82,7 @@ export function* compressChunks(
   return [head, ...parts, tail];
 }
 
-/** As `Buffer.concat`. */
+/** Like `Buffer.concat`, but in steps. */
 export function* joinInSteps(parts: readonly Uint8Array[]): Steps<Buffer> {
   const whole = Buffer.allocUnsafe(lengthOf(parts));
   let at = 0;
@@ -90,7 +93,7 @@ export function* joinInSteps(parts: readonly Uint8Array[]): Steps<Buffer> {
   return whole;
 }
 
-/** Shows all bytes, in order, to something that is as quick as copying. */
+/** Passes all bytes in order to `visit`, which should be about as fast as a copy. */
 export function* eachSlice(parts: readonly Uint8Array[], visit: (slice: Uint8Array) => void): Steps<void> {
   let ofStep = 0;
   for (const part of parts) {

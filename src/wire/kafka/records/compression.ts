@@ -14,12 +14,12 @@ import { unzstdChunks } from '../compression/zstd-chunks.ts';
 import { measureFrame } from '../compression/zstd-frame.ts';
 import type { CompressionName, Magic } from './batch.ts';
 
-/** What one batch may unpack to when the caller sets no limit of its own. */
+/** Default limit on the decompressed size of one batch. */
 export const DEFAULT_UNCOMPRESSED_LIMIT_BYTES = 256 * 1024 * 1024;
 
 /**
- * Packs the records part of a batch. `magic` matters for LZ4 alone (its checksum in magic 0), `level` for gzip (-1 to
- * 9) and zstd; undefined is the codec's own.
+ * Compresses the records section of a batch. `magic` affects only LZ4 (its checksum in magic 0). `level`
+ * applies to gzip (-1 to 9) and zstd; undefined selects the codec's default.
  */
 export function compress(codec: CompressionName, bytes: Buffer, magic: Magic, level?: number): Buffer {
   switch (codec) {
@@ -39,9 +39,9 @@ export function compress(codec: CompressionName, bytes: Buffer, magic: Magic, le
 }
 
 /**
- * Unpacks the records part of a batch. Throws {@link DecompressionError} for damaged bytes and its subclass
- * {@link DecompressionLimitError} for what would grow past `limitBytes`; sizes announced by the input are
- * checked before memory is taken for them.
+ * Decompresses the records section of a batch. Throws {@link DecompressionError} for corrupt input, and its
+ * subclass {@link DecompressionLimitError} if the output would exceed `limitBytes`. Declared sizes are
+ * checked before allocating.
  */
 export function decompress(
   codec: CompressionName,
@@ -65,15 +65,18 @@ export function decompress(
   }
 }
 
-/** Unpacked bytes that come at a time: they are walked over in a millisecond or two. */
+/** Size of a decompressed chunk, which takes a millisecond or two to scan. */
 const CHUNK_BYTES = 128 * 1024;
 
-/** A gzip stream does not tell how many blocks it has; of so many bytes even the smallest are soon unpacked. */
+/**
+ * A gzip stream does not declare its block count. Up to this size it decompresses quickly even with tiny
+ * blocks.
+ */
 const SMALL_GZIP_BYTES = 128 * 1024;
-/** Many more than a producer makes of what is soon unpacked. */
+/** Far more blocks than a producer writes for a small batch. */
 const MANY_BLOCKS = 256;
 
-/** Whether there are so many blocks that they take long to be unpacked, however little comes out. */
+/** Whether the number of blocks makes decompression slow, however small the output. */
 export function hasManyBlocks(codec: CompressionName, bytes: Buffer): boolean {
   if (codec === 'none') return false;
   if (codec === 'gzip') return bytes.length > SMALL_GZIP_BYTES;
@@ -94,8 +97,9 @@ function hasManyZstdBlocks(bytes: Buffer): boolean {
 }
 
 /**
- * As {@link decompress}, piece by piece: what comes out may be large, and takes no memory. A piece is good until the next
- * one is asked for. There is one for every block at least, for each takes its time: some are empty.
+ * Like {@link decompress}, but in chunks, so that large output needs little memory. A chunk is valid until
+ * the next is requested. Every block yields at least one chunk, possibly empty, because each block costs
+ * time.
  */
 export function* decompressInChunks(
   codec: CompressionName,

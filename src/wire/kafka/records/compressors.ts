@@ -14,12 +14,12 @@ export interface CompressorOptions {
   readonly level?: number | undefined;
 }
 
-/** Makes one stream of its codec, block by block. */
+/** Compresses one stream block by block. */
 interface Compressor {
-  /** How much it takes at a time. */
+  /** Input bytes per block. */
   readonly blockBytes: number;
   pack(block: Buffer): Buffer;
-  /** What stands before and behind the blocks, once all are packed. */
+  /** Returns the stream's header and trailer. Call it after the last block. */
   ends(): readonly [Buffer, Buffer];
 }
 
@@ -27,9 +27,12 @@ const BLOCK_BYTES = 64 * 1024;
 const GZIP_HEADER = Buffer.from('1f8b08000000000000ff', 'hex');
 const GZIP_WINDOW_BYTES = 32 * 1024;
 const ZSTD_BLOCK_BYTES = 512 * 1024;
-/** The window of its default level. */
+/** The window size of zstd's default level. */
 const ZSTD_HISTORY_BYTES = 2 * 1024 * 1024;
-/** Its default. The history is gone through for every block, which takes higher levels longer than a step may be. */
+/**
+ * zstd's default level. The history is reprocessed for every block, which at higher levels takes too long for
+ * one step.
+ */
 const ZSTD_HIGHEST_LEVEL = 3;
 const NOTHING = Buffer.alloc(0);
 
@@ -61,7 +64,7 @@ function gzipCompressor(level: number): Compressor {
       dictionary = Buffer.from(block.subarray(-GZIP_WINDOW_BYTES));
       checksum = crc32(block, checksum);
       length += block.length;
-      // A copy: a few bytes would keep all of zlib's buffer.
+      // Copy, or a few bytes would retain zlib's whole buffer.
       return Buffer.from(compressed);
     },
     ends() {

@@ -3,7 +3,7 @@ import { buildBatch } from './builder.ts';
 import { InvalidRecordError } from './errors.ts';
 import type { LogRecord } from './record.ts';
 
-/** Types of control records, as their key says them; others are to be skipped. */
+/** Control record types, stored in the key. Readers skip unknown types. */
 export const ControlType = {
   ABORT: 0,
   COMMIT: 1,
@@ -17,7 +17,7 @@ export type ControlTypeName = keyof typeof ControlType;
 
 const NAMES = Object.keys(ControlType) as ControlTypeName[];
 
-/** The end of a transaction in one partition. */
+/** A commit or abort marker in one partition. */
 export interface EndTransactionMarker {
   type: 'COMMIT' | 'ABORT';
   /** Epoch of the transaction coordinator that wrote it, for fencing older ones. */

@@ -5,15 +5,15 @@ import { UnsupportedCompressionError } from './errors.ts';
 import { type LegacyMagic, LegacySetBuilder } from './legacy.ts';
 import { readInSteps } from './read-in-steps.ts';
 
-/** What a batch takes beside its bytes. */
+/** Fixed cost per batch, in microseconds. */
 const BATCH_US = 20;
 
 /**
- * Rewrites batches for clients that know only older formats (what old Fetch versions get). Control batches
- * vanish, headers are lost. Of an uncompressed batch the records below `firstOffset` are dropped, because old
- * librdkafka would deliver them twice; a compressed batch stays whole. Batches that are old enough already
- * pass through by reference. What would come to more than `limitBytes` is left for the next fetch, but for the first
- * batch. Throws {@link UnsupportedCompressionError} for zstd.
+ * Down-converts batches for old Fetch versions. Control batches and headers are dropped. Records below
+ * `firstOffset` are dropped from uncompressed batches, because old librdkafka would deliver them twice;
+ * compressed batches stay whole. Batches already in an old enough format pass through by reference. Batches
+ * beyond `limitBytes`, except the first, are left for the next fetch. Throws {@link
+ * UnsupportedCompressionError} for zstd.
  */
 export function* downConvert(
   batches: Iterable<RecordBatch>,
@@ -33,7 +33,7 @@ export function* downConvert(
   return parts;
 }
 
-/** Undefined for a batch of which nothing is left. */
+/** Returns undefined if no records remain. */
 function* convertOne(
   batch: RecordBatch,
   toMagic: LegacyMagic,

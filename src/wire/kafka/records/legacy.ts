@@ -37,7 +37,10 @@ function recordOverhead(magic: LegacyMagic): number {
   return magic === 0 ? 14 : 22;
 }
 
-/** Key, value and timestamp of one message, not unpacked. Throws {@link InvalidRecordError}. */
+/**
+ * Reads the key, value and timestamp of one message, without decompressing. Throws {@link
+ * InvalidRecordError}.
+ */
 export function readLegacyFields(message: RecordBatch): LegacyFields {
   const { buffer, end } = message;
   const keyAt = message.start + (message.magic === 0 ? LegacyField.timestamp : LegacyField.timestamp + 8);
@@ -56,7 +59,7 @@ function sizedAt(buffer: Buffer, at: number, end: number): Buffer | null {
   return buffer.subarray(at + 4, at + 4 + length);
 }
 
-/** The records of one message of a log or request: itself, or those inside it. */
+/** Reads the records of one message: the message itself, or the inner messages of a wrapper. */
 export function* readLegacy(
   message: RecordBatch,
   limitBytes = DEFAULT_UNCOMPRESSED_LIMIT_BYTES,
@@ -88,7 +91,9 @@ function toRecord(message: RecordBatch, offset: number, timestamp: Int64): LogRe
   return { offset, timestamp, key, value, headers: [], sequence: NO_SEQUENCE };
 }
 
-/** The messages inside a wrapper, in order; at least one. A cut-off last one is dropped, as Apache does. */
+/**
+ * The inner messages of a wrapper, in order; at least one. A truncated last message is dropped, as in Apache.
+ */
 export function unwrap(
   wrapper: RecordBatch,
   limitBytes = DEFAULT_UNCOMPRESSED_LIMIT_BYTES,
@@ -99,7 +104,7 @@ export function unwrap(
   return [first, ...rest];
 }
 
-/** The value of a wrapper, as it lies there. */
+/** The compressed value of a wrapper. */
 export function compressedMessages(wrapper: RecordBatch): Buffer {
   if (wrapper.compression === 'zstd') throw new InvalidRecordError('zstd does not exist in magic 0 and 1');
   const { value } = readLegacyFields(wrapper);
@@ -107,7 +112,7 @@ export function compressedMessages(wrapper: RecordBatch): Buffer {
   return value;
 }
 
-/** As {@link unwrap}, of the unpacked value. */
+/** Like {@link unwrap}, for an already decompressed value. */
 export function* messagesIn(wrapper: RecordBatch, bytes: Buffer): Generator<RecordBatch, void> {
   let entry = batchAt(bytes, 0);
   if (entry === undefined) throw new InvalidRecordError('a compressed message holds no messages');
@@ -144,7 +149,7 @@ export interface LegacySetOptions {
   timestampType?: 'CreateTime' | 'LogAppendTime';
   /** The timestamp of every record when the type says append time. */
   logAppendTimeMs?: Int64;
-  /** What inner offsets of magic 1 are relative to; the first record's offset when absent. */
+  /** The base of magic 1 inner offsets. Defaults to the first record's offset. */
   baseOffset?: number;
 }
 
@@ -196,7 +201,7 @@ export class LegacySetBuilder {
   }
 }
 
-/** One message; key and value of a large one are not copied. */
+/** Encodes one message. The key and value of a large message are not copied. */
 function* messageParts(magic: LegacyMagic, attributes: number, draft: LegacyDraft): Steps<Uint8Array[]> {
   const { key, value } = draft;
   const contentBytes = (key?.length ?? 0) + (value?.length ?? 0);
@@ -212,7 +217,7 @@ function* messageParts(magic: LegacyMagic, attributes: number, draft: LegacyDraf
   return [empty.subarray(0, LegacyField.magic), ...covered];
 }
 
-/** Of a message, from its magic on. */
+/** Computes a message's checksum over its parts, from the magic on. */
 export function* checksumOf(parts: readonly Uint8Array[]): Steps<number> {
   let checksum = 0;
   yield* eachSlice(parts, (slice) => {
@@ -241,7 +246,7 @@ function message(magic: LegacyMagic, attributes: number, draft: LegacyDraft): Bu
   return bytes;
 }
 
-/** The offset of the first record in a message: for a wrapper only its inside tells. */
+/** The offset of a message's first record. A wrapper has to be decompressed to find it. */
 export function legacyFirstOffset(message: RecordBatch): number {
   if (!message.isCompressed) return message.lastOffset;
   const inner = unwrap(message);

@@ -7,12 +7,12 @@ import { checksumOf, compressedMessages, messagesIn, readInner } from './legacy.
 import type { LogRecord } from './record.ts';
 import { rawBody, readBatch, readBody } from './records.ts';
 
-/** About what it takes to read a record and write it anew, and how many of its bytes take a microsecond more. */
+/** Approximate cost of reading and rewriting a record: a fixed part, and bytes per additional microsecond. */
 const RECORD_US = 1;
 const BYTES_PER_US = 500;
 const STEP_US = 3000;
 
-/** Tells who goes through records when they come to a step. */
+/** Accumulates the estimated cost of records, so that a loop knows when to yield. */
 export class RecordTally {
   private us = 0;
 
@@ -22,7 +22,7 @@ export class RecordTally {
     return this.us >= STEP_US;
   }
 
-  /** What to yield. */
+  /** Returns the cost to yield, and resets it. */
   take(): number {
     const { us } = this;
     this.us = 0;
@@ -30,7 +30,7 @@ export class RecordTally {
   }
 }
 
-/** The records part of a magic 2 batch or the messages of a wrapper, unpacked. */
+/** Decompresses the records section of a magic 2 batch, or the inner messages of a wrapper. */
 export function bodyInSteps(
   batch: RecordBatch,
   limitBytes = DEFAULT_UNCOMPRESSED_LIMIT_BYTES,
@@ -41,13 +41,16 @@ export function bodyInSteps(
 
 interface ReadOptions {
   readonly limitBytes?: number;
-  /** Looks at the checksums that messages inside a wrapper have of their own. */
+  /** Verifies the checksums of a wrapper's inner messages. */
   readonly checksInner?: boolean;
-  /** Told how long the body of a compressed batch is. */
+  /** Receives the decompressed size of a compressed batch. */
   readonly onUnpacked?: (bytes: number) => void;
 }
 
-/** As {@link readBatch}. Between the records of a large batch come numbers: {@link Steps} for the caller to yield. */
+/**
+ * Like {@link readBatch}, but a large batch also produces numbers between its records: {@link Steps} for the
+ * caller to yield.
+ */
 export function* readInSteps(
   batch: RecordBatch,
   options: ReadOptions = {},

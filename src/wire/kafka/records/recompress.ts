@@ -19,8 +19,9 @@ export interface RecompressOptions {
 }
 
 /**
- * A magic 2 batch with the same records in another codec; undefined when it gets too large. Takes many steps, each of which
- * yields how many microseconds it took, about, and no memory for what is unpacked. Throws the errors of `compression.ts`.
+ * Recompresses a magic 2 batch with another codec; returns undefined if the result is too large. Runs in
+ * steps that yield their approximate microseconds, without buffering the decompressed data. Throws the errors
+ * of `compression.ts`.
  */
 export function* recompress(batch: RecordBatch, options: RecompressOptions): Steps<RecordBatch | undefined> {
   const chunks = decompressInChunks(batch.compression, rawBody(batch), 2, options.unpackedLimitBytes);

@@ -1,7 +1,7 @@
 import { type Int64, toInt64 } from '../../../base/int64.ts';
 import { InvalidRecordError } from './errors.ts';
 
-/** What can be told of a record that has been passed. */
+/** The fields of a scanned record. */
 export interface ScannedRecord {
   readonly timestampDelta: Int64;
   readonly offsetDelta: number;
@@ -9,18 +9,18 @@ export interface ScannedRecord {
 }
 
 /**
- * Walks over the magic 2 records of an (unpacked) batch body without allocating for any of them: what a broker
- * needs to check a batch before it is appended. After each {@link RecordScanner.next} the fields tell about the
- * record just passed; its structure has been checked as far as its lengths and counts go.
+ * Scans the magic 2 records of an uncompressed batch body without allocating, to validate a batch before it
+ * is appended. After each {@link RecordScanner.next}, the fields describe the record just scanned, whose
+ * lengths and counts have been checked.
  */
 export class RecordScanner implements ScannedRecord {
   timestampDelta: Int64 = 0;
   offsetDelta = 0;
   hasKey = false;
   hasValue = false;
-  /** Where the key lies in the body, when there is one. */
+  /** The key's range in the body, if there is a key. */
   readonly key = { start: 0, end: 0 };
-  /** Key, value and headers with their lengths: what does not depend on the record's place. */
+  /** The range of the encoded key, value and headers, which do not depend on the record's position. */
   readonly content = { start: 0, end: 0 };
   private readonly body: Buffer;
   private readonly count: number;

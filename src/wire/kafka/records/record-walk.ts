@@ -2,7 +2,7 @@ import type { Int64 } from '../../../base/int64.ts';
 import { InvalidRecordError } from './errors.ts';
 import { type ScannedRecord, wideVarlong } from './record-scanner.ts';
 
-/** What comes next of a record; keys, values and those of headers are their lengths, behind which the bytes follow. */
+/** The next field to parse. For keys and values, including those of headers, this is the length prefix. */
 const Field = {
   length: 0,
   attributes: 1,
@@ -20,8 +20,8 @@ const MAX_VARINT_BYTES = 5;
 const MAX_VARLONG_BYTES = 10;
 
 /**
- * Walks over the records of a batch body as {@link RecordScanner} does, with the same errors, where the body comes in
- * pieces that need not end between records: `give` one, ask for `next` until there is none, give another, and `finish`.
+ * Scans records like {@link RecordScanner}, with the same errors, for a body that arrives in arbitrary
+ * chunks. Call `give` with a chunk and `next` until it returns false; repeat, then call `finish`.
  */
 export class RecordWalk implements ScannedRecord {
   timestampDelta: Int64 = 0;
@@ -32,12 +32,12 @@ export class RecordWalk implements ScannedRecord {
   private piece: Buffer = Buffer.alloc(0);
   private at = 0;
   private field: number = Field.length;
-  /** Bytes of the field that are still to be passed over. */
+  /** Bytes of the current field still to skip. */
   private skipping = 0;
-  /** Bytes of the record that have not been accounted for. */
+  /** Bytes remaining in the current record. */
   private recordLeft = 0;
   private headersLeft = 0;
-  /** The bytes of the number under way. */
+  /** The bytes of the varint being read. */
   private readonly digits = new Uint8Array(MAX_VARLONG_BYTES);
   private digitCount = 0;
 
@@ -51,7 +51,9 @@ export class RecordWalk implements ScannedRecord {
     this.at = 0;
   }
 
-  /** Whether another record has ended; the fields tell of it. Throws {@link InvalidRecordError}. */
+  /**
+   * Returns true when a record is complete; the fields then describe it. Throws {@link InvalidRecordError}.
+   */
   next(): boolean {
     const { piece } = this;
     for (;;) {
@@ -74,7 +76,7 @@ export class RecordWalk implements ScannedRecord {
     }
   }
 
-  /** The body is at its end. */
+  /** Call at the end of the body, to check the record count. */
   finish(): void {
     if (this.index < this.count) {
       throw new InvalidRecordError(`a batch announces ${this.count} records and has ${this.index}`);
@@ -112,7 +114,7 @@ export class RecordWalk implements ScannedRecord {
   }
 
   private longOf(digits: number): Int64 {
-    // Up to 28 bits are a number of 32 as well.
+    // Up to 28 bits also fit in a 32-bit varint.
     return digits <= 4 ? this.numberOf(digits) : wideVarlong(this.digits.subarray(0, digits));
   }
 

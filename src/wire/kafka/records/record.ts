@@ -9,11 +9,11 @@ export interface RecordHeader {
   value: Buffer | null;
 }
 
-/** One record as read from a batch; key, value and header values are slices of the (unpacked) batch. */
+/** A record read from a batch. Key, value and header values are slices of the uncompressed batch. */
 export interface LogRecord {
   /** Absolute. */
   offset: number;
-  /** Milliseconds since the epoch; -1 in magic 0. The append time where the batch says so. */
+  /** Milliseconds since the epoch; -1 in magic 0. The append time if the batch uses LogAppendTime. */
   timestamp: Int64;
   key: Buffer | null;
   value: Buffer | null;
@@ -33,7 +33,7 @@ export interface RecordDraft {
 const NO_HEADERS: readonly RecordHeader[] = [];
 const HEADER_MIN_BYTES = 2;
 
-/** What a magic 2 record says itself: its position relative to the batch. */
+/** A magic 2 record as encoded, with offset and timestamp relative to its batch. */
 export interface RelativeRecord {
   timestampDelta: Int64;
   offsetDelta: number;
@@ -110,7 +110,7 @@ export function writeRecord(
   }
 }
 
-/** As {@link writeRecord}, with key, value and headers as they were written before. */
+/** Like {@link writeRecord}, with an already encoded key, value and headers. */
 export function writeRecordContent(
   writer: ByteWriter,
   timestampDelta: Int64,

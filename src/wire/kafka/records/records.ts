@@ -6,19 +6,19 @@ import { InvalidRecordError } from './errors.ts';
 import { legacyFirstOffset, readLegacy } from './legacy.ts';
 import { type LogRecord, readRecord } from './record.ts';
 
-/** The records part of a magic 2 batch, as it lies there. */
+/** The records section of a magic 2 batch, without decompressing it. */
 export function rawBody(batch: RecordBatch): Buffer {
   return batch.buffer.subarray(batch.start + BATCH_OVERHEAD, batch.end);
 }
 
-/** The records part of a magic 2 batch, unpacked when it is compressed. */
+/** The records section of a magic 2 batch, decompressed if necessary. */
 export function batchBody(batch: RecordBatch, limitBytes = DEFAULT_UNCOMPRESSED_LIMIT_BYTES): Buffer {
   return decompress(batch.compression, rawBody(batch), batch.magic, limitBytes);
 }
 
 /**
- * The records of one batch of any magic, in order. Throws {@link InvalidRecordError} when count, lengths or
- * records do not agree, at the record where it shows, and the errors of `compression.ts`.
+ * Reads the records of a batch of any magic, in order. Throws {@link InvalidRecordError} at the first
+ * inconsistent count, length or record, and the errors of `compression.ts`.
  */
 export function* readBatch(
   batch: RecordBatch,
@@ -34,7 +34,7 @@ export function* readBatch(
   yield* readBody(batch, batchBody(batch, limitBytes));
 }
 
-/** The records in the unpacked body of a magic 2 batch. */
+/** Reads the records in the uncompressed body of a magic 2 batch. */
 export function* readBody(batch: RecordBatch, body: Buffer): Generator<LogRecord, void> {
   const { count = 0 } = batch;
   const reader = new ByteReader(body);
@@ -67,7 +67,7 @@ export function* readAll(
   for (const batch of batchesIn(buffer)) yield* readBatch(batch, limitBytes);
 }
 
-/** The first offset of a batch of any magic; unpacks a compressed one of magic 0 or 1. */
+/** The first offset of a batch of any magic. Decompresses a magic 0 or 1 wrapper. */
 export function firstOffset(batch: RecordBatch): number {
   return batch.magic === 2 ? batch.baseOffset : legacyFirstOffset(batch);
 }

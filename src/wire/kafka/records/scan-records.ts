@@ -6,23 +6,23 @@ import { RecordScanner, type ScannedRecord } from './record-scanner.ts';
 import { RecordWalk } from './record-walk.ts';
 import { batchBody, rawBody } from './records.ts';
 
-/** Up to here a body is unpacked at once: what producers send as a rule, and soon done. */
+/** Maximum body size to decompress in one step. Covers typical batches and is quick. */
 const SMALL_BODY_BYTES = 2 * 1024 * 1024;
-/** LZ4 tells sizes in whole blocks, which may be as long as this. */
+/** LZ4 sizes are known only in whole blocks, which can be this large. */
 const SMALL_LZ4_BYTES = 4 * 1024 * 1024;
-/** About as many bytes are unpacked and walked over in a microsecond. */
+/** Approximate throughput of decompressing and scanning in chunks. */
 const BYTES_PER_US = 100;
-/** Likewise where all is unpacked at once, which is quicker, and of records that are walked over. */
+/** Approximate throughput of one-shot decompression, which is faster, and of scanning records. */
 const BYTES_AT_ONCE_PER_US = 300;
 const RECORDS_PER_US = 20;
-/** What a piece takes besides, which may be a block of next to nothing. */
+/** Fixed cost per chunk, which may be a nearly empty block. */
 const CHUNK_US = 20;
 
 /**
- * Shows all records of a magic 2 batch to `visit`, in order. A small batch takes one step; a large one, or one that is
- * large when it is unpacked, many, each of which yields how many microseconds it took, about, and no memory to speak of.
- * Gives how many the last one took.
- * Throws {@link InvalidRecordError} for what is no record and the errors of `compression.ts`.
+ * Passes all records of a magic 2 batch to `visit`, in order. A small batch takes one step. A batch that is
+ * large, compressed or not, takes many steps with little memory, each yielding its approximate microseconds.
+ * Returns the cost of the last step. Throws {@link InvalidRecordError} for a malformed record, and the errors
+ * of `compression.ts`.
  */
 export function* scanRecords(
   batch: RecordBatch,
@@ -32,7 +32,7 @@ export function* scanRecords(
   const count = batch.count ?? 0;
   const smallBytes = batch.compression === 'lz4' ? SMALL_LZ4_BYTES : SMALL_BODY_BYTES;
   const isSmall = batch.sizeInBytes <= smallBytes && !hasManyBlocks(batch.compression, rawBody(batch));
-  // Its pieces are the batch's own bytes, which unpacking at once would copy twice.
+  // Stored blocks are slices of the batch, which one-shot decompression would copy twice.
   const isStored = isSmall && batch.compression === 'lz4' && isStoredLz4(rawBody(batch));
   const small = isSmall && !isStored ? bodyWithin(batch, Math.min(limitBytes, smallBytes)) : undefined;
   if (small !== undefined) {

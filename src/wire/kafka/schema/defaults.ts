@@ -22,10 +22,7 @@ const scalarDefaults: Readonly<Record<ScalarType, unknown>> = {
   uuid: ZERO_UUID,
 };
 
-/**
- * Makes the value a field has when nothing is said about it: `shared` where it can't be altered, else `make`
- * gives a new one each time.
- */
+/** A field's default: `shared` for an immutable value, otherwise `make` creates a new one each time. */
 export type DefaultValue =
   | { readonly shared: unknown; readonly make?: undefined }
   | { readonly shared?: undefined; readonly make: () => unknown };
@@ -75,7 +72,7 @@ function isImplicitDefault(type: FieldType, value: unknown): boolean {
   });
 }
 
-/** Drafts may say 5 and 5n for the same value. */
+/** Drafts may use 5 or 5n for the same value. */
 function sameInteger(value: unknown, other: unknown): boolean {
   return typeof value === 'bigint' && typeof other === 'number' && value === BigInt(other);
 }

@@ -1,16 +1,19 @@
 import type { LateBytes } from '../../../base/byte-writer.ts';
 import type { Int64 } from '../../../base/int64.ts';
 
-/** Types of one value on the wire and what they are in memory. */
+/** The wire scalar types and their JavaScript types. */
 interface ScalarValues {
   int8: number;
   int16: number;
   uint16: number;
   int32: number;
   uint32: number;
-  /** Offsets, epochs, sizes: what servers count. Beyond 2^53, where no count gets, the nearest safe integer is read. */
+  /**
+   * Values that servers count: offsets, epochs, sizes. These never reach 2^53; larger values are clamped to
+   * the safe range.
+   */
   int64: number;
-  /** Values that others choose and want back: timestamps, committed offsets. */
+  /** Client-chosen values that must round-trip exactly: timestamps, committed offsets. */
   exactInt64: Int64;
   /** Values that use all 64 bits: producer ids. */
   bigint64: bigint;
@@ -25,7 +28,7 @@ interface ScalarValues {
   uuid: string;
 }
 
-/** What an encoder takes where it is wider than what a decoder gives. */
+/** The types that an encoder accepts, which can be wider than the decoded types. */
 type ScalarDrafts = Omit<ScalarValues, 'records'> & { records: Buffer | readonly (Buffer | LateBytes)[] };
 
 export type ScalarType = keyof ScalarValues;
@@ -81,7 +84,7 @@ export type Fields = { readonly [name: string]: Field };
 
 type Phantom<F extends Field> = NonNullable<F['phantom']>;
 
-/** What decoding gives: every field is there, with its default in versions that lack it. */
+/** The decoded type: every field is present, with its default in versions that lack it. */
 export type FieldValues<F extends Fields> = {
   -readonly [K in keyof F]: Phantom<F[K]>['value'];
 } & WithUnknownTags;
@@ -91,8 +94,8 @@ type RequiredKeys<F extends Fields, Since> = {
 }[keyof F];
 
 /**
- * What encoding takes: a field may be left out when it has a default or a tag, or when some versions of its
- * struct lack it. `Since` are the version ranges that cover the whole struct.
+ * The type to encode: a field is optional if it has a default or a tag, or if some versions of its struct
+ * lack it. `Since` is the version ranges that cover the whole struct.
  */
 export type FieldDrafts<F extends Fields, Since = '0+'> = {
   readonly [K in RequiredKeys<F, Since>]: Phantom<F[K]>['draft'];

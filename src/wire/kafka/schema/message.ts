@@ -22,9 +22,9 @@ export interface Codec<Value, Draft> {
   readonly name: string;
   readonly version: number;
   readonly flexible: boolean;
-  /** Reads one message and leaves the reader behind it. Throws MalformedError. */
+  /** Reads one message and leaves the reader after it. Throws MalformedError. */
   read(reader: ByteReader): Value;
-  /** Throws UnsupportedVersionError when the draft says something that this version can't. */
+  /** Throws UnsupportedVersionError if this version cannot represent the draft. */
   write(writer: ByteWriter, draft: Draft): void;
   /** Reads a buffer that holds this message and nothing else. */
   decode(buffer: Buffer): Value;
@@ -49,9 +49,9 @@ export interface Message<Value = unknown, Draft = unknown> {
   readonly phantom?: { readonly value: Value; readonly draft: Draft };
 }
 
-/** What a message decodes to. */
+/** The decoded type of a message. */
 export type Infer<M extends Message> = NonNullable<M['phantom']>['value'];
-/** What a message encodes from. */
+/** The input type for encoding a message. */
 export type Draft<M extends Message> = NonNullable<M['phantom']>['draft'];
 
 export interface MessageHead {

@@ -1,7 +1,7 @@
 import type { Field } from './field.ts';
 import { inVersions } from './version-range.ts';
 
-/** Where in which message and version a codec is being compiled. */
+/** The message, version and field for which a codec is being compiled. */
 export interface Place {
   /** Message, version and field names, for error texts. */
   readonly path: string;
@@ -12,11 +12,11 @@ export interface Place {
   readonly wide: boolean;
 }
 
-/** What a field is in one version. */
+/** A field's properties in one version. */
 export interface FieldState {
   readonly present: boolean;
   readonly nullable: boolean;
-  /** Undefined for a field in the ordinary sequence. */
+  /** Undefined for an untagged field. */
   readonly tag: number | undefined;
   readonly place: Place;
 }

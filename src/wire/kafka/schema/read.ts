@@ -86,7 +86,9 @@ function fieldReader(field: Field, state: FieldState): Read {
   return nullable ? nullableStructReader(read, state) : read;
 }
 
-/** A struct that may be null has a marker: in sequence -1 for null, as a tagged field 0, else 1. */
+/**
+ * A nullable struct has a marker byte: 1 if present; for null, -1 in an untagged field and 0 in a tagged one.
+ */
 function nullableStructReader(read: Read, { tag, place }: FieldState): Read {
   const isNull = tag === undefined ? (marker: number) => marker < 0 : (marker: number) => marker === 0;
   return (reader) => {
@@ -142,7 +144,7 @@ function countInt64(reader: ByteReader): number {
 
 function stringReader(nullable: boolean, place: Place): Read {
   const { flexible } = place;
-  // Client ids and topics come again and again: the same text is neither decoded nor hashed anew.
+  // Client ids and topic names repeat, so cache the last string to avoid decoding and hashing it again.
   let last = '';
   return (reader) => {
     const length = flexible ? reader.uvarint() - 1 : reader.int16();
@@ -155,7 +157,7 @@ function stringReader(nullable: boolean, place: Place): Read {
   };
 }
 
-/** Remembers the last one, as {@link stringReader} does. */
+/** Caches the last value, as {@link stringReader} does. */
 function uuidReader(): Read {
   const lastBytes = Buffer.alloc(UUID_BYTES);
   let last = ZERO_UUID;
@@ -196,7 +198,7 @@ function arrayReader(type: ArrayType, nullable: boolean, place: Place): Read {
   };
 }
 
-/** Answers a negative length or count. */
+/** Handles a negative length or count. */
 function nullOf(length: number, nullable: boolean, place: Place): null {
   if (length !== -1) throw new MalformedError(`${place.path}: negative length ${length}`);
   if (!nullable) throw new MalformedError(`${place.path} must not be null`);

@@ -1,7 +1,7 @@
 /**
- * Straight-line code for the fields of one struct. A loop over names meets every shape of every message in one place, where the
- * engine looks each field up by its hash; code of its own knows one shape. Where a process forbids making code
- * (`--disallow-code-generation-from-strings`) the loop does the same work.
+ * Generates straight-line code for the fields of one struct. A shared loop would see every message shape and
+ * fall back to hash lookups; generated code sees one shape. If code generation is forbidden
+ * (`--disallow-code-generation-from-strings`), the loop is used.
  */
 import type { ByteReader } from '../../../base/byte-reader.ts';
 import type { ByteWriter } from '../../../base/byte-writer.ts';
@@ -19,11 +19,11 @@ export interface FieldRead {
 export interface FieldWrite {
   readonly name: string;
   readonly write: Write;
-  /** For a struct that leaves the field out. */
+  /** Called when the struct omits the field. */
   readonly writeMissing: (writer: ByteWriter) => void;
 }
 
-/** Makes a struct of what is read for each field, in order. */
+/** Returns a function that reads each field in order and builds the struct. */
 export function readerOfFields(fields: readonly FieldRead[]): (reader: ByteReader) => Fields {
   const values = fields.map(({ name }, at) => `${JSON.stringify(name)}: f${at}(reader)`);
   const code = `(reader) => ({ ${values.join(', ')} })`;
@@ -62,7 +62,7 @@ export interface FieldPath {
   readonly within?: readonly FieldPath[];
 }
 
-/** Shows `visit` the values at these paths of a struct, those that are left out too. */
+/** Returns a function that passes the values at these paths to `visit`, including omitted ones. */
 export function visitorOfFields<Tally>(paths: readonly FieldPath[], visit: Visit<Tally>): Visit<Tally> {
   const steps = (fields: readonly FieldPath[], depth: number): string =>
     fields
@@ -85,12 +85,15 @@ export function visitorOfFields<Tally>(paths: readonly FieldPath[], visit: Visit
   return compile<Visit<Tally>>(`(s0, tally) => { ${steps(paths, 0)} }`, [visit], walk);
 }
 
-/** `code` knows `functions` as f0, f1 and so on. Names of fields come from the schemas of this source tree alone. */
+/**
+ * `code` refers to `functions` as f0, f1 and so on. Field names come only from the schemas in this source
+ * tree.
+ */
 function compile<F>(code: string, functions: readonly unknown[], loop: F): F {
   try {
     return new Function(...functions.map((_, at) => `f${at}`), `return ${code};`)(...functions) as F;
   } catch (error) {
-    // By name: test runners that isolate modules have error classes of their own.
+    // Compare by name: test runners that isolate modules have their own error classes.
     if ((error as Error).name === 'EvalError') return loop;
     throw error;
   }

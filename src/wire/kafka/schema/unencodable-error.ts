@@ -1,6 +1,6 @@
 /**
- * A value that the protocol has no room for, such as a string of more than 32,767 bytes. Values come from whoever uses a
- * client: it is no bug of the program.
+ * A value that the protocol cannot represent, such as a string of more than 32,767 bytes. It comes from user
+ * input, so it is not a bug.
  */
 export class UnencodableError extends Error {
   override name = 'UnencodableError';

@@ -16,17 +16,17 @@ import { UnencodableError } from './unencodable-error.ts';
 import { UnsupportedVersionError } from './unsupported-version-error.ts';
 
 const MAX_STRING_BYTES = 0x7fff;
-/** What is left of an error message that is too long. */
+/** Length to which an oversized error message is shortened. */
 const MESSAGE_CHARACTERS = 1000;
 const MAX_INT32 = 0x7fff_ffff;
 
 type Struct = Readonly<Record<string | typeof unknownTags, unknown>>;
 
-/** A field of the ordinary sequence. */
+/** An untagged field. */
 interface Slot {
   readonly name: string;
   readonly field: Field;
-  /** Left out of a draft it is a bug: it has no default. */
+  /** Whether the field has no default, so that a draft must set it. */
   readonly required: boolean;
   readonly default: DefaultValue;
   readonly path: string;
@@ -138,7 +138,7 @@ function fieldWriter(field: Field, state: FieldState): Write {
   if (state.nullable) return nullableWriter(field, write, state);
   return (writer, value) => {
     if (value === null) {
-      // Null is a value of the field's type only if some version can say it.
+      // Null is a valid value only if the field is nullable in some version.
       if (field.options.nullable !== undefined) {
         throw new UnsupportedVersionError(`${state.place.path}: this version can't say null`);
       }
@@ -176,7 +176,7 @@ function valueWriter(field: Field, place: Place): Write {
   return structWriter(type, field.versions, place);
 }
 
-/** The casts below hold by the types of drafts; the assertions catch drafts that dodged them. */
+/** The draft types justify the casts below; the assertions catch drafts that bypassed the types. */
 function scalarWriter(type: ScalarType, place: Place): Write {
   const { path } = place;
   switch (type) {
@@ -228,7 +228,7 @@ function exactInt64(path: string): Write {
   return (writer, value) => writer.int64(typeof value === 'bigint' ? value : integer(value, path));
 }
 
-/** The same topic is named again and again. */
+/** Caches the last value, because the same topic id repeats. */
 function uuidWriter(path: string): Write {
   let last: { readonly text: unknown; readonly bytes: Buffer } | undefined;
   return (writer, text) => {
@@ -253,7 +253,7 @@ function writeString(writer: ByteWriter, value: string, place: Place): void {
   writer.utf8(value);
 }
 
-/** Words for people, which may repeat what was refused: better cut short than no answer at all. */
+/** An error message may quote the rejected input. Shorten it rather than fail the whole response. */
 function writeMessage(writer: ByteWriter, text: string, place: Place): void {
   const isTooLong = Buffer.byteLength(text, 'utf8') > MAX_STRING_BYTES;
   writeString(writer, isTooLong ? shortened(text, MESSAGE_CHARACTERS) : text, place);

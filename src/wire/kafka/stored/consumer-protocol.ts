@@ -1,7 +1,10 @@
-/** What members of classic consumer groups tell each other, opaque to the broker; an int16 version precedes each. */
+/**
+ * Messages exchanged between members of classic consumer groups, opaque to the broker. An int16 version
+ * precedes each.
+ */
 import { array, bytes, int32, message, string } from '../schema/index.ts';
 
-/** What a member of a classic consumer group subscribes to: the metadata in JoinGroup. */
+/** A member's subscription: the metadata in JoinGroup. */
 export const ConsumerProtocolSubscription = message(
   'ConsumerProtocolSubscription',
   { kind: 'data', versions: '0-3', flexible: 'none' },
@@ -21,7 +24,7 @@ export const ConsumerProtocolSubscription = message(
   },
 );
 
-/** What a member of a classic consumer group is to read: the assignment in SyncGroup. */
+/** A member's assigned partitions: the assignment in SyncGroup. */
 export const ConsumerProtocolAssignment = message(
   'ConsumerProtocolAssignment',
   { kind: 'data', versions: '0-3', flexible: 'none' },
