@@ -1,11 +1,14 @@
-/** The names that jmx_exporter without rules gives the MBeans of Java's clients: domain, type, attribute. */
+/**
+ * Metric names match what jmx_exporter without rules produces for the MBeans of Java's clients: domain, type,
+ * attribute.
+ */
 import type { Sample } from '../../metrics/families.ts';
 import type { ConsumerMetrics, PartitionMetrics } from '../kafka/consumer/state/consumer-metrics.ts';
 import type { ProducerMetricsSnapshot } from '../kafka/producer/producer-metrics.ts';
 import type { ShareConsumerMetrics } from '../kafka/share/share-consumer.ts';
 import type { ZooKeeperClientMetrics } from '../zookeeper/core/session-counts.ts';
 
-/** A family, and how its values come of what a client tells. Names that end in `_total` are counters. */
+/** A metric family and the function that reads its values. Names that end in `_total` are counters. */
 export type ClientFamily<M> = readonly [name: string, help: string, read: (metrics: M) => number | Sample[]];
 
 const ratio = (part: number, whole: number): number => (whole === 0 ? Number.NaN : part / whole);
@@ -73,7 +76,7 @@ export const OF_SHARE_CONSUMERS: readonly ClientFamily<ShareConsumerMetrics>[] =
   [`${S}acknowledgements_error_total`, 'Acknowledgements that failed.', (m) => m.acknowledgementsFailed],
 ];
 
-/** Java's client of ZooKeeper has no metrics. */
+/** Java's ZooKeeper client has no metrics, so these names have no equivalent. */
 export const OF_ZOOKEEPER_CLIENTS: readonly ClientFamily<ZooKeeperClientMetrics>[] = [
   ['zookeeper_client_connected', '1 while a server has the session.', (m) => Number(m.isConnected)],
   ['zookeeper_client_requests_total', 'Operations asked for.', (m) => m.requests],

@@ -8,7 +8,7 @@ import type { BatchHandler, RecordHandler } from './handler-types.ts';
 import type { Job } from './job.ts';
 import { checkHandler, type HandlingSettings, type RetrySettings } from './settings.ts';
 
-/** Gives records to the user's handler. */
+/** Passes records to the application's handler. */
 export type Handle<K, V> = (
   records: Job<K, V>['records'],
   partition: AssignedPartition,
@@ -27,7 +27,7 @@ export function byBatch<K, V>({ context }: Feed<K, V>, handler: BatchHandler<K, 
     const firstOffset = records[0].offset;
     const lastOffset = records.at(-1)?.offset ?? firstOffset;
     const nextOffset = lastOffset + 1;
-    // A handler may take the list apart, and fail.
+    // Copy the list: a handler may modify it and then fail, and the retry needs the original.
     const batch = {
       topic,
       partition,
@@ -41,7 +41,7 @@ export function byBatch<K, V>({ context }: Feed<K, V>, handler: BatchHandler<K, 
   };
 }
 
-/** The backoff before the next attempt; undefined when there is to be none. */
+/** The backoff before the next attempt, or undefined if there is no retry. */
 export function retryDelayMs(
   retry: RetrySettings,
   random: Random,
@@ -52,7 +52,7 @@ export function retryDelayMs(
   return backoffMs(random, retry.backoffMs, retry.maxBackoffMs, attempts);
 }
 
-/** What follows when a handler has failed: another attempt, or a dead letter. */
+/** Handles a handler failure by retrying or by writing to the dead letter topic. */
 export class Attempts<K, V> {
   private readonly feed: Feed<K, V>;
   private readonly settings: HandlingSettings;
@@ -72,7 +72,10 @@ export class Attempts<K, V> {
       deadLetters && new DeadLetterWriter(deadLetters, { cluster, options: feed.options, groupId });
   }
 
-  /** How long the job is to rest; undefined when it has been put aside. Rejects with what ends the run. */
+  /**
+   * Resolves to the retry backoff, or to undefined once the job is dead-lettered. Rejects with an error that
+   * ends the run.
+   */
   async failed(
     job: Job<K, V>,
     partition: AssignedPartition,
@@ -94,7 +97,7 @@ export class Attempts<K, V> {
     await this.letters?.close();
   }
 
-  /** One bad record is not to take its whole batch along. */
+  /** Retries each record of a failed batch alone, so that only the bad ones are dead-lettered. */
   private async retryIndividually(
     job: Job<K, V>,
     partition: AssignedPartition,

@@ -10,36 +10,39 @@ import type { RunSettings } from './settings.ts';
 export interface BacklogPorts {
   readonly settings: RunSettings;
   readonly timers: Timers;
-  /** A job has become ready by the clock. */
+  /** Called when a timer has made a job ready. */
   readonly wake: () => void;
 }
 
 /**
- * The records of a partition from its oldest unfinished one on, and which of them may begin. What is committed is the
- * offset of that record, so offsets that no record has (compaction, transactions) hold up nothing.
+ * A partition's records from its oldest unfinished one, and the order in which they may start. The committed
+ * offset is that record's offset, so gaps from compaction or transactions do not block it.
  */
 export class Backlog<K, V> {
   readonly partition: AssignedPartition;
   readonly calls = new Set<Call>();
-  /** Nothing more is read of the partition: it goes, or the run ends. */
+  /** No more records are read, because the partition is being revoked or the run is ending. */
   isEnding = false;
   private readonly ports: BacklogPorts;
-  /** Of earlier times at which the partition was here: their calls come first. */
+  /** Backlogs from earlier assignments of the same partition. Their calls must finish first. */
   private former: readonly Backlog<K, V>[];
   private first: Job<K, V> | undefined;
   private last: Job<K, V> | undefined;
   /** Records in the jobs from `first` to `last`. */
   private count = 0;
-  /** The last job of each lane that has one. */
+  /** The last job of each lane (a sequence of jobs that must run in order). */
   private readonly lanes = new Map<string, Job<K, V>>();
-  /** The oldest first: that moves the committed offset, and a busy key does not wait behind all others each time. */
+  /**
+   * Jobs that can start, oldest first. This advances the committed offset, and a busy key does not queue
+   * behind all others.
+   */
   private readonly ready = new Heap<Job<K, V>>((a, b) => a.offset < b.offset);
-  /** A batch takes records until it is full or begins. */
+  /** The batch that still accepts records, until it is full or starts. */
   private open: Job<K, V> | undefined;
   private readonly resting = new Set<Job<K, V>>();
   private lastOffset = -1;
   private lastBegun = -1;
-  /** Nothing behind this offset begins. */
+  /** No job after this offset may start. */
   private limit = Number.POSITIVE_INFINITY;
   private seeks: number;
 
@@ -55,7 +58,7 @@ export class Backlog<K, V> {
     return this.first;
   }
 
-  /** The job that may begin now. */
+  /** The job that may start now. */
   get next(): Job<K, V> | undefined {
     this.followPosition();
     let job = this.ready.peek();
@@ -68,13 +71,16 @@ export class Backlog<K, V> {
     return this.former.length > 0 || this.partition.gone ? undefined : job;
   }
 
-  /** Whether it holds enough; `mostBytes` are of fetched data, which stays in memory for the sake of any record in it. */
+  /**
+   * Whether the backlog is full. The byte limit counts whole fetched chunks, which stay in memory while any
+   * of their records does.
+   */
   isFull(maxBytes: number): boolean {
     const { first, partition } = this;
     if (this.isEnding) return true;
     if (first === undefined) return false;
     const { readAhead } = this.ports.settings;
-    // Who has had to stop goes on with many at once.
+    // A held partition resumes only at half of the limit, so that it then reads many records at once.
     const isLong = partition.isHeld ? this.count > readAhead / 2 : this.count >= readAhead;
     return isLong || partition.handedBytes - first.bytesBefore >= maxBytes;
   }
@@ -98,7 +104,7 @@ export class Backlog<K, V> {
     else this.enterLane(job);
   }
 
-  /** `job` is what {@link next} has given. */
+  /** Starts the job that {@link next} returned. */
   begin(job: Job<K, V>, call: Call, nowMs: number): void {
     this.ready.pop();
     if (job === this.open) this.open = undefined;
@@ -113,7 +119,7 @@ export class Backlog<K, V> {
     this.trim();
   }
 
-  /** It stays the first of its lane. */
+  /** Requeues a job. It stays the first of its lane. */
   putBack(job: Job<K, V>): void {
     this.ready.push(job);
   }
@@ -127,14 +133,15 @@ export class Backlog<K, V> {
     }
   }
 
-  /** Nothing behind a job that stays unfinished can be committed, so nothing behind it begins. */
+  /** Starts no job after this unfinished one, because it could not be committed. */
   stopAt(job: Job<K, V>): void {
     this.limit = Math.min(this.limit, job.offset - 1);
   }
 
   /**
-   * Lets only begin what is needed to leave no gap behind the records that were `begun`, which the next owner would
-   * do again; or all that was `read`. Back-offs are not waited for.
+   * Stops reading and limits the jobs that may still start. `begun`: only those before the last started job,
+   * to close gaps that the next owner would repeat. `read`: all that were read. Jobs in backoff are not
+   * retried.
    */
   windDown(upTo: 'begun' | 'read'): void {
     this.isEnding = true;
@@ -148,7 +155,7 @@ export class Backlog<K, V> {
     this.resting.clear();
   }
 
-  /** Nothing more begins, and what runs is told to end. */
+  /** Starts no more jobs and aborts the running calls. */
   giveUp(why: string): void {
     this.windDown('begun');
     this.limit = -1;
@@ -201,13 +208,13 @@ export class Backlog<K, V> {
     for (let job = this.first; job?.isDone === true; job = this.first) {
       this.count -= job.records.length;
       this.first = job.next;
-      // Whatever keeps a finished job is not to keep all that came later.
+      // Unlink it, so that a reference to a finished job does not retain all later ones.
       job.next = undefined;
     }
     if (this.first === undefined) this.last = undefined;
   }
 
-  /** A seek voids all that was read ahead; a log that was cut off, what it has no more. */
+  /** Drops all buffered records after a seek, and the removed ones after a log truncation. */
   private followPosition(): void {
     const { seeks, position } = this.partition;
     if (seeks !== this.seeks) this.dropFrom(0);

@@ -6,20 +6,20 @@ import type { HandlerContext } from './handler-types.ts';
 
 export const LOST = 'the partition may belong to another member by now';
 
-/** Who makes calls. */
+/** The run that invokes a handler. */
 export interface Caller {
-  /** Aborts its calls if their partitions may be gone by the clock. */
+  /** Aborts the run's calls if ownership of their records may have expired. */
   checkOwnership(): void;
 }
 
-/** Nothing else tells a `stop()` that may wait for handlers from one that would wait for itself. */
+/** The running call. Lets `stop()` detect that it was called from a handler and would wait for itself. */
 const current = new AsyncLocalStorage<Call>();
 
-/** A handler's turn at a record or batch. */
+/** One invocation of a handler for a record or batch. */
 export class Call implements HandlerContext {
   readonly attempt: number;
   readonly #caller: Caller;
-  /** Made when it is asked for: that costs more than all the rest of a call. */
+  /** Created lazily, because it costs more than the rest of a call. */
   #abort: AbortController | undefined;
   #reason: DOMException | undefined;
   #isOver = false;
@@ -29,7 +29,7 @@ export class Call implements HandlerContext {
     this.attempt = attempt;
   }
 
-  /** Whether the code that asks was called by a handler of `caller` that has not returned. */
+  /** Whether the current code runs inside an unfinished handler call of `caller`. */
   static isWithin(caller: Caller): boolean {
     const call = current.getStore();
     return call !== undefined && call.#caller === caller && !call.#isOver;
@@ -63,7 +63,7 @@ export class Call implements HandlerContext {
   }
 }
 
-/** Of whatever a handler has thrown. */
+/** A short description of any value that a handler has thrown. */
 export function reasonOf(error: unknown): string {
   if (error instanceof Error) return shortened(`${error.name}: ${error.message}`, 1000);
   return shortened(typeof error === 'string' ? error : inspect(error, { breakLength: Infinity }), 1000);

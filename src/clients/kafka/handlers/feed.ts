@@ -8,7 +8,7 @@ import type { AssignedPartition } from '../consumer/state/assigned-partition.ts'
 import type { ConsumerContext } from '../consumer/state/consumer-ports.ts';
 import type { StoppableRun } from './run-slot.ts';
 
-/** The insides of a consumer, for what calls handlers with its records. */
+/** The consumer internals that a run needs. */
 export interface Feed<K, V> {
   readonly context: ConsumerContext;
   readonly options: ClusterOptions;
@@ -19,23 +19,23 @@ export interface Feed<K, V> {
   readonly reader: Reader;
 }
 
-/** The oldest record of a partition that is not finished. */
+/** The oldest unfinished record of a partition. */
 export interface Unfinished {
   readonly offset: number;
-  /** When it was first given to the handler; undefined while it waits for that. */
+  /** When the handler was first called with it; undefined while it is queued. */
   readonly sinceMs: number | undefined;
   readonly failures: number;
   readonly lastError: unknown;
 }
 
-/** What calls handlers: a consumer has one at a time. */
+/** A handler run or a transform. A consumer has at most one at a time. */
 export interface Run extends StoppableRun {
   unfinished(partition: AssignedPartition): Unfinished | undefined;
   readonly isStopping: boolean;
   readonly running: number;
 }
 
-/** Until when no other member can have been given this consumer's partitions, on the monotonic clock. */
+/** Until when this consumer certainly owns its partitions, on the monotonic clock. */
 export function ownedUntilMs({ group }: Pick<Feed<unknown, unknown>, 'group'>): number {
   return group?.member?.tenure.untilMs ?? Number.POSITIVE_INFINITY;
 }

@@ -10,15 +10,16 @@ import { type Feed, ownedUntilMs, type Run, type Unfinished } from './feed.ts';
 import type { Job } from './job.ts';
 import type { RunSettings } from './settings.ts';
 
-/** Handlers that never wait would keep heartbeats from being sent: after so long, sockets and timers get their turn. */
+/** Yield to the event loop after this long, or handlers that never await would block heartbeats. */
 const TURN_MS = 10;
-/** So often a member that is not sure of its partitions looks whether it is again. */
+/** How often a member whose lease has expired checks whether it was renewed. */
 const OWNERSHIP_POLL_MS = 50;
 const MAX_TIMER_MS = 0x7fff_ffff;
 
 /**
- * Calls a handler with the records of a consumer, several at a time. It waits for records all the while, as far as the
- * membership can tell, so no handler is too slow for the group; in return it is asked before a partition goes.
+ * Calls a handler concurrently with a consumer's records. To the membership the run always appears to be
+ * polling, so a slow handler never exceeds the poll interval. In return, a revocation first waits for the run
+ * to finish the partition.
  */
 export class HandlerRun<K, V> implements Run, ActiveHandlers, Caller {
   running = 0;
@@ -28,11 +29,11 @@ export class HandlerRun<K, V> implements Run, ActiveHandlers, Caller {
   private readonly handle: Handle<K, V>;
   private readonly attempts: Attempts<K, V>;
   private readonly driver: Driver;
-  /** Rings for those who wait for the end of calls. */
+  /** Notifies code that waits for calls to finish. */
   private readonly bell: Bell;
-  /** Of partitions that are gone, too, while they have calls. */
+  /** Includes revoked partitions while they have running calls. */
   private readonly backlogs = new Map<AssignedPartition, Backlog<K, V>>();
-  /** Those that may have a job to begin, the one that has waited longest first. */
+  /** Backlogs that may have a job to start, the longest waiting first. */
   private readonly line = new Set<Backlog<K, V>>();
   private readonly reading = new AbortController();
   private stopped: Promise<void> | undefined;
@@ -121,7 +122,7 @@ export class HandlerRun<K, V> implements Run, ActiveHandlers, Caller {
     return nowMs < ownedUntilMs(this.feed);
   }
 
-  /** Anything may have changed: records, the assignment, positions, pauses, the time. */
+  /** Reacts to any change of records, assignment, positions, pauses or time. */
   private update(): void {
     for (const backlog of this.backlogs.values()) {
       if (!backlog.partition.gone) {
@@ -142,12 +143,13 @@ export class HandlerRun<K, V> implements Run, ActiveHandlers, Caller {
     if (this.finishing > 0) this.bell.ring();
   }
 
-  /** Takes what there is room for. */
+  /** Moves fetched records into the backlogs until they are full. */
   private fill(): void {
     const { feed } = this;
     // This run may have started after the partitions were finished for `onRevoked`.
     if (feed.group?.isLeaving === true) return;
-    // Listeners may seek before the first record; partitions that stay need not wait while others are finished.
+    // Wait during a turn, because listeners may seek before the first record. Retained partitions continue
+    // while others are being finished.
     if (this.isStopping || (feed.reader.turning !== undefined && this.finishing === 0)) return;
     const maxBytes = this.maxBytes;
     let backlog: Backlog<K, V> | undefined;
@@ -166,7 +168,7 @@ export class HandlerRun<K, V> implements Run, ActiveHandlers, Caller {
       }
     } catch (error) {
       this.failure ??= { error };
-      // Or the next run would meet it before it has handled anything, too.
+      // Finish the records already read, or the next run would also hit this error before handling any.
       void this.windDown('read');
     }
   }
@@ -176,7 +178,7 @@ export class HandlerRun<K, V> implements Run, ActiveHandlers, Caller {
     return Math.max(2 * settings.maxPartitionFetchBytes, settings.fetchMaxBytes / subscription.size);
   }
 
-  /** Reads on where there is room again. */
+  /** Resumes a held partition once its backlog has capacity again. */
   private regulate(backlog: Backlog<K, V>): void {
     const { partition } = backlog;
     if (!partition.isHeld || backlog.isFull(this.maxBytes)) return;
@@ -231,7 +233,7 @@ export class HandlerRun<K, V> implements Run, ActiveHandlers, Caller {
     return nowMs + TURN_MS;
   }
 
-  /** The partition with the fewest calls, so that a slow one does not come to have them all. */
+  /** Picks the partition with the fewest running calls, so that a slow one cannot take all of them. */
   private nextBacklog(): Backlog<K, V> | undefined {
     let best: Backlog<K, V> | undefined;
     for (const backlog of this.line) {
@@ -249,7 +251,7 @@ export class HandlerRun<K, V> implements Run, ActiveHandlers, Caller {
     try {
       await this.handle(job.records, backlog.partition, call);
     } catch (error) {
-      // Not within the loop that begins calls, also when the handler throws at once.
+      // Yield, so that a synchronous throw is not handled inside the loop that starts calls.
       await undefined;
       this.checkOwnership();
       try {
@@ -261,7 +263,7 @@ export class HandlerRun<K, V> implements Run, ActiveHandlers, Caller {
     call.end();
     backlog.calls.delete(call);
     this.running--;
-    // A handler that is told to end may return with its work half done.
+    // An aborted handler may have returned with its work half done.
     if (call.isAborted) backlog.putBack(job);
     else if (failure !== undefined) {
       this.failure ??= failure;
@@ -271,12 +273,12 @@ export class HandlerRun<K, V> implements Run, ActiveHandlers, Caller {
     else backlog.finished(job);
     this.line.add(backlog);
     this.regulate(backlog);
-    // A batch takes what has room now before it begins.
+    // For batches, refill the backlog before starting the next call.
     if (call.isAborted || this.finishing > 0 || this.settings.size > 1) this.driver.drive();
     else this.beginCalls();
   }
 
-  /** The membership has its turns until it is done. */
+  /** Finishes the backlogs, then ends the read. The membership keeps getting turns until then. */
   private windDown(upTo: 'begun' | 'read'): Promise<void> {
     this.isStopping = true;
     this.stopped ??= this.finishAll([...this.backlogs.values()], upTo).then(() => this.reading.abort());
@@ -299,7 +301,8 @@ export class HandlerRun<K, V> implements Run, ActiveHandlers, Caller {
     this.driver.drive();
     await waitUntil(finishWithinMs);
     for (const backlog of backlogs) backlog.giveUp(`not finished within finishWithin (${finishWithinMs} ms)`);
-    // As long as the group waits: a key's next record is not to overtake a handler that takes no notice of its signal.
+    // Wait as long as the group does, so that a key's next record cannot overtake a handler that ignores its
+    // signal.
     await waitUntil(settings.maxPollIntervalMs);
     this.finishing--;
     const left = backlogs.filter(isBusy).map(({ partition }) => String(partition));
@@ -307,7 +310,7 @@ export class HandlerRun<K, V> implements Run, ActiveHandlers, Caller {
       cluster.env.log.warn(`handlers have not returned, and are left behind: ${left.join()}`);
   }
 
-  /** Leaves the consumer at the oldest records that are not finished, for whoever reads next. */
+  /** Rewinds each partition to its oldest unfinished record, for the next reader. */
   private async end(): Promise<void> {
     const { feed } = this;
     this.driver.stop();

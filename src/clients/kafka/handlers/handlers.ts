@@ -5,10 +5,10 @@ import { RunSlot } from './run-slot.ts';
 import { stalledAfterMs } from './settings.ts';
 import { statusOf } from './status.ts';
 
-/** By consumer: producers reach them so, and users do not. */
+/** The handlers of each consumer. Gives `Producer.transform` access without a public member. */
 const known = new WeakMap<object, unknown>();
 
-/** The run that a consumer has, if any. */
+/** Holds a consumer's current run, if any. */
 export class Handlers<K, V> extends RunSlot<Run> {
   private readonly feed: Feed<K, V>;
   private sinceMs = 0;
@@ -25,7 +25,7 @@ export class Handlers<K, V> extends RunSlot<Run> {
     throw new KafkaError('INVALID_ARGUMENT', 'transform takes a consumer first, as createConsumer gives it');
   }
 
-  /** Settles as the run does that `make` gives. */
+  /** Creates and starts a run, and settles with its outcome. */
   start(create: (feed: Feed<K, V>) => Run): Promise<void> {
     const { feed } = this;
     return this.occupy(() => {

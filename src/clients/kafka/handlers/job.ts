@@ -3,27 +3,27 @@ import type { ReceivedRecord } from '../consumer/state/consumer-record.ts';
 import type { Unfinished } from './feed.ts';
 
 /**
- * What one call of a handler is given: a record, or a batch.
+ * The input of one handler call: a record or a batch.
  *
- *     gathering --full, or its time is up--> queued --its lane is free--> ready --> running --> done
- *     running --failed--> resting --> ready;  running --aborted--> ready
+ *   gathering --full or timed out--> queued --its lane is free--> ready --> running --> done
+ *   running --failed--> backing off --> ready;  running --aborted--> ready
  */
 export class Job<K, V> implements Unfinished {
   readonly records: [ReceivedRecord<K, V>, ...ReceivedRecord<K, V>[]];
   readonly offset: number;
-  /** Jobs of one lane run one after the other. */
+  /** Jobs in the same lane run in order. */
   readonly lane: string | undefined;
-  /** The partition's `handedBytes` when it came. */
+  /** The partition's `handedBytes` when the job was created. */
   readonly bytesBefore: number;
-  /** The next of its partition, and the next of its lane. */
+  /** The next job of the same partition, and of the same lane. */
   next: Job<K, V> | undefined;
   nextInLane: Job<K, V> | undefined;
-  /** Runs while it gathers or rests. */
+  /** Runs while the job gathers records or backs off. */
   timer: Timer | undefined;
   sinceMs: number | undefined;
   failures = 0;
   lastError: unknown;
-  /** Finished, or not wanted any more. */
+  /** Finished or discarded. */
   isDone = false;
 
   constructor(record: ReceivedRecord<K, V>, lane: string | undefined, bytesBefore: number) {

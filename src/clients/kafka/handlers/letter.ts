@@ -10,7 +10,10 @@ export interface Failure {
   readonly attempts: number;
 }
 
-/** A record as it was in its topic, with where it was and why it has failed. Its time is now, for retention's sake. */
+/**
+ * Builds a dead letter: the original bytes, with headers for origin and failure. It gets a new timestamp, so
+ * that retention starts now.
+ */
 export function letterOf(
   record: ConsumerRecord<unknown, unknown>,
   { error, attempts }: Failure,

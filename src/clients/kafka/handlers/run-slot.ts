@@ -38,7 +38,7 @@ export class RunSlot<R extends StoppableRun> {
     return Promise.resolve();
   }
 
-  /** Settles as the created run does. */
+  /** Creates and starts a run, and settles with its outcome. */
   async occupy(create: () => R): Promise<void> {
     if (this.current !== undefined) {
       throw new KafkaError('INVALID_STATE', 'the consumer has a handler already: stop() it first');

@@ -22,7 +22,7 @@ const TRANSFORM = [...HANDLING, 'size'] satisfies (keyof TransformOptions)[];
 const SHARE = [...HANDLING, 'concurrency', 'readAhead', 'onError'] satisfies (keyof ShareRunOptions)[];
 const RETRY: OptionNames<RetryOptions> = { attempts: true, backoff: true, maxBackoff: true, when: true };
 
-/** With a fifth of jitter on top a timer still takes it. */
+/** Still fits a timer after adding 20% jitter. */
 const MAX_DURATION_MS = 20 * 24 * 3_600_000;
 /** Leaves time to commit within the 30 s that `close()` and Kubernetes allow. */
 const FINISH_WITHIN_MS = 20_000;
@@ -42,7 +42,7 @@ export interface HandlingSettings {
   readonly deadLetters: DeadLetters | undefined;
   readonly signal: AbortSignal | undefined;
   readonly finishWithinMs: number;
-  /** Of a call of the handler, or of a transaction. */
+  /** Maximum records per handler call or transaction. */
   readonly size: number;
 }
 
@@ -59,7 +59,9 @@ export interface ShareRunSettings extends HandlingSettings {
   readonly onError: NonNullable<ShareRunOptions['onError']>;
 }
 
-/** These throw a {@link KafkaError} of code INVALID_ARGUMENT. */
+/**
+ * This and the following functions throw a {@link KafkaError} of code INVALID_ARGUMENT for invalid options.
+ */
 export function runSettings(options: RunOptions, consumer: OfConsumer): RunSettings {
   checkNames('run', options, RUN);
   return parallel(options, handling(options, consumer, 1), 0, ['partition', 'key', 'none']);
@@ -107,7 +109,7 @@ function parallel(
   if (!orders.includes(order)) throw invalid(`order is ${order}: give one of ${orders.join(', ')}`);
   const concurrency = countOf('concurrency', 1, options.concurrency ?? 1);
   const inCalls = common.size * (order === 'partition' ? 1 : concurrency);
-  // Reading goes on when half of it is finished, and a batch has to fit into the other half.
+  // Reading resumes at half of `readAhead`, and a batch must fit into the other half.
   const min = common.size === 1 ? 1 : 2 * common.size;
   const readAhead = countOf('readAhead', min, options.readAhead ?? Math.max(READ_AHEAD, 2 * inCalls));
   return { ...common, concurrency, order, readAhead, waitMs };
@@ -145,7 +147,7 @@ function retrySettings(options: RetryOptions): RetrySettings {
   const backoffMs = timeOf('retry.backoff', backoff);
   return {
     attempts: attempts === Number.POSITIVE_INFINITY ? attempts : countOf('retry.attempts', 1, attempts),
-    // Doubled without end, 0 would become no number.
+    // At least 1, because 0 times an infinite growth factor is NaN.
     backoffMs: Math.max(1, backoffMs),
     maxBackoffMs: timeOf('retry.maxBackoff', options.maxBackoff ?? Math.max(30_000, backoffMs)),
     when,

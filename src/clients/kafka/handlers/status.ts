@@ -10,7 +10,7 @@ interface Active {
   readonly sinceMs: number;
 }
 
-/** Of what is known without asking anybody. */
+/** Computes the status from local state, without any request. */
 export function statusOf(feed: StatusSource, active: Active | undefined, limitMs: number): ConsumerStatus {
   const { subscription, settings } = feed.context;
   const partitions = [...subscription.partitions].map((one): PartitionStatus => {

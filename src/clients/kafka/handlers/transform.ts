@@ -12,7 +12,7 @@ import type { TransformHandler, TransformOptions } from './handler-types.ts';
 import { letterOf, placeOf } from './letter.ts';
 import { checkHandler, type HandlingSettings, transformSettings } from './settings.ts';
 
-/** What is needed of a producer. */
+/** The part of a producer that a transform needs. */
 interface Writer<K, V> {
   initTransactions(): Promise<void>;
   transaction(work: () => Promise<void>): Promise<void>;
@@ -37,20 +37,22 @@ interface RecordFailure {
   readonly isHopeless: boolean;
 }
 
-/** A transaction under way. */
+/** A transaction in progress. */
 interface Round<A, B> {
   readonly records: ReceivedRecord<A, B>[];
   readonly partitions: Set<AssignedPartition>;
-  /** Whose handler, or whose results, have made it fail. */
+  /** The record whose handler or results made the transaction fail. */
   culprit?: ReceivedRecord<A, B>;
-  /** Its commit has been asked for. */
+  /** Set once the commit has been requested. */
   isWritten?: true;
 }
 
-/** No more records are taken into a transaction that is so old: readers of its results wait for it. */
+/**
+ * A transaction takes no more records after this long, because readers of its results wait for the commit.
+ */
 const MAX_ROUND_MS = 1000;
 
-/** What says nothing of the records: the next transaction may succeed. */
+/** Errors that are not caused by the records, so the next transaction may succeed. */
 const TRANSIENT_ERRORS: ReadonlySet<string> = new Set<KafkaError['code']>([
   'TRANSACTION_ABORTABLE',
   'TRANSACTION_ABORTED',
@@ -66,8 +68,8 @@ const TRANSIENT_ERRORS: ReadonlySet<string> = new Set<KafkaError['code']>([
 ]);
 
 /**
- * Reads, calls a handler, and writes its results with the offsets in transactions. The membership has its turns between
- * these only, so a partition that goes in good order has no transaction open.
+ * Reads records, calls a handler, and writes its results together with the offsets in transactions. The
+ * membership gets turns only between transactions, so a cleanly revoked partition has none open.
  */
 export class Transform<A, B, K, V> implements Run, Caller {
   private readonly feed: Feed<A, B>;
@@ -76,16 +78,19 @@ export class Transform<A, B, K, V> implements Run, Caller {
   private readonly handler: TransformHandler<A, B, K, V>;
   private readonly settings: HandlingSettings;
   private readonly stopping = new AbortController();
-  /** By place, until the record is committed. */
+  /** Handler failures by `topic-partition@offset`, until the record is committed. */
   private readonly troubles = new Map<string, RecordFailure>();
-  /** Since when each partition has had records that are not committed. */
+  /** The first uncommitted offset of each partition, and when it was first read. */
   private readonly begun = new WeakMap<AssignedPartition, { offset: number; sinceMs: number }>();
   private call: Call | undefined;
   private lateTimer: { cancel(): void } | undefined;
-  /** Transactions that have failed in a row, and why the last has. */
+  /** The number of consecutive failed transactions, and the last error. */
   private aborts = 0;
   private lastError: unknown;
-  /** So many records have their results written one by one: one that fails takes all along that wait, with its error. */
+  /**
+   * The number of records whose results are written one by one to find a bad one. Otherwise a failed send
+   * fails all pending sends with the same error.
+   */
   private careful = 0;
 
   constructor(
@@ -145,7 +150,7 @@ export class Transform<A, B, K, V> implements Run, Caller {
       stopping.abort();
       this.group.isTransformed = false;
       this.group.wasTransformed = true;
-      // From now on the next producer can.
+      // From now on the next producer may commit.
       this.recheckPositions();
       this.lateTimer?.cancel();
       signal?.removeEventListener('abort', stop);
@@ -169,7 +174,7 @@ export class Transform<A, B, K, V> implements Run, Caller {
 
   unfinished(partition: AssignedPartition): Unfinished | undefined {
     const begun = this.begun.get(partition);
-    // What was committed, or sought past, is not.
+    // A record that was committed or skipped by a seek is no longer unfinished.
     if (begun === undefined || begun.offset < partition.consumed) return undefined;
     return { ...begun, failures: this.aborts, lastError: this.lastError };
   }
@@ -200,7 +205,7 @@ export class Transform<A, B, K, V> implements Run, Caller {
     }
   }
 
-  /** One transaction, and what follows from its failure. Rejects with what ends the run. */
+  /** Runs one transaction and handles its failure. Rejects with an error that ends the run. */
   private async transact(first: ReceivedRecord<A, B>): Promise<void> {
     const round: Round<A, B> = { records: [], partitions: new Set() };
     this.take(round, first);
@@ -223,7 +228,8 @@ export class Transform<A, B, K, V> implements Run, Caller {
   }
 
   private rewind(round: Round<A, B>, error: unknown): void {
-    // A producer that is closed or shut out does not learn what has become of its commit; its successor must not repeat it.
+    // A closed or fenced producer never learns the outcome of its commit, and its successor must not repeat
+    // the work.
     const isInDoubt =
       round.isWritten === true && (this.output.state.phase === 'fatal' || !isTransient(error));
     for (const partition of this.feed.context.subscription.partitions) {
@@ -242,7 +248,7 @@ export class Transform<A, B, K, V> implements Run, Caller {
       this.begun.set(partition, { offset: record.offset, sinceMs: this.nowMs });
   }
 
-  /** Rejects only when the transaction is not committed, or the run is to end without knowing. */
+  /** Rejects only if the transaction did not commit, or if the run stops while the outcome is unknown. */
   private async commit(round: Round<A, B>, first: ReceivedRecord<A, B>): Promise<void> {
     const { producer } = this.output;
     try {
@@ -275,7 +281,7 @@ export class Transform<A, B, K, V> implements Run, Caller {
       record = this.more(round, endMs)
     ) {
       const sent = producer.sendMany(await this.resultsOf(round, record));
-      // It is waited for below, unless something else fails before.
+      // Avoid an unhandled rejection. The promise is awaited below, unless another error comes first.
       sent.catch(() => undefined);
       sends.push(sent);
       if (this.careful > 0) await this.written(round, record, sent);
@@ -291,7 +297,7 @@ export class Transform<A, B, K, V> implements Run, Caller {
     await producer.sendOffsetsToTransaction(offsets, this.group.forTransaction());
   }
 
-  /** The next record, if the transaction is to have one more. */
+  /** Returns the next record, or undefined if the transaction should end. */
   private more(round: Round<A, B>, endMs: number): ReceivedRecord<A, B> | undefined {
     const { member } = this.group;
     member?.polled();
@@ -301,7 +307,7 @@ export class Transform<A, B, K, V> implements Run, Caller {
     try {
       record = received(this.feed.source.next());
     } catch {
-      // What stands before it goes first; the next read meets it again.
+      // Commit the earlier records first; the next read hits the error again.
       return undefined;
     }
     if (record !== undefined) this.take(round, record);
@@ -316,7 +322,7 @@ export class Transform<A, B, K, V> implements Run, Caller {
     const { deadLetters } = this.settings;
     const trouble = this.troubles.size === 0 ? undefined : this.troubles.get(placeOf(record));
     if (trouble?.isHopeless === true && deadLetters !== undefined) {
-      // Its bytes pass by the serializers.
+      // The dead letter's bytes bypass the serializers.
       return [letterOf(record, trouble, deadLetters, settings.groupId) as ProducerRecord<K, V>];
     }
     const call = new Call(this, (trouble?.attempts ?? 0) + 1);
@@ -329,7 +335,8 @@ export class Transform<A, B, K, V> implements Run, Caller {
         return results === undefined || results === null ? [] : [results].flat().filter(isUnsent);
     } catch (error) {
       if (!call.isAborted) {
-        // A send that fails for want of brokers spoils the transaction. While that is whole, the error is the handler's own.
+        // A send that fails for lack of brokers also fails the transaction. If that is still open, the error
+        // is the handler's own.
         if (this.output.state.phase === 'open' || this.isCausedByRecord(error)) round.culprit = record;
         throw error;
       }
@@ -353,7 +360,7 @@ export class Transform<A, B, K, V> implements Run, Caller {
     }
   }
 
-  /** Whether what a send has failed with is to be held against the record at hand. */
+  /** Whether a send error is attributed to the current record. */
   private isCausedByRecord(error: unknown): boolean {
     return !(error instanceof KafkaError) || (this.careful > 0 && !isTransient(error));
   }
@@ -364,7 +371,8 @@ export class Transform<A, B, K, V> implements Run, Caller {
     if (round.culprit !== undefined) return this.blame(round.culprit, error);
     if (isKafkaError(error, 'CLOSED')) throw error;
     if (!isTransient(error)) {
-      // Nobody is to blame even one by one: the offsets are refused, or the commit is in doubt.
+      // No record failed even when sent one by one: the offsets were rejected, or the commit's outcome is
+      // unknown.
       if (this.careful > 0 || isKafkaError(error, 'TIMED_OUT')) throw firstCause(error);
       this.careful = round.records.length;
     }
@@ -378,7 +386,7 @@ export class Transform<A, B, K, V> implements Run, Caller {
     const before = this.troubles.get(placeOf(record));
     const attempts = (before?.attempts ?? 0) + 1;
     const isHopeless = attempts >= retry.attempts || !retry.when(error);
-    // The dead letter itself has failed, or there is none.
+    // The dead letter itself has failed, or no dead letter topic is set.
     if (before?.isHopeless === true || (isHopeless && deadLetters === undefined)) throw error;
     const partition = subscription.find(record);
     if (partition !== undefined)
@@ -397,7 +405,7 @@ export class Transform<A, B, K, V> implements Run, Caller {
     await this.rest(backoffMs(env.random, firstMs, settings.retryBackoffMaxMs, ++this.aborts));
   }
 
-  /** The membership has its turns meanwhile. */
+  /** Waits inside a read, so that the membership keeps getting turns. */
   private async rest(delayMs: number): Promise<void> {
     let isOver = false;
     const timer = this.feed.context.cluster.env.timers.after(Math.ceil(delayMs), () => {
@@ -419,7 +427,7 @@ function isUnsent(result: object): boolean {
   return offset === undefined || 'value' in result || 'key' in result || 'headers' in result;
 }
 
-/** A transaction that has failed says so at every later call. */
+/** Unwraps the original error, which a failed transaction wraps in TRANSACTION_ABORTABLE for later calls. */
 function firstCause(error: unknown): unknown {
   return isKafkaError(error, 'TRANSACTION_ABORTABLE') && error.cause !== undefined
     ? firstCause(error.cause)

@@ -1,13 +1,13 @@
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { KafkaError } from '../common/kafka-error.ts';
 
-/** What heartbeats of both protocols have in common. */
+/** The common part of consumer group and share group heartbeats. */
 export interface HeartbeatBody {
-  /** 0 of a member that joins. */
+  /** 0 for a joining member. */
   readonly memberEpoch: number;
 }
 
-/** What the answers to heartbeats of both protocols have in common (KIP-848, KIP-932). */
+/** The common part of consumer group (KIP-848) and share group (KIP-932) heartbeat responses. */
 export interface HeartbeatResult {
   readonly errorCode: number;
   readonly errorMessage: string | null;
@@ -19,32 +19,34 @@ export interface HeartbeatResult {
 export type AssignedPartitions = ReadonlyMap<string, readonly number[]>;
 
 /**
- * A member of a group that lives by heartbeats: a state machine that says what the next one tells and takes the
- * answers. {@link Heartbeats} sends them in time.
+ * The state machine of a heartbeat-based group member. It builds requests and handles responses; {@link
+ * Heartbeats} schedules and sends them.
  */
 export interface HeartbeatMember<Body, Answer extends HeartbeatResult> {
-  /** What the next heartbeat says, which counts as said then; undefined while the member is to be silent. */
+  /** Builds the next heartbeat and records its fields as sent. Returns undefined if none should be sent. */
   heartbeat(): Body | undefined;
-  /** Whether the next heartbeat should not wait until it is due. */
+  /** Whether to send the next heartbeat immediately. */
   readonly isUrgent: boolean;
-  /** An answer without an error. */
+  /** Handles a successful response. */
   accepted(response: Answer): void;
-  /** The coordinator does not know the member, or has gone on without it. */
+  /** The coordinator does not know the member, or has fenced its epoch. */
   fenced(): void;
-  /** What was said last may not have been heard. */
+  /** The last heartbeat may have been lost, so all fields must be sent again. */
   resetSentFields(): void;
-  /** The coordinator refuses the member for good. */
+  /** Handles a fatal error. */
   failed(error: KafkaError): void;
-  /** An error that leaves the member where it is. */
+  /** Handles an error that is reported to the application but keeps the membership. */
   troubled(error: KafkaError): void;
-  /** Whether it is one that must ask for records to stay in. */
+  /** Whether it is in the group or joining, and so must poll to stay. */
   readonly isMember: boolean;
-  /** It has not asked for records for too long: what tells the coordinator that it is out, until `polled`. */
+  /** Handles a poll timeout and returns the leave request. The member stays out until `polled`. */
   expire(): Body;
   polled(): void;
 }
 
-/** What an error in an answer means: find the coordinator; try again; begin anew; tell the user; give up. */
+/**
+ * How to handle a heartbeat error: find the coordinator, retry, rejoin, report to the application, or fail.
+ */
 export type HeartbeatVerdict = 'moved' | 'again' | 'fenced' | 'troubled' | 'failed';
 
 const VERDICTS: ReadonlyMap<number, HeartbeatVerdict> = new Map([
@@ -57,8 +59,8 @@ const VERDICTS: ReadonlyMap<number, HeartbeatVerdict> = new Map([
 ]);
 
 /**
- * As `AbstractHeartbeatRequestManager.onErrorResponse` of 4.3. That gives up when a member that was put out finds its group
- * deleted or classic; here it joins again, and only a refusal of that is for good.
+ * Follows `AbstractHeartbeatRequestManager.onErrorResponse` (4.3), with one difference. If a removed member
+ * finds its group deleted or converted to classic, it rejoins, and fails only if that join is rejected.
  */
 export function heartbeatVerdict(errorCode: number, isJoining: boolean): HeartbeatVerdict {
   if (errorCode === ErrorCode.GROUP_ID_NOT_FOUND && !isJoining) return 'fenced';

@@ -14,20 +14,20 @@ import {
 export interface HeartbeatsOptions<Body extends HeartbeatBody, Answer extends HeartbeatResult> {
   readonly groupId: string;
   readonly member: HeartbeatMember<Body, Answer>;
-  /** Asks the group's coordinator. */
+  /** Sends a heartbeat to the group coordinator. */
   readonly ask: (body: Body) => Promise<Answer>;
-  /** A member that does not ask for records for so long leaves. */
+  /** The member leaves if it requests no records for this long. */
   readonly maxPollIntervalMs: number;
-  /** Whether somebody waits for records at the moment. */
+  /** Whether a read is waiting for records. */
   readonly isWaiting: () => boolean;
-  /** Told whenever the member has changed. */
+  /** Called whenever the member's state may have changed. */
   readonly onChange: () => void;
 }
 
-/** No timer takes more. */
+/** The maximum timer delay. */
 const NEVER_MS = 0x7fff_ffff;
 
-/** Sends the heartbeats of a member in time: each when it is due or urgent, one at a time, again after failures that pass. */
+/** Sends a member's heartbeats one at a time, when due or urgent, and retries after retriable errors. */
 export class Heartbeats<Body extends HeartbeatBody, Answer extends HeartbeatResult> {
   private readonly cluster: Cluster;
   private readonly options: HeartbeatsOptions<Body, Answer>;
@@ -36,7 +36,7 @@ export class Heartbeats<Body extends HeartbeatBody, Answer extends HeartbeatResu
   private failures = 0;
   /** How often the member was fenced in quick succession, and when last. */
   private fencings = { count: 0, atMs: Number.NEGATIVE_INFINITY };
-  /** Since the last look. */
+  /** Whether the application has polled since the last check. */
   private wasPolled = true;
   private polledMs: number;
   private stopped = false;
@@ -58,12 +58,12 @@ export class Heartbeats<Body extends HeartbeatBody, Answer extends HeartbeatResu
     this.running = this.run();
   }
 
-  /** Looks at the member anew: it may have become urgent. */
+  /** Checks the member again, because a heartbeat may have become urgent. */
   wake(): void {
     this.bell.ring();
   }
 
-  /** Somebody asks for records. Cheap. */
+  /** Records a poll. Cheap enough to call for every record. */
   polled(): void {
     this.wasPolled = true;
     const { member } = this.options;
@@ -72,7 +72,7 @@ export class Heartbeats<Body extends HeartbeatBody, Answer extends HeartbeatResu
     this.wake();
   }
 
-  /** Ends them; resolves once none is under way. */
+  /** Stops the heartbeats. Resolves when none is in flight. */
   async stop(): Promise<void> {
     this.stopped = true;
     this.leaps.cancel();
@@ -104,14 +104,14 @@ export class Heartbeats<Body extends HeartbeatBody, Answer extends HeartbeatResu
     return member.isMember && this.nowMs >= this.polledMs + maxPollIntervalMs;
   }
 
-  /** Until the next heartbeat, or until the member has not polled for too long. */
+  /** The time until the next heartbeat or the poll timeout, whichever is first. */
   private waitMs(): number {
     const { member, maxPollIntervalMs, isWaiting } = this.options;
     if (this.wasPolled || isWaiting()) this.polledMs = this.nowMs;
     this.wasPolled = false;
     if (!member.isMember) return NEVER_MS;
     const expiryMs = this.polledMs + maxPollIntervalMs - this.nowMs;
-    // What failed waits for its pause, however urgent it is.
+    // After a failure even an urgent heartbeat waits for the backoff.
     const dueMs = member.isUrgent && this.failures === 0 ? 0 : this.dueMs - this.nowMs;
     return Math.min(NEVER_MS, expiryMs, dueMs);
   }

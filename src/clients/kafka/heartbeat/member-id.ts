@@ -2,7 +2,10 @@ import type { Random } from '../../../env/random.ts';
 
 const BYTES = 16;
 
-/** The id that a member of a group of the new protocols gives itself: a UUID of version 4 in Kafka's writing, which does not begin with a dash. */
+/**
+ * Generates a member id for a KIP-848 or share group: a version 4 UUID in Kafka's base64url form, never
+ * starting with a dash.
+ */
 export function newMemberId(random: Random): string {
   for (;;) {
     const bytes = random.bytes(BYTES);

@@ -7,7 +7,7 @@ import type {
 import type { Draft, Infer, Message } from '../../../wire/kafka/schema/index.ts';
 import { NetworkError, UnsupportedApiError } from './network-error.ts';
 
-/** What a broker is asked with for the versions that it serves. */
+/** The body of an ApiVersions request. */
 export function apiVersionsRequestBody(version: number): Draft<typeof ApiVersionsRequest> {
   return version >= 3 ? { clientSoftwareName: 'streamkeeper', clientSoftwareVersion: SOFTWARE_VERSION } : {};
 }
@@ -17,12 +17,14 @@ interface Range {
   readonly max: number;
 }
 
-/** The versions of each API that a broker serves, as it told. */
+/** The versions of each API that a broker supports. */
 export class BrokerApiVersions {
   private readonly ranges: ReadonlyMap<number, Range>;
-  /** Levels of the cluster's features (KIP-584), as of {@link featuresEpoch}; none of a broker with ZooKeeper. */
+  /**
+   * The cluster's feature levels (KIP-584) as of {@link featuresEpoch}. Empty for a broker in ZooKeeper mode.
+   */
   readonly features: ReadonlyMap<string, number>;
-  /** -1 where the broker does not tell. */
+  /** -1 if the broker does not report it. */
   readonly featuresEpoch: number;
 
   constructor(response: Infer<typeof ApiVersionsResponse>) {
@@ -61,7 +63,7 @@ export class BrokerApiVersions {
   }
 }
 
-/** The version to ask with again when the broker does not know ours (KIP-511); undefined when it cannot be asked. */
+/** The version to retry with after the broker has rejected ours (KIP-511), or undefined if there is none. */
 export function versionToRetry(
   response: Infer<typeof ApiVersionsResponse>,
   request: Message,
@@ -69,7 +71,7 @@ export function versionToRetry(
 ): number | undefined {
   if (response.errorCode !== ErrorCode.UNSUPPORTED_VERSION) return undefined;
   const listed = response.apiKeys.find(({ apiKey }) => apiKey === request.key);
-  // Brokers before 2.4 list nothing, they all know version 0.
+  // Brokers before 2.4 list no versions, but all support version 0.
   const version = listed === undefined ? 0 : listed.maxVersion;
   return version >= request.versions.min && version < asked ? version : undefined;
 }

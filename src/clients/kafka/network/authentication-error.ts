@@ -8,14 +8,16 @@ export type AuthenticationErrorCode =
   | 'ILLEGAL_SASL_STATE'
   | 'SSL_AUTHENTICATION_FAILED';
 
-/** A broker and this client do not accept each other (Apache's `AuthenticationException`). No call is tried again after it. */
+/**
+ * TLS or SASL authentication with a broker failed (Apache's `AuthenticationException`). It is never retried.
+ */
 export class AuthenticationError extends NetworkError {
   override name = 'AuthenticationError';
   override readonly code: AuthenticationErrorCode;
   override readonly retriable: boolean = false;
   /** `host:port` */
   readonly broker: string;
-  /** What has failed, without the remedy: of SASL in the words of the broker, or of Apache's client. */
+  /** The cause, without the remedy. For SASL this is the broker's message, or that of Apache's client. */
   readonly reason: string;
   readonly remedy: string | undefined;
 
@@ -34,7 +36,10 @@ export class AuthenticationError extends NetworkError {
   }
 }
 
-/** Whether a broker has refused this client or its request for who it is. That lasts until somebody changes it. */
+/**
+ * Whether this is an authentication or authorization error. It persists until credentials or ACLs are
+ * changed.
+ */
 export function isRefusal(error: unknown): boolean {
   return (
     error instanceof AuthenticationError ||
@@ -51,7 +56,7 @@ const REMEDIES: Readonly<Partial<Record<TlsError['kind'], string>>> = {
     'compare security.protocol, ssl.enabled.protocols and ssl.cipher.suites with those of the listener',
 };
 
-/** Undefined where the connection was merely lost. */
+/** Converts a TLS error. Returns undefined if the connection was only closed or timed out. */
 export function refusalOfTls(broker: string, cause: TlsError): AuthenticationError | undefined {
   if (cause.kind === 'closed' || cause.kind === 'timeout') return undefined;
   return new AuthenticationError(

@@ -27,36 +27,39 @@ import { openSocket } from './open-socket.ts';
 import type { ObservedRequest, RequestObserver } from './request-observer.ts';
 import { SaslSession } from './sasl-session.ts';
 
-/** Apache's clients have no limit; memory grows with what has come, not with what was announced. */
+/** Apache's clients have no limit. Memory grows with the bytes received, not with the announced size. */
 const DEFAULT_MAX_RESPONSE_BYTES = 512 * 1024 * 1024;
-/** Taken at once for an answer that announces so much. */
+/** The most memory allocated up front for a response's announced size. */
 const TRUSTED_RESPONSE_BYTES = 16 * 1024 * 1024;
 const MAX_CORRELATION_ID = 0x7fff_ffff;
-/** Brokers keep these for long, and read what was sent behind them only then: when the session may have ended. */
+/**
+ * Brokers may hold these for long and read later requests only afterwards, when the SASL session may have
+ * expired.
+ */
 const LONG_RUNNING_APIS: ReadonlySet<string> = new Set(['Fetch', 'ShareFetch', 'JoinGroup', 'SyncGroup']);
 
 export interface BrokerConnectionOptions {
   readonly host: string;
   readonly port: number;
   readonly clientId: string | null;
-  /** How long connecting may take (`socket.connection.setup.timeout.ms`). */
+  /** The connect timeout (`socket.connection.setup.timeout.ms`). */
   readonly connectTimeoutMs: number;
-  /** How long an answer may take, unless a request says otherwise (`request.timeout.ms`). */
+  /** The default response timeout (`request.timeout.ms`). */
   readonly requestTimeoutMs: number;
-  /** A longer answer ends the connection. */
+  /** A larger response closes the connection. */
   readonly maxResponseBytes?: number;
-  /** Number of the first request, for who counts on from an earlier connection; 0 by default. */
+  /** The first correlation id, to continue from an earlier connection. Default 0. */
   readonly firstCorrelationId?: number;
-  /** Called once, when the connection has gone or was closed. */
+  /** Called once when the connection is lost or closed. */
   readonly onClose?: (reason: NetworkError) => void;
   readonly observer?: RequestObserver | undefined;
-  /** Without it the bytes travel as they are and nobody logs in. */
+  /** TLS and SASL. Default: plaintext without authentication. */
   readonly security?: BrokerSecurity | undefined;
-  /** Gives up a handshake or a login that is under way, and closes the connection. */
+  /** Aborts a handshake or authentication in progress and closes the connection. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** An API as it is asked: both messages of the catalog. */
+/** The request and response schemas of an API. */
 export interface ApiMessages<Q extends Message, R extends Message> {
   readonly request: Q;
   readonly response: R;
@@ -68,31 +71,29 @@ interface InFlight {
   readonly api: Api;
   readonly version: number;
   deadlineMs: number;
-  /** Wall clock; 0 while nobody observes. */
+  /** Wall-clock time; 0 if there is no observer. */
   readonly sentAtMs: number;
-  /** Stands at the body. */
+  /** Called with a reader positioned at the response body. */
   readonly answer: (body: ByteReader) => void;
   readonly fail: (error: NetworkError) => void;
 }
 
-/** A request that waits for the session to be renewed. */
+/** A request that waits for SASL reauthentication. */
 type Held = { readonly chunks: Buffer[] } & (
   | { readonly request: InFlight }
-  /** It gets no answer. */
+  /** A request without a response. */
   | { readonly request?: undefined; readonly taken: () => void; readonly fail: (error: NetworkError) => void }
 );
 
 /**
- * One connection to a broker. Requests go out as they are made, as many at a time as the caller likes; answers come
- * in the same order, as the protocol promises. Whatever goes wrong (a late answer, bytes that are no answer, a
- * closed socket) ends the connection and rejects everything under way with a {@link NetworkError}; it never
- * reconnects, that is its owner's.
+ * One connection to a broker. Requests are pipelined without limit, and responses arrive in the same order.
+ * Any failure (a timeout, a malformed response, a closed socket) closes the connection and rejects all
+ * requests in flight with a {@link NetworkError}. Reconnecting is up to the owner.
  *
- * A SASL session that is about to end is renewed by the next request, which waits for that with all that follow it.
+ * When the SASL session is about to expire, the next request triggers reauthentication, and requests wait for
+ * it.
  *
- * The process does not stay for it while nothing is under way but what was asked for in the background.
- *
- *     open --close(), socket gone, late answer, malformed answer--> closed
+ * The connection keeps the process alive only while a foreground request is in flight.
  */
 export class BrokerConnection {
   /** It does not count as idle until then, on the monotonic clock: closing it would release the locks of a share session. */
@@ -100,30 +101,33 @@ export class BrokerConnection {
   readonly host: string;
   readonly port: number;
   private readonly env: Env;
-  /** These two lead to private keys, which `inspect` is not to reach. */
+  /** Private fields, so that `inspect` cannot reach the TLS keys behind these two. */
   readonly #options: BrokerConnectionOptions;
   readonly #connection: Connection;
   private readonly splitter: FrameSplitter;
   /** In the order in which they were sent. */
   private readonly inFlight: InFlight[] = [];
-  /** Of these, how many the process stays for. */
+  /** The number of requests in flight that keep the process alive. */
   private awaited = 0;
   private nextCorrelationId: number;
   private reason: NetworkError | undefined;
   private timer: Timer | undefined;
   private timerAtMs = Number.POSITIVE_INFINITY;
   private sentMs: number;
-  /** The broker reads nothing before this time (KIP-219), which no request's time is to be used up by. */
+  /**
+   * The broker throttles this connection until then (KIP-219). That time does not count towards request
+   * timeouts.
+   */
   private throttledUntilMs = Number.NEGATIVE_INFINITY;
-  /** Who waits for the system to take what was sent. */
+  /** Callbacks that wait for the socket to drain. */
   private readonly drained: (() => void)[] = [];
   private session: SaslSession | undefined;
-  /** As the broker told them for the login. */
+  /** The API versions fetched before authentication. */
   private versions: BrokerApiVersions | undefined;
-  /** Set while a login is under way. */
+  /** Set while authentication is in progress. */
   private login: { readonly timer: Timer; readonly fail: (error: NetworkError) => void } | undefined;
   private readonly held: Held[] = [];
-  /** How far the broker has gone along: it tells what the loss of the connection may mean. */
+  /** What the broker has sent so far. Used to diagnose a lost connection. */
   private progress: 'nothing' | 'alert' | 'bytes' | 'versions' | 'more' = 'nothing';
 
   private constructor(env: Env, options: BrokerConnectionOptions, connection: Connection) {
@@ -147,8 +151,8 @@ export class BrokerConnection {
   }
 
   /**
-   * Connects, and shakes hands and logs in as `security` says. Rejects with a {@link NetworkError}; of those an
-   * `AuthenticationError` says that another try will fare no better.
+   * Connects, with the TLS handshake and SASL authentication that `security` specifies. Rejects with a {@link
+   * NetworkError}; an `AuthenticationError` means that a retry will not help.
    */
   static async connect(env: Env, options: BrokerConnectionOptions): Promise<BrokerConnection> {
     const { host, port, connectTimeoutMs: timeoutMs, security, signal } = options;
@@ -180,19 +184,19 @@ export class BrokerConnection {
     return this.reason === undefined;
   }
 
-  /** Number of the next request. */
+  /** The correlation id of the next request. */
   get correlationId(): number {
     return this.nextCorrelationId;
   }
 
-  /** Requests sent and not answered. */
+  /** The number of requests that wait for a response. */
   get requestsInFlight(): number {
     return this.inFlight.length + this.held.length;
   }
 
   /**
-   * Sends a request in this very version and gives its answer. Rejects with a {@link NetworkError}; throws
-   * UnsupportedVersionError when the schema cannot say the request in the version.
+   * Sends a request in exactly this version and resolves to its response. Rejects with a {@link
+   * NetworkError}. Throws UnsupportedVersionError if the version cannot express the request.
    */
   request<Q extends Message, R extends Message>(
     messages: ApiMessages<Q, R>,
@@ -213,8 +217,8 @@ export class BrokerConnection {
   }
 
   /**
-   * Sends a request that gets no answer: Produce with acks=0. Returns a promise when more is waiting than should, of
-   * when the system will have taken it, or the connection is gone. That rejects where it has never left.
+   * Sends a request that has no response (Produce with acks=0). Under backpressure it returns a promise that
+   * resolves when the socket drains or closes, and rejects if the request was never written.
    */
   send<Q extends Message>(request: Q, version: number, body: Draft<Q>): Promise<void> | undefined {
     if (this.reason !== undefined) throw this.reason;
@@ -226,7 +230,7 @@ export class BrokerConnection {
   }
 
   /**
-   * Asks the broker which versions it serves, in the highest version of ApiVersions that it knows (KIP-511).
+   * Requests the broker's API versions, with the highest ApiVersions version that it supports (KIP-511).
    * Rejects with a {@link NetworkError}.
    */
   async apiVersions(): Promise<BrokerApiVersions> {
@@ -240,7 +244,7 @@ export class BrokerConnection {
     }
   }
 
-  /** Closes once what was sent has left. What is under way is rejected. */
+  /** Closes the connection after flushing written data. Requests in flight reject. */
   close(): void {
     this.end('disconnected', 'the connection was closed');
   }
@@ -252,7 +256,7 @@ export class BrokerConnection {
         const start = reader.offset;
         const errorCode = reader.int16();
         reader.offset = start;
-        // A version that the broker does not know is answered in the format of version 0.
+        // A broker rejects an unsupported version in the format of version 0.
         const readable = errorCode === ErrorCode.UNSUPPORTED_VERSION ? 0 : version;
         return ApiVersionsResponse.at(readable).read(reader);
       },
@@ -324,7 +328,7 @@ export class BrokerConnection {
     body: Draft<Q>,
   ): Promise<Infer<R>> {
     return this.ask(request, version, body, {
-      // The login as a whole has a timer.
+      // One timer covers the whole authentication.
       timeoutMs: Number.POSITIVE_INFINITY,
       inBackground: true,
       isOfLogin: true,
@@ -332,7 +336,10 @@ export class BrokerConnection {
     });
   }
 
-  /** `first` waits for the first login. One that fails ends the connection. */
+  /**
+   * Authenticates, and closes the connection on failure. `first` receives the outcome of the initial
+   * authentication.
+   */
   private logIn(session: SaslSession, first?: { resolve(): void; reject(error: NetworkError): void }): void {
     if (this.reason !== undefined) {
       first?.reject(this.reason);
@@ -375,7 +382,7 @@ export class BrokerConnection {
     this.release(false);
   }
 
-  /** Sends what need not wait any longer, or begins the login that it waits for. */
+  /** Sends the held requests that can go now, or starts the reauthentication that they wait for. */
   private release(isJustRenewed: boolean): void {
     const { session } = this;
     if (session === undefined || this.login !== undefined || this.held.length === 0) return;
@@ -400,7 +407,7 @@ export class BrokerConnection {
     return [...this.inFlight, ...this.held.flatMap(({ request }) => request ?? [])];
   }
 
-  /** As `InFlightRequests.incrementThrottleTime`. */
+  /** Extends request deadlines by the throttle time, like `InFlightRequests.incrementThrottleTime`. */
   private applyThrottle<A>(answer: A): A {
     const { throttleTimeMs = 0 } = answer as { readonly throttleTimeMs?: number };
     if (throttleTimeMs <= 0) return answer;
@@ -409,7 +416,7 @@ export class BrokerConnection {
     return answer;
   }
 
-  /** The frame of the next request. */
+  /** Encodes the next request as a frame. */
   private encode(api: Api, version: number, body: unknown): Buffer[] {
     const writer = new ByteWriter();
     const correlationId = this.nextCorrelationId;
@@ -436,7 +443,7 @@ export class BrokerConnection {
     }
     try {
       for (const answer of this.splitter.push(bytes)) {
-        // An earlier answer of the same bytes may have ended it.
+        // An earlier response in the same chunk may have closed the connection.
         if (this.reason !== undefined) return;
         this.take(answer);
       }
@@ -469,7 +476,10 @@ export class BrokerConnection {
     this.observeQueue();
   }
 
-  /** Sets the timer when this deadline comes before the one it is set for; deadlines that fell away are found out when it goes off. */
+  /**
+   * Moves the timer forward to this deadline if it is earlier. Deadlines of completed requests are ignored
+   * when it fires.
+   */
   private watch(deadlineMs: number): void {
     if (deadlineMs >= this.timerAtMs) return;
     this.timer?.cancel();
@@ -518,7 +528,7 @@ export class BrokerConnection {
   }
 
   private lost(error: Error | undefined): void {
-    // Under TLS 1.3 a client hears only after its handshake that its certificate is not taken.
+    // With TLS 1.3, a client learns only after its handshake that its certificate was rejected.
     const isRefusal = error instanceof TlsError && this.progress === 'nothing';
     const refusal = isRefusal ? refusalOfTls(`${this.host}:${this.port}`, error) : undefined;
     const why = error?.message ?? 'the broker closed the connection';
@@ -529,7 +539,7 @@ export class BrokerConnection {
       this.endWith(new OtherProtocolError('disconnected', `${this.host}:${this.port}: ${why}; ${suspicion}`));
   }
 
-  /** Brokers close without a word on who speaks another security protocol. */
+  /** Guesses at a security protocol mismatch, for which brokers close the connection without an error. */
   private suspicion(): string | undefined {
     const { tls, login } = this.#options.security ?? {};
     if (this.inFlight.length === 0) return undefined;
@@ -554,7 +564,7 @@ export class BrokerConnection {
     if (this.reason !== undefined) return;
     this.reason = reason;
     this.timer?.cancel();
-    // Requests without an answer may have been sent in this very turn.
+    // Flush first: acks=0 requests may have been written in this turn.
     if (reason.kind === 'disconnected' && this.#connection.pendingBytes > 0) this.#connection.end();
     else this.#connection.destroy();
     this.login?.timer.cancel();
@@ -572,16 +582,16 @@ function apiOf(request: Message): Api {
   return api;
 }
 
-/** Where the fields stand that name topics, such as `CreateTopicsRequest v7 topics name`. */
+/** Matches the paths of fields that hold topic names, such as `CreateTopicsRequest v7 topics name`. */
 const TOPIC_NAME = /(topics?|topicData) name$|topic(Name)?s?$/i;
 
-/** What the caller gave cannot be said in any request: his error, not ours. */
+/** Converts an encoding failure into an argument error, because the caller's input caused it. */
 function encodingError(api: Api, error: unknown): unknown {
   if (error instanceof UnencodableError) {
     const code = TOPIC_NAME.test(error.path) ? 'INVALID_TOPIC_EXCEPTION' : 'INVALID_ARGUMENT';
     return new KafkaError(code, error.message, { cause: error });
   }
-  // Of Node, for numbers that do not fit into their field.
+  // Node throws RangeError for numbers that do not fit their field.
   if (!(error instanceof RangeError)) return error;
   return new KafkaError('INVALID_ARGUMENT', `${api.name}: ${error.message}`, { cause: error });
 }

@@ -1,24 +1,24 @@
 import type { TlsConnectOptions, TlsContext } from '../../../env/tls.ts';
 import type { ClientLogin } from '../../../security/sasl/common/exchange.ts';
 
-/** Sends one message of a mechanism and gives the broker's. Rejects where the broker says no. */
+/** Sends one SASL message and resolves to the broker's reply. Rejects if the broker returns an error. */
 export type SaslExchange = (bytes: Buffer) => Promise<Buffer>;
 
-/** A mechanism that leads the exchange itself, as those of kafkajs do. */
+/** A SASL mechanism that drives the exchange itself, as kafkajs mechanisms do. */
 export interface LeadingLogin {
   readonly mechanism: string;
   lead(exchange: SaslExchange, broker: { readonly host: string; readonly port: number }): Promise<void>;
   close?(): void;
 }
 
-/** How connections are secured: made once, shared by all of them. Closing the login is its maker's. */
+/** The TLS and SASL setup shared by a client's connections. Its creator closes the login. */
 export interface BrokerSecurity {
   readonly tls?:
     | { readonly context: TlsContext; readonly verifies: TlsConnectOptions['verifies'] }
     | undefined;
   readonly login?: ClientLogin | LeadingLogin | undefined;
-  /** How long a login may take; as long as a request by default. */
+  /** The authentication timeout. Default: the request timeout. */
   readonly loginTimeoutMs?: number | undefined;
-  /** How long before its end a session is renewed; by default when 85 to 95 % of it have passed. */
+  /** How long before a session expires to reauthenticate. Default: after 85 to 95% of its lifetime. */
   readonly renewsBeforeEndMs?: number | undefined;
 }

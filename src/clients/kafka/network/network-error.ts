@@ -3,13 +3,13 @@ import { type ClientErrorCode, KafkaError } from '../common/kafka-error.ts';
 export type NetworkErrorKind =
   /** The broker could not be reached. */
   | 'unreachable'
-  /** The connection went away, or was closed here, before the answer came. */
+  /** The connection was lost or closed locally before the response arrived. */
   | 'disconnected'
-  /** No answer came in time; the connection is closed, since later answers could not be told apart. */
+  /** The response timed out. The connection is closed, because later responses could not be matched. */
   | 'timed-out'
-  /** What came in is no answer to what was asked. */
+  /** The received data is not a valid response to the request. */
   | 'malformed'
-  /** The broker does not speak the API, or no version of it that the caller speaks. */
+  /** The broker does not support the API, or has no version in common with the caller. */
   | 'unsupported';
 
 const CODES: Readonly<Record<NetworkErrorKind, ClientErrorCode>> = {
@@ -20,26 +20,29 @@ const CODES: Readonly<Record<NetworkErrorKind, ClientErrorCode>> = {
   unsupported: 'UNSUPPORTED',
 };
 
-/** A request to a broker that has no answer: what happened on the way. */
+/** A request failed without a usable response from the broker. */
 export class NetworkError extends KafkaError {
   override name = 'NetworkError';
   readonly kind: NetworkErrorKind;
 
-  /** Retriable is what a new connection may have more luck with. The request may have been carried out all the same. */
+  /** The error is retriable if a new connection may succeed. The request may still have taken effect. */
   constructor(kind: NetworkErrorKind, message: string, options: ErrorOptions = {}) {
     super(CODES[kind], message, { ...options, retriable: kind !== 'unsupported' && kind !== 'malformed' });
     this.kind = kind;
   }
 }
 
-/** A connection that was lost as it is where the broker speaks another security protocol. The message says which. */
+/**
+ * The connection was lost in a way that suggests a security protocol mismatch. The message names the likely
+ * protocol.
+ */
 export class OtherProtocolError extends NetworkError {}
 
-/** A broker that does not serve an API, or no version of it that can say what was to be said. */
+/** The broker does not support an API, or no version of it that can express the request. */
 export class UnsupportedApiError extends NetworkError {
   /** `DescribeAcls` */
   readonly api: string;
-  /** The versions that would do; undefined where the broker has none at all. */
+  /** The versions that the request needs; undefined if the broker lacks the API altogether. */
   readonly wanted: { readonly min: number; readonly max: number } | undefined;
   readonly served: { readonly min: number; readonly max: number } | undefined;
 

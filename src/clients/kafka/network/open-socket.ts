@@ -5,7 +5,10 @@ import { refusalOfTls } from './authentication-error.ts';
 import type { BrokerSecurity } from './broker-security.ts';
 import { NetworkError, OtherProtocolError } from './network-error.ts';
 
-/** A connection that has not been started, behind its TLS handshake. Rejects with a {@link NetworkError}. */
+/**
+ * Connects and completes the TLS handshake, if any. The connection is not started yet. Rejects with a {@link
+ * NetworkError}.
+ */
 export async function openSocket(
   env: Env,
   to: { readonly host: string; readonly port: number; readonly timeoutMs: number },

@@ -1,4 +1,4 @@
-/** A request as those see it who look after a client. Times are wall clock. */
+/** A request as reported to a {@link RequestObserver}. Times are wall-clock times. */
 export interface ObservedRequest {
   readonly apiKey: number;
   readonly apiName: string;
@@ -10,12 +10,12 @@ export interface ObservedRequest {
   readonly sentAtMs: number;
 }
 
-/** Hears of the requests of all connections of a client. Nothing that it does may throw. */
+/** Observes the requests on all connections of a client. Its methods must not throw. */
 export interface RequestObserver {
-  /** `sizeBytes` is that of the answer. */
+  /** `sizeBytes` is the size of the response. */
   onAnswer(request: ObservedRequest, durationMs: number, sizeBytes: number): void;
-  /** The connection is given up for want of this answer. */
+  /** The request has timed out, and the connection is being closed. */
   onTimeout(request: ObservedRequest): void;
-  /** So many requests are under way on a connection now. */
+  /** The number of requests in flight on a connection has changed. */
   onQueueSize(broker: string, clientId: string | null, size: number): void;
 }

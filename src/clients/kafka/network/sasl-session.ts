@@ -21,10 +21,10 @@ import { AuthenticationError } from './authentication-error.ts';
 import type { BrokerSecurity, LeadingLogin, SaslExchange } from './broker-security.ts';
 import { NetworkError } from './network-error.ts';
 
-/** Apache's brokers take a second renewal within a second for a mistake (KafkaChannel). */
+/** Apache's brokers reject a second reauthentication within one second (`KafkaChannel`). */
 const MIN_RENEWAL_GAP_MS = 1000;
 
-/** What a login needs of its connection. */
+/** The part of a connection that authentication needs. */
 export interface LoginChannel {
   readonly host: string;
   readonly port: number;
@@ -37,16 +37,16 @@ export interface LoginChannel {
   ): Promise<Infer<R>>;
 }
 
-/** Takes a mechanism through its steps. Rejects with a SaslLoginError where it does not believe the broker. */
+/** Runs a mechanism's exchange. Rejects with a SaslLoginError if the broker's reply fails verification. */
 export async function runExchange(client: SaslClient, exchange: SaslExchange): Promise<void> {
   let step = client.step(NO_BYTES);
   while (step.kind === 'send') step = client.step(await exchange(step.bytes));
   if (step.kind === 'failed') throw new SaslLoginError(step.reason);
 }
 
-/** The logins of one connection: the first, and those that renew its session (KIP-368). Times are monotonic. */
+/** The SASL authentication and reauthentications (KIP-368) of one connection. Times are monotonic. */
 export class SaslSession {
-  /** From when on a request has to wait for another login. */
+  /** From this time on, requests wait for reauthentication. */
   renewAtMs = Number.POSITIVE_INFINITY;
   private readonly env: Env;
   private readonly login: ClientLogin | LeadingLogin;
@@ -69,7 +69,10 @@ export class SaslSession {
     this.address = `${channel.host}:${channel.port}`;
   }
 
-  /** Rejects with a {@link NetworkError}, which is an {@link AuthenticationError} unless the connection has gone. */
+  /**
+   * Rejects with an {@link AuthenticationError}, or with another {@link NetworkError} if the connection was
+   * lost.
+   */
   async logIn(): Promise<void> {
     const { clock, timers } = this.env;
     const waitMs = this.notBeforeMs - clock.monotonicMs();
@@ -93,11 +96,11 @@ export class SaslSession {
       const reason = cause instanceof Error ? cause.message : String(cause);
       throw new AuthenticationError('SASL_AUTHENTICATION_FAILED', this.address, reason, { cause });
     }
-    // Mechanisms of users may swallow what the broker has said.
+    // A custom mechanism may have swallowed the broker's error.
     if (refusal !== undefined) throw refusal;
   }
 
-  /** A token is fetched before the broker is made to wait for it. */
+  /** Fetches any token before the handshake, so that the broker does not wait for it. */
   private async prepare(): Promise<(exchange: SaslExchange) => Promise<void>> {
     const { login, channel } = this;
     if ('lead' in login)
@@ -108,7 +111,7 @@ export class SaslSession {
 
   private async handshake(): Promise<void> {
     const { mechanism } = this.login;
-    // After version 0, that of brokers before 1.0, a refusal cannot be told from a lost connection.
+    // Require version 1. With version 0 (brokers before 1.0) a rejection looks like a lost connection.
     const version = this.channel.versions.highest(SaslHandshakeRequest, { min: 1, max: 1 });
     const { errorCode, mechanisms } = await this.channel.ask(
       SaslHandshakeRequest,
@@ -164,7 +167,8 @@ export class SaslSession {
     const share = lifetimeMs * (0.85 + 0.1 * this.env.random.float());
     const beforeMs = this.renewsBeforeEndMs;
     if (beforeMs === undefined) return share;
-    // A margin as long as the session would have every request wait for a login of its own.
+    // Use at least half of the lifetime: with a margin as long as the session, every request would
+    // reauthenticate.
     return Math.min(share, Math.max(lifetimeMs - beforeMs, lifetimeMs / 2));
   }
 }

@@ -14,19 +14,18 @@ import { PartitionQueue } from './state/partition-queue.ts';
 import type { PreparedRecord } from './state/prepared-record.ts';
 import { type BatchFormat, ProducerBatch } from './state/producer-batch.ts';
 
-/** How much memory is kept for batches to come. */
+/** The maximum size of the pool of reusable batch buffers. */
 const SPARE_BYTES = 1024 * 1024;
 
 /**
- * What a record takes besides its bytes in a batch, until it has its outcome: itself, its promise, and what waits for that.
- * Of short ones it is most of the memory.
+ * The heap overhead of a pending record: its object, promise and callbacks. It dominates for small records.
  */
 const RECORD_BYTES = 500;
 
 const UNCOMPRESSED = new CompressionRatio(false);
 const newRatio = (): CompressionRatio => new CompressionRatio(true);
 
-/** One topic that is written: its partitions, and how they are chosen. */
+/** The partition queues and partitioner of one topic. */
 class TopicQueues implements TopicPartitions {
   info: TopicInfo;
   available: readonly number[];
@@ -58,15 +57,15 @@ interface AccumulatorOptions {
   readonly settings: ProducerSettings;
   readonly random: Random;
   readonly nowMs: () => number;
-  /** A batch was begun, or is full: there may be something to send. */
+  /** Called when a batch is created or becomes full. */
   readonly onWork: () => void;
 }
 
-/** Gathers records into batches, one queue of them for each partition (Apache's `RecordAccumulator`). */
+/** Collects records into batches, with one queue per partition (Apache's `RecordAccumulator`). */
 export class Accumulator {
   /** Queues that are not empty. */
   readonly active = new Set<PartitionQueue>();
-  /** Batches without an outcome, waiting or under way. */
+  /** Batches that are queued or in flight. */
   readonly incomplete = new Set<ProducerBatch>();
   private readonly settings: ProducerSettings;
   private readonly format: BatchFormat;
@@ -74,7 +73,7 @@ export class Accumulator {
   private readonly topics = new Map<string, TopicQueues>();
   private readonly spare: Buffer[] = [];
   private usedBytes = 0;
-  /** Records without an outcome. */
+  /** The number of records that are queued or in flight. */
   private records = 0;
 
   constructor(options: AccumulatorOptions) {
@@ -84,7 +83,7 @@ export class Accumulator {
     this.format = { compression, compressionLevel, transactional: transactionalId !== undefined };
   }
 
-  /** Bytes of the buffer that are taken. */
+  /** Bytes of the buffer in use. */
   get bufferedBytes(): number {
     return this.usedBytes;
   }
@@ -101,7 +100,7 @@ export class Accumulator {
     return this.topics.get(name)?.info.partitions.length ?? 0;
   }
 
-  /** What is known of a topic, as it changes. */
+  /** Adds or updates a topic's metadata. */
   setTopic(info: TopicInfo): void {
     const known = this.topics.get(info.name);
     if (known === undefined) {
@@ -114,8 +113,8 @@ export class Accumulator {
   }
 
   /**
-   * Writes a record into a batch of its partition, which is chosen if it has none. Returns the queue, or undefined
-   * when the buffer has no room. The topic must be known. Throws what a partitioner of one's own throws.
+   * Appends a record to a batch, choosing its partition if needed. Returns the queue, or undefined if the
+   * buffer is full. The topic must be known. Throws errors of a custom partitioner.
    */
   append(record: PreparedRecord): PartitionQueue | undefined {
     const topic = this.topics.get(record.topic);
@@ -142,7 +141,7 @@ export class Accumulator {
     return queue;
   }
 
-  /** Whether a queue's only batch takes no more records. */
+  /** Whether the queue's first batch accepts no more records. */
   isQueueFull(queue: PartitionQueue): boolean {
     const { first } = queue;
     if (first === undefined) return false;
@@ -151,10 +150,10 @@ export class Accumulator {
     return topic !== undefined && this.isFull(first, topic);
   }
 
-  /** Takes the first batch out of its queue, to be sent. */
+  /** Removes the queue's first batch and seals it for sending. */
   take(queue: PartitionQueue): ProducerBatch | undefined {
     const batch = queue.batches.shift();
-    // The others come first the next time, when there is more than a request takes.
+    // Move the queue to the end, so that others go first when one request cannot take everything.
     this.active.delete(queue);
     if (queue.batches.length > 0) this.active.add(queue);
     if (batch !== undefined && !batch.isSealed) {
@@ -169,13 +168,13 @@ export class Accumulator {
     this.active.add(queue);
   }
 
-  /** Takes a batch out of its queue, wherever it stands; one that is under way is in none. */
+  /** Removes a batch from any position in its queue. A batch in flight is in no queue. */
   discard(queue: PartitionQueue, batch: ProducerBatch): void {
     queue.remove(batch);
     if (queue.batches.length === 0) this.active.delete(queue);
   }
 
-  /** Puts smaller batches in the place of one that the broker did not take for its size. */
+  /** Replaces a batch that the broker rejected as too large by smaller ones. */
   split(queue: PartitionQueue, big: ProducerBatch): void {
     const topic = this.topics.get(queue.topic);
     topic?.ratioOf(big).reset(big.sizeBytes / big.uncompressedBytes);
@@ -191,7 +190,10 @@ export class Accumulator {
     }
   }
 
-  /** A batch has its outcome. `isMemoryFree`: no request refers to its memory any more. */
+  /**
+   * Releases a completed batch. Its buffer is reused only if `isMemoryFree`, meaning that no request refers
+   * to it.
+   */
   release(batch: ProducerBatch, isMemoryFree: boolean): void {
     if (!this.incomplete.delete(batch)) return;
     this.usedBytes -= batch.accountedBytes;
@@ -202,7 +204,7 @@ export class Accumulator {
     if (memory.length === batchBytes) this.spare.push(memory);
   }
 
-  /** Fails every batch: 'all' of them, or those that were never sent, whose sequences are free. */
+  /** Fails all batches, or only those that were never sent and have no sequence numbers. */
   abort(error: Error, which: 'all' | 'unsent'): void {
     for (const batch of [...this.incomplete]) {
       if (which === 'unsent' && (batch.attempts > 0 || batch.hasSequence)) continue;
@@ -256,7 +258,7 @@ export class Accumulator {
     return batch;
   }
 
-  /** Compressed batches take in more than they were made for, and their memory grows. */
+  /** Accounts for buffer growth: a batch to be compressed can outgrow its initial buffer. */
   private account(batch: ProducerBatch): void {
     const grownBytes = batch.memoryBytes - batch.accountedBytes;
     if (grownBytes === 0) return;

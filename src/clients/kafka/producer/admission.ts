@@ -8,7 +8,7 @@ import type { ProducerSettings } from './producer-options.ts';
 import type { PartitionQueue } from './state/partition-queue.ts';
 import type { PreparedRecord } from './state/prepared-record.ts';
 
-/** How long brokers get to tell of a partition that has just been added. */
+/** How long to wait for a newly added partition to appear in the metadata. */
 const NEW_PARTITION_MS = 2000;
 
 interface Waiting {
@@ -22,20 +22,20 @@ interface AdmissionOptions {
   readonly cluster: Cluster;
   readonly settings: ProducerSettings;
   readonly accumulator: Accumulator;
-  /** A record was written into a batch of this queue. */
+  /** Called after a record was appended to a batch of this queue. */
   readonly onAppended: (queue: PartitionQueue) => void;
-  /** A record will reach no batch, though its sender has not withdrawn it. */
+  /** Called when a record fails before reaching a batch, unless its send was aborted. */
   readonly onRefused: (error: Error) => void;
 }
 
 /**
- * The way of records into the accumulator: at once when their topic is known and there is room, else they wait, no
- * longer than `maxBlockMs`. Records that wait for the same thing stay in order, and nothing overtakes them.
+ * Admits records to the accumulator. A record waits up to `maxBlockMs` if its topic is unknown or the buffer
+ * is full. Records that wait for the same thing stay in order, and no later record overtakes them.
  *
- *     new --topic or partition unknown--> waits for metadata --known--> (room?)
- *     new, topic known --room--> appended
- *                      --no room--> waits for room --batches done--> appended
- *     waiting --maxBlockMs over, aborted, no such topic or partition--> failed
+ *   new --topic or partition unknown--> waits for metadata --known--> ready
+ *   ready --buffer has space--> appended
+ *   ready --buffer full--> waits for memory --batches complete--> appended
+ *   waiting --maxBlockMs elapsed, aborted, no such topic or partition--> failed
  */
 export class Admission {
   private readonly options: AdmissionOptions;
@@ -50,7 +50,7 @@ export class Admission {
     this.options = options;
   }
 
-  /** Whether records wait for others to be done: more than the buffer takes is under way. */
+  /** Whether records are waiting for buffer space. */
   get isFull(): boolean {
     return this.forMemory.length > 0;
   }
@@ -67,13 +67,13 @@ export class Admission {
     }
   }
 
-  /** Calls back once nothing waits. */
+  /** Calls `action` once no record is waiting. */
   whenEmpty(action: () => void): void {
     if (this.isEmpty) action();
     else this.idle.push(action);
   }
 
-  /** Takes in what waits for room, as far as there is some. */
+  /** Admits waiting records while the buffer has space. */
   proceed(): void {
     while (this.forMemory.length > 0) {
       const [first] = this.forMemory;
@@ -98,12 +98,15 @@ export class Admission {
     return partition < 0 ? accumulator.hasTopic(topic) : partition < accumulator.partitionCount(topic);
   }
 
-  /** How long a record waits for its partition: those behind it keep most of their time. */
+  /**
+   * How long a record waits for an unknown partition. Short, so that the records behind it keep most of their
+   * time.
+   */
   private get partitionWaitMs(): number {
     return Math.min(NEW_PARTITION_MS, this.options.settings.maxBlockMs / 4);
   }
 
-  /** Returns false when there is no room. A record that cannot be written has its outcome then. */
+  /** Returns false if the buffer is full. A record that cannot be appended for another reason is failed. */
   private append(record: PreparedRecord): boolean {
     const { accumulator, onAppended } = this.options;
     const count = accumulator.partitionCount(record.topic);
@@ -168,7 +171,10 @@ export class Admission {
     }
   }
 
-  /** Asks for metadata while a record waits for its partition. By the clock, for an answer may never come. */
+  /**
+   * Refreshes metadata while a record waits for its partition. Driven by a timer, because a response may
+   * never come.
+   */
   private releaseOrRefresh(topic: string, list: Waiting[], attempt = 1): void {
     const { env, cluster } = this.options;
     this.release(topic, list);
@@ -195,7 +201,7 @@ export class Admission {
     return env.clock.monotonicMs() < sentMs + this.partitionWaitMs;
   }
 
-  /** Lets records go on, up to the first whose partition may still come. */
+  /** Admits waiting records, up to the first whose partition may still appear. */
   private release(topic: string, list: Waiting[]): void {
     if (this.forTopic.get(topic) !== list) return;
     const held = list.findIndex((waiting) => this.awaitsPartition(waiting));
@@ -223,7 +229,7 @@ export class Admission {
     record.receipt.failed(record.slot, error);
   }
 
-  /** Aborted records are not sent; their senders have been told. */
+  /** Drops an aborted record. Its caller's promise has already rejected. */
   private isWithdrawn({ record, signal }: Waiting): boolean {
     if (signal?.aborted !== true) return false;
     record.receipt.failed(record.slot, new KafkaError('INVALID_STATE', 'the send was aborted'));
@@ -240,7 +246,7 @@ export class Admission {
         list === this.forMemory
           ? bufferFull(record, settings)
           : noMetadata(record, settings, cluster.likelyCause);
-      // All wait equally long: the first is the first to be late.
+      // All records have the same timeout, so they expire in order.
       let late = 0;
       while (late < list.length && (list[late]?.deadlineMs ?? 0) <= nowMs) late++;
       for (const waiting of list.splice(0, late)) this.giveUp(waiting, tooLate(waiting));

@@ -12,19 +12,19 @@ import type { ProducerBatch } from './state/producer-batch.ts';
 import type { BatchResponse } from './state/producer-state.ts';
 
 const PRODUCE = { request: ProduceRequest, response: ProduceResponse };
-/** Batches of magic 2 begin with version 3, topics by id with 13. */
+/** Record format v2 needs version 3, and topic ids need version 13. */
 const FIRST_VERSION = 3;
 const FIRST_VERSION_BY_ID = 13;
 const FIRST_VERSION_OF_ZSTD = 7;
-/** The last with which a transaction's partitions are added by a request of their own (KIP-890). */
+/** The last version for which partitions are added to a transaction by AddPartitionsToTxn (KIP-890). */
 const LAST_VERSION_OF_OLD_TRANSACTIONS = 11;
 
-/** What became of a batch: what the broker said, or that it said nothing. */
+/** The outcome of a batch: the broker's response, or the failure to get one. */
 export interface ProduceOutcome extends BatchResponse {
   readonly errorMessage: string | null;
   /** Errors of single records, by their index. */
   readonly recordErrors: ReadonlyMap<number, Error>;
-  /** Why there is no answer. */
+  /** Set if there was no response. */
   readonly failure: KafkaError | undefined;
 }
 
@@ -32,7 +32,7 @@ type ProduceResponseData = Infer<typeof ProduceResponse>;
 type PartitionResponse = ProduceResponseData['responses'][number]['partitionResponses'][number];
 
 const NO_RECORD_ERRORS: ReadonlyMap<number, Error> = new Map();
-/** With acks 0 there is nothing to know. */
+/** The outcome with acks 0, where the broker reports nothing. */
 const UNKNOWN: ProduceOutcome = {
   errorCode: ErrorCode.NONE,
   baseOffset: -1,
@@ -46,18 +46,18 @@ const UNKNOWN: ProduceOutcome = {
 interface ChannelOptions {
   readonly cluster: Cluster;
   readonly settings: ProducerSettings;
-  /** The connection is there, or is not to be had. */
+  /** Called when a connection attempt or a throttle has ended. */
   readonly onChange: () => void;
-  /** Whether partitions of a transaction need no request of their own. */
+  /** Whether transaction version 2 is in use, which adds partitions implicitly. */
   readonly hasNewTransactions: () => boolean;
 }
 
-/** The way to one broker: its connection and the produce requests that it has not answered. */
+/** The connection to one broker and its produce requests in flight. */
 export class BrokerChannel {
   readonly nodeId: number;
-  /** Queues whose first batch is to be sent. */
+  /** Queues whose first batch is ready to send. */
   ready: PartitionQueue[] = [];
-  /** Requests that are not answered. */
+  /** The number of requests in flight. */
   inFlight = 0;
   private readonly options: ChannelOptions;
   private open: OpenConnection | undefined;
@@ -65,7 +65,7 @@ export class BrokerChannel {
   /** Consecutive connection attempts that found the broker missing from the metadata. */
   private absences = 0;
   private refusal: AuthenticationError | undefined;
-  /** Pauses that the broker has asked for, and that are not over (KIP-219). */
+  /** The number of throttle periods in progress (KIP-219). */
   private throttles = 0;
 
   constructor(nodeId: number, options: ChannelOptions) {
@@ -73,7 +73,7 @@ export class BrokerChannel {
     this.options = options;
   }
 
-  /** Whether requests can be sent; begins to connect when not. */
+  /** Whether requests can be sent. Starts connecting if needed. */
   isReady(): boolean {
     if (this.throttles > 0) return false;
     if (this.open?.connection.isOpen === true) return true;
@@ -81,14 +81,14 @@ export class BrokerChannel {
     return false;
   }
 
-  /** Why the broker has not let this client in, told once: later records get a try of their own. */
+  /** Returns and clears the authentication error, so that later records get a new attempt. */
   takeRefusal(): AuthenticationError | undefined {
     const { refusal } = this;
     this.refusal = undefined;
     return refusal;
   }
 
-  /** Sends a request of these batches; the outcomes come in their order. Only when it is ready. */
+  /** Sends the batches in one request and reports their outcomes in order. Requires `isReady()`. */
   send(batches: readonly ProducerBatch[], done: (outcomes: readonly ProduceOutcome[]) => void): void {
     this.inFlight++;
     this.exchange(batches).then(
@@ -151,7 +151,7 @@ export class BrokerChannel {
         timeouts && { timeoutMs: timeouts.answerMs },
       );
       if (response.throttleTimeMs > 0) this.throttle(response.throttleTimeMs);
-      // By then a topic may be known under another id.
+      // Use the request's topic ids: the metadata may have another id by now.
       const names = new Map(topicData.map(({ name, topicId }) => [topicId, name]));
       this.learnLeaders(response, names);
       return outcomes(batches, response, names);
@@ -167,7 +167,7 @@ export class BrokerChannel {
       this.throttles--;
       onChange();
     };
-    // Records that wait keep the process by the timer of their expiry.
+    // Waiting records keep the process alive through their expiry timer.
     cluster.env.timers.after(forMs, end, { inBackground: true });
   }
 
@@ -203,7 +203,7 @@ export class BrokerChannel {
     }));
   }
 
-  /** Where partitions have gone that are led here no more (KIP-951). */
+  /** Applies the new leaders of partitions that this broker no longer leads (KIP-951). */
   private learnLeaders(
     { responses, nodeEndpoints }: ProduceResponseData,
     names: ReadonlyMap<string, string>,
@@ -276,11 +276,14 @@ function outcomeOf(batch: ProducerBatch, result: PartitionResponse): ProduceOutc
   };
 }
 
-/** The records that are to blame, and for the others that they were in their company. */
+/**
+ * Builds an error for every record: its own if it is invalid, otherwise one that blames another record of the
+ * batch.
+ */
 function errorsOfRecords(batch: ProducerBatch, result: PartitionResponse): ReadonlyMap<number, Error> {
   const where = `${batch.topic}-${batch.partition}`;
   const { recordErrors, errorMessage } = result;
-  // Which error a record has is told only when it is the only one.
+  // The response's error code identifies a record's error only if a single record failed.
   const code = recordErrors.length === 1 ? result.errorCode : ErrorCode.INVALID_RECORD;
   const errors = new Map<number, Error>();
   for (let index = 0; index < batch.count; index++) {

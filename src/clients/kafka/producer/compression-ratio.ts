@@ -1,10 +1,13 @@
-/** A step of the estimate when batches turn out larger, and when they turn out smaller (`CompressionRatioEstimator`). */
+/**
+ * How far the estimate moves when batches compress worse or better than expected
+ * (`CompressionRatioEstimator`).
+ */
 const WORSENING = 0.05;
 const IMPROVEMENT = 0.005;
-/** A little more than estimated, so that few batches come out too large. */
+/** Overestimates slightly, so that few batches end up too large. */
 const SAFETY_FACTOR = 1.05;
 
-/** What is left of a topic's batches after compression, learnt from those that were sent. */
+/** Estimates a topic's compression ratio from the batches already sent. */
 export class CompressionRatio {
   private readonly isCompressed: boolean;
   private ratio = 1;
@@ -13,7 +16,7 @@ export class CompressionRatio {
     this.isCompressed = isCompressed;
   }
 
-  /** What so many bytes may come to. */
+  /** The estimated compressed size of `bytes`. */
   estimate(bytes: number): number {
     return this.isCompressed ? bytes * this.ratio * SAFETY_FACTOR : bytes;
   }
@@ -27,7 +30,7 @@ export class CompressionRatio {
         : Math.max(this.ratio - IMPROVEMENT, observed);
   }
 
-  /** After a batch that was too large: careful again. */
+  /** Returns to a conservative estimate after a batch was too large. */
   reset(observed: number): void {
     this.ratio = Math.max(1, observed);
   }

@@ -1,6 +1,6 @@
 import type { Receipt, RecordMetadata } from './state/prepared-record.ts';
 
-/** Tells one sender of one record. */
+/** Settles the promise of a single `send`. */
 export class OneReceipt implements Receipt {
   private readonly resolve: (metadata: RecordMetadata) => void;
   private readonly reject: (error: Error) => void;
@@ -19,7 +19,7 @@ export class OneReceipt implements Receipt {
   }
 }
 
-/** Tells one sender of many records, once all of them have their outcome. */
+/** Settles the promise of a `sendMany` once all its records have completed. */
 export class ManyReceipt implements Receipt {
   private readonly resolve: (metadata: RecordMetadata[]) => void;
   private readonly reject: (error: Error) => void;
@@ -53,7 +53,7 @@ export class ManyReceipt implements Receipt {
   }
 }
 
-/** Notes each outcome in its slot, and passes it on. */
+/** Wraps a receipt to also store each outcome in `outcomes`. */
 export function noting(receipt: Receipt, outcomes: (RecordMetadata | Error | undefined)[]): Receipt {
   return {
     acknowledged(slot, metadata) {

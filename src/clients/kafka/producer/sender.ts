@@ -13,7 +13,7 @@ import type { PartitionQueue } from './state/partition-queue.ts';
 import type { ProducerBatch } from './state/producer-batch.ts';
 import type { ProducerState } from './state/producer-state.ts';
 
-/** Errors after which the leader is to be asked for anew (Apache's `InvalidMetadataException`s). */
+/** Errors that trigger a metadata refresh (Apache's `InvalidMetadataException`s). */
 const METADATA_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
   ErrorCode.LEADER_NOT_AVAILABLE,
@@ -39,35 +39,34 @@ interface SenderOptions {
   readonly cluster: Cluster;
   readonly settings: ProducerSettings;
   readonly accumulator: Accumulator;
-  /** undefined without idempotence. */
+  /** Undefined without idempotence. */
   readonly state: ProducerState | undefined;
   readonly metrics: ProducerMetrics;
-  /** Batches must not wait for more records: a flush is on, or records wait for room. */
+  /** Whether to ignore the linger time, for example during a flush or while the buffer is full. */
   readonly isHurried: () => boolean;
-  /** The producer has no id: one is needed before anything can be sent. */
+  /** Called when a producer id is needed before anything can be sent. */
   readonly onIdNeeded: () => void;
-  /** Whether partitions of a transaction need no request of their own (KIP-890). */
+  /** Whether transaction version 2 is in use, which adds partitions implicitly (KIP-890). */
   readonly hasNewTransactions: () => boolean;
-  /** Which batches are not to be sent any more, while their transaction has failed or is being aborted. */
+  /** The batches to fail because their transaction has failed or is aborting. */
   readonly drops: () => Drop | undefined;
-  /** Batches have got their outcome: there may be room. */
+  /** Called when batches have completed, which may have freed buffer space. */
   readonly onReleased: () => void;
 }
 
 /**
- * Sends batches to the leaders of their partitions and sees to what becomes of them (Apache's `Sender`). It runs when
- * something has happened (a batch was begun or is full, an answer came, time has passed), once for all that happened
- * in a turn.
+ * Sends batches to their partition leaders and handles the responses (Apache's `Sender`). It runs once per
+ * turn in which a batch was created or filled, a response arrived or a timer fired.
  *
- *     waiting --sent--> under way --acknowledged--> done
- *                                 --refused for good, time is up--> failed
- *                                 --refused for now, connection lost--> waiting, to be sent again
- *                                 --too large--> split: its parts wait
+ *   waiting --sent--> in flight --acknowledged--> done
+ *   in flight --fatal error or delivery timeout--> failed
+ *   in flight --retriable error or lost connection--> waiting
+ *   in flight --too large--> split into batches that wait
  */
 export class Sender {
   private readonly options: SenderOptions;
   private readonly lanes = new Map<number, BrokerChannel>();
-  /** Batches under way, in the order of their sending. */
+  /** The batches in flight, in send order. */
   private readonly inFlight = new Set<ProducerBatch>();
   private isAwake = false;
   private timer: Timer | undefined;
@@ -81,7 +80,7 @@ export class Sender {
     this.options = options;
   }
 
-  /** Looks for work once the turn is over. */
+  /** Schedules a run after the current turn. */
   wake(): void {
     if (this.isAwake || this.closed) return;
     this.isAwake = true;
@@ -122,13 +121,13 @@ export class Sender {
     onReleased();
   }
 
-  /** Nothing is left to be late: the process is not to stay for that. */
+  /** Cancels the timer, so that an idle producer does not keep the process alive. */
   private rest(): void {
     this.timer?.cancel();
     this.timerAtMs = Number.POSITIVE_INFINITY;
   }
 
-  /** Gives each broker's lane the queues that it is to send from. Returns when to look again. */
+  /** Groups the queues that are ready by leader. Returns the time of the next check. */
   private collect(nowMs: number): number {
     const { accumulator, cluster } = this.options;
     let nextMs = Number.POSITIVE_INFINITY;
@@ -165,13 +164,13 @@ export class Sender {
     return lane;
   }
 
-  /** When the first batch of a queue is to be sent; in the past when at once. */
+  /** When the queue's first batch should be sent. A time up to `nowMs` means immediately. */
   private readyAtMs(queue: PartitionQueue, lane: BrokerChannel, leaderEpoch: number, nowMs: number): number {
     const { accumulator, settings, isHurried } = this.options;
     const { first } = queue;
     if (first === undefined) return Number.POSITIVE_INFINITY;
     if (first.attempts > 0) {
-      // A new leader may be asked at once (KIP-951).
+      // Skip the backoff if there is a new leader (KIP-951).
       if (leaderEpoch > first.lastLeaderEpoch && first.lastLeaderEpoch >= 0) return nowMs;
       return first.notBeforeMs;
     }
@@ -184,12 +183,12 @@ export class Sender {
     const { settings, state } = this.options;
     const { first } = queue;
     if (first === undefined) return false;
-    // One at a time keeps the order without sequences.
+    // One batch in flight per partition preserves the order without sequence numbers.
     if (settings.maxInFlightRequests === 1 && queue.inFlight > 0) return false;
     return state === undefined || state.maySend(queue, first);
   }
 
-  /** Sends requests of batches, one of each queue, until the broker has enough of them. */
+  /** Sends requests with one batch per queue, up to the in-flight limit. */
   private send(lane: BrokerChannel): void {
     const refusal = lane.takeRefusal();
     if (refusal !== undefined) for (const queue of lane.ready.splice(0)) this.giveUpAll(queue, refusal);
@@ -214,7 +213,7 @@ export class Sender {
         queue.inFlight++;
         batches.push(batch);
         bytes += batch.sizeBytes;
-        // The next batch of the same queue, in another request; those that had to wait come first.
+        // The queue's next batch goes in a later request, after the queues that did not fit.
         if (accumulator.isQueueFull(queue) && queue.first?.attempts === 0 && this.maySend(queue)) {
           left.push(queue);
         }
@@ -237,7 +236,7 @@ export class Sender {
     });
   }
 
-  /** What became of a batch. */
+  /** Handles the outcome of a batch. */
   private take(batch: ProducerBatch, outcome: ProduceOutcome | undefined): void {
     const { accumulator } = this.options;
     this.inFlight.delete(batch);
@@ -256,7 +255,7 @@ export class Sender {
   private complete(queue: PartitionQueue, batch: ProducerBatch, outcome: ProduceOutcome): void {
     const { accumulator, state, metrics } = this.options;
     state?.acknowledged(queue, batch, outcome.baseOffset);
-    // An earlier request may hold the memory still, when this is not the first.
+    // After a retry, an earlier request may still refer to the buffer.
     const isMemoryFree = batch.attempts === 1 && !batch.isDone;
     if (batch.acknowledge(outcome.baseOffset, outcome.logAppendTimeMs)) metrics.acknowledged(batch);
     accumulator.release(batch, isMemoryFree);
@@ -317,7 +316,7 @@ export class Sender {
     const before = nowMs - settings.deliveryTimeoutMs;
     let any = false;
     for (const batch of accumulator.incomplete) {
-      // The oldest come first, but for parts of those that were split.
+      // Batches are in creation order, except for those from a split.
       if (batch.createdMs > before) break;
       const queue = accumulator.queueOf(batch.topic, batch.partition);
       if (queue === undefined || batch.isDone) continue;
@@ -338,7 +337,7 @@ export class Sender {
     this.giveUp(queue, batch, error);
   }
 
-  /** Fails what waits in a queue. */
+  /** Fails all batches in a queue. */
   private giveUpAll(queue: PartitionQueue, error: KafkaError): void {
     for (const batch of [...queue.batches]) {
       this.options.accumulator.discard(queue, batch);
@@ -362,7 +361,7 @@ export class Sender {
     return Number.POSITIVE_INFINITY;
   }
 
-  /** Asks who leads what, once at a time, with pauses after failures. */
+  /** Refreshes the partition leaders, one request at a time and with backoff. */
   private refreshMetadata(staleTopic?: string): void {
     if (this.isRefreshing || this.closed) return;
     this.isRefreshing = true;
@@ -390,7 +389,7 @@ export class Sender {
       )
       .finally(() => {
         if (this.closed) return;
-        // A leader that is elected anew is not known at once: one question after another, not all the time.
+        // A leader election takes time, so back off before the next request.
         this.refreshPause = env.timers.after(this.pauseMs(1 + this.refreshFailures), () => {
           this.isRefreshing = false;
           this.wake();

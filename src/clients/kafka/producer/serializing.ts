@@ -2,15 +2,15 @@ import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
 import { KafkaError } from '../common/kafka-error.ts';
 
-/** So many records may be with the serializers, or be done and wait for one before them. */
+/** Maximum records that are being serialized or wait for an earlier one to finish. */
 const MAX_CONCURRENT = 1000;
 
-/** A record on its way through the serializers. */
+/** The serialization of one record. */
 export interface SerializingJob<T> {
   readonly topic: string;
   readonly signal: AbortSignal | undefined;
   start(): T | Promise<T>;
-  /** One of these two is called, once, after that of every job before. */
+  /** Either `done` or `failed` is called once, after all earlier jobs have completed. */
   done(result: T): void;
   failed(error: Error): void;
 }
@@ -20,11 +20,11 @@ interface Entry<T> {
   readonly deadlineMs: number;
   outcome: { readonly result: T } | { readonly error: Error } | undefined;
   next: Entry<T> | undefined;
-  /** Those who wait for it to have left. */
+  /** Callbacks to run once this entry has left the queue. */
   passed: (() => void)[] | undefined;
 }
 
-/** Lets records be serialized side by side and go on in the order in which they came, within `maxBlockMs` each. */
+/** Serializes records concurrently and passes them on in their original order, each within `maxBlockMs`. */
 export class Serializing<T> {
   private readonly env: Env;
   private readonly maxBlockMs: number;
@@ -58,7 +58,7 @@ export class Serializing<T> {
     this.move();
   }
 
-  /** Calls back once all that are here now have left. */
+  /** Calls `action` once all records that are queued now have left. */
   whenPassed(action: () => void): void {
     if (this.last === undefined) action();
     else this.last.passed = [...(this.last.passed ?? []), action];
@@ -70,7 +70,7 @@ export class Serializing<T> {
   }
 
   private move(): void {
-    // Serializers and interceptors may send, too.
+    // Guard against reentry: serializers and interceptors may call `send`.
     if (this.isMoving) return;
     this.isMoving = true;
     try {
@@ -93,7 +93,7 @@ export class Serializing<T> {
     const { job, outcome, next } = entry;
     this.first = next;
     if (next === undefined) this.last = undefined;
-    // A serializer that never answers must not keep all later records in memory.
+    // Unlink it, so that a serializer that never finishes does not retain all later records.
     entry.next = undefined;
     this.started--;
     if (job.signal?.aborted === true) job.failed(new KafkaError('INVALID_STATE', 'the send was aborted'));

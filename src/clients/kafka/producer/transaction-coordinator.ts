@@ -27,7 +27,7 @@ import { NO_PRODUCER } from './state/producer-batch.ts';
 import type { GroupMembership, TransactionOffset } from './state/transaction-offsets.ts';
 import { type TransactionState, transactionVerdict } from './state/transaction-state.ts';
 
-/** The last version by which clients add partitions; later ones are for brokers. */
+/** Clients use versions up to 3; later ones are for brokers. */
 const ADD_PARTITIONS = { min: 0, max: 3 };
 const END_TXN_OF_OLD = { min: 0, max: 4 };
 const OFFSET_COMMIT_OF_OLD = { min: 0, max: 4 };
@@ -39,7 +39,9 @@ const NOT_ALLOWED: ReadonlySet<number> = new Set([
   ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
   ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
 ]);
-/** A coordinator is soon done with the transaction before. */
+/**
+ * A short backoff for CONCURRENT_TRANSACTIONS, because the previous transaction usually completes quickly.
+ */
 const SOON_MS = 20;
 /** After this many short pauses the usual backoff starts. */
 const MAX_SOON_RETRIES = 10;
@@ -54,12 +56,12 @@ const INDEFINITE: ReadonlySet<number> = new Set([
 type RequestKind = 'add' | 'write' | 'init' | 'end';
 
 interface Attempt {
-  /** NONE when it is done. */
+  /** NONE on success. */
   readonly errorCode: number;
   readonly what: string;
-  /** Errors that the next call may not meet: they leave no mark. */
+  /** Errors that fail only this call and do not change the transaction state. */
   readonly passing?: ReadonlySet<number>;
-  /** Whether this pause is enough before it is tried again. */
+  /** Whether to retry after the short backoff. */
   readonly isSoonOver?: boolean;
 }
 
@@ -98,7 +100,10 @@ export class TransactionCoordinator {
     this.backoff?.abort();
   }
 
-  /** An id, or the next epoch of the one given; what was left unfinished under the transactional id is aborted. */
+  /**
+   * Gets a producer id, or the next epoch of `current`. The coordinator aborts any unfinished transaction of
+   * this transactional id.
+   */
   async initProducerId(current: ProducerIdAndEpoch = NO_PRODUCER): Promise<ProducerIdAndEpoch> {
     const { cluster, state, transactionTimeoutMs } = this.options;
     let producer = NO_PRODUCER;
@@ -147,7 +152,7 @@ export class TransactionCoordinator {
           })),
         )
         .filter(({ errorCode }) => errorCode !== ErrorCode.NONE);
-      // Others were not attempted because of the one that matters.
+      // OPERATION_NOT_ATTEMPTED only follows from another partition's error, so prefer that one.
       const first =
         failed.find(({ errorCode }) => errorCode !== ErrorCode.OPERATION_NOT_ATTEMPTED) ?? failed[0];
       return {
@@ -205,7 +210,7 @@ export class TransactionCoordinator {
         errors.get(`${topic}-${partition}`) ?? ErrorCode.UNKNOWN_SERVER_ERROR;
       left = left.filter((offset) => errorAt(offset) !== ErrorCode.NONE);
       const codes = left.map(errorAt);
-      // What is not retriable decides.
+      // A non-retriable error takes precedence.
       const errorCode = codes.find((code) => !errorOf(code).retriable) ?? codes[0] ?? ErrorCode.NONE;
       const isElsewhere = errorCode === ErrorCode.REQUEST_TIMED_OUT ? ErrorCode.NOT_COORDINATOR : errorCode;
       cluster.coordinatorMoved('group', group.groupId, isElsewhere);
@@ -213,7 +218,7 @@ export class TransactionCoordinator {
     });
   }
 
-  /** Returns the id and epoch of the next transaction, where the coordinator tells. */
+  /** Sends EndTxn. Resolves to the id and epoch for the next transaction, if the coordinator returns them. */
   async end(producer: ProducerIdAndEpoch, isCommit: boolean): Promise<ProducerIdAndEpoch | undefined> {
     const { cluster, state } = this.options;
     let next: ProducerIdAndEpoch | undefined;
@@ -298,7 +303,7 @@ export class TransactionCoordinator {
     if (kind === 'end') state.mayHaveEnded = true;
   }
 
-  /** Returns when it may be tried again; throws otherwise. */
+  /** Returns if the error may be retried; throws otherwise. */
   private judge({ errorCode, what, passing }: Attempt, isTopicOverdue: boolean): void {
     const { cluster, state } = this.options;
     cluster.coordinatorMoved('transaction', state.transactionalId, errorCode);
@@ -330,7 +335,7 @@ export class TransactionCoordinator {
     }
   }
 
-  /** What went wrong without an answer of the API itself, such as a coordinator that may not be asked for. */
+  /** Handles a failure before the request itself, such as an unauthorized coordinator lookup. */
   private failed(error: unknown): unknown {
     const { state } = this.options;
     if (!(error instanceof KafkaError) || error.code === 'CLOSED') return error;

@@ -16,9 +16,9 @@ interface TransactionsOptions {
   readonly settings: ProducerSettings;
   readonly transactionalId: string;
   readonly accumulator: Accumulator;
-  /** Resolves when no record waits and no batch is without outcome. */
+  /** Resolves when no record is waiting and every batch has completed. */
   readonly drained: () => Promise<void>;
-  /** There is something to send, or to drop. */
+  /** Wakes the sender, to send or to fail batches. */
   readonly wake: () => void;
 }
 
@@ -27,14 +27,14 @@ interface Call {
   readonly done: Promise<void>;
 }
 
-/** The version of the feature from which on brokers take part (KIP-890). */
+/** The level of `transaction.version` from which brokers add partitions implicitly (KIP-890). */
 const NEW_TRANSACTIONS = 2;
 const MAX_TIMER_MS = 0x7fff_ffff;
 const ASK_FOR_OUTCOME = 'do not repeat its work, call commitTransaction() for the outcome';
 
 /**
- * The transactions of one producer: the calls, in the order in which they are made, upon {@link TransactionState}.
- * What a call has begun goes on when its time is over; the same call again waits for it, or is told how it has ended.
+ * Runs a producer's transaction calls in order, on top of {@link TransactionState}. An operation continues
+ * after its call times out; repeating the call waits for it or reports its outcome.
  */
 export class Transactions {
   readonly state: TransactionState;
@@ -42,10 +42,10 @@ export class Transactions {
   readonly scopes = new WorkScopes();
   private readonly options: TransactionsOptions;
   private readonly coordinator: TransactionCoordinator;
-  /** Requests to coordinators, one at a time. */
+  /** The last coordinator request. They run one at a time. */
   private last: Promise<unknown> = Promise.resolve();
   private pending: Call | undefined;
-  /** The last call, until a caller has heard its outcome or has gone on to something else. */
+  /** The last call, until its outcome has been reported or another call has started. */
   private unreported: Call | undefined;
   /** The commit that {@link commitWork} has stopped waiting for. */
   private abandoned: Call | undefined;
@@ -87,8 +87,8 @@ export class Transactions {
   }
 
   /**
-   * The commit for a caller who, trying again, would do all its work again: it waits as long as the transaction may
-   * live, and an outcome that is open even then is not retriable.
+   * Commits for a caller that would repeat all its work on a retry. Waits for the transaction's whole
+   * lifetime, and reports an unknown outcome as not retriable.
    */
   async commitWork(): Promise<void> {
     const { maxBlockMs, transactionTimeoutMs } = this.options.settings;
@@ -135,13 +135,13 @@ export class Transactions {
     return this.withTimeout('sendOffsetsToTransaction', done);
   }
 
-  /** A record was written into a batch of this partition. */
+  /** Called when a record was appended to a batch of this partition. */
   join(queue: PartitionQueue): void {
     this.state.join(queue);
     if (!this.isAdding && this.state.partitionsToAdd.length > 0) this.addPartitions();
   }
 
-  /** The transaction lacks a record, and can only be aborted. The first reason stays. */
+  /** A record has failed, so the transaction can only be aborted. The first error is kept. */
   fail(cause: Error): void {
     const { state } = this;
     if (state.phase !== 'open' && state.phase !== 'committing') return;
@@ -151,27 +151,29 @@ export class Transactions {
     this.options.wake();
   }
 
-  /** Throws what keeps a record from being sent. */
+  /** Throws unless a record can be sent now. */
   throwUnlessOpen(operation: string): void {
     this.throwIfPending(operation);
     this.state.throwUnlessOpen(operation);
     this.scopes.throwIfEnded(operation);
   }
 
-  /** Whether a transaction has failed, or a call that has run out of time is under way still: none can begin. */
+  /** Whether a failed transaction or a timed-out call blocks the next transaction. */
   get isUnsettled(): boolean {
     return this.pending !== undefined || this.state.phase === 'abortable' || this.isInDoubt;
   }
 
-  /** Whether the caller of {@link commitWork} does not know yet what has become of its work. */
+  /** Whether the caller of {@link commitWork} has not learned the outcome yet. */
   private get isInDoubt(): boolean {
     return this.unreported !== undefined && this.unreported === this.abandoned;
   }
 
-  /** Ends what {@link isUnsettled} tells of, so that the next transaction can begin. Rejects when that takes too long. */
+  /**
+   * Resolves the cause of {@link isUnsettled}, so that the next transaction can begin. Rejects on timeout.
+   */
   async settle(): Promise<void> {
     await this.pendingOver();
-    // Whether the work that comes now is the same again, only the caller knows.
+    // Only the caller knows whether the new work repeats the committed one.
     if (this.isInDoubt && this.isCommitted) {
       throw new KafkaError(
         'INVALID_STATE',
@@ -181,13 +183,13 @@ export class Transactions {
     if (this.state.phase === 'abortable') await this.abort();
   }
 
-  /** Waits for what is under way, and aborts a transaction that is open. */
+  /** Waits for the pending call, and aborts an open transaction. */
   async finish(): Promise<void> {
     await this.pendingOver();
     if (this.state.canAbort) await this.abort();
   }
 
-  /** Its outcome was its caller's to hear of. */
+  /** Waits for the pending call and ignores its error, which goes to its own caller. */
   private async pendingOver(): Promise<void> {
     const { pending } = this;
     if (pending === undefined) return;
@@ -203,7 +205,7 @@ export class Transactions {
   private addPartitions(): void {
     this.isAdding = true;
     this.inTurn(async () => {
-      // All that were written in the same turn, and while another request was under way.
+      // One request covers all partitions written in the same turn or during the previous request.
       while (this.state.partitionsToAdd.length > 0) {
         const queues = this.state.partitionsToAdd;
         await this.coordinator.addPartitions(this.producer.producer, queues);
@@ -231,7 +233,7 @@ export class Transactions {
       this.updateProtocolVersion();
       this.state.to('ready', 'InitProducerId');
     } catch (error) {
-      // It may be called again, when it was refused and can be allowed.
+      // Allow another call, which can succeed once the error's cause, such as a missing ACL, is fixed.
       if (this.state.phase === 'initializing') this.state.to('uninitialized', 'InitProducerId');
       throw error;
     }
@@ -248,7 +250,7 @@ export class Transactions {
     }
     const wasNew = this.state.isNew;
     this.updateProtocolVersion();
-    // The broker learns of the new kind with the epoch.
+    // Switching to transaction version 2 needs an epoch bump.
     if (this.state.isNew && !wasNew) this.state.needsBump = true;
     this.state.ended();
     this.isCommitted = isCommit;
@@ -257,7 +259,8 @@ export class Transactions {
       await this.initialize();
     } catch (error) {
       if (!isCommit) throw error;
-      // Who is told that a commit has failed does its work again. The state keeps the next transaction from beginning.
+      // Do not reject, or the caller would repeat committed work. The state blocks the next transaction
+      // instead.
       this.options.env.log.warn('the transaction is committed, but there is no epoch for the next', {
         error,
       });
@@ -268,7 +271,7 @@ export class Transactions {
     this.state.isNew = this.options.cluster.finalizedFeature('transaction.version') >= NEW_TRANSACTIONS;
   }
 
-  /** Runs an operation, or gives the outcome of the same one that is under way or has run out of time. */
+  /** Runs an operation, or joins an earlier call of it that is still pending or has timed out. */
   private async run(
     operation: string,
     phase: TransactionPhase,
@@ -302,7 +305,7 @@ export class Transactions {
     if (this.pending !== undefined) throw stillPending(operation, this.pending.operation);
   }
 
-  /** After the requests before it, whatever became of them. Not when the transaction has failed. */
+  /** Runs `action` after the earlier requests have settled. Rejects if the transaction has failed. */
   private inTurn<T>(action: () => Promise<T>): Promise<T> {
     const done = this.last.then(() => {
       if (this.state.phase !== 'aborting') this.state.throwIfFailed();

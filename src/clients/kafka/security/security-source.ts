@@ -7,9 +7,9 @@ import type { SecurityConfig } from './security-config.ts';
 import type { ClientSecurity } from './security-options.ts';
 import { checkSslOptions, loginOf, tlsOf } from './typed-security.ts';
 
-/** What secures the connections of one client. */
+/** Provides the TLS and SASL setup of one client. */
 export interface SecuritySource {
-  /** Stores are read when it is first asked, and again after a failure. Rejects with INVALID_ARGUMENT. */
+  /** Reads the stores on the first call, and again after a failure. Rejects with INVALID_ARGUMENT. */
   get(): Promise<BrokerSecurity>;
   close(): void;
 }
@@ -17,7 +17,10 @@ export interface SecuritySource {
 /** Mechanisms that send the secret itself. */
 const REVEALING: ReadonlySet<string> = new Set(['PLAIN', 'OAUTHBEARER']);
 
-/** `ssl` and `sasl` each stand for their half of a `securityConfig`. Throws a {@link KafkaError} of code INVALID_ARGUMENT. */
+/**
+ * `ssl` and `sasl` each override their half of `securityConfig`. Throws a {@link KafkaError} of code
+ * INVALID_ARGUMENT.
+ */
 export function securitySource(
   env: Env,
   options: ClientSecurity & { readonly securityConfig?: SecurityConfig | undefined },

@@ -12,7 +12,7 @@ import type { SaslOptions } from './security-options.ts';
 
 const invalid = (message: string) => new KafkaError('INVALID_ARGUMENT', message);
 
-/** TLS by options of Node's. Throws TlsError. */
+/** Creates a TLS context from Node's TLS options. Throws TlsError. */
 export function tlsOf(env: Env, ssl: true | object): BrokerSecurity['tls'] {
   return { context: tlsContext(env, ssl === true ? {} : { nodeOptions: ssl }), verifies: 'host' };
 }

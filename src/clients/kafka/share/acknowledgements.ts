@@ -5,31 +5,31 @@ import type { Origin, SharePartition } from './share-partition.ts';
 export interface AcknowledgementBatch {
   readonly firstOffset: number;
   readonly lastOffset: number;
-  /** One for all offsets, or one for each. */
+  /** One type for the whole range, or one per offset. */
   readonly acknowledgeTypes: number[];
 }
 
-/** Offsets next to each other, of one type. */
+/** A range of consecutive offsets with the same type. */
 interface Run {
   first: number;
   last: number;
   code: number;
 }
 
-/** So many offsets of one type are said by their ends; fewer are not worth a batch of their own. */
+/** A run longer than this gets its own batch with a single type. Shorter runs are merged. */
 const WORTH_A_BATCH = 10;
 
-/** What is said of records of one partition that were acquired in one share session, until the broker has answered. */
+/** Pending acknowledgements for records of one partition that were acquired in one share session. */
 export class Acknowledgements {
   readonly partition: SharePartition;
-  /** The broker that the records came from, and which of the sessions with it. */
+  /** The broker that the records came from, and the generation of the session with it. */
   readonly nodeId: number;
   readonly generation: number;
-  /** How often it was sent in vain. */
+  /** The number of failed attempts. */
   attempts = 0;
   /** When it was last sent, on the monotonic clock. */
   sentAtMs = 0;
-  /** Settles with what the broker answers: undefined when it has taken them. */
+  /** Resolves to the error, or to undefined when the broker has applied the acknowledgements. */
   readonly settled: Promise<KafkaError | undefined>;
   private readonly codes = new Map<number, number>();
   private resolve: (error: KafkaError | undefined) => void = () => undefined;
@@ -70,7 +70,7 @@ export class Acknowledgements {
     return [...this.codes.keys()].some(isMeant);
   }
 
-  /** Ascending; without the gaps, of which nobody but the broker wants to know. */
+  /** The acknowledged offsets in ascending order, without gaps, which matter only to the broker. */
   get offsets(): number[] {
     return this.ascending.filter((offset) => this.codes.get(offset) !== AcknowledgeCode.gap);
   }

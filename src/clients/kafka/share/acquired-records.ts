@@ -14,7 +14,7 @@ interface AcquiredRange {
   readonly deliveryCount: number;
 }
 
-/** Records of one partition, as they came. */
+/** One partition's acquired records from a ShareFetch response. */
 export interface AcquiredBatch extends Origin {
   readonly bytes: Buffer;
   readonly ranges: readonly AcquiredRange[];
@@ -28,7 +28,7 @@ export function offsetsIn(ranges: readonly AcquiredRange[]): Iterable<number> {
   return deliveryCounts(ranges).keys();
 }
 
-/** Reads a record that was handed out once more, without deserializers. */
+/** Decodes a delivered record again, without deserializers. */
 export function rawRecordAt({ partition, bytes }: AcquiredBatch, offset: number): RawRecord {
   const range = { firstOffset: offset, lastOffset: offset, deliveryCount: 0 };
   const { items } = readAcquiredBy(partition, bytes, [range], { make: (raw) => raw, checkCrcs: false });
@@ -37,19 +37,19 @@ export function rawRecordAt({ partition, bytes }: AcquiredBatch, offset: number)
   return raw;
 }
 
-/** What a partition's part of an answer holds for this member: records, and errors where records should be. */
+/** The decoded records of one partition, with errors in place of those that failed. */
 interface Acquired<R> {
   readonly items: (R | KafkaError)[];
-  /** What is to be said at once: offsets without a record, and records that nobody is handed. */
+  /** Acknowledgements to send immediately: for gaps, and for records that are not delivered. */
   readonly verdicts: Map<number, AcknowledgeType | 'gap'>;
 }
 
 export type AcquiredRecords<K, V> = Acquired<ConsumerRecord<K, V>>;
 
 /**
- * Reads the records that were acquired out of the batches that hold them (`ShareCompletedFetch` of 4.3). Offsets
- * without a record (compacted, or control records) are gaps. A record that does not parse is released by policy `fail`
- * and rejected by `skip`; the records of a batch that is damaged are rejected.
+ * Decodes the acquired records from their batches (`ShareCompletedFetch` in 4.3). Offsets without a record
+ * (compacted or control records) are gaps. A record that cannot be deserialized is released under the policy
+ * `fail` and rejected under `skip`. Records of a corrupt batch are rejected.
  */
 export function readAcquired<K, V>(
   partition: SharePartition,
@@ -64,7 +64,7 @@ export function readAcquired<K, V>(
   return readAcquiredBy(partition, bytes, ranges, { make, checkCrcs: rules.checkCrcs });
 }
 
-/** As {@link readAcquired}, with records as `make` makes them. Each {@link RawRecord} may be kept. */
+/** Like {@link readAcquired}, with `make` converting each record. It may keep the {@link RawRecord}. */
 export function readAcquiredBy<R>(
   partition: SharePartition,
   bytes: Buffer,
@@ -112,7 +112,7 @@ export function readAcquiredBy<R>(
   return acquired;
 }
 
-/** Adds what becomes of a record: itself, a verdict, or both an error and a verdict. */
+/** Converts one record, and adds the result, an acknowledgement, or an error with an acknowledgement. */
 export function takeInto<R>({ items, verdicts }: Acquired<R>, raw: RawRecord, make: RecordFactory<R>): void {
   try {
     const made = make(raw);
@@ -129,7 +129,7 @@ export function sharePolicy(policy: UnparsablePolicy): UnparsablePolicy {
   return (record) => actionFor(record, policy);
 }
 
-/** The batches up to where the bytes are none. */
+/** Splits the bytes into batches, stopping at the first malformed one. */
 function split(bytes: Buffer): { batches: RecordBatch[]; damage: MalformedError | undefined } {
   const batches: RecordBatch[] = [];
   try {
@@ -141,7 +141,7 @@ function split(bytes: Buffer): { batches: RecordBatch[]; damage: MalformedError 
   return { batches, damage: undefined };
 }
 
-/** By offset. */
+/** The delivery count of each acquired offset. */
 function deliveryCounts(ranges: readonly AcquiredRange[]): Map<number, number> {
   const counts = new Map<number, number>();
   for (const { firstOffset, lastOffset, deliveryCount } of ranges) {
@@ -150,7 +150,7 @@ function deliveryCounts(ranges: readonly AcquiredRange[]): Map<number, number> {
   return counts;
 }
 
-/** Nobody stands still before a record that does not parse: the broker lends it to somebody else. */
+/** Applies the policy. `fail` does not block the partition: the record is released and redelivered. */
 function actionFor(record: UnparsedRecord, policy: UnparsablePolicy): 'skip' | 'raw' {
   const action = typeof policy === 'function' ? policy(record) : policy;
   if (action !== 'fail') return action;

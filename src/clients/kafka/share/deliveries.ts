@@ -25,7 +25,7 @@ import { ShareTraces } from './share-traces.ts';
 /** Until a broker has reported its own: the default of `group.share.record.lock.duration.ms`. */
 const DEFAULT_LOCK_TIMEOUT_MS = 30_000;
 
-/** The records of a share consumer from their fetch until they are handed out, and the acknowledgements that go back. */
+/** Holds a share consumer's records from fetch to delivery, and sends their acknowledgements. */
 export class Deliveries<K, V> {
   /** Rings when records or errors have arrived, or locks may have changed. */
   readonly bell: Bell;
@@ -81,7 +81,7 @@ export class Deliveries<K, V> {
     return this.fetcher.lockTimeoutMs ?? DEFAULT_LOCK_TIMEOUT_MS;
   }
 
-  /** Releases the records of all other topics: those that wait, and those that fetches in flight still bring. */
+  /** Releases the records of all other topics, both buffered ones and those from fetches in flight. */
   keepOnly(topics: readonly string[]): void {
     this.topics = topics;
     this.send(

@@ -12,7 +12,7 @@ interface InboxHooks {
   onLate(): void;
 }
 
-/** Acquired records that wait to be handed out, in the order in which they came, and those that are in a handler. */
+/** The acquired records that wait for delivery, in arrival order, and those that are in a handler. */
 export class Inbox<K, V> {
   private parcels: Parcel<K, V>[] = [];
   private readonly inHandlers = new Set<Parcel<K, V>>();
@@ -54,8 +54,8 @@ export class Inbox<K, V> {
   }
 
   /**
-   * Hands out up to `max` records to `give`. Stops before an error, and throws it when it comes first. Skips records
-   * whose locks are lost: another member may have them by now.
+   * Passes up to `max` records to `give`. Stops before an error, or throws it if it comes first. Skips
+   * records whose locks are lost, because another member may have them by now.
    */
   take(
     max: number,
@@ -98,7 +98,7 @@ export class Inbox<K, V> {
     return releases;
   }
 
-  /** Has the record's lock renewed until {@link finished}. */
+  /** Keeps renewing the record's lock until {@link finished}. */
   started(parcel: Parcel<K, V>, offset: number): void {
     parcel.running.add(offset);
     this.inHandlers.add(parcel);

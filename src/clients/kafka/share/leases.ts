@@ -11,7 +11,7 @@ interface Lease<K, V> {
   type: AcknowledgeType | undefined;
 }
 
-/** Which record is meant: the record itself, or where it stands. */
+/** Identifies a record: pass the record itself, or its topic, partition and offset. */
 export interface RecordPosition {
   readonly topic: string;
   readonly partition: number;
@@ -19,13 +19,13 @@ export interface RecordPosition {
 }
 
 /**
- * The records that the user has in hand.
+ * Tracks the records that were returned to the application and are not yet acknowledged to the broker.
  *
- *     given        --acknowledge--> acknowledged, until `collect` takes it away for good
- *     acknowledged (renew) --collect--> renewing --broker took it--> renewed --takeRenewed--> given
+ *   given --acknowledge--> acknowledged --collect--> removed
+ *   acknowledged (renew) --collect--> renewing --broker confirms--> renewed --takeRenewed--> given
  */
 export class Leases<K, V> {
-  /** Whether `renew` was said since the last `collect`. */
+  /** Whether a record was acknowledged with `renew` since the last `collect`. */
   isRenewalAsked = false;
   private readonly given = new Map<string, Lease<K, V>>();
   private readonly renewed: Lease<K, V>[] = [];
@@ -36,12 +36,12 @@ export class Leases<K, V> {
     this.onRenewed = onRenewed;
   }
 
-  /** Whether some are being renewed, or wait to be handed out again. */
+  /** Whether any record is being renewed or waits to be returned again. */
   get hasRenewals(): boolean {
     return this.renewing > 0 || this.renewed.length > 0;
   }
 
-  /** Whether there is something for `collect`. */
+  /** Whether `collect` has anything to return. */
   get hasAcknowledged(): boolean {
     for (const { type } of this.given.values()) if (type !== undefined) return true;
     return false;
@@ -51,7 +51,7 @@ export class Leases<K, V> {
     this.given.set(keyOf(record), { record, origin, type: undefined });
   }
 
-  /** Throws INVALID_STATE for a record that is not in hand. The last word before `collect` counts. */
+  /** Throws INVALID_STATE for a record that is not tracked here. The last type set before `collect` wins. */
   acknowledge(position: RecordPosition, type: AcknowledgeType): void {
     if (!ACKNOWLEDGE_TYPES.includes(type)) {
       const known = ACKNOWLEDGE_TYPES.join(', ');
@@ -69,18 +69,18 @@ export class Leases<K, V> {
     if (type === 'renew') this.isRenewalAsked = true;
   }
 
-  /** Says the same of all that nothing was said of. */
+  /** Sets this type for all unacknowledged records. */
   settleAll(type: AcknowledgeType): void {
     for (const lease of this.given.values()) lease.type ??= type;
   }
 
-  /** One of which nothing was said, if there is any. */
+  /** Returns an unacknowledged record, if there is one. */
   unacknowledged(): ConsumerRecord<K, V> | undefined {
     for (const { type, record } of this.given.values()) if (type === undefined) return record;
     return undefined;
   }
 
-  /** Takes away what was acknowledged, for the brokers that it came from. */
+  /** Removes the acknowledged records and groups them by partition and share session. */
   collect(): Acknowledgements[] {
     this.isRenewalAsked = false;
     const groups = new Map<string, { acknowledgements: Acknowledgements; renewing: Lease<K, V>[] }>();
@@ -107,7 +107,7 @@ export class Leases<K, V> {
     return [...groups.values()].map(({ acknowledgements }) => acknowledgements);
   }
 
-  /** Hands out up to `max` records whose locks have been renewed. They have to be acknowledged again. */
+  /** Returns up to `max` records whose locks have been renewed. They must be acknowledged again. */
   takeRenewed(max: number): ConsumerRecord<K, V>[] {
     const renewed = this.renewed.splice(0, max);
     for (const { record, origin } of renewed) this.give(record, origin);

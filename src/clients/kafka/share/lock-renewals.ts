@@ -41,7 +41,7 @@ export class LockRenewals<K, V> {
     this.options = options;
   }
 
-  /** Has the parcel's locks renewed at `atMs`, if it still has records then. */
+  /** Schedules a renewal of the parcel's locks at `atMs`, if it still has records then. */
   schedule(parcel: Parcel<K, V>, atMs = parcel.expiresAtMs - this.options.lockTimeoutMs() / 2): void {
     parcel.renewAtMs = atMs;
     if (this.isClosed || atMs >= (this.next?.atMs ?? Number.POSITIVE_INFINITY)) return;

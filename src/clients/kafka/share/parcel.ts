@@ -8,14 +8,14 @@ export class Parcel<K, V> {
   /** When the locks expire, on the monotonic clock. The broker's deadline is earlier by the response's travel time. */
   expiresAtMs: number;
   renewAtMs = Number.POSITIVE_INFINITY;
-  /** A renewal is in flight: no record is handed out until its response. */
+  /** A renewal is in flight. No record is delivered until it completes. */
   isRenewing = false;
   /** The broker has shown that the locks are gone. */
   isLost = false;
   /** The offsets of its records while deserializers work on them: it has no `items` until then. */
   parsing: readonly number[] | undefined;
   items: readonly (ConsumerRecord<K, V> | KafkaError)[] = [];
-  /** The index of the next item to hand out. */
+  /** The index of the next item to deliver. */
   next = 0;
   /** The offsets of the records that are in a handler of `run`. */
   readonly running = new Set<number>();
@@ -25,7 +25,7 @@ export class Parcel<K, V> {
     this.expiresAtMs = expiresAtMs;
   }
 
-  /** Of the records that have not been handed out. */
+  /** The offsets of the undelivered records. */
   waitingOffsets(): readonly number[] {
     return (
       this.parsing ??
@@ -37,7 +37,7 @@ export class Parcel<K, V> {
     return [...this.running, ...this.waitingOffsets()];
   }
 
-  /** Forgets the records that have not been handed out. */
+  /** Discards the undelivered records. */
   clear(): void {
     this.parsing = undefined;
     this.items = [];

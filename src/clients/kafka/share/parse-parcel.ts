@@ -8,15 +8,16 @@ import { type AcquiredRecords, sharePolicy, takeInto } from './acquired-records.
 interface ParcelWork<K, V> {
   readonly cluster: Cluster;
   readonly rules: RecordRules<K, V> & { readonly maxPollRecords: number };
-  /** Whether the records are still this member's. */
+  /** Whether this member still holds the records' locks. */
   readonly isWanted: () => boolean;
   /** A record was not deserialized in time. */
   readonly onLate: (error: KafkaError) => void;
 }
 
 /**
- * Deserializes acquired records, `maxPollRecords` at a time; undefined when they are not wanted any more. While a
- * deserializer cannot tell, they are kept: given back, they would reach the limit of deliveries, and nobody would get them.
+ * Deserializes acquired records, `maxPollRecords` at a time. Resolves to undefined if they are no longer
+ * needed. Records are kept during retriable errors: releasing them would exhaust their delivery limit, and no
+ * member would get them.
  */
 export async function parseParcel<K, V>(
   items: readonly (RawRecord | KafkaError)[],

@@ -21,7 +21,7 @@ export interface ShareRequestSettings {
   readonly fetchMaxBytes: number;
 }
 
-/** What a fetch asks for. */
+/** The limits of a fetch. */
 export interface Demand {
   readonly maxRecords: number;
   readonly minBytes: number;
@@ -36,13 +36,13 @@ interface BrokerHooks {
   onError(error: KafkaError): void;
   /** A fetch response names the partition, with or without an error. */
   onPartition(partition: SharePartition, error: BrokerError | undefined): void;
-  /** What is known of leaders is outdated. */
+  /** The leader metadata is stale. */
   onStale(): void;
-  /** It has nothing under way any more. */
+  /** No request is in flight any more. */
   onIdle(): void;
 }
 
-/** What a broker is to be asked for: records, or (quiet) nothing but what changed in the session. */
+/** The next request to a broker: a fetch for records, only a session update (`quiet`), or no fetch. */
 export interface FetchPlan {
   readonly partitions: readonly SharePartition[];
   readonly fetch: Demand | 'quiet' | 'no';
@@ -53,16 +53,16 @@ type PartitionResponse = ShareFetchResponseData['responses'][number]['partitions
 
 const FETCH = { request: ShareFetchRequest, response: ShareFetchResponse };
 const ACKNOWLEDGE = { request: ShareAcknowledgeRequest, response: ShareAcknowledgeResponse };
-/** Version 0 is that of an early access in 3.9 and 4.0. */
+/** Version 0 belongs to the early access releases in 3.9 and 4.0. */
 const FIRST_STABLE = 1;
-/** Knows renewals and the acquire mode (KIP-1222, KIP-1206). */
+/** The first version with renewals and the acquire mode (KIP-1222, KIP-1206). */
 const WITH_RENEWALS = 2;
 const MAX_ATTEMPTS = 5;
 const MAX_TIMEOUT_MS = 0x7fff_ffff;
 /** Acknowledgements and `close` do not wait for a fetch that may take longer than this. */
 export const SHORT_WAIT_MS = 500;
 
-/** Acknowledgements that these errors answer are lost: the records are free, or their topic is gone. */
+/** Acknowledgements are not retried after these errors: the records were released, or the topic is gone. */
 const FATAL_ACKNOWLEDGE_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.NOT_LEADER_OR_FOLLOWER,
   ErrorCode.FENCED_LEADER_EPOCH,
@@ -70,7 +70,7 @@ const FATAL_ACKNOWLEDGE_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_TOPIC_ID,
 ]);
 
-/** Errors of a fetch that new metadata may help against (`ShareFetchCollector.handleInitializeErrors` of 4.3). */
+/** Fetch errors that trigger a metadata refresh (`ShareFetchCollector.handleInitializeErrors` in 4.3). */
 export const STALE: ReadonlySet<number> = new Set([
   ...FATAL_ACKNOWLEDGE_ERRORS,
   ErrorCode.REPLICA_NOT_AVAILABLE,
@@ -79,23 +79,23 @@ export const STALE: ReadonlySet<number> = new Set([
   ErrorCode.INCONSISTENT_TOPIC_ID,
 ]);
 
-/** What goes to one broker: one request at a time, in its share session. */
+/** Sends fetches and acknowledgements to one broker, one request at a time, within a share session. */
 export class ShareBroker {
   private readonly cluster: Cluster;
   private readonly nodeId: number;
   private readonly settings: ShareRequestSettings;
   private readonly hooks: BrokerHooks;
   private readonly session = new ShareSession();
-  /** That the session belongs to. */
+  /** The connection that the session is bound to. */
   private connection: BrokerConnection | undefined;
   private waiting: Acknowledgements[] = [];
   private isUrgent = false;
   private hasRenewedLast = false;
-  /** The request under way, or the pause after a failure. */
+  /** The request in flight, or the backoff after a failure. */
   private busy: Promise<void> | undefined;
   private failures = 0;
   private isClosing = false;
-  /** Of the fetch in flight, if that asks for records. */
+  /** The limits of the fetch in flight, if it requests records. */
   demand: Demand | undefined;
   /** Whether it backs off after an error. */
   isResting = false;
@@ -107,7 +107,7 @@ export class ShareBroker {
     this.hooks = hooks;
   }
 
-  /** Whether what was acquired in a session may still be this member's. */
+  /** Whether this member may still hold the locks acquired in this session generation. */
   holds(generation: number): boolean {
     return generation === this.session.generation && this.connection?.isOpen === true;
   }
@@ -118,7 +118,7 @@ export class ShareBroker {
     this.isUrgent ||= isUrgent;
   }
 
-  /** Sends what is to be sent, unless a request is under way: `onIdle` tells when it is over. */
+  /** Sends the next request unless one is in flight. `onIdle` signals when to call again. */
   next(plan: FetchPlan): void {
     if (this.busy !== undefined || this.isClosing) return;
     this.waiting = this.waiting.filter((acknowledgements) => !this.dropIfLost(acknowledgements));
@@ -130,7 +130,7 @@ export class ShareBroker {
       this.occupy(this.fetch(partitions, undefined));
   }
 
-  /** Ends the session, with the acknowledgements that wait. */
+  /** Sends the pending acknowledgements and closes the session. */
   async close(): Promise<void> {
     this.isClosing = true;
     // Closing the connection ends the session too.
@@ -144,19 +144,19 @@ export class ShareBroker {
   private occupy(work: Promise<void>): void {
     this.busy = work.finally(() => {
       this.busy = undefined;
-      // In a turn of its own: whoever has caused this may have more to say.
+      // In a later turn, so that the application can add acknowledgements first.
       this.cluster.env.timers.soon(() => this.hooks.onIdle());
     });
   }
 
-  /** What was acquired in a session that has ended is not this member's any more. */
+  /** Fails acknowledgements from an ended session, whose locks are gone. Returns whether it did. */
   private dropIfLost(acknowledgements: Acknowledgements): boolean {
     if (!this.session.isNew && acknowledgements.generation === this.session.generation) return false;
     refuse(acknowledgements, ErrorCode.SHARE_SESSION_NOT_FOUND, 'the session has ended');
     return true;
   }
 
-  /** The connection of the session; another than before begins another session. */
+  /** Returns the connection. A new connection starts a new session. */
   private async open(): Promise<OpenConnection> {
     const open = await this.cluster.connectTo(this.nodeId);
     if (open.connection !== this.connection && !this.session.isNew) this.session.broken();
@@ -239,7 +239,7 @@ export class ShareBroker {
       groupId: settings.groupId,
       memberId: settings.memberId,
       ...request,
-      // A fetch that renews asks for nothing else.
+      // A fetch that carries renewals must not request records.
       ...(isRenewAck ? nothing : (something ?? nothing)),
       ...(version >= WITH_RENEWALS
         ? { shareAcquireMode: demand?.isRecordLimit === true ? 1 : 0, isRenewAck }
@@ -254,7 +254,7 @@ export class ShareBroker {
     try {
       const open = await this.open();
       sent = this.take(open);
-      // It cannot begin a session, and there is none to end.
+      // ShareAcknowledge cannot open a session, and there may be nothing to send.
       if (this.session.isNew || (sent.length === 0 && !isFinal)) return;
       const version = open.versions.highest(ShareAcknowledgeRequest, versionsFrom(ShareAcknowledgeRequest));
       const { isRenewAck, ...request } = this.session.acknowledge(sent, isFinal);
@@ -277,7 +277,7 @@ export class ShareBroker {
     }
   }
 
-  /** Takes what stands above the partitions. Whether the rest of the answer counts. */
+  /** Handles the top-level fields of a response. Returns whether its partitions should be processed. */
   private async handleResponse(
     {
       errorCode,
@@ -331,7 +331,7 @@ export class ShareBroker {
     this.hooks.onAcquired({ bytes: records ?? Buffer.alloc(0), ranges, ...origin });
   }
 
-  /** Settles those of a partition; those whose failure passes go into the next request. */
+  /** Settles one partition's acknowledgements. Those with a retriable error go into the next request. */
   private settle(
     sent: Acknowledgements[],
     key: string,
@@ -361,7 +361,7 @@ export class ShareBroker {
     if (attempts > 0) await this.rest(attempts);
   }
 
-  /** No answer came. Whether acknowledgements have arrived is open. */
+  /** Handles a request without a response. Its acknowledgements may or may not have been applied. */
   private async lost(error: unknown, sent: readonly Acknowledgements[]): Promise<void> {
     if (!(error instanceof KafkaError)) throw error;
     this.session.broken();

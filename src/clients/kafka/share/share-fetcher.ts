@@ -19,27 +19,27 @@ const TRANSIENT: ReadonlySet<number> = new Set([
 ]);
 
 interface FetcherOptions extends ShareRequestSettings {
-  /** What this member may fetch from, by topic id. */
+  /** This member's assigned partitions, by topic id. */
   readonly assignment: () => ReadonlyMap<string, readonly number[]>;
   /** The assignment follows a change of the subscription only with the next heartbeat. */
   readonly isSubscribed: (topic: string) => boolean;
   readonly onAcquired: (batch: AcquiredBatch) => void;
-  /** An error that the user is to be told of. */
+  /** Reports an error to the application. */
   readonly onError: (error: KafkaError) => void;
 }
 
 /**
- * Fetches from the leaders of the partitions that are assigned, and carries acknowledgements to where the records came
- * from (`ShareConsumeRequestManager` of 4.3). One request at a time goes to each broker; acknowledgements ride on
- * fetches, unless they are urgent or there is nothing to fetch.
+ * Fetches from the leaders of the assigned partitions, and sends acknowledgements to the broker that
+ * delivered the records (`ShareConsumeRequestManager` in 4.3). Each broker has one request in flight.
+ * Acknowledgements are piggybacked on fetches, unless they are urgent or there is nothing to fetch.
  */
 export class ShareFetcher {
-  /** How long the broker keeps records for who acquired them; undefined before it has told. */
+  /** The record lock duration; undefined until a broker has reported it. */
   lockTimeoutMs: number | undefined;
   private readonly cluster: Cluster;
   private readonly options: FetcherOptions;
   private readonly brokers = new Map<number, ShareBroker>();
-  /** Acknowledgements that no broker has answered. */
+  /** Acknowledgements without a response yet. */
   private readonly outstanding = new Set<Acknowledgements>();
   private readonly backoffs: PartitionBackoffs;
   private demand: Demand | undefined;
@@ -61,7 +61,7 @@ export class ShareFetcher {
     this.stopListening = cluster.onMetadata(() => this.pump());
   }
 
-  /** Fetches until records have come, or `unwant`. */
+  /** Keeps fetching until records arrive or `unwant` is called. */
   want(demand: Demand): void {
     this.demand = demand;
     this.pump();
@@ -71,7 +71,7 @@ export class ShareFetcher {
     this.demand = undefined;
   }
 
-  /** Takes over acknowledgements. Urgent ones do not wait for a fetch. */
+  /** Queues acknowledgements. Urgent ones do not wait for a fetch. */
   acknowledge(all: readonly Acknowledgements[], isUrgent: boolean): void {
     for (const acknowledgements of all) {
       this.outstanding.add(acknowledgements);
@@ -84,17 +84,20 @@ export class ShareFetcher {
     this.pump();
   }
 
-  /** Whether what was acquired from a broker may still be this member's: the session may have ended, and the records be others'. */
+  /**
+   * Whether the share session in which records were acquired is still open. If not, other members may have
+   * them.
+   */
   holds({ nodeId, generation }: { readonly nodeId: number; readonly generation: number }): boolean {
     return this.brokers.get(nodeId)?.holds(generation) ?? false;
   }
 
-  /** Acknowledgements under way. */
+  /** Acknowledgements that are queued or in flight. */
   get pending(): readonly Acknowledgements[] {
     return [...this.outstanding];
   }
 
-  /** Gives every broker something to do that may have something to do. */
+  /** Starts the next request on every idle broker that needs one. */
   pump(): void {
     if (this.isClosing || this.cluster.isClosed) return;
     const wanted = this.wantedPartitions();
@@ -117,7 +120,7 @@ export class ShareFetcher {
     }
   }
 
-  /** Says the last acknowledgements, and ends the sessions: what was acquired and not acknowledged is free then. */
+  /** Sends the last acknowledgements and closes the sessions, which releases all unacknowledged records. */
   async close(): Promise<void> {
     this.isClosing = true;
     this.stopListening();
@@ -160,7 +163,7 @@ export class ShareFetcher {
     else warnOnce(this.cluster.env.log, `a share fetch failed and is retried: ${error.message}`);
   }
 
-  /** The assigned partitions by their leaders, as far as these are known. */
+  /** The assigned partitions whose leader is known, by leader. */
   private wantedPartitions(): Map<number, SharePartition[]> {
     const { metadata } = this.cluster;
     const wanted = new Map<number, SharePartition[]>();
@@ -188,7 +191,7 @@ export class ShareFetcher {
     return inTurn.find((id) => this.brokers.get(id)?.isResting !== true);
   }
 
-  /** What is known of the cluster is outdated; the new metadata pumps. */
+  /** Refreshes the metadata after a backoff, then resumes fetching. */
   private async refresh(): Promise<void> {
     if (this.refreshing || this.isClosing) return;
     this.refreshing = true;

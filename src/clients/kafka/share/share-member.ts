@@ -20,28 +20,27 @@ export interface ShareMemberOptions {
 }
 
 /**
- * A member of a share group (KIP-932, `ShareMembershipManager` of 4.3). Partitions are shared, so that an assignment
- * holds at once and nothing is given back before.
+ * The state machine of a share group member (KIP-932, `ShareMembershipManager` in 4.3). Partitions are
+ * shared, so an assignment applies immediately, without revocation.
  *
- *     out     --subscribe--> joining
- *     joining --accepted--> in
- *     in      --accepted--> in, perhaps with another assignment
- *     joining, in --fenced--> joining, nothing assigned
- *     in      --expire--> stale, nothing assigned; --polled--> joining
- *     joining, in, stale --leave--> out
- *     any     --failed--> failed
+ *   out --subscribe--> joining --accepted--> in
+ *   in --accepted--> in, perhaps with another assignment
+ *   joining, in --fenced--> joining, nothing assigned
+ *   in --expire--> stale, nothing assigned --polled--> joining
+ *   joining, in, stale --leave--> out
+ *   any --failed--> failed
  */
 export class ShareMember implements HeartbeatMember<Body, Result> {
-  /** What made it fail. */
+  /** The fatal error that ended the membership. */
   failure: KafkaError | undefined;
-  /** An error that the user has not been told of. */
+  /** An error that has not been reported to the application yet. */
   trouble: KafkaError | undefined;
   private readonly options: ShareMemberOptions;
   private state: 'out' | 'joining' | 'in' | 'stale' | 'failed' = 'out';
   private epoch = JOIN_EPOCH;
   private topics: readonly string[] = [];
   private assigned = NOTHING;
-  /** The topics that the coordinator has been told of. */
+  /** The subscription last sent to the coordinator. */
   private sentTopics: readonly string[] | undefined;
 
   constructor(options: ShareMemberOptions) {
@@ -85,7 +84,7 @@ export class ShareMember implements HeartbeatMember<Body, Result> {
   }
 
   accepted({ memberEpoch, assignment }: Result): void {
-    // An answer to what was said before it left, or was thrown out.
+    // Ignore the response to a heartbeat sent before the member left or was removed.
     if (!this.isMember || memberEpoch < 0) return;
     this.state = 'in';
     this.epoch = memberEpoch;
@@ -128,7 +127,7 @@ export class ShareMember implements HeartbeatMember<Body, Result> {
     if (this.state === 'stale') this.join();
   }
 
-  /** Leaves; what is to be said of it, unless the coordinator does not know of the member. */
+  /** Leaves the group. Returns the leave request, or undefined if it was not a member. */
   leave(): Body | undefined {
     const body = this.isMember ? this.leaveRequest() : undefined;
     if (this.state !== 'failed') this.state = 'out';

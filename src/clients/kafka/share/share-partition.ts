@@ -1,4 +1,4 @@
-/** A partition of a topic that may be deleted and created anew: only the id tells which one is meant. */
+/** A partition identified by topic id, because a topic may be deleted and recreated under the same name. */
 export interface SharePartition {
   readonly topicId: string;
   readonly topic: string;
@@ -17,6 +17,6 @@ export function isSamePartition(a: SharePartition, b: SharePartition): boolean {
 export interface Origin {
   readonly partition: SharePartition;
   readonly nodeId: number;
-  /** Of the share session. */
+  /** The generation of the share session. */
   readonly generation: number;
 }

@@ -47,7 +47,10 @@ const CHECK_INTERVAL_MS = 250;
 const FETCH_WAIT_FRACTION = 1 / 8;
 const LOCK_LOST = 'the lock of the record is lost';
 
-/** Calls a handler with the records of a share consumer. Acquires only as many records as it has free places for. */
+/**
+ * Calls a handler with the records of a share consumer. Acquires only as many records as it has free slots
+ * for.
+ */
 export class ShareRun<K, V> implements StoppableRun, Caller {
   /** When `stop()` was called. */
   stoppedAtMs: number | undefined;
@@ -174,7 +177,7 @@ export class ShareRun<K, V> implements StoppableRun, Caller {
       if (!job.call.isAborted) this.fail(error);
     }
     job.call.end();
-    // It was left behind by a run that has ended.
+    // The run has already ended and abandoned this job.
     if (!this.jobs.delete(job)) return;
     deliveries.inbox.finished(parcel, record.offset);
     if (deliveries.inbox.holds(parcel, this.nowMs)) {

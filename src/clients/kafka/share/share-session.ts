@@ -6,7 +6,7 @@ import { partitionKey, type SharePartition } from './share-partition.ts';
 const MAX_EPOCH = 0x7fff_ffff;
 const FINAL_EPOCH = -1;
 
-/** Answers that say: the broker does not have the session that the request belongs to. */
+/** Errors which mean that the broker does not have the request's session. */
 const SESSION_LOST: ReadonlySet<number> = new Set([
   ErrorCode.SHARE_SESSION_NOT_FOUND,
   ErrorCode.INVALID_SHARE_SESSION_EPOCH,
@@ -26,16 +26,14 @@ export interface SessionRequest {
 }
 
 /**
- * The share session with one broker (KIP-932, `ShareSessionHandler` of 4.3): which partitions it fetches from is said
- * once, changes with the request that comes after them; its epoch counts the requests. What a broker has lent out in
- * a session is free again when the session ends, so that acknowledgements belong to the one they were acquired in.
+ * The share session with one broker (KIP-932, `ShareSessionHandler` in 4.3). The first fetch lists all
+ * partitions, later ones only changes, and the epoch counts the requests. Ending a session releases its
+ * records, so acknowledgements are valid only in the session that acquired them.
  *
- *     new    --fetch is answered--> open
- *     open   --fetch, acknowledge is answered--> open, next epoch
- *     open   --broker does not know it, connection lost--> new, next generation
- *     open   --final acknowledge--> new, next generation
+ *   new --fetch response--> open --fetch or acknowledge response--> open, next epoch
+ *   open --session unknown, connection lost, final acknowledge--> new, next generation
  *
- * One request at a time: the caller waits for `answered` or `broken`.
+ * Only one request may be in flight: call `handleResponse` or `broken` before the next.
  */
 export class ShareSession {
   /** Counts the sessions with this broker. */
@@ -47,7 +45,7 @@ export class ShareSession {
     return this.epoch === 0;
   }
 
-  /** Whether a fetch would say anything of these partitions that the broker does not know. */
+  /** Whether these partitions differ from those in the session. */
   changesWith(wanted: readonly SharePartition[]): boolean {
     return (
       wanted.length !== this.partitions.size ||
@@ -55,7 +53,7 @@ export class ShareSession {
     );
   }
 
-  /** The next fetch: from these partitions and no others. A new session cannot acknowledge anything. */
+  /** Builds the next fetch, for exactly these partitions. A new session cannot carry acknowledgements. */
   fetch(wanted: readonly SharePartition[], acknowledgements: readonly Acknowledgements[]): SessionRequest {
     const next = new Map(wanted.map((partition) => [partitionKey(partition), partition]));
     const added = wanted.filter((partition) => this.isNew || !this.partitions.has(partitionKey(partition)));
@@ -79,13 +77,13 @@ export class ShareSession {
     return isFinal ? { ...request, shareSessionEpoch: FINAL_EPOCH } : request;
   }
 
-  /** Takes the error code of an answer as a whole. */
+  /** Applies the top-level error code of a response. */
   handleResponse(errorCode: number): void {
     if (SESSION_LOST.has(errorCode)) this.broken();
     else this.epoch = this.epoch === MAX_EPOCH ? 1 : this.epoch + 1;
   }
 
-  /** No answer came, or the broker has no such session: what it had lent out in it is free. */
+  /** Resets the session after a lost response or a session error. The broker releases its records. */
   broken(): void {
     this.epoch = 0;
     this.generation++;
@@ -117,7 +115,7 @@ export class ShareSession {
   }
 }
 
-/** A partition may stand in a request once. */
+/** Merges acknowledgements, because a request may list each partition only once. */
 function mergedByPartition(
   acknowledgements: readonly Acknowledgements[],
 ): { partition: SharePartition; batches: AcknowledgementBatch[] }[] {

@@ -1,7 +1,7 @@
 import { channel } from 'node:diagnostics_channel';
 import type { AcknowledgementResult } from './share-options.ts';
 
-/** Attributes under the names of OpenTelemetry's semantic conventions for messaging. */
+/** Attributes named after OpenTelemetry's semantic conventions for messaging. */
 export type ShareTraceAttributes = Record<string, string | number>;
 
 /** Records of a partition were acquired. Channel `streamkeeper:kafka:share:receive`. */
@@ -9,7 +9,9 @@ export interface AcquireTrace {
   readonly attributes: ShareTraceAttributes;
 }
 
-/** A broker has answered acknowledgements, or never will. Channel `streamkeeper:kafka:share:acknowledge`. */
+/**
+ * Published when acknowledgements have succeeded or failed. Channel `streamkeeper:kafka:share:acknowledge`.
+ */
 export interface AcknowledgeTrace {
   readonly attributes: ShareTraceAttributes;
   readonly result: AcknowledgementResult;
@@ -18,7 +20,9 @@ export interface AcknowledgeTrace {
 const receive = channel('streamkeeper:kafka:share:receive');
 const acknowledge = channel('streamkeeper:kafka:share:acknowledge');
 
-/** Publishes what a share consumer does on `node:diagnostics_channel`; next to nothing is done while nobody listens. */
+/**
+ * Publishes share consumer events on `node:diagnostics_channel`. Costs almost nothing without subscribers.
+ */
 export class ShareTraces {
   private readonly common: ShareTraceAttributes;
 

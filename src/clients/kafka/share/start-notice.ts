@@ -17,7 +17,7 @@ export class StartNotice {
   private readonly env: Env;
   private readonly options: ClusterOptions & { readonly groupId: string };
   private readonly seen = new Set<string>();
-  /** Connections of their own: on those of the share sessions these requests would queue with the fetches. */
+  /** Separate connections: on those of the share sessions, these requests would queue behind fetches. */
   private readonly clusters = new Set<Cluster>();
   private isClosed = false;
 

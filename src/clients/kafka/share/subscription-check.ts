@@ -16,7 +16,10 @@ const REMEDIES: ReadonlyMap<number, string> = new Map([
   ],
 ]);
 
-/** Warns once of a subscription that brings nothing. The protocol has no error for that: coordinators and topics may still come. */
+/**
+ * Warns once if a subscription yields no assignment. The protocol has no error for this, because the
+ * coordinator or the topic may still appear.
+ */
 export function checkSubscriptionLater(
   cluster: Cluster,
   member: ShareMember,

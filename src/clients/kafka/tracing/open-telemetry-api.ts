@@ -1,4 +1,5 @@
-// What is used of `@opentelemetry/api` 1.x. The package is the user's: it is neither loaded here nor named in declarations.
+// The parts of `@opentelemetry/api` 1.x that are used. The application supplies the package; it is never
+// imported here, even for types.
 
 export type SpanAttributes = Record<string, string | number | boolean>;
 

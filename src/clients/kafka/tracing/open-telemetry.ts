@@ -8,18 +8,21 @@ import type { Context, OpenTelemetryApi, Span, SpanAttributes } from './open-tel
 type AnyRecord = ConsumerRecord<unknown, unknown>;
 type AnyBatch = ConsumerBatch<unknown, unknown>;
 
-/** Spans of all producers and consumers of this process, until it is stopped. */
+/** Traces all producers and consumers of this process until it is stopped. */
 export interface Tracing extends Disposable {
-  /** Runs `work` in a span of a record or batch, as handlers are run: for those who read in loops of their own. */
+  /**
+   * Runs `work` in the processing span of a record or batch. For applications that read in their own loop
+   * instead of a handler.
+   */
   process<T>(what: AnyRecord | AnyBatch, work: () => T | Promise<T>): Promise<T>;
-  /** Spans that have begun are still ended. */
+  /** Stops tracing. Spans that have already started are still ended. */
   stop(): void;
 }
 
 /**
- * Makes a span of each record that is sent and of each call of a handler, by OpenTelemetry's conventions for messaging;
- * the context goes from one to the other in headers, as the API's propagator writes it. Throws a {@link KafkaError} of
- * code INVALID_ARGUMENT.
+ * Creates a span for each sent record and each handler call, following OpenTelemetry's messaging conventions.
+ * The API's propagator carries the context in record headers. Throws a {@link KafkaError} of code
+ * INVALID_ARGUMENT if `api` is incomplete.
  */
 export function traceWithOpenTelemetry(api: OpenTelemetryApi): Tracing {
   if (typeof api?.trace?.getTracer !== 'function' || api.ROOT_CONTEXT === undefined) {
@@ -47,7 +50,7 @@ export function traceWithOpenTelemetry(api: OpenTelemetryApi): Tracing {
   const onCall = (message: unknown): void => {
     const { attributes, record, batch, wrappers } = message as ProcessTrace;
     const what = record ?? batch;
-    // Not below whatever was active when the consumer began to run.
+    // Use the root context, not the one that was active when the consumer started.
     if (what !== undefined) wrappers.push((call) => spans.process(what, attributes, api.ROOT_CONTEXT, call));
   };
   sends.start.subscribe(onSend);
@@ -101,7 +104,7 @@ class Spans {
     }
   }
 
-  /** That of a record is a child of the span that sent it; that of a batch has a link to each. */
+  /** A record's span is a child of its send span. A batch's span links to each send span. */
   async process<T>(
     what: AnyRecord | AnyBatch,
     common: SpanAttributes,

@@ -1,7 +1,7 @@
 import type { Env } from '../../../env/env.ts';
 import { BrokerPool } from '../cluster/broker-pool.ts';
 
-/** Connections to brokers whose addresses ZooKeeper tells. */
+/** Creates a connection pool for brokers discovered through ZooKeeper. */
 export function brokerConnections(
   env: Env,
   options: { readonly clientId: string; readonly requestTimeoutMs: number },

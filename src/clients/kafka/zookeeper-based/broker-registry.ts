@@ -14,7 +14,7 @@ import {
   topicsPath,
 } from './znodes.ts';
 
-/** The brokers and topics of a cluster as ZooKeeper has them. A watch is called once, with the next change. */
+/** Reads the cluster's brokers and topics from ZooKeeper. Each watch fires once, on the next change. */
 export class BrokerRegistry {
   private readonly client: ZooKeeperClient;
 
@@ -22,7 +22,7 @@ export class BrokerRegistry {
     this.client = client;
   }
 
-  /** Those that are alive, by id. Watches who comes and goes. */
+  /** The live brokers, by id. The watch fires when one registers or disappears. */
   async brokers(watch?: Watch): Promise<ReadonlyMap<number, BrokerNode>> {
     const brokers = new Map<number, BrokerNode>();
     for (const name of await this.children(brokerIdsPath, watch)) {
@@ -34,18 +34,21 @@ export class BrokerRegistry {
     return brokers;
   }
 
-  /** Names of all topics, sorted. Watches topics coming and going. */
+  /** The sorted names of all topics. The watch fires when one is created or deleted. */
   async topics(watch?: Watch): Promise<string[]> {
     return (await this.children(topicsPath, watch)).sort();
   }
 
-  /** Numbers of a topic's partitions, ascending; none of a topic that is not there. Watches them. */
+  /**
+   * A topic's partition numbers in ascending order; empty for a missing topic. The watch fires when they
+   * change.
+   */
   async partitions(topic: string, watch?: Watch): Promise<number[]> {
     const data = await this.data(topicPath(topic), watch);
     return data === undefined ? [] : decodePartitions(topic, data);
   }
 
-  /** The broker that leads a partition, -1 when none does. */
+  /** The id of the partition's leader, or -1 if it has none. */
   async leader(topic: string, partition: number): Promise<number> {
     const path = leaderPath(topic, partition);
     const data = await this.data(path);
@@ -62,7 +65,7 @@ export class BrokerRegistry {
     }
   }
 
-  /** Undefined when there is no such node; the watch waits for its creation then. */
+  /** Returns undefined for a missing node. The watch then fires on its creation. */
   private async data(path: string, watch?: Watch): Promise<Buffer | null | undefined> {
     const { client } = this;
     try {

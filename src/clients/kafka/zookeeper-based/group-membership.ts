@@ -25,7 +25,7 @@ interface Member {
   readonly autoCommit: boolean;
   /** The streams of a topic, in the order of their threads' numbers. */
   readonly streams: (topic: string) => readonly MessageStream[];
-  /** Members, brokers or topics are not what they were at the last rebalance. */
+  /** Called when members, brokers or topics have changed since the last rebalance. */
   readonly onChange: () => void;
 }
 
@@ -36,7 +36,7 @@ interface Share {
   readonly stream: MessageStream;
 }
 
-/** A member of a group for the time of one session. */
+/** A group membership that lasts for one ZooKeeper session. */
 export class GroupMembership {
   private readonly context: MembershipContext;
   private readonly member: Member;
@@ -58,14 +58,14 @@ export class GroupMembership {
     this.fetchers.start();
   }
 
-  /** False while another session has the name. */
+  /** Resolves to false if another session has registered this consumer id. */
   register(): Promise<boolean> {
     return this.group.register(this.member.consumerId, this.member.subscription);
   }
 
   /**
-   * Computes the member's share, gives up what is not in it any more, then claims what is new in it. False when some of
-   * that is still another's, who has not heard of the change yet: nothing is held then.
+   * Computes the member's assignment, releases the partitions that left it and claims the new ones. If
+   * another member still owns one, it releases all partitions and resolves to false.
    */
   async rebalance(): Promise<boolean> {
     const shares = await this.shares();
@@ -99,7 +99,7 @@ export class GroupMembership {
   /** Calls run one after another, so that a later offset is not overtaken by an earlier one. */
   commit(): Promise<void> {
     const done = this.committing.then(() => this.commitConsumed([...this.owned.values()]));
-    // Whoever asked hears of it; the next one tries by itself.
+    // The error goes to this caller only; the next commit runs regardless.
     this.committing = done.catch(() => undefined);
     return done;
   }
@@ -108,7 +108,7 @@ export class GroupMembership {
     this.fetchers.roomCame();
   }
 
-  /** Gives everything up: in good order, or because the session has gone and all it owned with it. */
+  /** Stops fetching and releases all partitions. An expired session has already lost them. */
   async end(hasExpired: boolean): Promise<void> {
     this.fetchers.stop();
     for (const owned of this.owned.values()) owned.isRevoked = true;
@@ -121,12 +121,12 @@ export class GroupMembership {
     }
   }
 
-  /** What the members' range assignment gives this one, from nodes that are watched from now on. */
+  /** Computes this member's range assignment, and watches the nodes that it depends on. */
   private async shares(): Promise<ReadonlyMap<string, Share>> {
     const { consumerId } = this.member;
     let members = await this.group.members(this.onChange);
     if (!members.has(consumerId)) {
-      // Somebody has deleted it: the session is alive, or the read had failed.
+      // The registration was deleted externally. The session is alive, or the read would have failed.
       await this.register();
       members = await this.group.members(this.onChange);
     }

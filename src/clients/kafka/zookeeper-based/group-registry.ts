@@ -14,9 +14,8 @@ import {
 } from './znodes.ts';
 
 /**
- * The nodes of one group, as one session of a member works on them. Everything ephemeral is the session's: once that
- * has expired all calls reject with SESSIONEXPIRED, so that a member that has been given up cannot undo what its
- * successors did.
+ * Accesses a group's znodes within one session. After the session expires all calls reject with
+ * SESSIONEXPIRED, so that an expired member cannot overwrite the work of its successors.
  */
 export class GroupRegistry {
   private readonly client: ZooKeeperClient;
@@ -27,13 +26,15 @@ export class GroupRegistry {
     this.group = group;
   }
 
-  /** Makes the member known. False while another session has its id, such as its own former one. */
+  /**
+   * Registers the member. Resolves to false if another session, such as its own previous one, holds the id.
+   */
   register(consumerId: string, subscription: Subscription): Promise<boolean> {
     const data = encodeSubscription(subscription, this.client.env.clock.nowMs());
     return this.createEphemeral(memberPath(this.group, consumerId), data);
   }
 
-  /** The members and what they consume. Watches who comes and goes. */
+  /** The members and their subscriptions. The watch fires when one joins or leaves. */
   async members(watch: Watch): Promise<ReadonlyMap<string, Subscription>> {
     const { client, group } = this;
     const ids = await withRetries(client, () => client.getChildren(memberIdsPath(group), watch));
@@ -41,18 +42,18 @@ export class GroupRegistry {
     for (const id of ids) {
       const path = memberPath(group, id);
       const data = await this.data(path);
-      // Gone since: the watch tells.
+      // Skip a member that has left meanwhile; the watch reports it.
       if (data !== undefined) members.set(id, decodeSubscription(path, data));
     }
     return members;
   }
 
-  /** Takes a partition for a thread. False while another has it. */
+  /** Claims a partition for a thread. Resolves to false if another member owns it. */
   claim(topic: string, partition: number, thread: string): Promise<boolean> {
     return this.createEphemeral(ownerPath(this.group, topic, partition), Buffer.from(thread));
   }
 
-  /** Gives up a partition that this session has claimed. */
+  /** Releases a partition that this session has claimed. */
   async release(topic: string, partition: number): Promise<void> {
     const { client } = this;
     const path = ownerPath(this.group, topic, partition);
@@ -63,7 +64,7 @@ export class GroupRegistry {
     }
   }
 
-  /** The offset to go on at, undefined when there is none. Read after {@link claim}, it has the last owner's last commit. */
+  /** The committed offset, if any. Read it after {@link claim} to see the previous owner's last commit. */
   async offset(topic: string, partition: number): Promise<number | undefined> {
     const path = offsetPath(this.group, topic, partition);
     const data = await this.data(path);
@@ -99,7 +100,7 @@ export class GroupRegistry {
           await this.ensure(parentOf(path));
         } else if (isZooKeeperError(error, 'NODEEXISTS')) {
           const stat = await withRetries(client, () => client.exists(path));
-          // Its own: the answer to the first attempt was lost.
+          // This session owns the node if the response to an earlier attempt was lost.
           if (stat !== null) return stat.ephemeralOwner === client.sessionId;
         } else throw error;
       }

@@ -1,8 +1,8 @@
 import { javaAbs, javaStringHash } from '../../../base/java-string-hash.ts';
 
 /**
- * The partition of a key as the producer of 0.8 chooses it: Java's hash code of the text (`DefaultPartitioner`), or of
- * the array of bytes (`ByteArrayPartitioner`). Later producers hash the bytes with murmur2 and put keys elsewhere.
+ * Partitions a key like the producer of Kafka 0.8: by the Java hash code of the string (`DefaultPartitioner`)
+ * or byte array (`ByteArrayPartitioner`). Later producers use murmur2 and choose different partitions.
  */
 export function partitionOfKey(key: string | Uint8Array, partitionCount: number): number {
   const hash = typeof key === 'string' ? javaStringHash(key) : javaBytesHash(key);

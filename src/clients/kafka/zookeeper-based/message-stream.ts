@@ -2,27 +2,27 @@ import type { LogRecord, RecordHeader } from '../../../wire/kafka/records/record
 import { KafkaError } from '../common/kafka-error.ts';
 import { timestampFields } from '../common/timestamp-fields.ts';
 
-/** A record as a stream hands it out. */
+/** A record returned by a {@link MessageStream}. */
 export interface ClassicMessage {
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
   /** Milliseconds since the epoch; -1 in logs from before 0.10. */
   readonly timestamp: number;
-  /** There only where `timestamp` is not exact: beyond 2^53. */
+  /** Set only if `timestamp` is rounded (beyond 2^53). */
   readonly exactTimestamp?: bigint;
   readonly key: Buffer | null;
   readonly value: Buffer | null;
   readonly headers: readonly RecordHeader[];
 }
 
-/** A partition that a member has claimed, as far as the stream of its records has to do with it. */
+/** The state of a claimed partition that its stream needs. */
 export interface StreamedPartition {
   readonly topic: string;
   readonly partition: number;
-  /** All below have been consumed; undefined before the first was. */
+  /** The offset after the last consumed record; undefined before the first. */
   consumedOffset: number | undefined;
-  /** Nothing of it may be handed out any more. */
+  /** Once set, no more records of the partition are returned. */
   readonly isRevoked: boolean;
 }
 
@@ -38,10 +38,10 @@ interface Waiter {
 }
 
 /**
- * The records of some partitions of the subscription, one after another: for `for await`, one loop a stream.
+ * Iterates over the records of some subscribed partitions. Use one `for await` loop per stream.
  *
- * A record counts as consumed when the next one is asked for. What a loop was working on while its partition went to
- * another member comes again there, so each record comes at least once. (In 0.8 it counted when it was handed out.)
+ * A record counts as consumed when the next one is requested (in Kafka 0.8: when it was returned). A record
+ * in progress when its partition moves is redelivered to the new owner, which gives at-least-once delivery.
  */
 export class MessageStream implements AsyncIterableIterator<ClassicMessage, undefined> {
   private readonly chunks: Chunk[] = [];
@@ -59,7 +59,7 @@ export class MessageStream implements AsyncIterableIterator<ClassicMessage, unde
     return this;
   }
 
-  /** The next record, as soon as there is one; done after the consumer was closed. */
+  /** Waits for the next record. Reports `done` after the consumer is closed. */
   next(): Promise<IteratorResult<ClassicMessage, undefined>> {
     if (this.waiter !== undefined) {
       const problem =
@@ -73,13 +73,13 @@ export class MessageStream implements AsyncIterableIterator<ClassicMessage, unde
     });
   }
 
-  /** The loop was left: its last record counts as consumed; the stream may be gone on with. */
+  /** Called when a loop exits early. Its last record counts as consumed, and the stream stays usable. */
   return(): Promise<IteratorResult<ClassicMessage, undefined>> {
     this.consume();
     return Promise.resolve({ done: true, value: undefined });
   }
 
-  /** @internal How many fetched chunks of a partition wait here. */
+  /** @internal The number of buffered chunks of a partition. */
   chunksOf(owned: StreamedPartition): number {
     return this.chunks.filter((chunk) => chunk.owned === owned).length;
   }
@@ -91,7 +91,7 @@ export class MessageStream implements AsyncIterableIterator<ClassicMessage, unde
     this.settle();
   }
 
-  /** @internal Ends the stream, for a reason when it is not in good order. */
+  /** @internal Ends the stream. With `error`, reads reject. */
   end(error?: Error): void {
     this.outcome ??= { error };
     this.chunks.length = 0;

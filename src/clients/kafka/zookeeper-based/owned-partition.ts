@@ -1,11 +1,11 @@
 import type { MessageStream, StreamedPartition } from './message-stream.ts';
 
-/** A partition that a member has claimed, for as long as it keeps it. */
+/** The state of a partition while a member owns it. */
 export interface OwnedPartition extends StreamedPartition {
   readonly stream: MessageStream;
-  /** What is fetched next; undefined while it has to be looked up by `autoOffsetReset`. */
+  /** The next offset to fetch; undefined until `autoOffsetReset` has resolved it. */
   fetchOffset: number | undefined;
-  /** What ZooKeeper has. */
+  /** The offset stored in ZooKeeper. */
   committedOffset: number | undefined;
   isRevoked: boolean;
 }

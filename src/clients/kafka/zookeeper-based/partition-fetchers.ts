@@ -31,19 +31,19 @@ interface FetcherContext {
 }
 
 const TIMESTAMPS = { smallest: -2, largest: -1 } as const;
-/** From version 13 on topics go by ids, which ZooKeeper's old nodes do not have. */
+/** Version 13 uses topic ids, which old znodes do not contain. */
 const FETCH_VERSIONS = { min: 0, max: 12 };
 const LIST_OFFSETS_VERSIONS = { min: 1, max: 9 };
 
 type PartitionResponse = Infer<typeof FetchResponse>['responses'][number]['partitions'][number];
 
 /**
- * Fetches the partitions that a member has claimed from the brokers that lead them.
+ * Fetches a member's partitions from their leaders, with one loop per broker.
  *
- *     leaderless --ZooKeeper names a leader that is alive--> with a broker's loop
- *     with a broker's loop --the broker is gone, or does not lead it any more--> leaderless
+ *   leaderless --ZooKeeper names a live leader--> in that broker's loop
+ *   in a broker's loop --the broker fails or loses leadership--> leaderless
  *
- * A stream that is not read holds back its partitions alone: they are left out of the requests.
+ * A stream that is not read blocks only its own partitions, which are omitted from requests.
  */
 export class PartitionFetchers {
   private readonly context: FetcherContext;
@@ -67,14 +67,14 @@ export class PartitionFetchers {
     this.lostLeader.call();
   }
 
-  /** Nothing comes of requests that are under way. */
+  /** Stops fetching, and ignores the responses of requests in flight. */
   stop(): void {
     this.stopping.abort(new KafkaError('CLOSED', 'the partitions are given up'));
     this.lostLeader.call();
     this.roomCame();
   }
 
-  /** A stream has taken up what it was given. */
+  /** Called when a stream has consumed a chunk. */
   roomCame(): void {
     for (const wakeUp of this.room) wakeUp.call();
   }
@@ -83,12 +83,12 @@ export class PartitionFetchers {
     return this.stopping.signal.aborted;
   }
 
-  /** Runs a loop to its end. What ends it but a stop goes to those who read the streams. */
+  /** Runs a loop. An error other than a stop is passed to the streams' readers. */
   private async guarded(loop: () => Promise<void>): Promise<void> {
     try {
       await loop();
     } catch (error) {
-      // A session that has expired is its owner's to replace.
+      // The consumer replaces an expired session itself.
       if (this.isStopped || endsSession(error)) return;
       this.context.env.log.error('fetching ended', { error: String(error) });
       const failure = error instanceof Error ? error : new Error(String(error));
@@ -217,7 +217,7 @@ export class PartitionFetchers {
     const from = owned.fetchOffset ?? 0;
     for (const batch of batchesIn(response.records ?? Buffer.alloc(0))) {
       batch.ensureValid();
-      // Batches are sent whole, from the one on that holds the offset. Control batches end transactions.
+      // The first batch may start before the requested offset. Control batches hold only transaction markers.
       const records = batch.isControl ? [] : [...readBatch(batch)].filter(({ offset }) => offset >= from);
       owned.fetchOffset = Math.max(from, batch.nextOffset);
       if (records.length > 0) owned.stream.push(owned, records);

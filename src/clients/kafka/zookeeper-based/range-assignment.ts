@@ -1,7 +1,7 @@
 /**
- * Who consumes which partition of a topic: both sorted, every thread gets as many partitions in a row, and the first
- * ones one more while there are some left over. All members compute the same from the same nodes
- * (`kafka.consumer.RangeAssignor` of 0.8).
+ * Assigns a topic's sorted partitions to the sorted threads in contiguous ranges; the first threads take the
+ * remainder. Every member computes the same result from the same znodes (`kafka.consumer.RangeAssignor` in
+ * 0.8).
  */
 export function assignRange(
   partitions: readonly number[],

@@ -1,12 +1,12 @@
 import { KafkaError } from '../common/kafka-error.ts';
 import type { Subscription } from './znodes.ts';
 
-/** Topics that brokers keep for themselves: no pattern lets them in (`exclude.internal.topics`). */
+/** Internal topics, which patterns never select (`exclude.internal.topics`). */
 const INTERNAL_TOPICS: ReadonlySet<string> = new Set(['__consumer_offsets', '__transaction_state']);
 
 /**
- * The number of streams that a member has for each of its topics. A pattern is asked about all topics; commas in it
- * mean "or", quotes and blanks nothing (`kafka.consumer.TopicFilter`).
+ * The number of streams that a member has for each of its topics. In a pattern, commas mean "or", and quotes
+ * and spaces are ignored (`kafka.consumer.TopicFilter`).
  */
 export function streamCounts(
   subscription: Subscription,
@@ -22,7 +22,7 @@ export function streamCounts(
   );
 }
 
-/** Throws a {@link KafkaError} of code INVALID_ARGUMENT for what is no pattern. */
+/** Throws a {@link KafkaError} of code INVALID_ARGUMENT for an invalid pattern. */
 export function topicFilter(expression: string): (topic: string) => boolean {
   const text = expression
     .trim()
@@ -40,7 +40,7 @@ export function topicFilter(expression: string): (topic: string) => boolean {
   }
 }
 
-/** The names by which a member's streams own partitions: `CONSUMER-0`, `CONSUMER-1` ... */
+/** The owner names of a member's streams: `CONSUMER-0`, `CONSUMER-1` ... */
 export function threadNames(consumerId: string, streamCount: number): string[] {
   return Array.from({ length: streamCount }, (_, index) => `${consumerId}-${index}`);
 }

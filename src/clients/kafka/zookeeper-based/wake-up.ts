@@ -1,4 +1,4 @@
-/** What one waits for and others bring about. A call that comes while nobody waits ends the next wait at once. */
+/** A signal for a single waiter. If none is waiting, the next wait returns immediately. */
 export class WakeUp {
   private isCalled = false;
   private wake: (() => void) | undefined;

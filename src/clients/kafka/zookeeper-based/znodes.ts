@@ -22,7 +22,7 @@ export const ownerPath = (group: string, topic: string, partition: number): stri
 export const offsetPath = (group: string, topic: string, partition: number): string =>
   `/consumers/${group}/offsets/${topic}/${partition}`;
 
-/** What a member consumes: numbers of streams by topic, or the topics that a pattern lets in or keeps out. */
+/** A member's subscription: stream counts by topic, or a pattern that includes or excludes topics. */
 export type Subscription =
   | { readonly pattern: 'static'; readonly streams: ReadonlyMap<string, number> }
   | {
@@ -53,7 +53,7 @@ export function decodeSubscription(path: string, data: Buffer | null): Subscript
     if (typeof count !== 'number' || !Number.isInteger(count) || count < 0) throw malformed(path, key);
     return [key, count] as const;
   });
-  // Registrations from before 0.8.1 do not say it.
+  // Registrations before Kafka 0.8.1 have no `pattern`.
   const pattern = json['pattern'] ?? 'static';
   if (pattern === 'static') return { pattern, streams: new Map(entries) };
   const [entry] = entries;
@@ -64,8 +64,8 @@ export function decodeSubscription(path: string, data: Buffer | null): Subscript
 }
 
 /**
- * `/brokers/ids/N` of any version: version 1 has host and port alone, later ones a list of endpoints, of which the first
- * plain one counts. Undefined for a broker that cannot be reached without encryption or a password.
+ * Decodes any version of `/brokers/ids/N`. Version 1 has only host and port; of later versions' endpoints,
+ * the first PLAINTEXT one is used. Returns undefined if there is none.
  */
 export function decodeBroker(id: number, data: Buffer | null): BrokerNode | undefined {
   const path = brokerPath(id);
@@ -101,7 +101,7 @@ export function decodeLeader(path: string, data: Buffer | null): number {
   return leader;
 }
 
-/** An offset as text. */
+/** Decodes an offset stored as decimal text. */
 export function decodeOffset(path: string, data: Buffer | null): number {
   const text = data?.toString() ?? '';
   const offset = Number(text);
@@ -118,7 +118,7 @@ function parse(path: string, data: Buffer | null): Record<string, unknown> {
       return value as Record<string, unknown>;
     }
   } catch {
-    // Said below: what it holds is no JSON at all.
+    // Invalid JSON is reported below.
   }
   throw new KafkaError('MALFORMED', `znode ${path} does not hold a JSON object`);
 }

@@ -22,7 +22,7 @@ import {
   ZOOKEEPER_SESSION_OPTIONS,
 } from './zookeeper-session.ts';
 
-/** Names in brackets are those of 0.8, and so are the defaults. */
+/** The setting names in parentheses and the defaults are those of Kafka 0.8. */
 export interface ZooKeeperConsumerOptions extends ClassicSessionOptions {
   /** (`group.id`) */
   readonly groupId: string;
@@ -30,27 +30,29 @@ export interface ZooKeeperConsumerOptions extends ClassicSessionOptions {
   readonly consumerId?: string;
   /** Default: the group's id. (`client.id`) */
   readonly clientId?: string;
-  /** Whether offsets are committed by themselves. Default true. (`auto.commit.enable`) */
+  /** Whether to commit offsets automatically. Default true. (`auto.commit.enable`) */
   readonly autoCommit?: boolean;
   /** Default 60 s. (`auto.commit.interval.ms`) */
   readonly autoCommitIntervalMs?: number;
-  /** Where to begin without an offset, or with one that is out of range. Default `largest`. (`auto.offset.reset`) */
+  /** Where to start if the offset is missing or out of range. Default `largest`. (`auto.offset.reset`) */
   readonly autoOffsetReset?: 'smallest' | 'largest';
-  /** Attempts to take one's partitions before that counts as failed. Default 4. (`rebalance.max.retries`) */
+  /** Attempts to claim the partitions before a rebalance fails. Default 4. (`rebalance.max.retries`) */
   readonly rebalanceMaxRetries?: number;
-  /** The pause between them. Default 2 s. (`rebalance.backoff.ms`) */
+  /** Backoff between those attempts. Default 2 s. (`rebalance.backoff.ms`) */
   readonly rebalanceBackoffMs?: number;
-  /** Most bytes of a partition in one answer. Default 1 MiB. (`fetch.message.max.bytes`) */
+  /** Maximum bytes per partition in a fetch. Default 1 MiB. (`fetch.message.max.bytes`) */
   readonly fetchMessageMaxBytes?: number;
   /** Default 1. (`fetch.min.bytes`) */
   readonly fetchMinBytes?: number;
-  /** How long a broker waits for that. Default 100 ms. (`fetch.wait.max.ms`) */
+  /** Maximum time that a broker waits for `fetchMinBytes`. Default 100 ms. (`fetch.wait.max.ms`) */
   readonly fetchWaitMaxMs?: number;
-  /** Batches of a partition that wait for their stream at most, before it is not fetched. Default 2. (`queued.max.message.chunks`) */
+  /**
+   * Maximum buffered batches per partition before fetching pauses. Default 2. (`queued.max.message.chunks`)
+   */
   readonly queuedMaxMessageChunks?: number;
-  /** The pause before a partition's leader is looked for again. Default 200 ms. (`refresh.leader.backoff.ms`) */
+  /** Backoff between lookups of a partition's leader. Default 200 ms. (`refresh.leader.backoff.ms`) */
   readonly refreshLeaderBackoffMs?: number;
-  /** How long a broker's answer may take. Default 30 s. (`socket.timeout.ms`) */
+  /** Maximum time to wait for a broker's response. Default 30 s. (`socket.timeout.ms`) */
   readonly requestTimeoutMs?: number;
 }
 
@@ -73,27 +75,27 @@ const OPTIONS: OptionNames<ZooKeeperConsumerOptions> = {
 };
 
 /**
- * The consumer of Kafka's first years, which knows no coordinator: the members of a group register in ZooKeeper, watch
- * each other, the brokers and the topics there, compute each for itself which partitions are theirs, claim those by
- * ephemeral nodes, and keep their offsets in ZooKeeper too. For teaching, and for groups whose offsets are still there;
- * the `Consumer` is the one for everything else.
+ * A consumer that coordinates through ZooKeeper, like `kafka.consumer.ZookeeperConsumerConnector` in Kafka
+ * 0.8. Members register in ZooKeeper, watch members, brokers and topics, compute their own assignment, claim
+ * partitions with ephemeral nodes and store offsets there. Use it for teaching, or for groups whose offsets
+ * are still in ZooKeeper; otherwise use `Consumer`.
  *
- *     idle --createMessageStreams: registered, partitions claimed--> consuming
- *     consuming --a watch: members, brokers or partitions have changed--> rebalancing
- *     rebalancing --everything claimed--> consuming
- *     rebalancing --a partition is still somebody else's--> rebalancing, after a pause
- *     consuming, rebalancing --session expired--> rebalancing, with a new session and registration
- *     any --close--> closed
+ *   idle --createMessageStreams--> consuming
+ *   consuming --members, brokers or partitions change--> rebalancing --all claimed--> consuming
+ *   rebalancing --a partition is still owned--> rebalancing, after a backoff
+ *   consuming, rebalancing --session expired--> rebalancing, with a new session and registration
+ *   any --close--> closed
  *
- * As `kafka.consumer.ZookeeperConsumerConnector` of 0.8, except that: an offset is read after its partition was claimed,
- * so that it is the last owner's last; records count as consumed when the next is asked for; a failed rebalance is
- * logged and tried again instead of leaving the member without partitions until something changes.
+ * Differences from 0.8:
+ * - An offset is read after its partition is claimed, so it is the previous owner's last commit.
+ * - A record counts as consumed when the next one is requested.
+ * - A failed rebalance is logged and retried, instead of leaving the member without partitions.
  */
 export class ZooKeeperConsumer implements AsyncDisposable {
-  /** The name of the member's registration. */
+  /** The id under which the member is registered. */
   readonly consumerId: string;
   private readonly env: Env;
-  /** May hold a password, which `util.inspect` is not to show. */
+  /** Private, so that `util.inspect` does not show a password. */
   readonly #options: ZooKeeperConsumerOptions;
   private readonly pool: BrokerPool;
   private readonly fetchSettings: FetchSettings;
@@ -102,12 +104,12 @@ export class ZooKeeperConsumer implements AsyncDisposable {
   private readonly changes = new WakeUp();
   private client: ZooKeeperClient;
   private subscription: Subscription | undefined;
-  /** By the index that names their threads, by topic. */
+  /** Returns a topic's streams, indexed by thread number. */
   private streams: (topic: string) => readonly MessageStream[] = () => [];
   private allStreams: readonly MessageStream[] = [];
   private membership: GroupMembership | undefined;
   private running: Promise<void> | undefined;
-  /** Whether the partitions have been had once. */
+  /** Whether the first rebalance has succeeded. */
   private hasStarted = false;
 
   private constructor(env: Env, options: ZooKeeperConsumerOptions, client: ZooKeeperClient) {
@@ -147,8 +149,9 @@ export class ZooKeeperConsumer implements AsyncDisposable {
   }
 
   /**
-   * Registers the member with so many streams for each topic, and takes its partitions. A topic that is not there yet
-   * is consumed as soon as it is. Rejects when the partitions could not be had within `rebalanceMaxRetries`.
+   * Registers the member with the given number of streams per topic, and claims its partitions. A missing
+   * topic is consumed once it is created. Rejects if the partitions cannot be claimed within
+   * `rebalanceMaxRetries` attempts.
    */
   async createMessageStreams(
     counts: Readonly<Record<string, number>>,
@@ -163,7 +166,10 @@ export class ZooKeeperConsumer implements AsyncDisposable {
     return streams;
   }
 
-  /** As {@link createMessageStreams}, for all topics whose whole name a regular expression matches, or does not match. */
+  /**
+   * Like {@link createMessageStreams}, for the topics that a regular expression includes or excludes. It must
+   * match the whole name.
+   */
   async createMessageStreamsByFilter(
     filter: { readonly include: string } | { readonly exclude: string },
     streamCount = 1,
@@ -178,12 +184,14 @@ export class ZooKeeperConsumer implements AsyncDisposable {
     return streams;
   }
 
-  /** Writes the offsets of what was consumed. Rejects with a {@link ZooKeeperError} when the session has gone. */
+  /**
+   * Commits the offsets of consumed records. Rejects with a {@link ZooKeeperError} if the session is lost.
+   */
   async commitOffsets(): Promise<void> {
     await this.membership?.commit();
   }
 
-  /** Commits (with `autoCommit`), gives up the partitions and ends the session and the streams. */
+  /** Commits (with `autoCommit`), releases the partitions, and ends the streams and the session. */
   async close(): Promise<void> {
     if (this.closing.signal.aborted) return this.running;
     this.closing.abort(new KafkaError('CLOSED', 'the consumer is closed'));
@@ -220,19 +228,19 @@ export class ZooKeeperConsumer implements AsyncDisposable {
     this.streams = byTopic;
     await new Promise<void>((resolve, reject) => {
       this.running = this.run(resolve).then(
-        // It was closed, perhaps before it had its partitions.
+        // The consumer was closed, possibly before its first rebalance.
         () => reject(this.closing.signal.reason),
         (error: unknown) => {
           reject(error);
           if (this.hasStarted) this.fail(error);
-          // Nobody has its streams: it may be called again.
+          // The streams were never returned, so allow another call.
           else this.subscription = undefined;
         },
       );
     });
   }
 
-  /** The member's life, over all its sessions. */
+  /** The member's main loop, across all its sessions. */
   private async run(onReady: () => void): Promise<void> {
     while (!this.isClosing) {
       const membership = this.join();
@@ -276,7 +284,7 @@ export class ZooKeeperConsumer implements AsyncDisposable {
     return this.membership;
   }
 
-  /** Repeats what fails as long as somebody else has what is to be taken. */
+  /** Retries `attempt` while another session holds the id or partition. */
   private async whileTaken(what: string, attempt: () => Promise<boolean>): Promise<void> {
     const { rebalanceMaxRetries: most = 4, rebalanceBackoffMs = 2000, groupId } = this.#options;
     for (let attempts = 1; !(await attempt()); attempts++) {
@@ -289,7 +297,7 @@ export class ZooKeeperConsumer implements AsyncDisposable {
     }
   }
 
-  /** A new session, tried for until there is one. */
+  /** Opens a new session, retrying until it succeeds. */
   private async openSession(): Promise<void> {
     while (!this.isClosing) {
       try {
@@ -303,7 +311,7 @@ export class ZooKeeperConsumer implements AsyncDisposable {
     }
   }
 
-  /** What cannot be got over: the streams tell. */
+  /** Reports a fatal error through the streams. */
   private fail(error: unknown): void {
     this.autoCommitTimer?.cancel();
     const reason = error instanceof Error ? error : new Error(String(error));

@@ -25,13 +25,16 @@ import {
   ZOOKEEPER_SESSION_OPTIONS,
 } from './zookeeper-session.ts';
 
-/** Names in brackets are those of 0.8, and so are the defaults. */
+/** The setting names in parentheses and the defaults are those of Kafka 0.8. */
 export interface ZooKeeperProducerOptions extends ClassicSessionOptions {
   /** Default empty. (`client.id`) */
   readonly clientId?: string;
-  /** 0: nobody's word is waited for, 1: the leader's, -1: that of all in-sync replicas. Default 0. (`request.required.acks`) */
+  /**
+   * The acknowledgements to wait for: 0 for none, 1 for the leader, -1 for all in-sync replicas. Default 0.
+   * (`request.required.acks`)
+   */
   readonly acks?: -1 | 0 | 1;
-  /** How long the brokers wait for each other. Default 10 s. (`request.timeout.ms`) */
+  /** How long the leader waits for its followers. Default 10 s. (`request.timeout.ms`) */
   readonly requestTimeoutMs?: number;
   /** Default `none`. (`compression.codec`) */
   readonly compression?: CompressionName;
@@ -39,7 +42,7 @@ export interface ZooKeeperProducerOptions extends ClassicSessionOptions {
   readonly messageSendMaxRetries?: number;
   /** Default 100 ms. (`retry.backoff.ms`) */
   readonly retryBackoffMs?: number;
-  /** The partition of a key. Default: Java's hash code of it, see docs. (`partitioner.class`) */
+  /** Chooses the partition of a key. Default: by the key's Java hash code. (`partitioner.class`) */
   readonly partitioner?: (key: string | Uint8Array, partitionCount: number) => number;
 }
 
@@ -66,12 +69,12 @@ export interface ClassicReport {
   readonly offset: number | undefined;
 }
 
-/** What ZooKeeper said, until a watch says that it has changed. */
+/** Cluster state read from ZooKeeper, cached until a watch fires. */
 interface View {
   readonly brokers: Promise<ReadonlyMap<number, BrokerNode>>;
   readonly partitions: Map<string, Promise<number[]>>;
   readonly leaders: Map<string, Promise<number>>;
-  /** Where records without a key go, by topic. */
+  /** The partition for records without a key, by topic. */
   readonly unkeyed: Map<string, number>;
 }
 
@@ -80,19 +83,20 @@ interface Placed {
   readonly record: ClassicRecord;
 }
 
-/** Past what the brokers allow themselves, before the connection counts as dead. */
+/** Added to the broker's timeout to get the client's response timeout. */
 const GRACE_MS = 5000;
-/** Topics go by name, records in batches of today. */
+/** The versions with topic names and record format v2. */
 const PRODUCE_VERSIONS = { min: 3, max: 12 };
 
 /**
- * A producer that is told no broker: it finds brokers, topics and leaders in ZooKeeper, and hears of changes by
- * watches. Each call is one request to each leader, as with the `sync` producer of 0.8 (`kafka.producer.Producer`, and
- * its `zk.connect` of 0.7). For teaching; it neither batches over calls nor is it idempotent: the `Producer` is.
+ * A producer that discovers brokers, topics and leaders through ZooKeeper and watches them for changes. Each
+ * call sends its own requests, like the `sync` producer of Kafka 0.8 (`kafka.producer.Producer`, with the
+ * `zk.connect` of 0.7). It is meant for teaching: unlike `Producer`, it is not idempotent and does not batch
+ * across calls.
  */
 export class ZooKeeperProducer implements AsyncDisposable {
   private readonly env: Env;
-  /** May hold a password, which `util.inspect` is not to show. */
+  /** Private, so that `util.inspect` does not show a password. */
   readonly #options: ZooKeeperProducerOptions;
   private readonly pool: BrokerPool;
   private readonly requestTimeoutMs: number;
@@ -119,9 +123,9 @@ export class ZooKeeperProducer implements AsyncDisposable {
   }
 
   /**
-   * Sends records to a topic; resolves to where each went, in their order. Those of one partition that failed are sent
-   * again, `messageSendMaxRetries` times, with what ZooKeeper says by then; what failed last is what it rejects with,
-   * and some records may have been written then.
+   * Sends records to a topic, and resolves to their partitions and offsets in input order. Failed partitions
+   * are retried up to `messageSendMaxRetries` times with fresh metadata. It then rejects with the last error,
+   * and some records may have been written.
    */
   async send(topic: string, records: readonly ClassicRecord[]): Promise<ClassicReport[]> {
     const { messageSendMaxRetries: most = 3, retryBackoffMs = 100 } = this.#options;
@@ -148,7 +152,7 @@ export class ZooKeeperProducer implements AsyncDisposable {
     return this.close();
   }
 
-  /** Sends what is left; fills in reports, and gives what failed and why. */
+  /** Sends the remaining records, fills in `reports`, and returns the failed records with an error. */
   private async attempt(
     topic: string,
     left: readonly Placed[],
@@ -190,7 +194,7 @@ export class ZooKeeperProducer implements AsyncDisposable {
     }
     if (this.view !== undefined) return this.view;
     const brokers = this.registry.brokers(() => this.forget());
-    // Whoever needs them hears of it; a topic that is not there may be found out first.
+    // Avoid an unhandled rejection: a missing topic can fail the send before `brokers` is awaited.
     brokers.catch(() => undefined);
     this.view = { brokers, partitions: new Map(), leaders: new Map(), unkeyed: new Map() };
     return this.view;
@@ -281,7 +285,7 @@ export class ZooKeeperProducer implements AsyncDisposable {
 }
 
 function isTransient(error: unknown): boolean {
-  // The topic may be on its way, the session is opened anew.
+  // A missing topic may still be created, and a lost session is reopened.
   return isRetriable(error) || endsSession(error);
 }
 

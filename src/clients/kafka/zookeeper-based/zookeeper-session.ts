@@ -3,15 +3,21 @@ import type { Env } from '../../../env/env.ts';
 import type { ZooKeeperClientOptions } from '../../zookeeper/core/client-options.ts';
 import { ZooKeeperClient } from '../../zookeeper/core/zookeeper-client.ts';
 
-/** How a client that lives by ZooKeeper reaches it. Names in brackets are those of 0.8. */
+/**
+ * The ZooKeeper connection options of ZooKeeper-based clients. The names in parentheses are the settings of
+ * Kafka 0.8.
+ */
 export interface ClassicSessionOptions {
   /** `host:port,host:port/chroot`. (`zookeeper.connect`) */
   readonly zookeeperConnect: string;
-  /** After so long without a sign of life its nodes are deleted. Default 6 s. (`zookeeper.session.timeout.ms`) */
+  /**
+   * The session timeout, after which the client's ephemeral nodes are deleted. Default 6 s.
+   * (`zookeeper.session.timeout.ms`)
+   */
   readonly zookeeperSessionTimeoutMs?: number;
-  /** How long the first connection may take. Default: the session timeout. (`zookeeper.connection.timeout.ms`) */
+  /** Timeout of the first connection. Default: the session timeout. (`zookeeper.connection.timeout.ms`) */
   readonly zookeeperConnectionTimeoutMs?: number;
-  /** TLS and SASL towards ZooKeeper, as its own client takes them. */
+  /** TLS and SASL for ZooKeeper, as in the ZooKeeper client's options. */
   readonly zookeeperSecurity?: Pick<ZooKeeperClientOptions, 'ssl' | 'sasl' | 'security'>;
 }
 
@@ -24,12 +30,12 @@ export const ZOOKEEPER_SESSION_OPTIONS: OptionNames<ClassicSessionOptions> = {
 
 const DEFAULT_SESSION_TIMEOUT_MS = 6000;
 
-/** Whether a session has expired, or its login was refused at a reconnection. */
+/** Whether the session has expired, or authentication failed on a reconnect. */
 export function isLost(state: string): boolean {
   return state === 'expired' || state === 'authFailed';
 }
 
-/** Opens a session, and says once when it is lost. */
+/** Opens a session. Calls `onExpired` once when it is lost. */
 export function openZooKeeperSession(
   env: Env,
   options: ClassicSessionOptions,

@@ -1,13 +1,13 @@
 import { PartitionSequences } from './partition-sequences.ts';
 import type { ProducerBatch } from './producer-batch.ts';
 
-/** The batches of one partition that wait to be sent, the oldest first. The last one may take more records. */
+/** The unsent batches of one partition, oldest first. The last one may accept more records. */
 export class PartitionQueue {
   readonly topic: string;
   readonly partition: number;
   readonly batches: ProducerBatch[] = [];
   readonly sequences = new PartitionSequences();
-  /** Batches under way. */
+  /** The number of batches in flight. */
   inFlight = 0;
 
   constructor(topic: string, partition: number) {
@@ -23,7 +23,7 @@ export class PartitionQueue {
     return this.batches.at(-1);
   }
 
-  /** Puts back a batch that is to be sent again, by its sequence; one without comes first. */
+  /** Requeues a batch for a retry, in sequence order. A batch without a sequence goes first. */
   putBack(batch: ProducerBatch): void {
     if (!batch.hasSequence) {
       this.batches.unshift(batch);

@@ -1,24 +1,24 @@
 import { incrementSequence, NO_SEQUENCE } from '../../../../wire/kafka/records/batch.ts';
 import { NO_PRODUCER, type ProducerBatch, type ProducerIdAndEpoch } from './producer-batch.ts';
 
-/** Half of all sequences: the further one is behind, not ahead. */
+/** Half of the sequence space. A larger distance means behind, not ahead. */
 const HALF = 0x4000_0000;
 const ALL = 0x8000_0000;
-/** So many batches of a producer Apache's brokers know: by these they see that one was written before. */
+/** The number of batches per producer that Apache's brokers keep for duplicate detection. */
 const BATCHES_REMEMBERED = 5;
 
-/** What an idempotent producer keeps of one partition (Apache's `TxnPartitionEntry`). */
+/** An idempotent producer's sequence state for one partition (Apache's `TxnPartitionEntry`). */
 export class PartitionSequences {
-  /** As whom the partition is written. */
+  /** The producer id and epoch used for this partition. */
   producer: ProducerIdAndEpoch = NO_PRODUCER;
-  /** Of the next new batch. */
+  /** The base sequence of the next new batch. */
   next = 0;
-  /** Of the last record that was acknowledged; -1 for none of this epoch. */
+  /** The sequence of the last acknowledged record; -1 if there is none in this epoch. */
   lastAcked = NO_SEQUENCE;
   lastAckedOffset = -1;
   /** A failed batch may have left a gap. No new batch is sent until all in flight have their outcome. */
   isUnresolved = false;
-  /** Batches that have sequences and no outcome, in order: under way, or to be sent again. */
+  /** Unfinished batches with sequence numbers, in order: in flight or waiting for a retry. */
   private inFlight: ProducerBatch[] = [];
 
   get hasInFlight(): boolean {
@@ -30,15 +30,16 @@ export class PartitionSequences {
   }
 
   /**
-   * Whether another batch could make brokers forget the first one whose fate is open. That one may be with a leader of before,
-   * which does not answer, while a new one takes those behind it; then it comes again, and nobody could tell that it is there.
+   * Whether another batch could push the oldest unfinished one out of the brokers' duplicate window. That
+   * batch may be stuck at an unresponsive former leader while a new leader accepts later ones. Its retry
+   * would then not be recognized as a duplicate.
    */
   get isFull(): boolean {
     const first = this.firstInFlight;
     return first !== undefined && this.inFlight.length + first.overtakenBy >= BATCHES_REMEMBERED;
   }
 
-  /** Gives a batch the next sequences. */
+  /** Assigns the next sequence numbers to a batch. */
   assign(batch: ProducerBatch): void {
     batch.setProducer(this.producer, this.next);
     this.next = incrementSequence(this.next, batch.count);
@@ -50,7 +51,7 @@ export class PartitionSequences {
     if (index >= 0) this.inFlight.splice(index, 1);
   }
 
-  /** Puts what a batch was split into in its place. */
+  /** Replaces a batch by the parts that it was split into. */
   replace(batch: ProducerBatch, parts: readonly ProducerBatch[]): void {
     const index = this.inFlight.indexOf(batch);
     for (const part of parts) part.overtakenBy = batch.overtakenBy;
@@ -80,14 +81,14 @@ export class PartitionSequences {
     this.remove(batch);
   }
 
-  /** Whether all before this sequence has been acknowledged. */
+  /** Whether all records before this sequence have been acknowledged. */
   isNext(sequence: number): boolean {
     return this.lastAcked === NO_SEQUENCE
       ? sequence === 0
       : sequence === incrementSequence(this.lastAcked, 1);
   }
 
-  /** Everything that is to be sent counts from 0 again, as this producer. */
+  /** Restarts the sequence at 0 under this id and epoch, and renumbers the unfinished batches. */
   startAtBeginning(producer: ProducerIdAndEpoch): void {
     if (this.producer !== NO_PRODUCER && producer.id !== this.producer.id) this.lastAckedOffset = -1;
     this.producer = producer;
@@ -100,13 +101,13 @@ export class PartitionSequences {
     }
   }
 
-  /** Knows nothing any more, not even of batches under way. */
+  /** Resets all state, including the batches in flight. */
   clear(): void {
     this.inFlight.length = 0;
     this.startAtBeginning(NO_PRODUCER);
   }
 
-  /** A batch that was never written leaves no hole: those after it move up. */
+  /** Renumbers later batches to close the gap left by a batch that was never written. */
   closeGap(failed: ProducerBatch): void {
     const { count, baseSequence } = failed;
     this.next = (this.next - count + ALL) % ALL;

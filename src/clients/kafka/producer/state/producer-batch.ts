@@ -34,10 +34,10 @@ export interface BatchFormat {
 }
 
 /**
- * Records of one partition that go to the broker together, written into the memory that is sent.
+ * A batch of one partition's records, encoded directly into the buffer that is sent.
  *
- *     open --seal()--> sealed --setProducer()--> unsigned --bytes()--> sealed
- *     open, sealed --acknowledge(), fail()--> settled
+ *   open --seal()--> sealed --setProducer()--> unsigned --bytes()--> sealed
+ *   open, sealed --acknowledge(), fail()--> settled
  */
 export class ProducerBatch {
   readonly topic: string;
@@ -49,26 +49,26 @@ export class ProducerBatch {
   private readonly records: PreparedRecord[] = [];
   private baseTimestamp: Int64 = 0;
   private maxTimestamp: Int64 = 0;
-  /** What is sent: the records as they are or compressed, behind their header. */
+  /** The bytes to send: the header, then the records, compressed if configured. */
   private packed: Buffer | undefined;
   private isSigned = false;
   private producer = NO_PRODUCER;
   private firstSequence = NO_SEQUENCE;
   private settled = false;
   private waiters: (() => void)[] | undefined;
-  /** How often it has been sent. */
+  /** The number of send attempts. */
   attempts = 0;
-  /** When it may be sent again, on the monotonic clock. */
+  /** The end of the retry backoff, on the monotonic clock. */
   notBeforeMs = 0;
-  /** The leader epoch that it was sent to last; -1 when never. */
+  /** The leader epoch of the last attempt; -1 before the first. */
   lastLeaderEpoch = -1;
   /** Whether its sequence has changed since its last attempt was sent. */
   sequenceWasReset = false;
-  /** Later batches of its partition that were acknowledged while its own fate is open. */
+  /** The number of later batches of its partition that were acknowledged while this one is unfinished. */
   overtakenBy = 0;
-  /** Whether it came out of a batch that was too large. */
+  /** Whether it results from splitting an oversized batch. */
   isSplit = false;
-  /** What the accumulator has counted it as. */
+  /** The size that the accumulator has charged to the buffer for it. */
   accountedBytes = 0;
 
   constructor(
@@ -96,7 +96,7 @@ export class ProducerBatch {
     return this.packed !== undefined;
   }
 
-  /** Before compression. */
+  /** The size before compression. */
   get uncompressedBytes(): number {
     return this.end;
   }
@@ -105,7 +105,7 @@ export class ProducerBatch {
     return this.memory.length;
   }
 
-  /** What a sealed batch takes in a request. */
+  /** The size of a sealed batch in a request. */
   get sizeBytes(): number {
     return this.packed?.length ?? this.end;
   }
@@ -126,14 +126,14 @@ export class ProducerBatch {
     return incrementSequence(this.firstSequence, this.count - 1);
   }
 
-  /** By how much the memory has to grow for a record. */
+  /** The number of bytes by which the buffer must grow to hold the record. */
   growthFor(record: PreparedRecord): number {
     const needed = this.end + record.maxBytes;
     const { length } = this.memory;
     return needed <= length ? 0 : Math.max(needed, 2 * length) - length;
   }
 
-  /** Appends a record. The memory grows when it is too small. */
+  /** Appends a record, growing the buffer if needed. */
   append(record: PreparedRecord): void {
     assert(this.packed === undefined && !this.settled, 'a batch that is sealed takes no records');
     const growth = this.growthFor(record);
@@ -152,7 +152,7 @@ export class ProducerBatch {
     records.push(record);
   }
 
-  /** No more records; compresses them. */
+  /** Closes the batch and compresses its records. */
   seal(): void {
     if (this.packed !== undefined) return;
     const { compression, compressionLevel } = this.format;
@@ -167,7 +167,7 @@ export class ProducerBatch {
     this.packed = packed;
   }
 
-  /** Says from whom it is and which sequence its first record has; after it was sent, too (KIP-360). */
+  /** Sets the producer id, epoch and base sequence. May be called again before a retry (KIP-360). */
   setProducer(producer: ProducerIdAndEpoch, sequence: number): void {
     this.sequenceWasReset = this.attempts > 0;
     this.producer = producer;
@@ -181,14 +181,14 @@ export class ProducerBatch {
     let { packed } = this;
     assert(packed !== undefined, 'sealed');
     if (this.isSigned) return packed;
-    // What was sent before may not have left yet.
+    // Copy before rewriting the header: an earlier request may still be in the socket's buffer.
     if (this.attempts > 0) packed = Buffer.from(packed);
     this.packed = packed;
     this.sign(packed);
     return packed;
   }
 
-  /** Its records move to batches of their own, which keep their sequences; this one is done with. */
+  /** Moves the records to smaller batches, keeping their sequence numbers, and completes this batch. */
   split(targetBytes: number, createBatch: (bytes: number) => ProducerBatch): ProducerBatch[] {
     const batches: ProducerBatch[] = [];
     let batch: ProducerBatch | undefined;
@@ -213,12 +213,14 @@ export class ProducerBatch {
     return batches;
   }
 
-  /** The most that one of its records takes. */
+  /** An upper bound of the size of its largest record. */
   get maxRecordBytes(): number {
     return this.records.reduce((most, { maxBytes }) => Math.max(most, maxBytes), 0);
   }
 
-  /** The records have been written from `baseOffset` on (-1 for unknown). Returns false when they had an outcome. */
+  /**
+   * Completes the records as written from `baseOffset` (-1 if unknown). Returns false if already completed.
+   */
   acknowledge(baseOffset: number, logAppendTimeMs: Int64): boolean {
     if (this.settled) return false;
     const { topic, partition, records } = this;
@@ -238,7 +240,7 @@ export class ProducerBatch {
     return true;
   }
 
-  /** No record was written, or nobody knows. Returns false when they had an outcome. */
+  /** Fails the records, which may or may not have been written. Returns false if already completed. */
   fail(errorOf: (index: number) => Error): boolean {
     if (this.settled) return false;
     for (const [index, record] of this.records.entries()) record.receipt.failed(record.slot, errorOf(index));
@@ -246,7 +248,7 @@ export class ProducerBatch {
     return true;
   }
 
-  /** Calls back once every record has an outcome. */
+  /** Calls `action` once the batch has completed. */
   whenDone(action: () => void): void {
     if (this.settled) action();
     else {
@@ -255,13 +257,13 @@ export class ProducerBatch {
     }
   }
 
-  /** The memory, for another batch. Only when no request can refer to it any more. */
+  /** Returns the buffer for reuse. No request may still refer to it. */
   takeMemory(): Buffer {
     assert(this.settled, 'a batch that is done');
     return this.memory;
   }
 
-  /** Who waits for this batch waits for all of these. */
+  /** Makes this batch's waiters wait for all of its parts. */
   private handOver(parts: readonly ProducerBatch[]): void {
     const { waiters } = this;
     if (waiters === undefined) return;

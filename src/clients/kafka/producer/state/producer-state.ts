@@ -6,45 +6,45 @@ import { NO_PRODUCER, type ProducerBatch, type ProducerIdAndEpoch } from './prod
 
 const MAX_EPOCH = 0x7fff;
 
-/** What a broker said of one batch. */
+/** The broker's response for one batch. */
 export interface BatchResponse {
   readonly errorCode: number;
   readonly baseOffset: number;
   readonly logAppendTimeMs: Int64;
-  /** -1 where the broker does not tell. */
+  /** -1 if the broker does not report it. */
   readonly logStartOffset: number;
 }
 
-/** What a transaction makes of the fate of its batches. */
+/** Connects the outcomes of batches to the transaction state. */
 export interface BatchWatcher {
-  /** Whether a partition may be written: it has been made part of the transaction. */
+  /** Whether the partition has been added to the transaction. */
   mayWrite(queue: PartitionQueue): boolean;
   batchFailed(error: Error): void;
-  /** Why a broker has answered with this error, where that is known here. */
+  /** The cause of a broker error, if the client knows it. */
   explain(errorCode: number): string | undefined;
-  /** Records may be written or not, and cannot be sent again. */
+  /** Called when records may or may not have been written and cannot be retried. */
   sequencesLost(): void;
 }
 
 /**
- * Who the producer is and which sequence each partition is at: what makes that every record is written once and in
- * order (KIP-98, KIP-360; the idempotent half of Apache's `TransactionManager`).
+ * The producer id, epoch and per-partition sequences, which ensure that records are written once and in order
+ * (KIP-98, KIP-360; the idempotence part of Apache's `TransactionManager`).
  *
- * When a batch is lost for good, those after it can't be written under their sequences any more. A producer without
- * transactions then gives itself the next epoch, in which the partition counts from 0:
+ * When a batch fails permanently, later batches can no longer use their sequences. A non-transactional
+ * producer then bumps its own epoch and restarts the partition at sequence 0:
  *
- *     unknown --id given--> known --a batch is lost--> bump wanted --bump()--> known, next epoch
- *                                                                  --no epoch is left--> unknown
+ *   unknown --id assigned--> known --a batch fails--> bump wanted --bump()--> known, next epoch
+ *   bump wanted --epochs exhausted--> unknown
  */
 export class ProducerState {
   private current = NO_PRODUCER;
   private readonly watcher: BatchWatcher | undefined;
   private bumpWanted = false;
-  /** Their waiting batches get new sequences with the next epoch. */
+  /** Queues whose batches are renumbered after the epoch bump. */
   private readonly toRewrite = new Set<PartitionQueue>();
   private readonly unresolved = new Set<PartitionQueue>();
 
-  /** With a watcher it belongs to transactions, which give it ids and epochs. */
+  /** A watcher marks a transactional producer, whose ids and epochs come from the coordinator. */
   constructor(watcher?: BatchWatcher) {
     this.watcher = watcher;
   }
@@ -66,7 +66,7 @@ export class ProducerState {
     if (this.watcher === undefined) this.rewrite();
   }
 
-  /** Starts every partition at sequence 0: a new epoch of a transactional producer. Nothing may be under way. */
+  /** Restarts every partition at sequence 0 for a new transactional epoch. No batch may be in flight. */
   resetSequences(queues: Iterable<PartitionQueue>): void {
     for (const queue of queues) queue.sequences.startAtBeginning(this.current);
   }
@@ -76,18 +76,19 @@ export class ProducerState {
     if (!this.hasId || this.watcher?.mayWrite(queue) === false) return false;
     const { sequences } = queue;
     if (batch.hasSequence) {
-      // One of several that came back: one after the other, in order.
+      // Retries are sent one at a time, in order.
       return sequences.firstInFlight === undefined || sequences.firstInFlight === batch;
     }
-    // Under a new epoch only when nothing of the old one can come in after it.
+    // Use a new epoch only when no batch of the old one can arrive later.
     if (sequences.hasInFlight && sequences.producer !== this.current) return false;
-    // A broker that does not know the producer takes any sequence for its first: the second batch, when the first was refused.
+    // Wait for the first acknowledgement. A broker accepts any first sequence from an unknown producer, so
+    // the second batch could overtake a rejected first one.
     if (sequences.hasInFlight && sequences.lastAckedOffset < 0) return false;
     if (sequences.isFull) return false;
     return !sequences.isUnresolved;
   }
 
-  /** Gives a batch that is about to be sent its sequence, unless it has one. */
+  /** Assigns sequence numbers to a batch that is about to be sent, unless it has them. */
   assign(queue: PartitionQueue, batch: ProducerBatch): void {
     batch.sequenceWasReset = false;
     if (batch.hasSequence) return;
@@ -102,7 +103,7 @@ export class ProducerState {
     queue.sequences.acknowledged(batch, baseOffset);
   }
 
-  /** Whether a batch is to be sent again after this answer; may give it a new sequence. */
+  /** Whether to retry a batch after this response. May renumber it. */
   mayRetry(
     queue: PartitionQueue,
     batch: ProducerBatch,
@@ -141,7 +142,7 @@ export class ProducerState {
       if (sequences.hasInFlight) continue;
       this.unresolved.delete(queue);
       sequences.isUnresolved = false;
-      // Later batches were acknowledged: the one in doubt was written.
+      // If later batches were acknowledged, the uncertain one was written and there is no gap.
       if (!sequences.isNext(sequences.next)) this.wantBump(queue);
     }
     if (this.bumpWanted && this.watcher === undefined) this.bump();
@@ -151,7 +152,7 @@ export class ProducerState {
     const { id, epoch } = this.current;
     if (!this.hasId) return;
     if (epoch < MAX_EPOCH) this.setProducer({ id, epoch: epoch + 1 });
-    // The id is given up with its last epoch: the broker gives another, under which the batches go then.
+    // The epochs are exhausted, so request a new producer id for the remaining batches.
     else this.current = NO_PRODUCER;
   }
 
@@ -174,9 +175,9 @@ export class ProducerState {
     this.unresolved.delete(queue);
   }
 
-  /** The broker has forgotten the producer: its records are gone by retention, or records were lost. */
+  /** Handles UNKNOWN_PRODUCER_ID: the producer's records were deleted by retention, or were lost. */
   private mayRetryUnknown(queue: PartitionQueue, batch: ProducerBatch, response: BatchResponse): boolean {
-    // No log start: the broker does not know what was there; or the sequence was set right meanwhile.
+    // Retry if the broker reports no log start offset, or if the sequence has been reset meanwhile.
     if (response.logStartOffset < 0 || batch.sequenceWasReset) return true;
     const { sequences } = queue;
     if (this.watcher === undefined) {
@@ -188,7 +189,7 @@ export class ProducerState {
     return true;
   }
 
-  /** The broker misses sequences before this batch: those that are under way, or some that are lost. */
+  /** Handles a sequence gap before this batch, caused by batches that are still in flight or were lost. */
   private mayRetryGap(queue: PartitionQueue, batch: ProducerBatch): boolean {
     const { sequences } = queue;
     if (batch.sequenceWasReset || sequences.firstInFlight !== batch) return true;

@@ -14,14 +14,14 @@ import type { ProducerRecord } from './producer-record.ts';
 
 type Part = Uint8Array | string | null;
 
-/** Bytes that were serialized once and are written as they are, whatever serializers a producer has. */
+/** Marks bytes that are already serialized and bypass the producer's serializers. */
 export class Verbatim extends Uint8Array<ArrayBufferLike> {
   static viewOf({ buffer, byteOffset, length }: Uint8Array): Verbatim {
     return new Verbatim(buffer, byteOffset, length);
   }
 }
 
-/** What serializers make of a record. */
+/** A record's serialized key, value and headers. */
 export interface RecordContent {
   readonly key: Uint8Array | null;
   readonly value: Part;
@@ -33,7 +33,7 @@ export interface Serializers<K, V> {
   readonly value: Serializer<V> | AsyncSerializer<V> | undefined;
 }
 
-/** Those that never make a record wait. */
+/** Serializers that are both synchronous. */
 export interface SyncSerializers<K, V> {
   readonly key: Serializer<K> | undefined;
   readonly value: Serializer<V> | undefined;
@@ -51,7 +51,10 @@ export function contentOf<K, V>(record: ProducerRecord<K, V>, by: SyncSerializer
   return { key: inBytes(key), value, headers };
 }
 
-/** As {@link contentOf}; a promise only where a serializer gives one. The value's sees the headers of the key's. */
+/**
+ * Like {@link contentOf}, but returns a promise if a serializer does. The value serializer sees headers added
+ * by the key serializer.
+ */
 export function laterContentOf<K, V>(
   record: ProducerRecord<K, V>,
   by: Serializers<K, V>,
@@ -67,7 +70,7 @@ export function laterContentOf<K, V>(
   return key instanceof Promise ? key.then(withKey) : withKey(key);
 }
 
-/** A key or value in bytes, or as the text that it is. Throws a {@link KafkaError} of code SERIALIZATION. */
+/** Serializes a key or value; strings may stay strings. Throws a {@link KafkaError} of code SERIALIZATION. */
 export function serialized<T>(
   value: T | null | undefined,
   serializer: Serializer<T> | undefined,

@@ -28,14 +28,14 @@ const TRANSITIONS: Readonly<Record<TransactionPhase, readonly TransactionPhase[]
   fatal: [],
 };
 
-/** For a call that the phase does not allow. */
+/** The remedy for a call that is not allowed in a phase. */
 const REMEDIES: Readonly<Partial<Record<TransactionPhase, string>>> = {
   uninitialized: 'call initTransactions first',
   ready: 'call beginTransaction first; within transaction(), await every send and do not commit or abort',
   open: 'a producer has one transaction at a time, so await its end or use a producer with another transactionalId',
 };
 
-/** What a transactional producer cannot go on after. */
+/** Errors that are fatal for a transactional producer. */
 const FATAL: ReadonlySet<ErrorName | ClientErrorCode> = new Set<ErrorName | ClientErrorCode>([
   'CLUSTER_AUTHORIZATION_FAILED',
   'TRANSACTIONAL_ID_AUTHORIZATION_FAILED',
@@ -46,20 +46,20 @@ const FATAL: ReadonlySet<ErrorName | ClientErrorCode> = new Set<ErrorName | Clie
 ]);
 
 interface TransactionLimits {
-  /** After so long a broker aborts what is open. */
+  /** The broker aborts a transaction that is open for this long. */
   readonly timeoutMs: number;
   readonly nowMs: () => number;
 }
 
 /**
- * Where a producer's transactions are (Apache's `TransactionManager`). Only what is listed can happen:
+ * The state machine of a producer's transactions (Apache's `TransactionManager`):
  *
- *     uninitialized --initTransactions--> initializing --id given--> ready --beginTransaction--> open
- *     open --commitTransaction--> committing --end written--> ready
- *     open, abortable --abortTransaction--> aborting --end written--> ready
- *     committing, aborting --end written, a new epoch is needed--> initializing
- *     open, committing, initializing --a batch or request is lost, TRANSACTION_ABORTABLE--> abortable
- *     any --fenced, not authorized, no longer known--> fatal
+ *   uninitialized --initTransactions--> initializing --id assigned--> ready --beginTransaction--> open
+ *   open --commitTransaction--> committing --EndTxn succeeds--> ready
+ *   open, abortable --abortTransaction--> aborting --EndTxn succeeds--> ready
+ *   committing, aborting --EndTxn succeeds, a new epoch is needed--> initializing
+ *   open, committing, initializing --a batch or request fails, TRANSACTION_ABORTABLE--> abortable
+ *   any --fenced, not authorized, unknown producer id--> fatal
  */
 export class TransactionState implements BatchWatcher {
   readonly transactionalId: string;
@@ -69,9 +69,9 @@ export class TransactionState implements BatchWatcher {
   private lastError: KafkaError | undefined;
   /** Partitions of the transaction. */
   private readonly members = new Set<PartitionQueue>();
-  /** Partitions that the coordinator is to be told of before they are written; not with new transactions. */
+  /** Partitions that need AddPartitionsToTxn before they are written. Unused with transaction version 2. */
   private readonly toAdd = new Set<PartitionQueue>();
-  /** There is something that the coordinator has to end. */
+  /** The coordinator has an open transaction to end. */
   hasBegun = false;
   /** A request that begins the transaction at the coordinator has failed, but may have taken effect. */
   mayHaveBegun = false;
@@ -79,11 +79,11 @@ export class TransactionState implements BatchWatcher {
   mayHaveEnded = false;
   /** Whether brokers add partitions to the transaction as they are written (KIP-890, transaction version 2). */
   isNew = false;
-  /** Whether the producer can ask for the next epoch (InitProducerId of version 3, KIP-360). */
+  /** Whether the producer can request an epoch bump (InitProducerId version 3, KIP-360). */
   canBumpEpoch = false;
   /** Whether brokers reject a batch that arrives after its transaction has ended (KIP-890). */
   rejectsLateBatches = false;
-  /** Once the transaction is over, the next epoch is to be asked for. */
+  /** Whether to bump the epoch when the transaction ends. */
   needsBump = false;
 
   constructor(transactionalId: string, limits: TransactionLimits) {
@@ -112,7 +112,7 @@ export class TransactionState implements BatchWatcher {
     return this.limits.nowMs() - this.openedAtMs >= this.limits.timeoutMs;
   }
 
-  /** Whether records that wait are not to be sent any more. */
+  /** The error to fail unsent records with, if they must not be sent any more. */
   get drops(): KafkaError | undefined {
     if (this.current === 'abortable' || this.current === 'fatal') return this.lastError;
     return this.current === 'aborting' ? aborted() : undefined;
@@ -126,7 +126,7 @@ export class TransactionState implements BatchWatcher {
     return this.members.size > 0;
   }
 
-  /** Throws INVALID_STATE when it cannot happen now, or the error that stands in the way. */
+  /** Changes the phase. Throws INVALID_STATE for an invalid transition, or the error that prevents it. */
   to(phase: TransactionPhase, operation: string): void {
     if (phase !== 'aborting' || this.current === 'fatal') this.throwIfFailed();
     if (!TRANSITIONS[this.current].includes(phase)) {
@@ -137,7 +137,7 @@ export class TransactionState implements BatchWatcher {
     if (phase === 'ready' || phase === 'uninitialized') this.lastError = undefined;
   }
 
-  /** Throws what keeps a record from being sent in a transaction now. */
+  /** Throws unless a transaction is open for writing. */
   throwUnlessOpen(operation: string): void {
     this.throwIfFailed();
     if (this.current === 'open') return;
@@ -156,15 +156,15 @@ export class TransactionState implements BatchWatcher {
     );
   }
 
-  /** Throws the error that the producer is in. */
+  /** Throws if the producer is in an error phase. */
   throwIfFailed(): void {
     if (this.current === 'fatal' && this.lastError !== undefined) throw this.lastError;
     if (this.current === 'abortable') throw abortable(this.lastError);
   }
 
   /**
-   * A record was written into a batch of this partition: it is part of the transaction. It may have waited for its
-   * topic, or for room, until after the commit was called.
+   * Adds a partition to the transaction when a record is appended. This can happen during the commit, if the
+   * record waited for metadata or buffer space.
    */
   join(queue: PartitionQueue): void {
     if (this.members.has(queue) || (this.current !== 'open' && this.current !== 'committing')) return;
@@ -174,7 +174,7 @@ export class TransactionState implements BatchWatcher {
     } else this.toAdd.add(queue);
   }
 
-  /** The coordinator knows of these partitions. */
+  /** The coordinator has added these partitions. */
   added(queues: readonly PartitionQueue[]): void {
     for (const queue of queues) {
       this.toAdd.delete(queue);
@@ -183,7 +183,7 @@ export class TransactionState implements BatchWatcher {
     this.hasBegun = true;
   }
 
-  /** They need not be told any more: nothing will be written. */
+  /** Forgets the pending partitions, because nothing will be written to them. */
   dropPartitionsToAdd(): void {
     this.toAdd.clear();
   }
@@ -204,7 +204,10 @@ export class TransactionState implements BatchWatcher {
     return this.current !== 'fatal' && this.members.has(queue);
   }
 
-  /** Brokers fence a producer for its own transaction that took too long as they do for a newer producer. */
+  /**
+   * Explains a fencing error caused by the transaction timeout, which has the same code as fencing by a newer
+   * producer.
+   */
   explain(errorCode: number): string | undefined {
     if (!FENCED.has(errorCode)) return undefined;
     const goesOn = this.isNew && errorCode === ErrorCode.INVALID_PRODUCER_EPOCH;
@@ -213,7 +216,7 @@ export class TransactionState implements BatchWatcher {
       : this.explainFatal(errorCode);
   }
 
-  /** As {@link explain}, of a coordinator's error: the producer does not go on after it, nor does Java's of 4.3. */
+  /** Like {@link explain}, for a coordinator error. It is fatal, as in Java's producer (4.3). */
   explainFatal(errorCode: number): string | undefined {
     const isLateCommit =
       this.isNew && this.current === 'committing' && errorCode === ErrorCode.INVALID_TXN_STATE;
@@ -248,16 +251,16 @@ export class TransactionState implements BatchWatcher {
     this.failAbortableIfPossible(error);
   }
 
-  /** The transaction can only be aborted from now on. The first reason stays; during an abort nothing changes. */
+  /** Moves to `abortable`. The first error is kept, and nothing changes during an abort. */
   failAbortable(error: KafkaError): void {
     if (!TRANSITIONS[this.current].includes('abortable')) return;
-    // Without an id there is nothing to go on with once it is aborted.
+    // Initialization has failed, so it must be repeated after the abort.
     if (this.current === 'initializing') this.needsBump = true;
     this.current = 'abortable';
     this.lastError = error;
   }
 
-  /** As {@link failAbortable} where the producer can get another epoch; else it is over. */
+  /** Like {@link failAbortable} if the producer can get a new epoch; otherwise the error is fatal. */
   failAbortableIfPossible(error: KafkaError): void {
     if (this.canBumpEpoch || this.isNew) {
       this.wantBump();
@@ -273,12 +276,12 @@ export class TransactionState implements BatchWatcher {
 
   /** Requests a new epoch for the next transaction, where the brokers can give one. */
   wantBump(): void {
-    // New transactions have another epoch each.
+    // Transaction version 2 bumps the epoch with every transaction anyway.
     if (this.canBumpEpoch && !this.isNew) this.needsBump = true;
   }
 }
 
-/** What calls reject with while the transaction can only be aborted. */
+/** The error that calls reject with in the `abortable` phase. */
 function abortable(cause: KafkaError | undefined): KafkaError {
   return new KafkaError(
     'TRANSACTION_ABORTABLE',
@@ -296,7 +299,7 @@ function aborted(): KafkaError {
 
 const FENCED: ReadonlySet<number> = new Set([ErrorCode.INVALID_PRODUCER_EPOCH, ErrorCode.PRODUCER_FENCED]);
 
-/** Errors of transactions' requests, by what they mean for the producer. */
+/** How the producer handles an error of a transactional request. */
 export type TransactionVerdict = 'retry' | 'fenced' | 'abortable' | 'abortable-if-possible' | 'fatal';
 
 const ABORTABLE: ReadonlySet<number> = new Set([
@@ -311,7 +314,7 @@ const ABORTABLE: ReadonlySet<number> = new Set([
   ErrorCode.OPERATION_NOT_ATTEMPTED,
 ]);
 
-/** `isRetriable` as the table of errors says. */
+/** Classifies an error code. `isRetriable` is the protocol's flag for that code. */
 export function transactionVerdict(errorCode: number, isRetriable: boolean): TransactionVerdict {
   if (FENCED.has(errorCode)) return 'fenced';
   if (errorCode === ErrorCode.UNKNOWN_PRODUCER_ID) return 'abortable-if-possible';

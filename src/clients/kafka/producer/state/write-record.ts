@@ -3,13 +3,13 @@ import type { Int64 } from '../../../../base/int64.ts';
 import { writeRecord } from '../../../../wire/kafka/records/record.ts';
 import type { PreparedRecord } from './prepared-record.ts';
 
-/** Shorter than this, copying byte by byte is quicker than a call. */
+/** Below this length, a byte loop is faster than a call to `set`. */
 const SHORT_BYTES = 24;
 const MAX_PLAIN_DELTA = 0x3fff_ffff;
 
 /**
- * Writes one magic 2 record at `at`, where at least `record.maxBytes` are free; returns where it ends. The same bytes
- * as `writeRecord` of the wire, without anything in between: this is where a producer's time goes.
+ * Writes one v2 record at `at` and returns its end. At least `record.maxBytes` must be free. Produces the
+ * same bytes as `writeRecord`, but without intermediate buffers, because this is the producer's hot path.
  */
 export function putRecord(
   buffer: Buffer,
@@ -28,7 +28,7 @@ export function putRecord(
   const { key, value, valueBytes } = record;
   const keySize = key === null ? 1 : varintSize(key.length) + key.length;
   const valueSize = value === null ? 1 : varintSize(valueBytes) + valueBytes;
-  // One byte of attributes, one that there are no headers.
+  // One byte for the attributes and one for the header count of zero.
   const size = 2 + varintSize(timestampDelta) + varintSize(offsetDelta) + keySize + valueSize;
   let end = putVarint(buffer, at, size);
   buffer[end++] = 0;
@@ -74,7 +74,7 @@ function putBytes(buffer: Buffer, at: number, bytes: Uint8Array): number {
   return at + length;
 }
 
-/** A number of 31 bits as zig-zag varint. */
+/** Writes a 31-bit number as a zigzag varint. */
 function putVarint(buffer: Buffer, at: number, value: number): number {
   let rest = ((value << 1) ^ (value >> 31)) >>> 0;
   while (rest >= 0x80) {
