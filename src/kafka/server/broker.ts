@@ -82,10 +82,7 @@ export interface BrokerOptions {
    * @internal Excluded from the published declarations, because it would pull in much of the broker.
    */
   readonly onReplicas?: (replicas: ReplicaManager) => void;
-  /**
-   * @internal For the test kit: receives the handlers and the metadata cache before the broker starts
-   * serving.
-   */
+  /** @internal For the test kit: receives the handlers and metadata cache before the broker serves. */
   readonly onHandlers?: (table: HandlerTable, metadata: MetadataCache) => void;
   /** @internal For metrics of the process and its event loop. */
   readonly process?: ProcessFacts;
@@ -95,10 +92,7 @@ export interface BrokerOptions {
   readonly zookeeperSecurity?: LoadedSecurity;
   /** @internal Set when `zookeeper.connect` names a standalone server of this process. */
   readonly ownZooKeeper?: OwnZooKeeper;
-  /**
-   * @internal Called after the broker has claimed its log directories, before it loads users and opens a
-   * port.
-   */
+  /** @internal Called after the log directories are claimed, before users are loaded and ports open. */
   readonly provision?: (parts: ProvisionDependencies) => Promise<void>;
   /** For tests only: disables replication safety checks. */
   readonly replicationGuards?: Partial<ReplicationGuards>;
