@@ -72,7 +72,7 @@ export function createDelegationTokenHandler(tokens: Tokens): Handler {
  * A token authenticates as `User:` plus the owner's name, whatever the principal type, so both forms are
  * authorized. `KafkaApis` (3.9) checks only the owner as written.
  */
-function mayActAs(asker: Requester, owner: string): boolean {
+function mayActAs(context: Requester, owner: string): boolean {
   const user = `User:${principalFields(owner).principalName}`;
-  return [...new Set([owner, user])].every((name) => may(asker, 'CREATE_TOKENS', 'USER', name));
+  return [...new Set([owner, user])].every((name) => may(context, 'CREATE_TOKENS', 'USER', name));
 }

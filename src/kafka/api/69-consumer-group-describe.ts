@@ -22,7 +22,7 @@ export function consumerGroupDescribeHandler(api: GroupApi): Handler {
       describeModernGroups(
         api,
         'consumer',
-        { asker: context, ...request },
+        { requester: context, ...request },
         (group, memberId, { instanceId, pattern, classic }) => ({
           instanceId,
           subscribedTopicRegex: pattern,

@@ -13,6 +13,6 @@ export function shareGroupDescribeHandler(api: GroupApi): Handler {
     response: ShareGroupDescribeResponse,
     versions: [1, 1],
     handle: (request, context) =>
-      describeModernGroups(api, 'share', { asker: context, ...request }, () => ({})),
+      describeModernGroups(api, 'share', { requester: context, ...request }, () => ({})),
   });
 }

@@ -18,8 +18,8 @@ const CLOSE_GRACE_MS = 2000;
 export interface AuthenticatingConnectionOptions {
   /** Options for the connection once it has authenticated. */
   readonly client: ClientConnectionOptions;
-  readonly guard: Pick<ListenerAuthenticator, 'tls' | 'sasl' | 'userOf'>;
-  readonly lobby: PreAuthLimiter;
+  readonly authenticator: Pick<ListenerAuthenticator, 'tls' | 'sasl' | 'userOf'>;
+  readonly limiter: PreAuthLimiter;
   readonly apiVersions: ApiVersionsResponder;
   /** `streamkeeper.login.timeout.ms` */
   readonly loginTimeoutMs: number;
@@ -68,8 +68,8 @@ export class AuthenticatingConnection implements Client, UnauthenticatedConnecti
   }
 
   start(): void {
-    const { lobby, loginTimeoutMs } = this.options;
-    lobby.enter(this);
+    const { limiter, loginTimeoutMs } = this.options;
+    limiter.enter(this);
     this.after(loginTimeoutMs, () => {
       this.warn('closing a connection: it has not logged in in time', {
         'streamkeeper.login.timeout.ms': loginTimeoutMs,
@@ -79,14 +79,14 @@ export class AuthenticatingConnection implements Client, UnauthenticatedConnecti
   }
 
   admit(): void {
-    const { guard, lobby, loginTimeoutMs: timeoutMs } = this.options;
-    if (guard.tls === undefined) {
+    const { authenticator, limiter, loginTimeoutMs: timeoutMs } = this.options;
+    if (authenticator.tls === undefined) {
       this.secured(this.connection);
       return;
     }
-    const turn = () => lobby.turnForHandshake(this);
-    guard.tls.server
-      .accept(this.connection, { clientAuth: guard.tls.clientAuth, timeoutMs, turn })
+    const turn = () => limiter.turnForHandshake(this);
+    authenticator.tls.server
+      .accept(this.connection, { clientAuth: authenticator.tls.clientAuth, timeoutMs, turn })
       .then((connection) => this.secured(connection))
       .catch((error: unknown) => this.fail(error));
   }
@@ -107,8 +107,8 @@ export class AuthenticatingConnection implements Client, UnauthenticatedConnecti
   }
 
   private secured(connection: Connection): void {
-    const { guard, client, apiVersions } = this.options;
-    const { sasl } = guard;
+    const { authenticator, client, apiVersions } = this.options;
+    const { sasl } = authenticator;
     this.connection = connection;
     if (this.isClosed) {
       connection.destroy();
@@ -127,7 +127,7 @@ export class AuthenticatingConnection implements Client, UnauthenticatedConnecti
   }
 
   private serveByCertificate(): void {
-    const user = this.options.guard.userOf(this.connection.tls);
+    const user = this.options.authenticator.userOf(this.connection.tls);
     if (user === undefined) {
       this.warn('refused a login', { reason: 'none of ssl.principal.mapping.rules fits its certificate' });
       this.destroy();
@@ -139,7 +139,7 @@ export class AuthenticatingConnection implements Client, UnauthenticatedConnecti
 
   private receive(bytes: Buffer): void {
     if (this.isRefused) return;
-    this.options.lobby.received(this, bytes.length);
+    this.options.limiter.received(this, bytes.length);
     const { login } = this;
     login?.frames.push(bytes);
     if (login?.isBusy) this.connection.pause();
@@ -154,7 +154,7 @@ export class AuthenticatingConnection implements Client, UnauthenticatedConnecti
       this.refuse(oversized(login.frames.rest, login.sasl));
     } else {
       login.isBusy = true;
-      this.options.lobby.inTurn(this, frame.length, () => {
+      this.options.limiter.inTurn(this, frame.length, () => {
         login.isBusy = false;
         try {
           if (!this.isClosed) this.step(login, frame);
@@ -186,10 +186,10 @@ export class AuthenticatingConnection implements Client, UnauthenticatedConnecti
     dispatcher: ClientConnectionOptions['dispatcher'],
     feed: (served: ClientConnection) => void,
   ): void {
-    const { client, lobby, onLogin } = this.options;
+    const { client, limiter, onLogin } = this.options;
     this.timer?.cancel();
     this.timer = undefined;
-    lobby.loggedIn(this);
+    limiter.loggedIn(this);
     client.env.log.debug('a client has logged in', { principal: this.info.principal, ...this.where() });
     const { connection } = this;
     const served = new ClientConnection({
@@ -268,7 +268,7 @@ export class AuthenticatingConnection implements Client, UnauthenticatedConnecti
     this.isClosed = true;
     this.login = undefined;
     this.timer?.cancel();
-    this.options.lobby.leave(this);
+    this.options.limiter.leave(this);
     this.options.client.onClose();
   }
 

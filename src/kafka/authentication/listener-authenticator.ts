@@ -56,7 +56,7 @@ export class ListenerAuthenticator {
     config: BrokerConfig,
     { listenerName, securityProtocol }: Endpoint,
     systemProperties: ReadonlyMap<string, string>,
-    saslParts: () => SaslDependencies,
+    saslDependencies: () => SaslDependencies,
   ): Promise<ListenerAuthenticator> {
     const source = ListenerSource.of(config, listenerName);
     source.check();
@@ -69,7 +69,7 @@ export class ListenerAuthenticator {
       systemProperties,
     );
     try {
-      if (securityProtocol !== 'SSL') await authenticator.openSasl(config, saslParts());
+      if (securityProtocol !== 'SSL') await authenticator.openSasl(config, saslDependencies());
       if (securityProtocol !== 'SASL_PLAINTEXT') await authenticator.openTls();
     } catch (error) {
       authenticator.close();

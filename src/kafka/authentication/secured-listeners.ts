@@ -42,7 +42,7 @@ export class SecuredListeners {
   private readonly config: BrokerConfig;
   /** By the name of the listener. */
   private readonly authenticators = new Map<string, ListenerAuthenticator>();
-  private readonly lobby: PreAuthLimiter;
+  private readonly limiter: PreAuthLimiter;
   private readonly refusals: RefusalLog;
   private sasl: SaslDependencies | undefined;
 
@@ -50,7 +50,7 @@ export class SecuredListeners {
   constructor(parts: SecurityDependencies, config: BrokerConfig) {
     this.parts = parts;
     this.config = config;
-    this.lobby = new PreAuthLimiter(
+    this.limiter = new PreAuthLimiter(
       parts.env,
       config.streamkeeperLoginMaxConnections,
       'more wait to log in than streamkeeper.login.max.connections',
@@ -100,8 +100,8 @@ export class SecuredListeners {
     assert(authenticator !== undefined, 'a secured listener has a guard');
     return new AuthenticatingConnection({
       client,
-      guard: authenticator,
-      lobby: this.lobby,
+      authenticator,
+      limiter: this.limiter,
       apiVersions,
       loginTimeoutMs: this.config.streamkeeperLoginTimeoutMs,
       failureDelayMs: this.config.connectionFailedAuthenticationDelayMs,
@@ -187,10 +187,10 @@ export class SecuredListeners {
 
   private openAuthenticator(config: BrokerConfig, endpoint: Endpoint): Promise<ListenerAuthenticator> {
     const { env, systemProperties } = this.parts;
-    return ListenerAuthenticator.open(env, config, endpoint, systemProperties, () => this.saslParts());
+    return ListenerAuthenticator.open(env, config, endpoint, systemProperties, () => this.saslDependencies());
   }
 
-  private saslParts(): SaslDependencies {
+  private saslDependencies(): SaslDependencies {
     if (this.sasl !== undefined) return this.sasl;
     const { env, systemProperties, entities, tokenAccount } = this.parts;
     const jaasFile = readJaasFile(env.disk, systemProperties);

@@ -88,8 +88,8 @@ async function endsAt(
   const response = await links
     .to(brokerId)
     .request(messages, LIST_OFFSETS_VERSION, { replicaId: CONSUMER, topics });
-  for (const { name: topic, partitions: told } of response.topics) {
-    for (const { partitionIndex: partition, errorCode, offset } of told) {
+  for (const { name: topic, partitions: results } of response.topics) {
+    for (const { partitionIndex: partition, errorCode, offset } of results) {
       if (errorCode === ErrorCode.NONE) ends.set(topicPartitionKey({ topic, partition }), offset);
     }
   }

@@ -112,7 +112,7 @@ export class RequestDispatcher {
     const returned = this.run(handler, request, context);
     if (this.env.log.isEnabled('debug')) logRequest(this.env, api.name, context, returned);
     if (throttle !== undefined && meter !== undefined) {
-      return throttle.answer(meter, request, context, returned, (result) => {
+      return throttle.respond(meter, request, context, returned, (result) => {
         if (trace !== undefined) trace.throttleMs = meter.throttleTimeMs;
         return this.finish(api, handler, header, result);
       });

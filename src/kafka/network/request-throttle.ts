@@ -51,16 +51,16 @@ export class RequestThrottle {
   }
 
   /** Encodes a handler's result with its throttle time. */
-  answer<Encoded>(
+  respond<Encoded>(
     meter: RequestMeter,
     request: unknown,
     context: RequestContext,
-    answer: HandlerReturn<unknown>,
+    returned: HandlerReturn<unknown>,
     encode: (result: HandlerResult<unknown>) => Encoded,
   ): Encoded | Promise<Encoded> {
     const { apiKey, connection } = context;
     if (apiKey === ApiKey.Fetch && isFromFollower(request)) {
-      return answer instanceof Promise ? answer.then(encode) : encode(answer);
+      return returned instanceof Promise ? returned.then(encode) : encode(returned);
     }
     const expectsNoResponse = apiKey === ApiKey.Produce && fieldOf(request, 'acks') === 0;
     if (apiKey === ApiKey.Produce) {
@@ -81,9 +81,9 @@ export class RequestThrottle {
       meter.recordTime();
       return encoded;
     };
-    if (!(answer instanceof Promise)) return finish(answer);
+    if (!(returned instanceof Promise)) return finish(returned);
     meter.pause();
-    return answer.then((result) => {
+    return returned.then((result) => {
       meter.resume();
       return finish(result);
     });

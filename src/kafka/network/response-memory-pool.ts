@@ -45,7 +45,7 @@ export class ResponseMemoryPool {
   }
 
   /** Reserves a chunk until it is released. Returns undefined if the pool is exhausted. */
-  takePiece(): Buffer | undefined {
+  takeChunk(): Buffer | undefined {
     if (!this.take(this.chunkBytes)) return undefined;
     return this.spare.pop() ?? Buffer.allocUnsafeSlow(this.chunkBytes);
   }
@@ -95,8 +95,8 @@ export class ResponseReservation implements ReadRoom {
   }
 
   prefersFile(bytes: number, otherwise: 'read' | 'in memory'): boolean {
-    const { directBytes, chunkBytes: pieceBytes } = this.budget;
-    return this.sendsFiles && bytes >= (otherwise === 'read' ? directBytes : pieceBytes);
+    const { directBytes, chunkBytes } = this.budget;
+    return this.sendsFiles && bytes >= (otherwise === 'read' ? directBytes : chunkBytes);
   }
 
   keep(slice: FileSlice): void {

@@ -175,7 +175,7 @@ export class ResponseSender {
   /** Returns undefined if the pool is exhausted and a chunk is already being sent. */
   private newBuffer(): Buffer | undefined {
     const { budget } = this.options;
-    const chunk = budget.takePiece();
+    const chunk = budget.takeChunk();
     if (chunk !== undefined) {
       this.takenBytes += budget.chunkBytes;
       return chunk;
@@ -190,9 +190,9 @@ export class ResponseSender {
   }
 
   private reuse({ buffer }: Buffer): void {
-    const { chunkBytes: pieceBytes, minChunkBytes: leastBytes } = this.options.budget;
-    if (buffer.byteLength === pieceBytes) this.spare.push(Buffer.from(buffer));
-    else if (buffer.byteLength === leastBytes) this.small = Buffer.from(buffer);
+    const { chunkBytes, minChunkBytes } = this.options.budget;
+    if (buffer.byteLength === chunkBytes) this.spare.push(Buffer.from(buffer));
+    else if (buffer.byteLength === minChunkBytes) this.small = Buffer.from(buffer);
   }
 
   /** Fills a chunk with the next parts, stopping at a part that can be sent directly. */

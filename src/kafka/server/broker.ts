@@ -159,7 +159,7 @@ class BrokerServer implements Broker {
   private readonly registered = new Promise<void>((resolve) => {
     this.markRegistered = resolve;
   });
-  private presence: BrokerRegistrar | undefined;
+  private registrar: BrokerRegistrar | undefined;
   private zk: ZooKeeperLink | undefined;
   private stores: ZkStores | undefined;
   private logs: LogManager | undefined;
@@ -210,11 +210,11 @@ class BrokerServer implements Broker {
   }
 
   get bootstrapServers(): string {
-    return this.presence?.bootstrapServers ?? '';
+    return this.registrar?.bootstrapServers ?? '';
   }
 
   get listeners(): readonly BoundListener[] {
-    return this.presence?.listeners ?? [];
+    return this.registrar?.listeners ?? [];
   }
 
   get metricsUrl(): string | undefined {
@@ -222,7 +222,7 @@ class BrokerServer implements Broker {
   }
 
   private get brokerEpoch(): number {
-    return this.presence?.epoch ?? -1;
+    return this.registrar?.epoch ?? -1;
   }
 
   async start(): Promise<void> {
@@ -247,11 +247,11 @@ class BrokerServer implements Broker {
     this.clusterId = identity.clusterId;
     const { brokerId, metadata, topicConfigs, throttles } = this;
     const config = () => this.config;
-    const presence = new BrokerRegistrar({ env, brokerId, config, brokers: stores.brokers });
-    presence.ownSessions.add(firstSession);
-    this.presence = presence;
+    const registrar = new BrokerRegistrar({ env, brokerId, config, brokers: stores.brokers });
+    registrar.ownSessions.add(firstSession);
+    this.registrar = registrar;
     // On a file system without locks, a running broker may be using the same log directories.
-    await presence.vacant();
+    await registrar.vacant();
     claimDirectories(env, logs, identity);
     this.authorization = await startAuthorization(env, this.config, zk);
     // The first broker of a cluster has no controller yet.
@@ -287,7 +287,7 @@ class BrokerServer implements Broker {
     this.replication = replication;
     const { replicas } = replication;
     this.options.onReplicas?.(replicas);
-    await this.serve({ identity, stores, zk, logs, replicas }, presence);
+    await this.serve({ identity, stores, zk, logs, replicas }, registrar);
   }
 
   /** Opens the ports, then registers the broker. */
@@ -299,7 +299,7 @@ class BrokerServer implements Broker {
       logs: LogManager;
       replicas: ReplicaManager;
     },
-    presence: BrokerRegistrar,
+    registrar: BrokerRegistrar,
   ): Promise<void> {
     const { env, metadata, topicConfigs, groupConfigs, followedConfigs } = this;
     assert(followedConfigs !== undefined, 'the configuration is read before the broker serves');
@@ -331,7 +331,7 @@ class BrokerServer implements Broker {
         await coordination.loadTopic(topic);
       },
     });
-    const controller = this.newController(stores, commands, presence);
+    const controller = this.newController(stores, commands, registrar);
     this.controller = controller;
     this.controllerClient = new ControllerClient(env, {
       brokerId: this.brokerId,
@@ -380,10 +380,10 @@ class BrokerServer implements Broker {
       dispatcher,
     );
     this.sockets = sockets;
-    await presence.open(sockets);
+    await registrar.open(sockets);
     this.markRegistered();
-    this.dynamicConfig.react((config, before) => presence.reconfigure(sockets, config, before));
-    this.followSessions(zk, controller, presence);
+    this.dynamicConfig.react((config, before) => registrar.reconfigure(sockets, config, before));
+    this.followSessions(zk, controller, registrar);
     controller.start();
     await firstMetadata(env, metadata, this, stores.election, this.authorization !== undefined);
     const { brokerId } = this;
@@ -393,7 +393,7 @@ class BrokerServer implements Broker {
       ...this.interBrokerSettings(),
       brokerId,
       metadata,
-      presence,
+      registrar,
       controller,
       groups,
     });
@@ -470,7 +470,7 @@ class BrokerServer implements Broker {
     return this.controllerClient.alterPartition(command);
   }
 
-  private newController(stores: ZkStores, commands: BrokerCommands, presence: BrokerRegistrar): Controller {
+  private newController(stores: ZkStores, commands: BrokerCommands, registrar: BrokerRegistrar): Controller {
     const { brokerId } = this;
     const env = withLogger(this.env, 'kafka.controller');
     const channel = new CommandChannel(env, (id, brokers) => {
@@ -497,7 +497,7 @@ class BrokerServer implements Broker {
       ...controllerSettings(this.config),
       knownTopicId: (topic) => this.metadata.image.topic(topic)?.id,
       remembersRestarts: this.options.replicationGuards?.remembersRestarts ?? true,
-      registerBroker: () => presence.register(),
+      registerBroker: () => registrar.register(),
     });
   }
 
@@ -512,16 +512,16 @@ class BrokerServer implements Broker {
     };
   }
 
-  private followSessions(zk: ZkConnection, controller: Controller, presence: BrokerRegistrar): void {
+  private followSessions(zk: ZkConnection, controller: Controller, registrar: BrokerRegistrar): void {
     zk.listen({
       sessionLost: () => {
-        presence.isRegistered = false;
+        registrar.isRegistered = false;
         controller.sessionLost();
       },
       sessionRenewed: () => {
         zk.sessionId().then(
           (id) => {
-            presence.ownSessions.add(id);
+            registrar.ownSessions.add(id);
             controller.sessionRenewed();
           },
           (error: unknown) => this.env.log.debug('the renewed session is gone again', { error }),

@@ -25,11 +25,12 @@ export function errorFields({ error, message }: { readonly error: number; readon
 }
 
 export function heartbeatDenial(
-  asker: Requester,
+  requester: Requester,
   request: { readonly groupId: string; readonly subscribedTopicNames: readonly string[] | null },
 ): Refusal | undefined {
-  if (!may(asker, 'READ', 'GROUP', request.groupId)) return new Refusal(ErrorCode.GROUP_AUTHORIZATION_FAILED);
-  const isHidden = request.subscribedTopicNames?.some((topic) => !may(asker, 'DESCRIBE', 'TOPIC', topic));
+  if (!may(requester, 'READ', 'GROUP', request.groupId))
+    return new Refusal(ErrorCode.GROUP_AUTHORIZATION_FAILED);
+  const isHidden = request.subscribedTopicNames?.some((topic) => !may(requester, 'DESCRIBE', 'TOPIC', topic));
   return isHidden === true ? new Refusal(ErrorCode.TOPIC_AUTHORIZATION_FAILED) : undefined;
 }
 
@@ -59,14 +60,14 @@ export function namedPartitions(image: ClusterImage, ...parts: readonly (Partiti
 /** A group is hidden entirely if the requester may not describe one of its topics. */
 function findVisible(
   { coordinator: { epochs }, image }: GroupApi,
-  asker: Requester,
+  requester: Requester,
   kind: ModernGroupKind,
   groupId: string,
 ) {
   if (!epochs.serves(kind)) return new Refusal(ErrorCode.UNSUPPORTED_VERSION);
-  if (!may(asker, 'DESCRIBE', 'GROUP', groupId)) return new Refusal(ErrorCode.GROUP_AUTHORIZATION_FAILED);
+  if (!may(requester, 'DESCRIBE', 'GROUP', groupId)) return new Refusal(ErrorCode.GROUP_AUTHORIZATION_FAILED);
   const found = epochs.describe(kind, groupId);
-  if (found instanceof Refusal || asker.authorizer === undefined) return found;
+  if (found instanceof Refusal || requester.authorizer === undefined) return found;
   const { group } = found;
   const topics = [...group.members.keys()].flatMap((memberId) => {
     const { assigned, revoking } = group.progressOf(memberId);
@@ -75,7 +76,7 @@ function findVisible(
       namedPartitions(image(), each).topicPartitions.map(({ topicName }) => topicName),
     );
   });
-  if ([...new Set(topics)].every((topic) => may(asker, 'DESCRIBE', 'TOPIC', topic))) return found;
+  if ([...new Set(topics)].every((topic) => may(requester, 'DESCRIBE', 'TOPIC', topic))) return found;
   return new Refusal(
     ErrorCode.TOPIC_AUTHORIZATION_FAILED,
     'The group reads topics that the client may not describe.',
@@ -87,14 +88,14 @@ export function describeModernGroups<M>(
   api: GroupApi,
   kind: ModernGroupKind,
   request: {
-    readonly asker: Requester;
+    readonly requester: Requester;
     readonly groupIds: readonly string[];
     readonly includeAuthorizedOperations: boolean;
   },
   more: (group: ModernGroup, memberId: string, profile: MemberProfile) => M,
 ) {
   const groups = request.groupIds.map((groupId) => {
-    const found = findVisible(api, request.asker, kind, groupId);
+    const found = findVisible(api, request.requester, kind, groupId);
     if (found instanceof Refusal) {
       const nothing = { groupState: '', groupEpoch: 0, assignmentEpoch: 0, assignorName: '', members: [] };
       return { groupId, ...nothing, ...errorFields(found) };
@@ -123,7 +124,7 @@ export function describeModernGroups<M>(
       ...(request.includeAuthorizedOperations
         ? {
             authorizedOperations: authorizedOperations(
-              request.asker,
+              request.requester,
               'GROUP',
               groupId,
               OPERATIONS_ON_NEW_GROUPS,

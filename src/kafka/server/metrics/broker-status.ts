@@ -76,9 +76,9 @@ export class BrokerStatus implements Observed, MetricSource {
 
   whyNotReady(): string | undefined {
     if (this.phase !== 'serving' || this.parts === undefined) return PHASES[this.phase].whyNotReady;
-    const { zk, presence, metadata, brokerId } = this.parts;
+    const { zk, registrar, metadata, brokerId } = this.parts;
     if (!zk.isConnected) return 'the broker has no connection to ZooKeeper';
-    if (!presence.isRegistered)
+    if (!registrar.isRegistered)
       return 'the broker is fenced: its session has expired, and it is not registered again';
     if (metadata.image.broker(brokerId) === undefined)
       return 'the broker is fenced: the controller does not count it';

@@ -29,7 +29,7 @@ export interface ServingDependencies {
   readonly brokerId: number;
   readonly metadata: MetadataCache;
   readonly zk: ZkConnection;
-  readonly presence: BrokerRegistrar;
+  readonly registrar: BrokerRegistrar;
   readonly logs: LogManager;
   readonly replicas: ReplicaManager;
   readonly controller: Controller;
@@ -75,8 +75,8 @@ export class ServingMetrics implements MetricSource {
   }
 
   *metrics(): Iterable<MetricFamily> {
-    const { metadata, zk, presence, logs, replicas, controller } = this.parts;
-    const listeners = presence.listeners.map(({ listenerName }) => listenerName);
+    const { metadata, zk, registrar, logs, replicas, controller } = this.parts;
+    const listeners = registrar.listeners.map(({ listenerName }) => listenerName);
     yield* requestMetrics(this.requests, listeners);
     yield* this.idleMetrics();
     const disk = this.process?.diskBytes?.();

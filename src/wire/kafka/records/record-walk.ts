@@ -29,7 +29,7 @@ export class RecordWalk implements ScannedRecord {
   hasKey = false;
   private readonly count: number;
   private index = 0;
-  private piece: Buffer = Buffer.alloc(0);
+  private chunk: Buffer = Buffer.alloc(0);
   private at = 0;
   private field: number = Field.length;
   /** Bytes of the current field still to skip. */
@@ -46,8 +46,8 @@ export class RecordWalk implements ScannedRecord {
     this.count = count;
   }
 
-  give(piece: Buffer): void {
-    this.piece = piece;
+  give(chunk: Buffer): void {
+    this.chunk = chunk;
     this.at = 0;
   }
 
@@ -55,10 +55,10 @@ export class RecordWalk implements ScannedRecord {
    * Returns true when a record is complete; the fields then describe it. Throws {@link InvalidRecordError}.
    */
   next(): boolean {
-    const { piece } = this;
+    const { chunk } = this;
     for (;;) {
       if (this.skipping > 0) {
-        const count = Math.min(this.skipping, piece.length - this.at);
+        const count = Math.min(this.skipping, chunk.length - this.at);
         this.at += count;
         this.skipping -= count;
         if (this.skipping > 0) return false;
@@ -69,7 +69,7 @@ export class RecordWalk implements ScannedRecord {
         this.index++;
         return true;
       }
-      const byte = piece[this.at];
+      const byte = chunk[this.at];
       if (byte === undefined) return false;
       this.at++;
       this.take(byte);

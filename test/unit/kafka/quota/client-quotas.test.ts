@@ -79,7 +79,7 @@ class Bench {
       requestBytes: 1,
     };
     this.nowMs += busyMs;
-    return this.throttle.answer(meter, request, context, answer, (result) => result);
+    return this.throttle.respond(meter, request, context, answer, (result) => result);
   }
 }
 

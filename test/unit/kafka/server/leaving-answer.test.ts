@@ -95,7 +95,7 @@ describe('an answer that is not in memory', () => {
 
   it('leaves its pieces to the next answer, but not those that a socket or a read may still have', async (t) => {
     const stage = new Stage();
-    const taken = t.mock.method(stage.budget, 'takePiece');
+    const taken = t.mock.method(stage.budget, 'takeChunk');
     const made = () => new Set(taken.mock.calls.map(({ result }) => result?.buffer)).size;
     const gone = stage.client();
     gone.connection.send(request('late'));

@@ -31,17 +31,20 @@ export function clusterShareStates(
 
     async summarize(groupId, partitions) {
       const summaries = await Promise.all(
-        partitions.map(async (id) => ({ id, answer: await keeper.ask('summarize', { groupId, ...id }, {}) })),
+        partitions.map(async (id) => ({
+          id,
+          response: await keeper.ask('summarize', { groupId, ...id }, {}),
+        })),
       );
       // Read the high watermarks after the summaries, so that none is below a delivered offset.
       const ends = await endsOf(partitions);
-      return summaries.map(({ id, answer }, at) => {
-        const { leaderEpoch, deliveryCompleteCount } = answer;
-        const startOffset = answer.errorCode === ErrorCode.NONE ? answer.startOffset : UNSET;
+      return summaries.map(({ id, response }, at) => {
+        const { leaderEpoch, deliveryCompleteCount } = response;
+        const startOffset = response.errorCode === ErrorCode.NONE ? response.startOffset : UNSET;
         const end = ends[at];
         const isKnown = end !== undefined && startOffset !== UNSET && deliveryCompleteCount !== UNSET;
         const lag = isKnown ? Math.max(0, end - startOffset - deliveryCompleteCount) : UNSET;
-        return { leaderEpoch, startOffset, lag, ...outcome(id, answer) };
+        return { leaderEpoch, startOffset, lag, ...outcome(id, response) };
       });
     },
   };

@@ -71,7 +71,7 @@ interface Batch {
   readonly items: {
     readonly topicId: string;
     readonly asked: PartitionRequest;
-    readonly answer: (answer: StateAnswer) => void;
+    readonly resolve: (response: StateAnswer) => void;
   }[];
 }
 
@@ -103,7 +103,7 @@ export class StateChannel implements StateKeeper {
     if (!this.isDue) this.timers.soon(() => this.sendBatches());
     this.isDue = true;
     const asked = { partition, ...emptyResponse(), ...details };
-    return new Promise((answer) => request.items.push({ topicId, asked, answer }));
+    return new Promise((resolve) => request.items.push({ topicId, asked, resolve }));
   }
 
   private sendBatches(): void {
@@ -122,8 +122,8 @@ export class StateChannel implements StateKeeper {
       // Streamkeeper brokers respond in request order, and no other broker in ZooKeeper mode supports these
       // APIs.
       const { results } = await SEND[question](link, { groupId, topics });
-      for (const [at, { answer }] of items.entries()) {
-        answer({
+      for (const [at, { resolve }] of items.entries()) {
+        resolve({
           ...emptyResponse(ErrorCode.INVALID_REQUEST, 'No state is kept under this group id.'),
           ...results[at]?.partitions[0],
         });
@@ -138,7 +138,7 @@ export class StateChannel implements StateKeeper {
       // then.
       const behind = [...this.batches.values()].flatMap((request) => request.items);
       this.batches.clear();
-      for (const { answer } of [...items, ...behind]) answer(failed);
+      for (const { resolve } of [...items, ...behind]) resolve(failed);
     }
     this.free.push(link);
     this.sendBatches();
