@@ -1,4 +1,7 @@
-/** Why a value of a setting is wrong, to be put after `key=value`: "is not a whole number: give ...". */
+/**
+ * An invalid setting value. The message is written to follow `key=value`, as in "is not a whole number: give
+ * ...".
+ */
 export class BadValue extends Error {
   override name = 'BadValue';
 }

@@ -39,7 +39,8 @@ export class ByteReader {
     const { offset } = this;
     if (offset >= this.end) this.take(1);
     this.offset = offset + 1;
-    // Within the buffer, whose end `end` is not beyond: varints of records are read byte by byte.
+    // The index is in bounds, because `end` never exceeds the buffer. Hot path: record varints are read byte
+    // by byte.
     return this.buffer[offset] as number;
   }
 
@@ -59,7 +60,7 @@ export class ByteReader {
     return this.buffer.readUInt32BE(this.take(4));
   }
 
-  /** An int64 that must be a safe integer: offsets, zxids. */
+  /** Reads an int64 that must be a safe integer, such as an offset or zxid. */
   int64(): number {
     const value = this.exactInt64();
     if (typeof value === 'bigint') {
@@ -68,12 +69,12 @@ export class ByteReader {
     return value;
   }
 
-  /** An int64 of any size that is nearly always a safe integer: timestamps. */
+  /** Reads an int64 that is usually, but not always, a safe integer, such as a timestamp. */
   exactInt64(): Int64 {
     return readInt64(this.buffer, this.take(8));
   }
 
-  /** An int64 with all its bits: session ids, producer ids. */
+  /** Reads an int64 as a bigint, for session ids and producer ids. */
   bigint64(): bigint {
     return readBigInt64(this.buffer, this.take(8));
   }
@@ -135,7 +136,7 @@ export class ByteReader {
     return this.buffer.toString('utf8', at, at + length);
   }
 
-  /** Passes over `text` if it is ASCII and comes next. */
+  /** Skips `text` and returns true if it is ASCII and matches the next bytes. */
   skipAscii(text: string): boolean {
     const { buffer, offset } = this;
     if (text.length > this.end - offset) return false;
@@ -152,7 +153,7 @@ export class ByteReader {
   }
 
   /**
-   * Checks an element count against what is left, so that a hostile count allocates nothing.
+   * Checks an element count against the remaining bytes, so that a malicious count allocates nothing.
    * `minElementBytes` is the smallest encoding of one element, at least 1.
    */
   checkCount(count: number, minElementBytes = 1): number {

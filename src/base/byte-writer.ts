@@ -4,17 +4,17 @@ import { type Int64, writeBigInt64, writeInt64 } from './int64.ts';
 
 /** Slices at least this long are appended by reference instead of being copied. */
 const REFERENCE_BYTES = 1024;
-/** So many characters are copied sooner than the runtime's encoder is called. */
+/** Up to this length, copying characters directly is faster than calling the UTF-8 encoder. */
 const SHORT_TEXT = 64;
 
-/** Bytes that are not in memory yet: who sends them reads them then. */
+/** Bytes that are not in memory yet and are read when they are sent. */
 export interface LateBytes {
   readonly length: number;
-  /** Fills `target` with what begins at `from`. Rejects when the bytes cannot be had any more. */
+  /** Fills `target` with the bytes starting at `from`. Rejects if they are no longer available. */
   readInto(target: Buffer, from: number): Promise<void>;
   /**
-   * Has a connection take what begins at `from` straight from its file: see {@link FileSink.sendFile}. Rejects as
-   * `readInto` does. Undefined where the bytes have to be read.
+   * Sends the bytes starting at `from` directly from their file: see {@link FileSink.sendFile}. Rejects like
+   * `readInto`. Returns undefined if the bytes must be read instead.
    */
   sendTo?(connection: FileSink, from: number): Promise<number> | undefined;
 }
@@ -29,7 +29,7 @@ export class ByteWriter {
   private hasLateBytes = false;
   private doneBytes = 0;
   private buffer: Buffer;
-  /** Where the chunk under way begins in `buffer`. */
+  /** Start of the current chunk in `buffer`. */
   private start = 0;
   private offset = 0;
 
@@ -154,7 +154,7 @@ export class ByteWriter {
     this.doneBytes += value.length;
   }
 
-  /** Appends bytes that are somewhere else: only {@link ByteWriter.parts} gives them. */
+  /** Appends bytes that are not in memory. The result must then be read with {@link ByteWriter.parts}. */
   lateBytes(value: LateBytes): void {
     this.seal();
     this.done.push(value);
@@ -162,7 +162,7 @@ export class ByteWriter {
     this.hasLateBytes = true;
   }
 
-  /** Appends UTF-8 text without any length; returns the bytes written. */
+  /** Appends UTF-8 text without a length prefix. Returns the number of bytes written. */
   utf8(value: string): number {
     if (value.length <= SHORT_TEXT && this.ascii(value)) return value.length;
     const length = Buffer.byteLength(value, 'utf8');
@@ -171,7 +171,7 @@ export class ByteWriter {
     return length;
   }
 
-  /** False, with nothing written, for other text. */
+  /** Returns false and writes nothing if the text is not ASCII. */
   private ascii(value: string): boolean {
     const from = this.reserve(value.length);
     const { buffer } = this;
@@ -186,7 +186,7 @@ export class ByteWriter {
     return true;
   }
 
-  /** Ends the chunk under way, so that the next bytes go to a new one. */
+  /** Ends the current chunk, so that the next bytes start a new one. */
   private seal(): void {
     if (this.offset === this.start) return;
     this.done.push(this.buffer.subarray(this.start, this.offset));
@@ -200,7 +200,7 @@ export class ByteWriter {
     return this.parts() as Buffer[];
   }
 
-  /** As {@link ByteWriter.chunks}, with what has to be read yet. */
+  /** Like {@link ByteWriter.chunks}, but includes the parts that are not in memory yet. */
   parts(): (Buffer | LateBytes)[] {
     this.seal();
     return this.done.slice();

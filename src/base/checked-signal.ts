@@ -1,7 +1,7 @@
 /**
- * The signal of `abort`, which runs `look` before it tells whether it is aborted, for `look` to abort it where the
- * clock knows better: a program that has stood still asks before the timers and connections that would have told it
- * have had their turn. `look` must not ask the signal.
+ * Returns the signal of `abort`, changed to call `check` whenever its state is read. `check` can abort it
+ * based on the clock: after a process pause, code may read the signal before the timers and connections that
+ * would abort it have run. `check` must not read the signal.
  */
 export function checkedSignal(abort: AbortController, check: () => void): AbortSignal {
   const { signal } = abort;

@@ -1,7 +1,7 @@
-/** Letters that may be wrong: one in so many, and at least one. */
+/** One typo is allowed per this many letters, and always at least one. */
 const LETTERS_PER_TYPO = 6;
 
-/** The word that somebody may have mistyped; undefined where none is like it. Upper and lower case count as alike. */
+/** Returns the word most similar to `typed`, ignoring case, or undefined if none is close. */
 export function closestWord(typed: string, words: Iterable<string>): string | undefined {
   const lower = typed.toLowerCase();
   let minDistance = Math.max(1, Math.floor(typed.length / LETTERS_PER_TYPO)) + 1;
@@ -16,7 +16,7 @@ export function closestWord(typed: string, words: Iterable<string>): string | un
   return closest;
 }
 
-/** Letters too many, too few or others, and neighbours that are swapped. */
+/** Edit distance, counting insertions, deletions, substitutions and adjacent transpositions. */
 function editDistance(from: string, to: string): number {
   let beforeLast: number[] = [];
   let last = Array.from({ length: to.length + 1 }, (_, index) => index);

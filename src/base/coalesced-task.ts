@@ -1,6 +1,6 @@
 /**
- * Work that covers all that was done before it began. Whoever asks for it while it is under way shares the next round with
- * all others who do.
+ * A task, such as a flush, that covers everything done before it starts. All requests made while it is
+ * running share the next run.
  */
 export class CoalescedTask {
   private readonly work: () => Promise<void>;
@@ -11,7 +11,7 @@ export class CoalescedTask {
     this.work = work;
   }
 
-  /** Ends as the first round does that begins from now on. */
+  /** Settles with the first run that starts after this call. */
   run(): Promise<void> {
     if (this.next !== undefined) return this.next;
     const round = this.last.then(() => {

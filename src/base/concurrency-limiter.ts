@@ -1,4 +1,4 @@
-/** Runs so many pieces of work at a time; the others wait, in their order. */
+/** Limits how many tasks run at once. The others wait in FIFO order. */
 export class ConcurrencyLimiter {
   private free: number;
   private readonly waiting: (() => void)[] = [];
@@ -17,7 +17,10 @@ export class ConcurrencyLimiter {
     }
   }
 
-  /** Calls `begin` when there is a lane for it, at once if there is one now. Its work ends with {@link ConcurrencyLimiter.leave}. */
+  /**
+   * Calls `begin` when a slot is free, synchronously if one is free now. Release the slot with {@link
+   * ConcurrencyLimiter.leave}.
+   */
   enter(begin: () => void): void {
     if (this.free === 0) {
       this.waiting.push(begin);
@@ -35,8 +38,9 @@ export class ConcurrencyLimiter {
 }
 
 /**
- * As `Promise.all(items.map(work))`, so many at a time and in their order: nothing is spent on an item before its turn, so
- * that thousands make no long turn. After a failure no more is begun, and it is thrown when the rest has ended.
+ * Like `Promise.all(items.map(work))`, but runs `count` items at a time, in order. Items start lazily, so a
+ * long list does not block the event loop. After a failure no new item starts, and the error is thrown once
+ * the running ones finish.
  */
 export async function mapConcurrently<T, R>(
   items: readonly T[],

@@ -12,7 +12,10 @@ const UNITS: readonly (readonly [RegExp, number])[] = [
   [/^(?:w|weeks?)$/, 604_800_000],
 ];
 
-/** `what` names the option or argument in the error for what is no duration, a negative one or one without end. */
+/**
+ * Converts a duration to milliseconds. Throws a RangeError that names `what` if it is invalid, negative or
+ * infinite.
+ */
 export function millisecondsOf(duration: Duration, what: string): number {
   const isText = typeof duration === 'string';
   const ms = isText ? (isoDurationMs(duration) ?? sumOfParts(duration)) : duration;
@@ -32,6 +35,6 @@ function sumOfParts(text: string): number | undefined {
     if (unitMs === undefined) return undefined;
     sumMs += Number(count) * unitMs;
   } while (part.lastIndex < text.length);
-  // 1.1 s are 1100.0000000000002 ms otherwise.
+  // Round, because 1.1 s would otherwise be 1100.0000000000002 ms.
   return Number(sumMs.toFixed(3));
 }

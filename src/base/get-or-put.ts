@@ -1,4 +1,4 @@
-/** The value under `key`; made and put there when there is none. */
+/** Returns the value for `key`, creating and storing it if it is missing. */
 export function getOrPut<K, V>(
   map: { get(key: K): V | undefined; set(key: K, value: V): unknown },
   key: K,

@@ -1,4 +1,4 @@
-/** A binary heap: gives first what `isBefore` all others. */
+/** A binary heap. `pop` returns the item that `isBefore` all others. */
 export class Heap<T extends object> {
   private readonly items: T[] = [];
   private readonly isBefore: (a: T, b: T) => boolean;

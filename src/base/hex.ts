@@ -3,7 +3,7 @@ export function hex(value: bigint | number): string {
   return `0x${BigInt.asUintN(64, BigInt(value)).toString(16)}`;
 }
 
-/** Two digits for each byte, with any blanks between. Undefined for another text. */
+/** Parses two hex digits per byte, ignoring whitespace. Returns undefined for invalid text. */
 export function bytesOfHex(text: string): Uint8Array | undefined {
   const digits = text.replace(/\s/g, '');
   if (digits.length % 2 === 1 || /[^0-9a-f]/i.test(digits)) return undefined;

@@ -1,4 +1,7 @@
-/** Whether somebody has put a value into quotes as for a shell: in a file of properties they are a part of it. */
+/**
+ * Whether a value is wrapped in shell-style quotes. In a properties file, the quotes become part of the
+ * value.
+ */
 export function isQuoted(value: string): boolean {
   return /^\s*(["']).*\1\s*$/s.test(value) && value.trim().length > 1;
 }

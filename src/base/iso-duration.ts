@@ -2,7 +2,10 @@ const NUMBER = '([-+]?\\d+)';
 const TIME = `T(?:${NUMBER}H)?(?:${NUMBER}M)?(?:([-+]?)(\\d+)(?:[.,](\\d{0,9}))?S)?`;
 const ISO_DURATION = new RegExp(`^([-+]?)P(?:${NUMBER}D)?(?:${TIME})?$`, 'i');
 
-/** A duration as Java's `Duration.parse` reads it, `P3DT4H5M6.5S`, in ms; undefined for another text. */
+/**
+ * Parses a duration such as `P3DT4H5M6.5S` to milliseconds, like Java's `Duration.parse`. Returns undefined
+ * for invalid text.
+ */
 export function isoDurationMs(text: string): number | undefined {
   const match = ISO_DURATION.exec(text);
   const [, sign, days, hours, minutes, secondsSign, seconds, fraction] = match ?? [];

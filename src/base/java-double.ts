@@ -1,4 +1,4 @@
-/** Java's `Double.toString`: how doubles stand in configurations that clients and other brokers read. */
+/** Formats like Java's `Double.toString`, as clients and other brokers expect in config values. */
 export function javaDoubleText(value: number): string {
   const size = Math.abs(value);
   if (Number.isFinite(value) && size !== 0 && (size < 1e-3 || size >= 1e7)) {

@@ -1,4 +1,4 @@
-/** Java's `String.hashCode`, over UTF-16 units: chooses the coordinator's partition for a group. */
+/** Java's `String.hashCode`, over UTF-16 code units. Used to pick a group's coordinator partition. */
 export function javaStringHash(text: string): number {
   let hash = 0;
   for (let index = 0; index < text.length; index++) {
@@ -7,7 +7,7 @@ export function javaStringHash(text: string): number {
   return hash;
 }
 
-/** The absolute value as Kafka's coordinators take it before the modulus: 0 for the smallest int32. */
+/** The absolute value as Kafka's coordinators compute it before the modulo: the smallest int32 gives 0. */
 export function javaAbs(hash: number): number {
   return hash === -0x8000_0000 ? 0 : Math.abs(hash);
 }

@@ -17,7 +17,10 @@ export function parseJson(text: string, maxContainers = Number.POSITIVE_INFINITY
   return JSON.parse(text);
 }
 
-/** Stops above `max`. Much faster than `checkLimits`, which most records therefore skip. */
+/**
+ * Counts occurrences, stopping above `max`. Much faster than `checkLimits`, which most records therefore
+ * skip.
+ */
 function count(text: string, character: string, max: number): number {
   let found = 0;
   for (let at = text.indexOf(character); at >= 0 && found <= max; at = text.indexOf(character, at + 1))

@@ -14,7 +14,7 @@ export function murmur2(bytes: Buffer): number {
   return hash ^ (hash >>> 15);
 }
 
-/** The hash without its sign bit: what is taken modulo the number of partitions. */
+/** Clears the sign bit, before the hash is taken modulo the partition count. */
 export function positive(hash: number): number {
   return hash & 0x7fff_ffff;
 }

@@ -4,8 +4,8 @@ const C3 = 0x38b3_4ae5;
 const C4 = 0xa1e3_8b93;
 
 /**
- * MurmurHash3 (x86, 128 bit) of bytes [start, end), as four numbers of 32 bits in `into`. With a secret seed, keys
- * from outside do not collide but by chance.
+ * MurmurHash3 (x86, 128 bit) of bytes [start, end), written to `into` as four 32-bit values. With a secret
+ * seed, externally chosen keys collide only by chance.
  */
 export function murmur3(
   bytes: Buffer,

@@ -1,4 +1,6 @@
-/** Whether the process, or the system, has as many files open as it may: the disk itself is sound. */
+/**
+ * Whether the error means that the process or system is out of file descriptors, which is not a disk failure.
+ */
 export function isOutOfDescriptors(error: unknown): boolean {
   return error instanceof Error && 'code' in error && (error.code === 'EMFILE' || error.code === 'ENFILE');
 }

@@ -1,7 +1,7 @@
 import type { Env } from '../env/env.ts';
 import type { LogFields } from '../env/log.ts';
 
-/** Lines of one kind in one window. */
+/** Maximum number of lines per message in one window. */
 const MAX_LINES = 10;
 const WINDOW_MS = 60_000;
 
@@ -12,24 +12,27 @@ interface Window {
 }
 
 /**
- * Warns of what a server refuses its clients, for the operator has to explain it to them. A client that tries again
- * and again does not fill the log: of each text there are a few lines a minute, and the rest is counted.
+ * A rate-limited log of rejected client requests, for operators. Each message is logged a few times a minute
+ * and the rest are counted, so a retrying client cannot flood the log.
  */
 export class RefusalLog {
   private readonly env: Pick<Env, 'clock' | 'log'>;
-  /** By text. */
+  /** By message text. */
   private readonly windows = new Map<string, Window>();
 
   constructor(env: Pick<Env, 'clock' | 'log'>) {
     this.env = env;
   }
 
-  /** `text` is the same for each refusal of a kind; `fields` name the client, and the setting that it met. */
+  /**
+   * `text` must be constant for each kind of rejection. `fields` identify the client and the setting
+   * involved.
+   */
   warn(text: string, fields: LogFields): void {
     this.write('warn', text, fields);
   }
 
-  /** Likewise, of what is refused because the operator wants it so. */
+  /** Like `warn`, for rejections that the operator intends. */
   info(text: string, fields: LogFields): void {
     this.write('info', text, fields);
   }

@@ -1,4 +1,4 @@
-/** Work that is done one after the other; what fails does not keep the next from its turn. */
+/** Runs tasks one at a time, in order. A failed task does not stop the next one. */
 export class Sequence {
   private last: Promise<unknown> = Promise.resolve();
 
@@ -8,7 +8,7 @@ export class Sequence {
     return done;
   }
 
-  /** Resolves when everything asked for so far has ended, well or not. */
+  /** Resolves when all tasks queued so far have settled. */
   async settled(): Promise<void> {
     await this.last;
   }

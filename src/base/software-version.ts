@@ -1,2 +1,2 @@
-/** The version of this package, as brokers and users are told it. */
+/** The package version reported to brokers and users. */
 export const SOFTWARE_VERSION = '0.1.0';

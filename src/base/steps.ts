@@ -1,10 +1,15 @@
-/** Long work. Each step yields how many microseconds it took, about, or {@link MUCH_MEMORY}. */
+/**
+ * A long task split into steps. Each step yields its estimated cost in microseconds, or {@link MUCH_MEMORY}.
+ */
 export type Steps<T> = Generator<number, T>;
 
-/** The steps that follow take much memory, so that only one such work should be under way. Never the first step. */
+/**
+ * Signals that the following steps use a lot of memory, so only one such task should run at a time. Never the
+ * first step.
+ */
 export const MUCH_MEMORY = -1;
 
-/** Takes all steps in this turn. */
+/** Runs all steps in the current turn. */
 export function atOnce<T>(steps: Steps<T>): T {
   for (;;) {
     const step = steps.next();

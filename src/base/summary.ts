@@ -1,6 +1,6 @@
 const WINDOW = 1024;
 
-/** Values of something that happens again and again: count, sum, extremes, and quantiles of the latest values. */
+/** Statistics of a repeated measurement: count, sum, min, max, and quantiles of the most recent values. */
 export class Summary {
   /** Whether its quantiles are published in full, as Apache does for latencies. */
   readonly isDetailed: boolean;
@@ -26,12 +26,12 @@ export class Summary {
     return this.count === 0 ? 0 : this.sum / this.count;
   }
 
-  /** Of the latest values; undefined before the first. */
+  /** Returns a quantile of the most recent values, or undefined if there are none. */
   quantile(fraction: number): number | undefined {
     return this.count === 0 ? undefined : this.quantiles([fraction])[0];
   }
 
-  /** Several for the price of one; NaN before the first value. */
+  /** Computes several quantiles with one sort. They are NaN if there are no values. */
   quantiles(fractions: readonly number[]): number[] {
     return quantilesOf(new Float64Array(this.latest), fractions);
   }
@@ -45,14 +45,14 @@ export class Summary {
   }
 }
 
-/** Sorts `values`. NaN without any. */
+/** Sorts `values` in place. The quantiles are NaN if it is empty. */
 export function quantilesOf(values: Float64Array, fractions: readonly number[]): number[] {
   const sorted = values.sort();
   const at = (fraction: number) => Math.min(sorted.length - 1, Math.floor(fraction * sorted.length));
   return fractions.map((fraction) => sorted[at(fraction)] ?? Number.NaN);
 }
 
-/** A summary for each of several things, by name: there have to be few of them. */
+/** One summary per key. The number of keys must stay small. */
 export class SummarySet {
   private readonly byKey = new Map<string, Summary>();
 

@@ -1,4 +1,4 @@
-/** `-Dname=value` flags as Java system properties, the last of a name counting; quotes around a value go. */
+/** Parses `-Dname=value` flags as Java system properties. The last value of a name wins. */
 export function systemProperties(flags: readonly string[]): Map<string, string> {
   const properties = new Map<string, string>();
   for (const flag of flags) {
@@ -8,7 +8,7 @@ export function systemProperties(flags: readonly string[]): Map<string, string> 
   return properties;
 }
 
-/** A variable such as SERVER_JVMFLAGS, cut at its blanks as the shell does. */
+/** Splits a variable such as SERVER_JVMFLAGS at whitespace, as the shell does. */
 export function splitFlags(text: string | undefined): string[] {
   return (text ?? '').split(/\s+/).filter((flag) => flag !== '');
 }

@@ -1,12 +1,12 @@
 import type { Timers } from '../env/timers.ts';
 import { MUCH_MEMORY } from './steps.ts';
 
-/** What long work may take of one turn of the event loop, in microseconds: whoever comes meanwhile waits no longer. */
+/** Time budget per turn of the event loop, in microseconds. It bounds how long other work has to wait. */
 const BUDGET_US = 3000;
 
 /**
- * Has long work done in steps, so that others have their turns in between. All that goes by the same pace shares what it may take
- * of a turn. Steps say how long they take, about: a clock would tell it better, and simulations could not be repeated.
+ * Spreads long tasks over several turns of the event loop. All tasks of one instance share its budget per
+ * turn. Steps report estimated costs, because measuring with a clock would make simulations nondeterministic.
  */
 export class TimeSlicer {
   private readonly timers: Pick<Timers, 'soon'>;
@@ -14,7 +14,7 @@ export class TimeSlicer {
   private leftUs: number;
   private isRenewing = false;
   private readonly waiting: (() => void)[] = [];
-  /** Until the last work that has asked for much memory is over. */
+  /** Resolves when the last memory-intensive task has finished. */
   private memoryTaken = Promise.resolve();
 
   constructor(timers: Pick<Timers, 'soon'>, budgetUs = BUDGET_US) {
@@ -23,20 +23,20 @@ export class TimeSlicer {
     this.leftUs = budgetUs;
   }
 
-  /** This turn has had its share: what can wait does. */
+  /** Whether this turn's budget is used up, so that deferrable work should wait. */
   get isSpent(): boolean {
     return this.leftUs <= 0;
   }
 
-  /** Counts what has been done in this turn. */
+  /** Charges work to this turn's budget. */
   spend(us: number): void {
     this.leftUs -= us;
     this.renew();
   }
 
   /**
-   * Takes steps until they end, at once as far as this turn has room. Each yields how long it was; between two turns `isWanted` may
-   * say that nobody wants the rest, which gives undefined.
+   * Runs all steps, synchronously while the budget lasts. Each step yields its cost. Resolves to undefined if
+   * `isWanted` returns false between turns.
    */
   async run<T>(steps: Iterator<number, T>, isWanted: () => boolean): Promise<T | undefined> {
     let release: (() => void) | undefined;
@@ -56,20 +56,23 @@ export class TimeSlicer {
     }
   }
 
-  /** Resolves when all who asked before have called what they got. */
+  /**
+   * Acquires the lock for memory-intensive tasks. Resolves to its release function once all earlier holders
+   * have released it.
+   */
   private takeMemory(): Promise<() => void> {
     return new Promise((grant) => {
       this.memoryTaken = this.memoryTaken.then(() => new Promise<void>(grant));
     });
   }
 
-  /** Does what could not be done in this turn in a later one: one thing a turn, in the order in which they have come. */
+  /** Defers an action to a later turn. Deferred actions run one per turn, in FIFO order. */
   later(resume: () => void): void {
     this.waiting.push(resume);
     this.renew();
   }
 
-  /** {@link TimeSlicer.later}, as a promise. */
+  /** Promise form of {@link TimeSlicer.later}. */
   nextTurn(): Promise<void> {
     return new Promise((resolve) => this.later(resolve));
   }

@@ -1,17 +1,20 @@
 import type { Log } from '../env/log.ts';
 
-/** The names of all options of a type: one that is missing, or too much, does not compile. */
+/** The option names of a type. A missing or extra name is a compile error. */
 export type OptionNames<T> = Readonly<Record<keyof Required<T>, true>>;
 
-/** So many of the words of two names are to be alike for one to be meant by the other. */
+/** Fraction of words that two names must share for one to be suggested for the other. */
 const MIN_SIMILARITY = 0.6;
-/** `topic` and `topics`, `create` and `creation` are alike. */
+/** Words are compared by prefix, so `topic` matches `topics` and `create` matches `creation`. */
 const STEM_LENGTH = 4;
 
-/** What was told to each log: a call is made again and again. */
+/** The warnings already written to each log, so that repeated calls do not repeat them. */
 const warned = new WeakMap<object, Set<string>>();
 
-/** Tells once of each option that `who` does not have: it would be ignored without a word. */
+/**
+ * Warns once about each unknown option, which would otherwise be silently ignored. `who` names the API in the
+ * message.
+ */
 export function warnOfUnknown(
   log: Pick<Log, 'warn'>,
   who: string,
@@ -50,7 +53,7 @@ function closest(name: string, candidates: readonly string[]): string | undefine
   return best?.name;
 }
 
-/** `groupID`, `group.id` and `group_id` are the same. */
+/** Splits a name into word stems, so that `groupID`, `group.id` and `group_id` are equal. */
 function wordsOf(name: string): string[] {
   const words = name.replace(/([a-z0-9])([A-Z])/g, '$1 $2').split(/[^A-Za-z0-9]+/);
   return words.map((word) => word.toLowerCase().slice(0, STEM_LENGTH));

@@ -1,6 +1,6 @@
 /**
- * Settles as `promise` does, or rejects with the signal's reason when that is aborted first. `discard` gets a value
- * that comes too late, for what it stands for to be given back.
+ * Settles like `promise`, or rejects with the signal's reason if that is aborted first. A value that arrives
+ * after the abort is passed to `discard` for cleanup.
  */
 export function unlessAborted<T>(
   promise: Promise<T>,
@@ -11,7 +11,7 @@ export function unlessAborted<T>(
   return new Promise((resolve, reject) => {
     const onAbort = (): void => {
       reject(signal.reason);
-      // An error that comes too late has nobody to go to: whoever asked has been told of the abort.
+      // Ignore a late error. The caller has already received the abort.
       promise.then(discard, () => undefined);
     };
     if (signal.aborted) {

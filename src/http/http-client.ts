@@ -7,22 +7,22 @@ import { HttpResponseReader, type IncomingResponse } from './http-response-reade
 export interface OutgoingRequest {
   readonly method: string;
   readonly url: URL;
-  /** Written as they are: the caller sees to it that they hold no line ends. */
+  /** Written verbatim. The caller must ensure that they contain no line breaks. */
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: string | undefined;
 }
 
-/** How a server is reached, and how much of it is borne. */
+/** Connection settings and limits for a request. */
 export interface Route {
   /** For https. */
   readonly tls: TlsContext | undefined;
   readonly connectTimeoutMs: number;
-  /** For the whole answer. */
+  /** Timeout for the whole response. */
   readonly readTimeoutMs: number;
   readonly mostAnswerBytes?: number;
 }
 
-/** One request of HTTP/1.1 on a connection of its own, and its answer, whatever the status. */
+/** Sends one HTTP/1.1 request on a new connection. Resolves to the response, whatever its status. */
 export async function exchange(
   env: Env,
   request: OutgoingRequest,

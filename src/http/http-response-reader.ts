@@ -2,28 +2,28 @@ import { MalformedError } from '../base/malformed-error.ts';
 
 export interface IncomingResponse {
   readonly status: number;
-  /** By their names in lower case. */
+  /** By lowercase name. */
   readonly headers: ReadonlyMap<string, string>;
   readonly body: Buffer;
 }
 
 type Reading<T> = Generator<undefined, T, undefined>;
 
-/** Reads one answer of HTTP/1.1 as its bytes come. Throws a `MalformedError` for anything else. */
+/** Incrementally parses one HTTP/1.1 response. Throws a `MalformedError` for invalid input. */
 export class HttpResponseReader {
-  /** What has come and is not read yet, a byte a character. */
+  /** Received but unparsed data, one byte per character. */
   private rest = '';
   private size = 0;
   private hasEnded = false;
   private readonly reading = this.response();
   private readonly maxBytes: number;
 
-  /** `mostBytes` is of the whole answer, headers included. */
+  /** `maxBytes` limits the whole response, including headers. */
   constructor(maxBytes = 1 << 20) {
     this.maxBytes = maxBytes;
   }
 
-  /** The answer, once it is whole. */
+  /** Adds received bytes. Returns the response once it is complete. */
   take(bytes: Buffer): IncomingResponse | undefined {
     this.size += bytes.length;
     if (this.size > this.maxBytes)
@@ -32,7 +32,7 @@ export class HttpResponseReader {
     return this.reading.next().value;
   }
 
-  /** The other side has closed the connection. */
+  /** Call when the peer has closed the connection. */
   end(): IncomingResponse {
     this.hasEnded = true;
     const response = this.reading.next().value;
@@ -81,7 +81,7 @@ export class HttpResponseReader {
 
   private *line(): Reading<string> {
     let line = '';
-    // What has been searched is put aside, so that a line that comes a byte at a time is searched once.
+    // Set scanned text aside, so that a line arriving byte by byte is scanned only once.
     while (!this.rest.includes('\n')) {
       line += this.rest;
       this.rest = '';

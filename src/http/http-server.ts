@@ -4,20 +4,20 @@ import type { Timer } from '../env/timers.ts';
 
 export interface HttpRequest {
   readonly method: string;
-  /** Without the query, decoded. */
+  /** The decoded path, without the query string. */
   readonly path: string;
   readonly query: ReadonlyMap<string, string>;
-  /** By names in lower case. */
+  /** By lowercase name. */
   readonly headers: ReadonlyMap<string, string>;
   readonly remoteHost: string;
   readonly tls?: TlsSession | undefined;
   /** Aborted when the connection has ended. */
   readonly signal: AbortSignal;
-  /** Takes in the body, of which no more than a chunk was read so far. Rejects with an {@link HttpError}. */
+  /** Reads the body. At most one chunk is buffered before this call. Rejects with an {@link HttpError}. */
   readBody(maxBytes: number): Promise<Buffer>;
 }
 
-/** A request that is refused, and with which status. */
+/** Rejects a request with an HTTP status. */
 export class HttpError extends Error {
   readonly status: number;
 
@@ -31,20 +31,26 @@ export interface HttpResponse {
   readonly status: number;
   readonly contentType?: string;
   readonly headers?: Readonly<Record<string, string>>;
-  /** Chunks come with `length` bytes in all; without a length they may go on for as long as somebody listens. */
+  /**
+   * The chunks must total `length` bytes. Without a length, they may continue for as long as the client is
+   * connected.
+   */
   readonly body: string | Buffer | { readonly length?: number; readonly chunks: AsyncIterable<Buffer> };
 }
 
 export interface HttpServerOptions {
   readonly env: Env;
   readonly host: string;
-  /** 0 takes a free one. */
+  /** 0 picks a free port. */
   readonly port: number;
-  /** A connection ends after this, unless its answer has no length: then when nothing of it was taken for so long. */
+  /**
+   * Maximum duration of a connection. For a response without a length, the maximum time for which the client
+   * may read nothing.
+   */
   readonly idleTimeoutMs: number;
-  /** A shorter time for the head of a request. */
+  /** A shorter timeout for the request line and headers. */
   readonly headTimeoutMs?: number;
-  /** In the place of the network's, for TLS. */
+  /** Replaces `env.net.listen`, for TLS. */
   readonly listen?: Net['listen'];
   /** Rejections become status 500 and are logged. */
   answer(request: HttpRequest): Promise<HttpResponse>;
@@ -73,8 +79,8 @@ const REASONS: Readonly<Record<number, string>> = {
 };
 
 /**
- * As much of HTTP/1.1 as tools and browsers need that look at a server: one request a connection, and its
- * answer. What sends too much, too slowly or nonsense is answered so, and its connection closed.
+ * A minimal HTTP/1.1 server for tools and browsers, with one request per connection. Oversized and malformed
+ * requests get an error status, and slow connections are closed.
  */
 export class HttpServer {
   private readonly options: HttpServerOptions;
@@ -85,7 +91,7 @@ export class HttpServer {
     this.options = options;
   }
 
-  /** Rejects when the port cannot be had. */
+  /** Rejects if the port cannot be bound. */
   async start(): Promise<void> {
     const { env, host, port, listen = env.net.listen.bind(env.net) } = this.options;
     this.listener = await listen({ host, port }, (connection) => this.accept(connection));
@@ -116,7 +122,9 @@ class HttpConnection {
   private timer: Timer | undefined;
   private readonly ended = new AbortController();
   private head = Buffer.alloc(0);
-  /** What has come behind the head; undefined before that, and when nobody wants it any more. */
+  /**
+   * Body bytes received so far. Undefined until the headers are complete, and after the body is discarded.
+   */
   private body: Buffer[] | undefined;
   private bodyBytes = 0;
   private wantedBytes = 0;
@@ -208,7 +216,10 @@ class HttpConnection {
     return body;
   }
 
-  /** Only who reads hears that the other side has gone. */
+  /**
+   * Discards the body but keeps reading, because a paused socket would not notice that the client has
+   * disconnected.
+   */
   private discardBody(): void {
     this.body = undefined;
     this.socket.resume();
@@ -265,7 +276,7 @@ class HttpConnection {
       this.socket.write(framed(Buffer.alloc(0)));
       this.endAfter(idleTimeoutMs);
     } catch (error) {
-      // The status is out already: an answer that ends too early is all that can be said.
+      // The status was already sent, so ending the response early is the only way to signal the error.
       if (!this.isClosed) this.options.env.log.error('an answer over HTTP could not be completed', { error });
       this.destroy();
     }
@@ -278,7 +289,7 @@ function framed(chunk: Buffer): Buffer[] {
 
 type Head = Pick<HttpRequest, 'method' | 'path' | 'query' | 'headers'>;
 
-/** Or the status that refuses it. */
+/** Parses the request line and headers, or returns an error status. */
 function parseHead(text: string): Head | number {
   const [first = '', ...lines] = text.split('\r\n');
   const match = /^([A-Z]+) (\/\S*) HTTP\/1\.[01]$/.exec(first);
@@ -288,7 +299,7 @@ function parseHead(text: string): Head | number {
     const colon = line.indexOf(':');
     if (colon <= 0) return 400;
     const name = line.slice(0, colon).trim().toLowerCase();
-    // A proxy in front may have believed the other one.
+    // Reject duplicates, because a proxy in front may have used the other value.
     if (headers.has(name) && (name === 'host' || name === 'content-length')) return 400;
     headers.set(name, line.slice(colon + 1).trim());
   }

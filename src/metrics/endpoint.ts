@@ -8,14 +8,17 @@ import { ProcessMetrics } from './process-metrics.ts';
 import { metricsRoutes, type Observed, plainText } from './routes.ts';
 
 const IDLE_TIMEOUT_MS = 30_000;
-/** Silent connections take the places of probes, and a probe that fails has the server killed. */
+/**
+ * Short, because idle connections use up slots that health probes need, and a failed probe gets the server
+ * killed.
+ */
 const HEAD_TIMEOUT_MS = 3000;
-/** Hosts that no web site can point at this machine: IP addresses, and the names by which containers reach their host. */
+/** Hosts that are safe from DNS rebinding: IP addresses, and the names that containers use for their host. */
 const SAFE_HOST = /^(?:\d{1,3}(?:\.\d{1,3}){3}|\[[\da-f:.]+\]|host\.(?:docker|containers)\.internal)$/i;
 
 export interface MetricsEndpointOptions extends Observed {
   readonly host: string;
-  /** 0 takes a free one. */
+  /** 0 picks a free port. */
   readonly port: number;
   /** The bearer token that `/metrics` requires. The probes need none. */
   readonly token?: string | undefined;
@@ -25,12 +28,15 @@ export interface MetricsEndpointOptions extends Observed {
 
 export interface MetricsEndpoint {
   readonly port: number;
-  /** Of `/metrics`. */
+  /** URL of `/metrics`. */
   readonly url: string;
   close(): Promise<void>;
 }
 
-/** A port with `/metrics`, `/health` and `/ready` alone. Rejects with the network's error when it cannot be had. */
+/**
+ * Opens a port that serves only `/metrics`, `/health` and `/ready`. Rejects with the network error if it
+ * cannot be bound.
+ */
 export async function openMetricsEndpoint(
   env: Env,
   options: MetricsEndpointOptions,

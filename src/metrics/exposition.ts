@@ -9,15 +9,17 @@ const importRegistry = lazyImport(() => import('prom-client/lib/registry.js'));
 
 export const EXPOSITION_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
 
-/** Samples that are rendered in one go, and what each takes. */
+/** Number of samples rendered per step, and the estimated cost of each. */
 const SLICE = 256;
 const SAMPLE_US = 3;
-/** A broker with few partitions is told of in one piece. */
+/** Large enough that a broker with few partitions fits into one chunk. */
 const CHUNK_CHARACTERS = 64 * 1024;
-/** Without them the library makes some for each sample, and keeps them all in a weak map. */
+/** Without this, prom-client allocates shared labels for each sample and keeps them in a weak map. */
 const NO_SHARED_LABELS = {};
 
-/** Prometheus' text format of what `sources` tell, in pieces. Others have their turns while a long one is made. */
+/**
+ * Renders `sources` in the Prometheus text format, in chunks. Yields to the event loop during long renders.
+ */
 export async function renderMetrics(
   timers: Pick<Timers, 'soon'>,
   sources: readonly MetricSource[],
@@ -62,8 +64,8 @@ function* slices(families: readonly MetricFamily[]): Iterable<{ family: MetricFa
 }
 
 /**
- * The library's own counters and gauges would keep a second copy of every series, by a hash of its labels, and render all
- * in one turn. Its registry asks no more of a metric than a name and `get`.
+ * Uses only prom-client's registry, which needs just a name and `get` from a metric. Its counters and gauges
+ * would keep a second copy of every series, keyed by a label hash, and render everything in one turn.
  */
 function render(registry: Registry, { name, help, type }: MetricFamily, samples: Sample[]): Promise<string> {
   const values = samples.map(({ value, labels, suffix }) => ({
@@ -78,7 +80,7 @@ function render(registry: Registry, { name, help, type }: MetricFamily, samples:
   return registry.getSingleMetricAsString(name);
 }
 
-/** Without the lines HELP and TYPE. */
+/** Removes the HELP and TYPE lines. */
 function withoutHead(text: string): string {
   return text.slice(text.indexOf('\n', text.indexOf('\n') + 1) + 1);
 }

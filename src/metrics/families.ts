@@ -6,29 +6,32 @@ export type Labels = Readonly<Record<string, string | number>>;
 export interface Sample {
   readonly value: number;
   readonly labels?: Labels | undefined;
-  /** Of a summary, behind the name of the family. */
+  /** For a summary, appended to the family name. */
   readonly suffix?: '_count' | '_sum';
 }
 
-/** All series of one name. */
+/** All series with one metric name. */
 export interface MetricFamily {
-  /** In full, with `_total` where it has one. */
+  /** The full name, including any `_total` suffix. */
   readonly name: string;
   readonly type: 'counter' | 'gauge' | 'summary';
   readonly help: string;
-  /** Gone through once, and over several turns if they are many: a generator keeps a long list from stalling others. */
+  /**
+   * Iterated once, over several turns if long. Use a generator so that a long list does not block the event
+   * loop.
+   */
   readonly samples: Iterable<Sample>;
 }
 
-/** A server or a client, which counts in plain numbers and describes them when it is asked. */
+/** A server or client that keeps plain counters and converts them to metrics on each scrape. */
 export interface MetricSource {
-  /** Called before each scrape, for what has to be asked of others. Bounds its own time. */
+  /** Called before each scrape to collect values asynchronously. Must apply its own timeout. */
   prepareMetrics?(): Promise<void>;
-  /** Families of one name, from whichever source, become one: their labels have to tell them apart. */
+  /** Families with the same name are merged across sources, so their labels must differ. */
   metrics(): Iterable<MetricFamily>;
 }
 
-/** One number without labels, or series; undefined for what has not been measured, which is left out. */
+/** A single unlabeled value, or several series. Undefined means not measured, and is omitted. */
 type Values = number | undefined | Iterable<Sample>;
 
 const samplesOf = (values: Values): Iterable<Sample> =>
@@ -42,7 +45,7 @@ export function counter(name: string, help: string, values: Values): MetricFamil
   return { name, help, type: 'counter', samples: samplesOf(values) };
 }
 
-/** With quantiles of the latest values, which are NaN before the first. */
+/** Creates a summary with quantiles of the most recent values. They are NaN until there is a value. */
 export function summary(
   name: string,
   help: string,

@@ -1,10 +1,10 @@
 import type { EventLoopDelays, EventLoopWatch, ProcessFacts } from '../env/process-facts.ts';
 import { counter, gauge, type MetricFamily, type MetricSource } from './families.ts';
 
-/** The process and its event loop, under the names that Prometheus' client for Node gives them. */
+/** Process and event loop metrics, with the same names as in the Prometheus client for Node. */
 export class ProcessMetrics implements MetricSource {
   private readonly process: ProcessFacts;
-  /** From the first scrape on: it wakes the process ten times a second. */
+  /** Started on the first scrape, because it wakes the process ten times a second. */
   private watch: EventLoopWatch | undefined;
   private delays: EventLoopDelays | undefined;
   private isClosed = false;

@@ -3,10 +3,10 @@ import type { HttpRequest, HttpResponse } from '../http/http-server.ts';
 import { EXPOSITION_TYPE, renderMetrics } from './exposition.ts';
 import type { MetricSource } from './families.ts';
 
-/** What the routes tell of. */
+/** The server that the routes report on. */
 export interface Observed {
   sources(): readonly MetricSource[];
-  /** Why clients are not served now, in a few words; undefined when they are. */
+  /** Returns a short reason why clients are not being served, or undefined if the server is ready. */
   whyNotReady(): string | undefined;
 }
 
@@ -14,12 +14,15 @@ export function plainText(status: number, text: string): HttpResponse {
   return { status, contentType: 'text/plain; charset=utf-8', body: `${text}\n` };
 }
 
-/** `/metrics`, `/health` and `/ready`. Other paths get undefined, so that a server can put these in front of its own. */
+/**
+ * Handles `/metrics`, `/health` and `/ready`. Returns undefined for other paths, so that a server can fall
+ * back to its own routes.
+ */
 export function metricsRoutes(
   timers: Pick<Timers, 'soon'>,
   observed: Observed,
 ): (request: Pick<HttpRequest, 'method' | 'path'>) => Promise<HttpResponse | undefined> {
-  // Scrapes that overlap get the same answer, so that many cost no more than one.
+  // Overlapping scrapes share one response, so concurrent scrapes cost no more than one.
   let inProgress: Promise<Buffer[]> | undefined;
   const scrape = async (): Promise<HttpResponse> => {
     inProgress ??= renderMetrics(timers, observed.sources()).finally(() => {

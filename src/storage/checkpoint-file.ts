@@ -1,22 +1,22 @@
 import type { Disk } from '../env/disk.ts';
 import { type replaceFileAside, replaceFileAsync } from './replace-file.ts';
 
-/** A checkpoint file that cannot be read. Names the file, the line and what was wanted there. */
+/** A malformed checkpoint file. The message names the file, the line and the expected content. */
 export class CheckpointError extends Error {
   override name = 'CheckpointError';
 }
 
-/** How entries become lines, one an entry. */
+/** Converts between entries and lines, one entry per line. */
 export interface CheckpointFormat<T> {
   /** Version on the first line. */
   version: number;
-  /** One line, without its end. */
+  /** Returns the line without a line terminator. */
   format(entry: T): string;
-  /** Undefined when the line is not an entry. */
+  /** Returns undefined if the line is invalid. */
   parse(line: string): T | undefined;
 }
 
-/** A non-negative decimal number of a checkpoint line. */
+/** Parses a non-negative decimal number in a checkpoint line. */
 export function parseCount(text: string | undefined): number | undefined {
   if (text === undefined || !/^\d{1,16}$/.test(text)) return undefined;
   const value = Number(text);
@@ -51,18 +51,20 @@ function formatLines<T>(format: CheckpointFormat<T>, entries: readonly T[]): Buf
 }
 
 /**
- * A small text file that is replaced as a whole: a line with the version, a line with the number of entries, a
- * line for each entry (org.apache.kafka.server.common.CheckpointFile).
+ * A small text file that is replaced atomically. It has a version line, an entry count line and one line per
+ * entry (org.apache.kafka.server.common.CheckpointFile).
  */
 export class CheckpointFile<T> {
   readonly path: string;
   private readonly disk: Disk;
   private readonly format: CheckpointFormat<T>;
   private readonly replace: typeof replaceFileAside;
-  /** Counts writes, so that a slow one never replaces what a later one has put there. */
+  /** Sequence number of the latest write, so that a slow write never replaces a later one. */
   private latest = 0;
   private newest: Promise<void> = Promise.resolve();
-  /** Ends with the last write, as it may: the next one tries anew. */
+  /**
+   * Resolves when the last write has finished, even if it failed, so that the next write is still attempted.
+   */
   private lastTurn: Promise<unknown> = Promise.resolve();
 
   constructor(
@@ -78,8 +80,9 @@ export class CheckpointFile<T> {
   }
 
   /**
-   * The entries; undefined when there is no file, none in an empty one, as Apache's CheckpointFile leaves where nothing has
-   * been written. Throws {@link CheckpointError} when it is malformed.
+   * Returns the entries, or undefined if the file does not exist. An empty file, which Apache's
+   * CheckpointFile leaves before its first write, has no entries. Throws {@link CheckpointError} if the file
+   * is malformed.
    */
   read(): T[] | undefined {
     const stat = this.disk.stat(this.path);
@@ -106,7 +109,10 @@ export class CheckpointFile<T> {
     return this.newest;
   }
 
-  /** Its directory has another name now, and perhaps somebody else the old one: what is under way does not take its place. */
+  /**
+   * Cancels in-progress writes after the directory was renamed, because another directory may now have the
+   * old name.
+   */
   abandon(): void {
     this.latest += 1;
     this.newest = Promise.resolve();

@@ -9,7 +9,7 @@ export class PropertiesError extends Error {
 export interface Property {
   key: string;
   value: string;
-  /** Where it begins, counted from 1. */
+  /** The line on which the property starts, counted from 1. */
   line: number;
 }
 
@@ -20,13 +20,16 @@ interface LogicalLine {
   line: number;
 }
 
-/** Lines without blanks in front, comments and empty ones left out, continued ones joined. */
+/**
+ * Splits text into logical lines: strips leading whitespace, drops comments and empty lines, and joins
+ * continuations.
+ */
 function logicalLines(text: string): LogicalLine[] {
   const logical: LogicalLine[] = [];
   let open: LogicalLine | undefined;
   for (const [index, natural] of text.split(/\r\n|\n|\r/).entries()) {
     const content = natural.replace(/^[ \t\f]+/, '');
-    // Nothing but a continued empty line before: still the place for a comment.
+    // A comment is still recognized after an empty continued line.
     if (open === undefined || open.text === '') {
       if (content.startsWith('#') || content.startsWith('!')) continue;
       open ??= { text: '', line: index + 1 };
@@ -51,21 +54,21 @@ function decodeEscapes(text: string, where: string): string {
 }
 
 /**
- * Parses the format of java.util.Properties: `key=value`, `key:value` or `key value`, comments after # or !,
- * backslash escapes, lines continued after a backslash. Properties come in their order, repeated keys included
- * (the last one counts). `name` is the file's name for errors; {@link PropertiesError} when an escape is malformed.
+ * Parses the java.util.Properties format: `key=value`, `key:value` or `key value`, comments after # or !,
+ * backslash escapes and line continuations. Returns the properties in order, including repeated keys (the
+ * last one wins). `name` is the file name for errors. Throws {@link PropertiesError} for a malformed escape.
  */
 export function parseProperties(text: string, name: string): Property[] {
   return logicalLines(text).map(({ text: content, line }) => {
     const where = `${name}, line ${line}`;
-    // A key ends at the first separator that no backslash protects; at most one = or : counts as separator.
+    // A key ends at the first unescaped separator. At most one = or : is part of the separator.
     const match = /^((?:\\.|[^\\=: \t\f])*)[ \t\f]*[=:]?[ \t\f]*(.*)$/s.exec(content);
     const [, key = content, value = ''] = match ?? [];
     return { key: decodeEscapes(key, where), value: decodeEscapes(value, where), line };
   });
 }
 
-/** A setting as a line of ISO 8859-1 that is read as the same. */
+/** Formats a property as an escaped ISO 8859-1 line that parses back to the same key and value. */
 export function propertyLine(key: string, value: string): string {
   return `${encodeEscapes(key).replace(/[=: ]|^[#!]/g, '\\$&')}=${encodeEscapes(value).replace(/^ /, '\\ ')}`;
 }
@@ -76,22 +79,25 @@ function encodeEscapes(text: string): string {
     .replace(/[^ -\xff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }
 
-/** Without the lines that a later one of the same key replaces. */
+/** Keeps only the last property of each key. */
 export function lastOfEachKey(properties: readonly Property[]): Property[] {
   const last = new Map(properties.map((property) => [property.key, property]));
   return properties.filter((property) => last.get(property.key) === property);
 }
 
 /**
- * Parses the content of a file, which is ISO 8859-1 as java.util.Properties reads it from a stream, also behind the
- * mark of UTF-8 (see {@link encodingWarnings}); behind that of UTF-16 it is UTF-16. The mark is dropped: Java takes it for
- * a part of the first key.
+ * Parses a properties file as ISO 8859-1, like java.util.Properties, even after a UTF-8 byte order mark (see
+ * {@link encodingWarnings}). After a UTF-16 mark it is parsed as UTF-16. The mark is dropped, whereas Java
+ * treats it as part of the first key.
  */
 export function parsePropertiesFile(content: Buffer, name: string): Property[] {
   return parseProperties(textOfFile(content, 'latin1'), name);
 }
 
-/** One for each setting that is not read as its editor has shown it. Without the value, which may be a secret. */
+/**
+ * Returns a warning for each non-ASCII setting in a UTF-8 file, which will be misread. Omits the value, which
+ * may be a secret.
+ */
 export function encodingWarnings(content: Buffer, name: string): string[] {
   if (!isUtf8(content)) return [];
   return logicalLines(textOfFile(content, 'latin1'))

@@ -2,14 +2,14 @@ import { dirname } from 'node:path';
 import type { Disk, DiskFile } from '../env/disk.ts';
 import { openAsync, removeAsync, renameAsync, syncDirectoryAsync, writeAsync } from '../env/off-thread.ts';
 
-/** Where the new content waits until it takes the old one's place. */
+/** Path of the temporary file that is renamed over `path`. */
 function temporaryPath(path: string): string {
   return `${path}.tmp`;
 }
 
 function openTemporary(disk: Disk, path: string, permissions?: number): DiskFile {
   const temporary = temporaryPath(path);
-  // What an interrupted replacement left behind.
+  // Remove any leftover from an interrupted replacement.
   disk.remove(temporary);
   return disk.open(temporary, 'create', permissions);
 }
@@ -27,8 +27,8 @@ function writeTemporary(disk: Disk, path: string, content: Uint8Array, permissio
 }
 
 /**
- * Replaces a file, or creates it, so that at every moment a crash leaves the old content or the new one: the new
- * content is written beside it, synced, renamed over it, and the directory synced. Blocks until it is durable.
+ * Atomically replaces or creates a file, so that a crash leaves either the old or the new content: writes a
+ * temporary file, syncs it, renames it and syncs the directory. Blocks until the result is durable.
  */
 export function replaceFile(disk: Disk, path: string, content: Uint8Array, permissions?: number): void {
   const file = writeTemporary(disk, path, content, permissions);
@@ -42,9 +42,10 @@ export function replaceFile(disk: Disk, path: string, content: Uint8Array, permi
 }
 
 /**
- * As {@link replaceFile}, waiting for the disk off the main thread. One replacement of a path at a time; `isWanted` is
- * asked before the new content takes its place, which a later one may have done meanwhile, or another directory of that name
- * may be. So that its answer holds, the draft is made and renamed on the main thread.
+ * Like {@link replaceFile}, but writes and syncs off the main thread. Calls for one path must not overlap.
+ * `isWanted` is checked before the rename, because a later write may have superseded this one or another
+ * directory may now have that name. The temporary file is created and renamed on the main thread, so that the
+ * check cannot become stale.
  */
 export async function replaceFileAsync(
   disk: Disk,
@@ -71,7 +72,10 @@ export async function replaceFileAsync(
   await syncDirectoryAsync(disk, dirname(path));
 }
 
-/** As {@link replaceFileAsync}, with names changed off the main thread too: for a directory that is never renamed. */
+/**
+ * Like {@link replaceFileAsync}, but also creates and renames off the main thread. Only for directories that
+ * are never renamed.
+ */
 export async function replaceFileAside(
   disk: Disk,
   path: string,

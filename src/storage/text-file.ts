@@ -1,7 +1,6 @@
 /**
- * The text of a file that people write, in UTF-8 or what else is said. Editors and shells of Windows put a mark in front of
- * their encodings (PowerShell writes UTF-16): it belongs to no word of the text. That of UTF-16 tells how to read it; behind
- * that of UTF-8 `encoding` holds all the same.
+ * Decodes a user-written file and drops the byte order mark that Windows editors and shells add (PowerShell
+ * writes UTF-16). A UTF-16 mark selects UTF-16. Otherwise `encoding` applies, even after a UTF-8 mark.
  */
 export function textOfFile(content: Buffer, encoding: 'utf8' | 'latin1' = 'utf8'): string {
   if (content.toString('hex', 0, 3) === 'efbbbf') return content.toString(encoding, 3);

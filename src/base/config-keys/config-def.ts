@@ -17,15 +17,15 @@ export type ConfigType =
 
 export interface ConfigOptions {
   readonly valid?: Validator;
-  /** MEDIUM when left out. */
+  /** Default MEDIUM. */
   readonly importance?: 'HIGH' | 'LOW';
   /** Not shown to clients and not documented. */
   readonly internal?: true;
-  /** How the broker's key can be changed while brokers run; `read-only` when left out. */
+  /** The dynamic update mode of a broker config. Default `read-only`. */
   readonly update?: 'per-broker' | 'cluster-wide';
-  /** Accepted and reported, but of no effect in this implementation. */
+  /** Accepted and reported, but has no effect in this implementation. */
   readonly inert?: true;
-  /** Broker configurations that give a topic configuration its default, first one wins. */
+  /** Broker configs that supply a topic config's default, in order of precedence. */
   readonly synonyms?: readonly Synonym[];
   readonly doc?: string;
 }
@@ -39,14 +39,14 @@ export interface Synonym {
 /** One configuration key. `phantom` only carries the type of its value. */
 export interface ConfigDef<Value = unknown> extends ConfigOptions {
   readonly type: ConfigType;
-  /** As text, in the form in which it is reported. */
+  /** The default, as it is reported to clients. */
   readonly defaultText: string | null;
   readonly phantom?: Value;
 }
 
 export type ConfigDefs = { readonly [name: string]: ConfigDef };
 
-/** Long.MAX_VALUE, Kafka's way to say never or unlimited; as a number it is the largest safe integer. */
+/** Long.MAX_VALUE, which Kafka uses for "never" or "unlimited". It is parsed as the largest safe integer. */
 export const MAX_LONG = '9223372036854775807';
 
 type OrNull<D, T> = null extends D ? T | null : T;
@@ -110,14 +110,14 @@ export function password(options?: ConfigOptions): ConfigDef<string | null> {
   return def('PASSWORD', null, options);
 }
 
-/** Parses and validates what someone set `key` to. Throws ConfigError with Apache's wording. */
+/** Parses and validates a value for `key`. Throws ConfigError with Apache's wording. */
 export function checkValue(key: string, definition: ConfigDef, raw: string): CheckedValue {
   const checked = parse(key, definition.type, raw.trim(), raw);
   definition.valid?.check(key, checked);
   return checked;
 }
 
-/** The default, which needs no validation. */
+/** Parses the default, which needs no validation. */
 export function defaultValue(key: string, definition: ConfigDef): CheckedValue {
   const { defaultText } = definition;
   if (defaultText === null) return { value: null, text: null };
@@ -176,7 +176,7 @@ function parseInteger(
   return { value, text: exact.toString() };
 }
 
-/** `log.retention.ms` as `logRetentionMs`. */
+/** Converts `log.retention.ms` to `logRetentionMs`. */
 export type CamelCase<Name extends string> = Name extends `${infer Head}.${infer Rest}`
   ? `${Head}${Capitalize<CamelCase<Rest>>}`
   : Name;
@@ -190,7 +190,10 @@ export type ConfigValues<D extends ConfigDefs> = {
   readonly [K in keyof D & string as CamelCase<K>]: D[K] extends ConfigDef<infer V> ? V : never;
 };
 
-/** Of defined keys alone. A broker has hundreds, and builds its configuration anew at each change. */
+/**
+ * Caches the camel-case names of defined keys. A broker has hundreds, and rebuilds its config on every
+ * change.
+ */
 const propertyNames = new Map<string, string>();
 
 /** Freezes checked values under their camel-case names. */

@@ -1,14 +1,14 @@
 import { shortened } from '../shortened.ts';
 
 /**
- * A configuration value that can't be used. `reason` has Apache's wording (ConfigException), since clients
- * see it; `key` and `value` say what was wrong.
+ * An invalid configuration value. The text uses the wording of Apache's ConfigException, because clients see
+ * it.
  */
 export class ConfigError extends Error {
   override name = 'ConfigError';
   /** The offending key; undefined when several keys contradict each other. */
   readonly key: string | undefined;
-  /** What is wrong with the value, without key and value; undefined where the message is no more than that. */
+  /** The problem without the key and value. Undefined if the message contains nothing else. */
   readonly reason: string | undefined;
 
   constructor(message: string, key?: string, reason?: string) {
@@ -18,7 +18,7 @@ export class ConfigError extends Error {
   }
 }
 
-/** The error of one value, with the text that Apache's ConfigException has. */
+/** Creates the error for an invalid value, with the text of Apache's ConfigException. */
 export function invalidValue(key: string, value: unknown, reason: string): ConfigError {
   const shown = shortened(String(value));
   return new ConfigError(`Invalid value ${shown} for configuration ${key}: ${reason}`, key, reason);

@@ -1,10 +1,10 @@
 import { javaDoubleText } from '../java-double.ts';
 import { invalidValue } from './config-error.ts';
 
-/** What a parsed value may be; null is a value only where the default is null. */
+/** A parsed config value. Null is valid only if the default is null. */
 export type ParsedValue = string | number | boolean | readonly string[] | null;
 
-/** A parsed value: what code uses, and the text that is reported for it. */
+/** A parsed value, and the text that is reported for it. */
 export interface CheckedValue {
   readonly value: ParsedValue;
   readonly text: string | null;
@@ -12,7 +12,7 @@ export interface CheckedValue {
 
 /** Checks a parsed value; throws ConfigError. */
 export interface Validator {
-  /** The accepted values, as Apache's documentation notes them. */
+  /** The accepted values, in the notation of Apache's documentation. */
   readonly text: string;
   check(key: string, given: CheckedValue): void;
 }
@@ -38,7 +38,7 @@ function range(min: number, max: number | undefined, shown: (limit: number) => s
   };
 }
 
-/** Between two doubles, which Java writes with a fraction. */
+/** A range of doubles, with the limits formatted as in Java. */
 export function betweenDoubles(min: number, max: number): Validator {
   return range(min, max, javaDoubleText);
 }
@@ -56,7 +56,7 @@ export function levelOrDefault(min: number, max: number): Validator {
   };
 }
 
-/** A string, or every element of a list, out of a set. */
+/** Requires a string, or every element of a list, to be one of `choices`. */
 export function oneOf(...choices: readonly string[]): Validator {
   const list = choices.join(', ');
   return {
@@ -95,5 +95,5 @@ export const nonEmptyString: Validator = {
   },
 };
 
-/** A list of addresses, checked where it is used. */
+/** A list of addresses. It is validated where it is used. */
 export const addressList: Validator = { text: 'non-empty list', check: () => undefined };

@@ -1,9 +1,9 @@
 import * as v from 'valibot';
 import { read } from './call.ts';
 
-/** What this console looks at, and may do. */
+/** The clusters that this console is connected to, and its mode. */
 export interface About {
-  /** Null where it was given none. */
+  /** Null if not configured. */
   readonly bootstrapServers: string | null;
   readonly zookeeperConnect: string | null;
   readonly isReadOnly: boolean;

@@ -15,7 +15,7 @@ export const ACL_RESOURCES = concrete(RESOURCE_TYPES);
 export const MECHANISMS = ['SCRAM-SHA-512', 'SCRAM-SHA-256'] as const;
 export const QUOTA_ENTITIES = ['user', 'client-id', 'ip'] as const;
 
-/** No word of it stands for several, so that as a filter it matches one binding. */
+/** Allows no filter values such as ANY or MATCH, so that as a filter it matches exactly one binding. */
 const acl = v.strictObject({
   resourceType: v.picklist(ACL_RESOURCES),
   resourceName: wireName,
@@ -27,7 +27,7 @@ const acl = v.strictObject({
 });
 
 export type AclInput = v.InferInput<typeof acl>;
-/** Newer brokers may have words that are not known here. */
+/** Plain strings, because newer brokers may return values that are unknown here. */
 export type AclRow = Readonly<Record<keyof AclInput, string>>;
 
 export interface UserRow {
@@ -36,7 +36,7 @@ export interface UserRow {
   readonly iterations: number;
 }
 
-/** Null is the default of all that have none of their own. */
+/** Null selects the default entity, which applies to all that have no quota of their own. */
 const entityName = v.optional(v.nullable(wireText));
 const entity = v.pipe(
   v.strictObject({ user: entityName, 'client-id': entityName, ip: entityName }),
@@ -50,7 +50,7 @@ export interface QuotaRow {
 }
 
 const credential = { user: wireName, mechanism: v.picklist(MECHANISMS) };
-/** In the place of the usual messages, which quote what was given. */
+/** Replaces the default validation messages, which would quote the password. */
 const NO_PASSWORD = 'give a text of 1 to 1024 characters';
 
 export const accessCalls = {
@@ -69,7 +69,7 @@ export const accessCalls = {
   ).gives(),
   deleteCredential: change(v.strictObject(credential)).gives(),
   quotas: read(v.strictObject(listed)).gives<Paged<QuotaRow>>(),
-  /** Null removes it. */
+  /** A null value removes the quota. */
   setQuota: change(
     v.strictObject({
       entity,

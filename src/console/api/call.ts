@@ -1,14 +1,14 @@
 import type { GenericSchema, InferInput, InferOutput } from 'valibot';
 
 /**
- * - `read`: one answer
- * - `change`: one answer; refused by a console that is read-only
- * - `stream`: answers as they come, one line of JSON each
- * - `download`: the address of a file, good for one request
+ * - `read`: a single response
+ * - `change`: a single response; rejected by a read-only console
+ * - `stream`: a series of responses, one JSON line each
+ * - `download`: a single-use URL of a file
  */
 export type CallKind = 'read' | 'change' | 'stream' | 'download';
 
-/** `POST api/NAME` with JSON. */
+/** An API call, sent as `POST api/NAME` with a JSON body. */
 export interface Call<
   Kind extends CallKind = CallKind,
   Takes extends GenericSchema = GenericSchema,
@@ -16,19 +16,19 @@ export interface Call<
 > {
   readonly kind: Kind;
   readonly takes: Takes;
-  /** Carries the type alone. */
+  /** Only carries the result type. */
   readonly gives?: Gives;
 }
 
 export type Calls = Readonly<Record<string, Call>>;
 
-/** As the page sends it. */
+/** The input as the page sends it. */
 export type Sent<C extends Call> = InferInput<C['takes']>;
-/** As it is once checked, with defaults. */
+/** The input after validation, with defaults applied. */
 export type Taken<C extends Call> = InferOutput<C['takes']>;
 export type Given<C extends Call> = Exclude<C['gives'], undefined>;
 
-/** The body of an answer that is no success, and as `{ error }` the last line of a stream that has failed. */
+/** The body of an error response. A failed stream ends with it as `{ error }`. */
 export interface Failure {
   readonly code: string;
   readonly message: string;

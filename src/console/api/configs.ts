@@ -6,9 +6,9 @@ export interface ConfigRow {
   readonly name: string;
   readonly value: string | null;
   readonly source: string;
-  /** Set for this very topic or broker while it runs, so that it can be taken back. */
+  /** Set dynamically for this topic or broker, and so can be reset. */
   readonly isOwn: boolean;
-  /** What would count without it; null where there is nothing, or the broker does not tell. */
+  /** The value that applies after a reset. Null if there is none or the broker does not report it. */
   readonly fallback: string | null;
   readonly isSensitive: boolean;
   readonly isReadOnly: boolean;
@@ -18,8 +18,8 @@ export interface ConfigRow {
 const resource = { type: v.picklist(['TOPIC', 'BROKER']), name: wireName };
 
 export const configCalls = {
-  /** Own values first, defaults last. */
+  /** Lists overridden values first and defaults last. */
   configs: read(v.strictObject(resource)).gives<readonly ConfigRow[]>(),
-  /** Null takes the value back. */
+  /** A null value resets the config. */
   setConfig: change(v.strictObject({ ...resource, key: wireName, value: v.nullable(wireText) })).gives(),
 };

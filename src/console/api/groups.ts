@@ -5,25 +5,25 @@ import { topicName } from './topics.ts';
 
 export interface GroupRow {
   readonly id: string;
-  /** `classic`, `consumer`, `share`, `streams`, or what members of another protocol call it, such as `connect`. */
+  /** `classic`, `consumer`, `share`, `streams`, or another protocol type such as `connect`. */
   readonly kind: string;
   readonly state: string;
-  /** Null, here and below, for what is not known. */
+  /** This and the following fields are null if unknown. */
   readonly members: number | null;
   readonly topics: number | null;
   readonly lag: number | null;
-  /** Why it is not. */
+  /** The reason why they are unknown. */
   readonly failure: Failure | null;
 }
 
 export interface PositionRow {
   readonly topic: string;
   readonly partition: number;
-  /** Committed; of a share group, its start. */
+  /** The committed offset, or the start offset of a share group. */
   readonly offset: number | null;
   readonly end: number | null;
   readonly lag: number | null;
-  /** The client ids of the first few members that read it. */
+  /** Client ids of the first few members that consume the partition. */
   readonly readers: readonly string[];
 }
 
@@ -33,14 +33,14 @@ export interface MemberRow {
   readonly clientId: string;
   readonly host: string;
   readonly partitions: number;
-  /** The first hundred of them. */
+  /** The first 100 assigned partitions. */
   readonly assignment: readonly { readonly topic: string; readonly partition: number }[];
 }
 
 export interface GroupDetails extends GroupRow {
   readonly assignor: string;
   readonly coordinator: number | null;
-  /** The first thousand. */
+  /** The first 1,000 topics. */
   readonly topicNames: readonly string[];
   readonly positions: Paged<PositionRow>;
   readonly memberRows: Paged<MemberRow>;
@@ -58,13 +58,13 @@ export interface ResetRow {
 
 export const MAX_RESET_PARTITIONS = 20_000;
 
-/** Old consumers commit under the empty one. */
+/** May be empty, because old consumers commit with an empty group id. */
 const id = wireText;
 const offset = whole(0, Number.MAX_SAFE_INTEGER);
 const partition = whole(0, 2 ** 31 - 1);
 
 export const groupCalls = {
-  /** With `topic`, those that read it, and their lag in it alone. */
+  /** With `topic`, lists only the groups that consume it, with their lag in that topic. */
   groups: read(v.strictObject({ ...listed, topic: v.optional(topicName) })).gives<
     Paged<GroupRow> & { readonly failure: Failure | null }
   >(),
@@ -72,7 +72,7 @@ export const groupCalls = {
   previewReset: read(
     v.strictObject({
       id,
-      /** Without one, all partitions of the group. */
+      /** Default: all partitions of the group. */
       topic: v.optional(topicName),
       partitions: v.optional(v.pipe(v.array(partition), v.nonEmpty(), v.maxLength(MAX_RESET_PARTITIONS))),
       target: v.variant('to', [
@@ -82,7 +82,7 @@ export const groupCalls = {
       ]),
     }),
   ).gives<readonly ResetRow[]>(),
-  /** Takes the rows of a preview. */
+  /** Applies the rows returned by `previewReset`. */
   resetGroup: change(
     v.strictObject({
       id,

@@ -6,11 +6,11 @@ export function whole(min: number, max: number) {
   return v.pipe(v.number(), v.integer(), v.minValue(min), v.maxValue(max));
 }
 
-/** What the protocol's strings hold. */
+/** A string within the Kafka protocol's length limit. */
 export const wireText = v.pipe(v.string(), v.maxBytes(32_767));
 export const wireName = v.pipe(wireText, v.nonEmpty('give a name'));
 
-/** What a call for a list takes: a text that rows have to hold, and the first row of the page. */
+/** The input of a list call: a search text and the index of the page's first row. */
 export const listed = {
   search: v.optional(wireText, ''),
   from: v.optional(whole(0, Number.MAX_SAFE_INTEGER), 0),
@@ -18,7 +18,7 @@ export const listed = {
 
 export interface Paged<Row> {
   readonly rows: readonly Row[];
-  /** The last page stands in for those behind it. */
+  /** A request past the end returns the last page. */
   readonly from: number;
   readonly total: number;
 }

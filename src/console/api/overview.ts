@@ -13,13 +13,13 @@ export interface BrokerSummary {
 export interface TroubledPartition {
   readonly topic: string;
   readonly partition: number;
-  /** Negative while it is offline. */
+  /** Negative while the partition is offline. */
   readonly leader: number;
   readonly replicas: readonly number[];
   readonly isr: readonly number[];
 }
 
-/** A member of the quorum of a cluster without ZooKeeper. */
+/** A member of a KRaft quorum. */
 export interface RaftMember {
   readonly id: number;
   readonly role: 'leader' | 'follower' | 'observer';
@@ -29,16 +29,16 @@ export interface RaftMember {
 
 export interface Overview {
   readonly clusterId: string | null;
-  /** Null while there is none, and where KRaft's quorum may not be seen. */
+  /** Null if there is no controller, or the KRaft quorum cannot be described. */
   readonly controllerId: number | null;
   readonly brokers: readonly BrokerSummary[];
-  /** Brokers that have replicas and do not serve. */
+  /** Brokers that have replicas but are not running. */
   readonly missingBrokers: readonly number[];
   readonly topics: number;
   readonly partitions: number;
   readonly offline: number;
   readonly underReplicated: number;
-  /** The first ones, those that are offline in front. */
+  /** The first unhealthy partitions, offline ones first. */
   readonly troubled: readonly TroubledPartition[];
   /** Null in ZooKeeper mode. */
   readonly raft: readonly RaftMember[] | Failure | null;
@@ -53,13 +53,13 @@ export interface Rates {
 export interface Throughput {
   readonly rates: readonly Rates[];
   readonly sizes: readonly { readonly id: number; readonly bytes: number }[];
-  /** Why some offsets or sizes are left out. */
+  /** The reason why some offsets or sizes are missing. */
   readonly failure: Failure | null;
 }
 
 export interface KeeperServer {
   readonly address: string;
-  /** Null where it does not answer, serves nobody or does not allow `srvr`. */
+  /** Null if the server does not respond, is not serving, or does not allow `srvr`. */
   readonly facts: {
     readonly mode: string;
     readonly version: string;

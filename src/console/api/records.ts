@@ -10,11 +10,11 @@ const topic = v.pipe(upTo(249), v.nonEmpty());
 const partition = whole(0, 2 ** 31 - 1);
 const offset = whole(0, Number.MAX_SAFE_INTEGER);
 
-/** A line across a topic: partitions, each with the offset of the first record behind the line. */
+/** A position in a topic: for each partition, the offset of the first record after the position. */
 const cursor = v.pipe(v.array(v.strictTuple([partition, offset])), v.maxLength(MAX_PARTITIONS));
 export type Cursor = v.InferOutput<typeof cursor>;
 
-/** From `newest` and `before` it goes to older records, from the others to newer ones. */
+/** `newest` and `before` scan toward older records. The others scan toward newer ones. */
 const origin = v.union([
   v.picklist(['newest', 'beginning']),
   v.strictObject({ offset }),
@@ -24,9 +24,9 @@ const origin = v.union([
 ]);
 export type Origin = v.InferOutput<typeof origin>;
 
-/** A record has to meet all that is given. */
+/** A record must match all given conditions. */
 const filter = v.strictObject({
-  /** Somewhere in key, value or headers, in any case. */
+  /** Case-insensitive search in the key, value and headers. */
   text: v.optional(upTo(1000), ''),
   /** `name`, or `name=value`. */
   header: v.optional(upTo(1000), ''),
@@ -37,7 +37,7 @@ export type Filter = v.InferOutput<typeof filter>;
 const selection = v.strictObject({
   topic,
   partition: v.optional(partition),
-  /** With the records of aborted and open transactions. */
+  /** Includes the records of aborted and open transactions. */
   uncommitted: v.optional(v.boolean(), false),
   filter: v.optional(filter, {}),
 });
@@ -52,14 +52,14 @@ const content = v.nullable(
       form: v.literal('schema'),
       text: v.string(),
       subject: v.pipe(upTo(1000), v.nonEmpty()),
-      /** Of a Protobuf file; without it the first. */
+      /** The message type in a Protobuf schema. Default: the first. */
       message: v.optional(upTo(1000)),
     }),
   ]),
 );
 export type Content = v.InferOutput<typeof content>;
 
-/** What a schema of the registry makes of bytes. */
+/** Bytes decoded with a schema from the registry. */
 export interface Decoded {
   readonly schemaId: number;
   readonly type: string;
@@ -68,11 +68,11 @@ export interface Decoded {
 }
 
 export interface ShownBytes {
-  /** Their beginning alone where `size` is more. */
+  /** Truncated if `size` is larger. */
   readonly base64: string;
   readonly size: number;
   readonly decoded?: Omit<Decoded, 'json'> & { readonly base64: string; readonly size: number };
-  /** Why bytes that name a schema are not decoded. */
+  /** The reason why bytes with a schema id could not be decoded. */
   readonly undecoded?: string;
 }
 
@@ -85,26 +85,31 @@ export interface ShownRecord {
   readonly value: ShownBytes | null;
   readonly headers: readonly { readonly key: string; readonly value: ShownBytes | null }[];
   readonly headerCount: number;
-  /** Of key, value and headers. */
+  /** Total size of the key, value and headers. */
   readonly size: number;
-  /** Anything of it is left out. */
+  /** Whether any part of the record is truncated. */
   readonly isCut: boolean;
 }
 
 export interface ScanReport {
-  /** Records that were looked at. */
+  /** Number of records scanned. */
   readonly scanned: number;
-  /** Offsets that are left in the direction of the scan. */
+  /** Number of offsets remaining in the scan direction. */
   readonly left: number;
-  /** Records for which the expression has thrown, which is no match, and what it threw first. */
+  /**
+   * The number of records for which the expression threw, which count as non-matching, and the first error.
+   */
   readonly thrown: { readonly count: number; readonly message: string } | null;
-  /** Keys and values that name a schema, and that the filter saw as bytes all the same. */
+  /** Number of keys and values that have a schema id but were filtered as raw bytes. */
   readonly undecoded: number;
-  /** Partitions that have no leader that answers, and are left out. */
+  /** Partitions that were skipped because they have no reachable leader. */
   readonly leaderless: readonly number[];
 }
 
-/** All matching records between two lines, oldest first. It is that while the scan goes on too, which may thus be stopped. */
+/**
+ * All matching records between two cursors, oldest first. This also holds for intermediate results, so a scan
+ * can be stopped at any time.
+ */
 export interface RecordPage extends ScanReport {
   readonly records: readonly ShownRecord[];
   readonly low: Cursor;
@@ -113,14 +118,14 @@ export interface RecordPage extends ScanReport {
   readonly hasNewer: boolean;
   readonly isDone: boolean;
   readonly partitionCount: number;
-  /** Offsets from the first open transaction on, which are left out. */
+  /** Number of offsets excluded because they follow the first open transaction. */
   readonly heldBack: number;
 }
 
 export interface TailStep extends ScanReport {
-  /** The newest of those that have come since the last step, oldest first. */
+  /** The newest records received since the last step, oldest first. */
   readonly records: readonly ShownRecord[];
-  /** How many more have come and matched. */
+  /** Number of additional matching records that are not included. */
   readonly skipped: number;
   readonly cursor: Cursor;
 }
@@ -142,7 +147,7 @@ export const recordsCalls = {
     v.strictObject({ ...selection.entries, after: v.optional(cursor) }),
   ).gives<TailStep>(),
   'records.one': read(place).gives<ShownRecord>(),
-  /** In the order of each partition; from `newest` it is the whole topic. */
+  /** Exports in offset order within each partition. From `newest`, it exports the whole topic. */
   'records.export': download(
     v.strictObject({
       ...selection.entries,
@@ -163,10 +168,10 @@ export const recordsCalls = {
       ),
     }),
   ).gives<Written>(),
-  /** Key, value and headers byte for byte, with the time of now. */
+  /** Copies the key, value and headers unchanged, with the current timestamp. */
   'records.resend': change(
     v.strictObject({ from: place, topic, partition: v.optional(partition) }),
   ).gives<Written>(),
-  /** Null without a registry. */
+  /** Returns null without a schema registry. */
   'records.subjects': read(v.strictObject({})).gives<readonly string[] | null>(),
 };

@@ -9,12 +9,15 @@ export interface TopicRow {
   readonly isInternal: boolean;
   readonly partitions: number;
   readonly replicas: number;
-  /** The offsets between begins and ends. Null, here and below, for what the brokers do not tell. */
+  /**
+   * The sum of end offset minus start offset. This and the following fields are null if the brokers do not
+   * report them.
+   */
   readonly records: number | null;
-  /** Of one replica of each partition. */
+  /** Counts one replica of each partition. */
   readonly sizeBytes: number | null;
   readonly cleanupPolicy: string | null;
-  /** How many partitions have each. */
+  /** The number of partitions with each problem. */
   readonly troubles: readonly (readonly [Trouble, number])[];
 }
 
@@ -29,7 +32,7 @@ export interface PartitionRow {
   readonly troubles: readonly Trouble[];
 }
 
-/** Records on their way into a clone. */
+/** The progress of copying records into a cloned topic. */
 export interface Copy {
   readonly source: string;
   readonly state: 'running' | 'done' | 'stopped' | 'failed';
@@ -70,7 +73,10 @@ export const topicCalls = {
   addPartitions: change(v.strictObject({ name, total: partitions })).gives(),
   emptyTopic: change(v.strictObject({ name })).gives(),
   deleteTopic: change(v.strictObject({ name })).gives(),
-  /** Answers when the clone is there; records follow, as `topicCopy` tells. */
+  /**
+   * Responds once the clone exists. Records are copied in the background, and `topicCopy` reports the
+   * progress.
+   */
   cloneTopic: change(v.strictObject({ source: name, name, withRecords: v.boolean() })).gives(),
   topicCopy: read(v.strictObject({ name })).gives<Copy | null>(),
   stopTopicCopy: change(v.strictObject({ name })).gives(),

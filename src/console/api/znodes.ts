@@ -2,11 +2,11 @@ import * as v from 'valibot';
 import { change, download, read, stream } from './call.ts';
 import { whole } from './lists.ts';
 
-/** Of a node's data no more is shown; servers take 1 MiB unless they are told otherwise. */
+/** Maximum size of znode data shown. Servers accept 1 MiB by default. */
 export const MAX_DATA_BYTES = 4 * 1024 * 1024;
 export const MAX_WATCHED = 256;
 
-/** ZooKeeper's own, with its 64-bit numbers in hexadecimal. */
+/** ZooKeeper's Stat, with zxids and session ids in hexadecimal. */
 export interface ZnodeStat {
   readonly czxid: string;
   readonly mzxid: string;
@@ -16,7 +16,7 @@ export interface ZnodeStat {
   readonly version: number;
   readonly cversion: number;
   readonly aversion: number;
-  /** Null for a persistent node, and for a container or one with a TTL: servers do not tell those apart. */
+  /** Null for persistent, container and TTL znodes, which servers report identically. */
   readonly ephemeralOwner: string | null;
   readonly dataLength: number;
   readonly numChildren: number;
@@ -24,25 +24,25 @@ export interface ZnodeStat {
 
 export interface ZnodeAclEntry {
   readonly scheme: string;
-  /** Of the scheme `digest`: `user:x`, without the hash. */
+  /** For the `digest` scheme, `user:x` with the hash removed. */
   readonly id: string;
   readonly perms: number;
 }
 
 export interface Stamped {
-  /** Another one after every change of the node, of its ACL or of the set of its children. */
+  /** Changes whenever the znode's data, ACL or set of children changes. */
   readonly stamp: string;
 }
 
 export interface Znode extends Stamped {
   readonly exists: boolean;
-  /** Null where the server does not give it away, as is `acl`. */
+  /** This and `acl` are null if the server denies access. */
   readonly stat: ZnodeStat | null;
   readonly acl: readonly ZnodeAclEntry[] | null;
-  /** In Base64. Null for a node without data, and when it is withheld. */
+  /** Base64. Null if the znode has no data or the data is withheld. */
   readonly data: string | null;
   readonly withheld: 'denied' | 'secret' | null;
-  /** Whose node it is; `path` is below that owner's root. */
+  /** The system that owns the znode. `path` is relative to that system's root. */
   readonly owner:
     | { readonly name: 'kafka'; readonly path: string; readonly clusterId: string | null }
     | { readonly name: 'zookeeper'; readonly path: string }
@@ -51,17 +51,17 @@ export interface Znode extends Stamped {
 
 export interface ZnodeChild {
   readonly name: string;
-  /** Null for one that may not be read. */
+  /** Null if read access is denied. */
   readonly stat: ZnodeStat | null;
 }
 
 export interface FromListing extends Stamped {
-  /** The listing of a large node is older than its last change: ask again soon. */
+  /** The cached listing of a large znode is stale. Request it again soon. */
   readonly isBehind: boolean;
 }
 
 export interface ZnodeChildren extends FromListing {
-  /** Of those that pass the filter. */
+  /** Number of children that match the filter. */
   readonly total: number;
   readonly children: readonly ZnodeChild[];
 }
@@ -69,9 +69,9 @@ export interface ZnodeChildren extends FromListing {
 export interface Contender {
   readonly name: string;
   readonly wants: 'lock' | 'read' | 'write' | 'leadership' | 'permit';
-  /** Null for permits behind the first: their number is known to the contenders alone. */
+  /** Null for semaphore permits after the first, because only the contenders know the number of permits. */
   readonly holds: boolean | null;
-  /** The beginning of its data. */
+  /** The start of the znode's data. */
   readonly identifier: string;
   readonly session: string | null;
   readonly sinceMs: number | null;
@@ -79,7 +79,7 @@ export interface Contender {
 
 export interface Contest {
   readonly total: number;
-  /** The first of them, in their order. */
+  /** The first contenders, in queue order. */
   readonly contenders: readonly Contender[];
 }
 
@@ -92,16 +92,16 @@ export interface ZnodeMark extends Stamped {
 
 export interface ZnodeHit {
   readonly path: string;
-  /** Data around the match. */
+  /** The data around the match. */
   readonly excerpt?: string;
   readonly contest?: Contest;
 }
 
 export interface SearchProgress {
-  /** Since the last item. */
+  /** Hits since the previous progress item. */
   readonly hits: readonly ZnodeHit[];
   readonly visited: number;
-  /** Nodes that could not be looked into: by their ACL, their secrets or the number of their children. */
+  /** Znodes that were not searched because of their ACL, their secrets or their number of children. */
   readonly skipped: number;
   readonly end: 'done' | 'limit' | null;
 }
@@ -111,7 +111,10 @@ const path = text(8192);
 const data = v.nullable(
   v.pipe(text(Math.ceil(MAX_DATA_BYTES / 3) * 4), v.regex(/^[A-Za-z0-9+/]*={0,2}$/, 'is no Base64')),
 );
-/** The node as it was seen: one that was deleted and made again begins at version 0 too. */
+/**
+ * Identifies the znode as the page saw it. `czxid` is needed because a recreated znode also starts at version
+ * 0.
+ */
 const seen = { path, czxid: text(18), version: whole(0, 2 ** 31 - 1) };
 const perms = whole(0, 31);
 const aclEntry = v.union([
@@ -121,7 +124,7 @@ const aclEntry = v.union([
 
 export const znodeCalls = {
   znode: read(v.strictObject({ path })).gives<Znode>(),
-  /** Changes nothing, but is not for those who may only look. */
+  /** Changes nothing, but is a `change` so that a read-only console rejects it. */
   revealZnode: change(v.strictObject({ path })).gives<Znode>(),
   znodeChildren: read(
     v.strictObject({
@@ -133,9 +136,9 @@ export const znodeCalls = {
   ).gives<ZnodeChildren>(),
   znodeContest: read(v.strictObject({ path })).gives<Contest & FromListing>(),
   znodeDescendants: read(v.strictObject({ path })).gives<number>(),
-  /** Of the brokers that the console looks at: an ensemble may hold the nodes of several clusters. */
+  /** The cluster id of the console's brokers. An ensemble may hold the znodes of several clusters. */
   znodesClusterId: read(v.strictObject({})).gives<string | null>(),
-  /** First the marks of all paths, then of those that have changed. */
+  /** Streams the marks of all paths first, and then of the paths that change. */
   watchZnodes: stream(v.strictObject({ paths: v.pipe(v.array(path), v.maxLength(MAX_WATCHED)) })).gives<{
     readonly state: WatchState;
     readonly marks: readonly ZnodeMark[];
@@ -170,11 +173,11 @@ export const znodeCalls = {
     }),
   ).gives<{ readonly path: string }>(),
   setZnodeData: change(v.strictObject({ ...seen, data })).gives(),
-  /** `version` is that of the ACL; `kept` is the position of an entry in it. */
+  /** `version` is the ACL version. `kept` is the index of an existing entry. */
   setZnodeAcl: change(
     v.strictObject({ ...seen, acl: v.pipe(v.array(aclEntry), v.minLength(1), v.maxLength(1000)) }),
   ).gives(),
-  /** Refused when there are more nodes below it than `descendants`. */
+  /** Fails if the znode has more descendants than `descendants`. */
   deleteZnode: change(v.strictObject({ ...seen, descendants: whole(0, 2 ** 31) })).gives<{
     readonly deleted: number;
   }>(),

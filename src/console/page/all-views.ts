@@ -7,7 +7,7 @@ import { topicsView } from './areas/topics/topics.tsx';
 import { znodesView } from './areas/znodes/znodes.tsx';
 import type { View } from './common/view.ts';
 
-/** In the order of the menu. */
+/** In menu order. */
 export const allViews: readonly View[] = [
   ...overviewViews,
   topicsView,

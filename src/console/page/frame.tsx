@@ -136,7 +136,7 @@ function Unknown({ needs }: { needs: View['needs'] }) {
   );
 }
 
-/** A view that throws leaves the menu standing. */
+/** An error boundary, so that the menu keeps working when a view throws. */
 function ErrorBoundary({ view, address }: { view: View; address: Address }) {
   const [error, retry] = useErrorBoundary((thrown) => reportError(thrown));
   useEffect(() => {

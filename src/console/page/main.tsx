@@ -4,7 +4,7 @@ import { takeTokenFromAddress } from './common/token.ts';
 import { showTheme } from './theme.ts';
 
 takeTokenFromAddress();
-// A new address pasted into a tab that shows the console loads no page.
+// Pasting a URL with a new token into an open tab changes only the fragment, so reload explicitly.
 addEventListener('hashchange', () => takeTokenFromAddress() && location.reload());
 showTheme();
 render(<App />, document.getElementById('app') ?? document.body);

@@ -4,10 +4,10 @@ import { hasBearerToken } from '../../http/bearer-token.ts';
 import type { HttpRequest } from '../../http/http-server.ts';
 import { ConsoleError } from './common/console-error.ts';
 
-/** Not 8080, which users' own programs and ZooKeeper's AdminServer take. */
+/** Not 8080, which users' applications and ZooKeeper's AdminServer use. */
 export const DEFAULT_CONSOLE_PORT = 9480;
 
-/** The page loads nothing but its own files, and no text can become markup or a script in it. */
+/** Restricts the page to its own files and prevents text from being injected as markup or script. */
 export const SAFE_HEADERS = {
   'Content-Security-Policy':
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; " +
@@ -23,7 +23,10 @@ export function generateToken({ random }: Pick<Env, 'random'>): string {
   return random.bytes(24).toString('base64url');
 }
 
-/** Throws where a console must not start. Nothing delays a guess, so a token has to be long; it stands in an address as it is. */
+/**
+ * Throws if the token is missing on a non-loopback host, or is invalid. Guesses are not rate-limited, so a
+ * token must be long. It must also be usable in a URL without escaping.
+ */
 export function checkToken(host: string, token: string | undefined): void {
   if (token === undefined) {
     if (!isLoopback(host)) throw new ConsoleError('NO_TOKEN', `a console on ${host} needs a token`);
@@ -31,18 +34,19 @@ export function checkToken(host: string, token: string | undefined): void {
     throw new ConsoleError('BAD_TOKEN', 'a token has 16 to 512 letters, digits and signs of _.~+/=-');
 }
 
-/** Throws for a call of another site's page, or of somebody without the token. */
+/** Throws for a cross-site request or a missing token. */
 export function admit({ headers }: HttpRequest, token: string | undefined): void {
   const host = headers.get('host') ?? '';
   const [site, origin] = [headers.get('sec-fetch-site'), headers.get('origin')];
-  // Browsers tell the site to HTTPS and loopback alone; where they do, a proxy may have changed the host.
+  // Browsers send Sec-Fetch-Site only to HTTPS and loopback origins. Prefer it, because a proxy may have
+  // changed the Host header.
   const isOwn =
     site === undefined
       ? origin === undefined || origin.replace(/^https?:\/\//, '') === host
       : site === 'same-origin';
   if (!isOwn) throw new ConsoleError('OTHER_SITE', "only the console's own page may call it", 403);
   if (token === undefined) {
-    // A site can have its own name lead to this machine, and is then of the same origin.
+    // DNS rebinding: a site can resolve its own name to this machine and so become same-origin.
     if (isLoopback(host.replace(/:\d+$/, ''))) return;
     throw new ConsoleError(
       'OTHER_HOST',

@@ -9,14 +9,14 @@ import type { ConsoleOptions } from './common/console-options.ts';
 import type { Dispatcher } from './dispatcher.ts';
 import { json } from './json-response.ts';
 
-/** It imports the clients and every area. */
+/** File descriptors needed to import the dispatcher, which imports the clients and every area. */
 const DISPATCHER_FILES = 48;
 const importDispatcher = lazyImport(() => import('./dispatcher.ts'), DISPATCHER_FILES);
 
 const CALL_TIMEOUT_MS = 120_000;
-/** Connections are counted, and whoever has one need not have shown a token. */
+/** Short, because connections are limited and can be opened without a token. */
 const HEAD_TIMEOUT_MS = 10_000;
-/** Behind the start of servers in this process, and before a person has opened the address. */
+/** Late enough not to slow the servers' startup, and early enough to finish before a user opens the page. */
 const LOAD_AFTER_MS = 500;
 
 const FILES = new Map([
@@ -27,12 +27,15 @@ const FILES = new Map([
 ]);
 
 export interface RunningConsole {
-  /** Without the token. */
+  /** Does not include the token. */
   readonly url: string;
   close(): Promise<void>;
 }
 
-/** Resolves when it listens; the clusters need not be up. Clients and areas are loaded soon after, and connect when somebody comes. */
+/**
+ * Resolves when the console is listening. The clusters need not be up. Clients and areas load shortly
+ * afterwards and connect on first use.
+ */
 export async function startConsole(env: Env, options: ConsoleOptions): Promise<RunningConsole> {
   const { host, port, token } = options;
   checkToken(host, token);
@@ -54,7 +57,7 @@ export async function startConsole(env: Env, options: ConsoleOptions): Promise<R
       admit(request, token);
       return (await dispatcher()).call(path.slice('/api/'.length), request);
     }
-    // HEAD would use up the ticket.
+    // Only GET, because HEAD would use up the ticket.
     if (method === 'GET' && path.startsWith('/download/'))
       return (await dispatcher()).download(path.slice('/download/'.length), request);
     if (method !== 'GET' && method !== 'HEAD')
@@ -69,7 +72,7 @@ export async function startConsole(env: Env, options: ConsoleOptions): Promise<R
     const response = await route(request).catch((error: unknown) => {
       const failure = failureOf(error);
       if (failure !== undefined) return json(failure.status, { error: toFailure(failure) });
-      // Nobody reads it.
+      // The client has disconnected, so the response is never read.
       if (request.signal.aborted) return json(400, null);
       throw error;
     });
@@ -79,7 +82,8 @@ export async function startConsole(env: Env, options: ConsoleOptions): Promise<R
   const limits = { idleTimeoutMs: CALL_TIMEOUT_MS, headTimeoutMs: HEAD_TIMEOUT_MS };
   const server = new HttpServer({ env, host, port, answer, ...limits });
   await server.start();
-  // Beside a browser that starts on a small machine it would take a quarter of the first page's time. The first call hears of a failure.
+  // Preload, because on a small machine with a starting browser the import takes a quarter of the first page
+  // load. The first call reports any failure.
   const loadSoon = env.timers.after(LOAD_AFTER_MS, () => void dispatcher().catch(() => undefined), {
     inBackground: true,
   });

@@ -13,16 +13,16 @@ import { parseInput } from './common/json-input.ts';
 import { Downloads } from './downloads.ts';
 import { json } from './json-response.ts';
 
-/** A record or a node of some megabytes, in Base64. */
+/** Enough for a record or znode of several megabytes in Base64. */
 const MAX_BODY_BYTES = 16 * 1024 * 1024;
 const MAX_TOTAL_BODY_BYTES = 4 * MAX_BODY_BYTES;
 const SMALL_BODY_BYTES = 64 * 1024;
-/** Each may have a consumer of its own, with its buffers. */
+/** Each stream may have its own consumer and buffers. */
 const MAX_STREAMS = 32;
 
 type AnyHandler = (input: unknown, signal: AbortSignal) => unknown;
 
-/** Checks a call, has its area carry it out, and makes an answer of what comes of it. */
+/** Validates a call, runs its handler and builds the response. */
 export class Dispatcher {
   private readonly parts: AreaDependencies;
   private readonly calls = new Map(Object.entries(allCalls as Calls));
@@ -35,7 +35,7 @@ export class Dispatcher {
   constructor(env: Env, options: ConsoleOptions) {
     const parts = { env, options, clusters: new Clusters(env, options), closing: this.closing.signal };
     this.parts = parts;
-    // A sample asks all brokers at once.
+    // A sample sends requests to all brokers at once, and each adds an abort listener.
     setMaxListeners(0, parts.closing);
     this.handlers = new Map(Object.entries(allHandlers(parts)) as [string, AnyHandler][]);
     this.downloads = new Downloads(parts.env);
@@ -54,7 +54,7 @@ export class Dispatcher {
     this.countBody(request);
     const input = await inputOf(call, request);
     const { signal } = request;
-    // A page of a list is many requests at once, and each of them listens.
+    // One page of a list makes many concurrent requests, and each adds an abort listener.
     setMaxListeners(0, signal);
     if (call.kind === 'stream') {
       this.countStream(signal);
@@ -80,7 +80,7 @@ export class Dispatcher {
   private countBody({ headers, signal }: HttpRequest): void {
     signal.throwIfAborted();
     const bytes = Number(headers.get('content-length'));
-    // Small calls go on whatever others do; what is too large is refused when it is read.
+    // Small calls are never limited. Oversized ones are rejected when the body is read.
     if (!(bytes > SMALL_BODY_BYTES && bytes <= MAX_BODY_BYTES)) return;
     if (this.bodyBytes + bytes > MAX_TOTAL_BODY_BYTES)
       throw new ConsoleError('BUSY', 'too many large requests are under way: try again', 429);
@@ -110,7 +110,7 @@ export class Dispatcher {
 
 async function inputOf(call: Call, request: HttpRequest): Promise<unknown> {
   if (request.method !== 'POST') throw new ConsoleError('BAD_REQUEST', 'calls are made by POST', 405);
-  // Another site's form cannot send this type, and its scripts would have to ask first.
+  // CSRF protection: cross-site forms cannot send this type, and cross-site scripts would need a preflight.
   if (!/^application\/json\s*(?:;|$)/i.test(request.headers.get('content-type') ?? ''))
     throw new ConsoleError('BAD_REQUEST', 'calls need Content-Type: application/json', 415);
   const input = parseInput('the request', `${await request.readBody(MAX_BODY_BYTES)}`);

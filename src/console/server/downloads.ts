@@ -6,7 +6,10 @@ import type { Download } from './common/handlers.ts';
 const TICKET_LIFETIME_MS = 60_000;
 const MAX_WAITING = 16;
 
-/** A browser saves a file of any size only by following a link, which carries no token: a ticket stands in for it, once. */
+/**
+ * Single-use download tickets. Browsers can save large files only by following a link, which cannot carry the
+ * token.
+ */
 export class Downloads {
   private readonly env: Pick<Env, 'clock' | 'random'>;
   private readonly waiting = new Map<string, { readonly download: Download; readonly untilMs: number }>();
@@ -15,7 +18,7 @@ export class Downloads {
     this.env = env;
   }
 
-  /** Gives its ticket. */
+  /** Registers a download and returns its ticket. */
   offer(download: Download): string {
     const [oldest] = this.waiting.keys();
     if (oldest !== undefined && this.waiting.size >= MAX_WAITING) this.waiting.delete(oldest);

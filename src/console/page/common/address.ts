@@ -1,6 +1,9 @@
 import { useEffect, useState } from 'preact/hooks';
 
-/** What stands behind `#`: `#/topics?name=orders&tab=config`. Names are in the query, for they may hold anything. */
+/**
+ * The parsed URL fragment, such as `#/topics?name=orders&tab=config`. Names go in the query because they can
+ * contain any character.
+ */
 export interface Address {
   readonly view: string;
   readonly query: Readonly<Record<string, string | undefined>>;
@@ -16,7 +19,7 @@ export function href(
   return `#/${view}${given.length === 0 ? '' : `?${new URLSearchParams(given)}`}`;
 }
 
-/** With `replaces` it is no step for the Back button. */
+/** Navigates. With `replaces`, no history entry is added. */
 export function go(to: string, { replaces = false } = {}): void {
   if (replaces) location.replace(to);
   else location.hash = to;

@@ -22,7 +22,7 @@ export class CallError extends Error {
   }
 }
 
-/** Whatever was thrown, as something to show. */
+/** Converts any thrown value to a displayable failure. */
 export function failureOf(error: unknown): Failure {
   if (error instanceof CallError) return error;
   return { code: 'ERROR', message: error instanceof Error ? error.message : String(error) };
@@ -52,7 +52,7 @@ export async function call<Name extends NameOf<'read' | 'change' | 'download'>>(
   return (await post(name, input, signal ?? null)).json();
 }
 
-/** The server sends no faster than the items are taken. */
+/** Iterates over a streaming call. The server sends items only as fast as they are consumed. */
 export async function* follow<Name extends NameOf<'stream'>>(
   name: Name,
   input: Input<Name>,
@@ -74,7 +74,7 @@ export async function* follow<Name extends NameOf<'stream'>>(
   }
 }
 
-/** Has the browser save a file. */
+/** Starts a file download in the browser. */
 export async function save<Name extends NameOf<'download'>>(name: Name, input: Input<Name>): Promise<void> {
   const { url } = (await (await post(name, input, null)).json()) as { url: string };
   Object.assign(document.createElement('a'), { href: url, download: '' }).click();

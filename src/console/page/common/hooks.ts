@@ -15,15 +15,15 @@ export function useAbout(): About {
 }
 
 export interface Reading<T> {
-  /** The last that came for this input: it stays while the next is on its way, and when that fails. */
+  /** The last result for this input. It is kept during a reload and after a failed one. */
   readonly data: T | undefined;
   readonly failure: Failure | undefined;
   reload(): void;
 }
 
 /**
- * Calls when the input changes, and with `everyMs` again and again while the page is looked at. With `keepsLast` the data of
- * the input before stays until the answer comes: for a list that is searched or paged.
+ * Makes the call whenever the input changes, and polls every `everyMs` while the page is visible. With
+ * `keepsLast`, the previous input's data is kept until the response arrives, for searching and paging.
  */
 export function useRead<Name extends NameOf<'read'>>(
   name: Name,
@@ -35,7 +35,7 @@ export function useRead<Name extends NameOf<'read'>>(
     {},
   );
   const [round, setRound] = useState(0);
-  // Not useEffect, which would wait for a frame before it asks.
+  // useEffect would delay the request by a frame.
   useLayoutEffect(() => {
     const left = new AbortController();
     let timer: number | undefined;
@@ -64,11 +64,11 @@ export function useRead<Name extends NameOf<'read'>>(
 export interface Action {
   readonly isBusy: boolean;
   readonly failure: Failure | undefined;
-  /** Resolves to whether it went well. */
+  /** Resolves to true on success. */
   run(work: () => Promise<unknown>): Promise<boolean>;
 }
 
-/** For what a button does. */
+/** Tracks the busy and error state of a button's action. */
 export function useAction(): Action {
   const [state, setState] = useState<{ isBusy: boolean; failure?: Failure }>({ isBusy: false });
   return {

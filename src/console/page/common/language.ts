@@ -16,7 +16,10 @@ export function setLanguage(chosen: Language): void {
 
 type Phrase = string | ((...values: never[]) => string);
 
-/** Phrases in English and Chinese, as an object that gives each in the language of the moment: read it while rendering. */
+/**
+ * Defines English and Chinese phrases. Each property returns the phrase in the current language, so read it
+ * during rendering.
+ */
 export function texts<Table extends Record<string, readonly [Phrase, Phrase]>>(
   table: Table,
 ): { readonly [Key in keyof Table]: Table[Key][0] } {

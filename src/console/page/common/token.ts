@@ -1,18 +1,22 @@
 const KEY = 'token';
-/** Said on the window when the server has refused the token, or wants one. */
+/** The window event dispatched when the server rejects the token or requires one. */
 export const TOKEN_REFUSED = 'token-refused';
 
-/** Not a cookie, which every other port of the machine would be sent too. */
+/** Kept in session storage, because a cookie would also be sent to every other port on the host. */
 export function currentToken(): string | null {
   return sessionStorage.getItem(KEY);
 }
 
 export function keepToken(token: string): void {
-  // What no header can carry would fail every call before the server could refuse it.
+  // Replace characters that are invalid in a header. They would fail every call before the server could
+  // reject the token.
   sessionStorage.setItem(KEY, token.trim().replace(/[^!-~]/g, '?'));
 }
 
-/** The address that was printed has it behind `#`, which no request carries. It is not left in the history. */
+/**
+ * Takes the token from the URL fragment, which is never sent in requests, and removes it from the browser
+ * history.
+ */
 export function takeTokenFromAddress(): boolean {
   const token = /^#token=(.+)$/.exec(location.hash)?.[1];
   if (token === undefined) return false;

@@ -1,13 +1,13 @@
 import type { ComponentType } from 'preact';
 import type { Address } from './address.ts';
 
-/** What is shown for an address. */
+/** A page of the console. */
 export interface View {
-  /** Its name in addresses. */
+  /** The view's name in URLs. */
   readonly name: string;
   title(): string;
   readonly needs?: 'kafka' | 'zookeeper';
-  /** The view under whose entry of the menu it stands; without one it has an entry of its own. */
+  /** The view whose menu entry this one belongs to. If omitted, it has its own entry. */
   readonly within?: string;
   readonly Page: ComponentType<Pick<Address, 'query'>>;
 }

@@ -1,7 +1,7 @@
 import { parseJson } from '../../../base/json.ts';
 
 const BYTES_IN_LINE = 16;
-/** Deeper levels are not indented further: the blanks would grow with the square of the length. */
+/** Indentation is capped, because the whitespace would grow quadratically with the input. */
 const MAX_INDENTS = 40;
 
 export function fromBase64(base64: string): Uint8Array {
@@ -11,7 +11,7 @@ export function fromBase64(base64: string): Uint8Array {
   return data;
 }
 
-/** Undefined for what is no UTF-8. What `isCut` may end in the middle of a character. */
+/** Returns undefined for invalid UTF-8. With `isCut`, the data may end in the middle of a character. */
 export function utf8Of(data: Uint8Array, isCut = false): string | undefined {
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(data, { stream: isCut });
@@ -24,7 +24,7 @@ export function hexOf(data: Uint8Array): string {
   return Array.from(data, (byte) => byte.toString(16).padStart(2, '0')).join(' ');
 }
 
-/** Position, bytes and their characters, as `hexdump -C` has them. */
+/** Formats offsets, bytes and characters like `hexdump -C`. */
 export function hexDump(data: Uint8Array): string {
   const lines: string[] = [];
   for (let at = 0; at < data.length; at += BYTES_IN_LINE) {
@@ -35,7 +35,7 @@ export function hexDump(data: Uint8Array): string {
   return lines.join('\n');
 }
 
-/** Whether it is an object or an array of JSON. */
+/** Whether the text is a JSON object or array. */
 export function isJson(text: string): boolean {
   if (!/^\s*[[{]/.test(text)) return false;
   try {
@@ -46,7 +46,10 @@ export function isJson(text: string): boolean {
   }
 }
 
-/** Changes nothing but the blanks between the tokens of valid JSON: parsing would round large numbers and drop repeated keys. */
+/**
+ * Indents valid JSON by changing only whitespace. Parsing it would round large numbers and drop repeated
+ * keys.
+ */
 export function indentedJson(json: string): string {
   let depth = 0;
   const newLine = () => `\n${'  '.repeat(Math.min(depth, MAX_INDENTS))}`;

@@ -17,7 +17,7 @@ const t = texts({
   empty: ['empty', '空'],
 });
 
-/** More takes a browser long to lay out, so it is shown when asked for. */
+/** Longer content is slow to lay out, so it is shown only on request. */
 const FIRST_CHARS = 20_000;
 const FIRST_HEX_BYTES = 4096;
 
@@ -26,13 +26,13 @@ type Form = 'text' | 'json' | 'hex';
 interface BytesProps {
   readonly label: string;
   readonly base64: string;
-  /** Of the whole, where `base64` may be its beginning alone. */
+  /** The full size, if `base64` is truncated. */
   readonly size?: number;
-  /** Is to bring the whole into `base64`. */
+  /** Loads the full content into `base64`. */
   onWhole?(): Promise<unknown>;
 }
 
-/** What users have stored, as JSON, text or hex: whichever fits, until another is chosen. */
+/** Shows user data as JSON, text or hex. The best fitting form is the default. */
 export function BytesView({ label, base64, size, onWhole }: BytesProps) {
   const [chosen, setChosen] = useState<Form>();
   const [isAll, setAll] = useState(false);
@@ -70,7 +70,7 @@ export function BytesView({ label, base64, size, onWhole }: BytesProps) {
             {t[one]}
           </button>
         ))}
-        {/* Pages that come by plain HTTP from another machine have no clipboard. */}
+        {/* The clipboard API is unavailable over plain HTTP from a remote host. */}
         {isSecureContext && !isCut && (
           <button type="button" class="quiet" onClick={() => action.run(copy)}>
             {copied === written ? t.copied : t.copy}
@@ -95,7 +95,7 @@ export function BytesView({ label, base64, size, onWhole }: BytesProps) {
   );
 }
 
-/** The forms that fit, the best first. */
+/** Decodes the data and lists the applicable forms, best first. */
 function examined(base64: string, size = 0) {
   const data = fromBase64(base64);
   const isCut = size > data.length;

@@ -14,7 +14,7 @@ export interface Point {
   readonly value: number;
 }
 
-/** A value over time, from zero up, with the last one in words. */
+/** A time series chart with a zero baseline. The caption shows the latest value. */
 export function Chart({
   title,
   points,

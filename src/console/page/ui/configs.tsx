@@ -46,7 +46,7 @@ function Source({ row }: { row: ConfigRow }) {
   return <span class="badge faint">{known === undefined ? row.source : t[known]}</span>;
 }
 
-/** The configuration of a topic, or of a broker by its id, to read and to change. */
+/** Shows and edits the configuration of a topic or broker. For a broker, `name` is its id. */
 export function Configs({ type, name }: Input<'configs'>) {
   const reading = useRead('configs', { type, name }, { everyMs: 5000 });
   const [search, setSearch] = useState('');

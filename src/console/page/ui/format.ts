@@ -1,7 +1,10 @@
-/** For what is not known. */
+/** Placeholder for an unknown value. */
 export const NONE = '–';
 
-/** Both languages write numbers alike, and the first `Intl.NumberFormat` of a page takes a tenth of its time to load. */
+/**
+ * Avoids `Intl.NumberFormat`, whose first use costs a tenth of the page's load time. Both languages format
+ * numbers alike.
+ */
 export function count(value: number | null | undefined): string {
   if (value === null || value === undefined) return NONE;
   if (Math.abs(value) < 10) return `${Number(value.toFixed(1))}`;
@@ -16,7 +19,10 @@ export function bytes(value: number | null | undefined): string {
   return `${count(value / 1024 ** power)} ${UNITS[power]}`;
 }
 
-/** In the browser's zone, as `2024-01-31 23:59:59.123`; what is no date stays a number. */
+/**
+ * Formats a timestamp in the browser's time zone, as `2024-01-31 23:59:59.123`. An out-of-range value is
+ * shown as a number.
+ */
 export function time(ms: number | null | undefined): string {
   if (ms === null || ms === undefined || ms < 0) return NONE;
   const local = new Date(ms - new Date(ms).getTimezoneOffset() * 60_000);

@@ -33,7 +33,7 @@ interface Stored {
   onText(text: string): void;
 }
 
-/** What is being typed stays as it is typed: else the caret would jump. */
+/** Keeps the text exactly as it is typed, because re-escaping it would move the caret. */
 function useCodes(text: string, onText: Stored['onText'], lines: boolean) {
   const last = useRef<{ typed: string; text: string }>(undefined);
   return {
@@ -45,7 +45,7 @@ function useCodes(text: string, onText: Stored['onText'], lines: boolean) {
   };
 }
 
-/** A field that may be filled with what users have stored: it shows hidden characters as codes, and gives them back as they were. */
+/** An input for stored user data. It shows hidden characters as codes and converts them back. */
 export function TextInput({
   text,
   onText,
@@ -54,18 +54,18 @@ export function TextInput({
   return <input type="text" {...rest} {...useCodes(text, onText, false)} />;
 }
 
-/** As {@link TextInput}, with lines. */
+/** A multi-line {@link TextInput}. */
 export function TextArea({ text, onText, ...rest }: Stored & { rows: number; autofocus?: boolean }) {
   return <textarea spellcheck={false} {...rest} {...useCodes(text, onText, true)} />;
 }
 
 export interface FormProps {
   readonly title: ComponentChildren;
-  /** On its button. */
+  /** The label of the submit button. */
   readonly verb: string;
-  /** It cannot be undone. */
+  /** The action cannot be undone. */
   readonly isDangerous?: boolean;
-  /** Gets the controls by their names. The dialog closes unless this rejects. */
+  /** Receives the form values by control name. The dialog closes unless this rejects. */
   onSubmit(values: Readonly<Record<string, string | undefined>>): Promise<unknown>;
   readonly children?: ComponentChildren;
 }
@@ -102,7 +102,7 @@ export function FormDialog(props: FormProps & { onClose(): void }) {
   );
 }
 
-/** A button that changes something by a dialog. A console that is read-only has none. */
+/** A button that opens a dialog to make a change. Hidden in a read-only console. */
 export function ChangeButton({
   label,
   isPrimary,

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact';
 
-/** The first line of a view: its name, and its buttons as children. */
+/** The heading of a view. The children are its buttons. */
 export function Heading({ title, children }: { title: ComponentChildren; children?: ComponentChildren }) {
   return (
     <div class="heading">
@@ -16,7 +16,7 @@ export interface Tab {
   readonly isCurrent: boolean;
 }
 
-/** Links, so that each tab has an address. */
+/** Tabs are links, so that each has a URL. */
 export function Tabs({ tabs }: { tabs: readonly Tab[] }) {
   return (
     <nav class="tabs">
@@ -29,7 +29,7 @@ export function Tabs({ tabs }: { tabs: readonly Tab[] }) {
   );
 }
 
-/** Names with their values, side by side. */
+/** A list of names and values. */
 export function Facts({ facts }: { facts: readonly (readonly [string, ComponentChildren])[] }) {
   return (
     <dl class="facts">

@@ -3,13 +3,13 @@ import { PAGE_ROWS, type Paged } from '../../api/lists.ts';
 import { type Address, go, href } from '../common/address.ts';
 import { Pager } from './table.tsx';
 
-/** Search and page of a list, which are kept in the address of its view. */
+/** The search text and page of a list, stored in the URL. */
 export function listAt(view: string, query: Address['query']) {
   const from = Number(query.from);
   return {
     search: query.search ?? '',
     from: Number.isSafeInteger(from) && from > 0 ? from : 0,
-    /** Whatever changes leads back to the first page. */
+    /** Any other change returns to the first page. */
     set: (changes: Parameters<typeof href>[1]) =>
       go(href(view, { ...query, from: undefined, ...changes }), { replaces: true }),
   };
@@ -17,7 +17,7 @@ export function listAt(view: string, query: Address['query']) {
 
 export type List = ReturnType<typeof listAt>;
 
-/** Asks when the typing pauses. */
+/** A debounced search input. */
 export function SearchBox({ label, list }: { label: string; list: List }) {
   const [typed, setTyped] = useState<string>();
   useEffect(() => {

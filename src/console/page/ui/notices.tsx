@@ -23,7 +23,7 @@ export function Trouble({ failure, onRetry }: { failure: Failure | undefined; on
   );
 }
 
-/** Its children once there is data; until then that it is loading, or why it failed. */
+/** Renders the children once data is available, and a loading or error message until then. */
 export function Loaded<T>({
   reading,
   children,

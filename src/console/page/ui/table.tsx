@@ -16,7 +16,7 @@ export interface Column<Row> {
   cell(row: Row): ComponentChildren;
   readonly isNumber?: boolean;
   readonly isOneLine?: boolean;
-  /** Its name in {@link Sorting}, where rows can be sorted by it. */
+  /** The column's name in {@link Sorting}, if it is sortable. */
   readonly sort?: string;
 }
 
@@ -27,13 +27,13 @@ interface Sorting {
 }
 
 interface TableProps<Row> {
-  /** For those who have the page read to them. */
+  /** The label for screen readers. */
   readonly label: string;
   readonly columns: readonly Column<Row>[];
-  /** A page of them: see {@link Pager}. */
+  /** One page of rows. See {@link Pager}. */
   readonly rows: readonly Row[];
   keyOf(row: Row): string | number;
-  /** What stands there without rows. */
+  /** The text shown when there are no rows. */
   readonly empty: string;
   readonly sorting?: Sorting;
 }

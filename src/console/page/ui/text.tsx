@@ -1,9 +1,15 @@
 import { codeOf, splitAtHidden } from './codes.ts';
 
-/** Beyond so many, marks are plain text: an element for each would stall the page. */
+/**
+ * Above this many hidden characters, their codes are plain text, because an element for each would stall the
+ * page.
+ */
 const MAX_MARKS = 500;
 
-/** Whatever a user wrote. Nothing in it is markup, and nothing is hidden. With `lines`, line ends and tabs are such. */
+/**
+ * Renders user data as plain text, with hidden characters made visible. With `lines`, newlines and tabs are
+ * rendered normally.
+ */
 export function Text({ children, lines = false }: { children: string; lines?: boolean }) {
   const parts = splitAtHidden(children, lines);
   const shown = parts.map((part, at) => (at % 2 === 0 ? part : nameOf(part)));

@@ -67,7 +67,7 @@ function wordsOfAcl(acl: AclRow): string[] {
   ];
 }
 
-/** The page of those rows whose words hold what is searched for, in the order of their words. */
+/** Returns one page of the rows that match the search, sorted by their fields. */
 function found<Row>(
   rows: readonly Row[],
   { search, from }: { search: string; from: number },

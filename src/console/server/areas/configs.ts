@@ -28,7 +28,7 @@ export function configHandlers({ clusters }: AreaDependencies): Handlers<typeof 
 function rowOf(entry: ConfigEntry, ownSource: string): ConfigRow {
   const { name, value, source, isSensitive, isReadOnly, synonyms } = entry;
   const fallback = synonyms.find((synonym) => synonym.source !== ownSource)?.value ?? null;
-  // Apache's brokers write theirs in HTML.
+  // Strip tags, because Apache's brokers return documentation as HTML.
   const documentation = entry.documentation?.replace(/<\/?[a-z][^<>]*>/g, '').slice(0, 2000) ?? null;
   return {
     name,

@@ -10,7 +10,7 @@ import { FIGURES_WITHIN_MS } from './topics-facts.ts';
 
 const MAX_READERS = 5;
 
-/** What groups of all kinds have in common. */
+/** The fields common to all group types. */
 export interface Group extends GroupState {
   readonly kind: string;
   readonly isShare: boolean;
@@ -21,7 +21,7 @@ export interface Group extends GroupState {
   })[];
 }
 
-/** Those that are not there are left out. */
+/** Groups that do not exist are omitted. */
 export async function describeGroups(admin: Admin, ids: readonly string[], signal: AbortSignal) {
   const groups = new Map<string, Group | KafkaError>();
   const [missing, ofOtherProtocols]: [string[], string[]] = [[], []];
@@ -39,7 +39,7 @@ export async function describeGroups(admin: Admin, ids: readonly string[], signa
       id,
       described(found, (one) => ({ ...one, kind: one.protocolType, isShare: false, assignor: one.protocol })),
     );
-  // Whatever is said against it here, the group is of no kind that the brokers serve.
+  // Ignore errors here: they mean that the group is of no type that the brokers support.
   for (const [id, found] of await admin.describeStreamsGroups(missing, { signal }).settled())
     if (!(found instanceof KafkaError) && found.state !== 'Dead') groups.set(id, ofStreams(found));
   return groups;
@@ -49,7 +49,7 @@ function described<Found>(found: Found | KafkaError, asGroup: (found: Found) => 
   return found instanceof KafkaError ? found : asGroup(found);
 }
 
-/** A task reads its partition of each source of its subtopology. */
+/** Each task reads its partition of every source topic of its subtopology. */
 function ofStreams(group: StreamsGroupDescription): Group {
   const sources = new Map(
     group.subtopologies.map((one) => [
@@ -93,7 +93,10 @@ export async function positionsOf(admin: Admin, group: Group, signal: AbortSigna
   }));
 }
 
-/** Null without offsets, and where that of one partition is not known: a part of the sum would look like progress. */
+/**
+ * Returns the total lag, or null if there are no offsets or any partition's lag is unknown. A partial sum
+ * would look like progress.
+ */
 export function lagOf(positions: readonly PositionRow[]): number | null {
   const begun = positions.filter(({ offset }) => offset !== null);
   if (begun.length === 0 || begun.some(({ lag }) => lag === null)) return null;

@@ -13,11 +13,11 @@ interface Watched {
   isAsking: boolean;
 }
 
-/** The lag over time of the groups that were looked at last. */
+/** Samples consumer lag over time for the most recently viewed groups. */
 export class LagHistory {
   private readonly env: Pick<Env, 'clock' | 'timers' | 'log'>;
   private readonly measure: (id: string) => Promise<number | null>;
-  /** The one looked at last is last. */
+  /** In LRU order, most recently viewed last. */
   private readonly watched = new Map<string, Watched>();
 
   constructor(env: Pick<Env, 'clock' | 'timers' | 'log'>, measure: (id: string) => Promise<number | null>) {
@@ -25,7 +25,7 @@ export class LagHistory {
     this.measure = measure;
   }
 
-  /** Has the group sampled from now on, and gives its samples up to `lag`, which is that of this moment. */
+  /** Starts or continues sampling a group. Returns its samples, followed by the current `lag`. */
   track(id: string, lag: number | null): Watched['points'] {
     const { clock, timers } = this.env;
     const now = lag === null ? [] : [{ atMs: clock.nowMs(), value: lag }];
@@ -61,7 +61,7 @@ export class LagHistory {
       if (value !== null) group.points.push({ atMs: clock.nowMs(), value });
       if (group.points.length > SPAN_MS / EVERY_MS) group.points.shift();
     } catch (error) {
-      // The sample is left out. What brokers say against it, the group's page shows to whoever looks.
+      // Skip this sample. Broker errors are not logged, because the group's page shows them.
       if (!(error instanceof KafkaError) && this.watched.has(id))
         log.warn(`the lag of a group was not sampled: ${error}`);
     } finally {

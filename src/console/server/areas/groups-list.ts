@@ -25,7 +25,7 @@ export async function listGroups(
   ]);
   const byBroker = [...listings.values()];
   const silent = byBroker.find((outcome) => outcome instanceof KafkaError);
-  // A group that is just moving may be listed by two brokers.
+  // Two brokers may list a group while its coordinator is moving.
   const byId = new Map(
     byBroker.flatMap((outcome) => unlessFailed(outcome) ?? []).map((one) => [one.groupId, one]),
   );
@@ -59,7 +59,7 @@ export async function listGroups(
   };
 }
 
-/** No broker lists the groups of a partition that nobody leads, and none says so. */
+/** Reports offline offsets partitions. No broker lists their groups, and none returns an error. */
 async function withoutCoordinator(admin: Admin, signal: AbortSignal): Promise<Failure | null> {
   const found = await admin.describeTopics([groupMetadataTopic], { signal }).settled();
   const partitions = unlessFailed(found.get(groupMetadataTopic))?.partitions ?? [];
@@ -85,7 +85,10 @@ function bareRow(
   return { id, kind: type.toLowerCase(), state, members: null, topics: null, lag: null, failure };
 }
 
-/** Brokers have no index of it: every group is asked for its offsets and, if it has members, for their partitions. */
+/**
+ * Finds the groups that consume a topic. Brokers have no index for this, so each group's offsets and
+ * assignments are fetched.
+ */
 async function readersOf(admin: Admin, topic: string, all: readonly GroupListing[], signal: AbortSignal) {
   const readers = new Set<string>();
   const note = (id: string, partitions: Iterable<TopicPartition>) => {

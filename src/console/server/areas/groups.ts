@@ -15,7 +15,7 @@ export function groupHandlers({ env, clusters, closing }: AreaDependencies): Han
     const group = await describeGroup(clusters.admin(), id, signal);
     return { group, positions: await positionsOf(clusters.admin(), group, signal) };
   };
-  // Samples that are under way end with the admin client.
+  // In-flight samples end when the admin client closes.
   const history = new LagHistory(env, async (id) =>
     lagOf((await standing(id, new AbortController().signal)).positions),
   );

@@ -6,7 +6,7 @@ import type { AreaDependencies, Handlers } from '../common/handlers.ts';
 type Calls = Pick<typeof overviewCalls, 'brokerLogDirectories' | 'brokerLoggers' | 'setLogLevel'>;
 
 export function brokerHandlers({ clusters }: AreaDependencies): Handlers<Calls> {
-  /** The client would wait for a broker that is not there until its time is up. */
+  /** Check that the broker exists, because the admin client would otherwise wait until it times out. */
   const adminFor = async (id: number, signal: AbortSignal) => {
     const admin = clusters.admin();
     const { brokers } = await admin.describeCluster({ signal });

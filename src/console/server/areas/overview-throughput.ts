@@ -6,22 +6,25 @@ import type { Rates, Throughput } from '../../api/overview.ts';
 import { toFailure } from '../common/console-error.ts';
 
 const MIN_PAUSE_MS = 900;
-/** However large the cluster and however many look, sampling takes a tenth of the time at most. */
+/** Limits sampling to a tenth of the time, regardless of cluster size and number of viewers. */
 const PAUSE_PER_WORK = 9;
 const MAX_PAUSE_MS = 30_000;
-/** Nobody has looked: a rate over such a time would say little. */
+/** After a gap this long, the history is discarded, because a rate over it would be meaningless. */
 const GAP_MS = 2 * MAX_PAUSE_MS;
 const MAX_RATES = 150;
 const TIMEOUT_MS = 3000;
 
-/** Ends and sizes of the leaders' logs, by partition. */
+/** End offsets and sizes of the leaders' logs, by partition. */
 interface Sample extends Pick<Throughput, 'sizes' | 'failure'> {
   readonly atMs: number;
   readonly offsets: ReadonlyMap<string, number>;
   readonly bytes: ReadonlyMap<string, number>;
 }
 
-/** What comes into users' topics, from what every broker tells: no metrics are needed. It has no timer: who looks drives it. */
+/**
+ * Computes the write rate of user topics from end offsets and log sizes, so no broker metrics are needed.
+ * Page requests trigger the sampling.
+ */
 export class ThroughputSampler {
   private readonly clock: Env['clock'];
   private last: Sample | undefined;
@@ -41,7 +44,7 @@ export class ThroughputSampler {
       .then((sample) => this.add(sample))
       .finally(() => {
         const nowMs = this.clock.monotonicMs();
-        // Waiting for a broker that is gone is no work.
+        // Time spent waiting for an unreachable broker does not count as work.
         const workMs = nowMs - beganMs < TIMEOUT_MS ? nowMs - beganMs : TIMEOUT_MS / PAUSE_PER_WORK;
         const pauseMs = Math.max(MIN_PAUSE_MS, workMs * PAUSE_PER_WORK);
         this.nextAtMs = nowMs + Math.min(MAX_PAUSE_MS, pauseMs);
@@ -103,7 +106,8 @@ export class ThroughputSampler {
       sizes.push({ id, bytes: replicas.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) });
       for (const replica of replicas) {
         const key = partitionKey(replica);
-        // Replicas of a partition differ in size: a new leader's is not compared with the old one's.
+        // The key includes the broker id, because replica sizes differ and a new leader must not be compared
+        // with the old one.
         if (leaders.get(key) === id && !replica.isFuture) bytes.set(`${key}@${id}`, replica.sizeBytes);
       }
     }
@@ -111,7 +115,10 @@ export class ThroughputSampler {
   }
 }
 
-/** Partition by partition, so that one that was cut, deleted or not heard of takes nothing from the others. */
+/**
+ * Sums the growth per partition, so that a truncated, deleted or unreachable partition does not reduce the
+ * total.
+ */
 function growth(before: ReadonlyMap<string, number>, now: ReadonlyMap<string, number>): number {
   let sum = 0;
   for (const [key, value] of now) sum += Math.max(0, value - (before.get(key) ?? value));

@@ -15,7 +15,7 @@ export function zooKeeperHandlers({
   clusters,
 }: AreaDependencies): Handlers<Calls> {
   return {
-    // Without a session: roles matter most when there is no quorum to give one.
+    // Uses no session, because server roles matter most when there is no quorum to grant one.
     async keeperServers() {
       if (zookeeper === undefined) return [];
       const security = securityOf(env, zookeeper);
@@ -28,7 +28,7 @@ export function zooKeeperHandlers({
     async keeperMembers(_, signal) {
       const client = (await clusters.zookeeper()).withSignal(signal);
       const node = await client.getConfig().catch((error: unknown) => {
-        // Before 3.5 there is none.
+        // ZooKeeper has no config znode before 3.5.
         if (!isZooKeeperError(error, 'NONODE')) throw error;
       });
       return membersIn(node?.data?.toString() ?? '');

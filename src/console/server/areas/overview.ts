@@ -10,7 +10,7 @@ import { ThroughputSampler } from './overview-throughput.ts';
 import { zooKeeperHandlers } from './overview-zookeeper.ts';
 
 const MAX_TROUBLED = 50;
-/** A quorum without a leader must not keep the rest from being shown. */
+/** Short, so that a leaderless KRaft quorum does not block the rest of the overview. */
 const QUORUM_TIMEOUT_MS = 3000;
 
 export function overviewHandlers(parts: AreaDependencies): Handlers<typeof overviewCalls> {
@@ -18,7 +18,7 @@ export function overviewHandlers(parts: AreaDependencies): Handlers<typeof overv
   const sampler = new ThroughputSampler(env.clock);
   return {
     overview: (_, signal) => overviewOf(clusters.admin(), signal),
-    // All who look share a sample, so no page's leaving may end it.
+    // All viewers share a sample, so one page's disconnect must not abort it.
     throughput: () => sampler.read(clusters.admin(), closing),
     ...zooKeeperHandlers(parts),
     ...brokerHandlers(parts),
@@ -46,7 +46,7 @@ async function overviewOf(admin: Admin, signal: AbortSignal): Promise<Overview> 
         (worst === 'offline' ? offline : underReplicated).push({ topic, partition, leader, replicas, isr });
     }
   }
-  // With KRaft the brokers name any of themselves.
+  // With KRaft, metadata reports an arbitrary broker as the controller, so use the quorum leader.
   const ofRaft = raft === null || 'code' in raft ? undefined : raft.find(({ role }) => role === 'leader')?.id;
   return {
     clusterId,

@@ -12,7 +12,7 @@ import { refusedByRegistry, Schemas } from './records/schemas.ts';
 import { ALONE, shownRecord } from './records/shown-record.ts';
 import { tail } from './records/tail.ts';
 
-/** They are suggestions: any other can be typed. */
+/** The subjects are only suggestions. Users can type any other. */
 const MAX_SUBJECTS = 5000;
 const NO_FILTER = { text: '', header: '', expression: '' };
 
@@ -54,7 +54,7 @@ export function recordsHandlers(parts: AreaDependencies): Handlers<typeof record
     'records.one': async (place, signal) =>
       shownRecord(await recordAt(place, signal), new Schemas(registry, env), ALONE),
     async 'records.export'(input, signal) {
-      // Now, while a refusal can still be shown in the page.
+      // Validate now, while the page can still show an error.
       const lanes = await partitionScansToExport(await readings.open(input, signal), input.from, input.until);
       const format = FORMATS[input.format];
       return {

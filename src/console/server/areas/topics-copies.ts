@@ -15,7 +15,7 @@ const BUFFER_BYTES = 64 * 1024 * 1024;
 const STUCK_AFTER_MS = 60_000;
 const NO_LIMIT = '9223372036854775807';
 
-/** With these settings a topic keeps whatever timestamp a record brings. A clone has them while it is filled. */
+/** Topic configs that accept any record timestamp. A clone uses them while records are copied. */
 export const ANY_TIMESTAMP: ReadonlyMap<string, string> = new Map([
   ['message.timestamp.type', 'CreateTime'],
   ['message.timestamp.difference.max.ms', NO_LIMIT],
@@ -26,9 +26,9 @@ export const ANY_TIMESTAMP: ReadonlyMap<string, string> = new Map([
 interface Order {
   readonly source: TopicDescription;
   readonly target: string;
-  /** Makes the target. Nothing interrupts it: a clone that is there has to get its settings. */
+  /** Creates the target topic. Not abortable, because a clone that exists must get its configs restored. */
   prepare(): Promise<unknown>;
-  /** For the target, however the copy ends. */
+  /** Config changes to apply to the target when the copy ends, even on failure. */
   readonly afterwards: readonly ConfigChange[];
 }
 
@@ -38,7 +38,7 @@ interface Job {
   ended?: Promise<void>;
 }
 
-/** Copies of records into clones, by the name of the clone. They go on when the page is closed. */
+/** The record copy jobs of cloned topics, by clone name. They continue after the page is closed. */
 export class Copies {
   private readonly parts: AreaDependencies;
   private readonly jobs = new Map<string, Job>();
@@ -54,7 +54,7 @@ export class Copies {
     return this.jobs.get(target)?.copy ?? null;
   }
 
-  /** Resolves when the target is there. */
+  /** Resolves when the target topic exists. */
   async start(order: Order): Promise<void> {
     const { source, target } = order;
     this.parts.closing.throwIfAborted();
@@ -114,7 +114,7 @@ export class Copies {
     }
   }
 
-  /** What is committed at this moment, one poll at a time. */
+  /** Copies the records committed so far, one poll at a time. */
   private async copyRecords({ source, target }: Order, job: Job): Promise<void> {
     const { env, clusters } = this.parts;
     const { signal } = job.stopping;
@@ -132,12 +132,12 @@ export class Copies {
     const producer = new Producer(env, {
       ...clusters.kafkaOptions(),
       allowAutoTopicCreation: false,
-      // What fitted the source compressed has to fit the clone.
+      // A record that fit the source's size limit when compressed must also fit the clone's.
       compression: 'lz4',
       maxRequestBytes: BUFFER_BYTES,
       bufferBytes: BUFFER_BYTES,
     });
-    // What is unsent then belongs to a copy that was given up: nobody waits for a broker that has gone.
+    // Close without waiting. Any unsent records belong to an abandoned copy, and a broker may be down.
     await using _closing = { [Symbol.asyncDispose]: () => producer.close({ timeoutMs: 0 }) };
     consumer.assign([...open.values()]);
     let [passed, movedAtMs] = [0, env.clock.monotonicMs()];
@@ -156,7 +156,7 @@ export class Copies {
         })),
         { signal },
       );
-      // Markers and aborted records move a position without a record.
+      // Use positions, because markers and aborted records advance them without delivering a record.
       for (const partition of new Set(
         polled.length === 0 ? open.keys() : polled.map((one) => one.partition),
       )) {

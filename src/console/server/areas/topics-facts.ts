@@ -7,7 +7,7 @@ import { KafkaError } from '../../../clients/kafka/common/kafka-error.ts';
 import type { PartitionRow, TopicRow } from '../../api/topics.ts';
 import { ConsoleError } from '../common/console-error.ts';
 
-/** A broker that is silent costs its own figures, not the page. */
+/** Short, so that an unresponsive broker only leaves its own figures missing and does not block the page. */
 export const FIGURES_WITHIN_MS = 3000;
 
 export function unlessFailed<V>(outcome: V | KafkaError | undefined): V | undefined {
@@ -26,7 +26,7 @@ export function cleanupPolicyOf(entries: readonly ConfigEntry[]): string | null 
   return entries.find(({ name }) => name === 'cleanup.policy')?.value ?? null;
 }
 
-/** Topics with the offsets, sizes and troubles of their partitions, in a few requests to each broker. */
+/** Fetches the offsets, sizes and problems of the topics' partitions, with a few requests per broker. */
 export async function factsOf(admin: Admin, topics: readonly TopicDescription[], signal: AbortSignal) {
   const options = { signal, timeoutMs: FIGURES_WITHIN_MS };
   const led = topics.flatMap(({ name: topic, partitions }) =>
@@ -78,7 +78,7 @@ export async function factsOf(admin: Admin, topics: readonly TopicDescription[],
   });
 }
 
-/** Not those of a partition that is being moved, which has more for a while. */
+/** Returns the smallest replica count, because a partition has extra replicas during a reassignment. */
 export function replicasOf({ partitions }: TopicDescription): number {
   return partitions.reduce(
     (least, { replicas }) => Math.min(least, replicas.length),

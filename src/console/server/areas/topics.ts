@@ -10,7 +10,7 @@ import type { AreaDependencies, Handlers } from '../common/handlers.ts';
 import { ANY_TIMESTAMP, Copies } from './topics-copies.ts';
 import { cleanupPolicyOf, describeTopic, factsOf, replicasOf, unlessFailed } from './topics-facts.ts';
 
-/** Orders for which the figures of one page are enough. */
+/** Sort orders that need only metadata, so offsets and sizes are fetched for one page only. */
 const COUNTS = {
   name: () => 0,
   partitions: (topic) => topic.partitions.length,
@@ -23,7 +23,10 @@ const MEASURES = {
   trouble: (row) => row.troubles.reduce((all, [, count]) => all + count, 0),
 } satisfies Record<string, (row: TopicRow) => number>;
 
-/** The other partitions would be changed, and the call would fail all the same. */
+/**
+ * Rejects up front if a partition is offline. Otherwise the other partitions would change and the call would
+ * still fail.
+ */
 function refuseOffline({ name, partitions }: TopicDescription, done: string): void {
   const offline = partitions.find(({ leader }) => leader < 0);
   if (offline === undefined) return;
@@ -50,7 +53,10 @@ export function topicHandlers(parts: AreaDependencies): Handlers<typeof topicCal
     );
   };
 
-  /** Brokers hear of a change a moment after the controller has answered, and the page asks at once. */
+  /**
+   * Waits for leaders, because brokers learn of a change shortly after the controller responds and the page
+   * reloads immediately.
+   */
   const untilLed = async (name: string, least: number, signal: AbortSignal) => {
     for (let tries = 0; tries < 60; tries++) {
       const found = await clusters.admin().describeTopics([name], { signal }).settled();
@@ -140,7 +146,7 @@ export function topicHandlers(parts: AreaDependencies): Handlers<typeof topicCal
     },
     async cloneTopic({ source, name, withRecords }, signal) {
       const [topic, entries] = await Promise.all([described(source, signal), entriesOf(source, signal)]);
-      // Throttles name the replicas of the source.
+      // Skip the throttled replica lists, which refer to the source's replicas.
       const own = entries.filter(
         (entry) => entry.source === 'DYNAMIC_TOPIC_CONFIG' && !entry.name.endsWith('.throttled.replicas'),
       );

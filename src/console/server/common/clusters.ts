@@ -6,17 +6,17 @@ import { ZooKeeperClient } from '../../../clients/zookeeper/core/zookeeper-clien
 import type { Env } from '../../../env/env.ts';
 import { ConsoleError } from './console-error.ts';
 
-/** Somebody is waiting in front of the page. */
+/** Short, because a user is waiting. */
 const TIMEOUT_MS = 10_000;
 
-/** What a console looks at: any may be missing. */
+/** The systems that a console connects to. Each is optional. */
 export interface ClusterAddresses {
   readonly kafka?: ClusterOptions | undefined;
   readonly zookeeper?: ZooKeeperClientOptions | undefined;
   readonly schemaRegistry?: SchemaRegistryOptions | undefined;
 }
 
-/** The clients that all calls share. None connects before a call needs it. */
+/** The clients shared by all calls. Each connects on first use. */
 export class Clusters {
   private readonly env: Env;
   private readonly addresses: ClusterAddresses;
@@ -30,7 +30,7 @@ export class Clusters {
     this.addresses = addresses;
   }
 
-  /** For clients of a call's own. */
+  /** Options for clients that a call creates for itself. */
   kafkaOptions(): ClusterOptions {
     this.refuseClosed();
     const { kafka } = this.addresses;
@@ -44,7 +44,7 @@ export class Clusters {
     return this.sharedAdmin;
   }
 
-  /** With a new session when the last one has ended. */
+  /** Returns the shared client, with a new session if the previous one has ended. */
   async zookeeper(): Promise<ZooKeeperClient> {
     this.refuseClosed();
     const { zookeeper } = this.addresses;
@@ -65,13 +65,15 @@ export class Clusters {
     return session;
   }
 
-  /** For work that has to put something in order when the console ends. It must not reject, nor take long then. */
+  /**
+   * Delays `close` until cleanup work is done. `work` must not reject, and must finish quickly on shutdown.
+   */
   keepOpenFor(work: Promise<void>): void {
     this.unfinished.add(work);
     void work.then(() => this.unfinished.delete(work));
   }
 
-  /** A call that outlives the console must not open a client that nobody would close. */
+  /** Prevents a call that outlives the console from opening a client that would never be closed. */
   private refuseClosed(): void {
     if (this.isClosed) throw new ConsoleError('CLOSED', 'the console has ended', 503);
   }
@@ -79,7 +81,7 @@ export class Clusters {
   async close(): Promise<void> {
     await Promise.all(this.unfinished);
     this.isClosed = true;
-    // Whoever waited for a session that never came has been told.
+    // A connection failure was already reported to the calls that waited for the session.
     const client = await this.session?.catch(() => undefined);
     await Promise.all([this.sharedAdmin?.close(), client?.close()]);
   }

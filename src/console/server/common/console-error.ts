@@ -3,7 +3,7 @@ import { ZooKeeperError } from '../../../clients/zookeeper/core/zookeeper-error.
 import { HttpError } from '../../../http/http-server.ts';
 import type { Failure } from '../../api/call.ts';
 
-/** A call that the console itself refuses; its text names the remedy. */
+/** A call rejected by the console itself. The message includes the remedy. */
 export class ConsoleError extends HttpError {
   readonly code: string;
 
@@ -13,12 +13,12 @@ export class ConsoleError extends HttpError {
   }
 }
 
-/** An error without what else it carries: as a part of an answer, or in its place. */
+/** Reduces an error to its code and message, for use in a response. */
 export function toFailure({ code, message }: Failure): Failure {
   return { code, message };
 }
 
-/** What the page is told of an error; undefined for a bug. */
+/** Converts an error to the failure sent to the page. Returns undefined for a bug. */
 export function failureOf(error: unknown): (Failure & { readonly status: number }) | undefined {
   if (error instanceof HttpError) {
     const code = error instanceof ConsoleError ? error.code : 'BAD_REQUEST';

@@ -2,9 +2,11 @@ import type { ClusterAddresses } from './clusters.ts';
 
 export interface ConsoleOptions extends ClusterAddresses {
   readonly host: string;
-  /** 0 takes a free one. */
+  /** 0 picks a free port. */
   readonly port: number;
-  /** What every call has to show. Without one only this machine's own names are answered. */
+  /**
+   * The token that every call must present. Without one, only requests for a loopback host name are accepted.
+   */
   readonly token?: string | undefined;
   readonly isReadOnly?: boolean | undefined;
 }

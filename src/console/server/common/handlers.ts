@@ -3,23 +3,23 @@ import type { Call, Calls, Given, Taken } from '../../api/call.ts';
 import type { Clusters } from './clusters.ts';
 import type { ConsoleOptions } from './console-options.ts';
 
-/** What an area of the console is made with. */
+/** The dependencies of an area's handlers. */
 export interface AreaDependencies {
   readonly env: Env;
   readonly options: ConsoleOptions;
   readonly clusters: Clusters;
-  /** Aborted when the console closes: for what an area keeps between calls. */
+  /** Aborted when the console closes, to release state kept between calls. */
   readonly closing: AbortSignal;
 }
 
-/** A file for the browser to save. Its chunks are asked for when it is fetched, no faster than it is written. */
+/** A file download. Its chunks are produced on demand, at the rate the browser reads them. */
 export interface Download {
   readonly fileName: string;
   readonly contentType: string;
   chunks(signal: AbortSignal): AsyncIterable<Buffer>;
 }
 
-/** `signal` is aborted when the page has gone. */
+/** `signal` is aborted when the page disconnects. */
 export type Handler<C extends Call> = (
   input: Taken<C>,
   signal: AbortSignal,

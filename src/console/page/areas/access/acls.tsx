@@ -39,7 +39,7 @@ function shown(acl: AclRow, part: keyof AclRow) {
 export function Acls({ list, resource }: { list: List; resource: string | undefined }) {
   const resourceType = ACL_RESOURCES.find((type) => type === resource);
   const reading = useRead('acls', { search: list.search, from: list.from, resourceType }, REFRESH);
-  // The words are checked by the server.
+  // The server validates the values.
   const change = (name: 'createAcl' | 'deleteAcl', acl: object) =>
     call(name, acl as AclInput).then(reading.reload);
   const deletion = (acl: AclRow) => (

@@ -7,7 +7,7 @@ import { Loaded } from '../../ui/notices.tsx';
 import { type Column, Table } from '../../ui/table.tsx';
 import { t } from './texts.ts';
 
-/** Brokers hear of a change a moment after it is answered. */
+/** Poll, because brokers apply a change shortly after acknowledging it. */
 export const REFRESH = { everyMs: 2000, keepsLast: true };
 
 const REASONS = new Map<string | undefined, 'noAuthorizer' | 'notServed' | 'notAllowed'>([
@@ -24,11 +24,11 @@ interface ServedProps<Row> {
   readonly columns: readonly Column<Row>[];
   readonly empty: string;
   readonly filter?: ComponentChildren;
-  /** What adds a row. */
+  /** The button that adds a row. */
   readonly children: ComponentChildren;
 }
 
-/** A list with its search, or why the cluster has none. */
+/** A searchable list, or the reason why the cluster does not provide it. */
 export function Served<Row>({ label, list, reading, columns, empty, filter, children }: ServedProps<Row>) {
   const reason = REASONS.get(reading.failure?.code);
   if (reason !== undefined) return <p class="empty">{t[reason]}</p>;
@@ -66,7 +66,7 @@ interface ChoiceProps<Word> {
   onChoose?(word: Word): void;
 }
 
-/** Among words of the protocol, which are the same in all languages. */
+/** A select box of protocol constants, which are not translated. */
 export function Choice<Word extends string>({ label, name, words, onChoose }: ChoiceProps<Word>) {
   return (
     <Field label={label}>

@@ -22,7 +22,7 @@ export const groupsView: View = {
   ),
 };
 
-/** All groups; on the page of a `topic`, those that read it. */
+/** Lists all groups or, with `topic`, the groups that consume it. */
 export function GroupList({ topic, query }: { topic?: string; query: Address['query'] }) {
   const list = listAt(topic === undefined ? 'groups' : 'topic', query);
   const { search, from } = list;

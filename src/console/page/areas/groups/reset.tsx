@@ -29,7 +29,7 @@ function questionOf(id: string, to: Target, form: FormData): Input<'previewReset
   };
 }
 
-/** Only a preview can be applied, and any change of the form takes it away. */
+/** The offset reset form. A reset must be previewed first, and editing the form discards the preview. */
 export function Reset({ group, onEnd }: { group: GroupDetails; onEnd(): void }) {
   const { id } = group;
   const [to, setTo] = useState<Target>('earliest');

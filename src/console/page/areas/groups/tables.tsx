@@ -55,7 +55,7 @@ export function Members({ rows, empty }: { rows: readonly MemberRow[]; empty: st
   );
 }
 
-/** A line for each topic. */
+/** Formats an assignment with one line per topic. */
 function assignmentOf({ assignment, partitions }: MemberRow): string {
   const text = assignment
     .map(({ topic, partition }, at) =>

@@ -31,7 +31,7 @@ function Kafka() {
   );
 }
 
-/** Offsets and sizes are asked for only now: in a large cluster they would hold up the rest. */
+/** Requests offsets and sizes after the overview has loaded, because they are slow in a large cluster. */
 function Cluster({ overview, isStale }: { overview: Overview; isStale: boolean }) {
   const { data, failure } = useRead('throughput', {}, { everyMs: 2000 });
   const { clusterId, controllerId, missingBrokers, raft } = overview;

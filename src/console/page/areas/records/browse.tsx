@@ -31,7 +31,7 @@ export function Browse({ choice, first, buttons, onWritten }: BrowseProps) {
     start();
   };
   const isNewestFirst = first === 'newest' || (typeof first === 'object' && 'before' in first);
-  // They keep the focus while a page is on its way, which a disabled button would lose.
+  // The paging buttons stay enabled while a page loads, because a disabled button loses the focus.
   const turner = (label: string, to: Origin | undefined) => (
     <button type="button" disabled={to === undefined} onClick={() => to && !isRunning && turn(to)}>
       {label}

@@ -3,7 +3,7 @@ import { type Address, href } from '../../common/address.ts';
 
 export const FROM = ['newest', 'beginning', 'offset', 'time'] as const;
 
-/** What the address says of the records to show. */
+/** The record selection encoded in the URL. */
 export interface Choice {
   readonly selection: Selection;
   readonly from: Origin;

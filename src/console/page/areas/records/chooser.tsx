@@ -10,16 +10,16 @@ const HOUR_MS = 3_600_000;
 interface ChooserProps {
   readonly topic: string;
   readonly query: Address['query'];
-  /** After the address was set, be it the same as before. */
+  /** Called after the URL is set, even if it is unchanged. */
   onChosen(address: string, isLive: boolean): void;
 }
 
-/** Where to begin and what to look for. What is chosen goes into the address. */
+/** The form for the start position and filters. Its values are stored in the URL. */
 export function Chooser({ topic, query, onChosen }: ChooserProps) {
   const here = href('topic', query);
   const form = useRef({ address: here, key: 0, submitted: '' });
   const { address, key, submitted } = form.current;
-  // Only an address from elsewhere fills the form anew: that takes the focus from who has just pressed Enter.
+  // Rebuild the form only for external URL changes. Doing so on submit would drop the user's focus.
   if (here !== address)
     form.current = { address: here, key: here === submitted ? key : key + 1, submitted: '' };
   const choose = (values: Address['query'], isLive: boolean) => {

@@ -14,7 +14,7 @@ import { type Place, recordHref } from './choice.ts';
 import { ProduceDialog, TargetFields, targetOf } from './produce.tsx';
 import { t } from './texts.ts';
 
-/** Up to this a record is loaded whole as it is opened. */
+/** Records up to this size are loaded in full when opened. */
 const SMALL_BYTES = 256 * 1024;
 
 interface DetailProps {

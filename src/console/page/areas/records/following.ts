@@ -5,13 +5,13 @@ import { failureOf } from '../../common/calls.ts';
 export interface Following {
   readonly isRunning: boolean;
   readonly failure: Failure | undefined;
-  /** Nothing is taken after it. */
+  /** Stops the stream. No item is delivered afterwards. */
   stop(): void;
-  /** Opens anew, with what the next rendering has. */
+  /** Reopens the stream with the values of the next render. */
   start(): void;
 }
 
-/** Takes the items of a stream from the first rendering on. */
+/** Consumes a stream, starting at the first render. */
 export function useFollowing<Item>(
   open: (signal: AbortSignal) => AsyncIterable<Item>,
   take: (item: Item) => void,

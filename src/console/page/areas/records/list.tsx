@@ -7,7 +7,7 @@ import type { Place } from './choice.ts';
 import { Detail } from './detail.tsx';
 import { t } from './texts.ts';
 
-/** Of Base64: about what a wide row has room for. */
+/** Number of Base64 digits in a preview, about enough to fill a wide row. */
 const PREVIEW_DIGITS = 200;
 const PREVIEW_HEX_BYTES = 40;
 
@@ -67,7 +67,7 @@ function Row({ topic, record, onOpen, onWritten }: RowProps & { record: ShownRec
   };
   return (
     <>
-      {/* The clicks of the button, and so the keys, arrive here. */}
+      {/* The button's click events, including keyboard activation, bubble up to the row. */}
       <tr class="record" onClick={toggle}>
         <td class="of-offset">
           <button type="button" aria-expanded={isOpen}>
@@ -108,7 +108,7 @@ function named(partitions: readonly number[]): string {
   return partitions.slice(0, MAX_NAMED).join(', ') + more;
 }
 
-/** What a scan has left out. */
+/** Notes on what a scan skipped. */
 export function Remarks({ report, isLive = false }: { report: ScanReport; isLive?: boolean }) {
   const { thrown, undecoded, leaderless } = report;
   return (

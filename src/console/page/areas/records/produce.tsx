@@ -20,7 +20,7 @@ interface Draft {
 
 const BLANK: Draft = { form: 'text', text: '' };
 
-/** As hex where a field of text would change it unasked. */
+/** Uses hex for bytes that a text field would alter. */
 function draftOf(shown: ShownBytes | null, changed = /[\0\r]/): Draft {
   if (shown === null) return { form: 'none', text: '' };
   if (shown.decoded) {
@@ -68,7 +68,7 @@ export function targetOf({ topic = '', partition }: Readonly<Record<string, stri
 
 interface ProduceProps {
   readonly topic: string;
-  /** A whole record to begin with. */
+  /** A complete record to prefill the form with. */
   readonly like?: ShownRecord;
   onWritten(place: Place): void;
   onClose(): void;
@@ -158,14 +158,14 @@ export function ProduceDialog({ topic, like, onWritten, onClose }: ProduceProps)
   );
 }
 
-/** Who types wants something sent. */
+/** Typing switches a null field to text, so that the input is sent. */
 function typed(draft: Draft, text: string): Draft {
   return { ...draft, text, form: draft.form === 'none' ? 'text' : draft.form };
 }
 
 interface DraftProps {
   readonly name: string;
-  /** What it means to have none. */
+  /** Explains what a null value means for this field. */
   readonly none: string;
   readonly forms: readonly Form[];
   readonly draft: Draft;

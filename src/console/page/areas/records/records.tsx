@@ -10,11 +10,11 @@ import { Tail } from './tail.tsx';
 import { t } from './texts.ts';
 
 interface Mode {
-  /** The address whose records are tailed: a link to another one ends that. */
+  /** The URL whose records are being tailed. Navigating elsewhere stops the tail. */
   readonly liveAt?: string | undefined;
-  /** Each begins anew. */
+  /** Incremented to restart the view. */
   readonly round: number;
-  /** Where a tail was left, and under which address. */
+  /** The position and URL at which a tail was stopped. */
   readonly left?: { readonly before: Cursor; readonly address: string };
 }
 

@@ -1,6 +1,6 @@
 import { texts } from '../../common/language.ts';
 
-/** The word stands before the numbers: a lone number behind a colon reads as a count. */
+/** Puts the noun before the numbers, because a single number after a colon reads as a count. */
 const partitions = (some: string) => `${some.includes(',') ? 'partitions' : 'partition'} ${some}`;
 
 export const t = texts({

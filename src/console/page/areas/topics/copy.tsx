@@ -7,7 +7,7 @@ import { t } from './texts.ts';
 
 const COLOURS = { running: '', done: 'good', stopped: 'warn', failed: 'bad' } as const;
 
-/** How far the records of a clone have come; nothing for other topics. */
+/** Shows the copy progress of a cloned topic. Renders nothing for other topics. */
 export function CopyProgress({ name, onEnd }: { name: string; onEnd(): void }) {
   const [isRunning, setRunning] = useState(false);
   const { data: copy } = useRead('topicCopy', { name }, isRunning ? { everyMs: 500 } : {});

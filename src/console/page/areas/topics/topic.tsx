@@ -29,7 +29,7 @@ export const topicView: View = {
 function Topic({ name, query }: { name: string; query: Address['query'] }) {
   const reading = useRead('topic', { name }, { everyMs: 5000 });
   const tab = TABS.find((one) => one === query.tab) ?? 'records';
-  // The tab begins anew after a change of the topic.
+  // Remounts the tab after the topic changes.
   const [changes, setChanges] = useState(0);
   const changed = () => {
     reading.reload();

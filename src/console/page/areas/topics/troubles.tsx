@@ -2,7 +2,7 @@ import type { Trouble } from '../../../api/topics.ts';
 import { count } from '../../ui/format.ts';
 import { t } from './texts.ts';
 
-/** Each with the number of partitions that have it, where it is about several. */
+/** Shows a badge for each problem, with the number of affected partitions if given. */
 export function Troubles({ troubles }: { troubles: readonly (readonly [Trouble, number?])[] }) {
   if (troubles.length === 0) return <span class="badge good">{t.healthy}</span>;
   return (

@@ -10,7 +10,7 @@ import type { NodeProps } from './node-props.ts';
 import { OwnerWarning } from './owners.tsx';
 import { t } from './texts.ts';
 
-/** In the order of their bits. */
+/** In the order of the permission bits. */
 const PERMS = ['mayRead', 'mayWrite', 'mayCreate', 'mayDelete', 'mayAdmin'] as const;
 const SCHEMES = ['world', 'digest', 'sasl', 'x509', 'ip', 'auth'];
 
@@ -58,7 +58,7 @@ export function Acl(props: NodeProps) {
 
 interface Row extends ZnodeAclEntry {
   readonly key: number;
-  /** Its position in the ACL that is edited: the server knows the hash. */
+  /** The entry's index in the existing ACL. Only the server knows its hash. */
   readonly kept?: number;
   readonly password?: string;
 }
@@ -118,7 +118,7 @@ function EditAcl(props: NodeProps & { acl: readonly ZnodeAclEntry[]; stat: Znode
   );
 }
 
-/** `onChange` without a row removes it. */
+/** Calling `onChange` with no rows removes the row. */
 function RowFields({ row, onChange }: { row: Row; onChange(...rows: Row[]): void }) {
   const { scheme, id, perms } = row;
   const choose = (chosen: string) =>

@@ -26,7 +26,7 @@ interface Closing {
   onClose(): void;
 }
 
-/** Its dialog begins anew each time it is opened. */
+/** A button whose dialog is remounted each time it opens. */
 function Opener({ label, children }: { label: string; children(closing: Closing): ComponentChildren }) {
   const [isOpen, setOpen] = useState(false);
   return (
@@ -119,7 +119,7 @@ function Delete({ path, stat, owner, onClose }: DeleteProps & Closing) {
   const remove = async () => {
     if (below.data === undefined && below.failure === undefined) throw new Error(t.stillCounting);
     const { czxid, version } = stat;
-    // What cannot be counted goes only if it is a leaf.
+    // If the descendants could not be counted, the znode is deleted only if it has none.
     await call('deleteZnode', { path, czxid, version, descendants: below.data ?? 0 }).finally(below.reload);
     go(nodeHref(ancestorsOf(path).at(-1) ?? '/'));
   };

@@ -45,7 +45,9 @@ export function ContestTable({ path, contest: { contenders, total } }: { path: s
   );
 }
 
-/** Nothing for a node whose children are no contenders. Why they cannot be listed is told under Children. */
+/**
+ * Renders nothing if no child is a lock or election contender. Listing errors are shown on the Children tab.
+ */
 export function Contenders({ path }: { path: string }) {
   const { data } = useLive('znodeContest', { path });
   if (!data?.total) return null;

@@ -3,13 +3,13 @@ import { fromBase64, hexOf, isJson, utf8Of } from '../../ui/byte-forms.ts';
 import { TextArea } from '../../ui/forms.tsx';
 import { t } from './texts.ts';
 
-/** Data while it is typed. */
+/** Znode data that is being edited. */
 export interface Draft {
   readonly form: 'text' | 'hex';
   readonly typed: string;
 }
 
-/** A text area makes `\n` of `\r`, and does not show the other controls. */
+/** A textarea converts `\r` to `\n` and hides other control characters. */
 const NOT_TYPEABLE = /[^\P{Cc}\n\t]/u;
 
 function asText(data: Uint8Array): string | undefined {
@@ -17,7 +17,7 @@ function asText(data: Uint8Array): string | undefined {
   return text === undefined || NOT_TYPEABLE.test(text) ? undefined : text;
 }
 
-/** Text only where that gives the same bytes back. */
+/** Uses text only if it converts back to the same bytes, and hex otherwise. */
 export function draftOf(base64: string | null): Draft {
   const data = fromBase64(base64 ?? '');
   const text = asText(data);

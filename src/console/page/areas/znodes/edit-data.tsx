@@ -9,7 +9,10 @@ import type { NodeProps } from './node-props.ts';
 import { OwnerWarning } from './owners.tsx';
 import { t } from './texts.ts';
 
-/** Writes over the version that it was opened with, until somebody has seen a later one and says so. */
+/**
+ * Writes conditionally on the version that the dialog was opened with, unless the user confirms overwriting a
+ * newer one.
+ */
 export function EditData({
   path,
   node,
@@ -17,7 +20,7 @@ export function EditData({
   reload,
   onClose,
 }: NodeProps & { stat: ZnodeStat; onClose(): void }) {
-  // No state: drawing anew would take the button away before it has submitted the form.
+  // A ref instead of state, because a re-render would remove the button before it submits the form.
   const base = useRef(stat);
   const [draft, setDraft] = useState(() => draftOf(node.data));
   const save = async () => {

@@ -5,18 +5,18 @@ import { MAX_WATCHED, type WatchState, type ZnodeMark } from '../../../api/znode
 import { failureOf, follow, type Input, type Output } from '../../common/calls.ts';
 import { type Reading, useRead } from '../../common/hooks.ts';
 
-/** Branches that open together ask for one stream. */
+/** Debounce delay, so that branches that open together share one stream request. */
 const SETTLE_MS = 40;
 const RETRY_MS = 2000;
 const CATCH_UP_MS = 1000;
-/** For what no watch of the page tells: the children of a branch that is shut. */
+/** Polling interval for changes that no watch reports, such as the children of a collapsed branch. */
 const REFRESH_MS = 15_000;
 
 interface WatchStatus {
   readonly state: WatchState | 'connecting';
   readonly failure?: Failure;
   readonly marks: ReadonlyMap<string, ZnodeMark>;
-  /** Counts the interruptions: what has failed during one is read again. */
+  /** Number of outages so far. Reads that failed during one are repeated. */
   readonly outages: number;
 }
 
@@ -24,7 +24,10 @@ const NOTHING: WatchStatus = { state: 'connecting', marks: new Map(), outages: 0
 const WatchStatusContext = createContext(NOTHING);
 const WatchContext = createContext<(path: string) => () => void>(() => () => undefined);
 
-/** One stream for all that its children watch, and none while the tab is hidden: a browser's tabs share six connections. */
+/**
+ * Provides one watch stream to all child components, and closes it while the tab is hidden, because browser
+ * tabs share six connections.
+ */
 export function Watching({ children }: { children: ComponentChildren }) {
   const [wanted, setWanted] = useState<readonly { path: string }[]>([]);
   const [heard, setHeard] = useState(NOTHING);
@@ -86,7 +89,7 @@ export function useWatchStatus(): WatchStatus {
   return useContext(WatchStatusContext);
 }
 
-/** As `useRead`, and again when the node has changed: one read at a time, however fast it changes. */
+/** Like `useRead`, but reloads when the znode changes. At most one read is in flight. */
 export function useLive<Name extends 'znode' | 'znodeChildren' | 'znodeContest'>(
   name: Name,
   input: Input<Name> & { path: string },
@@ -96,7 +99,7 @@ export function useLive<Name extends 'znode' | 'znodeChildren' | 'znodeContest'>
   const { failure, reload } = reading;
   const data = reading.data as { stamp: string; isBehind?: boolean } | undefined;
   const watch = useContext(WatchContext);
-  // A path that the server has refused would end the stream of all.
+  // Do not watch a path that the server rejected, because it would fail the shared stream.
   const isPath = failure?.code !== 'BADARGUMENTS' && failure?.code !== 'BAD_INPUT';
   useEffect(() => (isPath ? watch(path) : undefined), [path, isPath]);
   const { marks, outages } = useWatchStatus();

@@ -88,7 +88,7 @@ const view =
   (name: 'topics' | 'overview' | 'access', tab?: string): Lead =>
   () => ({ view: name, query: { tab }, label: t[name] });
 
-/** The first that matches counts; its group is the name that `Lead` gets. */
+/** The first match wins. Its capture group is passed to `Lead` as the name. */
 const PATHS: readonly (readonly [RegExp, keyof typeof meanings, Lead?])[] = [
   [/^\/$/, 'root'],
   [/^\/brokers$/, 'brokers'],
@@ -125,7 +125,7 @@ const PATHS: readonly (readonly [RegExp, keyof typeof meanings, Lead?])[] = [
   [/^\/zookeeper/, 'zookeeper'],
 ];
 
-/** `path` is below the root of the node's owner. */
+/** `path` is relative to the root of the znode's owner. */
 export function meaningOf(
   path: string,
   data: () => string,

@@ -6,13 +6,13 @@ import { Text } from '../../ui/text.tsx';
 import { meaningOf, type Target } from './meanings.ts';
 import { t } from './texts.ts';
 
-/** `isWhole`: the change reaches all that is below the node. */
+/** `isWhole` means that the change affects the entire subtree. */
 export function OwnerWarning({ owner, isWhole = false }: { owner: Znode['owner']; isWhole?: boolean }) {
   if (owner === null || (owner.path === '/' && !isWhole)) return null;
   return <p class="notice warn">{owner.name === 'kafka' ? t.kafkaWarning : t.zookeeperWarning}</p>;
 }
 
-/** What a node of Kafka or of ZooKeeper itself is for, and the way to what it stands for. */
+/** Explains a znode that belongs to Kafka or ZooKeeper, and links to the related view. */
 export function Explanation({ node: { owner, data } }: { node: Znode }) {
   const hasBrokers = useAbout().bootstrapServers !== null;
   const meaning = owner && meaningOf(owner.path, () => utf8Of(fromBase64(data ?? '')) ?? '');

@@ -12,13 +12,13 @@ export function nameOf(path: string): string {
   return path.slice(path.lastIndexOf('/') + 1) || '/';
 }
 
-/** From the root down, without the node itself. */
+/** Returns the ancestors, starting at the root and excluding the znode itself. */
 export function ancestorsOf(path: string): string[] {
   if (path === '/') return [];
   return [...path.matchAll(/\//g)].map(({ index }) => path.slice(0, index) || '/');
 }
 
-/** What was typed or pasted as a path: slashes at its ends, and doubled ones, do not matter. */
+/** Normalizes a typed path, ignoring leading, trailing and repeated slashes. */
 export function tidyPath(typed: string): string {
   return `/${typed.split('/').filter(Boolean).join('/')}`;
 }

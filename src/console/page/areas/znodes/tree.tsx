@@ -16,7 +16,10 @@ interface Shape {
   setOpen(path: string, isOpen: boolean): void;
 }
 
-/** The chosen node's branch opens when `isShown` says that the node itself is there: a long listing does not hold it up. */
+/**
+ * The selected branch expands only once `isShown` is true, so that a slow listing does not delay the znode's
+ * details.
+ */
 export function Tree({ chosen, isShown }: { chosen: string; isShown: boolean }) {
   const [open, setAll] = useState<ReadonlySet<string>>(new Set());
   const tree = useRef<HTMLDivElement>(null);
@@ -38,7 +41,7 @@ export function Tree({ chosen, isShown }: { chosen: string; isShown: boolean }) 
   );
 }
 
-/** The keys of WAI-ARIA's tree pattern; false for any other. */
+/** Handles the keys of the WAI-ARIA tree pattern. Returns false for other keys. */
 function pressed(key: string, items: HTMLElement[], at: number, setOpen: Shape['setOpen']): boolean {
   const item = items[at];
   if (item === undefined) return false;
@@ -70,7 +73,10 @@ interface ItemProps {
   readonly path: string;
   readonly level: number;
   readonly shape: Shape;
-  /** Null for a node that may not be read; not known of the root, and of one beyond the first of its branch. */
+  /**
+   * Null if read access is denied. Undefined for the root and for a znode beyond the listed rows of its
+   * branch.
+   */
   readonly stat?: ZnodeStat | null;
 }
 

@@ -86,7 +86,7 @@ function Chosen({
   query,
   reading,
 }: Pick<Address, 'query'> & { path: string; reading: Reading<Znode> }) {
-  // What is deleted under somebody's eyes stays in sight, and what they were typing with it.
+  // Keep showing a znode that is deleted while open, so that the user's unsaved input is not lost.
   const lastSeen = useRef<Znode>(undefined);
   if (reading.data?.exists) lastSeen.current = reading.data;
   const node = lastSeen.current;

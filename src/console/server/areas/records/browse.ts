@@ -14,7 +14,7 @@ import { IN_LIST, shownRecord } from './shown-record.ts';
 
 const PROGRESS_EVERY_MS = 250;
 
-/** The `limit` matching records that are next to a line, and what has been found so far every now and then. */
+/** Finds the `limit` matching records nearest to a position, and periodically yields intermediate results. */
 export async function* browse(reading: Reading, from: Origin, limit: number): AsyncGenerator<RecordPage> {
   const { log } = reading;
   const isBackwards = goesBackwards(from);
@@ -60,7 +60,10 @@ export async function* browse(reading: Reading, from: Origin, limit: number): As
 
 interface Ranked {
   readonly partition: number;
-  /** The farthest time that the scan had met in the partition: so records keep their order, whatever their timestamps. */
+  /**
+   * The most extreme timestamp seen so far in the partition. Ranking by it keeps offset order even if
+   * timestamps are out of order.
+   */
   readonly rank: number;
 }
 
@@ -68,14 +71,14 @@ interface Candidate extends Ranked {
   readonly offset: number;
 }
 
-/** Merges partitions by time without holding anything of each: only the best so far are kept. */
+/** Merges partitions by timestamp, keeping only the best records so far instead of a buffer per partition. */
 class Nearest {
   private readonly reading: Reading;
   private readonly limit: number;
   private readonly sign: 1 | -1;
   private kept: (Candidate & { readonly shown: ShownRecord })[] = [];
   private readonly ranks = new Map<number, number>();
-  /** Of each partition the nearest match for which there was no room. */
+  /** For each partition, the offset of the nearest match that did not fit. */
   private readonly dropped = new Map<number, number>();
 
   constructor(reading: Reading, limit: number, isBackwards: boolean) {
@@ -88,7 +91,7 @@ class Nearest {
     return this.kept.map(({ shown }) => shown);
   }
 
-  /** Up to where all matches are kept. */
+  /** Returns the offset up to which all of a partition's matches are kept. */
   edgeOf({ partition, position }: PartitionScan): number {
     const dropped = this.dropped.get(partition);
     if (dropped === undefined) return position;

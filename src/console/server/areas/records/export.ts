@@ -22,7 +22,7 @@ export const FORMATS: Readonly<Record<'ndjson' | 'csv', Format>> = {
   },
   csv: {
     contentType: 'text/csv; charset=utf-8',
-    // Without the mark Excel takes the file for one of the machine's code page.
+    // Without the byte order mark, Excel reads the file in the system code page.
     head: '\ufeffpartition,offset,timestamp,key,value,headers,key_encoding,value_encoding\r\n',
     line(record, decodedKey, decodedValue) {
       const [key, value] = [written(record.key, decodedKey), written(record.value, decodedValue)];
@@ -34,7 +34,9 @@ export const FORMATS: Readonly<Record<'ndjson' | 'csv', Format>> = {
   },
 };
 
-/** Parsing it would round its numbers. Line ends in JSON are blanks between tokens. */
+/**
+ * Embeds the JSON as text, because parsing would round its numbers. Line breaks in JSON are only whitespace.
+ */
 function member(name: string, decoded: Decoded | undefined): string {
   return decoded === undefined ? '' : `,"${name}":${decoded.json.replace(/[\r\n]/g, ' ')}`;
 }
@@ -47,12 +49,16 @@ function written(bytes: Buffer | null, decoded: Decoded | undefined) {
 }
 
 /**
- * A spreadsheet would carry out what begins like a formula, also behind blanks and in the wide signs of East Asia. Very many blanks
- * count as one whatever follows: millions would overflow the stack of the search.
+ * Matches text that a spreadsheet would run as a formula, also after whitespace and with full-width signs. A
+ * very long run of whitespace always matches, because scanning millions of characters would overflow the
+ * regex stack.
  */
 const formulaBehind = (blank: string): string => `(?:${blank}){0,999}[=+\\-@＝＋－＠]|(?:${blank}){1000}`;
 const FORMULA = new RegExp(String.raw`^(?:[\t\r\n]|${formulaBehind(String.raw`[\s\p{Cc}\p{Cf}]`)})`, 'u');
-/** One that divides at semicolons or tabs misses the quotation marks, and begins a cell behind each of those and with each line. */
+/**
+ * A spreadsheet that splits at semicolons or tabs ignores the quotes, and starts a cell after each of them
+ * and on each line.
+ */
 const FORMULA_WITHIN = new RegExp(
   String.raw`[;\t\r\n](?=${formulaBehind(String.raw`(?![\t\r\n])[\s"\p{Cc}\p{Cf}]`)})`,
   'gu',
@@ -69,7 +75,7 @@ function dateOf({ timestamp, exactTimestamp }: StoredRecord): string {
   return Number.isNaN(date.getTime()) ? `${exactTimestamp ?? timestamp}` : date.toISOString();
 }
 
-/** What there is now, from the origin on or, for one that looks back, up to it. */
+/** Returns the current offset ranges to export: from the origin on, or up to it for a backward origin. */
 export async function partitionScansToExport(
   { log }: Reading,
   from: Origin,

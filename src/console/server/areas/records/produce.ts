@@ -9,10 +9,10 @@ import { parseInput } from '../../common/json-input.ts';
 import { refusedByRegistry } from './schemas.ts';
 
 const TIMEOUT_MS = 10_000;
-/** How large a record may be is for the topic to say. */
+/** Set high, so that the topic's own size limit applies. */
 const MAX_BYTES = 32 * 1024 * 1024;
 
-/** `name` is what errors call it. */
+/** `name` identifies the field in error messages. */
 export async function bytesOf(
   content: Content,
   name: string,
@@ -39,7 +39,7 @@ export async function produce(
   signal: AbortSignal,
 ): Promise<Written> {
   const { topic } = record;
-  // A producer would wait for what is not there to come.
+  // Check first, because a producer would wait for a missing topic or partition to appear.
   const count =
     (await clusters.admin().describeTopics([topic], { signal })).get(topic)?.partitions.length ?? 0;
   if ((record.partition ?? 0) >= count)

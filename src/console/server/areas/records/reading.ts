@@ -8,10 +8,10 @@ import { offsetsLeft, type PartitionScan } from './scan.ts';
 import { Schemas } from './schemas.ts';
 import { TopicLog } from './topic-log.ts';
 
-/** Each is a thread with its memory. */
+/** Each sandbox is a thread with its own memory. */
 const MAX_SANDBOXES = 8;
 
-/** What a call reads a selection with. */
+/** The resources that one call uses to read records. */
 export interface Reading {
   readonly log: TopicLog;
   readonly filter: RecordFilter;
@@ -38,7 +38,7 @@ export class Readings {
     this.registry = registry;
   }
 
-  /** Its connections and its thread end with `signal`, that is with the request. */
+  /** The connections and the sandbox thread are released when the request's `signal` is aborted. */
   async open(selection: Selection, signal: AbortSignal): Promise<Reading> {
     const { env, clusters } = this.parts;
     signal.throwIfAborted();

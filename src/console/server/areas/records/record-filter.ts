@@ -4,10 +4,10 @@ import type { Filter, ScanReport } from '../../../api/records.ts';
 import { ConsoleError } from '../../common/console-error.ts';
 import type { Schemas } from './schemas.ts';
 
-/** For a slice of records, which a sound expression does in milliseconds; and as much again for each MiB. */
+/** Time limit per slice of records, plus the same again per MiB. A normal expression needs milliseconds. */
 const TIME_LIMIT_MS = 1500;
 
-/** Runs in the sandbox. It answers with a sign for each record, followed by the first error. */
+/** The sandbox program. It returns one result character per record, followed by the first error message. */
 const programOf = (expression: string) => `(() => {
   const source = ${JSON.stringify(expression)};
   const test = new Function('key', 'value', 'keyText', 'valueText', 'headers', 'partition', 'offset', 'timestamp',
@@ -40,7 +40,7 @@ interface Texts {
   readonly headers: readonly (readonly [string, string | null])[];
 }
 
-/** Picks the records of a scan that meet a filter, and counts. */
+/** Filters the records of a scan and keeps counts. */
 export class RecordFilter {
   scanned = 0;
   undecoded = 0;
@@ -54,7 +54,7 @@ export class RecordFilter {
     this.schemas = schemas;
   }
 
-  /** Rejects for an expression that is none. */
+  /** Rejects if the expression is invalid. */
   async open(startSandbox: () => Sandbox): Promise<void> {
     if (this.filter.expression.trim() === '') return;
     this.sandbox = startSandbox();

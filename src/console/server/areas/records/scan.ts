@@ -15,28 +15,28 @@ const MAX_FETCH_BYTES = 8 * 1024 * 1024;
 const FIRST_SPAN = 64;
 const SLICE_RECORDS = 1000;
 const SLICE_BYTES = 1024 * 1024;
-/** A compressed batch can hold millions. */
+/** Limits the records buffered for a backward scan. A compressed batch can hold millions. */
 const MAX_REVERSED = 20_000;
 
-/** The way of a scan through one partition. */
+/** The progress of a scan through one partition. */
 export interface PartitionScan {
   readonly partition: number;
   start: number;
   end: number;
-  /** The line between what was handed out and what was not. */
+  /** The boundary between the offsets already returned and the rest. */
   position: number;
 }
 
 export interface Slice {
   readonly lane: PartitionScan;
-  /** In the direction of the scan; none where it has passed markers, aborted records or a gap. */
+  /** In scan order. Empty if the slice covered only markers, aborted records or a gap. */
   readonly records: readonly StoredRecord[];
 }
 
 interface Reader {
   readonly lane: PartitionScan;
   maxBytes: number;
-  /** Brokers read forwards: so many offsets before the position a step backwards begins. */
+  /** How many offsets before the position a backward step starts. Brokers can only read forward. */
   span: number;
   hasStepped: boolean;
 }
@@ -45,7 +45,7 @@ export function goesBackwards(from: Origin): boolean {
   return from === 'newest' || (typeof from === 'object' && 'before' in from);
 }
 
-/** A partition that a cursor does not name is younger than it. */
+/** A partition missing from a cursor is assumed to be newer than the cursor. */
 export async function partitionScansAt(log: TopicLog, from: Origin): Promise<PartitionScan[]> {
   const [starts, ends] = await Promise.all([log.starts(), log.ends()]);
   let wanted: (partition: number) => number;
@@ -67,7 +67,10 @@ export async function partitionScansAt(log: TopicLog, from: Origin): Promise<Par
   });
 }
 
-/** What is known of the line at an origin without asking leaders: else a partition that has none would pass for a new one, with all its records. */
+/**
+ * Returns the positions known from the origin alone. Without them, a leaderless partition would later look
+ * new and all its records would be shown.
+ */
 export function givenCursor({ leaderless }: TopicLog, from: Origin): Cursor {
   const all = (offset: number): Cursor => leaderless.map((partition) => [partition, offset]);
   if (typeof from === 'string') return from === 'newest' ? all(Number.MAX_SAFE_INTEGER) : [];
@@ -75,7 +78,7 @@ export function givenCursor({ leaderless }: TopicLog, from: Origin): Cursor {
   return 'before' in from ? from.before : 'after' in from ? from.after : [];
 }
 
-/** Partitions that are without a leader for now stay where they were in `before`. */
+/** Partitions that currently have no leader keep their position from `before`. */
 export function cursorOf(lanes: readonly PartitionScan[], before: Cursor = []): Cursor {
   return [...new Map([...before, ...lanes.map(({ partition, position }) => [partition, position] as const)])];
 }
@@ -85,8 +88,8 @@ export function offsetsLeft({ start, end, position }: PartitionScan, isBackwards
 }
 
 /**
- * Moves the lanes to their ends by turns, for as long as each `isWanted`. It holds one answer of the brokers and one unpacked batch,
- * and others get their turn after each slice.
+ * Scans the partitions round-robin to their ends, while `isWanted` returns true for them. Holds one fetch
+ * response and one decompressed batch at a time, and yields to the event loop after each slice.
  */
 export async function* scan(
   log: TopicLog,
@@ -136,7 +139,7 @@ function fetchOffset({ lane, span }: Reader, isBackwards: boolean): number {
   return isBackwards ? Math.max(lane.start, lane.position - span) : lane.position;
 }
 
-/** Moves the lane with each slice that it gives. */
+/** Yields slices and advances the partition's position with each. */
 function* step(
   topic: string,
   reader: Reader,
@@ -173,7 +176,9 @@ function* step(
   }
 }
 
-/** As many as may be held. Those before the offset `cutAt` are for the next step. */
+/**
+ * Returns the last records that fit the buffer limit. Those before offset `cutAt` are left for the next step.
+ */
 function lastOf(all: Iterable<StoredRecord>): { records: StoredRecord[]; cutAt: number | undefined } {
   const records: StoredRecord[] = [];
   let isCut = false;
@@ -188,11 +193,14 @@ function lastOf(all: Iterable<StoredRecord>): { records: StoredRecord[]; cutAt: 
 interface Range {
   readonly low: number;
   readonly high: number;
-  /** Without markers and aborted ones. */
+  /** Excludes transaction markers and aborted batches. */
   readonly batches: RecordBatch[];
 }
 
-/** What an answer tells in full, next to the position; undefined where it has to be asked otherwise. Sizes the next fetch. */
+/**
+ * Returns the offset range next to the position that a response fully covers, or undefined if another fetch
+ * is needed. Also sizes the next fetch.
+ */
 function rangeOf(reader: Reader, response: Fetched, isBackwards: boolean): Range | undefined {
   const { lane, maxBytes } = reader;
   const from = fetchOffset(reader, isBackwards);
@@ -210,7 +218,8 @@ function rangeOf(reader: Reader, response: Fetched, isBackwards: boolean): Range
   const aborted = new AbortedTransactions('bytes' in response ? response.aborted : []);
   const batches = inside.filter((batch) => !aborted.covers(batch));
   if (!isBackwards) return { low: from, high: Math.min(bound, reached), batches };
-  // The first step may be the only one; those of a longer scan take whole batches, lest each be unpacked many times.
+  // The first step may be the only one needed. Later steps take whole batches, to avoid decompressing a batch
+  // repeatedly.
   const low = reader.hasStepped ? Math.max(lane.start, Math.min(from, all[0]?.baseOffset ?? from)) : from;
   const growth = Math.min(4, (0.75 * reader.maxBytes) / (inside.at(-1)?.end ?? 1));
   reader.span = Math.ceil((bound - low) * growth);

@@ -8,12 +8,18 @@ import type { Env } from '../../../../env/env.ts';
 import type { Decoded } from '../../../api/records.ts';
 import { ConsoleError } from '../../common/console-error.ts';
 
-/** Any binary value may begin with a zero: a topic of those must not become a request for each. */
+/**
+ * Any binary value may start with a zero byte. This keeps such a topic from causing a registry request per
+ * record.
+ */
 const MAX_FAILED_IDS = 50;
-/** Registries count from below, so ids that come of chance have an allowance of their own. */
+/** Real schema ids are small, so large accidental ids have a separate failure limit. */
 const isLikely = (id: number) => id < 2 ** 20;
 const RETRY_AFTER_MS = 30_000;
-/** A scan holds a thousand records at a time, and a few bytes can stand for a million values that take none. */
+/**
+ * Limits the decoded size. A scan holds 1,000 records at a time, and a few bytes can encode a million
+ * zero-length values.
+ */
 const maxCharactersOf = (bytes: Buffer) => 32 * 1024 + 100 * bytes.length;
 
 /** Decodes the keys and values of one call. */
@@ -23,7 +29,7 @@ export class Schemas {
   private readonly slicer: TimeSlicer;
   private readonly known = new Set<number>();
   private readonly failed = new Map<number, string>();
-  /** Why no other id is asked for, for now, by whether it {@link isLikely}. */
+  /** The reason why lookups of new ids are suspended, keyed by {@link isLikely}. */
   private readonly givenUp = new Map<boolean, string>();
   private failedAtMs = 0;
 
@@ -33,7 +39,9 @@ export class Schemas {
     this.slicer = new TimeSlicer(timers);
   }
 
-  /** Undefined without a registry and for bytes that name no schema; a text says why they are not decoded. */
+  /**
+   * Returns undefined if there is no registry or schema id, or a string that explains why decoding failed.
+   */
   async decode(bytes: Buffer): Promise<Decoded | string | undefined> {
     const id = this.registry && schemaIdOf(bytes);
     if (this.registry === undefined || id === undefined) return undefined;
@@ -84,7 +92,7 @@ export class Schemas {
   }
 }
 
-/** Makes a refusal of the registry one of the console. */
+/** Rethrows a schema registry error as a console error. */
 export function refusedByRegistry(error: unknown): never {
   throw error instanceof SchemaRegistryError ? new ConsoleError(error.code, error.message, 409) : error;
 }

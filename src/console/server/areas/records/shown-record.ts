@@ -6,14 +6,14 @@ import type { Schemas } from './schemas.ts';
 interface Limits {
   readonly bytes: number;
   readonly headers: number;
-  /** Of each name and value. */
+  /** Limit for each header name and value. */
   readonly headerBytes: number;
 }
 
 export const IN_LIST: Limits = { bytes: 1024, headers: 10, headerBytes: 128 };
 export const ALONE: Limits = { bytes: 8 * 1024 * 1024, headers: 1000, headerBytes: 16 * 1024 };
 
-/** It keeps nothing of the buffers that the record lies in. */
+/** The result holds no reference to the record's buffers. */
 export async function shownRecord(
   record: StoredRecord,
   schemas: Schemas,

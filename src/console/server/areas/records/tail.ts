@@ -10,7 +10,7 @@ const RECORDS_IN_STEP = 100;
 const DESCRIBE_EVERY_MS = 5000;
 const DESCRIBE_LEADERLESS_EVERY_MS = 500;
 
-/** Reads every record that comes, so that the count is exact, and hands on as many as a page can show. */
+/** Reads every new record, so that counts are exact, but yields only as many as a page can show. */
 export async function* tail(reading: Reading, after: Cursor | undefined): AsyncGenerator<TailStep> {
   const { log, filter, schemas } = reading;
   const { clock, timers } = log.env;

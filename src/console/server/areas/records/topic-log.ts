@@ -18,15 +18,21 @@ import type { Selection } from '../../../api/records.ts';
 import { ConsoleError } from '../../common/console-error.ts';
 
 const API = { request: FetchRequest, response: FetchResponse };
-/** With isolation levels, and topics by name. */
+/** The Fetch versions that have isolation levels and topic names. */
 const VERSIONS = { min: 4, max: 12 };
-/** Of all brokers together. */
+/** Total over all brokers. */
 const MAX_FETCH_BYTES = 8 * 1024 * 1024;
-/** A broker that has died stays the leader until its session has run out, and its machine may not even refuse. */
+/**
+ * Short, because a crashed broker stays leader until its session expires, and its host may not even refuse
+ * connections.
+ */
 const CONNECT_MS = 3000;
-/** For a new connection while other partitions wait. One that takes longer is there at the next look. */
+/**
+ * Connect timeout while other partitions are waiting. A slower connection is used at the next metadata
+ * refresh.
+ */
 const RECONNECT_MS = 250;
-/** The most that a fetch grows by from one to the next. */
+/** Maximum factor by which one fetch is larger than the previous one. */
 const GROWTH = 4;
 
 export interface PartitionFetch {
@@ -37,14 +43,14 @@ export interface PartitionFetch {
 
 export type Fetched =
   | { readonly bytes: Buffer; readonly aborted: readonly AbortedTransaction[] }
-  /** There is nothing from the offset that was asked for to this one. */
+  /** There are no records between the requested offset and this one. */
   | { readonly emptyUntil: number };
 
 export type Offsets = ReadonlyMap<number, number>;
 
 type Leader = number | undefined;
 
-/** How long answers of one kind are waited for: some seconds, and longer where the last were slow, as over a thin line. */
+/** A request timeout of a few seconds that grows after slow responses, as on a low-bandwidth link. */
 class AdaptiveTimeout {
   private readonly cluster: Cluster;
   private lastTookMs = 0;
@@ -65,19 +71,24 @@ class AdaptiveTimeout {
   }
 }
 
-/** Reads a topic at any offsets, for one call. A consumer reads ahead, and forwards alone. */
+/**
+ * Random access to a topic for one call. A consumer is unsuitable because it prefetches and only reads
+ * forward.
+ */
 export class TopicLog {
   readonly env: Env;
   readonly topic: string;
   readonly signal: AbortSignal;
   private readonly cluster: Cluster;
   private readonly selection: Omit<Selection, 'filter'>;
-  /** Fetches go by leader: the small answers of one say nothing of the large ones of another. */
+  /**
+   * Fetch timeouts are per leader, because one leader's small responses do not predict another's large ones.
+   */
   private following:
     | { readonly offsets: AdaptiveTimeout; readonly fetches: Map<Leader, AdaptiveTimeout> }
     | undefined;
   partitionCount = 0;
-  /** Those of the selection whose leader answers. */
+  /** The selected partitions that have a reachable leader. */
   partitions: readonly number[] = [];
   leaderless: readonly number[] = [];
 
@@ -94,14 +105,14 @@ export class TopicLog {
   }
 
   /**
-   * From now on leaders are asked once, so that none holds up the others: partitions for which one fails are `leaderless` until
-   * they are described again.
+   * Switches to tail mode, in which requests are not retried, so that one leader cannot delay the others. A
+   * failed leader's partitions are `leaderless` until the next `describe`.
    */
   follow(): void {
     this.following = { offsets: new AdaptiveTimeout(this.cluster), fetches: new Map() };
   }
 
-  /** Finds out which partitions there are now. */
+  /** Refreshes the list of partitions. */
   async describe(): Promise<void> {
     const { cluster, topic, signal, env } = this;
     const beganMs = env.clock.monotonicMs();
@@ -109,7 +120,7 @@ export class TopicLog {
       throwIfError(topicErrors.get(topic) ?? ErrorCode.NONE, `topic ${topic}`);
     const ask = async () => {
       const answer = await cluster.askMetadata([topic], false);
-      // A broker that has just come back knows no topic yet.
+      // Retry, because a broker that has just restarted knows no topics yet.
       if (this.following) check(answer);
       return answer;
     };
@@ -122,7 +133,7 @@ export class TopicLog {
     const chosen = only === undefined ? all : [only];
     this.partitionCount = all.length;
     const leaderOf = (partition: number) => metadata.leaderOf(topic, partition)?.id;
-    // Where a login is slow, the first has been.
+    // Add the time that the first request took, to allow for slow authentication.
     const patienceMs = this.following ? RECONNECT_MS : CONNECT_MS + env.clock.monotonicMs() - beganMs;
     const living = await this.living(new Set(chosen.flatMap((one) => leaderOf(one) ?? [])), patienceMs);
     const isLed = (partition: number) => living.has(leaderOf(partition) ?? -1);
@@ -130,7 +141,9 @@ export class TopicLog {
     this.leaderless = chosen.filter((partition) => !isLed(partition));
   }
 
-  /** It costs nothing where all live: the connections are those that are read by. */
+  /**
+   * Returns the reachable brokers. This adds no cost if all are up, because fetches reuse the connections.
+   */
   private async living(brokers: ReadonlySet<number>, patienceMs: number): Promise<ReadonlySet<number>> {
     const living = new Set<number>();
     const attempts = [...brokers].map((id) =>
@@ -145,7 +158,7 @@ export class TopicLog {
     return living;
   }
 
-  /** Throws an error that will not pass. */
+  /** Marks partitions as leaderless. Rethrows a non-retriable error. */
   private leaveOut(partitions: readonly number[], error: unknown): void {
     if (!isRetriable(error)) throw error;
     const out = new Set([...this.leaderless, ...partitions]);
@@ -161,7 +174,7 @@ export class TopicLog {
     return this.offsetsAt(LATEST_TIMESTAMP, this.partitions, uncommitted);
   }
 
-  /** -1 where no record is as new. */
+  /** The offset is -1 if no record is at or after the timestamp. */
   async offsetsAt(timestamp: number, partitions = this.partitions, uncommitted = true): Promise<Offsets> {
     const { cluster, topic, signal } = this;
     const queries = partitions.map((partition) => ({ topic, partition, timestamp }));
@@ -181,7 +194,10 @@ export class TopicLog {
     return new Map(found.map(({ partition, offset }) => [partition, offset]));
   }
 
-  /** The first partition of each leader gets a whole batch; others may get a part of one, or nothing. */
+  /**
+   * Each leader returns at least one whole batch for its first partition. Other partitions may get a partial
+   * batch or nothing.
+   */
   fetch(wants: readonly PartitionFetch[]): Promise<ReadonlyMap<number, Fetched>> {
     const { cluster, topic, signal, following } = this;
     if (following) return this.fetchOnce(wants);
@@ -256,11 +272,11 @@ export class TopicLog {
       const what = `${topic}-${partition} at offset ${offset}`;
       const start = answer.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE ? starts?.get(partition) : 0;
       if (start === undefined) throw new BrokerError(ErrorCode.LEADER_NOT_AVAILABLE, what);
-      // Retention has been faster.
+      // Retention has already deleted the requested offset.
       if (start > offset) return [partition, { emptyUntil: start }];
       throwIfError(answer.errorCode, what);
       const end = uncommitted ? answer.highWatermark : answer.lastStableOffset;
-      // A new leader takes a moment to know how much is committed.
+      // A new leader's high watermark may lag briefly.
       if (offset >= end && !isThrottled) throw new BrokerError(ErrorCode.OFFSET_NOT_AVAILABLE, what);
       if (hasNothing) return [partition, { emptyUntil: end }];
       return [partition, { bytes: records ?? Buffer.alloc(0), aborted: abortedTransactions ?? [] }];

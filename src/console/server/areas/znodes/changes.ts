@@ -13,11 +13,14 @@ import { walk } from './walk.ts';
 
 type Input<Name extends keyof typeof znodeCalls> = Taken<(typeof znodeCalls)[Name]>;
 
-/** What is done within the time of one call. */
+/** The number of znodes that can be deleted within one call's timeout. */
 const MAX_DELETED = 250_000;
 const DELETES_AT_ONCE = 500;
 const BUILT_IN = ['/zookeeper', '/zookeeper/config', '/zookeeper/quota'];
-/** A server ends the connection over a request beyond its `jute.maxbuffer`, by default a little more than this. */
+/**
+ * A server closes the connection if a request exceeds `jute.maxbuffer`, which defaults to slightly more than
+ * this.
+ */
 const SAFE_DATA_BYTES = 1_000_000;
 
 export async function createNode({ zk }: Tree, input: Input<'createZnode'>): Promise<{ path: string }> {

@@ -7,7 +7,7 @@ import { isSecret, orMissing, shownStat, type Tree } from './nodes.ts';
 
 const CONCURRENCY = 16;
 
-/** The first `most` contenders among the children of a node. */
+/** Returns the first `max` lock or election contenders among a znode's children. */
 export async function contestAt(
   tree: Tree,
   path: string,

@@ -4,7 +4,7 @@ import type { znodeCalls } from '../../../api/znodes.ts';
 import { isSecret, orMissing, shownAcl, shownStat, type Tree } from './nodes.ts';
 import { type Visited, walk } from './walk.ts';
 
-/** One object for each node, parents first. What is not in it is named in its `withheld`. */
+/** Yields one object per znode, parents first. Each object's `withheld` lists the omitted parts. */
 export async function* exported(
   tree: Tree,
   { path: root, format, withSecrets }: Taken<typeof znodeCalls.exportZnodes>,

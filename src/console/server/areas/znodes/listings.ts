@@ -9,24 +9,27 @@ import { ConsoleError } from '../../common/console-error.ts';
 import { LARGE, Names } from './names.ts';
 import { stampOf } from './nodes.ts';
 
-/** With names of usual length these fill the 64 MiB that the client takes in one answer. */
+/** With typical name lengths, this many children reach the client's 64 MiB response limit. */
 export const MAX_CHILDREN = 1_000_000;
 const MAX_KEPT_BYTES = 96 * 1024 * 1024;
 const KEPT_MS = 60_000;
-/** A node whose children come and go is listed for at most this share of the time. */
+/** Maximum fraction of time spent relisting a znode whose children keep changing. */
 const DUTY = 1 / 10;
 const MIN_REST_MS = 1000;
 
 interface Kept {
   readonly names: Promise<Names>;
   readonly expiry: Timer;
-  /** These are known once the names are. */
+  /** This and the following fields are set once the names are loaded. */
   pzxid?: number | bigint;
   restsUntilMs: number;
   bytes: number;
 }
 
-/** ZooKeeper lists all children or none: the listings of large nodes are kept for a while, for their pages and filters. */
+/**
+ * Caches the children of large znodes for paging and filtering, because ZooKeeper can only list all children
+ * at once.
+ */
 export class Listings {
   private readonly env: Pick<Env, 'clock' | 'timers'>;
   private readonly kept = new Map<string, Kept>();
@@ -35,7 +38,7 @@ export class Listings {
     this.env = env;
   }
 
-  /** `zk` is without a call's signal, for others may wait for the same listing. */
+  /** `zk` must not be bound to a call's signal, because other calls may wait for the same listing. */
   async of(zk: ZooKeeperOperations, path: string): Promise<FromListing & { names: Names }> {
     const stat = await zk.exists(path);
     if (stat === null) return { names: Names.none(), stamp: stampOf('absent'), isBehind: false };
@@ -63,7 +66,7 @@ export class Listings {
         return children;
       },
       (error: unknown) => {
-        // An answer that is too large costs the connection, which all pages share: that failure is kept too.
+        // An oversized response closes the connection that all pages share, so this failure is cached too.
         if (isZooKeeperError(error, 'CONNECTIONLOSS')) {
           const text = `the connection ended while ${numChildren} children were listed, whose names may exceed the 64 MiB of an answer: try again in a minute, or open a child by its path`;
           throw new ZooKeeperError('CONNECTIONLOSS', path, { text });

@@ -12,13 +12,13 @@ import { SharedWatches } from './shared-watches.ts';
 
 type Item = Given<typeof znodeCalls.watchZnodes>;
 
-/** All that changes within this time is one item. */
+/** Changes within this interval are sent as one item. */
 const COALESCE_MS = 200;
-/** No watch tells of a new ACL, nor of anything at a node that may not be read. */
+/** Polling interval. Watches report neither ACL changes nor changes to unreadable znodes. */
 const POLL_INTERVAL_MS = 5000;
 const RETRY_MS = 500;
 
-/** Tells pages which of their nodes have changed, across connections and sessions. */
+/** Notifies pages of changes to their znodes, across reconnects and new sessions. */
 export class Live {
   private readonly parts: AreaDependencies;
   private readonly watches = new WeakMap<ZooKeeperClient, SharedWatches>();

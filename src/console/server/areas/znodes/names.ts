@@ -2,9 +2,9 @@ import { ByteReader } from '../../../../base/byte-reader.ts';
 import { mayContend } from '../../../../clients/zookeeper/recipes/standings.ts';
 import { readString } from '../../../../wire/jute/string-codec.ts';
 
-/** From here on a listing is worth keeping, and too dear to sort by the numbers in its names. */
+/** From this size on, a listing is cached and is too expensive to sort numerically. */
 export const LARGE = 2000;
-/** So many of the first can be picked in a small part of the time that sorting all takes. */
+/** Selecting up to this many leading names is much faster than a full sort. */
 const MAX_PICKED = 1000;
 const LENGTH_BYTES = 4;
 const BYTES_PER_STRING = 32;
@@ -15,18 +15,21 @@ export function sorted(names: string[]): string[] {
   return names.length < LARGE ? names.sort(byNumbers) : names.sort();
 }
 
-/** As the server has sent them, each behind its length. */
+/** The names as the server sent them, each prefixed with its length. */
 interface Encoded {
   readonly bytes: Buffer;
-  /** Of each name, and of one more behind the last. */
+  /** The start of each name, plus one entry past the last. */
   readonly starts: Int32Array;
 }
 
-/** The names of a node's children. Many become strings, and are sorted, only when somebody filters or looks beyond the first pages. */
+/**
+ * The names of a znode's children. Large lists are decoded and sorted only for filtering or for pages beyond
+ * the first few.
+ */
 export class Names {
-  /** All that may be of contenders for a lock, in any order. */
+  /** The names that may belong to lock contenders, unordered. */
   readonly contending: string[] = [];
-  /** What they take as strings. */
+  /** The memory size of the names as strings. */
   readonly sizeBytes: number;
   private readonly count: number;
   private all: Encoded | string[];
@@ -53,7 +56,7 @@ export class Names {
     return new Names(new ByteReader(Buffer.alloc(LENGTH_BYTES)));
   }
 
-  /** Of those that contain `filter` in any case. */
+  /** Returns a page of the names that contain `filter`, ignoring case. */
   page(filter: string, from: number, size: number): { total: number; names: string[] } {
     const { all, count } = this;
     const end = from + size;
@@ -74,7 +77,10 @@ function nameAt({ bytes, starts }: Encoded, at: number): string {
   return readString(new ByteReader(bytes, start), (starts[at + 1] ?? 0) - LENGTH_BYTES - start);
 }
 
-/** In order: the `count` least, and perhaps some behind them. Paths have no surrogates, so UTF-8 is in the order of strings. */
+/**
+ * Returns at least the first `count` names, sorted. Paths have no surrogates, so UTF-8 byte order equals
+ * string order.
+ */
 function firstInOrder(all: Encoded, count: number): string[] {
   const picked: string[] = [];
   let bound: Buffer | undefined;
@@ -87,7 +93,10 @@ function firstInOrder(all: Encoded, count: number): string[] {
   return picked.sort();
 }
 
-/** `Buffer.compare` costs as much as decoding: most names differ in their first bytes. */
+/**
+ * Compares inline, because `Buffer.compare` costs as much as decoding and most names differ in their first
+ * bytes.
+ */
 function isBehind({ bytes, starts }: Encoded, at: number, bound: Buffer): boolean {
   const start = starts[at] ?? 0;
   const length = (starts[at + 1] ?? 0) - LENGTH_BYTES - start;

@@ -5,14 +5,14 @@ import { holdsSecrets } from '../../../../kafka/zk/znodes/node-acls.ts';
 import type { ACL, Stat } from '../../../../wire/zookeeper/data.ts';
 import type { ZnodeAclEntry, ZnodeStat } from '../../../api/znodes.ts';
 
-/** The tree as one call sees it. */
+/** One call's view of the znode tree. */
 export interface Tree {
   readonly zk: ZooKeeperOperations;
-  /** Empty without one. */
+  /** Empty if there is no chroot. */
   readonly chroot: string;
 }
 
-/** Why a read has given nothing. */
+/** The reason why a read returned nothing. */
 export type Missing = 'absent' | 'denied';
 
 export async function orMissing<T>(reading: Promise<T | null>): Promise<T | Missing> {
@@ -45,7 +45,10 @@ export function shownStat(stat: Stat): ZnodeStat {
   };
 }
 
-/** The hash of a digest has no salt: who has it can try passwords at leisure. */
+/**
+ * Hides digest hashes unless `withSecrets` is set. They are unsalted, so they allow offline password
+ * guessing.
+ */
 export function shownAcl(acl: readonly ACL[], withSecrets = false): ZnodeAclEntry[] {
   return acl.map(({ perms, id: { scheme, id } }) => ({
     scheme: scheme ?? '',
@@ -54,13 +57,16 @@ export function shownAcl(acl: readonly ACL[], withSecrets = false): ZnodeAclEntr
   }));
 }
 
-/** Each way to read a path as a root and a path below it, the shortest root first. */
+/** Yields every split of a path into a root and a remainder, shortest root first. */
 export function* splitsOf(path: string): Generator<{ root: string; below: string }> {
   for (let at = 0; at >= 0; at = path.indexOf('/', at + 1))
     yield { root: path.slice(0, at), below: path.slice(at) };
 }
 
-/** By the path alone, wherever a cluster's root may be: what is left of a cluster holds secrets too. */
+/**
+ * Decides by path alone, under any possible Kafka root, because the remains of a deleted cluster also hold
+ * secrets.
+ */
 export function isSecret({ chroot }: Tree, path: string, data: Buffer | null): boolean {
   return (
     data !== null && data.length > 0 && [...splitsOf(chroot + path)].some(({ below }) => holdsSecrets(below))

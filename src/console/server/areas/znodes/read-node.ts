@@ -19,7 +19,7 @@ export async function readNode(tree: Tree, path: string, withSecrets: boolean): 
   if (node === 'absent')
     return { stamp: node, exists: false, stat: null, acl: null, data: null, withheld: null, owner };
   if (node === 'denied') {
-    // Who may administer a node gets its stat with the ACL.
+    // With ADMIN permission, getACL returns the stat even though the data is unreadable.
     const stat = typeof access === 'string' ? null : shownStat(access.stat);
     return { stamp: node, exists: true, stat, acl, data: null, withheld: 'denied', owner };
   }
@@ -27,7 +27,7 @@ export async function readNode(tree: Tree, path: string, withSecrets: boolean): 
   return {
     stamp: stampOf(node.stat),
     exists: true,
-    // The version of the ACL is that of the earlier read: a change between the two fails its check.
+    // The ACL version comes from the earlier read, so a change between the two reads fails the version check.
     stat: shownStat(node.stat),
     acl,
     data: isWithheld ? null : (node.data?.toString('base64', 0, MAX_DATA_BYTES) ?? null),
@@ -40,7 +40,7 @@ function isWithin(path: string, root: string): boolean {
   return path === root || path.startsWith(`${root}/`);
 }
 
-/** A root of Kafka is a node with a cluster's id below it. */
+/** A Kafka root is recognized by the cluster id znode below it. */
 async function ownerOf({ zk, chroot }: Tree, path: string): Promise<Znode['owner']> {
   if (isWithin(chroot + path, '/zookeeper')) return { name: 'zookeeper', path: chroot + path };
   const candidates = [...splitsOf(path)].filter(({ below }) =>

@@ -38,7 +38,7 @@ export async function* search(
     for (const node of batch) {
       if (found === MAX_HITS || visited === MAX_VISITED) return yield progress('limit');
       visited += 1;
-      // That a secret matches would give it away, letter by letter.
+      // Never match secrets, because repeated searches would reveal them character by character.
       const isHidden = isSecret(tree, node.path, node.data);
       if (isHidden || node.children === null) skipped += 1;
       const hit = isHidden ? undefined : await hitOf(node);

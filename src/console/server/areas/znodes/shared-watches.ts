@@ -7,13 +7,13 @@ type Listener = (path: string) => void;
 interface Watched {
   readonly listeners: Set<Listener>;
   isSet: boolean;
-  /** The last step that was asked for. */
+  /** The last queued add or remove operation. */
   turn: Promise<void>;
 }
 
 /**
- * One persistent watch for a path, however many pages look at it. A server keeps one for a session, so setting and
- * removing take turns: else a page that leaves would take the watch of one that is just coming.
+ * Shares one persistent watch per path among all pages. The server keeps one per session, so adds and removes
+ * are serialized. Otherwise a closing page could remove the watch of a page that is opening.
  */
 export class SharedWatches {
   private readonly client: ZooKeeperClient;
@@ -26,7 +26,7 @@ export class SharedWatches {
     this.client = client;
   }
 
-  /** Resolves when the server has the watch. To be removed also when it rejects. */
+  /** Resolves when the server has set the watch. Call `remove` even if this rejects. */
   add(path: string, listener: Listener): Promise<void> {
     const entry = getOrPut(this.watched, path, () => ({
       listeners: new Set<Listener>(),

@@ -4,19 +4,19 @@ import { MAX_CHILDREN } from './listings.ts';
 import { sorted } from './names.ts';
 import { orMissing, type Tree } from './nodes.ts';
 
-/** Nodes that are read at a time, each of up to a megabyte. */
+/** Number of znodes read at once. Each can be up to 1 MB. */
 const BATCH = 32;
 
 export interface Visited {
   readonly path: string;
-  /** Null for a node that may not be read. */
+  /** Null if read access is denied. */
   readonly stat: Stat | null;
   readonly data: Buffer | null;
-  /** Null where they cannot be listed. */
+  /** Null if the children cannot be listed. */
   readonly children: readonly string[] | null;
 }
 
-/** A node and all below it, parents before their children, no faster than they are taken. One that goes meanwhile is left out. */
+/** Lazily walks a subtree, parents before children. Znodes deleted during the walk are skipped. */
 export async function* walk(
   { zk }: Tree,
   root: string,
