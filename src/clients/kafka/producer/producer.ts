@@ -49,20 +49,14 @@ import type { GroupMembership, TransactionOffset } from './state/transaction-off
 import { Transactions } from './transactions.ts';
 
 export interface SendOptions {
-  /**
-   * If aborted while the record waits for buffer space or metadata, the record is not sent. After that it may
-   * still be written.
-   */
+  /** Cancels a record that waits for buffer space or metadata. After that it may still be written. */
   readonly signal?: AbortSignal;
   /** @internal The codec of these records instead of the producer's. For the kafkajs facade, where each call chooses one. */
   readonly compression?: CompressionName;
 }
 
 export interface CloseOptions {
-  /**
-   * How long to wait for unacknowledged records before failing them. Default: until each record's own
-   * timeout.
-   */
+  /** How long to wait for unacknowledged records before failing them. Default: their own timeouts. */
   readonly timeoutMs?: number;
 }
 
@@ -165,9 +159,8 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
   }
 
   /**
-   * Sends a record. Resolves to its partition and offset once it is acknowledged as `acks` requires. Rejects
-   * with a {@link KafkaError}: SERIALIZATION, MESSAGE_TOO_LARGE, TIMED_OUT (`maxBlockMs`,
-   * `deliveryTimeoutMs`) or the broker's error.
+   * Sends a record. Resolves to its position once it is acknowledged as `acks` requires. Rejects with a
+   * {@link KafkaError}: SERIALIZATION, MESSAGE_TOO_LARGE, TIMED_OUT (`maxBlockMs`, `deliveryTimeoutMs`) or a broker error.
    */
   send(record: ProducerRecord<K, V>, options: SendOptions = {}): Promise<RecordMetadata> {
     if (!isTraced()) return this.sendOne(record, options);
@@ -184,10 +177,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     return signal === undefined ? promise : unlessAborted(promise, signal);
   }
 
-  /**
-   * Sends several records with one promise. If any fails, rejects with the first error after all have
-   * completed.
-   */
+  /** Sends several records. If any fails, rejects with the first error after all have completed. */
   sendMany(records: Iterable<ProducerRecord<K, V>>, options: SendOptions = {}): Promise<RecordMetadata[]> {
     if (Object(records)[Symbol.iterator] === undefined) {
       return Promise.reject(invalid('sendMany takes a list of records, each with its topic and value'));
@@ -217,10 +207,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     return signal === undefined ? promise : unlessAborted(promise, signal);
   }
 
-  /**
-   * Whether the buffer can take more records immediately. For backpressure, await {@link room} when this is
-   * false.
-   */
+  /** Whether the buffer can take more records now. For backpressure, await {@link room} if not. */
   get hasRoom(): boolean {
     const { serializing, admission, accumulator } = this;
     return serializing.hasRoom && admission.isEmpty && accumulator.bufferedBytes < this.settings.bufferBytes;
@@ -231,9 +218,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     return new Promise((resolve) => this.serializing.whenPassed(() => this.admission.whenEmpty(resolve)));
   }
 
-  /**
-   * Sends all buffered records immediately. Resolves when every record sent so far has succeeded or failed.
-   */
+  /** Sends all buffered records now. Resolves when every earlier record has succeeded or failed. */
   async flush(): Promise<void> {
     this.flushes++;
     this.sender.wake();
@@ -285,9 +270,8 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
   }
 
   /**
-   * Flushes and commits the transaction. Rejects with TRANSACTION_ABORTABLE if one of its records has failed:
-   * abort it. After TIMED_OUT the outcome is unknown: call this method again. After any other error, such as
-   * PRODUCER_FENCED, close the producer.
+   * Flushes and commits. After TRANSACTION_ABORTABLE (a record has failed), abort. After TIMED_OUT the outcome
+   * is unknown: call this again. After any other error, such as PRODUCER_FENCED, close the producer.
    */
   commitTransaction(): Promise<void> {
     return this.inTransactions((transactions) => transactions.commit());
@@ -299,10 +283,9 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
   }
 
   /**
-   * Runs `work` in a transaction and commits it. Rejects with the error of `work` or of {@link
-   * commitTransaction}, after aborting where possible. First finishes an earlier transaction that could not
-   * reach a broker. Code started by `work` cannot write to a later transaction: its sends reject with
-   * INVALID_STATE.
+   * Runs `work` in a transaction and commits it. Rejects with the error of `work` or of the commit, after
+   * aborting where possible. First finishes an earlier transaction that could not reach a broker. Code started
+   * by `work` cannot write to a later transaction: its sends reject with INVALID_STATE.
    *
    * The commit may take `maxBlockMs` plus `transactionTimeoutMs`. It then rejects with a TIMED_OUT that is
    * not `retriable`: the transaction may still commit, and {@link commitTransaction} reports the outcome.
@@ -337,9 +320,8 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
   }
 
   /**
-   * Passes each record of `consumer` to `handler` and writes the results exactly once. Results and offsets
-   * commit in one transaction, and an abort reprocesses the same records. Ends like `consumer.run`. Rejects
-   * with PRODUCER_FENCED if the producer is fenced.
+   * Writes the results of `handler` for each record of `consumer` exactly once: they commit in a transaction with
+   * the offsets, and an abort repeats the records. Ends like `consumer.run`, or with PRODUCER_FENCED if fenced.
    */
   async transform<A, B>(
     consumer: TransformSource<A, B>,
@@ -367,10 +349,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     await this.close();
   }
 
-  /**
-   * A record that fails before it reaches a batch also fails its transaction, as in `KafkaProducer.doSend`
-   * (3.9).
-   */
+  /** A record that fails before batching also fails its transaction (`KafkaProducer.doSend` in 3.9). */
   protected recordRefused(error: Error): void {
     this.transactions?.fail(error);
   }
@@ -481,8 +460,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     signal: AbortSignal | undefined,
   ): void {
     const failed = (error: Error): void => {
-      // Fail the transaction if it is already ending (no replacement can be sent), or if the error is
-      // transient and so not the record's fault.
+      // Fail the transaction if it is ending (too late to resend), or if the error is transient (not the record's fault).
       const spoils = isRetriable(error) || this.transactions?.state.isEnding === true;
       if (spoils && signal?.aborted !== true) this.recordRefused(error);
       receipt.failed(slot, error);
@@ -546,8 +524,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     if (size <= maxRequestBytes && size <= bufferBytes) return prepared;
     const limit = size > maxRequestBytes ? 'maxRequestBytes' : 'bufferBytes';
     const error = tooLarge(where.topic, size, limit, this.settings[limit]);
-    // An oversized record fails its transaction; a malformed or unserializable one does not, as in Apache's
-    // producer.
+    // As in Apache's producer, an oversized record fails its transaction, and an unserializable one does not.
     this.recordRefused(error);
     throw error;
   }
