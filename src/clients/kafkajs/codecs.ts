@@ -7,18 +7,18 @@ import {
 import type { CompressionCodecsTable } from './types/common.ts';
 import { CompressionTypes } from './types/constants.ts';
 
-/** A codec in the form that kafkajs's have. */
+/** Creates a codec with the interface of kafkajs's codecs. */
 function codecOf(type: Exclude<CompressionTypes, 0>) {
   const name = COMPRESSION_NAMES[type];
   return () => ({
-    /** Takes an encoder, or anything else that has bytes. */
+    /** Accepts a kafkajs encoder, or any object with a `buffer`. */
     compress: async ({ buffer }: { buffer: Buffer }): Promise<Buffer> => compress(name, buffer, 2),
     decompress: async (buffer: Buffer): Promise<Buffer> =>
       decompress(name, buffer, 2, DEFAULT_UNCOMPRESSED_LIMIT_BYTES),
   });
 }
 
-/** All codecs are built in. Programs may put in what they like, as they do with kafkajs: it is not asked. */
+/** All codecs are built in. Programs may register their own as with kafkajs, but those are never called. */
 export const CompressionCodecs: CompressionCodecsTable = {
   [CompressionTypes.GZIP]: codecOf(CompressionTypes.GZIP),
   [CompressionTypes.Snappy]: codecOf(CompressionTypes.Snappy),

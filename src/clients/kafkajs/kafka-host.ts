@@ -3,18 +3,24 @@ import type { Connection, ConnectOptions, Net } from '../../env/net.ts';
 import type { KafkaConfig } from './types/common.ts';
 import { KafkaJSNonRetriableError } from './types/errors.ts';
 
-/** What a `Kafka` has of a real process besides its environment. A simulated machine has none of it. */
+/**
+ * The facilities of a real process that `Kafka` needs besides its `Env`. A simulated machine has none of
+ * them.
+ */
 export interface KafkaHost {
-  /** `KAFKAJS_LOG_LEVEL`, which counts for more than the configuration. */
+  /** `KAFKAJS_LOG_LEVEL`, which overrides the configured level. */
   readonly logLevelName?: string | undefined;
-  /** Makes a connection of the socket that `open` gives. */
+  /** Wraps the socket that `open` returns as a connection. */
   readonly connectSocket?: (
     open: (onConnect: () => void) => object,
     to: ConnectOptions,
   ) => Promise<Connection>;
 }
 
-/** The environment in which `socketFactory` makes all connections, TLS included. Throws a KafkaJSNonRetriableError. */
+/**
+ * Returns an environment in which `socketFactory` creates all connections, including TLS. Throws a
+ * KafkaJSNonRetriableError.
+ */
 export function withSocketFactory(
   env: Env,
   { socketFactory, ssl }: KafkaConfig,
@@ -30,7 +36,7 @@ export function withSocketFactory(
     );
   }
   const net: Net = {
-    // Factories get `ssl` as it was given, whatever kafkajs's types say.
+    // The factory gets `ssl` unchanged, whatever kafkajs's types declare.
     connect: (to) =>
       connectSocket(
         (onConnect) =>

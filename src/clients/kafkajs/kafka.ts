@@ -22,17 +22,20 @@ const READ_UNCOMMITTED = 0;
 const READ_COMMITTED = 1;
 const DEFAULT_CONSUMER_RETRY = { retries: 5 };
 
-/** kafkajs's `Kafka` in any environment, be it the real one, a test's or a simulated one: makes clients of one configuration. */
+/**
+ * The kafkajs `Kafka` class for any environment: real, test or simulated. Creates clients that share one
+ * configuration.
+ */
 export class CompatKafka {
   private readonly env: Env;
-  /** Without `ssl` and `sasl`, whose secrets `inspect` is not to reach. */
+  /** The configuration without `ssl` and `sasl`, so that `inspect` cannot show their secrets. */
   private readonly config: KafkaConfig;
   private readonly securityConfig: SecurityConfig | undefined;
   private readonly rootLogger: Logger;
-  /** What is known to be committed, by group: shared by the clients that are made here. */
+  /** The offsets that transactions have sent, by group. Shared by all clients of this instance. */
   private readonly committed = new Map<string, OffsetTable>();
 
-  /** Throws a KafkaJSNonRetriableError for a configuration that cannot work. */
+  /** Throws a KafkaJSNonRetriableError for an invalid configuration. */
   constructor(
     env: Env,
     config: KafkaConfig,

@@ -4,8 +4,8 @@ import { logLevel } from './types/constants.ts';
 import type { Logger, logCreator } from './types/logging.ts';
 
 /**
- * A logger whose entries go to what `create` gives. A level set on it holds for all its namespaces but those with their own.
- * The level that `forcedName` names, if any, holds for all.
+ * Creates a logger that writes to the function that `create` returns. Its level applies to all namespaces
+ * without their own. A level named by `forcedName` overrides both.
  */
 export function createLogger(
   clock: Clock,
@@ -46,7 +46,7 @@ export function createLogger(
   return loggerOf(undefined, undefined);
 }
 
-/** Where lines of JSON go, by their level. */
+/** The output function for each log level. */
 export interface LineSink {
   error(line: string): void;
   warn(line: string): void;

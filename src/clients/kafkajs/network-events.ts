@@ -9,8 +9,8 @@ interface NetworkEvents {
 }
 
 /**
- * Tells of a client's requests by kafkajs's three network events. Here a request leaves as it is made, so none is ever
- * pending; the queue is what a broker has not answered yet.
+ * Emits kafkajs's three network events for a client's requests. Requests are sent immediately, so
+ * `pendingDuration` is always 0, and the queue size is the number of requests in flight.
  */
 export function networkEvents(instrumentation: () => Instrumentation<NetworkEvents>): RequestObserver {
   return {

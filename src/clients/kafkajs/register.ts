@@ -1,6 +1,6 @@
 /**
- * `node --import streamkeeper/kafkajs/register PROGRAM`: whoever imports or requires `kafkajs`, in the program or in a
- * package, gets `streamkeeper/kafkajs`.
+ * With `node --import streamkeeper/kafkajs/register PROGRAM`, every import or require of `kafkajs`, including
+ * those in dependencies, loads `streamkeeper/kafkajs`.
  */
 import { aliasModule } from '../../env/node/module-alias.ts';
 

@@ -1,4 +1,4 @@
-/** `ssl` and `sasl` of kafkajs, with its errors in its words. */
+/** Implements kafkajs's `ssl` and `sasl` options, with its error messages. */
 import type { Env } from '../../env/env.ts';
 import type { ClientLogin } from '../../security/sasl/common/exchange.ts';
 import { bearerClient, tokenProblem } from '../../security/sasl/oauth/bearer.ts';
@@ -17,7 +17,7 @@ import type { Mechanism, OauthbearerProviderResponse, SaslAuthenticateArgs } fro
 
 const DEFAULT_AUTHENTICATION_TIMEOUT_MS = 10_000;
 const DEFAULT_REAUTHENTICATION_THRESHOLD_MS = 10_000;
-/** Mechanisms of kafkajs write and read their messages with the length in front. */
+/** kafkajs mechanisms write and read their messages with a length prefix. */
 const LENGTH_BYTES = 4;
 
 type Text =
@@ -28,7 +28,7 @@ type Text =
   | 'secretAccessKey'
   | 'sessionToken';
 
-/** Whatever a program may have written. */
+/** The unvalidated `sasl` option. */
 type GivenSasl = { readonly mechanism: string; readonly tokenAuth?: boolean } & {
   readonly [Name in Text]?: string | undefined;
 } & {
@@ -36,14 +36,17 @@ type GivenSasl = { readonly mechanism: string; readonly tokenAuth?: boolean } & 
   readonly authenticationProvider?: Mechanism['authenticationProvider'];
 };
 
-/** Undefined without `ssl` and `sasl`. As in kafkajs, what is wrong with them comes out when a client connects. */
+/**
+ * Returns undefined without `ssl` and `sasl`. As in kafkajs, invalid values are reported when a client
+ * connects.
+ */
 export function securityOf(env: Env, config: KafkaConfig, logger: Logger): SecurityConfig | undefined {
   const { ssl, sasl } = config;
   if (!ssl && !sasl) return undefined;
   const login = sasl ? loginOf(env, sasl, logger) : undefined;
   return {
     protocol: ssl ? (login ? 'SASL_SSL' : 'SSL') : 'SASL_PLAINTEXT',
-    // With options, be they none, certificates are judged by Node, whose codes programs go by.
+    // Passing options, even empty ones, makes Node verify certificates. Programs rely on Node's error codes.
     tls: ssl ? async () => tlsOf(env, ssl === true ? {} : ssl) : undefined,
     login: login && (() => login),
     times: {
@@ -82,18 +85,22 @@ function loginOf(env: Env, sasl: GivenSasl, rootLogger: Logger): LeadingLogin {
 const refused = (message: string) => new KafkaJSSASLAuthenticationError(message);
 
 interface Prepared {
-  /** In kafkajs's texts. */
+  /** The mechanism's name in kafkajs's error messages. */
   readonly name: string;
   run(exchange: SaslExchange): Promise<unknown>;
 }
 
-/** What makes a mechanism ready for one login; it rejects where something is missing. */
+/**
+ * Returns a function that prepares a built-in mechanism for one authentication. It rejects if an option is
+ * missing.
+ */
 function builtIn(env: Env, mechanism: string, sasl: GivenSasl): () => Promise<Prepared> {
   if (mechanism === 'OAUTHBEARER') return () => bearer(sasl);
   if (mechanism === 'AWS') return async () => aws(sasl);
   const scram = scramMechanism(mechanism);
   const name = scram === undefined ? mechanism : mechanism.replace('-SHA-', ' SHA');
-  // SCRAM remembers the salted password, which takes long to make; programs may change the password meanwhile.
+  // Cache the login, because SCRAM's salted password is expensive. Programs may change the password, so
+  // compare it.
   let kept: { readonly username: string; readonly password: string; readonly login: ClientLogin } | undefined;
   return async () => {
     if (scram === undefined && mechanism !== 'PLAIN')

@@ -6,10 +6,13 @@ interface Entry<T> {
   characters: number;
 }
 
-/** Of keys and of the schemas behind them. */
+/** The maximum total size of cached keys and schemas. */
 const MAX_CHARACTERS = 32 << 20;
 
-/** Answers and failures by their questions. Who asks what is under way shares it; what was not used for longest goes first. */
+/**
+ * An LRU cache of responses and failures by request. Concurrent requests for one key share the pending
+ * promise.
+ */
 export class ResponseCache<T> {
   private readonly entries = new Map<string, Entry<T>>();
   private readonly clock: Clock;

@@ -32,10 +32,13 @@ function jsonIn({ body }: IncomingResponse): unknown {
   }
 }
 
-/** Requests to a registry. All that are made here may be made twice: a schema that is registered again keeps its id. */
+/**
+ * Sends requests to a registry. All of them are safe to retry: registering a schema again returns the same
+ * id.
+ */
 export class Rest {
   private readonly env: Env;
-  /** Out of sight of who prints a client: it has the credentials. */
+  /** Private, so that inspecting a client does not show the credentials. */
   readonly #settings: Settings;
   readonly #route: Route;
   private readonly closing = new AbortController();
@@ -55,7 +58,10 @@ export class Rest {
     setMaxListeners(2 * MAX_CONCURRENT_REQUESTS, this.closing.signal);
   }
 
-  /** GET, or POST where there is a body. `read` gives undefined for an answer of another shape. */
+  /**
+   * Sends a GET, or a POST if there is a body. `read` returns undefined for a response of an unexpected
+   * shape.
+   */
   async request<T>(path: string, read: (response: unknown) => T | undefined, body?: object): Promise<T> {
     const text = body && JSON.stringify(body);
     if (this.inFlight < MAX_CONCURRENT_REQUESTS) this.inFlight++;
@@ -108,7 +114,7 @@ export class Rest {
     const json = jsonIn(response);
     if (status < 300) return json;
     const { message, error_code: number } = isObject(json) ? json : {};
-    // Gateways repeat what they were sent.
+    // Redact secrets, because gateways may echo the request.
     const redacted = [...secrets, ...Object.values(this.#settings.headers)]
       .filter((secret) => secret !== '')
       .reduce((text, secret) => text.replaceAll(secret, '***'), typeof message === 'string' ? message : '');
@@ -144,7 +150,7 @@ export class Rest {
       const location = status >= 300 && status < 400 ? response.headers.get('location') : undefined;
       if (location === undefined) return response;
       const next = URL.canParse(location, url.href) ? new URL(location, url) : undefined;
-      // Credentials, headers and the client's certificate are for the server that was named, and for no other.
+      // Never send credentials, headers or the client certificate to another origin.
       if (next?.origin !== url.origin)
         throw this.error('REFUSED', path, "it redirects to another server: give that one's URL", status);
       if (redirects === MAX_REDIRECTS) throw this.error('REFUSED', path, 'it redirects without end', status);

@@ -2,17 +2,17 @@ import { ByteReader } from '../../base/byte-reader.ts';
 import { ByteWriter } from '../../base/byte-writer.ts';
 import { SchemaRegistryError } from './common/registry-error.ts';
 
-/** A zero, and the id in four bytes. */
+/** The magic byte 0 and a four-byte schema id. */
 const HEAD_BYTES = 5;
 
-/** The id of the schema that a key or value names; undefined where it does not begin as Confluent's wire format does. */
+/** Returns the schema id of a key or value, or undefined if it is not in Confluent's wire format. */
 export function schemaIdOf(bytes: Uint8Array | null | undefined): number | undefined {
   if (!(bytes instanceof Uint8Array) || bytes.length < HEAD_BYTES || bytes[0] !== 0) return undefined;
   const id = [1, 2, 3, 4].reduce((sum, at) => (sum << 8) | (bytes[at] ?? 0), 0);
   return id < 0 ? undefined : id;
 }
 
-/** As {@link schemaIdOf}, for bytes that have to be in the wire format. */
+/** Like {@link schemaIdOf}, but throws if the bytes are not in the wire format. */
 export function idNamedBy(bytes: Uint8Array): number {
   const id = schemaIdOf(bytes);
   if (id !== undefined) return id;

@@ -14,7 +14,7 @@ export interface AdminDependencies {
   readonly retry: RetryOptions;
 }
 
-/** How the admin client's calls are carried out: tried again when the controller has moved, and for a few errors more. */
+/** Runs the admin client's calls with kafkajs's retry rules, such as a retry after a controller change. */
 export class AdminCalls {
   readonly cluster: CompatCluster;
   readonly logger: Logger;
@@ -65,7 +65,7 @@ export class AdminCalls {
   }
 }
 
-/** Throws a KafkaJSNonRetriableError unless it is so. */
+/** Throws a KafkaJSNonRetriableError unless the condition holds. */
 export function check(isSo: boolean, problem: string): void {
   if (!isSo) throw new KafkaJSNonRetriableError(problem);
 }
@@ -84,7 +84,7 @@ export function checkGroupAndTopic(groupId: unknown, topic: unknown): void {
   check(Boolean(topic), `Invalid topic ${topic}`);
 }
 
-/** Checks a list of things that have a topic each, every topic once. */
+/** Checks that every entry names a topic and that no topic appears twice. */
 export function checkTopicEntries(entries: unknown, what: string): void {
   check(Array.isArray(entries), `Invalid ${what} array ${entries}`);
   const topics = (entries as readonly { topic: unknown }[]).map((entry) => entry?.topic);

@@ -20,7 +20,7 @@ export const ADMIN_EVENTS: AdminEvents = {
   REQUEST_QUEUE_SIZE: 'admin.network.request_queue_size',
 };
 
-/** kafkajs's admin client: its calls, each in a module of what it is about. */
+/** The kafkajs admin client. Most methods delegate to one module per subject. */
 export class CompatAdmin implements Admin {
   readonly events = ADMIN_EVENTS;
   private readonly calls: AdminCalls;

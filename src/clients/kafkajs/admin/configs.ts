@@ -117,7 +117,7 @@ export async function alterConfigs(
   });
 }
 
-/** A broker's own settings only that broker knows; everything else the controller does. */
+/** Routes a broker's own settings to that broker, and all other resources to the controller. */
 function byTarget<R extends { type: ConfigResourceTypes; name: string }>(
   resources: readonly R[],
 ): Map<Target, R[]> {

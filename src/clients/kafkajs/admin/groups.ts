@@ -30,7 +30,7 @@ export async function listGroups(calls: AdminCalls): Promise<{ groups: GroupOver
   return { groups };
 }
 
-/** Rejects with a KafkaJSDeleteGroupsError of those that could not be deleted, once the others are. */
+/** Deletes the groups that it can, then rejects with a KafkaJSDeleteGroupsError that lists any others. */
 export async function deleteGroups(calls: AdminCalls, groupIds: string[]): Promise<DeleteGroupsResult[]> {
   check(Array.isArray(groupIds), `Invalid groupIds array ${groupIds}`);
   // kafkajs prints the result of its check, not the name.

@@ -17,7 +17,7 @@ type Committed = { topic: string; partitions: FetchOffsetsPartition[] };
 /** The native admin client's group offsets are numbers and leave out negative ones; kafkajs's are exact strings. */
 const OFFSET_VERSIONS = { min: 2, max: 7 };
 
-/** Both ends of every partition of a topic. */
+/** The start and end offsets of every partition of a topic. */
 export function fetchTopicOffsets(calls: AdminCalls, topic: string): Promise<TopicOffset[]> {
   return ofTopic(calls, topic, async (offsetsAt) => {
     const high = await offsetsAt(LATEST_OFFSET);
@@ -31,7 +31,7 @@ export function fetchTopicOffsets(calls: AdminCalls, topic: string): Promise<Top
   });
 }
 
-/** The first offsets of records that are not older; the ends where there are none. */
+/** The first offset at or after the timestamp in each partition, or its end offset if there is none. */
 export function fetchTopicOffsetsByTimestamp(
   calls: AdminCalls,
   topic: string,
@@ -64,7 +64,10 @@ async function ofTopic<T>(
   });
 }
 
-/** What a group has committed, -1 for nothing. `resolveOffsets` replaces -1 and -2 by real offsets and commits them. */
+/**
+ * A group's committed offsets, -1 if there is none. `resolveOffsets` replaces -1 and -2 by real offsets and
+ * commits them.
+ */
 export async function fetchOffsets(
   calls: AdminCalls,
   { groupId, topics, resolveOffsets = false }: Parameters<Admin['fetchOffsets']>[0],
@@ -99,7 +102,7 @@ export async function fetchOffsets(
   );
 }
 
-/** Moves a group that has no members. -2 stands for the start of a partition, -1 for its end. */
+/** Sets the offsets of a group without members. -2 means the start of a partition and -1 its end. */
 export async function setOffsets(
   calls: AdminCalls,
   { groupId, topic, partitions }: { groupId: string; topic: string; partitions: SeekEntry[] },

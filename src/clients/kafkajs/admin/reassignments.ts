@@ -63,7 +63,7 @@ export async function alterPartitionReassignments(
   });
 }
 
-/** The moves that are under way: of these topics, or of all. */
+/** Lists the reassignments in progress, for these topics or for all. */
 export async function listPartitionReassignments(
   calls: AdminCalls,
   { topics, timeout }: Parameters<Admin['listPartitionReassignments']>[0],

@@ -170,7 +170,7 @@ export async function createPartitions(
   });
 }
 
-/** Deletes what is below these offsets; -1 for everything. */
+/** Deletes the records before these offsets; -1 deletes all. */
 export async function deleteTopicRecords(
   calls: AdminCalls,
   { topic, partitions }: { topic: string; partitions: SeekEntry[] },

@@ -21,7 +21,7 @@ function writeUserData(writer: ByteWriter, userData: Buffer | null | undefined):
   writer.bytes(bytes);
 }
 
-/** The user data at the end; empty where there is none, as with other clients that leave them out. */
+/** Reads the trailing user data. Returns an empty buffer if it is absent, as with some other clients. */
 function readUserData(reader: ByteReader): Buffer {
   const length = reader.remaining >= 4 ? reader.int32() : -1;
   return length > 0 ? Buffer.from(reader.bytes(length)) : NOTHING;
@@ -32,7 +32,10 @@ function readEntries<T>(reader: ByteReader, read: () => T): T[] {
   return Array.from({ length: count }, read);
 }
 
-/** What members say of themselves (`ConsumerProtocolSubscription`, version 0 and what later ones begin with). */
+/**
+ * A member's subscription (`ConsumerProtocolSubscription`): version 0, which is also the prefix of later
+ * versions.
+ */
 const memberMetadata: ISerializer<MemberMetadata> = {
   encode({ version, topics, userData }) {
     const writer = new ByteWriter();
@@ -50,7 +53,7 @@ const memberMetadata: ISerializer<MemberMetadata> = {
   },
 };
 
-/** What the leader gives to a member (`ConsumerProtocolAssignment`). */
+/** A member's assignment from the leader (`ConsumerProtocolAssignment`). */
 const memberAssignment: ISerializer<MemberAssignment> = {
   encode({ version, assignment, userData }) {
     const writer = new ByteWriter();
@@ -65,7 +68,7 @@ const memberAssignment: ISerializer<MemberAssignment> = {
     writeUserData(writer, userData);
     return writer.toBuffer();
   },
-  /** Null for no bytes: a member that was given nothing. */
+  /** Returns null for an empty buffer, which means that the member was assigned nothing. */
   decode(buffer) {
     if (buffer.length < 2) return null;
     const reader = new ByteReader(buffer);

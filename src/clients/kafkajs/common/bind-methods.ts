@@ -1,4 +1,7 @@
-/** Makes an object's methods its own: kafkajs's clients are objects of functions, which programs take apart. */
+/**
+ * Binds an object's methods to it. kafkajs clients are plain objects of functions, which programs
+ * destructure.
+ */
 export function bindMethods(object: object): void {
   const prototype = Object.getPrototypeOf(object) as object;
   for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(prototype))) {

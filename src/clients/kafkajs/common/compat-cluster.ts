@@ -31,7 +31,7 @@ import { hasType } from './error-kinds.ts';
 import { protocolError, throwIfCode, toKafkaJSError } from './error-types.ts';
 import { type Attempt, Bail, createRetrier, type Retrier } from './retrier.ts';
 
-/** Of the requests that a client sends, and how it takes metadata. */
+/** The request and metadata settings of one kafkajs client. */
 export interface CompatClusterOptions {
   readonly config: KafkaConfig;
   readonly securityConfig: SecurityConfig | undefined;
@@ -40,7 +40,7 @@ export interface CompatClusterOptions {
   readonly metadataMaxAge?: number | undefined;
   readonly allowAutoTopicCreation: boolean;
   readonly isolationLevel: number;
-  /** Whether whoever asks is connected first, as kafkajs's admin client is. */
+  /** Whether calls connect automatically, as in the kafkajs admin client. */
   readonly connectsItself?: boolean;
   readonly observer: RequestObserver;
 }
@@ -49,7 +49,7 @@ export const DEFAULT_CLIENT_ID = 'kafkajs';
 const DEFAULT_METADATA_MAX_AGE_MS = 300_000;
 const DEFAULT_CONNECTION_TIMEOUT_MS = 1000;
 const DEFAULT_REQUEST_TIMEOUT_MS = 30_000;
-/** For requests that are never late (`enforceRequestTimeout: false`): a day. */
+/** The timeout for `enforceRequestTimeout: false`: one day. */
 const NEVER_MS = 86_400_000;
 
 export function requestTimeoutOf(config: KafkaConfig): number {
@@ -58,7 +58,7 @@ export function requestTimeoutOf(config: KafkaConfig): number {
     : (config.requestTimeout ?? DEFAULT_REQUEST_TIMEOUT_MS);
 }
 
-/** The options of our clients that say the same as kafkajs's. */
+/** Converts kafkajs options to those of the native clients. */
 export function clusterOptions(options: CompatClusterOptions, brokers: readonly string[]): ClusterOptions {
   const { config } = options;
   return {
@@ -72,7 +72,7 @@ export function clusterOptions(options: CompatClusterOptions, brokers: readonly 
   };
 }
 
-/** The addresses of a configuration. Rejects with a KafkaJSNonRetriableError when there are none that can be. */
+/** Resolves the configured broker addresses. Rejects with a KafkaJSNonRetriableError if they are invalid. */
 async function brokersOf({ brokers }: KafkaConfig): Promise<string[]> {
   let found: unknown;
   try {

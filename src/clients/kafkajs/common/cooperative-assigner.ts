@@ -15,7 +15,7 @@ import type {
   PartitionAssigner,
 } from '../types/consumer.ts';
 
-/** What a member keeps while it joins. */
+/** The partitions that a member keeps while it rejoins. */
 export interface Claim {
   readonly ownedPartitions: readonly TopicPartition[];
   readonly generationId: number;
@@ -23,7 +23,9 @@ export interface Claim {
 
 const NO_CLAIM: Claim = { ownedPartitions: [], generationId: -1 };
 
-/** The `cooperative-sticky` of Apache's consumers and ours, in the form of kafkajs's assigners. */
+/**
+ * The native `cooperative-sticky` assignor as a kafkajs assigner. It is compatible with Apache's consumers.
+ */
 export class CooperativeAssigner implements Assigner {
   private readonly assignor = cooperativeStickyAssignor();
   readonly name = this.assignor.name;

@@ -9,7 +9,7 @@ import { throwIfCode } from './error-types.ts';
 
 const VERSIONS = { min: 0, max: 4 };
 
-/** Asks the coordinators of groups for their state. Rejects with the error of the first that has one. */
+/** Describes groups through their coordinators. Rejects with the first group error. */
 export async function describeGroups(
   cluster: CompatCluster,
   groupIds: readonly string[],

@@ -13,7 +13,7 @@ import {
   type ProtocolErrorFacts,
 } from '../types/errors.ts';
 
-/** The names that the protocol had when kafkajs wrote them down, where they have changed since. */
+/** The older names that kafkajs uses for errors that the protocol has since renamed. */
 const FORMER_NAMES: Readonly<Record<number, string>> = {
   [ErrorCode.UNKNOWN_SERVER_ERROR]: 'UNKNOWN',
   [ErrorCode.NOT_LEADER_OR_FOLLOWER]: 'NOT_LEADER_FOR_PARTITION',
@@ -22,7 +22,7 @@ const FORMER_NAMES: Readonly<Record<number, string>> = {
   [ErrorCode.NOT_COORDINATOR]: 'NOT_COORDINATOR_FOR_GROUP',
 };
 
-/** What kafkajs does not know: errors of later versions of the protocol. */
+/** The highest error code that kafkajs knows. */
 const LAST_KNOWN = ErrorCode.UNSTABLE_OFFSET_COMMIT;
 
 /** Newer errors that a broker reports under an older code to clients of kafkajs's protocol versions. */
@@ -35,7 +35,7 @@ const OLDER_CODES: Readonly<Record<number, number>> = {
   [ErrorCode.TRANSACTION_ABORTABLE]: ErrorCode.INVALID_TXN_STATE,
 };
 
-/** An error of the protocol under kafkajs's name. */
+/** Describes a protocol error with its kafkajs name. */
 export function protocolErrorFacts(reported: number): ProtocolErrorFacts {
   const code = OLDER_CODES[reported] ?? reported;
   const { name, text, retriable } = errorOf(code);
@@ -59,7 +59,9 @@ export function throwIfCode(code: number): void {
   if (code !== ErrorCode.NONE) throw protocolError(code);
 }
 
-/** An error of our clients as kafkajs would have thrown it; what is one of its own stays as it is. */
+/**
+ * Converts a native client error to the one that kafkajs would throw. Other errors pass through unchanged.
+ */
 export function toKafkaJSError(error: unknown): Error {
   if (isFencing(error)) {
     // The native message says when the cause is the transaction timeout.
@@ -88,13 +90,13 @@ export function isFencing(
 
 function authenticationError({ code, broker, reason, cause }: AuthenticationError): Error {
   if (code === 'SSL_AUTHENTICATION_FAILED') {
-    // Programs go by the code and the words of Node, where it is Node that has said no.
+    // If Node rejected the handshake, keep its code and message, which programs match on.
     const ofNode = cause instanceof Error && cause.cause instanceof Error ? cause.cause : undefined;
     const system = systemCode(ofNode);
     const metadata = { broker, ...(system !== undefined && { code: system }) };
     return new KafkaJSConnectionError(`Connection error: ${ofNode?.message ?? reason}`, metadata);
   }
-  // What a mechanism or a provider of tokens has thrown.
+  // Pass on the error of a custom mechanism or token provider.
   if (cause instanceof Error) return cause;
   const facts = protocolErrorFacts(ErrorCode[code]);
   return new KafkaJSProtocolError(

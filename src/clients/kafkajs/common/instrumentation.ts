@@ -8,7 +8,7 @@ type Listener = (event: InstrumentationEvent<unknown>) => unknown;
 /** Numbers the events of all clients of this process. */
 let nextId = 0;
 
-/** The events of one client: names, listeners, and telling them. */
+/** The event emitter of one kafkajs client. */
 export class Instrumentation<Events extends Readonly<Record<string, string>>> {
   readonly events: Events;
   private readonly clock: Clock;
@@ -24,7 +24,7 @@ export class Instrumentation<Events extends Readonly<Record<string, string>>> {
     this.events = events;
   }
 
-  /** Throws a KafkaJSNonRetriableError for a name that is none of the client's. */
+  /** Adds a listener. Throws a KafkaJSNonRetriableError for an unknown event name. */
   on(eventName: string, listener: Listener): () => void {
     if (!Object.values(this.events).includes(eventName)) {
       const names = Object.keys(this.events).map((key) => `${this.client}.events.${key}`);
@@ -32,7 +32,7 @@ export class Instrumentation<Events extends Readonly<Record<string, string>>> {
     }
     const safeListener = (event: InstrumentationEvent<unknown>): void => {
       const result = new Promise<unknown>((resolve) => resolve(listener(event)));
-      // Whoever emits has work to go on with, answers of brokers to take for one.
+      // Only log a listener's error: the emitting code must continue, for example to handle responses.
       result.catch((error: Error) => {
         this.logger.error(`Failed to execute listener: ${error.message}`, { eventName, stack: error.stack });
       });
@@ -52,7 +52,7 @@ export class Instrumentation<Events extends Readonly<Record<string, string>>> {
     if (!this.has(eventName)) return;
     for (const listener of [...(this.listeners.get(eventName) ?? [])]) {
       const event = { id: nextId++, type: eventName, timestamp: this.clock.nowMs(), payload };
-      // kafkajs says in its types that ids are texts, and gives numbers.
+      // kafkajs declares ids as strings but emits numbers.
       listener(event as unknown as InstrumentationEvent<unknown>);
     }
   }

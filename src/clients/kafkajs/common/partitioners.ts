@@ -8,8 +8,8 @@ const MULTIPLIER = 0x5bd1e995;
 const SEED = 0x9747b28c;
 
 /**
- * The hash of kafkajs before version 2: murmur2 computed in doubles, with as many rounds as the length has quarters.
- * It gives other numbers than Java's, and keeps keys where those programs have put them.
+ * The hash of kafkajs before version 2: murmur2 in floating point, with `length / 4` rounds. It differs from
+ * Java's, and keeps keys in the partitions that those versions chose.
  */
 function legacyHash(key: Buffer): number {
   const { length } = key;
@@ -39,7 +39,10 @@ function legacyHash(key: Buffer): number {
 
 const HASHES = new WeakMap<ICustomPartitioner, KeyHash>();
 
-/** A record's own partition, else the hash of its key, else one after another of those that have a leader. */
+/**
+ * Uses the record's explicit partition, else the hash of its key, else round-robin over partitions with a
+ * leader.
+ */
 function partitionerBy(hashOf: KeyHash, random: Random): ICustomPartitioner {
   const create: ICustomPartitioner = () => {
     const counters = new Map<string, number>();
@@ -64,7 +67,10 @@ function partitionerBy(hashOf: KeyHash, random: Random): ICustomPartitioner {
   return create;
 }
 
-/** The default, or what was asked for; one of `Partitioners` draws from `random`, so that a simulation can be repeated. */
+/**
+ * Returns the requested or default partitioner. Built-in ones use `random`, so that simulations are
+ * reproducible.
+ */
 export function partitionerWith(random: Random, asked: ICustomPartitioner | undefined): ICustomPartitioner {
   if (!asked) return partitionerBy(murmur2, random);
   const hashOf = HASHES.get(asked);

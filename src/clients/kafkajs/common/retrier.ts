@@ -5,11 +5,11 @@ import { KafkaJSError, KafkaJSNonRetriableError, KafkaJSNumberOfRetriesExceeded 
 
 const DEFAULTS = { maxRetryTime: 30_000, initialRetryTime: 300, factor: 0.2, multiplier: 2, retries: 5 };
 
-/** After so many failures every pause is at least {@link MIN_BACKOFF_MS}, whatever the options say. */
+/** After this many failures the backoff is at least {@link MIN_BACKOFF_MS}, whatever the options say. */
 const FAST_RETRIES = 10;
 export const MIN_BACKOFF_MS = 100;
 
-/** Faults of a program: trying again would only hide them. */
+/** Programming errors, which a retry would only hide. */
 const PROGRAM_FAULTS: ReadonlySet<string> = new Set([
   'RangeError',
   'ReferenceError',
@@ -17,7 +17,7 @@ const PROGRAM_FAULTS: ReadonlySet<string> = new Set([
   'TypeError',
 ]);
 
-/** What a {@link Retrier} does not try again: thrown by an attempt, its error goes to the caller as it is. */
+/** Thrown by an attempt to stop a {@link Retrier}. The wrapped error reaches the caller unchanged. */
 export class Bail extends Error {
   readonly error: unknown;
 
@@ -35,9 +35,8 @@ export interface Attempt {
 export type Retrier = <T>(attempt: (facts: Attempt) => Promise<T>) => Promise<T>;
 
 /**
- * Tries again what fails, with pauses that grow. What is left after the last attempt is a
- * KafkaJSNumberOfRetriesExceeded around its failure; what is not to be tried again a KafkaJSNonRetriableError, or the
- * very error of a {@link Bail}.
+ * Retries with exponential backoff. Rejects with KafkaJSNumberOfRetriesExceeded after the last attempt, with
+ * KafkaJSNonRetriableError for a non-retriable error, or with the error inside a {@link Bail}.
  */
 export function createRetrier(env: Env, options: RetryOptions = {}): Retrier {
   const { retries = DEFAULTS.retries } = options;
@@ -58,7 +57,7 @@ export function createRetrier(env: Env, options: RetryOptions = {}): Retrier {
   };
 }
 
-/** The pause after so many failures, from 1 on. */
+/** The backoff after `failures` failures, counted from 1. */
 export function retryPauseMs({ random }: Env, options: RetryOptions, failures: number): number {
   const {
     factor = DEFAULTS.factor,

@@ -8,7 +8,7 @@ import type { RetryOptions } from '../types/common.ts';
 import type { Assigner, ConsumerEvents, EachBatchHandler, EachMessageHandler } from '../types/consumer.ts';
 import type { Logger } from '../types/logging.ts';
 
-/** What all parts of one consumer know. */
+/** The settings and services shared by the components of one consumer. */
 export interface ConsumerSettings {
   readonly env: Env;
   readonly cluster: CompatCluster;
@@ -18,7 +18,10 @@ export interface ConsumerSettings {
   readonly groupId: string;
   readonly groupInstanceId: string | null;
   readonly assigners: readonly Assigner[];
-  /** Whether the member keeps its partitions while it joins (KIP-429): all of its assigners allow for that. */
+  /**
+   * Whether the member keeps its partitions while it rejoins (KIP-429). Requires that all its assigners are
+   * cooperative.
+   */
   readonly isCooperative: boolean;
   readonly sessionTimeoutMs: number;
   readonly rebalanceTimeoutMs: number;
@@ -33,13 +36,13 @@ export interface ConsumerSettings {
     readonly clientRack: string;
     readonly allowAutoCreateTopics: boolean;
   };
-  /** Whether a topic begins at its beginning for a group that has committed nothing. */
+  /** By topic: whether to start at the beginning if the group has no committed offset. */
   readonly fromBeginning: ReadonlyMap<string, boolean>;
   readonly committed: OffsetTable;
   readonly counts: ClientMetrics;
 }
 
-/** What `run` was called with. */
+/** The options of `run`, with defaults applied. */
 export interface RunSettings {
   readonly autoCommit: boolean;
   readonly autoCommitInterval: number | null;

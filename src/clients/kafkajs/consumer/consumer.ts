@@ -53,7 +53,7 @@ export interface ConsumerDependencies {
   readonly isolationLevel: number;
 }
 
-/** Handlers that take longer after a stop are worth a word. */
+/** Log a warning if handlers delay a stop for longer than this. */
 const LONG_STOP_MS = 5000;
 const NOT_RUNNING = 'Consumer group was not initialized, consumer#run must be called first';
 
@@ -340,7 +340,8 @@ function consumerSettings(
       `Invalid staticInstanceId "${staticInstanceId}": give 1 to 249 letters, digits, dots, dashes and underscores`,
     );
   }
-  // kafkajs ignores it, so programs have it that share one among members, or count on their leaving the group.
+  // kafkajs ignores this option, so existing programs may share one value among members or rely on members
+  // leaving.
   if ('groupInstanceId' in config && config.groupInstanceId && staticInstanceId === null)
     log.warn('groupInstanceId is ignored, as by kafkajs: staticInstanceId makes a static member', {
       groupId,

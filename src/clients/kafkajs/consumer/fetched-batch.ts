@@ -63,7 +63,7 @@ export class FetchedBatch implements Batch {
   }
 }
 
-/** What kafkajs says of the batch that a message came in. */
+/** The `batchContext` that kafkajs attaches to each message. */
 function contextOf(batch: RecordBatch): object {
   if (batch.magic !== 2) return { magicByte: batch.magic };
   return {
@@ -97,7 +97,7 @@ function messageOf(record: RawRecord, batchContext: object): object {
   };
 }
 
-/** Headers by key; one that comes more often has a list. */
+/** Groups headers by key. A repeated key gets an array. */
 function headersOf(headers: readonly RecordHeader[]): IHeaders {
   const byKey: { [key: string]: Buffer | (Buffer | string)[] | undefined } = {};
   for (const { key, value } of headers) {

@@ -295,7 +295,7 @@ export class GroupMember implements MembershipHost {
     this.subscription.clear();
   }
 
-  /** Before partitions go to other members, who repeat the work if this fails. */
+  /** Commits before partitions move to other members. If this fails, they repeat the work. */
   private async commitLast(): Promise<void> {
     if (!this.run.autoCommit) return;
     await this.commits.commitResolved().catch((error: unknown) => {

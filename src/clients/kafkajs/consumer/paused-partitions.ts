@@ -17,7 +17,7 @@ export class PausedPartitions {
     this.assignment = assignment;
   }
 
-  /** Without partitions, the whole topic. */
+  /** An entry without `partitions` pauses the whole topic. */
   pause(topics: readonly { topic: string; partitions?: readonly number[] }[]): void {
     for (const { topic, partitions } of topics) {
       const state = this.stateOf(topic);
@@ -54,7 +54,7 @@ export class PausedPartitions {
     return state.paused.has(partition) || (state.isWholeTopic && !state.resumed.has(partition));
   }
 
-  /** Of the last assignment. */
+  /** The paused partitions of the last assignment. */
   list(): TopicPartitions[] {
     return [...this.assignment]
       .map(([topic, partitions]) => ({

@@ -96,7 +96,7 @@ export class Runner implements MemberOwner {
     this.member?.updatePaused();
   }
 
-  /** Also for handlers that `stop` waits for. */
+  /** Also works for handlers that `stop` is waiting for. */
   async commitOffsets(topics: readonly OffsetsToCommit[]): Promise<void> {
     const { member } = this;
     if (member === undefined || !this.isMember) return;

@@ -34,12 +34,12 @@ export class Seeks {
     this.apply(seek);
   }
 
-  /** After an assignment. */
+  /** Applies the pending seeks after an assignment. */
   applyAll(): void {
     for (const seek of this.pending.values()) this.apply(seek);
   }
 
-  /** A batch from the new position is delivered. */
+  /** Forgets the seek once a batch from the new position is delivered. */
   delivered(partition: AssignedPartition): void {
     if (this.pending.size > 0) this.pending.delete(String(partition));
   }

@@ -1,7 +1,7 @@
 import { KafkaJSNonRetriableError } from '../types/errors.ts';
 import type { TopicMessages } from '../types/producer.ts';
 
-/** Throws a KafkaJSNonRetriableError for what cannot be sent. */
+/** Throws a KafkaJSNonRetriableError for an invalid batch. */
 export function checkBatch(
   topicMessages: readonly TopicMessages[],
   acks: number,

@@ -23,17 +23,17 @@ export interface MessageSenderDependencies {
   readonly retry: RetryOptions;
   readonly partitioner: (args: PartitionerArgs) => number;
   readonly isIdempotent: boolean;
-  /** No limit of the user's where it is falsy. */
+  /** Falsy if the application sets no limit. */
   readonly maxInFlightRequests: number | undefined;
   readonly tally: ProducerTally;
 }
 
 /** As many records of a call as possible go in one batch, as they do in kafkajs. */
 const BATCH_BYTES = 512 * 1024;
-/** Whether a record is too large is the broker's to say. */
+/** High enough that the broker decides whether a record is too large. */
 const MAX_REQUEST_BYTES = 128 * 1024 * 1024;
 const DEFAULT_RETRIES = 5;
-/** Brokers recognize duplicates of so many batches of a producer. */
+/** Brokers detect duplicates among this many batches per producer. */
 const MAX_IDEMPOTENT_IN_FLIGHT = 5;
 const MIN_DELIVERY_TIMEOUT_MS = 120_000;
 
@@ -178,14 +178,17 @@ function contentOf(message: Message, nowMs: number) {
   };
 }
 
-/** A text of digits may say more than a number can. */
+/** A numeric string may exceed the precision of a number. */
 function timestampOf(given: string | number): TimestampFields {
   return /^-?\d+$/.test(String(given))
     ? timestampFields(toInt64(BigInt(given)))
     : { timestamp: Number(given) };
 }
 
-/** Throws a TypeError for anything but text and bytes, as kafkajs: an object would be stored as `[object Object]`. */
+/**
+ * Throws a TypeError for anything but strings and bytes, like kafkajs. An object would be stored as `[object
+ * Object]`.
+ */
 function bytesOf(value: unknown, what: string): Buffer | string | null {
   if (value === null || value === undefined) return null;
   if (typeof value === 'string' || Buffer.isBuffer(value)) return value;
@@ -195,7 +198,7 @@ function bytesOf(value: unknown, what: string): Buffer | string | null {
   );
 }
 
-/** A list under a key becomes as many headers. */
+/** An array value becomes one header per element. */
 function headersOf(headers: IHeaders): { key: string; value: Buffer | string | null }[] {
   return Object.entries(headers).flatMap(([key, value]) =>
     (Array.isArray(value) ? value : [value]).map((each) => ({ key, value: bytesOf(each, `header ${key}`) })),
@@ -221,7 +224,7 @@ function reportsOf(
       partition,
       errorCode: 0,
       baseOffset: String(offset),
-      // The broker's clock, where the topic has it so.
+      // The broker's timestamp for a `LogAppendTime` topic, otherwise -1.
       logAppendTime: timestamp === records[index]?.timestamp ? '-1' : String(exactTimestamp),
       logStartOffset: '0',
     });

@@ -14,7 +14,7 @@ import { KafkaJSMetadataNotLoaded, KafkaJSNumberOfRetriesExceeded } from '../typ
 
 type Options = ProducerOptions & { readonly deliveryTimeoutMs: number };
 
-/** What a transactional producer leaves to the one that replaces it after `disconnect` or a fatal error. */
+/** The state that a transactional producer passes to its replacement after `disconnect` or a fatal error. */
 export interface Predecessor {
   readonly producer: ProducerIdAndEpoch;
   readonly canBumpEpoch: boolean;
@@ -89,7 +89,7 @@ export class NativeProducer extends Producer {
   }
 
   protected override recordRefused(): void {
-    // In kafkajs a send that has failed leaves it to the program whether to commit.
+    // In kafkajs a failed send does not fail the transaction: the program decides whether to commit.
   }
 
   /** Rejects if another producer has taken over. */

@@ -3,7 +3,7 @@ import { ProducerMetrics, type ProducerMetricsSnapshot } from '../../kafka/produ
 
 type Counts = Omit<ProducerMetricsSnapshot, 'clientId' | 'isClosed'>;
 
-/** The counts of all producers of ours that one of kafkajs has had, as one. */
+/** Sums the metrics of all native producers that one kafkajs producer has used. */
 export class ProducerTally {
   private readonly open = new Set<Producer>();
   private ofClosed: Counts = new ProducerMetrics().snapshot(0);

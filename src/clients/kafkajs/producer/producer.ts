@@ -36,15 +36,15 @@ export interface ProducerDependencies {
   readonly logger: Logger;
   readonly instrumentation: Instrumentation<ProducerEvents>;
   readonly retry: RetryOptions;
-  /** What is known to be committed by a group. */
+  /** Returns the offsets that transactions have sent for a group. */
   readonly committedOf: (groupId: string) => OffsetTable;
 }
 
 /**
- * kafkajs's producer on the native one: concurrent calls share batches and requests. Of `connect` and `disconnect` the
- * last call decides, awaited or not.
+ * The kafkajs producer, built on the native one. Concurrent calls share batches and requests. The last call
+ * of `connect` or `disconnect` wins, awaited or not.
  *
- *     disconnected --connect--> connected --disconnect--> disconnecting --earlier sends done--> disconnected
+ *   disconnected --connect--> connected --disconnect--> disconnecting --earlier sends done--> disconnected
  */
 export class CompatProducer implements Producer {
   readonly events = PRODUCER_EVENTS;
@@ -59,7 +59,7 @@ export class CompatProducer implements Producer {
   /** The last call of `disconnect`. */
   private disconnecting: Promise<void> | undefined;
 
-  /** Throws a KafkaJSNonRetriableError for a configuration that cannot work. */
+  /** Throws a KafkaJSNonRetriableError for an invalid configuration. */
   constructor(parts: ProducerDependencies, config: ProducerConfig) {
     this.parts = parts;
     this.config = config;

@@ -7,7 +7,7 @@ export function isTimeout(timeout: number): boolean {
   return timeout >= 0 && timeout <= 0x7fff_ffff;
 }
 
-/** The greatest of some numbers that come and go. */
+/** The maximum of a changing multiset of numbers. */
 class Greatest {
   private readonly counts = new Map<number, number>();
 
@@ -24,12 +24,15 @@ class Greatest {
   }
 }
 
-/** Calls share requests, and a request has one time: the longest of the calls under way, so that none fails for another's. */
+/**
+ * Calls share requests, so a request uses the longest timeout of all calls in progress. No call then fails
+ * because of another's timeout.
+ */
 export class SendTimeouts {
   private readonly acks = new Greatest();
   private readonly answers = new Greatest();
   private readonly requestTimeoutMs: number;
-  /** The program has said nothing of how long requests may take. */
+  /** The application has configured no request timeout. */
   private readonly isDefault: boolean;
 
   constructor(config: KafkaConfig) {
@@ -42,12 +45,12 @@ export class SendTimeouts {
     return this.acks.value ?? DEFAULT_TIMEOUT_MS;
   }
 
-  /** How long the leader's answer is waited for. */
+  /** How long to wait for the leader's response. */
   get answerMs(): number {
     return this.answers.value ?? this.requestTimeoutMs;
   }
 
-  /** Counts the `timeout` of a call for as long as it sends. */
+  /** Applies a call's `timeout` while its send is in progress. */
   async during<T>(timeout: number | undefined, isTransactional: boolean, send: () => Promise<T>): Promise<T> {
     const ownMs =
       timeout === undefined || timeout === null || !isTimeout(timeout) ? undefined : Math.ceil(timeout);

@@ -14,7 +14,7 @@ export interface TransactionsDependencies {
   readonly transactionalId: string;
   readonly transactionTimeoutMs: number;
   readonly connect: () => Promise<unknown>;
-  /** Throws what is wrong with a batch, or with the producer. */
+  /** Throws if the batch is invalid or the producer is not connected. */
   readonly check: (batch: ProducerBatch) => void;
   readonly committedOf: (groupId: string) => OffsetTable;
 }

@@ -10,7 +10,7 @@ export const compileAvro: Compile = (text, referred, maxValues) => {
   const parsed = parseAvro(text, referred);
   const name = parsed.name === parsed.kind ? undefined : parsed.name;
   const budget = new Budget(maxValues);
-  // Serializers write a record that is nothing but bytes without their length.
+  // Confluent's serializers write a top-level `bytes` value without a length prefix.
   const typeFor = (size: number): AvroType =>
     parsed.kind === 'bytes' ? { kind: 'fixed', name: 'bytes', size } : parsed;
   const read = (reader: ByteReader, isJson: boolean): unknown => {

@@ -3,14 +3,17 @@ import { put } from '../common/definitions.ts';
 import type { Budget } from '../common/format.ts';
 import { type AvroType, MAX_DEPTH } from './avro-types.ts';
 
-/** Names and symbols are printed anew for each value that has them: long ones cost as several values do. */
+/** Names and symbols are repeated in the output for every value, so long ones count as several values. */
 const CHARACTERS_A_VALUE = 64;
 
-/** Reads one record. The reader of avsc believes every count, and has no long beyond 2^53. */
+/**
+ * Decodes one record. avsc's decoder is not used because it trusts every count and cannot read longs beyond
+ * 2^53.
+ */
 export class AvroReader {
   private readonly bytes: ByteReader;
   private readonly budget: Budget;
-  /** Whether values take the form that `JSON.stringify` loses nothing of. */
+  /** Whether to produce values that `JSON.stringify` serializes without loss. */
   private readonly isJson: boolean;
 
   constructor(bytes: ByteReader, budget: Budget, isJson: boolean) {
@@ -96,7 +99,7 @@ export class AvroReader {
 
   private blocks(element: () => void): void {
     for (let count = this.bytes.varint(); count !== 0; count = this.bytes.varint()) {
-      // Behind a negative count stands the block's size, for who passes over it.
+      // A negative count is followed by the block's byte size, for readers that skip it.
       if (count < 0) this.bytes.varlong();
       for (let left = Math.abs(count); left > 0; left--) element();
     }

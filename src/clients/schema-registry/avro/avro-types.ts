@@ -6,18 +6,18 @@ import { parseExactly } from './exact-json.ts';
 export interface Field {
   readonly name: string;
   readonly type: AvroType;
-  /** As the schema has it; undefined where there is none. */
+  /** The default as written in the schema; undefined if there is none. */
   readonly default: unknown;
 }
 
 export interface Union {
   readonly kind: 'union';
   readonly branches: readonly AvroType[];
-  /** Two branches look alike in JavaScript, so that a value has to say which it is. */
+  /** Two branches have the same JavaScript type, so a value must name its branch. */
   readonly isAmbiguous: boolean;
 }
 
-/** `name` is what a union calls it: the full name, or else the kind. */
+/** `name` is the type's branch name in a union: its full name, or else its kind. */
 export type AvroType = { readonly name: string } & (
   | { readonly kind: 'null' | 'boolean' | 'int' | 'long' | 'float' | 'double' | 'bytes' | 'string' }
   | { readonly kind: 'fixed'; readonly size: number }
@@ -27,10 +27,10 @@ export type AvroType = { readonly name: string } & (
   | Union
 );
 
-/** How deep values may lie in each other. */
+/** The maximum nesting depth of values. */
 export const MAX_DEPTH = 500;
 
-/** What the values of each kind are in JavaScript. */
+/** The JavaScript type of each Avro kind. */
 export const JS_TYPES: Readonly<Record<AvroType['kind'], string>> = {
   null: 'null',
   boolean: 'boolean',
@@ -48,14 +48,14 @@ export const JS_TYPES: Readonly<Record<AvroType['kind'], string>> = {
   union: 'union',
 };
 
-/** avsc judges the schema and resolves its names. */
+/** Parses a schema. avsc validates it and resolves its names. */
 export function parseAvro(text: string, referred: readonly Source[]): AvroType {
   const defaults = new Map<avsc.Type, unknown[]>();
   const bare = new Set<unknown>();
   const options: Partial<avsc.ForSchemaOptions> = {
     registry: Object.create(null),
     wrapUnions: true,
-    // Defaults are judged when they are used: registries hold wrong ones, and avsc takes no long beyond 2^53.
+    // Validate defaults only on use: registries contain invalid ones, and avsc rejects longs beyond 2^53.
     typeHook(schema: unknown, inner) {
       if (!isObject(schema) || !Array.isArray(schema.fields) || bare.has(schema)) return undefined;
       const copy = { ...schema, fields: schema.fields.map(({ name, type }) => ({ name, type })) };
@@ -68,7 +68,7 @@ export function parseAvro(text: string, referred: readonly Source[]): AvroType {
       return type;
     },
   };
-  // One schema may be referred to by the names of several of its types.
+  // Deduplicate, because one schema may be referenced under the names of several of its types.
   for (const one of new Set(referred.map((source) => source.text)))
     avsc.Type.forSchema(parseExactly(one) as avsc.Schema, options);
   const records = new Map<avsc.Type, AvroType>();

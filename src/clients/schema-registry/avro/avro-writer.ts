@@ -4,7 +4,7 @@ import { isPlain } from '../common/definitions.ts';
 import type { Budget } from '../common/format.ts';
 import { type AvroType, JS_TYPES, MAX_DEPTH, type Union } from './avro-types.ts';
 
-/** A default is as JSON, but that its unions do not name their branch. */
+/** The form of the input. `default` is like `json`, except that unions do not name their branch. */
 export type Form = 'value' | 'json' | 'default';
 
 const REALS_AS_TEXT = ['NaN', 'Infinity', '-Infinity', '-0'];
@@ -16,7 +16,7 @@ function jsTypeOf(value: unknown): string {
   return typeof value === 'bigint' ? 'number' : typeof value;
 }
 
-/** Writes one record, and says where in it something does not fit. */
+/** Encodes one record. Errors name the path of the mismatched value. */
 export class AvroWriter {
   private readonly bytes: ByteWriter;
   private readonly budget: Budget;
@@ -100,7 +100,7 @@ export class AvroWriter {
 
   private text(value: string): void {
     const length = Buffer.byteLength(value);
-    // A default is written anew for each record that lacks its field.
+    // Charge for long strings: a default is written again for every record that omits its field.
     this.budget.spend(length >> 8);
     this.bytes.varint(length);
     this.bytes.utf8(value);
@@ -147,7 +147,7 @@ export class AvroWriter {
 
   private record(type: AvroType & { kind: 'record' }, value: unknown, form: Form): void {
     if (!isPlain(value)) throw this.misfit(`has to be an object with the fields of ${type.name}`);
-    // A name that is misspelt would give way to the default without a word.
+    // Reject unknown fields, or a misspelled name would silently be replaced by the default.
     const unknown = Object.keys(value).find((key) => !type.fieldNames.has(key) && value[key] !== undefined);
     if (unknown !== undefined) throw this.misfit(`is no field of ${type.name}`, unknown);
     for (const { name, type: inner, default: otherwise } of type.fields) {

@@ -4,7 +4,10 @@ import { isObject } from '../common/definitions.ts';
 const MARK = '\0whole';
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 
-/** As `JSON.parse`, with a bigint for a whole number of up to 19 digits beyond 2^53: Java writes longs so. */
+/**
+ * Like `JSON.parse`, but returns a bigint for an integer beyond 2^53 of up to 19 digits, as Java writes
+ * longs.
+ */
 export function parseExactly(text: string): unknown {
   const rounded: unknown = parseJson(text);
   if (!/\d{16}/.test(text)) return rounded;

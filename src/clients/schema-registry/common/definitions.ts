@@ -1,7 +1,7 @@
 export type SchemaType = 'AVRO' | 'PROTOBUF' | 'JSON';
 
 export interface SchemaReference {
-  /** What the schema calls it: the full name of an Avro type, the path of an import, the URL of a `$ref`. */
+  /** The name used in the schema: an Avro type's full name, an import path or a `$ref` URL. */
   readonly name: string;
   readonly subject: string;
   readonly version: number;
@@ -9,12 +9,12 @@ export interface SchemaReference {
 
 export interface SchemaDefinition {
   readonly type: SchemaType;
-  /** Its text; that of Avro and JSON Schema may be given parsed. */
+  /** The schema text. Avro and JSON schemas may also be passed as objects. */
   readonly schema: string | object;
   readonly references?: readonly SchemaReference[] | undefined;
 }
 
-/** A schema as a registry hands it out. */
+/** A schema as returned by a registry. */
 export interface StoredSchema extends SchemaDefinition {
   readonly schema: string;
   readonly references: readonly SchemaReference[];
@@ -29,11 +29,11 @@ export interface SubjectVersion extends StoredSchema {
 export const isObject = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-/** A Date, a Map or a Set has no keys, and would be written as nothing. */
+/** Excludes Date, Map and Set, which have no own keys and would be written as empty. */
 export const isPlain = (value: unknown): value is Record<string, unknown> =>
   isObject(value) && Object.prototype.toString.call(value) === '[object Object]';
 
-/** Sets a key that a stranger has chosen. */
+/** Sets a property with an untrusted key, without prototype pollution. */
 export function put(object: Record<string, unknown>, key: string, value: unknown): void {
   if (key === '__proto__')
     Object.defineProperty(object, key, { value, enumerable: true, writable: true, configurable: true });
@@ -46,7 +46,7 @@ export const isId = (value: unknown): value is number =>
 export const isSchemaType = (value: unknown): value is SchemaType =>
   value === 'AVRO' || value === 'PROTOBUF' || value === 'JSON';
 
-// What follows reads the answers of a registry, and gives undefined for one of another shape.
+// This and the following functions parse registry responses, and return undefined for an unexpected shape.
 
 export function listIn<T>(response: unknown, read: (element: unknown) => T | undefined): T[] | undefined {
   if (!Array.isArray(response)) return undefined;
@@ -56,7 +56,7 @@ export function listIn<T>(response: unknown, read: (element: unknown) => T | und
 
 function referenceIn(response: unknown): SchemaReference | undefined {
   const { name, subject, version } = isObject(response) ? response : {};
-  // -1 is the latest.
+  // -1 means the latest version.
   const isVersion = isId(version) || version === -1;
   return typeof name === 'string' && typeof subject === 'string' && isVersion
     ? { name, subject, version }

@@ -1,7 +1,7 @@
 import type { ByteReader } from '../../../base/byte-reader.ts';
 import type { ByteWriter } from '../../../base/byte-writer.ts';
 
-/** The text of a schema that another refers to, and the name by which it does. */
+/** The text of a referenced schema, and the name that it is referenced by. */
 export interface Source {
   readonly name: string;
   readonly text: string;
@@ -12,9 +12,12 @@ export interface FormatOptions {
   readonly validate?: boolean | undefined;
 }
 
-/** What stands behind the id in the records of one schema. Each call throws for what does not fit. */
+/**
+ * Encodes and decodes the payload after the schema id. Every method throws if the data does not match the
+ * schema.
+ */
 export interface Format {
-  /** The full names of what a record may be; the first is what it is unless another is said. */
+  /** The full names of the possible record types. The first is the default. */
   readonly names: readonly string[];
   read(reader: ByteReader, options: FormatOptions): { name: string | undefined; value: unknown };
   readJson(reader: ByteReader, options: FormatOptions): { name: string | undefined; json: string };
@@ -22,10 +25,13 @@ export interface Format {
   writeJson(writer: ByteWriter, json: string, options: FormatOptions): void;
 }
 
-/** In `referred` each stands behind those that it needs. */
+/** Compiles a schema. In `referred`, each schema comes after its dependencies. */
 export type Compile = (text: string, referred: readonly Source[], maxValues: number) => Format;
 
-/** What one record may cost. Its length is no bound: an element may take no byte at all, and a type may hold another twice. */
+/**
+ * Limits the values in one record. Its byte length is no limit: an element can take zero bytes, and nested
+ * types can grow exponentially.
+ */
 export class Budget {
   private readonly max: number;
   private left = 0;

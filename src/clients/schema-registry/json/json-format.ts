@@ -11,7 +11,7 @@ const UTF8 = new TextDecoder('utf-8', { fatal: true });
 export const compileJsonSchema: Compile = (text, referred, maxValues) => {
   const schema: unknown = parseJson(text);
   const name = isObject(schema) && typeof schema.title === 'string' ? schema.title : undefined;
-  // Made when it is first needed: records can be read whatever their schema says.
+  // Compiled lazily, so that records can be read even if their schema does not compile.
   let validator: ((value: unknown) => void) | Error | undefined;
   const check = (value: unknown): void => {
     try {
@@ -32,7 +32,7 @@ export const compileJsonSchema: Compile = (text, referred, maxValues) => {
     if (validate) check(value);
     return { name, value, json };
   };
-  // The text goes as it is, with all digits of its numbers.
+  // Writes the text unchanged, which preserves all digits of its numbers.
   const writeJson = (writer: ByteWriter, json: string, { validate = true }: FormatOptions): void => {
     const value: unknown = parseJson(json);
     if (validate) check(value);

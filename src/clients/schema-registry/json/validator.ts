@@ -7,15 +7,15 @@ import { parseJson } from '../../../base/json.ts';
 import { isObject } from '../common/definitions.ts';
 import { Budget, type Source } from '../common/format.ts';
 
-/** JavaScript's own engine takes exponential time for some patterns. */
+/** Uses RE2, because JavaScript's regular expression engine takes exponential time for some patterns. */
 function linearPattern(pattern: string) {
   const compiled = RE2JS.compile(RE2JS.translateRegExp(pattern));
-  // Ajv tells patterns apart by their text.
+  // Ajv caches patterns by their `toString()`.
   return { test: (text: string) => compiled.matcher(text).find(), toString: () => pattern };
 }
 
 const OPTIONS: Options = {
-  // Registries take keywords of anybody, such as those of Kafka Connect.
+  // Registries accept custom keywords, such as those of Kafka Connect.
   strict: false,
   logger: false,
   validateSchema: false,
@@ -32,7 +32,7 @@ function ajvFor(schema: unknown) {
   return draft.includes('draft-04') ? new draft04.default(OPTIONS) : new Ajv(OPTIONS).removeKeyword('id');
 }
 
-/** A function that throws for a value that the schema does not allow. Nothing is fetched for a `$ref`. */
+/** Returns a function that throws for an invalid value. It never fetches a `$ref`. */
 export function validatorOf(
   schema: unknown,
   referred: readonly Source[],
@@ -41,7 +41,7 @@ export function validatorOf(
   const ajv = ajvFor(schema);
   const budget = new Budget(maxValues);
   const step = () => budget.spend(1);
-  // Forty definitions of which each refers twice to the next would be checked for days.
+  // Count each reference: forty definitions that each refer twice to the next would take days to check.
   for (const keyword of ['$ref', '$dynamicRef', '$recursiveRef']) {
     const original = ajv.getKeyword(keyword) as CodeKeywordDefinition | false;
     if (original === false) continue;

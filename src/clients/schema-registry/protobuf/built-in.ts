@@ -11,7 +11,7 @@ const SELDOM = new Map<string, unknown>(
   ]),
 );
 
-/** What Confluent's registry knows without a reference, and Kafka Connect writes. */
+/** Imports that Confluent's registry resolves without a reference, and that Kafka Connect uses. */
 const COMMON = new Map([
   [
     'confluent/type/decimal.proto',
@@ -32,7 +32,7 @@ export function commonFile(path: string): string | undefined {
   return COMMON.has(path) ? `syntax = "proto3"; ${COMMON.get(path)}` : undefined;
 }
 
-/** Adds the types of a file of `google/protobuf`; false for another. */
+/** Adds the types of a `google/protobuf` file. Returns false for any other path. */
 export function addWellKnown(root: protobuf.Root, path: string): boolean {
   if (!path.startsWith('google/protobuf/')) return false;
   const file = (protobuf.common.get(path) ?? SELDOM.get(path)) as
@@ -40,7 +40,7 @@ export function addWellKnown(root: protobuf.Root, path: string): boolean {
     | undefined;
   if (file === undefined) return false;
   const namespace = root.define('google.protobuf');
-  // Some of them have what they import within them.
+  // Some of these files also contain the types that they import.
   for (const [name, json] of Object.entries(file.nested.google.nested.protobuf.nested ?? {}))
     if (namespace.get(name) === null) namespace.addJSON({ [name]: json });
   return true;

@@ -8,7 +8,7 @@ type Path = readonly (string | number)[];
 
 const misfit = (path: Path, text: string) => new Error(`${shortened(path.join('.')) || 'it'} ${text}`);
 
-/** What a value of a scalar type has to be, where this one is not. */
+/** Describes the expected value if `value` does not fit the scalar type; otherwise returns undefined. */
 function faultOf(type: string, value: unknown): string | undefined {
   if (type === 'string') return typeof value === 'string' ? undefined : 'a string';
   if (type === 'bool') return typeof value === 'boolean' ? undefined : 'true or false';
@@ -54,7 +54,10 @@ function keyOf(type: string, key: string): unknown {
   return type.endsWith('64') ? BigInt(key) : Number(key);
 }
 
-/** The library's `fromObject` makes something of anything: 0 of a word, nothing of a misspelt name. Its `verify` knows no bigint. */
+/**
+ * Validates a message. protobufjs's `fromObject` coerces invalid values and drops unknown fields, and its
+ * `verify` rejects bigints.
+ */
 export function checkMessage(type: protobuf.Type, value: unknown, path: Path): void {
   if (path.length > 2 * MAX_DEPTH) throw new Error(`it is nested deeper than ${MAX_DEPTH}`);
   if (!isPlain(value)) throw misfit(path, `has to be an object with the fields of ${type.name}`);

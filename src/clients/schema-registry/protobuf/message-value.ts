@@ -14,8 +14,8 @@ function one({ resolvedType, type }: protobuf.Field, value: unknown): unknown {
 }
 
 /**
- * A decoded message as a plain object. The library's `toObject` either leaves out a zero, or makes up what proto2 says
- * is absent.
+ * Converts a decoded message to a plain object. protobufjs's `toObject` either omits zero values or invents
+ * absent proto2 fields.
  */
 export function valueOfMessage(type: protobuf.Type, message: object): Record<string, unknown> {
   const object: Record<string, unknown> = {};
@@ -38,7 +38,10 @@ export function valueOfMessage(type: protobuf.Type, message: object): Record<str
   return object;
 }
 
-/** A copy in which the library finds no `constructor` or `toString` where a field of that name is absent. */
+/**
+ * Copies a value without prototypes, so that protobufjs does not read an inherited `constructor` or
+ * `toString` as a field.
+ */
 export function withoutInherited(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutInherited);
   if (!isPlain(value) || isLong(value)) return value;

@@ -3,10 +3,10 @@ import type { Budget, Source } from '../common/format.ts';
 import { addWellKnown, commonFile } from './built-in.ts';
 
 export interface Message {
-  /** With its package. */
+  /** The full name, including the package. */
   readonly name: string;
   readonly type: protobuf.Type;
-  /** Its place among the messages of the file, then among those of each message that it lies in. */
+  /** The message's index path: its position in the file, then in each enclosing message. */
   readonly indexes: readonly number[];
 }
 
@@ -28,13 +28,15 @@ function typesIn(namespace: protobuf.NamespaceBase): protobuf.Type[] {
   });
 }
 
-/** Names and symbols are printed anew for each value that has them: long ones cost as several values do. */
+/** Names and symbols are repeated in the output for every value, so long ones count as several values. */
 function costOf({ jsonName = '', resolvedType }: protobuf.Field): number {
   const symbols = resolvedType instanceof protobuf.Enum ? Object.keys(resolvedType.values) : [];
   return 1 + (symbols.reduce((most, { length }) => Math.max(most, length), jsonName.length) >> 6);
 }
 
-/** Two bytes are a message, which is made with all its fields, however many. */
+/**
+ * Charges the budget per decoded message: two bytes of input can create a message with any number of fields.
+ */
 function charge(type: protobuf.Type, budget: Budget): void {
   type.setup = () => {
     const { decode } = protobuf.Type.prototype.setup.call(type);
@@ -52,7 +54,7 @@ function charge(type: protobuf.Type, budget: Budget): void {
   };
 }
 
-/** Stands for what an `Any` holds where the schema does not know its type: the bytes, under `@value`. */
+/** The type for an `Any` whose content type is unknown. It exposes the bytes as `@value`. */
 function unknownType(): protobuf.Type {
   const text = 'syntax = "proto3"; message Unknown { bytes value = 1 [json_name = "@value"]; }';
   const type = protobuf.parse(text).root.resolveAll().lookupType('Unknown');
@@ -62,33 +64,34 @@ function unknownType(): protobuf.Type {
   });
 }
 
-/** The messages that a file declares, in their order. Whatever they decode is paid from `budget`. */
+/** Returns the messages of a file in declaration order. Decoding them is charged to `budget`. */
 export function parseProto(text: string, referred: readonly Source[], budget: Budget): Message[] {
   const root = new protobuf.Root();
   const imports = new Set<string>();
   const parse = (source: string) => {
     const tokens = protobuf.tokenize(source, false);
     for (let token = tokens.next(); token !== null; token = tokens.next()) {
-      // The library would leave such a field out without a word.
+      // protobufjs would silently drop a field with this name.
       if (token === '__proto__') throw new Error('nothing can be named __proto__');
     }
     const file = protobuf.parse(source, root, { keepCase: true });
     for (const path of [...(file.imports ?? []), ...(file.weakImports ?? [])]) imports.add(path);
     return file;
   };
-  // Before the imports, which may add to the same package.
+  // Collect the messages before parsing imports, which may add to the same package.
   const { package: name } = parse(text);
   const messages = messagesIn(name ? root.define(name) : root, []);
   const texts = new Map(referred.map((source) => [source.name, source.text]));
   for (const path of imports) {
-    // One that only has options, as confluent/meta.proto does, is not missed; a type that is, is named below.
+    // Ignore a missing import: it may only define options, like confluent/meta.proto. A missing type fails
+    // below.
     const source = addWellKnown(root, path) ? undefined : (texts.get(path) ?? commonFile(path));
     if (source !== undefined) parse(source);
   }
   root.resolveAll();
   const types = new Map(typesIn(root).map((type) => [type.fullName.slice(1), type]));
   for (const type of types.values()) charge(type, budget);
-  // Asked with the names that records have in an `Any`, all of which the library's own would remember.
+  // Records choose the names in an `Any`, and protobufjs's own lookup would cache them without limit.
   let unknown: protobuf.Type | undefined;
   root.lookupType = (path) => {
     unknown ??= unknownType();

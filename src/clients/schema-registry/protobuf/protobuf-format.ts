@@ -10,7 +10,7 @@ import { type Message, parseProto } from './proto-file.ts';
 
 const MAX_INDEXES = 100;
 
-/** The first message of a file, which most are, is a single zero. */
+/** Reads the message indexes. The common case, the file's first message, is encoded as a single zero. */
 function readIndexes(reader: ByteReader): number[] {
   const count = reader.varint();
   if (count < 0 || count > MAX_INDEXES) throw new Error(`it announces ${count} message indexes`);
@@ -59,7 +59,7 @@ export const compileProtobuf: Compile = (text, referred, maxValues) => {
     writeJson(writer, json, options) {
       const target = chosen(options.message);
       const message = protojson.fromJsonString(target.type, json);
-      // The library does not miss a required field.
+      // protobufjs does not check for missing required fields.
       checkMessage(target.type, valueOfMessage(target.type, message), []);
       write(writer, target, message);
     },
