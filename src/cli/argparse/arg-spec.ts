@@ -1,66 +1,72 @@
-/** One flag of a command whose parser is Java's argparse4j in Apache's tools. */
+/** A flag of a command that Apache's tools parse with argparse4j. */
 export interface ArgSpec {
-  /** With hyphens, such as `['--config', '-c']`. The first stands in the usage, the first long one names the value. */
+  /**
+   * Includes the hyphens, as in `['--config', '-c']`. The first flag appears in the usage, and the first long
+   * flag names the value.
+   */
   readonly flags: readonly [string, ...string[]];
   readonly help: string;
-  /** What its value is called. Default: the name in capitals. */
+  /** The value's name in the help text. Default: the flag name in uppercase. */
   readonly metavar?: string;
   readonly required?: true;
-  /** `many` takes one value or more; `each` may be repeated; `flag` takes none. Default: one value, the last counts. */
+  /**
+   * `many` takes one or more values, `each` may be repeated, and `flag` takes none. Default: one value, and
+   * the last one wins.
+   */
   readonly takes?: 'flag' | 'many' | 'each' | 'help' | 'version';
   readonly type?: 'Short' | 'Integer' | 'Long' | 'Double';
   readonly defaultValue?: string;
   readonly choices?: readonly string[];
-  /** The name of its group in {@link ArgParserSpec.groups}: one of a group may be given. */
+  /** The name of the flag's mutually exclusive group in {@link ArgParserSpec.groups}. */
   readonly group?: string;
   readonly hidden?: true;
 }
 
-/** Flags that exclude each other. */
+/** A group of mutually exclusive flags. */
 export interface ArgGroup {
   readonly required?: true;
-  /** With one of these the group has a part of its own in the help text. */
+  /** With a title or description, the group gets its own section in the help text. */
   readonly title?: string;
   readonly description?: string;
-  /** Its flags do not exclude each other: it is a group for the help text alone. */
+  /** The flags are not mutually exclusive. The group only affects the help text. */
   readonly isOpen?: true;
 }
 
 export interface ArgParserSpec {
   readonly description?: string;
-  /** In the order of the help text; `-h` is added in front. */
+  /** In help text order. `-h` is prepended. */
   readonly args: readonly ArgSpec[];
   readonly groups?: Readonly<Record<string, ArgGroup>>;
-  /** Whether defaults stand in the help text. */
+  /** Whether the help text shows defaults. */
   readonly showsDefaults?: true;
 }
 
-/** A command with verbs of its own, such as `describe`. */
+/** The subcommands of a command, such as `describe`. */
 export interface ArgCommands {
   readonly title?: string;
-  /** What stands for the verb in the usage; default: the list of them. */
+  /** The placeholder for the subcommand in the usage. Default: the list of subcommands. */
   readonly metavar?: string;
   readonly verbs: Readonly<Record<string, ArgParserSpec & { readonly help: string }>>;
 }
 
 export interface ArgToolSpec extends ArgParserSpec {
-  /** As the usage and errors call the command. */
+  /** The command name shown in the usage and in errors. */
   readonly prog: string;
   readonly commands?: ArgCommands;
-  /** What `--version` prints. */
+  /** The output of `--version`. */
   readonly version?: string;
-  /** Exit code of `--help`. Default 1: that is what most of Apache's tools make of it. */
+  /** Exit code of `--help`. Default 1, as in most of Apache's tools. */
   readonly helpExitCode?: number;
 }
 
 const HELP: ArgSpec = { flags: ['-h', '--help'], help: 'show this help message and exit', takes: 'help' };
 
-/** All flags of a parser, `-h` in front. */
+/** Returns all flags of a parser, starting with `-h`. */
 export function argsOf(spec: ArgParserSpec): readonly ArgSpec[] {
   return [HELP, ...spec.args];
 }
 
-/** What the value of a flag is called in namespaces: the first long flag without its hyphens. */
+/** Returns the key of a flag's value: the first long flag without its hyphens. */
 export function destOf({ flags }: ArgSpec): string {
   const long = flags.find((flag) => flag.startsWith('--')) ?? flags[0];
   return long.replace(/^-+/, '');

@@ -8,11 +8,11 @@ import {
   metavarOf,
 } from './arg-spec.ts';
 
-/** The width of argparse4j where it does not know the terminal's. */
+/** argparse4j's width when the terminal width is unknown. */
 const WIDTH = 75;
 const HELP_COLUMN = 25;
 
-/** Wraps a text and spreads the words of full lines over the whole width, as argparse4j's TextHelper. */
+/** Wraps and justifies text, like argparse4j's TextHelper. */
 export function justify(text: string, column = 0): string {
   const indent = ' '.repeat(column);
   const lines: string[] = [];
@@ -31,7 +31,7 @@ export function justify(text: string, column = 0): string {
   return [...lines, line].join(`\n${indent}`);
 }
 
-/** The gaps in the middle of the line get what does not come out even. */
+/** Pads a line to `width`. Leftover spaces go to the middle gaps. */
 function spread(line: string, width: number): string {
   const words = line.replace(/^ +| +$/g, '').split(/ +/);
   const gaps = words.length - 1;
@@ -59,7 +59,10 @@ function valueText(arg: ArgSpec): string {
 const bare = (arg: ArgSpec) => `${arg.flags[0]}${valueText(arg)}`;
 const short = (arg: ArgSpec) => (arg.required === true ? bare(arg) : `[${bare(arg)}]`);
 
-/** The parts of a usage that flags and groups make; of a parser above a verb only what is required. */
+/**
+ * Returns the usage fragments for flags and groups. For the parent of a subcommand, only required ones are
+ * shown.
+ */
 function usageParts(spec: ArgParserSpec, onlyRequired: boolean): string[] {
   const shown = argsOf(spec).filter(({ hidden }) => hidden !== true);
   const isAlone = (group: string | undefined) => group === undefined || spec.groups?.[group]?.isOpen === true;
@@ -85,7 +88,7 @@ function verbList({ commands }: ArgToolSpec): string {
   return commands?.metavar ?? `{${Object.keys(commands?.verbs ?? {}).join(',')}}`;
 }
 
-/** `usage: ...`, of the command or of one of its verbs, ending in a line feed. */
+/** Returns the `usage: ...` text of a command or subcommand, with a trailing newline. */
 export function usageText(tool: ArgToolSpec, verb?: string): string {
   const of = verb === undefined ? undefined : tool.commands?.verbs[verb];
   const parts =
@@ -123,7 +126,7 @@ function argEntry(arg: ArgSpec, showsDefaults: boolean): string {
   return entry(title, arg.help + shown);
 }
 
-/** The help text of a command or of one of its verbs, ending in a line feed. */
+/** Returns the help text of a command or subcommand, with a trailing newline. */
 export function helpOf(tool: ArgToolSpec, verb?: string): string {
   const spec: ArgParserSpec = (verb === undefined ? undefined : tool.commands?.verbs[verb]) ?? tool;
   const shown = argsOf(spec).filter(({ hidden }) => hidden !== true);

@@ -3,9 +3,9 @@ import { type ArgParserSpec, type ArgSpec, type ArgToolSpec, argsOf, destOf, has
 import { helpOf, justify, usageText } from './arg-texts.ts';
 import { suggestions } from './suggestions.ts';
 
-/** What was given, by the long names of flags without their hyphens. */
+/** The parsed arguments, keyed by long flag name without hyphens. */
 export class ArgValues {
-  /** The verb, of commands that have verbs. */
+  /** The subcommand, if the command has any. */
   readonly verb: string | undefined;
   private readonly values: ReadonlyMap<string, readonly string[]>;
 
@@ -27,7 +27,7 @@ export class ArgValues {
     return this.values.get(name)?.at(-1);
   }
 
-  /** A value that is required or has a default. */
+  /** Returns the value of a flag that is required or has a default. */
   required(name: string): string {
     const value = this.text(name);
     if (value === undefined) throw new TypeError(`--${name} is neither required nor has it a default`);
@@ -46,7 +46,7 @@ const RANGES: Readonly<Record<string, readonly [bigint, bigint]>> = {
   Long: [-(2n ** 63n), 2n ** 63n - 1n],
 };
 
-/** Reads a command line as argparse4j does: abbreviations of long flags are accepted. Throws {@link ToolExit}. */
+/** Parses a command line like argparse4j, which accepts abbreviated long flags. Throws {@link ToolExit}. */
 export function parseArgs(tool: ArgToolSpec, args: readonly string[]): ArgValues {
   return new ArgReader(tool, args).read();
 }
@@ -73,7 +73,7 @@ class ArgReader {
     return new ArgValues(this.verb, this.values);
   }
 
-  /** The command's parser, and the verb's. */
+  /** The command's parser, followed by the subcommand's. */
   private parsers(): ArgParserSpec[] {
     const verb = this.verb === undefined ? undefined : this.tool.commands?.verbs[this.verb];
     return verb === undefined ? [this.tool] : [this.tool, verb];
@@ -208,7 +208,7 @@ class ArgReader {
   }
 }
 
-/** Ends a command whose arguments do not do: usage, error, and what may have been meant. */
+/** Creates the exit for invalid arguments, with the usage, the error and suggestions. */
 export function argError(
   tool: ArgToolSpec,
   message: string,

@@ -1,7 +1,7 @@
-/** How unlike two words may be for one to be offered for the other. */
+/** Words at this edit cost or above are not suggested. */
 const LIMIT = 7;
 
-/** Words that may be meant by `typed`, the likeliest of them; empty where none is like it. */
+/** Returns the words most similar to `typed`, or an empty list if none is close. */
 export function suggestions(typed: string, words: readonly string[]): string[] {
   const body = typed.replace(/^-+/, '');
   const rated = words
@@ -13,7 +13,7 @@ export function suggestions(typed: string, words: readonly string[]): string[] {
   return rated.filter(({ cost }) => cost === least).map(({ word }) => word);
 }
 
-/** Cost of turning one word into the other: swapped neighbours 0, a letter more 1, another 2, one less 4. */
+/** Weighted edit distance: transposition 0, insertion 1, substitution 2, deletion 4. */
 function editCost(from: string, to: string): number {
   let beforeLast: number[] = [];
   let last = Array.from({ length: to.length + 1 }, (_, index) => index);

@@ -1,13 +1,13 @@
 import { CliError } from '../common/failure.ts';
 import type { ArgValues } from './parse-args.ts';
 
-/** A command that Apache Kafka has and that can do nothing here: says why, exit code 1. */
+/** Prints why an Apache Kafka command does not apply here, and sets exit code 1. */
 export function reportUnsupportedTool(command: string, why: string): void {
   console.error(`${command} does nothing here: ${why}`);
   process.exitCode = 1;
 }
 
-/** Refuses `--bootstrap-controller`, behind which only controllers of KRaft could stand. Throws {@link CliError}. */
+/** Rejects `--bootstrap-controller`, which only applies to KRaft. Throws {@link CliError}. */
 export function refuseControllers(command: string, values: ArgValues): void {
   if (!values.has('bootstrap-controller')) return;
   throw new CliError(

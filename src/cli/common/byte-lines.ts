@@ -6,16 +6,18 @@ const UTF8_MARK = Buffer.from([0xef, 0xbb, 0xbf]);
 const UTF16_MARKS = [Buffer.from([0xff, 0xfe]), Buffer.from([0xfe, 0xff])];
 
 /**
- * Cuts input that comes in pieces into lines, whose bytes stay as they are, whatever their encoding. A line ends in
- * `\n`, `\r` or `\r\n`; what is behind the last end is a line unless it is empty. The byte-order mark that editors put
- * in front belongs to no line.
+ * Splits chunked input into lines without decoding it. Lines end in `\n`, `\r` or `\r\n`. A non-empty
+ * remainder is the last line, and a leading byte order mark is dropped.
  */
 export class ByteLines {
   private rest: Buffer[] = [];
   private isBeginning = true;
   private skipsLineFeed = false;
 
-  /** The lines that end in this piece. Throws {@link CliError} for UTF-16, where bytes do not tell lines. */
+  /**
+   * Returns the lines that end in this chunk. Throws {@link CliError} for UTF-16, which cannot be split
+   * bytewise.
+   */
   push(chunk: Buffer): Buffer[] {
     const bytes = this.isBeginning ? this.begin(chunk) : chunk;
     const lines: Buffer[] = [];
@@ -33,7 +35,7 @@ export class ByteLines {
     return lines;
   }
 
-  /** What is left at the end of the input. */
+  /** Returns the unterminated last line, if any. */
   end(): Buffer[] {
     const line = this.take(Buffer.alloc(0));
     return line.length === 0 ? [] : [line];
@@ -50,7 +52,7 @@ export class ByteLines {
     const bytes = this.take(chunk);
     const begins = (mark: Buffer) => mark.subarray(0, bytes.length).equals(bytes);
     if (bytes.length < UTF8_MARK.length && [UTF8_MARK, ...UTF16_MARKS].some(begins)) {
-      // The rest of the mark may be still to come.
+      // The rest of the byte order mark may be in the next chunk.
       this.rest = bytes.length === 0 ? [] : [bytes];
       return Buffer.alloc(0);
     }

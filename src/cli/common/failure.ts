@@ -1,11 +1,11 @@
 import { allowClosedOutput } from '../../env/node/standard-output.ts';
 
-/** A problem that the user can mend: one line, no stack, exit code 1. */
+/** An error that the user can fix. It is printed as one line without a stack trace, with exit code 1. */
 export class CliError extends Error {
   override name = 'CliError';
 }
 
-/** Errors of ours whose message says what is wrong and what to do; everything else of ours is a bug. */
+/** Errors whose message states the problem and the remedy. Any other error of ours is a bug. */
 const EXPECTED: ReadonlySet<string> = new Set([
   'AddressTakenError',
   'BrokerIdTakenError',
@@ -23,7 +23,7 @@ const EXPECTED: ReadonlySet<string> = new Set([
   'ZooKeeperConfigError',
 ]);
 
-/** What to do about the errors of the system that a start can meet, by their codes. */
+/** Remedies for system errors that can occur at startup, by error code. */
 const REMEDIES: Readonly<Record<string, string>> = {
   EACCES: 'give this user the right, or name another place',
   EADDRINUSE: 'the port is taken: stop the program that has it, or choose another port',
@@ -41,8 +41,8 @@ const REMEDIES: Readonly<Record<string, string>> = {
 };
 
 /**
- * Runs a command to its exit code; what goes wrong becomes one line on standard error and exit code 1, or the one
- * that `exitCodes` has for the name of the error.
+ * Runs a command and sets its exit code. An error is printed as one line on standard error and exits with 1,
+ * or with the code that `exitCodes` has for its name.
  */
 export async function runCommand(
   command: () => Promise<number>,
@@ -57,13 +57,13 @@ export async function runCommand(
   }
 }
 
-/** Ends a command whose output cannot be written, as on a full disk: its result would be lacking without a word. */
+/** Exits if output cannot be written, as on a full disk, so that the result is not silently incomplete. */
 export function endUnprinted(error: Error): void {
   console.error(`the output cannot be written: ${describeFailure(error)}`);
   process.exit(1);
 }
 
-/** An error as one line that names the remedy; a bug keeps its stack. */
+/** Formats an error as one line with a remedy. A bug keeps its stack trace. */
 export function describeFailure(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   if (EXPECTED.has(error.name)) return error.message;

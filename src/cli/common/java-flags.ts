@@ -1,4 +1,4 @@
-/** The one place that collects the `-D` flags which Apache's scripts and the JVM itself take from variables and files. */
+/** Collects the `-D` flags that Apache's scripts and the JVM read from environment variables and files. */
 import { splitFlags, systemProperties } from '../../base/system-properties.ts';
 import type { Disk } from '../../env/disk.ts';
 import { textOfFile } from '../../storage/text-file.ts';
@@ -43,7 +43,7 @@ export function mentionsSecurity(text: string): boolean {
   return SECURITY_SETTING.test(text);
 }
 
-/** Every variable whose flags reach the JVM of a script; later ones win. */
+/** Returns the variables whose flags reach a script's JVM. Later ones take precedence. */
 export function variablesOf(script: Script): string[] {
   return [...BEFORE, ...SCRIPT_VARIABLES[script], AFTER];
 }
@@ -95,7 +95,7 @@ function withFiles(
   });
 }
 
-/** A missing file has no settings to lose, but one that cannot be read may have. */
+/** A missing file is only a warning. An unreadable file is an error, because it may contain settings. */
 function optionFileText(disk: Pick<Disk, 'readFile'>, path: string, where: string): string {
   try {
     return textOfFile(disk.readFile(path));
@@ -108,14 +108,17 @@ function optionFileText(disk: Pick<Disk, 'readFile'>, path: string, where: strin
   }
 }
 
-/** A quote without a partner is dropped, so that the flags around it still apply. */
+/** Splits text into words. An unmatched quote is dropped, so that the flags around it still apply. */
 function quotedWords(text: string): string[] {
   return (text.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? []).map((word) =>
     word.replace(/"([^"]*)"|'([^']*)'|["']/g, '$1$2'),
   );
 }
 
-/** The syntax of `java @file`: comments, and escapes inside quotes, which also end with their line. */
+/**
+ * Parses the syntax of `java @file`: comments, and quoted strings with escapes. A quoted string also ends at
+ * a line break.
+ */
 function argumentFileWords(text: string): string[] {
   const quoted = /(["'])((?:\\\r?\n|\\.|(?!\1)[^\\\r\n])*)\1?/g;
   const unescaped = (inner: string): string =>

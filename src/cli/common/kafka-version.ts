@@ -1,2 +1,2 @@
-/** The version of Apache Kafka whose behaviour, formats and defaults ours has. */
+/** The Apache Kafka version whose behavior, formats and defaults are implemented. */
 export const KAFKA_VERSION = '3.9.2';

@@ -1,4 +1,4 @@
-/** `key=value` texts of repeated options; without a value it is empty (`CommandLineUtils.parseKeyValueArgs`). */
+/** Parses repeated `key=value` options. A missing value is empty (`CommandLineUtils.parseKeyValueArgs`). */
 export function keyValueArgs(texts: readonly string[]): Map<string, string> {
   return new Map(
     texts.map((text) => {

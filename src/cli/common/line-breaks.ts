@@ -13,8 +13,9 @@ const NUMBER = new RegExp(`${number}${suffix}${end}`, 'y');
 const WORD = new RegExp(`${characters}${suffix}${end}`, 'y');
 
 /**
- * Cuts a line where it may be broken, as Java's `BreakIterator.getLineInstance()` does, of which the widths of Apache's
- * help texts depend: after blanks and dashes, before opening brackets. Nothing is lost.
+ * Splits a line at its break opportunities (after spaces and dashes, before opening brackets) without
+ * dropping characters. Follows Java's `BreakIterator.getLineInstance()`, which determines the wrapping of
+ * Apache's help texts.
  */
 export function breakableParts(line: string): string[] {
   const parts: string[] = [];

@@ -1,6 +1,6 @@
 import { CliError } from './failure.ts';
 
-/** Collects options such as `--override KEY=VALUE` into one table; the last of a key wins. */
+/** Collects options such as `--override KEY=VALUE` into one record. The last value of a key wins. */
 export function collectOverride(
   text: string,
   before: Readonly<Record<string, string>> = {},
@@ -10,7 +10,7 @@ export function collectOverride(
   return { ...before, [text.slice(0, at).trim()]: text.slice(at + 1).trim() };
 }
 
-/** A port from the command line: 0 (any free one) to 65535. */
+/** Parses a port from 0 (pick a free port) to 65535. */
 export function parsePort(text: string): number {
   if (!/^\d{1,5}$/.test(text) || Number(text) > 65_535) {
     throw new CliError(`${text} is no port: give a number from 0 (any free one) to 65535`);

@@ -1,15 +1,15 @@
 import { unlessAborted } from '../../base/unless-aborted.ts';
 
-/** How long records that are under way may still take when a command is told to end. */
+/** Time allowed for in-flight records after a command is interrupted. */
 const CLOSE_TIMEOUT_MS = 2000;
 
-/** What is needed of a producer here. */
+/** The producer methods used here. */
 interface Closeable {
   flush(): Promise<void>;
   close(options?: { readonly timeoutMs?: number }): Promise<void>;
 }
 
-/** Pieces of standard input until its end, or until the signal is aborted. */
+/** Yields chunks of standard input until it ends or the signal is aborted. */
 export async function* inputUntil(signal: AbortSignal): AsyncGenerator<Buffer> {
   const end = () => process.stdin.destroy();
   signal.addEventListener('abort', end, { once: true });
@@ -22,7 +22,7 @@ export async function* inputUntil(signal: AbortSignal): AsyncGenerator<Buffer> {
   }
 }
 
-/** Resolves as `promise` does, or when the signal is aborted: nothing that cannot end is waited for then. */
+/** Settles like `promise`, but resolves early if the signal is aborted. */
 export async function orAborted(promise: Promise<void>, signal: AbortSignal): Promise<void> {
   try {
     await unlessAborted(promise, signal);
@@ -31,7 +31,10 @@ export async function orAborted(promise: Promise<void>, signal: AbortSignal): Pr
   }
 }
 
-/** Sends what is left and closes. After the signal that takes no longer than {@link CLOSE_TIMEOUT_MS}; what is left then fails. */
+/**
+ * Flushes and closes a producer. After an abort it waits at most {@link CLOSE_TIMEOUT_MS}, and then unsent
+ * records fail.
+ */
 export async function closeProducer(producer: Closeable, signal: AbortSignal): Promise<void> {
   await orAborted(producer.flush(), signal);
   await producer.close(signal.aborted ? { timeoutMs: CLOSE_TIMEOUT_MS } : {});

@@ -7,7 +7,7 @@ import { textOfFile } from '../../storage/text-file.ts';
 import { type Environment, mentionsSecurity, type Script, variablesOf } from './java-flags.ts';
 
 const SHELL_FILES = ['zookeeper-env.sh', 'java.env'];
-/** What the scripts read besides JVM flags. */
+/** The variables that the scripts read in addition to JVM flags. */
 const SCRIPT_SETTINGS = [
   'ZOOCFG',
   'ZOOPIDFILE',
@@ -16,7 +16,7 @@ const SCRIPT_SETTINGS = [
   'USER',
   'KAFKA_DEBUG',
 ];
-/** Sources a file, or takes whole flags from a command. */
+/** Matches a line that sources a file or takes flags from a command's output. */
 const INCLUDES = /(?:^|[;&|]|\bthen|\bdo)\s*(?:\.|source|eval)\s|JVMFLAGS\+?=(?:.*["\s])?(?:\$\(|`)/;
 const WEAKENS_SECURITY = /skipACL|super|=false/i;
 
@@ -25,14 +25,14 @@ export interface ShellFileOptions {
   /** Whether the user chose the directory. Commands in a `conf` that is merely in the working directory never run. */
   readonly isChosen: boolean;
   warn(text: string): void;
-  /** A security setting cannot be evaluated. */
+  /** Called when a security setting cannot be evaluated. */
   refuse(text: string): void;
 }
 
 export interface ShellEnvironment {
-  /** The environment as Apache's scripts have it. */
+  /** The environment that Apache's scripts would see. */
   readonly environment: Environment;
-  /** The process's own, with only the plain assignments of the files. */
+  /** The process environment plus only the files' plain assignments. */
   readonly plain: Environment;
 }
 
@@ -52,7 +52,7 @@ export function isSafeToSource(disk: Disk, configDir: string): boolean {
   return files.length > 0 && [resolve(configDir), ...files].every(hasTrustedOwner);
 }
 
-/** Sources the files with a shell. If none can run them, their plain assignments apply. */
+/** Sources the files with a shell. If no shell can run them, only their plain assignments apply. */
 export function readEnvironment(
   disk: Disk,
   configDir: string,
@@ -72,7 +72,7 @@ export function readEnvironment(
   const errors = (result?.stderr ?? '').split('\n').filter((line) => line !== '');
   for (const line of errors)
     warn(mayHaveSecret(line) ? `${configDir}: a message of the shell is hidden` : line);
-  // As in `JVMFLAGS=-Xmx1g -Dname=value`, where the shell takes the second flag for a command.
+  // Detects cases such as `JVMFLAGS=-Xmx1g -Dname=value`, where the shell runs the second flag as a command.
   const hasLostFlag = errors.some(
     (line) => /^\S.*?: (?:line )?\d+: /.test(line) && mentionsSecurity(line.replace('`', ' ')),
   );
@@ -116,7 +116,7 @@ function nameOf(flag: string): string {
   return flag.split('=', 1)[0] ?? '';
 }
 
-/** Applies every `NAME=value` line, whatever its condition. */
+/** Applies every `NAME=value` line, ignoring any enclosing condition. */
 function readAssignments(
   disk: Disk,
   paths: readonly string[],
@@ -153,7 +153,7 @@ function readAssignments(
   return { plain, skipped };
 }
 
-/** One shell word with its quotes and variables resolved; undefined for anything that only a shell understands. */
+/** Resolves the quotes and variables in one shell word. Returns undefined if it needs a real shell. */
 function shellWord(text: string, environment: Environment): string | undefined {
   let value = '';
   let rest = text;
@@ -170,7 +170,7 @@ function shellWord(text: string, environment: Environment): string | undefined {
   return value;
 }
 
-/** `$NAME`, `${NAME}` and `${NAME:-default}`, and escaped characters. */
+/** Expands `$NAME`, `${NAME}`, `${NAME:-default}` and escaped characters. */
 function expand(text: string, environment: Environment): string | undefined {
   let isForeign = false;
   const value = text.replace(

@@ -2,9 +2,9 @@ import type { Env } from '../../env/env.ts';
 import type { ConnectOptions, Net } from '../../env/net.ts';
 
 /**
- * An environment for the clients of a command that tells of addresses that do not connect while it goes on trying: the
- * reason is known at once, and the wait may be long. Told once for each address, at its second failure in a row unless
- * another is said: where a cluster has other servers that answer, the first one is nothing to worry about.
+ * Wraps an environment to report unreachable addresses while the client keeps retrying, which may take a long
+ * time. Each address is reported once, at consecutive failure number `atFailure`. The default skips the first
+ * failure, which is harmless if other servers respond.
  */
 export function reportingUnreachable(
   env: Env,

@@ -2,7 +2,7 @@ import type { Env } from '../../env/env.ts';
 
 const POLL_MS = 20;
 
-/** Waits until `done`, looking again and again; false when the time is over. */
+/** Polls until `done` returns true. Resolves to false on timeout. */
 export function waitUntil(env: Env, limitMs: number, done: () => boolean): Promise<boolean> {
   const deadlineMs = env.clock.monotonicMs() + limitMs;
   return new Promise((settle) => {

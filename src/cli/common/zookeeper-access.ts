@@ -1,4 +1,4 @@
-/** How every command learns to secure its way to ZooKeeper. */
+/** The sources of a command's ZooKeeper security settings. */
 
 import {
   KAFKA_TLS_KEYS,
@@ -15,13 +15,16 @@ export interface PropertySources {
   /** The script whose `-D` flags apply. */
   readonly script?: Script;
   readonly environment?: Environment;
-  /** Any properties of the client, as `zkCli.sh -client-configuration` takes them. */
+  /** A file of client properties, as for `zkCli.sh -client-configuration`. */
   readonly file?: string | undefined;
-  /** `--zk-tls-config-file`, of which only Kafka's settings of TLS count: it may be a server.properties. */
+  /**
+   * The `--zk-tls-config-file`. Only Kafka's TLS settings are read from it, because it may be a
+   * server.properties.
+   */
   readonly tlsFile?: string | undefined;
 }
 
-/** Files win over flags. */
+/** Merges the sources. Files take precedence over flags. */
 export function zooKeeperProperties(env: Env, sources: PropertySources): Map<string, string> {
   const { script, environment, file, tlsFile } = sources;
   return new Map([
@@ -31,12 +34,14 @@ export function zooKeeperProperties(env: Env, sources: PropertySources): Map<str
   ]);
 }
 
-/** For Kafka's commands. */
+/** Loads the ZooKeeper security settings for Kafka's tools. */
 export function securityOfTool(env: Env, tlsFile?: string): Promise<LoadedSecurity> {
   return loadZooKeeperSecurity(env, zooKeeperProperties(env, { script: 'kafka-run-class', tlsFile }));
 }
 
-/** For the verbs of `streamkeeper`; `file` is their `--zookeeper-config`. */
+/**
+ * Loads the ZooKeeper security settings for `streamkeeper` subcommands. `file` is their `--zookeeper-config`.
+ */
 export function securityOfSubcommand(env: Env, file: string | undefined): Promise<LoadedSecurity> {
   return loadZooKeeperSecurity(env, zooKeeperProperties(env, { script: 'streamkeeper', file }));
 }

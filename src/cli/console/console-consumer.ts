@@ -20,10 +20,10 @@ const LOGGER = 'org.apache.kafka.tools.consumer.ConsoleConsumer';
 
 type Usage = (message: string) => ToolExit;
 
-/** Where to begin in the partition of `--partition`. */
+/** The start position in the partition given by `--partition`. */
 type Start = 'earliest' | 'latest' | number;
 
-/** Reads and prints until there is enough; gives the exit code. */
+/** Consumes and prints records until a limit is reached. Resolves to the exit code. */
 export async function runConsoleConsumer(options: ConsoleConsumerOptions, usage: Usage): Promise<number> {
   const env = createNodeEnv({ logLevel: 'silent' });
   const properties = consumerProperties(env, options, usage);
@@ -96,14 +96,15 @@ async function consume(
       },
       left: (records) => rewind(consumer, records),
     });
-    // All that was handed out and not given back has been printed: the consumer itself would wait for the next poll.
+    // Every record that was not rewound has been printed. Commit now, because auto-commit would wait for the
+    // next poll.
     if (settings.enableAutoCommit === true) await consumer.commit();
   } finally {
     await consumer.close();
   }
 }
 
-/** Says what to read. */
+/** Subscribes to the topics or assigns the partition. */
 function begin(consumer: Consumer, options: ConsoleConsumerOptions, start: Start): void {
   const topic = options.text('topic');
   const partition = options.number('partition');
@@ -120,7 +121,7 @@ function begin(consumer: Consumer, options: ConsoleConsumerOptions, start: Start
   }
 }
 
-/** What was fetched and not printed is not to be committed. */
+/** Seeks back to the unprinted records, so that their offsets are not committed. */
 function rewind(consumer: Consumer, records: readonly ConsumerRecord[]): void {
   const seen = new Set<string>();
   for (const { topic, partition, offset } of records) {
@@ -150,7 +151,7 @@ function consumerProperties(env: Env, options: ConsoleConsumerOptions, usage: Us
   }
   const [group] = groups;
   properties.set('group.id', group ?? `console-consumer-${env.random.below(100_000)}`);
-  // A group that nobody will use again should not fill the coordinator's memory.
+  // Do not commit for a generated group id, which would only use up the coordinator's memory.
   if (group === undefined && !properties.has('enable.auto.commit'))
     properties.set('enable.auto.commit', 'false');
   return properties;

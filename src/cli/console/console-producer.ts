@@ -18,7 +18,7 @@ import { LineMessageReader } from './line-message-reader.ts';
 type ConsoleRecord = ProducerRecord<string, string>;
 type Env = ReturnType<typeof createNodeEnv>;
 
-/** Options that set something of the producer, unless its properties have it and the option was not given. */
+/** Options that map to producer properties. An option's default applies only if the property is not set. */
 const MERGED = [
   ['linger.ms', 'timeout', 'integer'],
   ['acks', 'request-required-acks', 'text'],
@@ -38,7 +38,7 @@ const LINE_READERS = [
   'org.apache.kafka.tools.LineMessageReader',
 ];
 
-/** As `ConsoleProducer.producerProps`. */
+/** Follows `ConsoleProducer.producerProps`. */
 function producerProperties(env: Env, options: ConsoleProducerOptions, servers: string): Map<string, string> {
   const file = options.text('producer.config');
   const properties = file === undefined ? new Map<string, string>() : loadProperties(env, file);
@@ -69,7 +69,7 @@ function createReader(env: Env, options: ConsoleProducerOptions): LineMessageRea
   return new LineMessageReader(properties);
 }
 
-/** Sends lines until the input ends; gives the exit code. */
+/** Sends lines until the input ends. Resolves to the exit code. */
 export async function runConsoleProducer(options: ConsoleProducerOptions, servers: string): Promise<number> {
   const env = createNodeEnv({ logLevel: 'silent' });
   const topic = options.required('topic');
@@ -119,7 +119,7 @@ async function sendLines(
   for (const line of lines.end()) await send(line.toString('utf8'));
 }
 
-/** What `Future.get` throws. */
+/** Awaits a send and wraps its error like Java's `Future.get`. */
 async function inTime(sent: Promise<RecordMetadata>): Promise<void> {
   try {
     await sent;
@@ -130,7 +130,7 @@ async function inTime(sent: Promise<RecordMetadata>): Promise<void> {
   }
 }
 
-/** As `ErrorLoggingCallback`. */
+/** Logs a failed send like `ErrorLoggingCallback`. */
 function logSendFailure({ topic, key, value }: ConsoleRecord, error: unknown): void {
   const size = (text: string | null | undefined) =>
     text === null || text === undefined ? 'null' : `${Buffer.byteLength(text)} bytes`;

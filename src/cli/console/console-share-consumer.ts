@@ -21,7 +21,7 @@ const LOGGER = 'org.apache.kafka.tools.consumer.ConsoleShareConsumer';
 
 type Usage = (message: string) => ToolExit;
 
-/** Reads, prints and acknowledges until there is enough; gives the exit code. */
+/** Consumes, prints and acknowledges records until a limit is reached. Resolves to the exit code. */
 export async function runConsoleShareConsumer(
   options: ConsoleShareConsumerOptions,
   usage: Usage,

@@ -7,18 +7,18 @@ import type { ToolExit } from '../tool/tool.ts';
 import { createFormatter } from './formatters/formatters.ts';
 import type { MessageFormatter } from './formatters/message-formatter.ts';
 
-/** What the options of a console say about how records are shown. */
+/** The formatter options of a console consumer. */
 export interface FormatterChoice {
   readonly className: string;
-  /** A file of properties, under those of `properties`. */
+  /** A properties file. `properties` takes precedence over it. */
   readonly configFile: string | undefined;
-  /** Of `--property`, as `key=value`. */
+  /** The `--property` values, as `key=value`. */
   readonly properties: readonly string[];
   readonly keyDeserializer: string | undefined;
   readonly valueDeserializer: string | undefined;
 }
 
-/** The formatter that the options name; one that cannot be made ends the tool with its usage. */
+/** Creates the selected formatter. Exits with the usage if that fails. */
 export function chosenFormatter(
   env: Env,
   choice: FormatterChoice,

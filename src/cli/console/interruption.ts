@@ -2,14 +2,17 @@ import { outputClosed } from '../../env/node/standard-output.ts';
 
 const EXIT_CODES = { SIGINT: 130, SIGTERM: 143 } as const;
 
-/** The first SIGINT or SIGTERM ends what is under way in an orderly way, the second ends the process. */
+/** The first SIGINT or SIGTERM stops the tool gracefully. The second exits immediately. */
 export interface Interruption {
   readonly signal: AbortSignal;
-  /** What a JVM exits with that was ended by that signal, 0 when nobody reads any more; undefined when neither came. */
+  /**
+   * The JVM's exit code for the received signal, 0 if standard output was closed, or undefined if neither
+   * happened.
+   */
   readonly exitCode: number | undefined;
 }
 
-/** `needsReader`: whether the tool does nothing but print, and ends when nobody reads that any more. */
+/** With `needsReader`, the tool also stops when standard output is closed. */
 export function interruption({ needsReader = true } = {}): Interruption {
   const controller = new AbortController();
   const state: { signal: AbortSignal; exitCode: number | undefined } = {

@@ -1,6 +1,6 @@
 import { JavaError } from '../java/java-error.ts';
 
-/** What a line has become. */
+/** The record parsed from a line. */
 export interface LineRecord {
   readonly key: string | null;
   readonly value: string | null;
@@ -21,7 +21,7 @@ const DEFAULT_SEPARATORS: Separators = {
   'headers.key.separator': ':',
 };
 
-/** Pairs that could not be told apart. */
+/** Pairs of separators that must differ. */
 const DISTINCT = [
   ['headers.delimiter', 'headers.separator'],
   ['headers.delimiter', 'headers.key.separator'],
@@ -29,8 +29,8 @@ const DISTINCT = [
 ] as const;
 
 /**
- * Lines to records as Apache's `LineMessageReader` (`kafka.tools.ConsoleProducer$LineMessageReader`):
- * `headers<TAB>key<TAB>value`, as far as `parse.headers` and `parse.key` ask for it.
+ * Parses lines like Apache's `kafka.tools.ConsoleProducer$LineMessageReader`: `headers<TAB>key<TAB>value`,
+ * with headers and key enabled by `parse.headers` and `parse.key`.
  */
 export class LineMessageReader {
   private readonly separators: Separators;
@@ -41,7 +41,7 @@ export class LineMessageReader {
   private readonly headersSeparator: RegExp;
   private lineNumber = 0;
 
-  /** Throws {@link JavaError} (`KafkaException`) for separators that cannot be told apart. */
+  /** Throws {@link JavaError} (`KafkaException`) for ambiguous separators. */
   constructor(properties: ReadonlyMap<string, string>) {
     const text = (name: keyof Separators) => properties.get(name) ?? DEFAULT_SEPARATORS[name];
     const flag = (name: string) => properties.get(name)?.trim().toLowerCase() === 'true';
@@ -59,7 +59,9 @@ export class LineMessageReader {
     this.checkSeparators();
   }
 
-  /** Throws {@link JavaError} (`KafkaException`) for a line that has not the parts asked for, unless errors are ignored. */
+  /**
+   * Throws {@link JavaError} (`KafkaException`) if the line lacks an enabled part, unless errors are ignored.
+   */
   read(line: string): LineRecord {
     this.lineNumber++;
     let at = 0;
@@ -127,7 +129,7 @@ function kafkaException(message: string): JavaError {
   return new JavaError('org.apache.kafka.common.KafkaException', message);
 }
 
-/** The separator of headers is a regular expression. */
+/** The header separator is a regular expression. */
 function pattern(text: string): RegExp {
   try {
     return new RegExp(text, 'g');
@@ -137,7 +139,10 @@ function pattern(text: string): RegExp {
   }
 }
 
-/** `Pattern.split`: empty parts at the end are dropped, and one before a match of nothing at the start. */
+/**
+ * Like `Pattern.split`: drops trailing empty parts, and the empty part before a zero-length match at the
+ * start.
+ */
 function javaSplit(text: string, separator: RegExp): string[] {
   const parts: string[] = [];
   let at = 0;

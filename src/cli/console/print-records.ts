@@ -8,23 +8,26 @@ import { OutputBuffer } from './formatters/output-buffer.ts';
 const FLUSH_BYTES = 64 * 1024;
 
 export interface Printing<R extends PrintableRecord> {
-  /** Some records; none when the time is up. Rejects with what went wrong, or with the reason of a signal. */
+  /** Resolves to the next records, or to none on timeout. Rejects on an error or abort. */
   poll(): Promise<readonly R[]>;
   readonly formatter: MessageFormatter;
-  /** Asked once, at the begin; undefined for no end. */
+  /** Called once at the start. Undefined means no limit. */
   maxMessages(): number | undefined;
   readonly signal: AbortSignal;
-  /** The class that logs, for messages on standard error. */
+  /** The logger name for messages on standard error. */
   readonly logger: string;
-  /** Told of each record that was printed. */
+  /** Called for each printed record. */
   printed?(record: R): void;
-  /** What becomes of a record that cannot be printed: true when it goes on. */
+  /** Handles a record that cannot be printed. Returns true to continue. */
   unprintable(record: R, error: unknown): boolean;
-  /** Of the records that came and were not printed, because there were enough. */
+  /** Called with the records that were fetched but not printed. */
   left?(records: readonly R[]): void;
 }
 
-/** Prints records until there are enough, nothing comes in time, somebody interrupts, or nobody reads what is printed. */
+/**
+ * Prints records until the limit is reached, a poll times out, the tool is interrupted, or standard output is
+ * closed.
+ */
 export async function printRecords<R extends PrintableRecord>(printing: Printing<R>): Promise<void> {
   const counted = new RecordCount();
   try {
@@ -34,7 +37,7 @@ export async function printRecords<R extends PrintableRecord>(printing: Printing
   }
 }
 
-/** "Processed a total of N messages", which comes whatever happens. */
+/** Prints "Processed a total of N messages", however the tool ends. */
 class RecordCount {
   value = 0;
 
@@ -79,7 +82,10 @@ class Printer<R extends PrintableRecord> {
     return this.counted.value < this.maxMessages;
   }
 
-  /** Undefined at the end. What goes wrong here ends the tool without a failure, as Apache's. */
+  /**
+   * Returns undefined at the end. As in Apache's tool, an error here stops the tool without a failure exit
+   * code.
+   */
   private async receive(): Promise<readonly R[] | undefined> {
     const { poll, signal, logger } = this.printing;
     try {

@@ -4,7 +4,7 @@ import { consumerOptionsFor } from '../tool/client-settings.ts';
 const MODES = ['implicit', 'explicit'] as const;
 const ACQUIRE_MODES = ['batch_optimized', 'record_limit'] as const;
 
-/** The options of a tool's share consumer. Throws JavaError and ConfigError. */
+/** Builds the options of a tool's share consumer. Throws JavaError and ConfigError. */
 export async function shareConsumerOptionsFor(
   properties: ReadonlyMap<string, string>,
 ): Promise<ShareConsumerOptions> {

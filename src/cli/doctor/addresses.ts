@@ -8,13 +8,13 @@ export interface Address {
 
 const CONNECT_LIMIT_MS = 5000;
 
-/** Why an address cannot be reached from here, and what to do; undefined for one that can. */
+/** The reason why an address is unreachable, and the remedy. */
 export interface Unreachable {
   readonly reason: string;
   readonly remedy: string;
 }
 
-/** Looks up and connects to an address. */
+/** Resolves and connects to an address. Returns undefined on success. */
 export async function reach(env: Env, { host, port }: Address): Promise<Unreachable | undefined> {
   let found: readonly string[];
   try {
@@ -42,7 +42,7 @@ export function codeOf(error: unknown): string {
   return error instanceof Error && 'code' in error ? String(error.code) : String(error);
 }
 
-/** One line on an address that does not connect: the cause, and what to do. */
+/** Formats a connection failure as one line with the cause and remedy. */
 export function unreachableText({ host, port }: Address, error: unknown): string {
   return `${host}:${port} does not connect (${codeOf(error)}): ${remedyOf(error)}`;
 }
@@ -61,7 +61,7 @@ function remedyOf(error: unknown): string {
   }
 }
 
-/** The bootstrap servers: whether they can be looked up and connected to. */
+/** Checks that the bootstrap servers resolve and accept connections. */
 export async function checkAddresses(env: Env, addresses: readonly Address[]): Promise<Finding[]> {
   return Promise.all(
     addresses.map(async (address): Promise<Finding> => {

@@ -14,10 +14,7 @@ import { type Finding, shortList } from './finding.ts';
 
 const addressOf = ({ host, port }: BrokerNode) => `${host}:${port}`;
 
-/**
- * The advertised listeners from here: what metadata tells clients to connect to must connect, and be the broker that it
- * is said to be.
- */
+/** Checks that each advertised listener is reachable from here and leads to the right broker. */
 export async function checkBrokers(
   env: Env,
   options: ClusterOptions,
@@ -51,7 +48,7 @@ async function checkBroker(
   return [foreign ?? { check: 'brokers', verdict: 'ok', message: `${name}, answers as that broker` }];
 }
 
-/** A finding when the one who answers at a broker's address is somebody else. */
+/** Returns a finding if a broker's address leads to another broker or cluster. */
 async function checkIdentity(
   env: Env,
   options: ClusterOptions,
@@ -72,7 +69,7 @@ async function checkIdentity(
     if (there.clusterId !== clusterId) {
       return problem(`${address} belongs to cluster ${there.clusterId}, not to ${clusterId}`, check);
     }
-    // Only the broker itself tells its configuration: another one refuses the id.
+    // Only the broker itself can describe its config. Any other broker rejects the id.
     const name = String(broker.id);
     await admin.describeConfigs([{ type: 'BROKER', name, keys: ['broker.id'] }]);
     return undefined;
@@ -105,7 +102,7 @@ function duplicateAddresses(brokers: readonly BrokerNode[]): Finding[] {
     }));
 }
 
-/** Whether there is a controller. */
+/** Checks that the cluster has a controller. */
 export function checkController(metadata: ClusterMetadata): Finding {
   const { controllerId, brokers } = metadata;
   if (brokers.has(controllerId)) {
@@ -121,7 +118,7 @@ export function checkController(metadata: ClusterMetadata): Finding {
   };
 }
 
-/** Whether all brokers serve the same versions of the same APIs, as they do but during an upgrade. */
+/** Checks that all brokers support the same API versions, which should differ only during an upgrade. */
 export async function checkVersions(
   env: Env,
   options: ClusterOptions,
@@ -150,7 +147,7 @@ async function versionsOf(cluster: Cluster, id: number): Promise<Map<number, str
     );
     return new Map(apiKeys.map((api) => [api.apiKey, `${api.minVersion}-${api.maxVersion}`]));
   } catch (error) {
-    // That it cannot be asked is a finding of its own.
+    // An unreachable broker is reported by another check.
     if (error instanceof KafkaError) return undefined;
     throw error;
   }

@@ -1,7 +1,10 @@
-/** How bad something is: `unknown` is what could not be found out, `problem` makes the command fail. */
+/**
+ * The severity of a finding. `unknown` means that the check was inconclusive, and `problem` fails the
+ * command.
+ */
 export type Verdict = 'ok' | 'unknown' | 'warning' | 'problem';
 
-/** One thing that the doctor has looked at. */
+/** The result of one check. */
 export interface Finding {
   readonly check:
     | 'addresses'
@@ -14,15 +17,14 @@ export interface Finding {
     | 'quorum'
     | 'clocks';
   readonly verdict: Verdict;
-  /** What was found. */
   readonly message: string;
-  /** What to do about it. */
+  /** The suggested fix. */
   readonly remedy?: string;
 }
 
 export const VERDICTS: readonly Verdict[] = ['ok', 'unknown', 'warning', 'problem'];
 
-/** A list that does not fill the screen. */
+/** Joins up to `limit` items and counts the rest. */
 export function shortList(items: readonly string[], limit = 8): string {
   const shown = items.slice(0, limit).join(', ');
   return items.length > limit ? `${shown} and ${items.length - limit} more` : shown;

@@ -3,10 +3,10 @@ import type { GroupListing } from '../../clients/kafka/admin/group-description.t
 import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { type Finding, shortList } from './finding.ts';
 
-/** Reports the groups of KIP-848, which need preparation before a move to Apache 3.9. */
+/** Reports KIP-848 groups, which need preparation before a migration to Apache Kafka 3.9. */
 export async function checkGroups(admin: Admin): Promise<Finding[]> {
   const listings = [...(await admin.listGroups().settled()).values()];
-  // A broker that does not respond has a finding of its own.
+  // An unresponsive broker is reported by another check.
   return groupFindings(listings.flatMap((listing) => (listing instanceof KafkaError ? [] : listing)));
 }
 

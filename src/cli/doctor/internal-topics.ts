@@ -12,7 +12,9 @@ const INTERNAL_TOPICS = [
   },
 ];
 
-/** Topics of the brokers' own that are not there yet, and cannot be made with so few brokers. */
+/**
+ * Reports internal topics that do not exist yet and whose replication factor exceeds the number of brokers.
+ */
 export async function checkInternalTopics(admin: Admin, brokerIds: readonly number[]): Promise<Finding[]> {
   const resource = {
     type: 'BROKER',
@@ -20,12 +22,12 @@ export async function checkInternalTopics(admin: Admin, brokerIds: readonly numb
     keys: INTERNAL_TOPICS.map(({ key }) => key),
   } as const;
   const [described] = (await admin.describeConfigs([resource]).settled()).values();
-  // That a broker does not tell its configuration is a finding of its own.
+  // A broker that does not return its config is reported by another check.
   if (described === undefined || described instanceof KafkaError) return [];
   const topics = await admin.listTopics({ includeInternal: true });
   return INTERNAL_TOPICS.flatMap(({ topic, key, users }): Finding[] => {
     const entry = described.entries.find(({ name }) => name === key);
-    // Unless it is set, the state of share groups has as many replicas as the offsets.
+    // By default, the share group state topic uses the replication factor of the offsets topic.
     if (entry === undefined || (entry.isDefault && topic === '__share_group_state')) return [];
     if (topics.has(topic) || Number(entry.value) <= brokerIds.length) return [];
     return [

@@ -19,7 +19,7 @@ const WORDS: Readonly<Record<PartitionTrouble, string>> = {
   'under-replicated': 'under-replicated',
 };
 
-/** Partitions that are offline or lack replicas, and topics that one broker can take away. */
+/** Reports offline and under-replicated partitions, and topics that cannot tolerate a broker failure. */
 export async function checkPartitions(admin: Admin, brokerIds: readonly number[]): Promise<Finding[]> {
   const topics = [...(await admin.listTopics({ includeInternal: true })).values()];
   const minIsr = await minIsrOfTopics(admin, topics);
@@ -28,7 +28,7 @@ export async function checkPartitions(admin: Admin, brokerIds: readonly number[]
   for (const topic of topics) {
     for (const partition of topic.partitions) {
       count++;
-      // Each partition is named once, under the worst of its troubles.
+      // List each partition once, under its worst problem.
       const worst = troubleOf(partition, minIsr.get(topic.name) ?? 1).at(-1);
       if (worst === undefined) continue;
       const name = `${topic.name}-${partition.partition}`;
@@ -54,7 +54,7 @@ export async function checkPartitions(admin: Admin, brokerIds: readonly number[]
   ];
 }
 
-/** Brokers that hold replicas and are not there. */
+/** Reports brokers that have replicas but are not running. */
 export function missingBrokers(
   topics: readonly Pick<TopicDescription, 'partitions'>[],
   brokerIds: readonly number[],
@@ -89,7 +89,7 @@ async function minIsrOfTopics(
   );
 }
 
-/** Topics whose replicas do not survive, or do not serve without, one broker. */
+/** Reports topics that lose data or availability if one broker fails. */
 export function fragileTopics(
   topics: readonly Pick<TopicDescription, 'name' | 'partitions'>[],
   minIsr: ReadonlyMap<string, number>,

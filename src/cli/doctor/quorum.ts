@@ -9,14 +9,14 @@ import type { Env } from '../../env/env.ts';
 import { type Address, reach } from './addresses.ts';
 import type { Finding } from './finding.ts';
 
-/** What one server of ZooKeeper says of itself. */
+/** The status reported by one ZooKeeper server. */
 export interface ServerStatus {
   readonly name: string;
-  /** Undefined for a server that does not answer, or serves nobody. */
+  /** Undefined if the server does not respond or is not serving. */
   readonly facts: ServerFacts | undefined;
-  /** Why there are no facts. */
+  /** The reason why `facts` is missing. */
   readonly trouble: Finding | undefined;
-  /** Followers in sync, as the leader counts them. */
+  /** The leader's count of in-sync followers. */
   readonly syncedFollowers: number | undefined;
   readonly followers: number | undefined;
 }
@@ -77,7 +77,9 @@ async function queryServer(env: Env, server: Address, security: ZooKeeperSecurit
   };
 }
 
-/** Voting followers that are connected to the leader: it counts all learners, and of the others those in sync. */
+/**
+ * Counts the connected voting followers: all learners minus the synced observers and non-voting followers.
+ */
 function followersIn(number: (key: string) => number | undefined): number | undefined {
   const learners = number('zk_learners');
   if (learners === undefined) return undefined;
@@ -85,7 +87,7 @@ function followersIn(number: (key: string) => number | undefined): number | unde
   return learners - others;
 }
 
-/** Whether the servers make up one working ensemble. */
+/** Checks that the servers form one working ensemble. */
 export function checkQuorum(statuses: readonly ServerStatus[]): Finding[] {
   const findings = statuses.flatMap(({ trouble }) => (trouble === undefined ? [] : [trouble]));
   const serving = statuses.filter(({ facts }) => facts !== undefined);

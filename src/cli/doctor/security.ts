@@ -17,18 +17,21 @@ import type { Finding, Verdict } from './finding.ts';
 
 const LIMIT_MS = 5000;
 const DAY_MS = 86_400_000;
-/** A certificate that ends within so many days is worth a warning. */
+/** Warn about certificates that expire within this many days. */
 const SOON_DAYS = 14;
 const HANDSHAKE = { request: SaslHandshakeRequest, response: SaslHandshakeResponse };
 
-/** What a port asks of its clients, as far as it shows without a login. */
+/** A port's security protocol, as far as it can be detected without authenticating. */
 interface Port {
   readonly hasTls: boolean;
-  /** Undefined where it does not talk to this client; empty without SASL. */
+  /** Undefined if the port rejects this client. Empty if it does not use SASL. */
   readonly mechanisms: readonly string[] | undefined;
 }
 
-/** TLS and SASL at bootstrap servers that connect. Of a plain client at a plain port nothing is said. */
+/**
+ * Checks TLS and SASL on the reachable bootstrap servers. Reports nothing if both client and port use
+ * PLAINTEXT.
+ */
 export async function checkSecurity(env: Env, options: ClusterOptions): Promise<Finding[]> {
   const source = securitySource(env, options);
   try {
@@ -78,7 +81,10 @@ class Probe {
     ];
   }
 
-  /** Undefined where no broker seems to be. What this client would speak is tried first: brokers log the other. */
+  /**
+   * Returns undefined if no broker is detected. The client's own protocol is tried first, because brokers log
+   * mismatches.
+   */
   private async probePort(): Promise<Port | undefined> {
     const { tls } = this.security;
     const unverified = { context: tls?.context ?? tlsContext(this.env, {}), verifies: 'nothing' } as const;
@@ -98,7 +104,7 @@ class Probe {
     return undefined;
   }
 
-  /** A broker names its mechanisms to whoever asks for one that it does not have. */
+  /** A broker lists its mechanisms in the SaslHandshake response, even for an unsupported mechanism. */
   private async mechanismsAt(tls: BrokerSecurity['tls']): Promise<readonly string[]> {
     const connection = await this.connect({ tls });
     try {
@@ -159,7 +165,7 @@ class Probe {
     ];
   }
 
-  /** Whatever the certificate is; undefined where the handshake fails all the same. */
+  /** Performs a TLS handshake without verifying the certificate. Returns undefined if it still fails. */
   private async handshake(tls = this.security.tls): Promise<TlsSession | undefined> {
     try {
       const to = { ...this.address, timeoutMs: LIMIT_MS };

@@ -7,12 +7,12 @@ import type { Finding } from './finding.ts';
 
 const SLACK_MS = 1000;
 const PROBLEM_MS = 60_000;
-/** Registering takes as long as a busy broker and ensemble need. */
+/** Allows for slow registration on a busy broker or ensemble. */
 const REGISTRATION_SLACK_MS = 5000;
 
 const SYNCHRONISE = 'synchronise the clocks of all machines (NTP, chrony)';
 
-/** What ZooKeeper holds of the cluster must be what the brokers say. */
+/** Checks that the cluster state in ZooKeeper matches the brokers' metadata. */
 export async function compareWithZooKeeper(
   client: ZooKeeperClient,
   metadata: ClusterMetadata,
@@ -61,8 +61,8 @@ async function json(client: ZooKeeperClient, path: string, key: string): Promise
 }
 
 /**
- * The clock of each broker against that of ZooKeeper: a broker writes its time into its registration, which ZooKeeper
- * stamps with its own. Of the moment at which the broker came; nothing is written for it.
+ * Compares each broker's clock with ZooKeeper's, using the timestamp in its registration and that znode's
+ * ctime. This shows the skew at registration time and needs no write.
  */
 export async function compareBrokerClocks(client: ZooKeeperClient): Promise<Finding[]> {
   const findings: Finding[] = [];
@@ -92,8 +92,8 @@ export function checkClockSkew(a: string, b: string, aheadMs: number, slackMs = 
 }
 
 /**
- * Our clock against ZooKeeper's: the word `cons` tells when it took our connection, by its clock. `probe` creates an
- * ephemeral node instead, for servers that do not allow the word.
+ * Compares the local clock with ZooKeeper's, using the connection time from the `cons` command. If `cons` is
+ * not allowed, `probe` creates an ephemeral znode instead.
  */
 export async function compareOwnClock(
   client: ZooKeeperClient,
@@ -125,7 +125,7 @@ export async function compareOwnClock(
   );
 }
 
-/** When the youngest connection with a session began, by the server's clock. */
+/** Returns when the newest connection with a session was established, by the server's clock. */
 export function establishedAtMs(cons: string): number | undefined {
   const times = [...cons.matchAll(/sid=0x[0-9a-f]+,[^)]*?\best=(\d+)/g)].map(([, time]) => Number(time));
   return times.length === 0 ? undefined : Math.max(...times);

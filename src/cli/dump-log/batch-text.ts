@@ -12,12 +12,12 @@ import {
   VotersRecord,
 } from '../../wire/kafka/stored/control-records.ts';
 
-/** As Java prints an `OptionalLong`. */
+/** Formats a value like Java's `OptionalLong`. */
 export function optionalLong(value: Int64 | undefined): string {
   return value === undefined ? 'OptionalLong.empty' : `OptionalLong[${value}]`;
 }
 
-/** The line of a batch. */
+/** Formats the output line for a batch. */
 export function batchLine(batch: RecordBatch, position: number): string {
   const start =
     batch.magic >= 2
@@ -36,11 +36,11 @@ export function batchLine(batch: RecordBatch, position: number): string {
 
 export interface DumpedRecord {
   readonly record: LogRecord;
-  /** What the line says of it before its contents. */
+  /** The record's metadata, printed before its contents. */
   readonly text: string;
 }
 
-/** The records of a batch with what is said of each. Throws MalformedError and its kinds. */
+/** Yields a batch's records with their metadata text. Throws MalformedError or a subclass. */
 export function* recordTexts(batch: RecordBatch): Generator<DumpedRecord, void> {
   const messages = batch.magic >= 2 ? [] : batch.isCompressed ? unwrap(batch) : [batch];
   let index = 0;
@@ -52,7 +52,7 @@ export function* recordTexts(batch: RecordBatch): Generator<DumpedRecord, void> 
       text += ` sequence: ${record.sequence} headerKeys: [${keys}]`;
     }
     const message = messages[index];
-    // The brace that nothing opens is Apache's.
+    // The unmatched closing brace matches Apache's output.
     if (message !== undefined) text += ` isValid: ${message.isValid()} crc: ${message.crc}}`;
     if (batch.isControl) text += controlText(record);
     index += 1;
@@ -60,7 +60,7 @@ export function* recordTexts(batch: RecordBatch): Generator<DumpedRecord, void> 
   }
 }
 
-/** Control records of KRaft, which logs of a broker do not hold and snapshots do. */
+/** KRaft control records. They occur in snapshots, but not in a broker's logs. */
 const CONTROL_MESSAGES: Readonly<Record<string, readonly [name: string, message: Message]>> = {
   SNAPSHOT_HEADER: ['SnapshotHeader', SnapshotHeaderRecord],
   SNAPSHOT_FOOTER: ['SnapshotFooter', SnapshotFooterRecord],

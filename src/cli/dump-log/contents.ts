@@ -19,13 +19,13 @@ import { JavaError } from '../java/java-error.ts';
 import { hashOrder, partitionHash } from '../java/java-hash-order.ts';
 import type { DumpLogOptions } from '../options/kafka-dump-log.ts';
 
-/** Key and payload of a record as text; undefined for what it does not have. */
+/** Formats a record's key and payload. A missing part is undefined. */
 export type ContentsOf = (record: LogRecord) => {
   readonly key: string | undefined;
   readonly payload: string | undefined;
 };
 
-/** How the contents of records are to be shown. Throws {@link JavaError} for a decoder that there is not. */
+/** Returns the formatter that the options select. Throws {@link JavaError} for an unknown decoder. */
 export function contentsReader(options: DumpLogOptions): ContentsOf {
   if (options.has('offsets-decoder')) return (record) => coordinatorContents(GROUP_RECORDS, record);
   if (options.has('share-group-state-decoder'))
@@ -61,7 +61,7 @@ function decoderOf(className: string): (bytes: Buffer) => string {
   return decoder;
 }
 
-/** Messages of a module by the number that their records begin with. */
+/** Indexes a module's messages by record type. */
 function byKey(
   module: Readonly<Record<string, unknown>>,
   kind: Message['kind'],
@@ -76,7 +76,7 @@ function byKey(
   );
 }
 
-/** The records of a coordinator's topic, by the number that their keys begin with. */
+/** The schemas of a coordinator's topic, by the record type at the start of each key. */
 interface CoordinatorRecords {
   readonly decoder: string;
   readonly keys: ReadonlyMap<number, Message>;
@@ -113,14 +113,14 @@ function decoded(message: Message, bytes: Buffer): { version: number; value: Rec
   return { version, value };
 }
 
-/** What members of the consumer protocol told and got, in the place of their bytes. */
+/** Decodes a consumer protocol subscription or assignment as JSON. */
 function memberJson(message: Message, bytes: unknown): string | undefined {
   if (!Buffer.isBuffer(bytes)) return undefined;
   try {
     const { version, value } = decoded(message, bytes);
     return messageJsonText(message, version, value);
   } catch {
-    // Bytes of another protocol stay bytes, as in Apache's tool.
+    // Leave the bytes of other protocols undecoded, as Apache's tool does.
     return undefined;
   }
 }
@@ -195,7 +195,7 @@ function transactionContents({ key, value }: LogRecord): ReturnType<ContentsOf> 
 
 const METADATA_RECORDS = byKey(metadataRecords, 'metadata');
 
-/** A record of KRaft's metadata log: a frame version, then type and version of the record. */
+/** Decodes a KRaft metadata record, which starts with a frame version, record type and record version. */
 function metadataContents({ value, offset }: LogRecord): ReturnType<ContentsOf> {
   try {
     const reader = new ByteReader(value ?? Buffer.alloc(0));

@@ -18,10 +18,10 @@ import { Findings } from './findings.ts';
 import { SegmentFile } from './segment-file.ts';
 
 const MAX_INTEGER = 2 ** 31 - 1;
-/** Indexes are only read here, whatever their size. */
+/** No size limit is needed, because indexes are only read here. */
 const ANY_SIZE = Number.MAX_SAFE_INTEGER;
 
-/** Prints the files of `--files`, then what does not fit together in them. Throws {@link JavaError}. */
+/** Dumps the `--files`, then prints any inconsistencies. Throws {@link JavaError}. */
 export async function dumpFiles(options: DumpLogOptions): Promise<void> {
   const { disk } = createNodeEnv({ logLevel: 'silent' });
   const dump = new LogDump(disk, options);
@@ -128,7 +128,7 @@ class LogDump {
       const slice = this.options.number('max-message-size') ?? MAX_INTEGER;
       for (let slot = 0; slot < index.entries; slot += 1) {
         const { offset, position } = index.entry(slot);
-        // Zeros at the end of an index that a crash left behind.
+        // Stop at the zero padding that a crash leaves at the end of an index.
         if (offset === base && slot > 0) return;
         const [first] = log.batches(position, Math.min(log.sizeBytes, position + slice));
         if (first === undefined) throw new JavaError('java.util.NoSuchElementException', null);
@@ -224,7 +224,7 @@ class LogDump {
     }
   }
 
-  /** An index that is there: to open one that is not would make it. */
+  /** Throws if the file is missing, because opening a missing index would create it. */
   private existing(path: string): string {
     if (this.disk.stat(path)?.kind === 'file') return path;
     throw new JavaError('java.io.FileNotFoundException', `${path} (No such file or directory)`);
@@ -237,7 +237,7 @@ function startOffset(file: string): number {
   throw new JavaError('java.lang.NumberFormatException', `For input string: "${digits}"`);
 }
 
-/** The segment that an index belongs to. */
+/** Returns the path of the log segment for an index file. */
 function logOf(file: string): string {
   const [digits] = basename(file).split('.');
   return join(dirname(resolve(file)), `${digits}.log`);

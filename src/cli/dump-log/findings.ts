@@ -6,7 +6,7 @@ function add(pairs: Pairs, file: string, pair: [Int64, Int64]): void {
   pairs.set(file, [...(pairs.get(file) ?? []), pair]);
 }
 
-/** What does not fit together in the files of a dump, by file. */
+/** The inconsistencies found in a dump, by file. */
 export class Findings {
   private readonly indexes: Pairs = new Map();
   private readonly times: Pairs = new Map();
@@ -14,7 +14,7 @@ export class Findings {
   private readonly missing: Pairs = new Map();
   private readonly gaps: Pairs = new Map();
 
-  /** An index entry names an offset, and the batch at its position ends at another. */
+  /** An index entry's offset differs from the last offset of the batch at its position. */
   indexMismatch(file: string, indexOffset: number, logOffset: number): void {
     add(this.indexes, file, [indexOffset, logOffset]);
   }
@@ -35,7 +35,7 @@ export class Findings {
     add(this.gaps, file, [first, second]);
   }
 
-  /** On standard error, in Apache's words; the latest first where Apache collects them so. */
+  /** Prints to standard error with Apache's wording and order, which is newest first for some lists. */
   print(): void {
     for (const [file, pairs] of this.indexes) {
       console.error(`Mismatches in :${file}`);

@@ -14,7 +14,9 @@ export interface BatchInFile {
   readonly position: number;
 }
 
-/** A segment's `.log`, read batch by batch. Throws {@link JavaError} where there is none, and for sizes that cannot be. */
+/**
+ * Reads a `.log` file batch by batch. Throws {@link JavaError} for a missing file or an invalid batch size.
+ */
 export class SegmentFile {
   private readonly file: DiskFile;
   private readonly path: string;
@@ -27,7 +29,7 @@ export class SegmentFile {
     this.sizeBytes = this.file.size();
   }
 
-  /** The batches from a position on, as far as they are whole and end before `end`. */
+  /** Yields the complete batches between `from` and `end`. */
   *batches(from: number, end: number): Generator<BatchInFile, void> {
     for (let position = from; position + HEADER_SIZE_UP_TO_MAGIC < end; ) {
       const batch = this.batchAt(position, end);

@@ -1,4 +1,7 @@
-/** The exception of each error of the protocol in Apache's clients 3.9 and its text where the broker sends none: tools print both. */
+/**
+ * The exception class and default message for each protocol error in Apache's 3.9 clients. The tools print
+ * both.
+ */
 export const brokerErrors: Readonly<Record<string, readonly [javaClass: string, text: string]>> = {
   UNKNOWN_SERVER_ERROR: [
     'UnknownServerException',

@@ -1,13 +1,13 @@
 /**
- * An error with the class that Apache's tool would throw: some tools print the class, others only the message. Such an
- * error is expected: it tells the user what is wrong, its stack tells nothing.
+ * An expected error, with the exception class that Apache's tool would throw. Some tools print the class and
+ * others only the message. The JavaScript stack is never printed.
  */
 export class JavaError extends Error {
   override name = 'JavaError';
   readonly javaClass: string;
-  /** Whether there is no message, which Java prints otherwise than an empty one. */
+  /** Whether the message is null, which Java prints differently from an empty one. */
   private readonly hasNullMessage: boolean;
-  /** Errors that led to this one, which Java shows below it. */
+  /** Java's suppressed exceptions, printed below this error. */
   readonly suppressed: readonly JavaError[];
 
   constructor(
@@ -21,12 +21,12 @@ export class JavaError extends Error {
     this.javaClass = javaClass;
   }
 
-  /** As Java's `toString`. */
+  /** Formats the error like Java's `toString`. */
   toJavaString(): string {
     return this.hasNullMessage ? this.javaClass : `${this.javaClass}: ${this.message}`;
   }
 
-  /** As Java prints the stack trace, without the frames. */
+  /** Formats the error like a Java stack trace, without the frames. */
   toTrace(): string {
     const cause = this.cause instanceof JavaError ? `\nCaused by: ${this.cause.toTrace()}` : '';
     const suppressed = this.suppressed.map((error) => `\n\tSuppressed: ${error.toTrace()}`).join('');
@@ -34,24 +34,24 @@ export class JavaError extends Error {
   }
 }
 
-/** A value that is outside what is allowed, as Java's class of that name. */
+/** Creates an IllegalArgumentException. */
 export function illegalArgument(message: string): JavaError {
   return new JavaError('java.lang.IllegalArgumentException', message);
 }
 
-/** Apache's exception for what users do wrong: tools print its message alone. */
+/** Apache's exception for user errors. Tools print only its message. */
 export const TERSE_EXCEPTION = 'org.apache.kafka.tools.TerseException';
 
 export function terse(message: string): JavaError {
   return new JavaError(TERSE_EXCEPTION, message);
 }
 
-/** The exception that Java wraps another in where it may not throw that one. */
+/** Wraps an error in a RuntimeException, as Java code does with checked exceptions. */
 export function runtimeException(cause: JavaError): JavaError {
   return new JavaError('java.lang.RuntimeException', cause.toJavaString(), { cause });
 }
 
-/** What a future of Java's rejects with. */
+/** Wraps an error in an ExecutionException, as a Java future does. */
 export function executionException(cause: JavaError): JavaError {
   return new JavaError('java.util.concurrent.ExecutionException', cause.toJavaString(), { cause });
 }

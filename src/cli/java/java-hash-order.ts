@@ -1,9 +1,9 @@
 import { javaStringHash } from '../../base/java-string-hash.ts';
 
 /**
- * Things in the order in which a `java.util.HashMap` or `HashSet` gives them, that they were put into in the order of
- * `items`. Apache's tools print several tables in that order: who compares outputs, or reads the first line, sees the
- * same. `expected` is the capacity the map was made with, 16 where Java code names none.
+ * Returns items in the iteration order of a `java.util.HashMap` or `HashSet` filled in the given order.
+ * Apache's tools print several tables in that order, and scripts may depend on it. `expected` is the map's
+ * initial capacity, which defaults to 16 in Java.
  */
 export function hashOrder<T>(items: readonly T[], hashOf: (item: T) => number, expected = 16): T[] {
   let size = 1;
@@ -16,7 +16,7 @@ export function hashOrder<T>(items: readonly T[], hashOf: (item: T) => number, e
   return bins.sort((a, b) => a.bin - b.bin || a.put - b.put).map(({ item }) => item);
 }
 
-/** As {@link hashOrder}, of texts. */
+/** {@link hashOrder} for strings. */
 export function stringHashOrder(texts: readonly string[], expected?: number): string[] {
   return hashOrder(texts, javaStringHash, expected);
 }

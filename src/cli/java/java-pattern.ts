@@ -1,6 +1,9 @@
 import { JavaError } from './java-error.ts';
 
-/** A regular expression of Java that must match the whole text (`Matcher.matches`). Throws JavaError for one that is none. */
+/**
+ * Compiles a Java regular expression that must match the whole text (`Matcher.matches`). Throws JavaError if
+ * it is invalid.
+ */
 export function javaPattern(text: string): RegExp {
   try {
     return new RegExp(`^(?:${text})$`, 's');

@@ -1,14 +1,19 @@
 import { isoDurationMs } from '../../base/iso-duration.ts';
 import { JavaError } from './java-error.ts';
 
-/** A duration as `Duration.parse` reads it, `P3DT4H5M6.5S`, in ms. Throws {@link JavaError}. */
+/**
+ * Parses a duration such as `P3DT4H5M6.5S` to milliseconds, like `Duration.parse`. Throws {@link JavaError}.
+ */
 export function parseDurationMs(text: string): number {
   const durationMs = isoDurationMs(text);
   if (durationMs !== undefined) return durationMs;
   throw new JavaError('java.time.format.DateTimeParseException', 'Text cannot be parsed to a Duration');
 }
 
-/** A time as `Utils.getDateTime` reads it, `2026-11-28T15:00:00.000`, UTC unless it says otherwise, in ms. Throws {@link JavaError}. */
+/**
+ * Parses a time such as `2026-11-28T15:00:00.000` to epoch milliseconds, like `Utils.getDateTime`. The
+ * default zone is UTC. Throws {@link JavaError}.
+ */
 export function parseDateTimeMs(text: string): number {
   const [, second] = text.split('T');
   if (second === undefined) {

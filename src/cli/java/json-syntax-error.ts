@@ -1,4 +1,4 @@
-/** What may come next. */
+/** The kind of token expected next. */
 type State = 'value' | 'firstValue' | 'key' | 'firstKey' | 'colon' | 'more' | 'end';
 
 const EXPECTED: Readonly<Record<State, string>> = {
@@ -18,8 +18,8 @@ const MAX_SHOWN = 20;
 const SHOWN = /[\w.+-]{1,20}|./suy;
 
 /**
- * Where a text that is no JSON stops being one, for people: `line 3, column 5: there is } where a value is expected`. What
- * the engine says of that differs from version to version, and often names no place.
+ * Describes the first syntax error in invalid JSON: `line 3, column 5: there is } where a value is expected`.
+ * The engine's own message varies by version and often has no position.
  */
 export function describeJsonError(text: string): string {
   const scan = new Scan(text);
@@ -33,7 +33,7 @@ class Scan {
   at = 0;
   private readonly text: string;
   private state: State = 'value';
-  /** The brackets that are open, by what closes them. */
+  /** The closing bracket for each open one. */
   private readonly open: ('}' | ']')[] = [];
 
   constructor(text: string) {
@@ -51,14 +51,14 @@ class Scan {
     const [shown] = SHOWN.exec(this.text) ?? [];
     if (shown === undefined) return 'the text ends';
     if (shown !== '"') return `there is ${shown}`;
-    // A quote may begin a text that is not closed, or has a line break or an unknown escape in it.
+    // The string may be unterminated, or contain a line break or an invalid escape.
     const isText = this.take(STRING);
     const text = this.text.slice(at, Math.min(this.at, at + MAX_SHOWN));
     this.at = at;
     return isText ? `there is ${text}` : 'there is a text that is not closed or not escaped rightly';
   }
 
-  /** Goes behind the next token; false where there is none that fits. */
+  /** Consumes the next token. Returns false if it is invalid. */
   step(): boolean {
     this.take(BLANKS);
     const character = this.text[this.at];

@@ -7,7 +7,7 @@ export type JsonObject = Readonly<Record<string, unknown>>;
 
 const MAPPING = 'com.fasterxml.jackson.databind.JsonMappingException';
 
-/** JSON of a file. Throws what `refused` makes of the place and kind of the mistake where it is none. */
+/** Parses a file's JSON. On a syntax error, throws the result of calling `refused` with its description. */
 export function parseJson(text: string, refused: (mistake: string) => JavaError): unknown {
   try {
     return parseLimited(text);
@@ -16,7 +16,7 @@ export function parseJson(text: string, refused: (mistake: string) => JavaError)
   }
 }
 
-/** A value for an error message: its beginning, because it may be of any size. */
+/** Formats a value for an error message, truncated because it may be large. */
 function shown(value: unknown): string {
   return shortened(JSON.stringify(value));
 }
@@ -31,7 +31,7 @@ export function asArray(value: unknown): readonly unknown[] {
   throw new JavaError(MAPPING, `Expected JSON array, received ${shown(value)}`);
 }
 
-/** A field of an object that must be there. */
+/** Returns a required field. */
 export function field(object: JsonObject, name: string): unknown {
   if (Object.hasOwn(object, name)) return object[name];
   throw new JavaError(MAPPING, `No such field exists: \`${name}\``);
@@ -43,7 +43,7 @@ export function textField(object: JsonObject, name: string): string {
   throw new JavaError(MAPPING, `Expected \`String\` value, received ${shown(value)}`);
 }
 
-/** `Integer` or `Long`. */
+/** Returns a required `Integer` or `Long` field. */
 export function integerField(object: JsonObject, name: string, type: 'Integer' | 'Long' = 'Integer'): number {
   const value = field(object, name);
   if (typeof value === 'number' && Number.isInteger(value)) return value;

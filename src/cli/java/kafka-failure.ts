@@ -13,7 +13,7 @@ import { JavaError } from './java-error.ts';
 const COMMON = 'org.apache.kafka.common';
 const ERRORS = `${COMMON}.errors`;
 
-/** Exceptions for what fails on this side: people search for them by name. */
+/** The Java exceptions for client-side errors, whose names users search for. */
 const CLIENT_ERRORS: Readonly<Record<ClientErrorCode, string>> = {
   CLOSED: `${COMMON}.KafkaException`,
   DISCONNECTED: `${ERRORS}.DisconnectException`,
@@ -28,14 +28,17 @@ const CLIENT_ERRORS: Readonly<Record<ClientErrorCode, string>> = {
   UNSUPPORTED: `${ERRORS}.UnsupportedVersionException`,
 };
 
-/** The class of an error that no broker told. Some have the name of one that brokers tell, too. */
+/** Returns the exception class of a client-side error. Some of these share a code with a broker error. */
 function clientErrorClass(error: KafkaError): string {
   if (error instanceof BufferFullError) return 'org.apache.kafka.clients.producer.BufferExhaustedException';
   const own = Object.entries(CLIENT_ERRORS).find(([code]) => code === error.code)?.[1];
   return own ?? `${ERRORS}.${brokerErrors[error.code]?.[0] ?? 'ApiException'}`;
 }
 
-/** Errors of the clients and of configurations as the exceptions that Apache's tools would meet; others as they are. */
+/**
+ * Converts client and config errors to the exceptions that Apache's tools would get. Returns other errors
+ * unchanged.
+ */
 export function asJavaError(error: unknown): unknown {
   if (error instanceof BrokerError) {
     const [javaClass, text] = brokerErrors[error.code] ?? ['ApiException', error.message];
@@ -54,7 +57,9 @@ export function asJavaError(error: unknown): unknown {
   return error;
 }
 
-/** As {@link asJavaError}, for producers and consumers: Java's name the topic or group that they may not use. */
+/**
+ * Like {@link asJavaError}, for producers and consumers, whose authorization errors name the topic or group.
+ */
 export function asRecordsError(error: unknown): unknown {
   const known = asJavaError(error);
   if (!(error instanceof BrokerError && known instanceof JavaError)) return known;
@@ -75,7 +80,7 @@ function authenticationException(error: AuthenticationError): JavaError {
   return new JavaError(clientErrorClass(error), 'SSL handshake failed', { cause });
 }
 
-/** As Java's `NodeApiVersions` says it: `The node does not support DESCRIBE_ACLS`. */
+/** Uses the wording of Java's `NodeApiVersions`: `The node does not support DESCRIBE_ACLS`. */
 function unsupportedText({ api, wanted, served }: UnsupportedApiError): string {
   const name = api.replace(/(?<=[a-z])(?=[A-Z])/g, '_').toUpperCase();
   const text = `The node does not support ${name}`;
@@ -84,7 +89,7 @@ function unsupportedText({ api, wanted, served }: UnsupportedApiError): string {
   return `${text} with version in range ${range(wanted)}. The supported range is ${range(served)}.`;
 }
 
-/** As {@link asJavaError}, wrapped as Java's futures do when nobody unwraps what they failed with. */
+/** Like {@link asJavaError}, but wrapped in the ExecutionException of a Java future. */
 export function asExecutionError(error: unknown): unknown {
   const cause = asJavaError(error);
   if (!(cause instanceof JavaError)) return error;

@@ -1,6 +1,6 @@
 import { JavaError } from '../java/java-error.ts';
 
-/** A command line that joptsimple's parser refuses, with the message and class of its exception. */
+/** A command line error, with the message and class of joptsimple's exception. */
 export class OptionError extends JavaError {
   override name = 'OptionError';
 
@@ -24,7 +24,7 @@ export class OptionError extends JavaError {
     return new OptionError('OptionArgumentConversionException', refusal, cause);
   }
 
-  /** A value that is none of an enumeration; `pattern` is how its converter writes the choices. */
+  /** A value outside an enum. `pattern` lists the choices as the enum's converter does. */
   static notOneOf(option: string, value: string, pattern: string): OptionError {
     const why = `Value [${value}] is not one of [${pattern}]`;
     const cause = new JavaError('joptsimple.ValueConversionException', why);

@@ -2,13 +2,13 @@ import { CliError } from '../common/failure.ts';
 import { OptionError } from './option-error.ts';
 import type { OptionSpec, OptionSpecs } from './option-spec.ts';
 
-/** What was given on a command line, by the names of its options. */
+/** A parsed command line, by option name. */
 export class OptionSet<Name extends string = string> {
   private readonly specs: OptionSpecs;
   private readonly given: ReadonlyMap<string, readonly string[]>;
-  /** Arguments that belong to no option. */
+  /** The non-option arguments. */
   readonly rest: readonly string[];
-  /** The options in the order of the command line, each as often as it stands there. */
+  /** The option names in command line order, including repeats. */
   readonly order: readonly string[];
 
   constructor(
@@ -22,38 +22,44 @@ export class OptionSet<Name extends string = string> {
     this.order = line.order;
   }
 
-  /** Whether the option stands on the command line, with or without a value. */
+  /** Whether the option was given, with or without a value. */
   has(name: Name): boolean {
     return this.given.has(name);
   }
 
-  /** All values of a repeated option in their order; the defaults where it is not given. */
+  /** Returns all values of an option in order, or its defaults if it has none. */
   all(name: Name): readonly string[] {
     const values = this.given.get(name) ?? [];
     return values.length > 0 ? values : (this.spec(name).defaults ?? []);
   }
 
-  /** The value of an option that may be given once. Throws {@link OptionError} where there are several. */
+  /** Returns the value of a single-valued option. Throws {@link OptionError} if there are several. */
   text(name: Name): string | undefined {
     const values = this.all(name);
     if (values.length > 1) throw OptionError.multiple(name);
     return values[0];
   }
 
-  /** As {@link text}, for an option that has a default or was asked for before. */
+  /** Like {@link text}, for an option that has a default or was already checked. */
   required(name: Name): string {
     const value = this.text(name);
     if (value === undefined) throw new CliError(`--${name} needs a value`);
     return value;
   }
 
-  /** An `Integer`, or a `Long` as near as a number comes. Throws {@link OptionError} for what is none. */
+  /**
+   * Returns an `Integer` or `Long` as a number, which may lose precision. Throws {@link OptionError} if it is
+   * invalid.
+   */
   number(name: Name): number | undefined {
     const value = this.bigint(name);
     return value === undefined ? undefined : Number(value);
   }
 
-  /** An `Integer` or `Long`. Throws {@link OptionError} for what is none: only when it is asked for, as in Java. */
+  /**
+   * Returns an `Integer` or `Long`. As in Java, an invalid value throws {@link OptionError} only when it is
+   * read.
+   */
   bigint(name: Name): bigint | undefined {
     const value = this.text(name);
     return value === undefined ? undefined : integerOf(name, this.spec(name), value);

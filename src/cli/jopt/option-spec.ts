@@ -1,30 +1,33 @@
-/** What an option's values must be; `String` accepts everything. */
+/** The type of an option's values. `String` accepts anything. */
 export type ValueType = 'String' | 'Integer' | 'Long' | 'Boolean';
 
-/** One option of a command whose parser is Java's joptsimple in Apache's tools. */
+/** An option of a command that Apache's tools parse with joptsimple. */
 export interface OptionSpec {
   readonly description: string;
-  /** The name of its value in the help text; an option without it and without `type` is a flag. */
+  /** The value's name in the help text. An option without `argument` or `type` is a flag. */
   readonly argument?: string;
-  /** `String` where there is an `argument` and no type. Other texts stand in the help text and mean `String`. */
+  /**
+   * Defaults to `String` if there is an `argument`. Any other text is shown in the help and treated as
+   * `String`.
+   */
   readonly type?: ValueType | (string & {});
   /** Whether the value may be left out. */
   readonly optionalValue?: true;
-  /** The values that hold where the option is not given. */
+  /** The values used if the option is not given. */
   readonly defaults?: readonly string[];
-  /** Cuts a value into several. */
+  /** Splits a value into several. */
   readonly separator?: string;
-  /** Missed unless there is `--help` or `--version`. */
+  /** Required unless `--help` or `--version` is given. */
   readonly required?: true;
-  /** Missed unless the option of this name is there, `--help` or `--version`. */
+  /** Required unless the named option, `--help` or `--version` is given. */
   readonly requiredUnless?: string;
-  /** Refused unless one of the options of these names is there. */
+  /** Allowed only together with one of the named options. */
   readonly availableIf?: readonly string[];
-  /** Accepted, but not in the help text: forms of older or newer versions that Apache's command has not. */
+  /** Accepted but omitted from the help text. Used for options from older or newer Apache versions. */
   readonly hidden?: true;
 }
 
-/** The options of a command by their names, without hyphens. */
+/** A command's options by name, without hyphens. */
 export type OptionSpecs = Readonly<Record<string, OptionSpec>>;
 
 /** Whether the option can have a value. */

@@ -3,9 +3,9 @@ import { OptionSet } from './option-set.ts';
 import { type OptionSpec, type OptionSpecs, takesValue } from './option-spec.ts';
 
 /**
- * Reads a command line as joptsimple does with abbreviations turned off: `--flag value`, `--flag=value`, one hyphen or
- * two, flags in any order and as often as wanted, `--` before arguments that belong to no option. Throws
- * {@link OptionError}.
+ * Parses a command line like joptsimple with abbreviations disabled. Accepts `--flag value` and
+ * `--flag=value`, one or two hyphens, any order, repeats, and `--` before non-option arguments. Throws {@link
+ * OptionError}.
  */
 export function parseOptions<Specs extends OptionSpecs>(
   specs: Specs,
@@ -38,7 +38,7 @@ export function parseOptions<Specs extends OptionSpecs>(
     else {
       const [, name = '', inline = ''] = option ?? [];
       const spec = specOf(specs, name);
-      // One hyphen before letters is a cluster of short options, of which the first is unknown.
+      // With one hyphen, joptsimple assumes clustered short options and reports the first letter.
       if (spec === undefined) throw OptionError.unrecognized(arg.startsWith('--') ? name : name.slice(0, 1));
       take(name, spec, inline);
     }
@@ -51,7 +51,7 @@ function specOf(specs: OptionSpecs, name: string): OptionSpec | undefined {
   return Object.hasOwn(specs, name) ? specs[name] : undefined;
 }
 
-/** Whether an argument is an option and so not the value of the one before. */
+/** Whether an argument is an option instead of the previous option's value. */
 function looksLikeOption(specs: OptionSpecs, arg: string): boolean {
   if (arg.startsWith('--')) return true;
   return arg.startsWith('-') && arg !== '-' && specOf(specs, arg.slice(1)) !== undefined;

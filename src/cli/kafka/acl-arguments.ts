@@ -25,14 +25,14 @@ export interface AclEntry {
   readonly permissionType: AclPermissionType;
 }
 
-/** Where ACLs are: behind a broker, or in ZooKeeper. */
+/** Access to ACLs, through a broker or directly in ZooKeeper. */
 export interface AclService {
   create(bindings: readonly AclBinding[]): Promise<unknown>;
   delete(filters: readonly AclBindingFilter[]): Promise<unknown>;
   describe(filter: AclBindingFilter): Promise<readonly AclBinding[]>;
 }
 
-/** Resources, and the entries that a command line means for each. */
+/** The resources on a command line, each with its ACL entries. */
 export type ResourceEntries = readonly (readonly [ResourceFilter, readonly AclEntry[]])[];
 
 const CLUSTER: ResourceFilter = {
@@ -43,13 +43,13 @@ const CLUSTER: ResourceFilter = {
 
 const OPERATIONS: readonly AclOperation[] = ['ANY', 'ALL', ...Object.values(OPERATIONS_ON).flat()];
 
-/** `DescribeConfigs`, or in capitals. */
+/** Parses an operation such as `DescribeConfigs`, also in uppercase. */
 function operationOf(text: string): AclOperation {
   const named = OPERATIONS.find((name) => [pascalCase(name), pascalCase(name).toUpperCase()].includes(text));
   return named ?? 'UNKNOWN';
 }
 
-/** What the options of a command line say. Its methods throw JavaError, OptionError and {@link ToolExit}. */
+/** Interprets the options of `kafka-acls`. Methods throw JavaError, OptionError and {@link ToolExit}. */
 export class AclArguments {
   private readonly options: AclsOptions;
   private readonly usage: (message: string) => ToolExit;
@@ -59,7 +59,7 @@ export class AclArguments {
     this.usage = usage;
   }
 
-  /** The entries to add: resources and patterns have to be definite. */
+  /** Returns the entries to add. The pattern type must not be ANY or MATCH. */
   toAdd(): ResourceEntries {
     const patternType = this.patternType();
     if (patternType === 'ANY' || patternType === 'MATCH') {
@@ -93,7 +93,7 @@ export class AclArguments {
     return [...entries.values()];
   }
 
-  /** The resources of a command line; `isOptional` when there may be none. */
+  /** Returns the resources on the command line. At least one is required unless `isOptional` is set. */
   resources(isOptional = false): readonly ResourceFilter[] {
     const { options } = this;
     const patternType = this.patternType();
@@ -141,7 +141,7 @@ export class AclArguments {
     }
   }
 
-  /** Operations for the principals and hosts that are allowed, and for those that are denied. */
+  /** Builds the entries for the allowed and the denied principals and hosts. */
   private granted(operations: readonly AclOperation[]): readonly AclEntry[] {
     const entries = (permissionType: 'ALLOW' | 'DENY', role: 'allow' | 'deny'): AclEntry[] =>
       this.principals(`${role}-principal`).flatMap((principal) =>
@@ -168,7 +168,7 @@ export class AclArguments {
   private checkOperations({ resourceType }: ResourceFilter, acls: readonly AclEntry[]): void {
     const supported: Partial<Record<AclResourceType, readonly AclOperation[]>> = OPERATIONS_ON;
     const valid = [...(supported[resourceType] ?? []), 'ALL' as const];
-    // The command of 3.9 knows no configuration of groups, and does not name it.
+    // Config operations on groups are accepted, but omitted from the message because the 3.9 tool lacks them.
     const taken = resourceType === 'GROUP' ? [...valid, ...OPERATIONS_ON_NEW_GROUPS] : valid;
     if (acls.every(({ operation }) => taken.includes(operation))) return;
     const names = valid.map(pascalCase).join(', ');
@@ -176,7 +176,7 @@ export class AclArguments {
   }
 }
 
-/** Without repetitions. */
+/** Removes duplicates. */
 function unique<T>(items: readonly T[]): readonly T[] {
   return [...new Map(items.map((item) => [JSON.stringify(item), item])).values()];
 }

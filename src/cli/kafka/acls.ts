@@ -13,7 +13,7 @@ import {
 } from './acl-arguments.ts';
 import { firstFuture, withAdmin } from './with-admin.ts';
 
-/** Adds, removes or lists ACLs and prints what it does. Throws {@link ToolExit} where that fails. */
+/** Adds, removes or lists ACLs and prints the result. Throws {@link ToolExit} on failure. */
 export async function runAcls(options: AclsOptions, usage: (message: string) => ToolExit): Promise<void> {
   const given = new AclArguments(options, usage);
   try {
@@ -117,7 +117,7 @@ const entryText = ({ principal, host, operation, permissionType }: AclEntry): st
 
 const listText = (acls: readonly AclEntry[]): string => ` ${acls.map(entryText).join('\n')} \n`;
 
-/** Asks on the terminal. Throws {@link JavaError} when nobody answers. */
+/** Prompts for confirmation. Throws {@link JavaError} at the end of input. */
 async function confirmed(terminal: Terminal, question: string): Promise<boolean> {
   console.log(question);
   const answer = await terminal.readLine('');

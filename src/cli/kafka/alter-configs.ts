@@ -19,7 +19,7 @@ const MIN_ITERATIONS = 4096;
 const isQuota = (name: string) => QUOTAS.includes(name);
 export const isScram = (name: string): name is ScramMechanism => MECHANISMS.includes(name);
 
-/** What `--alter` changes. */
+/** The changes requested by `--alter`. */
 export interface Changes {
   readonly added: ReadonlyMap<string, string>;
   readonly deleted: readonly string[];
@@ -28,7 +28,7 @@ export interface Changes {
 const invalid = (message: string) =>
   new JavaError('org.apache.kafka.common.errors.InvalidConfigurationException', message);
 
-/** `k1=v1,k2=[v2,v3]`: commas and equals signs between brackets belong to values. */
+/** Parses `k1=v1,k2=[v2,v3]`. Commas and equals signs within brackets are part of the value. */
 function parsePairs(text: string): [string, string][] {
   const outside = '(?=[^\\]]*(?:\\[|$))';
   const parts = text.split(new RegExp(`,${outside}`));
@@ -48,7 +48,7 @@ function parsePairs(text: string): [string, string][] {
 export function parseChanges(options: ConfigsOptions): Changes {
   const file = options.text('add-config-file');
   const added = file === undefined ? new Map<string, string>() : loadProperties(createNodeEnv(), file);
-  // The broker would store such lines as keys, and repeat them in errors.
+  // Reject stray lines, which the broker would store as keys and quote in errors.
   const [stray] = strayKeys(added, (key) => /^(?:[a-z_]+|\w[\w-]*\.[\w.-]+)$/.test(key));
   if (stray !== undefined) throw illegalArgument(`${file}: ${strayKeysMessage(stray[1])}`);
   const text = options.text('add-config');
@@ -66,7 +66,7 @@ export function parseChanges(options: ConfigsOptions): Changes {
   return { added, deleted: options.all('delete-config').map((name) => name.trim()) };
 }
 
-/** Makes the changes of `--alter` and says so. Throws {@link JavaError}. */
+/** Applies the changes of `--alter` and prints a confirmation. Throws {@link JavaError}. */
 export async function alterConfigs(admin: Admin, changes: Changes, entities: ConfigEntities): Promise<void> {
   const [type = ''] = entities.types;
   const [name = ''] = entities.names;
@@ -91,7 +91,7 @@ export function checkDeleted(deleted: readonly string[], known: readonly string[
   if (unknown.length > 0) throw invalid(`Invalid config(s): ${unknown.join(',')}`);
 }
 
-/** Topics, groups and client metrics. */
+/** Alters the configs of a topic, group or client metrics resource. */
 async function alterResource(
   admin: Admin,
   entity: { readonly type: string; readonly name: string },
@@ -106,7 +106,7 @@ async function alterResource(
   await inFuture(admin.incrementalAlterConfigs([resource]));
 }
 
-/** Replaces all dynamic configurations of a broker by those that there are and the changes. */
+/** Replaces a broker's dynamic configs with the current ones plus the changes. */
 async function alterBroker(admin: Admin, name: string, { added, deleted }: Changes): Promise<void> {
   const before = await entriesOf(admin, { type: 'brokers', name }, { all: false });
   checkDeleted(
@@ -141,7 +141,7 @@ async function alterLoggers(admin: Admin, name: string, changes: Changes): Promi
   await inFuture(admin.incrementalAlterConfigs([resource]));
 }
 
-/** Quotas of users, of clients and of both; SCRAM credentials of users. */
+/** Alters user and client quotas, or a user's SCRAM credentials. */
 async function alterUsers(admin: Admin, entities: ConfigEntities, changes: Changes): Promise<void> {
   checkUserConfigs(entities, changes);
   const names = [...changes.added.keys(), ...changes.deleted];
@@ -149,7 +149,7 @@ async function alterUsers(admin: Admin, entities: ConfigEntities, changes: Chang
   else await alterCredentials(admin, entities.names[0] ?? '', changes);
 }
 
-/** As Scala prints collections. */
+/** Formats collections as Scala does. */
 const setOf = (names: readonly string[]) => `Set(${names.join(', ')})`;
 const bufferOf = (names: readonly string[]) => `ArrayBuffer(${names.join(', ')})`;
 
@@ -231,7 +231,7 @@ export function addedCredentials({
     const [, iterationsText, password] = /^(?:iterations=(-?[0-9]*),)?password=(.*)$/s.exec(text) ?? [];
     const name = mechanism.replaceAll('-', '_');
     if (password === undefined) {
-      // Departs from ConfigCommand of 3.9, which repeats the text, and with it the password.
+      // Unlike ConfigCommand in 3.9, do not echo the value, which contains the password.
       throw illegalArgument(
         `Invalid credential property ${name}=${HIDDEN}: write ${mechanism}=[iterations=N,password=PASSWORD], without blanks`,
       );

@@ -8,21 +8,21 @@ import { asJavaError } from '../java/kafka-failure.ts';
 import { adminOptionsFor, type BootstrapFrom } from '../tool/client-settings.ts';
 import { withNetworkWarnings } from '../tool/network-warnings.ts';
 
-/** APIs that clients of 3.9 may ask brokers for: those that a broker does not serve are named as UNSUPPORTED. */
+/** The APIs known to 3.9 clients. Any that a broker lacks is listed as UNSUPPORTED. */
 const CLIENT_APIS: ReadonlySet<number> = new Set([
   ...range(0, 51),
   ...[55, 56, 57, 58, 60, 61, 64, 65, 66, 67, 68, 69, 71, 72, 74, 75, 76, 77, 78, 79, 80, 81],
   ...range(83, 87),
 ]);
 
-/** What APIs were called in 3.9, where a later version has renamed them. */
+/** The 3.9 names of APIs that were renamed later. */
 const NAMES: Readonly<Record<number, string>> = { 74: 'ListClientMetricsResources' };
 
 function range(from: number, to: number): number[] {
   return Array.from({ length: to - from + 1 }, (_, index) => from + index);
 }
 
-/** Asks every broker for its versions and prints them as Apache's BrokerApiVersionsCommand does. */
+/** Prints every broker's API versions, like Apache's BrokerApiVersionsCommand. */
 export async function printApiVersions(from: BootstrapFrom): Promise<void> {
   const env = withNetworkWarnings(
     createNodeEnv({ logLevel: 'silent' }),

@@ -3,7 +3,7 @@ import { asExecutionError } from '../java/kafka-failure.ts';
 import type { BootstrapFrom } from '../tool/client-settings.ts';
 import { firstCall, firstFuture, withAdmin } from './with-admin.ts';
 
-/** Prints `Cluster ID: ...`. Throws JavaError as Apache's ClusterTool meets it. */
+/** Prints `Cluster ID: ...`. Throws the same JavaError as Apache's ClusterTool. */
 export async function printClusterId(from: BootstrapFrom): Promise<void> {
   await withAdmin(from, async (admin) => {
     const { clusterId } = await firstFuture('listNodes', () => admin.describeCluster());
@@ -12,7 +12,7 @@ export async function printClusterId(from: BootstrapFrom): Promise<void> {
   });
 }
 
-/** Has the cluster forget a broker, and says so. */
+/** Unregisters a broker and prints the result. */
 export async function unregisterBroker(from: BootstrapFrom, brokerId: number): Promise<void> {
   await withAdmin(from, async (admin) => {
     try {

@@ -5,7 +5,7 @@ import type { QuotaFilterComponent } from '../../clients/kafka/admin/quotas.ts';
 import { illegalArgument, JavaError } from '../java/java-error.ts';
 import { inFuture } from './group-command.ts';
 
-/** What the configurations are of: types and, as far as they are given, names; an empty name is the default of a type. */
+/** The entity types and any names given on the command line. An empty name is the type's default entity. */
 export interface ConfigEntities {
   readonly types: readonly string[];
   readonly names: readonly string[];
@@ -21,14 +21,14 @@ const RESOURCES = {
 
 const isResource = (type: string): type is keyof typeof RESOURCES => Object.hasOwn(RESOURCES, type);
 
-/** The resource of an entity with configurations of its own. Throws {@link JavaError}. */
+/** Returns the config resource for an entity. Throws {@link JavaError}. */
 export function resourceOf(type: string, name: string): ConfigResource {
   if (!isResource(type)) throw illegalArgument(`Invalid entity type: ${type}`);
   if (type === 'topics' && name !== '') checkTopicName(name);
   return { type: RESOURCES[type][0], name };
 }
 
-/** Configurations of a resource by their names; those that were set for it, or all. */
+/** Returns a resource's configs sorted by name: its dynamic overrides, or all of them. */
 export async function entriesOf(
   admin: Admin,
   entity: { readonly type: string; readonly name: string },
@@ -70,7 +70,7 @@ export function quotaTypeOf(type: string): string {
   return found;
 }
 
-/** Which quotas entities ask for: of a name, of the default, or of all names. */
+/** Builds the quota filter for the entities. Each matches one name, the default, or all names. */
 export function quotaFilter({ types, names }: ConfigEntities): QuotaFilterComponent[] {
   if (names.length > types.length) throw illegalArgument('More entity names specified than entity types');
   return types.map((type, index) => {

@@ -9,7 +9,7 @@ import { describeConfigs } from './describe-configs.ts';
 import { withAdmin } from './with-admin.ts';
 import { bootstrapFromZooKeeper } from './zookeeper-bootstrap.ts';
 
-/** The action of a `kafka-configs` whose options are right. Throws JavaError. */
+/** Runs `kafka-configs` with validated options. Throws JavaError. */
 export async function runConfigs(options: ConfigsOptions, entities: ConfigEntities): Promise<void> {
   if (options.has('bootstrap-controller')) {
     throw new CliError('--bootstrap-controller is for clusters without ZooKeeper: give --bootstrap-server');
@@ -38,8 +38,8 @@ function byBrokers(
 }
 
 /**
- * Quotas, which Apache's tool refuses this way, are set by the brokers that are registered there. Configurations of brokers
- * that do not run are not served.
+ * Handles `--zookeeper`. Quotas, which Apache's tool rejects in this mode, are set through the registered
+ * brokers. Configs of stopped brokers are not supported.
  */
 async function byZooKeeper(options: ConfigsOptions, entities: ConfigEntities): Promise<void> {
   console.log('Warning: --zookeeper is deprecated and will be removed in a future version of Kafka.');

@@ -33,7 +33,9 @@ const STATES = [
 ];
 const TYPES = ['Consumer', 'Classic'];
 
-/** The action of a `kafka-consumer-groups` whose options are right; what fails is printed and no failure of the command. */
+/**
+ * Runs `kafka-consumer-groups` with validated options. Errors are printed but do not change the exit code.
+ */
 export async function runConsumerGroups(specs: OptionSpecs, options: ConsumerGroupsOptions): Promise<void> {
   try {
     const from = {
@@ -99,7 +101,7 @@ async function deleteGroups(command: GroupCommand): Promise<void> {
   }
 }
 
-/** A partition, -1 for a topic of which none are known, and why its offset could not be deleted. */
+/** The result of deleting one partition's offset. The partition is -1 if the topic could not be described. */
 interface DeletedOffset extends TopicPartition {
   readonly error: KafkaError | undefined;
 }
@@ -150,7 +152,7 @@ function deletionProblem(groupId: string, { code }: KafkaError): string {
   }
 }
 
-/** Apache's 3.9 ends no line of this table. */
+/** Prints the rows without line breaks, as Apache's tool does in 3.9. */
 function printDeletedOffsets(rows: readonly DeletedOffset[]): void {
   const format = (topic: string, partition: string | number, status: string) =>
     `${cell(topic, 30)} ${cell(partition, 15)} ${cell(status, 15)}`;

@@ -5,7 +5,7 @@ import type { DelegationTokensOptions } from '../options/kafka-delegation-tokens
 import { principalOf } from './principal.ts';
 import { firstFuture, withAdmin } from './with-admin.ts';
 
-/** Does what the options say and prints it. Throws JavaError. */
+/** Runs the selected action and prints the result. Throws JavaError. */
 export async function runDelegationTokens(options: DelegationTokensOptions): Promise<void> {
   const from = {
     bootstrapServers: options.required('bootstrap-server'),
@@ -74,7 +74,7 @@ const principals = (
   name: 'owner-principal' | 'renewer-principal',
 ): string[] => options.all(name).map((text) => principalOf(text.trim()));
 
-/** Throws JavaError for what is no base64, as Java's decoder. */
+/** Decodes base64. Throws JavaError for an invalid character, like Java's decoder. */
 function decoded(text: string): Buffer {
   const wrong = /[^A-Za-z0-9+/=]/.exec(text)?.[0];
   if (wrong === undefined) return Buffer.from(text, 'base64');

@@ -40,7 +40,7 @@ function checkDistinct(wanted: readonly Wanted[]): void {
   );
 }
 
-/** Deletes what the file of `--offset-json-file` names and prints where each partition begins now. */
+/** Deletes the records listed in `--offset-json-file` and prints each partition's new low watermark. */
 export async function deleteRecords(options: DeleteRecordsOptions): Promise<void> {
   const from = {
     bootstrapServers: options.required('bootstrap-server'),

@@ -18,7 +18,7 @@ import {
 
 const REBALANCING = ['PreparingRebalance', 'CompletingRebalance', 'Assigning', 'Reconciling'];
 
-/** Prints groups by their offsets, by `--members` or by `--state`. */
+/** Prints the offsets, `--members` or `--state` of groups. */
 export async function describeGroups(command: GroupCommand): Promise<void> {
   const { options } = command;
   const groupIds = await chosenGroups(command);
@@ -35,7 +35,7 @@ export async function describeGroups(command: GroupCommand): Promise<void> {
   }
 }
 
-/** Says what is to be said about the state of a group; whether there is anything to show of it. */
+/** Prints any notice about the group's state. Returns whether there are rows to show. */
 function isShown({ groupId, state }: ConsumerGroupDescription, rows: number): boolean {
   if (state === 'Dead') printError(`Consumer group '${groupId}' does not exist.`);
   else if (state === 'Empty') console.error(`\nConsumer group '${groupId}' has no active members.`);
@@ -53,7 +53,10 @@ interface OffsetRow {
   readonly member: ConsumerGroupMember | undefined;
 }
 
-/** Partitions of each member, those with the most first, then those that have an offset and nobody reads. */
+/**
+ * Returns each member's partitions, largest assignment first, followed by unassigned partitions with a
+ * committed offset.
+ */
 async function offsetRows(command: GroupCommand, group: ConsumerGroupDescription): Promise<OffsetRow[]> {
   const committed = await committedOffsets(command, group.groupId);
   const offsets = new Map(committed.map((entry) => [partitionKey(entry), entry.offset]));
@@ -78,7 +81,7 @@ async function offsetRows(command: GroupCommand, group: ConsumerGroupDescription
   return rows;
 }
 
-/** As a HashSet that is made of a list. */
+/** Orders partitions like a Java HashSet constructed from a list. */
 function asHashSet(partitions: readonly TopicPartition[]): TopicPartition[] {
   return hashOrder(partitions, partitionHash, Math.max(Math.floor(partitions.length / 0.75) + 1, 16));
 }
@@ -131,7 +134,7 @@ function printOffsets(group: ConsumerGroupDescription, rows: readonly OffsetRow[
   process.stdout.write(header + lines.join(''));
 }
 
-/** `(0,1), (2)`: the partitions of each topic, sorted as texts. */
+/** Formats an assignment as `(0,1), (2)`: each topic's partitions, sorted as strings. */
 function assignmentText(assignment: readonly TopicPartition[]): string {
   if (assignment.length === 0) return '-';
   const topics = [...new Set(assignment.map(({ topic }) => topic))];

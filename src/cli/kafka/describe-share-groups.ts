@@ -12,7 +12,7 @@ import {
 
 const byText = (a: string, b: string): number => Number(a > b) - Number(a < b);
 
-/** Prints share groups by their offsets, by `--members` or by `--state`. */
+/** Prints the offsets, `--members` or `--state` of share groups. */
 export async function describeShareGroups(command: ShareGroupCommand): Promise<void> {
   const { options, admin, timeoutMs } = command;
   const groupIds = options.has('all-groups')
@@ -20,7 +20,7 @@ export async function describeShareGroups(command: ShareGroupCommand): Promise<v
     : [...new Set(options.all('group'))];
   const described = await inFuture(admin.describeShareGroups(groupIds, { timeoutMs }));
   const groups = [...described.values()].sort((a, b) => byText(a.groupId, b.groupId));
-  // The columns of `--verbose` stand before the last ones.
+  // The `--verbose` columns come before the last ones.
   const verbose = <T>(...cells: T[]): T[] => (options.has('verbose') ? cells : []);
   for (const group of groups) {
     if (options.has('members')) printMembers(group, verbose);
@@ -29,7 +29,7 @@ export async function describeShareGroups(command: ShareGroupCommand): Promise<v
   }
 }
 
-/** The cells with `--verbose`, else none. */
+/** Returns the cells with `--verbose`, and none otherwise. */
 type Verbose = <T>(...cells: T[]) => T[];
 
 function reportIfInactive({ groupId, state }: ShareGroupDescription): void {

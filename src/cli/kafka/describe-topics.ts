@@ -13,11 +13,11 @@ interface Described {
   readonly topic: TopicDescription;
   readonly entries: readonly ConfigEntry[];
   readonly liveBrokers: ReadonlySet<number>;
-  /** Reassignments under way, by `topic-partition`. */
+  /** Reassignments in progress, by `topic-partition`. */
   readonly reassignments: ReadonlyMap<string, OngoingReassignment>;
 }
 
-/** Prints topics with their partitions, or those of them that the options ask for. */
+/** Prints topics and their partitions, filtered by the options. */
 export async function describeTopics(
   admin: Admin,
   options: TopicsOptions,
@@ -65,7 +65,7 @@ async function ongoingReassignments(
   }
 }
 
-/** How many replicas the partition shall have: while it is moved, those that are added do not count. */
+/** Returns a partition's replication factor, excluding replicas that a reassignment is adding. */
 function replicationFactor(
   { replicas }: PartitionDescription,
   moving: OngoingReassignment | undefined,

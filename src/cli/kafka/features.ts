@@ -9,12 +9,12 @@ import { firstFuture, withAdmin } from './with-admin.ts';
 
 const METADATA = 'metadata.version';
 
-/** Prints a line for each feature that a broker supports or has in use. */
+/** Prints a line for each supported or finalized feature. */
 export async function describeFeatures(from: BootstrapFrom): Promise<void> {
   await withAdmin(from, async (admin) => {
     const metadata = await firstFuture('describeFeatures', () => admin.describeFeatures());
     const epoch = metadata.finalizedEpoch ?? '-';
-    // Our brokers tell of transaction.version as finalized alone.
+    // Streamkeeper brokers report transaction.version only as finalized.
     for (const feature of [...new Set([...metadata.supported.keys(), ...metadata.finalized.keys()])].sort()) {
       const levelText = (level: number) => (feature === METADATA ? versionOf(level) : `${level}`);
       const finalized = metadata.finalized.get(feature)?.max ?? 0;
@@ -32,7 +32,7 @@ export async function describeFeatures(from: BootstrapFrom): Promise<void> {
   });
 }
 
-/** `upgrade`, `downgrade` and `disable`. Throws {@link JavaError} where any of them failed. */
+/** Runs `upgrade`, `downgrade` or `disable`. Throws {@link JavaError} if any update fails. */
 export async function updateFeatures(from: BootstrapFrom, values: ArgValues): Promise<void> {
   const verb = values.verb ?? '';
   const isDryRun = values.has('dry-run');

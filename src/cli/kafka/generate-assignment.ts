@@ -14,7 +14,7 @@ import { assignmentOfTopics } from './verify-assignment.ts';
 import { firstFuture } from './with-admin.ts';
 
 interface GenerateOptions {
-  /** The text of the file that names the topics. */
+  /** The content of the topics JSON file. */
   readonly topics: string;
   /** `0,1,2` */
   readonly brokers: string;
@@ -26,7 +26,7 @@ interface BrokerRack {
   readonly rack: string | null;
 }
 
-/** Prints how topics are spread now, and how they could be over the given brokers. Throws JavaError. */
+/** Prints the current assignment and a proposed one for the given brokers. Throws JavaError. */
 export async function generateAssignment(admin: Admin, env: Env, options: GenerateOptions): Promise<void> {
   const brokers = brokersOf(options.brokers);
   const topics = parseTopics(options.topics);
@@ -75,7 +75,7 @@ async function brokerRacksOf(
   return places;
 }
 
-/** One topic's partitions over the brokers, with as many replicas as its first one has, as a new topic is spread. */
+/** Assigns a topic's partitions as for a new topic, with the replication factor of its first partition. */
 function spread(
   env: Env,
   places: readonly BrokerRack[],

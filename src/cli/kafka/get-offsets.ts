@@ -10,7 +10,7 @@ import { firstCall, withAdmin } from './with-admin.ts';
 
 type Filter = (partition: TopicPartition) => boolean;
 
-/** `--time`: a word, its number, or a timestamp. Throws {@link JavaError}. */
+/** Parses `--time`: a keyword, its numeric alias, or a timestamp. Throws {@link JavaError}. */
 function offsetSpecOf(text: string): OffsetSpec {
   if (text === 'latest' || text === '-1') return 'latest';
   if (text === 'earliest' || text === '-2') return 'earliest';
@@ -23,7 +23,7 @@ function offsetSpecOf(text: string): OffsetSpec {
   );
 }
 
-/** `--topic-partitions`: patterns of topics, each with a partition, a range of them, or all. */
+/** Parses `--topic-partitions`: topic patterns, each with an optional partition or partition range. */
 function ruleFilter(text: string): Filter {
   const rules = text.split(',').map((rule): Filter => {
     const match = /^([^:,]*)(?::(?:([0-9]*)|(?:([0-9]*)-([0-9]*))))?$/.exec(rule);
@@ -61,7 +61,7 @@ function filterOf(options: GetOffsetsOptions): Filter {
     : ruleFilter(rules);
 }
 
-/** Prints `topic:partition:offset` for each partition that the options choose, sorted. */
+/** Prints `topic:partition:offset` for each selected partition, sorted. */
 export async function printOffsets(options: GetOffsetsOptions, bootstrapServers: string): Promise<void> {
   if (options.has('topic-partitions') && (options.has('topic') || options.has('partitions'))) {
     throw terse('--topic-partitions cannot be used with --topic or --partitions');

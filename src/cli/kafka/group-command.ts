@@ -11,32 +11,32 @@ import type { OptionSpecs } from '../jopt/option-spec.ts';
 import type { ConsumerGroupsOptions } from '../options/kafka-consumer-groups.ts';
 import { usageExit } from '../tool/tool.ts';
 
-/** The client of a command, and how long its calls may take. */
+/** A command's admin client and its call timeout. */
 export interface TimedAdmin {
   readonly admin: Admin;
   /** `--timeout`. */
   readonly timeoutMs: number;
 }
 
-/** One call of kafka-consumer-groups. */
+/** One invocation of kafka-consumer-groups. */
 export interface GroupCommand extends TimedAdmin {
   readonly options: ConsumerGroupsOptions;
   readonly timers: Timers;
 }
 
-/** What a command about groups of a kind has failed with: printed, and no failure of the command. Throws what is no such error. */
+/** Prints the error of a group command without changing the exit code. Rethrows unexpected errors. */
 export function printFailure(kind: 'consumer' | 'share', specs: OptionSpecs, error: unknown): void {
   const known = asJavaError(error);
   if (!(known instanceof JavaError)) throw error;
   if (known.javaClass === 'java.lang.IllegalArgumentException') throw usageExit(specs, known.message);
-  // A file that cannot be read is met where Java cannot say so.
+  // Apache's tool wraps this checked exception in a RuntimeException.
   const isFile = known.javaClass === 'java.nio.file.NoSuchFileException';
   const shown = isFile ? runtimeException(known) : known;
   printError(`Executing ${kind} group command failed due to ${shown.message}`);
   console.error(shown.toTrace());
 }
 
-/** The values of a list with commas, as their choices are written. */
+/** Parses a comma-separated list, ignoring case, and returns the values as spelled in `choices`. */
 export function choicesOf(what: string, text: string | undefined, choices: readonly string[]): string[] {
   if (text === undefined || text === '') return [];
   return text.split(',').map((given) => {
@@ -47,7 +47,7 @@ export function choicesOf(what: string, text: string | undefined, choices: reado
   });
 }
 
-/** In the order in which Java's admin client lists them. */
+/** Sorts groups in the order of Java's admin client. */
 export function inListedOrder(groups: readonly GroupListing[]): GroupListing[] {
   const byId = new Map(groups.map((group) => [group.groupId, group]));
   return stringHashOrder([...byId.keys()]).flatMap((id) => byId.get(id) ?? []);
@@ -58,12 +58,15 @@ export function printError(message: string): void {
   console.log(`\nError: ${message}`);
 }
 
-/** A cell of a table, padded with blanks on its right. */
+/** Formats a table cell, padded on the right. */
 export function cell(value: string | number | undefined, width: number): string {
   return String(value ?? '-').padEnd(width);
 }
 
-/** An error of a call as Java has it: in what its future threw. Errors that are bugs stay what they are. */
+/**
+ * Awaits a call and wraps its error in an ExecutionException, as a Java future does. Unexpected errors are
+ * not wrapped.
+ */
 export async function inFuture<T>(call: PromiseLike<T>): Promise<T> {
   try {
     return await call;
@@ -73,7 +76,7 @@ export async function inFuture<T>(call: PromiseLike<T>): Promise<T> {
   }
 }
 
-/** As {@link inFuture}, from where Java could not throw it on. */
+/** Like {@link inFuture}, with an additional RuntimeException wrapper. */
 export async function inRuntime<T>(call: PromiseLike<T>): Promise<T> {
   try {
     return await inFuture(call);
@@ -82,7 +85,7 @@ export async function inRuntime<T>(call: PromiseLike<T>): Promise<T> {
   }
 }
 
-/** Ids of all groups of consumers, in the order in which Apache's tool has them. */
+/** Returns the ids of all consumer groups, in the order of Apache's tool. */
 export async function listGroupIds({ admin, timeoutMs }: GroupCommand): Promise<string[]> {
   const groups = await inRuntime(admin.listGroups({ protocolTypes: ['consumer', ''], timeoutMs }));
   return stringHashOrder(groups.map(({ groupId }) => groupId));
@@ -94,7 +97,9 @@ export async function chosenGroups(command: GroupCommand): Promise<readonly stri
   return options.has('all-groups') ? listGroupIds(command) : [...new Set(options.all('group'))];
 }
 
-/** One that is not there is dead: so brokers of 3.9 describe it, where later ones answer with an error. */
+/**
+ * Describes groups. A missing group is reported as Dead, as by 3.9 brokers. Later brokers return an error.
+ */
 export async function describedGroups(
   { admin, timeoutMs }: TimedAdmin,
   groupIds: readonly string[],
@@ -123,7 +128,7 @@ function deadGroup(groupId: string): ConsumerGroupDescription {
   };
 }
 
-/** What a group has committed, in the order of Java's map of it. */
+/** Returns a group's committed offsets in Java's HashMap order. */
 export async function committedOffsets(
   { admin, timeoutMs }: GroupCommand,
   groupId: string,

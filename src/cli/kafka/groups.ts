@@ -6,7 +6,7 @@ import type { GroupsOptions } from '../options/kafka-groups.ts';
 import { inListedOrder } from './group-command.ts';
 import { withAdmin } from './with-admin.ts';
 
-/** The table of `kafka-groups --list`; gives the exit code. */
+/** Prints the table for `kafka-groups --list`. Resolves to the exit code. */
 export async function listAllGroups(options: GroupsOptions): Promise<number> {
   const from = {
     bootstrapServers: options.required('bootstrap-server'),
@@ -24,7 +24,7 @@ export async function listAllGroups(options: GroupsOptions): Promise<number> {
     return 0;
   } catch (error) {
     const known = asJavaError(error);
-    // A file that cannot be read is met before the tool catches anything.
+    // Apache's tool reads the config file before its error handler is in place.
     if (!(known instanceof JavaError) || known.javaClass === 'java.nio.file.NoSuchFileException') throw error;
     console.log(`Error while executing groups command : ${known.message}`);
     logLine('ERROR', `${known.toTrace()}\n`, 'org.apache.kafka.tools.GroupsCommand');

@@ -11,12 +11,12 @@ import { printTable } from './table.ts';
 const BATCH = 500;
 const MINUTE_MS = 60_000;
 
-/** A producer that has written to a partition without an end, for longer than transactions may last. */
+/** A transaction that has been open in a partition for longer than the maximum transaction timeout. */
 interface OpenTransaction extends TopicPartition {
   readonly producer: ProducerState;
 }
 
-/** `find-hanging`: transactions that are open in a partition and that no coordinator will end. */
+/** Runs `find-hanging`, which lists open transactions that no coordinator will complete. */
 export async function findHanging(
   admin: Admin,
   values: ArgValues,
@@ -103,7 +103,7 @@ async function openTransactions(
 ): Promise<OpenTransaction[]> {
   const open: OpenTransaction[] = [];
   for (const batch of batches(partitions)) {
-    // As Java prints an Optional.
+    // Formatted like a Java Optional.
     const whom = brokerId === undefined ? 'Optional.empty' : `Optional[${brokerId}]`;
     const what = `Failed to describe producers for ${batch.length} partitions on broker ${whom}`;
     const described = await orRefuse(refuse, { call: 'describeProducers', what }, () =>
@@ -120,7 +120,10 @@ async function openTransactions(
   return open;
 }
 
-/** Those whose coordinator does not know of them, or not of their partition: it will write no marker there. */
+/**
+ * Returns the transactions whose coordinator does not know them or their partition, and so will write no
+ * marker.
+ */
 async function hangingAmong(
   { admin, refuse }: Search,
   open: readonly OpenTransaction[],

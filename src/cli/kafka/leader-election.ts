@@ -58,7 +58,7 @@ function partitionsOf(options: LeaderElectionOptions): TopicPartition[] | undefi
   return topic === undefined || partition === undefined ? undefined : [{ topic, partition }];
 }
 
-/** Holds the elections and prints what came of them. Throws {@link JavaError} where one failed. */
+/** Runs the elections and prints the results. Throws {@link JavaError} if any fails. */
 export async function electLeaders(options: LeaderElectionOptions): Promise<void> {
   const type = electionTypeOf(options.required('election-type'));
   const partitions = partitionsOf(options);
@@ -93,7 +93,7 @@ async function elected<T>(elect: () => Promise<T>): Promise<T> {
   }
 }
 
-/** Keys of results name partitions: in the order of Java's HashMap of them. */
+/** Sorts `topic-partition` keys in Java's HashMap order. */
 function inOrder(keys: readonly string[]): string[] {
   const partitions = keys.map((key) => {
     const dash = key.lastIndexOf('-');

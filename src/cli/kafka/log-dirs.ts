@@ -6,7 +6,7 @@ import { asJavaError } from '../java/kafka-failure.ts';
 import type { LogDirsOptions } from '../options/kafka-log-dirs.ts';
 import { firstCall, withAdmin } from './with-admin.ts';
 
-/** The parts of a list with commas, without empty ones. */
+/** Splits a comma-separated list and drops empty items. */
 const listOf = (text: string) => text.split(',').filter((part) => part !== '');
 
 function brokerIdsOf(text: string): number[] {
@@ -19,7 +19,7 @@ function brokerIdsOf(text: string): number[] {
   return hashOrder(ids.map(Number), (id) => id);
 }
 
-/** A JSON object whose fields come in the order of Java's HashMap. */
+/** Orders an object's fields like Java's HashMap. */
 function inHashOrder(fields: Readonly<Record<string, unknown>>): Record<string, unknown> {
   return Object.fromEntries(stringHashOrder(Object.keys(fields)).map((name) => [name, fields[name]]));
 }

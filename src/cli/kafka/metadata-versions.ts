@@ -1,4 +1,4 @@
-/** How many levels of `metadata.version` each release of Kafka 3.9's table has, from level 1, which is 3.0-IV1, on. */
+/** The number of `metadata.version` levels per release, as in Kafka 3.9. Level 1 is 3.0-IV1. */
 const RELEASES: readonly (readonly [release: string, firstStep: number, levels: number])[] = [
   ['3.0', 1, 1],
   ['3.1', 0, 1],
@@ -13,21 +13,24 @@ const RELEASES: readonly (readonly [release: string, firstStep: number, levels: 
   ['4.0', 0, 2],
 ];
 
-/** The names of levels 1 and on. */
+/** The version names, starting at level 1. */
 const VERSIONS: readonly string[] = RELEASES.flatMap(([release, firstStep, levels]) =>
   Array.from({ length: levels }, (_, index) => `${release}-IV${firstStep + index}`),
 );
 
-/** Those of a KRaft cluster of 3.9: 4.0's are not for production there. */
+/** The range that a 3.9 KRaft cluster supports. The 4.0 levels are not production-ready there. */
 const MIN_VERSION = '3.3-IV0';
 const LATEST = '3.9-IV0';
 
-/** `3.9-IV0` for 21. */
+/** Returns a level's name, such as `3.9-IV0` for 21. */
 export function versionOf(level: number): string {
   return VERSIONS[level - 1] ?? `UNKNOWN ${level}`;
 }
 
-/** The level of `3.9-IV0`, or of the last step of a release, `3.9` or `3.9.1`; undefined for what is none. */
+/**
+ * Returns the level of a name such as `3.9-IV0`, or the last level of a release such as `3.9` or `3.9.1`.
+ * Undefined if unknown.
+ */
 export function levelOf(version: string): number | undefined {
   const name = version.split('.').slice(0, 2).join('.');
   const exact = VERSIONS.indexOf(name);

@@ -25,7 +25,10 @@ import { firstFuture, withAdmin } from './with-admin.ts';
 
 const RETRY_MS = 100;
 
-/** Does what the action says. Errors are printed as Apache's ReassignPartitionsCommand prints them: {@link ToolExit}. */
+/**
+ * Runs the selected action. Errors become a {@link ToolExit} with the output of Apache's
+ * ReassignPartitionsCommand.
+ */
 export async function reassignPartitions(options: ReassignOptions): Promise<void> {
   const from = {
     bootstrapServers: options.required('bootstrap-server'),
@@ -122,7 +125,10 @@ async function checkBrokers(admin: Admin, partitions: readonly TargetPartition[]
   if (unknown !== undefined) throw commandFailed(`Unknown broker id ${unknown}`);
 }
 
-/** Starts reassignments, or with null for replicas gives them up. Throws {@link JavaError} with `what` above the errors. */
+/**
+ * Starts reassignments, or cancels those with null replicas. Throws {@link JavaError} with `what` as the
+ * heading of the errors.
+ */
 async function alter(
   admin: Admin,
   partitions: readonly (TopicPartition & { readonly replicas: readonly number[] | null })[],
@@ -144,7 +150,7 @@ async function cancel(admin: Admin, env: Env, options: ReassignOptions, text: st
   const ongoing = await firstFuture('listPartitionReassignments', () =>
     admin.listPartitionReassignments({ partitions }),
   );
-  // One that only adds replicas is passed over, as Apache's tool does (3.9.2).
+  // Like Apache's tool (3.9.2), skip reassignments that only add replicas.
   const active = [...ongoing.values()].filter(
     ({ addingReplicas, removingReplicas }) => addingReplicas.length === 0 || removingReplicas.length > 0,
   );
@@ -164,13 +170,13 @@ async function cancel(admin: Admin, env: Env, options: ReassignOptions, text: st
       back.set(key, { ...state.move, path: state.current });
     }
   }
-  // Without a line feed, as Apache's.
+  // No trailing newline, as in Apache's tool.
   if (back.size === 0) process.stdout.write('None of the specified partition moves are active.');
   else await moveReplicas(admin, env, back, options.number('timeout') ?? 0);
   if (!options.has('preserve-throttles')) await clearThrottles(admin, partitions);
 }
 
-/** Has replicas moved to log directories. One that has not come to its broker yet is asked for again. */
+/** Moves replicas between log directories. Retries for replicas that do not exist on their broker yet. */
 async function moveReplicas(
   admin: Admin,
   env: Env,

@@ -8,15 +8,15 @@ const COMMAND_FAILED = 'org.apache.kafka.server.common.AdminCommandFailedExcepti
 const OPERATION_FAILED = 'org.apache.kafka.server.common.AdminOperationException';
 const ANY_LOG_DIR = 'any';
 
-/** A partition, and the brokers that shall have it. */
+/** A partition and its target replicas. */
 export interface TargetPartition extends TopicPartition {
   readonly replicas: readonly number[];
 }
 
-/** What a `--reassignment-json-file` asks for. */
+/** The content of a `--reassignment-json-file`. */
 export interface ReassignmentFile {
   readonly partitions: readonly TargetPartition[];
-  /** By {@link replicaKey}: replicas for which a log directory is named. */
+  /** The replicas that have a target log directory, by {@link replicaKey}. */
   readonly moves: ReadonlyMap<string, ReplicaMove>;
 }
 
@@ -28,18 +28,18 @@ export function operationFailed(message: string): JavaError {
   return new JavaError(OPERATION_FAILED, message);
 }
 
-/** The file is no JSON, for the mistake that is told. */
+/** Creates the error for invalid JSON. */
 export function noJson(mistake: string): JavaError {
   return operationFailed(`The input string is not a valid JSON: ${mistake}`);
 }
 
-/** Throws {@link JavaError} for another version than 1. */
+/** Throws {@link JavaError} unless the version is 1. */
 function checkVersion(file: Readonly<Record<string, unknown>>): void {
   const version = Object.hasOwn(file, 'version') ? integerField(file, 'version') : 1;
   if (version !== 1) throw operationFailed(`Not supported version field value ${version}`);
 }
 
-/** Throws {@link JavaError}. Partitions may still be named twice. */
+/** Throws {@link JavaError}. Does not check for duplicate partitions. */
 export function parseReassignment(text: string): ReassignmentFile {
   const file = asObject(parseJson(text, noJson));
   checkVersion(file);
@@ -70,7 +70,7 @@ export function parseReassignment(text: string): ReassignmentFile {
 const integers = (value: unknown): number[] => asArray(value).map((item) => integerField({ item }, 'item'));
 const texts = (value: unknown): string[] => asArray(value).map((item) => textField({ item }, 'item'));
 
-/** As {@link parseReassignment}, of a file that is to be executed: nothing empty, nothing twice. */
+/** Like {@link parseReassignment}, but also rejects empty lists and duplicates, for `--execute`. */
 export function parseExecutable(text: string): ReassignmentFile {
   const file = parseReassignment(text);
   const { partitions } = file;
@@ -103,7 +103,7 @@ export function parseTopics(text: string): string[] {
   return topics.map((entry) => textField(asObject(entry), 'topic'));
 }
 
-/** An assignment as `--reassignment-json-file` reads it. */
+/** Formats an assignment for `--reassignment-json-file`. */
 export function reassignmentJson(partitions: readonly TargetPartition[]): string {
   const entries = partitions.toSorted(byPartition).map(({ topic, partition, replicas }) => ({
     topic,
@@ -119,7 +119,7 @@ export function byPartition(a: TopicPartition, b: TopicPartition): number {
   return a.partition - b.partition;
 }
 
-/** What is there more than once. */
+/** Returns the items that occur more than once. */
 export function duplicates<T>(items: readonly T[]): T[] {
   return [...new Set(items.filter((item, index) => items.indexOf(item) !== index))];
 }

@@ -13,13 +13,13 @@ const LOG_DIR_RATE = 'replica.alter.log.dirs.io.max.bytes.per.second';
 const LEADER_REPLICAS = 'leader.replication.throttled.replicas';
 const FOLLOWER_REPLICAS = 'follower.replication.throttled.replicas';
 
-/** From which brokers a partition is copied to which. */
+/** The source and destination brokers of a partition move. */
 interface Move extends TopicPartition {
   readonly sources: readonly number[];
   readonly destinations: readonly number[];
 }
 
-/** What is being moved already, and what is to be moved besides. */
+/** Combines the reassignments in progress with the proposed ones. */
 export function movesOf(
   ongoing: ReadonlyMap<string, OngoingReassignment>,
   proposed: readonly TargetPartition[],
@@ -42,7 +42,7 @@ export function movesOf(
 const set = (name: string, value: string): ConfigChange => ({ name, operation: 'SET', value });
 const unset = (name: string): ConfigChange => ({ name, operation: 'DELETE' });
 
-/** Limits what the moves may take between brokers, and says so. */
+/** Sets the inter-broker throttle for the moves and prints a confirmation. */
 export async function throttleMoves(
   admin: Admin,
   moves: readonly Move[],
@@ -75,7 +75,7 @@ export async function throttleMoves(
   console.log(`The inter-broker throttle limit was set to ${rate} B/s`);
 }
 
-/** Limits what brokers may copy between their log directories, and says so. */
+/** Sets the throttle for moves between log directories and prints a confirmation. */
 export async function throttleLogDirs(
   admin: Admin,
   brokers: readonly number[],
@@ -85,7 +85,7 @@ export async function throttleLogDirs(
   console.log(`The replica-alter-dir throttle limit was set to ${bytesPerSecond} B/s`);
 }
 
-/** Takes all limits away: which brokers had any, nobody knows any more. */
+/** Removes the throttles from all brokers, because it is no longer known which ones had them. */
 export async function clearThrottles(admin: Admin, targets: readonly TargetPartition[]): Promise<void> {
   const { brokers } = await firstFuture('listNodes', () => admin.describeCluster());
   const ids = [...brokers.map(({ id }) => id), ...targets.flatMap(({ replicas }) => replicas)];

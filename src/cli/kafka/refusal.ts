@@ -6,14 +6,14 @@ import { firstCall } from './with-admin.ts';
 /** Ends the command with a message on standard error. */
 export type Refuse = (message: string) => ToolExit;
 
-/** How the tool tells of an error that a call met. */
+/** Converts the error of a call to the tool's exit message. */
 export function refusal(refuse: Refuse, what: string, error: unknown): unknown {
   const known = asJavaError(error);
   if (!(known instanceof JavaError)) return error;
   return refuse(`${what}: ${known.message}. Enable debug logging for additional detail.`);
 }
 
-/** A call whose errors end the command with `what`. */
+/** Runs a call. On error, exits with a message that starts with `what`. */
 export async function orRefuse<T>(
   refuse: Refuse,
   names: { readonly call: string; readonly what: string },

@@ -5,23 +5,25 @@ import { CorruptBatchError } from '../../wire/kafka/records/errors.ts';
 import { JavaError } from '../java/java-error.ts';
 import { hashOrder, partitionHash } from '../java/java-hash-order.ts';
 
-/** What one replica of a partition has from the offset on that was asked for. */
+/** The data fetched from one replica of a partition. */
 export interface FetchedReplica {
-  /** As this replica knows it; -1 where the broker told nothing. */
+  /** This replica's high watermark, or -1 if the broker did not respond. */
   readonly highWatermark: number;
   readonly records: Buffer | null;
 }
 
-/** What each broker has answered, by its id, then by `topic-partition`. */
+/** Fetch results by broker id and then by `topic-partition`. */
 export type FetchedReplicas = ReadonlyMap<number, ReadonlyMap<string, FetchedReplica>>;
 
-/** A partition, the ids of the brokers that have it, and the offset from which on they are compared. */
+/** A partition, its replicas, and the offset at which the comparison starts. */
 export interface ComparedPartition extends TopicPartition {
   readonly replicas: readonly number[];
   readonly offset: number;
 }
 
-/** Two replicas that are not the same. Where even their offsets differ, there is nothing to go on from. */
+/**
+ * A mismatch between two replicas. If their offsets differ, it is final and the comparison cannot continue.
+ */
 export interface Difference {
   readonly text: string;
   readonly isFinal: boolean;
@@ -30,7 +32,7 @@ export interface Difference {
 /** The partition whose verified offset is farthest behind its high watermark. */
 export interface Lag {
   readonly maxLag: number;
-  /** `topic-partition`; `null` as long as no partition was seen to lag by 0 or more. */
+  /** `topic-partition`, or null until a partition with a lag of 0 or more is seen. */
   readonly partition: string | null;
   readonly offset: number;
 }
@@ -44,9 +46,9 @@ const NO_RESPONSE: FetchedReplica = { highWatermark: -1, records: null };
 const NOTHING = Buffer.alloc(0);
 
 /**
- * Compares what replicas have, batch by batch up to the high watermark (`ReplicaVerificationTool.ReplicaBuffer`). A
- * partition goes on to the next offset when all its replicas have had a batch there: one whose broker does not answer
- * waits.
+ * Compares replicas batch by batch up to the high watermark (`ReplicaVerificationTool.ReplicaBuffer`). A
+ * partition advances only when all its replicas have returned the batch, so it waits for an unresponsive
+ * broker.
  */
 export class ReplicaComparison {
   private readonly partitions: readonly TopicPartition[];
@@ -55,7 +57,7 @@ export class ReplicaComparison {
   private last: Lag = { maxLag: -1, partition: null, offset: -1 };
 
   constructor(partitions: readonly ComparedPartition[]) {
-    // Which of several is named as the one that lags most, and which replica is the first, is up to Java's maps.
+    // Java's HashMap order decides ties for the maximum lag and which replica is listed first.
     this.partitions = hashOrder(partitions, partitionHash);
     for (const { replicas, offset, ...partition } of partitions) {
       const key = partitionKey(partition);
@@ -76,12 +78,15 @@ export class ReplicaComparison {
     return this.partitions.length;
   }
 
-  /** From where on the replicas of a partition are to be fetched next. */
+  /** Returns the next offset to fetch for a partition. */
   offsetOf(partition: TopicPartition): number {
     return this.offsets.get(partitionKey(partition)) ?? 0;
   }
 
-  /** Compares all partitions; the offsets move on while the differences are taken. Throws {@link JavaError} for bytes that are no batches. */
+  /**
+   * Compares all partitions, advancing the offsets as the differences are consumed. Throws {@link JavaError}
+   * for corrupt batches.
+   */
   *compare(fetched: FetchedReplicas): Generator<Difference, void> {
     let worst: Lag = { ...this.last, maxLag: -1 };
     for (const partition of this.partitions) {
@@ -111,7 +116,7 @@ export class ReplicaComparison {
       let first: ReplicaBatch | undefined;
       for (const { replicaId, highWatermark, batches } of readers) {
         const batch = this.nextOf(batches, key, replicaId);
-        // What is not committed yet may still come to differ, and be cut off.
+        // Uncommitted data may still diverge and be truncated.
         if (batch === undefined || batch.lastOffset >= highWatermark) isInAll = false;
         else if (first === undefined) first = { replicaId, batch };
         else yield* differences(key, first, { replicaId, batch });

@@ -26,7 +26,7 @@ const LOGGER = 'org.apache.kafka.tools.consumer.group.ConsumerGroupCommand';
 const LEAVE_TIMEOUT_MS = 1000;
 const RETRY_MS = 100;
 
-/** Works out the offsets of groups without members, with `--execute` commits them, and prints or exports them. */
+/** Computes new offsets for empty groups, commits them with `--execute`, and prints or exports them. */
 export async function resetOffsets(command: GroupCommand, specs: OptionSpecs): Promise<void> {
   const { options, admin, timeoutMs } = command;
   const groupIds = await chosenGroups(command);
@@ -58,8 +58,9 @@ export async function resetOffsets(command: GroupCommand, specs: OptionSpecs): P
 const isInactive = (state: string | undefined): boolean => state === 'Empty' || state === 'Dead';
 
 /**
- * A group's state, after a moment if it has members: who has just ended its last consumer comes before the coordinator has
- * heard of it. Apache's tool looks once, and leaves the offsets as they are with exit code 0.
+ * Returns a group's state, waiting briefly for it to become empty, because the coordinator may not yet know
+ * that the last consumer has stopped. Apache's tool checks only once, and then exits with 0 without
+ * resetting.
  */
 async function stateToReset(
   command: GroupCommand,
@@ -74,7 +75,10 @@ async function stateToReset(
   return state ?? 'Unknown';
 }
 
-/** A line each, as Apache's before 3.7 and from 4.0 on: those between end no line of this table. */
+/**
+ * Prints one row per line, like Apache's tool before 3.7 and since 4.0. The versions in between omit the line
+ * breaks.
+ */
 function printPlan(plan: Plan): void {
   const format = (group: string, topic: string, partition: string | number, offset: string | number) =>
     `${cell(group, 30)} ${cell(topic, 30)} ${cell(partition, 10)} ${cell(offset, 15)}`;
@@ -86,7 +90,10 @@ function printPlan(plan: Plan): void {
   }
 }
 
-/** What the scope says: `--all-topics` (those with offsets), `--topic`, or nothing where a file says it. */
+/**
+ * Returns the partitions for `--all-topics` (those with offsets) or `--topic`. Empty if only `--from-file` is
+ * given.
+ */
 async function partitionsToReset(
   command: GroupCommand,
   specs: OptionSpecs,
@@ -106,7 +113,7 @@ interface ToReset {
   readonly partitions: readonly TopicPartition[];
 }
 
-/** The offsets of the scenario that was chosen. */
+/** Computes the offsets for the selected reset scenario. */
 async function newOffsets(
   command: GroupCommand,
   specs: OptionSpecs,
@@ -182,7 +189,7 @@ async function current(
   return [...hashOrder(known, partitionHash), ...(await offsetsAt(command, unknown, 'latest'))];
 }
 
-/** Offsets moved into what the partitions hold, with a warning. */
+/** Clamps offsets to each partition's range, with a warning. */
 async function withinRange(
   command: GroupCommand,
   wanted: readonly NewOffset[],

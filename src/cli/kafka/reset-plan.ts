@@ -10,9 +10,9 @@ export interface NewOffset extends TopicPartition {
 /** New offsets by group. */
 export type Plan = ReadonlyMap<string, readonly NewOffset[]>;
 
-/** `topic,partition,offset`, with the group in front unless there is one. */
+/** Formats `topic,partition,offset` lines, prefixed with the group unless there is only one. */
 export function planToCsv(plan: Plan, isSingleGroup: boolean): string {
-  // The writer of Apache's tool puts quotes around what is long, without a look at what it is.
+  // Apache's CSV writer quotes all long values, regardless of their content.
   const text = (value: string) =>
     value.length > 24 || /[^-.\w]/.test(value) ? `"${value.replaceAll('"', '""')}"` : value;
   const lines = [...plan].flatMap(([groupId, offsets]) =>
@@ -24,7 +24,7 @@ export function planToCsv(plan: Plan, isSingleGroup: boolean): string {
   return lines.join('');
 }
 
-/** The plan that {@link planToCsv} writes; of several lines about one partition the last counts. Throws {@link JavaError}. */
+/** Parses the output of {@link planToCsv}. The last line for a partition wins. Throws {@link JavaError}. */
 export function planFromCsv(
   csv: string,
   { path, groups }: { readonly path: string; readonly groups: readonly string[] },
@@ -48,7 +48,7 @@ export function planFromCsv(
   return new Map([...plan].map(([group, offsets]) => [group, [...offsets.values()]]));
 }
 
-/** The fields of a line. Within quotes a comma is a comma, and two quotes are one. */
+/** Splits a CSV line. Within quotes, a comma is literal and a doubled quote is one quote. */
 function fieldsOf(line: string): string[] {
   const fields = line.match(/(?<=^|,)(?:\s*"(?:[^"]|"")*"\s*|[^,]*)(?=,|$)/g) ?? [];
   return fields.map((field) => {
@@ -57,7 +57,7 @@ function fieldsOf(line: string): string[] {
   });
 }
 
-/** What is wrong with a line of the CSV, and how to write it. */
+/** Describes the error in a CSV line and the expected format. */
 function csvMistake(text: string, isOld: boolean): string {
   const example = isOld
     ? 'orders,0,42 (topic, partition, offset)'

@@ -1,4 +1,4 @@
-/** Which partitions a reset is about and where it takes them, for groups of all kinds. */
+/** Selects the partitions and target offsets of a reset, for all group types. */
 
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import type { OffsetSpec } from '../../clients/kafka/admin/list-offsets.ts';
@@ -10,7 +10,7 @@ import { inRuntime, type TimedAdmin } from './group-command.ts';
 import type { NewOffset } from './reset-plan.ts';
 import { parsePartitionList } from './topic-partition-list.ts';
 
-/** The partitions of `--topic`: `topic:0,1`, or all of a topic. */
+/** Returns the partitions given by `--topic`: `topic:0,1`, or all partitions of a topic. */
 export async function namedPartitions(
   { admin, timeoutMs }: TimedAdmin,
   topics: readonly string[],
@@ -26,7 +26,7 @@ export async function namedPartitions(
   return partitions;
 }
 
-/** The time of `--to-datetime`. */
+/** Parses `--to-datetime`. */
 export function dateTimeMs(text: string): number {
   try {
     return parseDateTimeMs(text);
@@ -48,7 +48,7 @@ export async function offsetsAt(
   });
 }
 
-/** The first records that are not before a time; the end of partitions that have none. */
+/** Returns the first offset at or after a timestamp, or the end offset if there is none. */
 export async function offsetsSince(
   command: TimedAdmin,
   partitions: readonly TopicPartition[],

@@ -12,7 +12,7 @@ import type { ToolExit } from '../tool/tool.ts';
 
 const NO_IDENTITY = `ERROR: No JAAS configuration file has been specified and no TLS client certificate has been specified. Please make sure that you set the system property ${JAAS_FILE_PROPERTY} or provide a ZooKeeper client TLS configuration via --zk-tls-config-file <filename> identifying at least zookeeper.ssl.client.enable, zookeeper.clientCnxnSocket, and zookeeper.ssl.keystore.location`;
 
-/** The action of `zookeeper-security-migration`; gives its exit code. */
+/** Runs `zookeeper-security-migration`. Resolves to the exit code. */
 export async function migrateSecurity(
   options: SecurityMigrationOptions,
   usage: () => ToolExit,
@@ -37,7 +37,8 @@ export async function migrateSecurity(
     security,
   });
   try {
-    // Apache's command has changed the ACL of the root before it looks, be the chroot the wrong one or not.
+    // Check before changing anything. Apache's tool changes the root's ACL first, even if the chroot is
+    // wrong.
     const missing = await missingRoots(client);
     if (missing.length > 0) {
       console.log(`Warning: The following secure root paths do not exist in ZooKeeper: ${missing.join(',')}`);

@@ -3,12 +3,12 @@ import type { ShareGroupOffset } from '../../clients/kafka/admin/share-group-off
 import type { ShareGroupsOptions } from '../options/kafka-share-groups.ts';
 import { inListedOrder, inRuntime, type TimedAdmin } from './group-command.ts';
 
-/** One call of kafka-share-groups. */
+/** One invocation of kafka-share-groups. */
 export interface ShareGroupCommand extends TimedAdmin {
   readonly options: ShareGroupsOptions;
 }
 
-/** All share groups, or those in some states. */
+/** Lists the share groups, optionally filtered by state. */
 export async function listShareGroups(
   { admin, timeoutMs }: TimedAdmin,
   states: readonly string[] = [],
@@ -16,7 +16,7 @@ export async function listShareGroups(
   return inListedOrder(await inRuntime(admin.listGroups({ types: ['Share'], states, timeoutMs })));
 }
 
-/** Where a group stands in each partition that it knows. */
+/** Returns a share group's start offset for each of its partitions. */
 export async function startOffsets(
   { admin, timeoutMs }: TimedAdmin,
   groupId: string,
@@ -25,7 +25,7 @@ export async function startOffsets(
   return [...(found.get(groupId)?.values() ?? [])];
 }
 
-/** Lines that begin with their line feed, as Apache's tool prints them; the last cell of each is not padded. */
+/** Prints a table after an empty line, like Apache's tool. The last column is not padded. */
 export function printRows(widths: readonly number[], rows: readonly (readonly (string | number)[])[]): void {
   const lines = rows.map((row) => row.map((value, at) => String(value).padEnd(widths[at] ?? 0)).join(' '));
   console.log(`\n${lines.join('\n')}`);

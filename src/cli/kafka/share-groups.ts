@@ -22,7 +22,7 @@ import { withAdmin } from './with-admin.ts';
 
 const ERRORS = 'org.apache.kafka.common.errors';
 
-/** The action of a `kafka-share-groups` whose options are right (`ShareGroupCommand`, 4.3). */
+/** Runs `kafka-share-groups` with validated options (`ShareGroupCommand`, 4.3). */
 export async function runShareGroups(specs: OptionSpecs, options: ShareGroupsOptions): Promise<void> {
   try {
     const from = {
@@ -121,7 +121,7 @@ async function deleteOffsets({ options, admin, timeoutMs }: ShareGroupCommand): 
   printRows([widest(topics)], [['TOPIC', 'STATUS'], ...rows]);
 }
 
-/** A group that does not exist is made by it. */
+/** Resetting the offsets of a missing group creates it. */
 async function resetOffsets(command: ShareGroupCommand): Promise<void> {
   const { options, admin, timeoutMs } = command;
   const groupId = options.required('group');
@@ -150,7 +150,7 @@ async function resetOffsets(command: ShareGroupCommand): Promise<void> {
   );
 }
 
-/** Offsets of a partition that is not there, or has no leader, would be waited for until the time is up. */
+/** Rejects missing and leaderless partitions, whose offset lookups would otherwise wait until the timeout. */
 async function checkPartitions(
   { admin, timeoutMs }: ShareGroupCommand,
   partitions: readonly TopicPartition[],

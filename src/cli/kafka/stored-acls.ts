@@ -17,7 +17,7 @@ import type { AclService } from './acl-arguments.ts';
 const PREFIX = 'authorizer.';
 const TLS_KEY = /^(authorizer\.)?zookeeper\.(ssl\.|clientCnxnSocket$)/;
 
-/** `kafka-acls --authorizer-properties`: the ACLs in ZooKeeper, past the brokers. */
+/** Implements `kafka-acls --authorizer-properties`, which accesses the ACLs in ZooKeeper without a broker. */
 export function withZooKeeperAcls(
   options: AclsOptions,
   work: (service: AclService) => Promise<void>,
@@ -62,7 +62,8 @@ function settingsOf(env: Env, options: AclsOptions): GivenProperty[] {
       if (value !== undefined) given.push({ ...line, value });
     }
   }
-  // What is said of the authorizer's own connection wins, and here there is no other.
+  // `authorizer.zookeeper.*` settings take precedence, because the authorizer's connection is the only one
+  // here.
   const own = given
     .filter(({ key }) => key.startsWith(`${PREFIX}zookeeper.`))
     .map((each) => ({
@@ -86,7 +87,7 @@ function filled(filter: AclBindingFilter): AclFilter {
   return { resourceName: null, principal: null, host: null, ...anything, ...filter };
 }
 
-/** `AclCommand.AuthorizerService` (3.9) goes on, and ends with 0 as if all were done. */
+/** Exits with 1 on a failure. `AclCommand.AuthorizerService` (3.9) ignores it and exits with 0. */
 function exitOn(doing: string, failures: readonly ({ readonly errorMessage: string } | undefined)[]): void {
   const failure = failures.find((each) => each !== undefined);
   if (failure !== undefined)

@@ -1,4 +1,7 @@
-/** `kafka-configs --zookeeper` for users, past the brokers: those that log in to each other by SCRAM need theirs to start. */
+/**
+ * Implements `kafka-configs --zookeeper` for users. Brokers that use SCRAM between them need credentials
+ * before they can start.
+ */
 import type { Env } from '../../env/env.ts';
 import { clientSessions } from '../../kafka/zk/client-session.ts';
 import { ConfigStore } from '../../kafka/zk/config-store.ts';
@@ -31,7 +34,7 @@ async function withConfigs(env: Env, options: ConfigsOptions, work: (configs: Co
   await work(new ConfigStore(zk, { needsController: false })).finally(() => zk.close());
 }
 
-/** One user, or all that have anything. */
+/** Describes one user, or all users that have configs. */
 export function describeStoredUsers(
   env: Env,
   options: ConfigsOptions,
@@ -47,7 +50,7 @@ export function describeStoredUsers(
   });
 }
 
-/** `changes` are of credentials alone. */
+/** `changes` must contain only SCRAM credentials. */
 export function alterStoredUser(
   env: Env,
   options: ConfigsOptions,

@@ -1,4 +1,7 @@
-/** Prints a table as Apache's `ToolsUtils.prettyPrintTable`: cells of a column are as wide, with a tab behind each. */
+/**
+ * Prints a table like Apache's `ToolsUtils.prettyPrintTable`: each cell is padded to its column's width and
+ * followed by a tab.
+ */
 export function printTable(headings: readonly string[], rows: readonly (readonly string[])[]): void {
   const all = [headings, ...rows];
   const widths = headings.map((_, column) => Math.max(...all.map((row) => row[column]?.length ?? 0)));

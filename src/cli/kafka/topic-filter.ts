@@ -1,6 +1,6 @@
 import { JavaError } from '../java/java-error.ts';
 
-/** Topics that brokers keep for themselves (`org.apache.kafka.common.internals.Topic`). */
+/** Kafka's internal topics (`org.apache.kafka.common.internals.Topic`). */
 const INTERNAL_TOPICS: ReadonlySet<string> = new Set([
   '__consumer_offsets',
   '__transaction_state',
@@ -11,7 +11,7 @@ export function isInternalTopic(topic: string): boolean {
   return INTERNAL_TOPICS.has(topic);
 }
 
-/** The pattern of an option that takes names of topics, `TopicFilter`: a comma separates alternatives. Throws JavaError. */
+/** Compiles a topic pattern like `TopicFilter`, where commas separate alternatives. Throws JavaError. */
 export function topicPattern(text: string): RegExp {
   const pattern = text
     .trim()

@@ -13,7 +13,7 @@ import { bootstrapServersOf, firstCall, withAdmin } from './with-admin.ts';
 const LOGGER = 'org.apache.kafka.tools.TopicCommand';
 const MAX_SHORT = 32_767;
 
-/** The action of a `kafka-topics` whose options are right. Resolves to the exit code. */
+/** Runs `kafka-topics` with validated options. Resolves to the exit code. */
 export async function runTopics(options: TopicsOptions): Promise<number> {
   const from = {
     bootstrapServers: await bootstrapServersOf(options),
@@ -37,7 +37,7 @@ export async function runTopics(options: TopicsOptions): Promise<number> {
   });
 }
 
-/** Names of the topics that `--topic` means, sorted; of all without it. */
+/** Returns the sorted names that match `--topic`, or all names without that option. */
 async function selectedTopics(admin: Admin, options: TopicsOptions): Promise<string[]> {
   const pattern = options.text('topic');
   const excludeInternal = options.has('exclude-internal');
@@ -49,12 +49,12 @@ async function selectedTopics(admin: Admin, options: TopicsOptions): Promise<str
     .sort();
 }
 
-/** The topics of an action upon topics that must be there, unless `--if-exists` says otherwise. */
+/** Returns the selected topics. Throws if there are none, unless `--if-exists` is given. */
 async function existingTopics(admin: Admin, options: TopicsOptions): Promise<string[]> {
   const topics = await selectedTopics(admin, options);
   const wanted = options.text('topic') ?? '';
   if (topics.length === 0 && wanted !== '' && !options.has('if-exists')) {
-    // The name stands in Java's Optional.
+    // Apache's message prints the name as a Java Optional.
     throw illegalArgument(`Topic 'Optional[${wanted}]' does not exist as expected`);
   }
   return topics;
@@ -88,7 +88,7 @@ function parseReplicaAssignment(text: string): number[][] {
   return partitions.map(({ brokers }) => brokers);
 }
 
-/** `--config` of a topic, checked as far as that is possible without a broker (`LogConfig.validate`). */
+/** Parses `--config` and validates it as far as possible without a broker (`LogConfig.validate`). */
 function parseTopicConfigs(given: readonly string[]): Record<string, string> {
   const pairs = given.map((config) => config.split(/\s*=\s*/).filter((part, at) => at < 2 || part !== ''));
   if (pairs.some((pair) => pair.length !== 2 || pair[1] === '')) {

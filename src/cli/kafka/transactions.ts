@@ -12,7 +12,7 @@ import { orRefuse, type Refuse, refusal } from './refusal.ts';
 import { printTable } from './table.ts';
 import { firstCall, withAdmin } from './with-admin.ts';
 
-/** Does what the verb says. Throws ToolExit, JavaError and ConfigError. */
+/** Runs the selected subcommand. Throws ToolExit, JavaError and ConfigError. */
 export async function runTransactions(values: ArgValues, refuse: Refuse): Promise<void> {
   const from = {
     bootstrapServers: values.required('bootstrap-server'),
@@ -60,7 +60,7 @@ async function describe(admin: Admin, values: ArgValues, refuse: Refuse, clock: 
   try {
     described = await firstCall('describeTransactions', () => admin.describeTransactions([id]));
   } catch (error) {
-    // Java's admin client has words of its own for this.
+    // Java's admin client has its own message for this error.
     const why = `DescribeTransactions request for transactionalId \`${id}\` failed because the ID could not be found`;
     const isUnknown = isKafkaError(error, 'TRANSACTIONAL_ID_NOT_FOUND');
     throw refusal(refuse, what, isUnknown ? new JavaError('', why) : error);
@@ -148,7 +148,7 @@ async function abort(admin: Admin, values: ArgValues, refuse: Refuse): Promise<v
 
 type Abortable = Pick<ProducerState, 'producerId' | 'producerEpoch' | 'coordinatorEpoch'>;
 
-/** The producer of the transaction at `--start-offset`, or as `--producer-id` and its like name it. */
+/** Identifies the producer by `--start-offset`, or by `--producer-id` and the epoch options. */
 async function producerToAbort(admin: Admin, values: ArgValues, refuse: Refuse): Promise<Abortable> {
   const startOffset = values.number('start-offset');
   if (startOffset !== undefined) return producerAt(admin, partitionOf(values), startOffset, refuse);

@@ -12,14 +12,14 @@ import { firstFuture } from './with-admin.ts';
 
 const UNKNOWN_TOPIC = 'org.apache.kafka.common.errors.UnknownTopicOrPartitionException';
 
-/** Where a replica is, and where it is on its way to, if anywhere. */
+/** A replica's current log directory, and its future one during a move. */
 export interface MoveState {
   readonly move: ReplicaMove;
   readonly current: string | undefined;
   readonly future: string | undefined;
 }
 
-/** Prints how far partitions and replicas are. Resolves to whether any reassignment or move is under way. */
+/** Prints the progress of the reassignment. Resolves to whether any reassignment or move is in progress. */
 export async function verifyAssignment(
   admin: Admin,
   targets: readonly TargetPartition[],
@@ -54,7 +54,7 @@ function doneText(target: TargetPartition, topic: TopicDescription | KafkaError 
   return `There is no active reassignment of partition ${key}, but replica set is ${current.join(',')} rather than ${target.replicas.join(',')}.`;
 }
 
-/** Where replicas are for which a log directory is named. */
+/** Returns the state of the replicas that have a target log directory. */
 export async function moveStates(
   admin: Admin,
   moves: ReadonlyMap<string, ReplicaMove>,
@@ -73,7 +73,7 @@ export async function moveStates(
 
 function printMoves(states: readonly MoveState[]): void {
   const sorted = states.toSorted((a, b) => a.move.brokerId - b.move.brokerId || byPartition(a.move, b.move));
-  // An empty line where there are none, as Apache's.
+  // Prints an empty line if there are no moves, like Apache's tool.
   console.log(sorted.map(moveText).join('\n'));
 }
 
@@ -93,7 +93,7 @@ function moveText({ move, current, future }: MoveState): string {
     : `${partition} on broker ${brokerId} is not being moved from log dir ${current} to ${path}.`;
 }
 
-/** The brokers of all partitions of topics. Throws JavaError for a topic that there is not. */
+/** Returns the replicas of all partitions of the topics. Throws JavaError for an unknown topic. */
 export async function assignmentOfTopics(
   admin: Admin,
   topics: readonly string[],
@@ -106,7 +106,7 @@ export async function assignmentOfTopics(
   });
 }
 
-/** The brokers of partitions, by their keys. Throws JavaError where one is not there. */
+/** Returns the replicas of the partitions, by key. Throws JavaError for an unknown partition. */
 export async function assignmentOf(
   admin: Admin,
   partitions: readonly TopicPartition[],

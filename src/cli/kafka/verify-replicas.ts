@@ -24,20 +24,23 @@ import { firstFuture } from './with-admin.ts';
 
 const API = { request: FetchRequest, response: FetchResponse };
 const LOGGER = 'org.apache.kafka.tools.ReplicaVerificationTool';
-/** Whoever fetches by this id may read any replica, and is no follower (`FetchRequest.DEBUGGING_CONSUMER_ID`). */
+/**
+ * This replica id can fetch from any replica without being treated as a follower
+ * (`FetchRequest.DEBUGGING_CONSUMER_ID`).
+ */
 const DEBUGGING_REPLICA = -2;
-/** From here on the replica's id stands in a struct of its own. */
+/** From this version on, the replica id is in the ReplicaState struct. */
 const FIRST_WITH_REPLICA_STATE = 15;
-/** The last version that calls topics by name. */
+/** The last version that identifies topics by name. */
 const LAST_BY_NAME = 12;
 
-/** Where the lines go, and what ends the comparison, which has no end of its own. */
+/** The output of the comparison, and the signal that stops it. */
 export interface Watching {
   readonly print: (line: string) => void;
   readonly signal: AbortSignal;
 }
 
-/** Compares replicas on standard output until SIGINT or SIGTERM; gives the exit code. Throws JavaError and ToolExit. */
+/** Compares replicas until SIGINT or SIGTERM. Resolves to the exit code. Throws JavaError and ToolExit. */
 export async function runVerification(
   options: ReplicaVerificationOptions,
   bootstrapServers: string,
@@ -58,8 +61,8 @@ export async function runVerification(
 }
 
 /**
- * Compares the replicas of the chosen topics again and again; rejects with the signal's reason when that is aborted, with
- * {@link ToolExit} where the offsets of replicas differ. Throws JavaError.
+ * Continuously compares the replicas of the selected topics. Rejects with the signal's reason on abort, with
+ * {@link ToolExit} if replica offsets differ, or with JavaError.
  */
 export async function verifyReplicas(
   cluster: Cluster,
@@ -137,7 +140,7 @@ function includePattern(text: string): RegExp {
   return topicPattern(text);
 }
 
-/** `--time` for each partition, in their order. */
+/** Resolves `--time` to an offset for each partition, in order. */
 async function initialOffsets(
   cluster: Cluster,
   partitions: readonly TopicPartition[],
@@ -190,12 +193,12 @@ function fetchersFor(
 
 interface Fetched {
   readonly partitions: readonly TopicPartition[];
-  /** By name. */
+  /** By topic name. */
   readonly topicIds: ReadonlyMap<string, string>;
   readonly limits: { readonly maxBytes: number; readonly maxWaitMs: number };
 }
 
-/** Asks one broker for all of its replicas at once. */
+/** Fetches all of one broker's replicas in a single request. */
 class ReplicaFetcher {
   readonly brokerId: number;
   private readonly cluster: Cluster;
@@ -209,7 +212,10 @@ class ReplicaFetcher {
     this.names = new Map([...what.topicIds].map(([name, id]) => [id, name]));
   }
 
-  /** By `topic-partition`; nothing from a broker that cannot be asked: it is asked again in the next round. */
+  /**
+   * Returns the results by `topic-partition`. An unreachable broker yields none and is retried in the next
+   * round.
+   */
   async fetch(comparison: ReplicaComparison, signal: AbortSignal): Promise<Map<string, FetchedReplica>> {
     const { settings, env } = this.cluster;
     try {

@@ -10,7 +10,7 @@ import { adminOptionsFor, type BootstrapFrom } from '../tool/client-settings.ts'
 import { withNetworkWarnings } from '../tool/network-warnings.ts';
 import { bootstrapFromZooKeeper } from './zookeeper-bootstrap.ts';
 
-/** Runs an action with an admin client, which is closed when it ends. Throws JavaError and ConfigError. */
+/** Runs an action with an admin client and closes the client afterwards. Throws JavaError and ConfigError. */
 export async function withAdmin<T>(
   from: BootstrapFrom,
   action: (admin: Admin, env: Env) => Promise<T>,
@@ -26,7 +26,7 @@ export async function withAdmin<T>(
   }
 }
 
-/** `--bootstrap-server` of a tool, or the brokers that are registered at its `--zookeeper`. */
+/** Returns `--bootstrap-server`, or the brokers registered in `--zookeeper`. */
 export async function bootstrapServersOf(
   options: OptionSet<'bootstrap-server' | 'zookeeper'>,
 ): Promise<string> {
@@ -37,8 +37,7 @@ export async function bootstrapServersOf(
 }
 
 /**
- * The first call of a tool: where no broker can be reached, the error says which call waited for one, as Apache's admin
- * client does.
+ * Runs a tool's first call. If no broker is reachable, the error names the call, as in Apache's admin client.
  */
 export async function firstCall<T>(name: string, call: () => PromiseLike<T>): Promise<T> {
   try {
@@ -51,7 +50,7 @@ export async function firstCall<T>(name: string, call: () => PromiseLike<T>): Pr
   }
 }
 
-/** As {@link firstCall}, for tools that print what Java's future failed with and not why. */
+/** Like {@link firstCall}, for tools that print the ExecutionException instead of its cause. */
 export async function firstFuture<T>(name: string, call: () => PromiseLike<T>): Promise<T> {
   try {
     return await firstCall(name, call);

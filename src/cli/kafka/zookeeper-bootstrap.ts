@@ -5,7 +5,7 @@ import type { Env } from '../../env/env.ts';
 import { CliError } from '../common/failure.ts';
 import { securityOfTool } from '../common/zookeeper-access.ts';
 
-/** The brokers that are registered at an ensemble, `host:port/chroot`, as a list for `bootstrap.servers`. */
+/** Returns the brokers registered at `host:port/chroot` as a `bootstrap.servers` list. */
 export async function bootstrapFromZooKeeper(
   env: Env,
   zookeeperConnect: string,

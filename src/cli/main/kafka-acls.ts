@@ -4,7 +4,7 @@ import { forbidBeside, parseToolArgs, requireOptions, runTool, uncaught, usageEx
 const DEPRECATION =
   'Warning: support for ACL configuration directly through the authorizer is deprecated and will be removed in a future release. Please use --bootstrap-server instead to set ACLs through the admin client.';
 
-/** Refuses options that do not go together. Throws ToolExit with the usage. */
+/** Rejects conflicting options. Throws ToolExit with the usage. */
 function check(options: AclsOptions): void {
   const has = (name: keyof typeof specs): boolean => options.has(name);
   const refuse = (when: boolean, message: string): void => {
@@ -43,7 +43,7 @@ function check(options: AclsOptions): void {
   );
 }
 
-/** `kafka-acls.sh`: who may do what. */
+/** `kafka-acls.sh`: adds, removes and lists ACLs. */
 await runTool(async (args) => {
   const options: AclsOptions = parseToolArgs(specs, 'This tool helps to manage acls on kafka.', args);
   check(options);

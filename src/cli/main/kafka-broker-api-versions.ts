@@ -1,7 +1,7 @@
 import { kafkaBrokerApiVersionsOptions as specs } from '../options/kafka-broker-api-versions.ts';
 import { parseToolArgs, requireOptions, runTool, uncaught } from '../tool/tool.ts';
 
-/** `kafka-broker-api-versions.sh`: which versions of each API every broker serves. */
+/** `kafka-broker-api-versions.sh`: prints the API versions that each broker supports. */
 await runTool(async (args) => {
   const options = parseToolArgs(specs, 'This tool helps to retrieve broker version information.', args);
   requireOptions(specs, options, ['bootstrap-server']);

@@ -3,7 +3,7 @@ import { refuseControllers } from '../argparse/unsupported-tool.ts';
 import { kafkaClusterOptions } from '../options/kafka-cluster.ts';
 import { messageAndTrace, runTool } from '../tool/tool.ts';
 
-/** `kafka-cluster.sh`: the id of a cluster; on clusters without ZooKeeper it also has them forget brokers. */
+/** `kafka-cluster.sh`: prints the cluster id, and unregisters brokers from KRaft clusters. */
 await runTool(async (args) => {
   const values = parseArgs(kafkaClusterOptions, args);
   refuseControllers('kafka-cluster', values);

@@ -49,7 +49,7 @@ function checkTypes(options: ConfigsOptions, { types }: ConfigEntities): void {
   const [allowed, how] = byBroker
     ? [BROKER_TYPES, '--bootstrap-server or --bootstrap-controller']
     : [ZOOKEEPER_TYPES, '--zookeeper'];
-  // Groups are of 4.x; the words are those of 3.9.
+  // The `groups` type from 4.x is accepted, but the message is that of 3.9.
   const unknown = types.find((type) => !allowed.includes(type) && !(byBroker && type === 'groups'));
   if (unknown !== undefined) {
     throw illegalArgument(
@@ -145,7 +145,7 @@ const MISTAKES = [
 
 function failureText(error: JavaError): string {
   if (error instanceof OptionError || MISTAKES.includes(error.javaClass)) return messageOnly(error);
-  // Apache's tool repeats passwords with the rest of its command line.
+  // Hide passwords. Apache's tool echoes them with the rest of the command line.
   const args = process.argv.slice(2).map(shownArgument).join(' ');
   return `Error while executing config command with args '${args}'\n${error.toTrace()}`;
 }

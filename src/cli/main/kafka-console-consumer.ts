@@ -36,7 +36,7 @@ function check(options: ConsoleConsumerOptions): void {
   requireOptions(specs, options, ['bootstrap-server']);
 }
 
-/** `kafka-console-consumer.sh`: records of topics to standard output. */
+/** `kafka-console-consumer.sh`: prints records to standard output. */
 await runTool(async (args) => {
   const options = parse(args);
   check(options);

@@ -12,16 +12,16 @@ function parse(args: readonly string[]): ConsoleProducerOptions {
   try {
     return parseToolArgs(specs, PURPOSE, args);
   } catch (error) {
-    // No line about the purpose when there is nothing at all.
+    // With no arguments, the missing option is reported instead of the tool's description.
     if (error instanceof OptionError) throw usageExit(specs, error.message);
     throw error;
   }
 }
 
-/** A value that is not what its option takes is told without the class; everything else with it. */
+/** Option errors are printed without the exception class, and all other errors with it. */
 const failure: FailureText = (error) => (error instanceof OptionError ? error.message : error.toTrace());
 
-/** `kafka-console-producer.sh`: lines of standard input to records of a topic. */
+/** `kafka-console-producer.sh`: sends each line of standard input as a record. */
 await runTool(async (args) => {
   const options = parse(args);
   requireOptions(specs, options, ['topic']);

@@ -39,7 +39,7 @@ function check(options: ConsoleShareConsumerOptions): void {
   }
 }
 
-/** `kafka-console-share-consumer.sh`: records of a topic, as a member of a share group, to standard output. */
+/** `kafka-console-share-consumer.sh`: prints records to standard output as a member of a share group. */
 await runTool(async (args) => {
   const options = parse(args);
   check(options);

@@ -9,7 +9,7 @@ type Name = keyof typeof specs;
 const PURPOSE =
   'This tool helps to list all consumer groups, describe a consumer group, delete consumer group info, or reset consumer group offsets.';
 
-// In the order of Java's sets, in which messages name them and exclusions are looked at.
+// In Java's set order, which determines the order in messages and in conflict checks.
 const LEVELS = ['reset-offsets', 'describe', 'delete', 'list'] as const;
 const SCOPES = ['all-groups', 'group'] as const;
 const SCENARIOS = [
@@ -83,7 +83,7 @@ function checkReset(options: ConsumerGroupsOptions): void {
   for (const used of looked) forbidBeside(specs, options, used, without(SCENARIOS, used));
 }
 
-/** `kafka-consumer-groups.sh`: lists, describes and deletes groups, and moves and deletes their offsets. */
+/** `kafka-consumer-groups.sh`: lists, describes and deletes groups, and resets and deletes their offsets. */
 await runTool(async (args) => {
   const options: ConsumerGroupsOptions = parseToolArgs(specs, PURPOSE, args);
   requireOptions(specs, options, ['bootstrap-server']);

@@ -14,7 +14,7 @@ function parse(args: readonly string[]): ConsumerPerfOptions {
   }
 }
 
-/** `kafka-consumer-perf-test.sh`: how fast records are read. */
+/** `kafka-consumer-perf-test.sh`: measures consumer throughput. */
 await runTool(async (args) => {
   const options = parse(args);
   if (options.has('threads') || options.has('num-fetch-threads')) {

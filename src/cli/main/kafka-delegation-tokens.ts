@@ -13,7 +13,7 @@ import {
 
 const PURPOSE = 'This tool helps to create, renew, expire, or describe delegation tokens.';
 
-/** Refuses options that are missing or do not go together. Throws ToolExit with the usage. */
+/** Rejects missing and conflicting options. Throws ToolExit with the usage. */
 function check(options: DelegationTokensOptions): void {
   const actions = (['create', 'renew', 'expire', 'describe'] as const).filter((name) => options.has(name));
   if (actions.length !== 1) {
@@ -43,7 +43,7 @@ function check(options: DelegationTokensOptions): void {
   ]);
 }
 
-/** `kafka-delegation-tokens.sh`: makes, renews, expires and lists the tokens that clients log in with. */
+/** `kafka-delegation-tokens.sh`: creates, renews, expires and describes delegation tokens. */
 await runTool(async (args) => {
   const options: DelegationTokensOptions = parseToolArgs(specs, PURPOSE, args);
   check(options);

@@ -6,7 +6,7 @@ import { messageAndTrace, parseToolArgs, requireOptions, runTool } from '../tool
 
 const PURPOSE = 'This tool helps to delete records of the given partitions down to the specified offset.';
 
-/** `kafka-delete-records.sh`: deletes the records of partitions before offsets that a JSON file names. */
+/** `kafka-delete-records.sh`: deletes records before the offsets listed in a JSON file. */
 await runTool(async (args) => {
   const options: DeleteRecordsOptions = parseToolArgs(specs, PURPOSE, args);
   requireOptions(specs, options, ['bootstrap-server', 'offset-json-file']);

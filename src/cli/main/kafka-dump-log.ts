@@ -5,7 +5,7 @@ import { parseToolArgs, requireOptions, runTool, uncaught } from '../tool/tool.t
 const PURPOSE =
   'This tool helps to parse a log file and dump its contents to the console, useful for debugging a seemingly corrupt log segment.';
 
-/** `kafka-dump-log.sh`: the contents of segments, their indexes and snapshots. Reads files, changes none. */
+/** `kafka-dump-log.sh`: prints log segments, indexes and snapshots without modifying them. */
 await runTool(async (args) => {
   const options: DumpLogOptions = parseToolArgs(specs, PURPOSE, args);
   requireOptions(specs, options, ['files']);

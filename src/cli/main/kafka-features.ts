@@ -3,7 +3,7 @@ import { refuseControllers } from '../argparse/unsupported-tool.ts';
 import { kafkaFeaturesOptions } from '../options/kafka-features.ts';
 import { messageOnly, runTool } from '../tool/tool.ts';
 
-/** `kafka-features.sh`: the features that brokers support and a cluster has agreed upon. */
+/** `kafka-features.sh`: describes and updates feature flags. */
 await runTool(async (args) => {
   const values = parseArgs(kafkaFeaturesOptions, args);
   refuseControllers('kafka-features', values);

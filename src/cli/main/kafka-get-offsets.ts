@@ -6,7 +6,10 @@ import { parseToolArgs, requireOptions, runTool, usageExit } from '../tool/tool.
 
 const PURPOSE = 'An interactive shell for getting topic-partition offsets.';
 
-/** `kafka-get-offsets.sh` (`kafka.tools.GetOffsetShell`): offsets at the ends of partitions, or at a time. */
+/**
+ * `kafka-get-offsets.sh` (`kafka.tools.GetOffsetShell`): prints the earliest or latest offsets, or those at a
+ * timestamp.
+ */
 await runTool(
   async (args) => {
     if (args.length === 0) throw usageExit(specs, PURPOSE);
@@ -19,7 +22,7 @@ await runTool(
     await printOffsets(options, bootstrapServers);
     return 0;
   },
-  // What the user did wrong gets one line, without the class of the exception.
+  // User errors are printed as one line, without the exception class.
   (error) => {
     const isTerse = error instanceof OptionError || error.javaClass === TERSE_EXCEPTION;
     return `Error occurred: ${error.message}${isTerse ? '' : `\n${error.toTrace()}\n`}`;

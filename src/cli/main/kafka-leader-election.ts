@@ -26,7 +26,7 @@ function check(options: LeaderElectionOptions): void {
   }
 }
 
-/** `kafka-leader-election.sh`: has preferred replicas, or any that live, lead partitions. */
+/** `kafka-leader-election.sh`: triggers preferred or unclean leader elections. */
 await runTool(async (args) => {
   const options: LeaderElectionOptions = parseToolArgs(specs, PURPOSE, args);
   check(options);

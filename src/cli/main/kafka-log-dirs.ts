@@ -4,7 +4,7 @@ import { messageAndTrace, messageOnly, parseToolArgs, requireOptions, runTool } 
 
 const PURPOSE = 'This tool helps to query log directory usage on the specified brokers.';
 
-/** `kafka-log-dirs.sh`: what is in the log directories of brokers, as JSON. */
+/** `kafka-log-dirs.sh`: prints the brokers' log directory usage as JSON. */
 await runTool(
   async (args) => {
     const options: LogDirsOptions = parseToolArgs(specs, PURPOSE, args);

@@ -3,7 +3,7 @@ import { argError, parseArgs } from '../argparse/parse-args.ts';
 import { kafkaProducerPerfTestOptions as tool } from '../options/kafka-producer-perf-test.ts';
 import { runTool, ToolExit, uncaught } from '../tool/tool.ts';
 
-/** `kafka-producer-perf-test.sh`: how fast records are taken. */
+/** `kafka-producer-perf-test.sh`: measures producer throughput and latency. */
 await runTool(async (args) => {
   if (args.length === 0) throw new ToolExit(0, { stdout: helpOf(tool) });
   const values = parseArgs(tool, args);

@@ -22,7 +22,7 @@ const PERMITTED: Readonly<Record<(typeof ACTIONS)[number], readonly Name[]>> = {
   list: [],
 };
 
-/** Refuses options that are missing or do not go together. Throws ToolExit with the usage. */
+/** Rejects missing and conflicting options. Throws ToolExit with the usage. */
 function check(options: ReassignOptions): void {
   const [action, ...more] = ACTIONS.filter((name) => options.has(name));
   if (action === undefined || more.length > 0) {

@@ -38,7 +38,7 @@ function parse(args: readonly string[]): {
   return { daemon, path, overrides };
 }
 
-/** `kafka-server-start.sh`: one broker from a server.properties, with the flags of Apache's script. */
+/** `kafka-server-start.sh`: starts a broker from a server.properties, with the flags of Apache's script. */
 await runCommand(async () => {
   const args = process.argv.slice(2);
   if (args.includes('--version')) {
@@ -52,7 +52,7 @@ await runCommand(async () => {
   if (daemon) return startDaemon(args.slice(1), 'kafkaServer.out');
   tuneEngineForServer();
   keepYoungGenerationSmall();
-  // Only now: a wrong command line is answered without them.
+  // Imported late, so that usage errors are reported without loading the broker.
   const { startBroker } = await import('../../kafka/server/broker.ts');
   const { loadBrokerConfig, readServerProperties } = await import('../../kafka/config/broker-config.ts');
   const content = env.disk.readFile(path);

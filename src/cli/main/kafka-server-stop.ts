@@ -32,7 +32,10 @@ function parse(args: readonly string[]): Filter {
   return filter;
 }
 
-/** The properties that a broker was started with, as far as its command line tells; its overrides come last. */
+/**
+ * Reads a running broker's properties from the file and overrides on its command line. Overrides take
+ * precedence.
+ */
 function propertiesOf(disk: Disk, { command, directory }: RunningProcess): Map<string, string> {
   const args = (scriptOf(command)?.args ?? []).filter((arg) => arg !== '-daemon');
   const [path = '', ...rest] = args;
@@ -50,7 +53,9 @@ function propertiesOf(disk: Disk, { command, directory }: RunningProcess): Map<s
   return new Map([...lines, ...overrides.map(([, key = '', value = '']): [string, string] => [key, value])]);
 }
 
-/** What the broker's config providers read: its own variables, never those of this command. */
+/**
+ * Resolves config providers with the broker's environment and working directory, never those of this command.
+ */
 function sourcesOf({ pid, directory }: RunningProcess): ConfigSources {
   return {
     readFile: (path) => nodeConfigSources.readFile(resolve(directory ?? '.', path)),
@@ -72,7 +77,9 @@ function matches(disk: Disk, broker: RunningProcess, { nodeId, role }: Filter): 
   return value?.trim() === (nodeId ?? role);
 }
 
-/** Ends the brokers that `kafka-server-start.sh` runs on this machine, as Apache's script does. */
+/**
+ * `kafka-server-stop.sh`: stops the local brokers started by `kafka-server-start.sh`, like Apache's script.
+ */
 await runCommand(async () => {
   const filter = parse(process.argv.slice(2));
   const { disk } = createNodeEnv({ logLevel: 'silent' });

@@ -21,7 +21,7 @@ function parse(args: readonly string[]): ShareConsumerPerfOptions {
   }
 }
 
-/** `kafka-share-consumer-perf-test.sh`: how fast share consumers read records. */
+/** `kafka-share-consumer-perf-test.sh`: measures share consumer throughput. */
 await runTool(async (args) => {
   const options = parse(args);
   requireOptions(specs, options, ['topic', 'bootstrap-server']);

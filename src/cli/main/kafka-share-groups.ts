@@ -51,7 +51,9 @@ function checkReset(options: ShareGroupsOptions): void {
   }
 }
 
-/** `kafka-share-groups.sh`: lists, describes and deletes share groups, and moves and deletes their offsets. */
+/**
+ * `kafka-share-groups.sh`: lists, describes and deletes share groups, and resets and deletes their offsets.
+ */
 await runTool(async (args) => {
   const options: ShareGroupsOptions = parseToolArgs(specs, PURPOSE, args);
   requireOptions(specs, options, ['bootstrap-server']);

@@ -3,7 +3,7 @@ import { CliError } from '../common/failure.ts';
 import { kafkaStorageOptions } from '../options/kafka-storage.ts';
 import { runTool, uncaught } from '../tool/tool.ts';
 
-/** `kafka-storage.sh`: of its verbs only `random-uuid` means something with ZooKeeper. */
+/** `kafka-storage.sh`: only the `random-uuid` subcommand applies in ZooKeeper mode. */
 await runTool(async (args) => {
   const [verb] = args;
   if (verb === 'format' || verb === 'info') {
@@ -14,7 +14,7 @@ await runTool(async (args) => {
   parseArgs(kafkaStorageOptions, args);
   const { createNodeEnv } = await import('../../env/node/create-node-env.ts');
   const bytes = createNodeEnv().random.bytes(16);
-  // A random UUID of version 4, as Java's UUID.randomUUID().
+  // A random version 4 UUID, like Java's UUID.randomUUID().
   bytes.writeUInt8((bytes.readUInt8(6) & 0x0f) | 0x40, 6);
   bytes.writeUInt8((bytes.readUInt8(8) & 0x3f) | 0x80, 8);
   console.log(bytes.toString('base64url'));

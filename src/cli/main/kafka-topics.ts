@@ -13,7 +13,7 @@ import {
 type Name = keyof typeof specs;
 
 const PURPOSE = 'Create, delete, describe, or change a topic.';
-/** In the order in which options that exclude them are looked at. */
+/** In the order in which conflicts are checked. */
 const ACTIONS = ['alter', 'create', 'describe', 'list', 'delete'] as const;
 const REPORTS = [
   'under-replicated-partitions',
@@ -23,7 +23,7 @@ const REPORTS = [
 ] as const;
 
 function checkRequired(options: TopicsOptions): void {
-  // `--zookeeper` is the form before 3.0: the brokers are found there.
+  // `--zookeeper`, the form before 3.0, is used to look up the brokers.
   if (!options.has('bootstrap-server') && !options.has('zookeeper')) {
     throw illegalArgument('--bootstrap-server must be specified');
   }
@@ -44,7 +44,7 @@ function checkRequired(options: TopicsOptions): void {
   if (!options.has('zookeeper')) requireOptions(specs, options, ['partitions']);
 }
 
-/** `checkInvalidArgs` of TopicCommandOptions: which options belong to which actions. */
+/** Checks which options are allowed with each action, like `TopicCommandOptions.checkInvalidArgs`. */
 function checkCombinations(options: TopicsOptions): void {
   const allowedWith = (used: Name, actions: readonly Name[], more: readonly Name[] = []) =>
     forbidBeside(specs, options, used, [...ACTIONS.filter((action) => !actions.includes(action)), ...more]);

@@ -2,7 +2,7 @@ import { parseArgs } from '../argparse/parse-args.ts';
 import { kafkaTransactionsOptions } from '../options/kafka-transactions.ts';
 import { runTool, ToolExit, uncaught } from '../tool/tool.ts';
 
-/** `kafka-transactions.sh`: lists and describes transactions, finds those that hang and ends them. */
+/** `kafka-transactions.sh`: lists and describes transactions, and finds and aborts hanging ones. */
 await runTool(async (args) => {
   const values = parseArgs(kafkaTransactionsOptions, args);
   const { runTransactions } = await import('../kafka/transactions.ts');

@@ -13,13 +13,13 @@ import {
 } from '../verbs/declare.ts';
 import { createOutput, EXIT } from '../verbs/verb.ts';
 
-/** `streamkeeper`: one command with verbs. Alone, or with options of `start`, it starts the servers. */
+/** The `streamkeeper` command. Without a subcommand, it runs `start`. */
 function createProgram(json: boolean): Command {
   const program = new Command('streamkeeper')
     .description('Apache ZooKeeper and Kafka without a JVM')
     .version(SOFTWARE_VERSION)
     .exitOverride()
-    // With --json, what is wrong with the command line is an object, too.
+    // With --json, usage errors are printed as JSON too.
     .configureOutput({ outputError: (text, write) => (json ? undefined : write(withHint(text))) });
   if (!json) program.showHelpAfterError('(--help behind the verb tells what it takes)');
   declareStart(program);
@@ -32,7 +32,7 @@ function createProgram(json: boolean): Command {
   return program;
 }
 
-/** Options that are not those of `start`. */
+/** Top-level options, which do not imply `start`. */
 const OWN_OPTIONS: ReadonlySet<string> = new Set(['--help', '-h', '--version', '-V']);
 
 function withDefaultVerb(args: readonly string[]): readonly string[] {
@@ -41,7 +41,10 @@ function withDefaultVerb(args: readonly string[]): readonly string[] {
   return isOfStart ? ['start', ...args] : args;
 }
 
-/** `start` has the flags of `console` behind a prefix, which is too far for Commander's own suggestions. */
+/**
+ * Suggests prefixed flags. `start` has the flags of `console` with a prefix, which is too different for
+ * Commander's own suggestions.
+ */
 function withHint(message: string): string {
   return message.replace(/(unknown option '--([\w-]+).*')(?:\n\(Did you mean .*)?/, (whole, said, name) => {
     const isMeant = (flag: string) =>

@@ -21,7 +21,9 @@ function refuse(text: string): never {
 
 const env = createNodeEnv({ logLevel: 'error' });
 
-/** The directories of zoo.cfg, where there is one: logs first, as PurgeTxnLog takes them. */
+/**
+ * Returns the directories in zoo.cfg, if it exists. The log directory comes first, as PurgeTxnLog expects.
+ */
 function configuredDirectories(configDir: string): string[] {
   const path = resolve(configDir, process.env['ZOOCFG'] ?? 'zoo.cfg');
   if (env.disk.stat(path)?.kind !== 'file') return [];

@@ -18,15 +18,15 @@ interface Invocation {
   readOnly: boolean;
   waitForConnection: boolean;
   clientConfiguration: string | undefined;
-  /** What `zookeeper-shell.sh` hands on. */
+  /** Passed on by `zookeeper-shell.sh`. */
   tlsFile: string | undefined;
   script: Script;
   json: boolean;
-  /** The command of a one-shot call. */
+  /** The command to run non-interactively. */
   words: readonly string[];
 }
 
-/** As ZooKeeperMain: options come first, those that it does not know are passed over. */
+/** Parses like ZooKeeperMain: options come first, and unknown ones are skipped. */
 function parse(args: readonly string[]): Invocation {
   const invocation: Invocation = {
     server: 'localhost:2181',
@@ -67,7 +67,9 @@ function timeoutOf(text: string): number {
   return timeoutMs;
 }
 
-/** As Apache's script has them: from the variables, its shell files, and the files that are named. */
+/**
+ * Collects client properties like Apache's script: from the environment, its shell files and the given files.
+ */
 function propertiesOf(env: Env, { clientConfiguration, tlsFile, script }: Invocation): Map<string, string> {
   const directory = process.env['ZOOCFGDIR'] ?? 'conf';
   const { environment } = readEnvironment(env.disk, directory, process.env, {
@@ -86,7 +88,10 @@ function propertiesOf(env: Env, { clientConfiguration, tlsFile, script }: Invoca
   });
 }
 
-/** The properties of the client that mean nothing here are named, except those of logging and JMX. */
+/**
+ * Returns `jute.maxbuffer`, and warns about unsupported client properties other than those for logging and
+ * JMX.
+ */
 function maxFrameBytesOf(properties: ReadonlyMap<string, string>): number | undefined {
   const ignored = [...properties.keys()].filter(
     (key) => /^zookeeper\.(?!log\.|root\.logger|jmx\.)/.test(key) && !isSecurityProperty(key),
@@ -101,7 +106,7 @@ function maxFrameBytesOf(properties: ReadonlyMap<string, string>): number | unde
   }
 }
 
-/** Standard output and error; the terminal, once there is one, keeps the line being typed apart. */
+/** Writes to standard output and error. Once a terminal is open, it preserves the line being typed. */
 function createOutput(json: boolean, terminal: () => Terminal | undefined) {
   const print = (write: () => void) => {
     const open = terminal();
@@ -133,11 +138,12 @@ function historyFile(): string | undefined {
   return home === undefined ? undefined : join(home, '.zkCli_history');
 }
 
-/** `zkCli.sh`: Apache's shell, interactive or for one command. */
+/** `zkCli.sh`: the ZooKeeper shell, run interactively or for a single command. */
 await runCommand(async () => {
   const invocation = parse(process.argv.slice(2));
   const nodeEnv = createNodeEnv({ logLevel: 'error' });
-  // A command fails with the first attempt, and its error names neither address nor cause.
+  // Report the first connection failure, because a command then fails with an error that has no address or
+  // cause.
   const env = reportingUnreachable(
     nodeEnv,
     (address, error) => output.err(unreachableText(address, error)),

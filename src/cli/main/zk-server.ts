@@ -19,10 +19,16 @@ import { serveZooKeeper, ZOOKEEPER_EXIT_CODES } from '../process/zookeeper-foreg
 const usage =
   'Usage: zkServer.sh [--config <conf-dir>] [-Dproperty=value]* [--json] ' +
   '{start|start-foreground|stop|version|restart|status|print-cmd} [zoo.cfg]';
-/** A server that lives so long after its start counts as started, as in Apache's script; ensembles take longer. */
+/**
+ * As in Apache's script, a server that is still running after this time counts as started. Ensembles take
+ * longer to serve.
+ */
 const START_LIMIT_MS = 5_000;
 const STOP_LIMIT_MS = 30_000;
-/** Hands flags with passwords to the server that `start` leaves behind, a line each: anybody can read its arguments. */
+/**
+ * Passes flags that contain passwords to the background server, one per line, because any user can read its
+ * arguments.
+ */
 const SECRET_FLAGS = 'STREAMKEEPER_SECRET_FLAGS';
 
 interface Invocation {
@@ -31,11 +37,11 @@ interface Invocation {
   /** Undefined for a default directory that the user did not choose. */
   readonly configDir: string | undefined;
   readonly environment: Environment;
-  /** Without what only a shell computes. */
+  /** The environment without the values that need a shell to compute. */
   readonly plain: Environment;
-  /** `-D` of the command line. */
+  /** The `-D` flags on the command line. */
   readonly flags: readonly string[];
-  /** Whether `status` answers in JSON. */
+  /** Whether `status` prints JSON. */
   readonly json: boolean;
 }
 
@@ -51,7 +57,8 @@ function parse(args: readonly string[], env: Env): Invocation {
   const [verb, named] = rest;
   if (verb === undefined || rest.length > 2) throw new CliError(usage);
   const pathOf = (given: string): string => {
-    // A bare name lies in the configuration directory, as in Apache's script, unless it is here.
+    // As in Apache's script, a bare file name refers to the config directory, unless the file exists in the
+    // working directory.
     const inPlace = dirname(given) !== '.' || (named !== undefined && env.disk.stat(given) !== undefined);
     return resolve(inPlace ? given : join(configDir, given));
   };
@@ -82,7 +89,7 @@ function parse(args: readonly string[], env: Env): Invocation {
   };
 }
 
-/** `-Dname=value` settings, where Apache's script takes them from; later ones win. */
+/** Collects `-Dname=value` settings from the same sources as Apache's script. Later ones take precedence. */
 function propertiesOf(env: Env, { environment, flags }: Invocation): Map<string, string> {
   const autocreate =
     (environment['ZOO_DATADIR_AUTOCREATE_DISABLE'] ?? '') === ''
@@ -101,8 +108,8 @@ function requireFile(env: Env, path: string): void {
 }
 
 /**
- * Where the server is that is to stop. Nothing else in its file has to be right: one that `reconfig` has taken out of
- * its ensemble finds no line of its own there.
+ * Returns the data directory of the server to stop, without validating the rest of its config. A server
+ * removed by `reconfig` no longer has its own `server.N` line.
  */
 function dataDirOf(env: Env, invocation: Invocation): string {
   const path = invocation.configPath;
@@ -128,7 +135,7 @@ function readPid(env: Env, path: string): number | undefined {
   if (env.disk.stat(path) === undefined) return undefined;
   const pid = Number(env.disk.readFile(path).toString().trim());
   if (!Number.isInteger(pid) || pid <= 0 || !isRunning(pid)) return undefined;
-  // The number may have gone to another program since the server died.
+  // The pid may have been reused since the server exited.
   const isServer = listProcesses().some(
     (each) => each.pid === pid && each.command.includes('start-foreground'),
   );
@@ -140,7 +147,7 @@ function outputFile(env: Env, environment: Environment): string {
   return resolve(environment['ZOO_LOG_DIR'] ?? 'logs', name);
 }
 
-/** Verb and all, as given but for the verb: the new process reads the same files and flags. */
+/** Returns the arguments for `start-foreground`, so that the new process reads the same files and flags. */
 function foregroundArguments({ configPath, configDir, flags }: Invocation): string[] {
   return [
     ...(configDir === undefined ? [] : ['--config', configDir]),
@@ -159,7 +166,7 @@ async function start(env: Env, invocation: Invocation): Promise<number> {
     console.log(`Starting zookeeper ... already running as process ${running}.`);
     return 1;
   }
-  // Before the server is there: it could not be stopped without its pid.
+  // Open the pid file first, because a server without one could not be stopped.
   env.disk.makeDirectory(dirname(pidPath));
   const record = env.disk.open(pidPath, 'write');
   const before = env.disk.readFile(pidPath);
@@ -176,7 +183,7 @@ async function start(env: Env, invocation: Invocation): Promise<number> {
       console.log('Starting zookeeper ... STARTED');
       return 0;
     }
-    // It may be that of a server in another container, whose directory this is.
+    // Restore the old pid. It may belong to a server in another container that uses this directory.
     record.truncate(0);
     record.write([before], 0);
     console.log('Starting zookeeper ... FAILED TO START');
@@ -239,7 +246,10 @@ async function status(env: Env, invocation: Invocation): Promise<number> {
   return mode === null ? 1 : 0;
 }
 
-/** Apache's script needs a client's stores. Without them the server's own do here, whose names may lack this address. */
+/**
+ * Apache's script requires client keystores. Without them, the server's own are used and hostname
+ * verification is off, because the certificate may not list this address.
+ */
 async function statusSecurity(env: Env, invocation: Invocation): Promise<ZooKeeperSecurity> {
   const { zooKeeperProperties } = await import('../common/zookeeper-access.ts');
   const { loadZooKeeperSecurity } = await import('../../clients/zookeeper/security-properties.ts');
@@ -263,7 +273,10 @@ function printCommand(env: Env, invocation: Invocation): number {
   return 0;
 }
 
-/** `zkServer.sh`: one ZooKeeper server from a zoo.cfg, with the verbs and messages of Apache's script. */
+/**
+ * `zkServer.sh`: manages a ZooKeeper server from a zoo.cfg, with the subcommands and messages of Apache's
+ * script.
+ */
 async function main(): Promise<number> {
   const env = createNodeEnv({ logLevel: 'info' });
   const invocation = parse(process.argv.slice(2), env);

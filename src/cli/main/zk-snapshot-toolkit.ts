@@ -20,7 +20,7 @@ function refuse(text: string): number {
   return INVALID_INVOCATION;
 }
 
-/** `zkSnapShotToolkit.sh`: shows what a snapshot holds. */
+/** `zkSnapShotToolkit.sh`: prints the contents of a snapshot. */
 await runCommand(async () => {
   const args = process.argv.slice(2);
   const { disk, clock } = createNodeEnv({ logLevel: 'error' });

@@ -41,7 +41,7 @@ function help(): string {
   return ['usage: TxnLogToolkit [-dhrvc] <txn_log_file_name> (-z <zxid>)', ...lines].join('\n');
 }
 
-/** Long names to short ones, which the parser knows. */
+/** Converts long option names to the short ones that the parser knows. */
 function shortened(args: readonly string[]): string[] {
   return args.flatMap((arg) => {
     const [, name, value] = /^--([a-z]+)(?:=(.*))?$/.exec(arg) ?? [];
@@ -60,7 +60,7 @@ interface Modes {
 
 const env = createNodeEnv({ logLevel: 'error' });
 
-/** `Y` to fix, `N` to leave it. Throws CliError when the user gives up, or there is nobody to ask. */
+/** Asks whether to fix an entry. Throws CliError if the user aborts or the input ends. */
 async function askForFix(terminal: Terminal): Promise<boolean> {
   for (;;) {
     console.log('Would you like to fix it (Yes/No/Abort) ? ');
@@ -125,7 +125,7 @@ function parseZxid(text: string | undefined): number {
   return zxid;
 }
 
-/** `zkTxnLogToolkit.sh`: shows, repairs or shortens a transaction log. */
+/** `zkTxnLogToolkit.sh`: prints, repairs or truncates a transaction log. */
 await runCommand(async () => {
   let line: ReturnType<typeof parseCommandLine>;
   try {

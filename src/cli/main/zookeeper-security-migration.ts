@@ -7,7 +7,7 @@ import { parseToolArgs, runTool, usageExit } from '../tool/tool.ts';
 const PURPOSE =
   'ZooKeeper Migration Tool Help. This tool updates the ACLs of znodes as part of the process of setting up ZooKeeper authentication.';
 
-/** `zookeeper-security-migration.sh`: keeps the nodes of a cluster for its brokers, or opens them to everybody again. */
+/** `zookeeper-security-migration.sh`: restricts a cluster's znodes to its brokers, or opens them again. */
 await runTool(
   async (args) => {
     const options: SecurityMigrationOptions = parseToolArgs(specs, PURPOSE, args);

@@ -8,7 +8,9 @@ import { serveZooKeeper, ZOOKEEPER_EXIT_CODES } from '../process/zookeeper-foreg
 
 const usage = 'USAGE: zookeeper-server-start.sh [-daemon] zookeeper.properties';
 
-/** `zookeeper-server-start.sh`: one ZooKeeper server from a zookeeper.properties, as Kafka's own script has it. */
+/**
+ * `zookeeper-server-start.sh`: starts a ZooKeeper server from a zookeeper.properties, like Kafka's script.
+ */
 await runCommand(async () => {
   const args = process.argv.slice(2);
   const isDaemon = args[0] === '-daemon';

@@ -2,7 +2,7 @@ import { listProcesses, type RunningProcess, terminate } from '../../env/node/pr
 import { runCommand } from '../common/failure.ts';
 import { scriptOf } from '../process/script-of.ts';
 
-/** A server that `zookeeper-server-start.sh` or `zkServer.sh` runs. */
+/** Whether the process is a server started by `zookeeper-server-start.sh` or `zkServer.sh`. */
 function isServer({ pid, command }: RunningProcess): boolean {
   const script = scriptOf(command);
   if (pid === process.pid || script === undefined) return false;
@@ -10,7 +10,7 @@ function isServer({ pid, command }: RunningProcess): boolean {
   return ['zkServer', 'zk-server'].includes(script.name) && script.args.includes('start-foreground');
 }
 
-/** Ends all ZooKeeper servers of ours on this machine, as Kafka's own script does with Apache's. */
+/** `zookeeper-server-stop.sh`: stops all local Streamkeeper ZooKeeper servers, like Kafka's script. */
 await runCommand(async () => {
   const servers = listProcesses().filter(isServer);
   if (servers.length === 0) {

@@ -2,14 +2,14 @@ import { CliError, runCommand } from '../common/failure.ts';
 
 const usage = 'USAGE: zookeeper-shell.sh zookeeper_host:port[/path] [-zk-tls-config-file file] [args...]';
 
-/** `zookeeper-shell.sh` of Kafka: the shell of ZooKeeper with the address in front. */
+/** Kafka's `zookeeper-shell.sh`: the ZooKeeper shell, with the address as the first argument. */
 await runCommand(async () => {
   const [server, ...rest] = process.argv.slice(2);
   if (server === undefined) {
     console.log(usage);
     return 1;
   }
-  // It may stand behind the command too.
+  // This option may also follow the command.
   const at = rest.indexOf('-zk-tls-config-file');
   const tls = at < 0 ? [] : rest.splice(at, 2);
   if (tls.length === 1) throw new CliError('Error: no filename provided with option -zk-tls-config-file');

@@ -9,7 +9,7 @@ export const kafkaTransactionsOptions: ArgToolSpec = {
   prog: 'kafka-transactions.sh',
   description:
     'This tool is used to analyze the transactional state of producers in the cluster. It can be used to detect and recover from hanging transactions.',
-  // As Apache's build of that version names itself.
+  // The version string of Apache's build.
   version: `${KAFKA_VERSION} (Commit:5e9866f43ab8e7e4)`,
   args: [
     {

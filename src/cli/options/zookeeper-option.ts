@@ -1,6 +1,6 @@
 import type { OptionSpecs } from '../jopt/option-spec.ts';
 
-/** How commands were told of their cluster before 2.2 or so, and tutorials still do. */
+/** The `--zookeeper` option that tools used before about 2.2, and that tutorials still use. */
 export const zookeeperOption = {
   zookeeper: {
     description: 'The ensemble that the brokers are registered at.',

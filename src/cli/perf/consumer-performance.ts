@@ -13,7 +13,7 @@ const MEGABYTE = 1024 * 1024;
 const POLL_MS = 100;
 const REBALANCE_COLUMNS = 'rebalance.time.ms, fetch.time.ms, fetch.MB.sec, fetch.nMsg.sec';
 
-/** Time that goes into rebalances: from the begin, or from when partitions are given up, until new ones are there. */
+/** Measures rebalance time: from the start or a revocation until the next assignment. */
 class RebalanceClock {
   totalMs = 0;
   private sinceMs: number;
@@ -38,7 +38,7 @@ interface Amount {
   bytes: number;
 }
 
-/** `ConsumerPerformance`: reads records and prints how fast that went. */
+/** Consumes records and prints the throughput, like `ConsumerPerformance`. */
 export async function measureConsumer(options: ConsumerPerfOptions): Promise<number> {
   const env = withNetworkWarnings(
     createNodeEnv({ logLevel: 'silent' }),
@@ -110,7 +110,7 @@ async function consumeAll(
   return total;
 }
 
-/** A line for each interval, with `--show-detailed-stats`. */
+/** Prints a line per interval with `--show-detailed-stats`. */
 class Reports {
   private readonly isWanted: boolean;
   private readonly dateFormat: string;

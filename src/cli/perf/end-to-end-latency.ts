@@ -37,7 +37,7 @@ export async function measureLatency(args: readonly string[]): Promise<number> {
         'group.id': `test-group-${env.clock.nowMs()}`,
         'enable.auto.commit': 'false',
         'auto.offset.reset': 'latest',
-        // No waiting for more than the one record.
+        // Do not wait for more than the one record.
         'fetch.max.wait.ms': '0',
       }),
     ),
@@ -63,7 +63,7 @@ function javaInteger(text: string): number {
   throw new JavaError('java.lang.NumberFormatException', `For input string: "${text}"`);
 }
 
-/** Goes to the end of all partitions of the topic, which is created when it is not there. */
+/** Assigns all partitions and seeks to their ends. Creates the topic if it is missing. */
 async function assignAll(
   env: Env,
   consumer: Consumer,
@@ -84,7 +84,7 @@ async function assignAll(
   for (const partition of partitions) await consumer.position(partition);
 }
 
-/** Nanoseconds are beyond the clock: milliseconds with a fraction. */
+/** Returns latencies in fractional milliseconds. The clock has no nanosecond API. */
 async function roundTrips(
   env: Env,
   consumer: Consumer,

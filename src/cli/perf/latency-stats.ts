@@ -2,7 +2,7 @@ const REPORTING_INTERVAL_MS = 5000;
 const MAX_SAMPLES = 500_000;
 const MEGABYTE = 1024 * 1024;
 
-/** Latencies of records that were sent, and the lines that `ProducerPerformance` prints of them. */
+/** Collects send latencies and prints them in the format of `ProducerPerformance`. */
 export class LatencyStats {
   private readonly startMs: number;
   private readonly print: (line: string) => void;

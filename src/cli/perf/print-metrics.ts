@@ -13,7 +13,7 @@ function printMetrics(group: string, clientId: string, metrics: Metrics): void {
   console.log([`\n${'Metric Name'.padEnd(width)}   Value`, ...lines].join('\n'));
 }
 
-/** What our producer counts, under the names of Apache's. */
+/** Prints the producer's metrics under Apache's names. */
 export function printProducerMetrics(clientId: string, metrics: ProducerMetricsSnapshot): void {
   printMetrics('producer-metrics', clientId, {
     'record-send-total': metrics.recordsSent,
@@ -29,7 +29,7 @@ export function printProducerMetrics(clientId: string, metrics: ProducerMetricsS
   });
 }
 
-/** What our consumer counts, under the names of Apache's. */
+/** Prints the consumer's metrics under Apache's names. */
 export function printConsumerMetrics(clientId: string, metrics: ConsumerMetrics): void {
   printMetrics('consumer-fetch-manager-metrics', clientId, {
     'records-consumed-total': metrics.records,

@@ -13,11 +13,11 @@ import { LatencyStats } from './latency-stats.ts';
 import { printProducerMetrics } from './print-metrics.ts';
 import { ThroughputThrottler } from './throughput-throttler.ts';
 
-/** After so many records in one go, answers get their turn. */
+/** Yield to the event loop after this many records, so that responses are processed. */
 const RECORDS_PER_TURN = 100;
 const NEVER = new AbortController().signal;
 
-/** `ProducerPerformance`: sends records and prints how fast that went. */
+/** Sends records and prints the throughput and latency, like `ProducerPerformance`. */
 export async function measureProducer(values: ArgValues): Promise<number> {
   const env = withNetworkWarnings(
     createNodeEnv({ logLevel: 'silent' }),
@@ -53,7 +53,7 @@ interface Load {
   readonly topic: string;
   readonly numRecords: number;
   readonly throughput: number;
-  /** 0 for no transactions. */
+  /** 0 disables transactions. */
   readonly transactionDurationMs: number;
   readonly payloadOf: (index: number) => Sendable;
 }
@@ -98,7 +98,7 @@ async function sendAll(
   if (inTransaction) await producer.commitTransaction();
 }
 
-/** What the records are made of, as the options say. */
+/** Returns the payload generator that the options select. */
 function payloads(env: Env, values: ArgValues): (index: number) => Sendable {
   const file = values.text('payload-file');
   if (file !== undefined) {
@@ -107,7 +107,7 @@ function payloads(env: Env, values: ArgValues): (index: number) => Sendable {
   }
   const size = values.number('record-size');
   if (size === undefined) return (index) => String(index);
-  // Letters at random, of which each record takes another piece.
+  // Each record is a random slice of one buffer of random letters.
   const letters = Buffer.from(env.random.bytes(size + 65_536).map((byte) => 65 + (byte % 26)));
   return () => {
     const at = env.random.below(65_536);

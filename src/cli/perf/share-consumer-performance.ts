@@ -30,7 +30,7 @@ interface Limits {
   readonly timeoutMs: number;
 }
 
-/** `ShareConsumerPerformance` of 4.3: reads records by several share consumers and prints how fast that went. */
+/** Runs several share consumers and prints their throughput, like `ShareConsumerPerformance` in 4.3. */
 export async function measureShareConsumers(options: ShareConsumerPerfOptions): Promise<number> {
   const env = withNetworkWarnings(
     createNodeEnv({ logLevel: 'silent' }),
@@ -106,7 +106,7 @@ async function read(
   }
 }
 
-/** Lines for each interval and consumer, with `--show-detailed-stats`. */
+/** Prints a line per interval and consumer with `--show-detailed-stats`. */
 class Reports {
   private readonly env: Env;
   private readonly isWanted: boolean;

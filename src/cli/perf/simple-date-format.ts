@@ -22,7 +22,9 @@ const LETTERS: Readonly<Record<string, (date: Date, width: number) => string>> =
   S: (date, width) => number(date.getMilliseconds(), width),
 };
 
-/** A time in local time by a pattern of Java's `SimpleDateFormat`; of its letters those of date and time. */
+/**
+ * Formats a local time with a Java `SimpleDateFormat` pattern. Only the date and time letters are supported.
+ */
 export function formatDate(pattern: string, timeMs: number): string {
   const date = new Date(timeMs);
   return pattern.replace(/'((?:[^']|'')*)'|([A-Za-z])\2*/g, (all, quoted?: string) => {

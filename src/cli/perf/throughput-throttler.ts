@@ -1,9 +1,12 @@
 import type { Env } from '../../env/env.ts';
 
-/** Shorter pauses are saved up. */
+/** Shorter pauses are accumulated. */
 const MIN_PAUSE_MS = 2;
 
-/** Holds a loop back to about so many things a second (`ThroughputThrottler`); a negative target does not. */
+/**
+ * Limits a loop to about `target` items per second (`ThroughputThrottler`). A negative target disables the
+ * limit.
+ */
 export class ThroughputThrottler {
   private readonly env: Env;
   private readonly target: number;
@@ -22,7 +25,7 @@ export class ThroughputThrottler {
     return elapsedSeconds > 0 && amountSoFar / elapsedSeconds > this.target;
   }
 
-  /** Waits the share of one thing; with a target of 0 until `signal` is aborted. */
+  /** Waits for one item's share of time. With a target of 0, waits until `signal` is aborted. */
   async throttle(signal: AbortSignal): Promise<void> {
     if (this.target > 0) this.deficitMs += 1000 / this.target;
     const pauseMs = this.target === 0 ? 2 ** 31 - 1 : this.deficitMs;
@@ -37,7 +40,7 @@ export class ThroughputThrottler {
       const timer = this.env.timers.after(pauseMs, end);
       signal.addEventListener('abort', end);
     });
-    // Timers are late more often than not: what was waited too long is not waited again.
+    // Timers usually fire late, so credit the extra time to the next pause.
     this.deficitMs = Math.min(0, this.deficitMs - (this.env.clock.monotonicMs() - startedMs));
   }
 }

@@ -2,12 +2,14 @@ import { join } from 'node:path';
 import { startDetached } from '../../env/node/processes.ts';
 import { CliError } from '../common/failure.ts';
 
-/** A server that lives so long after its start counts as started; what it waits for may be slow to come. */
+/**
+ * A server that is still running after this time counts as started. It may be waiting for a slow dependency.
+ */
 const START_LIMIT_MS = 10_000;
 
 /**
- * Starts this very command in the background without its `-daemon`; its output goes to a file in `LOG_DIR`. Departs from
- * Apache's scripts in waiting for the server to serve: one that cannot start is a failure.
+ * Reruns this command in the background without `-daemon`, with its output in `LOG_DIR`. Unlike Apache's
+ * scripts, it waits for the server and fails if the server cannot start.
  */
 export async function startDaemon(args: readonly string[], outputName: string): Promise<number> {
   const output = join(process.env['LOG_DIR'] ?? 'logs', outputName);

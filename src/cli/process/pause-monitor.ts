@@ -1,12 +1,12 @@
 import type { Env } from '../../env/env.ts';
 
 const CHECK_INTERVAL_MS = 1000;
-/** Shorter ones cost no session and no leadership. */
+/** Shorter pauses cause no session expiry or loss of leadership. */
 const WARN_THRESHOLD_MS = 2000;
 
 /**
- * Says in the log when this process has stood still. Otherwise its own lines are about others that do not answer, though
- * it was this one that others have taken for dead.
+ * Logs a warning after this process was paused. Otherwise its log would blame unresponsive peers for timeouts
+ * that it caused itself.
  */
 export function startPauseMonitor(env: Env): void {
   let lastMs = env.clock.monotonicMs();

@@ -1,6 +1,6 @@
 /**
- * The script that a process of Node runs, and its arguments; undefined for other programs. A shell whose own command
- * line speaks of a server is none: `bash -c 'kafka-server-start.sh ...'`.
+ * Returns the script and arguments of a Node process. Returns undefined for other programs, including a shell
+ * such as `bash -c 'kafka-server-start.sh ...'`.
  */
 export function scriptOf(
   command: string,

@@ -5,10 +5,10 @@ import { ZooKeeperConfigError } from '../../zookeeper/server/config/config.ts';
 import type { ServerConfigFile } from '../../zookeeper/server/config/config-file.ts';
 import { startPauseMonitor } from './pause-monitor.ts';
 
-/** As Apache's: an invalid invocation, a data directory that cannot be used, a port of elections that is taken. */
+/** Apache's exit codes for an invalid invocation, an unusable data directory and an election port in use. */
 export const ZOOKEEPER_EXIT_CODES = { ZooKeeperConfigError: 2, PersistenceError: 3, ElectionPortError: 14 };
 
-/** Runs a ZooKeeper server in this process, until a signal ends it or it fails. */
+/** Runs a ZooKeeper server in this process until it receives a signal or fails. */
 export async function serveZooKeeper(
   env: Env,
   { path, options, warnings }: ServerConfigFile,
@@ -18,7 +18,7 @@ export async function serveZooKeeper(
   }
   tuneEngineForServer();
   for (const warning of warnings) env.log.warn(warning);
-  // What does not serve answers sooner for not loading the server.
+  // Imported late, so that subcommands that do not run a server start faster.
   const { startZooKeeperServer } = await import('../../zookeeper/server/start.ts');
   const server = await startZooKeeperServer(env, options, { process: nodeProcessFacts });
   closeOnSignal(

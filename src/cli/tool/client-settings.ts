@@ -23,14 +23,16 @@ import { connectionErrorLogger } from './network-warnings.ts';
 const CLIENT_UTILS = 'org.apache.kafka.clients.ClientUtils';
 const ADMIN_CONFIG = 'org.apache.kafka.clients.admin.AdminClientConfig';
 
-/** A properties file as `Utils.loadProps` reads it. Throws {@link JavaError} where there is none. */
+/** Reads a properties file like `Utils.loadProps`. Throws {@link JavaError} if it is missing. */
 export function loadProperties(env: Env, path: string): Map<string, string> {
   const properties = new Map<string, string>();
   for (const { key, value } of parseSettingsFile(readOrThrow(env, path), path)) properties.set(key, value);
   return properties;
 }
 
-/** A file's bytes; {@link JavaError} with Java's class and message where it cannot be read. */
+/**
+ * Reads a file. Throws {@link JavaError} with Java's class and message if it is missing or access is denied.
+ */
 export function readOrThrow(env: Env, path: string): Buffer {
   try {
     return env.disk.readFile(path);
@@ -42,7 +44,7 @@ export function readOrThrow(env: Env, path: string): Buffer {
   }
 }
 
-/** A file's text as `Utils.readFileAsString` reads it, with its words for one that is not there. */
+/** Reads a text file like `Utils.readFileAsString`, with the same error message. */
 export function readTextOrThrow(env: Env, path: string): string {
   try {
     return textOfFile(readOrThrow(env, path));
@@ -52,12 +54,15 @@ export function readTextOrThrow(env: Env, path: string): string {
   }
 }
 
-/** What Apache's scripts hand to the JVM of a tool: the JAAS file is named there. */
+/** Returns the system properties that Apache's scripts pass to a tool, including the JAAS file. */
 export function kafkaOpts(): SystemProperties {
   return javaProperties(new NodeDisk(), 'kafka-run-class');
 }
 
-/** Stores and logins that cannot be used fail the making of the client, as in Java; refusals are logged as there. */
+/**
+ * Validates the keystores and credentials, so that client creation fails as in Java, and enables logging of
+ * connection errors.
+ */
 async function secured<Options extends ClusterOptions>(
   options: Options,
   what: string,
@@ -82,14 +87,14 @@ function failedCreating(what: string, reason: string): JavaError {
   return new JavaError('org.apache.kafka.common.KafkaException', what, { cause });
 }
 
-/** Tells on standard error what a configuration gives rise to, as the tools' log4j.properties let it through. */
+/** Logs config warnings to standard error. Lower levels are dropped, as by the tools' log4j.properties. */
 function logConfigNotes(notes: readonly ConfigNote[], logger: string): void {
   for (const { level, text } of notes) if (level === 'warn') logLine('WARN', text, logger);
 }
 
 /**
- * How the admin client of a tool connects: to `bootstrapServers`, with the properties of its `--command-config`.
- * `defaults` are the tool's own, for properties that the file does not set. Throws JavaError and ConfigError.
+ * Builds a tool's admin client options from `bootstrapServers` and its `--command-config`. `defaults` apply
+ * to properties that the file does not set. Throws JavaError and ConfigError.
  */
 export async function adminOptionsFor(
   env: Env,
@@ -115,13 +120,13 @@ export async function adminOptionsFor(
   );
 }
 
-/** Where a tool finds its cluster, and the file of its `--command-config`. */
+/** A tool's bootstrap servers and `--command-config` file. */
 export interface BootstrapFrom {
   readonly bootstrapServers: string;
   readonly commandConfig?: string | undefined;
 }
 
-/** Addresses that make no sense are found out when the client is made: that is what the error says first. */
+/** Reports invalid bootstrap addresses as a failure to create the client, as Java does. */
 function creating<T>(what: string, action: () => T): T {
   try {
     return action();
@@ -131,7 +136,7 @@ function creating<T>(what: string, action: () => T): T {
   }
 }
 
-/** Fails at once where no name of a host is known, as `ClientUtils.parseAndValidateAddresses`. */
+/** Fails immediately if no host name resolves, like `ClientUtils.parseAndValidateAddresses`. */
 async function checkHostNames(bootstrapServers: string, what: string): Promise<void> {
   const servers = bootstrapServers.split(',').filter((server) => server.trim() !== '');
   const known = await Promise.all(
@@ -147,7 +152,7 @@ async function checkHostNames(bootstrapServers: string, what: string): Promise<v
   throw failedCreating(what, 'No resolvable bootstrap urls given in bootstrap.servers');
 }
 
-/** The options of a tool's producer. Throws JavaError and ConfigError. */
+/** Builds the options of a tool's producer. Throws JavaError and ConfigError. */
 export async function producerOptionsFor(
   properties: ReadonlyMap<string, string>,
 ): Promise<ProducerConfig['options']> {
@@ -158,7 +163,7 @@ export async function producerOptionsFor(
   return secured(options, what, `Producer clientId=${options.clientId ?? 'producer-1'}`);
 }
 
-/** The options of a tool's consumer. Throws JavaError and ConfigError. */
+/** Builds the options of a tool's consumer. Throws JavaError and ConfigError. */
 export async function consumerOptionsFor(
   properties: ReadonlyMap<string, string>,
 ): Promise<ConsumerConfig['options']> {

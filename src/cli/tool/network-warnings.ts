@@ -7,8 +7,8 @@ import { reportingUnreachable } from '../common/unreachable.ts';
 const NETWORK_CLIENT = 'org.apache.kafka.clients.NetworkClient';
 
 /**
- * An environment for the client of a tool that tells of brokers that cannot be reached, as Apache's network client does:
- * without that, a wrong address would only be waited for. `client` is such as `Consumer clientId=console-consumer`.
+ * Wraps an environment to log unreachable brokers like Apache's NetworkClient, so that a wrong address is not
+ * retried silently. `client` is a prefix such as `Consumer clientId=console-consumer`.
  */
 export function withNetworkWarnings(env: Env, client: string): Env {
   return reportingUnreachable(env, ({ host, port }) => {
@@ -20,7 +20,7 @@ export function withNetworkWarnings(env: Env, client: string): Env {
   });
 }
 
-/** Tells of a broker that refuses the client of a tool, or seems to speak another security protocol. */
+/** Returns a callback that logs authentication failures and security protocol mismatches. */
 export function connectionErrorLogger(client: string): (error: NetworkError) => void {
   return (error) => {
     if (error instanceof AuthenticationError) {

@@ -7,7 +7,7 @@ import type { OptionSet } from '../jopt/option-set.ts';
 import type { OptionSpecs } from '../jopt/option-spec.ts';
 import { parseOptions } from '../jopt/parse-options.ts';
 
-/** Ends a command at once, with what Apache's tool prints at that place. */
+/** Exits a tool immediately, with the output and exit code of Apache's tool. */
 export class ToolExit extends Error {
   override name = 'ToolExit';
   readonly exitCode: number;
@@ -22,19 +22,22 @@ export class ToolExit extends Error {
   }
 }
 
-/** A wrong command line: the message, then the table of options, exit code 1 (`CommandLineUtils.printUsageAndExit`). */
+/**
+ * Creates the exit for a usage error: the message, the option table and exit code 1
+ * (`CommandLineUtils.printUsageAndExit`).
+ */
 export function usageExit(specs: OptionSpecs, message: string): ToolExit {
   return new ToolExit(1, { stderr: `${message}\n${helpText(specs)}` });
 }
 
-/** `--version` of every tool. */
+/** Creates the exit for `--version`. */
 export function versionExit(): ToolExit {
   return new ToolExit(0, { stdout: `${KAFKA_VERSION}\n` });
 }
 
 /**
- * A command line with `--help` (or nothing at all) and `--version` answered, as nearly every tool does; `purpose` is the
- * line above the table. Throws {@link ToolExit} and OptionError.
+ * Parses a command line and handles `--help`, `--version` and an empty argument list. `purpose` is printed
+ * above the option table. Throws {@link ToolExit} and OptionError.
  */
 export function parseToolArgs<Specs extends OptionSpecs>(
   specs: Specs,
@@ -47,7 +50,10 @@ export function parseToolArgs<Specs extends OptionSpecs>(
   return options as OptionSet<keyof Specs & string>;
 }
 
-/** Exits with the usage when all of `used` stand beside one of `forbidden` (`CommandLineUtils.checkInvalidArgsSet`). */
+/**
+ * Exits with the usage if all of `used` are combined with one of `forbidden`
+ * (`CommandLineUtils.checkInvalidArgsSet`).
+ */
 export function forbidBesideAll<Name extends string>(
   specs: OptionSpecs,
   options: OptionSet<Name>,
@@ -64,7 +70,7 @@ export function forbidBesideAll<Name extends string>(
   }
 }
 
-/** How an option stands in messages: as Java prints the list of its names. */
+/** Formats an option for messages, as Java prints its list of names. */
 const inMessage = (name: string) => `[${name}]`;
 
 /** Exits with the usage when one of the options is missing (`CommandLineUtils.checkRequiredArgs`). */
@@ -78,7 +84,9 @@ export function requireOptions<Name extends string>(
   }
 }
 
-/** Exits with the usage when `used` stands beside one of `forbidden` (`CommandLineUtils.checkInvalidArgs`). */
+/**
+ * Exits with the usage if `used` is combined with one of `forbidden` (`CommandLineUtils.checkInvalidArgs`).
+ */
 export function forbidBeside<Name extends string>(
   specs: OptionSpecs,
   options: OptionSet<Name>,
@@ -94,10 +102,10 @@ export function forbidBeside<Name extends string>(
   }
 }
 
-/** What a tool prints for an error that it did not handle, without the line feed at the end. */
+/** Formats an error that a tool did not handle, without the final newline. */
 export type FailureText = (error: JavaError) => string;
 
-/** Nobody catches it: Java's own words. The stack frames are left out in all three. */
+/** The JVM's output for an uncaught exception. All three formats omit stack frames. */
 export const uncaught: FailureText = (error) => `Exception in thread "main" ${error.toTrace()}`;
 
 /** The message, then the stack trace. */
@@ -107,8 +115,8 @@ export const messageAndTrace: FailureText = (error) => `${error.message}\n${erro
 export const messageOnly: FailureText = (error) => error.message;
 
 /**
- * Runs a tool with the arguments of this process to its exit code (0 unless it returns one). Errors with a Java class
- * are printed as `failure` says and end with code 1; others are bugs or errors of the system.
+ * Runs a tool with this process's arguments and sets the exit code (default 0). Errors with a Java class are
+ * formatted by `failure` and exit with 1. Other errors are bugs or system errors.
  */
 export async function runTool(
   main: (args: readonly string[]) => Promise<number | undefined>,
@@ -124,7 +132,7 @@ export async function runTool(
       process.exitCode = error.exitCode;
       return;
     }
-    // Nothing of the clients is loaded until something failed there.
+    // Imported late, so that the clients are not loaded just for error handling.
     const { asJavaError } = await import('../java/kafka-failure.ts');
     const known = asJavaError(error);
     console.error(known instanceof JavaError ? failure(known) : describeFailure(error));

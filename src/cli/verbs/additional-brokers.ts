@@ -5,20 +5,23 @@ import { commandLine } from './command-line.ts';
 import { type MetricsFlags, metricsArguments } from './start-metrics.ts';
 
 export interface AdditionalBrokersOptions {
-  /** How many there are with the first one. */
+  /** The total number of brokers, including the first. */
   readonly brokers: number;
   readonly zookeeperConnect: string;
   readonly host: string;
-  /** Undefined when everything is in memory. */
+  /** Undefined with in-memory storage. */
   readonly directory: string | undefined;
   readonly logLevel: string;
-  /** The port and the settings that the first broker was given. */
+  /** The first broker's port and settings. */
   readonly port: number;
   readonly settings: Readonly<Record<string, string>>;
-  /** Of secured servers: where their secrets are, which no command line may show, and names for certificates. */
+  /**
+   * For secured servers: the secrets directory, because secrets must not be on a command line, and extra
+   * certificate hosts.
+   */
   readonly secured: { readonly directory: string; readonly hosts: readonly string[] } | undefined;
   readonly metrics: MetricsFlags;
-  /** A broker has ended by itself; `again` is the command that starts it anew. */
+  /** Called when a broker exits unexpectedly. `again` is the command that restarts it. */
   readonly onEnd: (broker: number, how: string, again: string) => void;
 }
 
@@ -30,8 +33,8 @@ interface AdditionalBroker {
 }
 
 /**
- * The brokers of `streamkeeper start --brokers N` behind the first one, each in a process of its own: a broker is one
- * thread, and a machine has more cores than one.
+ * Runs the additional brokers of `streamkeeper start --brokers N`, each in its own process, because a broker
+ * uses a single thread.
  */
 export class AdditionalBrokers {
   private readonly brokers: readonly AdditionalBroker[];
@@ -52,7 +55,7 @@ export class AdditionalBrokers {
     }
   }
 
-  /** Resolves when all of them serve; when one does not, the others are ended and its error is thrown. */
+  /** Resolves when all brokers are serving. If one fails, stops the others and throws its error. */
   static async start(options: AdditionalBrokersOptions): Promise<AdditionalBrokers> {
     const begun = Array.from({ length: options.brokers - 1 }, (_, at) => {
       const index = at + 1;
@@ -109,7 +112,7 @@ function argumentsOf(index: number, port: string, options: AdditionalBrokersOpti
   ];
 }
 
-/** What a broker that serves says of itself; the error of one that does not. */
+/** Parses a broker's startup line. Throws the broker's error if it failed to start. */
 function addressesIn(
   line: string | undefined,
   index: number,

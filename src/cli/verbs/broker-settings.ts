@@ -1,17 +1,17 @@
 import { providedSettings } from '../common/provided-settings.ts';
 
-/** Keys with ports that have to differ between brokers on one machine. */
+/** Settings whose ports must differ between brokers on one machine. */
 const PORTS: ReadonlySet<string> = new Set(['listeners', 'advertised.listeners']);
-/** Keys with directories that have to. */
+/** Settings whose directories must differ. */
 const DIRECTORIES: ReadonlySet<string> = new Set(['log.dirs', 'log.dir']);
 
 const EACH_PORT = /(?<=:)\d+(?=\s*(?:,|$))/g;
 const EACH_PATH = /[^,\s](?:[^,]*[^,\s])?(?=\s*(?:,|$))/g;
 
-/** Most replicas that the brokers' own topics get, as Apache's broker has it. */
+/** Maximum replication factor of the internal topics, which is Apache's default. */
 const REPLICAS = 3;
 
-/** What several brokers on one machine want otherwise than a single one. */
+/** Returns the settings that differ between a multi-broker and a single-broker cluster. */
 export function multiBrokerSettings(brokers: number): Record<string, string> {
   if (brokers === 1) return {};
   const replicas = Math.min(brokers, REPLICAS);
@@ -24,12 +24,16 @@ export function multiBrokerSettings(brokers: number): Record<string, string> {
   };
 }
 
-/** The settings of a further broker: what has to differ between brokers counts on from what the first one is given. */
+/**
+ * Derives an additional broker's settings from the first broker's, offsetting the id, ports and directories
+ * by `index`.
+ */
 export function additionalBrokerSettings(
   index: number,
   first: Readonly<Record<string, string>>,
 ): Record<string, string> {
-  // Other references stay unresolved: the result goes on a command line, and they may be secrets.
+  // Other config provider references stay unresolved, because the result goes on a command line and they may
+  // be secrets.
   const resolved = providedSettings(
     Object.entries(first),
     (key) => key === 'broker.id' || PORTS.has(key) || DIRECTORIES.has(key),
@@ -45,7 +49,7 @@ export function additionalBrokerSettings(
   );
 }
 
-/** 0 takes a free one. */
+/** Port 0 stays 0, which picks a free port. */
 export function additionalBrokerPort(index: number, first: number): number {
   return first === 0 ? 0 : first + index;
 }

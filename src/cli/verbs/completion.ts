@@ -3,14 +3,14 @@ import type { Command } from 'commander';
 export const SHELLS = ['bash', 'zsh', 'fish'] as const;
 export type Shell = (typeof SHELLS)[number];
 
-/** A verb with what may follow it. */
+/** A command or subcommand to complete. */
 interface Place {
-  /** Such as `topic create`; empty for the command itself. */
+  /** For example `topic create`. Empty for the top-level command. */
   readonly path: string;
   readonly command: Command;
 }
 
-/** What a shell has to run so that it completes verbs and options of `program`. */
+/** Returns the shell script that completes the subcommands and options of `program`. */
 export function completionScript(program: Command, shell: Shell): string {
   const name = program.name();
   const places = placesOf(program);

@@ -27,7 +27,7 @@ function resourceOf([typeName = '', name = '']: readonly string[]): ConfigResour
   return { type, name };
 }
 
-/** Whether it was set for this resource: what brokers are started with is a default of topics. */
+/** Whether a config is set on this resource. For a topic, broker configs count as defaults. */
 function isOwn({ type }: ConfigResource, { isDefault, source }: ConfigEntry): boolean {
   return type === 'BROKER' ? !isDefault : /^DYNAMIC_(?!.*BROKER_CONFIG)/.test(source);
 }

@@ -15,7 +15,7 @@ import type { CommonFlags, VerbContext } from './verb.ts';
 const DEFAULT_BOOTSTRAP_SERVERS = '127.0.0.1:9092';
 const REGISTRY_SECRET = /(?:basic\.auth\.user\.info|bearer\.auth\.token)$/;
 
-/** How to reach a cluster. A flag counts before the environment, that before a file. */
+/** Connection options. Flags take precedence over the environment, and the environment over a file. */
 export interface ConnectionFlags extends CommonFlags {
   readonly bootstrapServer?: string;
   readonly commandConfig?: string;
@@ -23,7 +23,7 @@ export interface ConnectionFlags extends CommonFlags {
   readonly timeout?: number;
 }
 
-/** The settings of a client under Apache's names, from a file, the environment and flags. */
+/** Merges client properties from a file, the environment and flags. */
 export function clientProperties(
   env: Env,
   flags: ConnectionFlags,
@@ -45,7 +45,10 @@ export function clientProperties(
   return properties;
 }
 
-/** Every user of a machine can read a command line. Under PLAINTEXT no secret of Kafka's is used, and a note says so. */
+/**
+ * Rejects secrets on the command line, which any local user can read. With PLAINTEXT, Kafka secrets are
+ * unused and only cause a warning.
+ */
 function refuseShownSecrets(properties: ReadonlyMap<string, string>, shown: readonly string[]): void {
   const isSecured = /SSL|SASL/i.test(properties.get('security.protocol') ?? '');
   const secret = shown.find((key) => REGISTRY_SECRET.test(key) || (isSecured && isSecretKey(key)));
@@ -56,19 +59,22 @@ function refuseShownSecrets(properties: ReadonlyMap<string, string>, shown: read
   );
 }
 
-/** Tells of settings that are not used, or not as they stand. */
+/** Prints warnings about ignored or adjusted settings. */
 export function printConfigNotes(output: Output, notes: readonly ConfigNote[]): void {
   for (const { text } of notes) output.warn(text);
 }
 
-/** The environment of a client that tells at once of servers that do not connect. */
+/** Returns a client environment that warns about unreachable servers while the client retries. */
 export function clientEnv({ env, output }: Pick<VerbContext<unknown>, 'env' | 'output'>): Env {
   return reportingUnreachable(env, (address, error) => {
     output.warn(`${unreachableText(address, error)}. Trying on`);
   });
 }
 
-/** Options of a client that tells of ports that seem to speak another security protocol. A refusal ends the verb. */
+/**
+ * Returns client options that warn about a security protocol mismatch. An authentication failure ends the
+ * subcommand instead.
+ */
 export function connectionWarnings(
   output: Pick<Output, 'warn'>,
   { commandConfig }: Pick<ConnectionFlags, 'commandConfig'>,
@@ -80,7 +86,10 @@ export function connectionWarnings(
   };
 }
 
-/** An admin client for the cluster that the flags name. `isSecond`: the settings are another client's, which has told of them. */
+/**
+ * Creates an admin client from the flags. `isSecond` suppresses config warnings that another client has
+ * already printed.
+ */
 export function connectAdmin<Flags extends ConnectionFlags>(
   context: VerbContext<Flags>,
   { isSecond = false } = {},

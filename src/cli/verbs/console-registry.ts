@@ -19,7 +19,10 @@ export async function withRegistryTrustStore(
   return trusted === undefined ? registry : { ...registry, ssl: { ca: [...trusted] } };
 }
 
-/** By `--schema-registry` and the keys of Confluent's clients, which are taken out of `properties`: Kafka's clients know none of them. */
+/**
+ * Builds the registry options from `--schema-registry` and Confluent's client properties. Removes those from
+ * `properties`, because Kafka clients do not know them.
+ */
 export function takeRegistry(
   flag: string | undefined,
   properties = new Map<string, string>(),

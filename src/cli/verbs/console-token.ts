@@ -1,4 +1,4 @@
-/** How the token of a console comes in and goes out: never on a command line, nor where a log might be. */
+/** Reads and writes the console token. It never appears on a command line or in output that may be logged. */
 import { join } from 'node:path';
 import type { Env } from '../../env/env.ts';
 import { makeScratchDirectory } from '../../env/node/scratch-directory.ts';
@@ -15,12 +15,12 @@ export function givenToken({ disk }: Env, file: string | undefined): string | un
 }
 
 export interface ConsoleAnnouncement {
-  /** Where a token lies that was made at random. */
+  /** The file that holds the token, if it was generated. */
   readonly tokenFile: string | undefined;
   readonly lines: readonly string[];
 }
 
-/** Writes a token that was `made` into `directory`, or into one that goes with the process. */
+/** Writes a generated token to `directory`, or to a temporary directory that is removed on exit. */
 export function announceConsole(
   env: Env,
   url: string,

@@ -24,13 +24,14 @@ interface ConsoleFlags extends ConnectionFlags {
   readonly schemaRegistry?: string;
 }
 
-/** `console`: serves until it is told to end. */
+/** The `console` subcommand. Serves the web console until it receives a signal. */
 export async function serveConsole(context: VerbContext<ConsoleFlags>): Promise<number> {
   const { env, output, flags } = context;
   const { host, port, readOnly: isReadOnly } = flags;
   const given = givenToken(env, flags.tokenFile);
   const { isSecured, ...clusters } = await clustersOf(context);
-  // The other users of this machine must not get by the console what they have no credentials for.
+  // Generate a token, so that other users cannot use the console to reach a cluster that they have no
+  // credentials for.
   const generated = given === undefined && (isSecured || !isLoopback(host)) ? generateToken(env) : undefined;
   const token = given ?? generated;
   const { url, close } = await startConsole(env, { host, port, token, isReadOnly, ...clusters }).catch(
@@ -78,7 +79,8 @@ async function clustersOf({
   }
   const { options, notes } = parseAdminConfig(properties, kafkaOpts());
   printConfigNotes(output, notes);
-  // The minute of Apache's admin client is too long for a page: unless somebody has chosen a time, the console's own holds.
+  // The admin client's 60 s default is too long for a web page, so the console's timeout applies unless the
+  // user set one.
   const { apiTimeoutMs: ofFile, ...others } = options;
   const apiTimeoutMs = flags.timeout ?? (properties.has('default.api.timeout.ms') ? ofFile : undefined);
   const kafka = apiTimeoutMs === undefined ? others : { ...others, apiTimeoutMs };

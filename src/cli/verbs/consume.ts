@@ -34,10 +34,10 @@ interface ConsumeFlags extends ConnectionFlags {
 
 type Context = VerbContext<ConsumeFlags>;
 
-/** How long a poll waits before it is looked whether the end has come. */
+/** Poll timeout, after which the end condition is checked again. */
 const POLL_MS = 500;
 
-/** `consume`: prints records of topics, all partitions or some, alone or as a member of a group. */
+/** The `consume` subcommand. Prints records from all or some partitions, optionally as a group member. */
 export async function consume(given: Context): Promise<number> {
   const closed = outputClosed();
   const context = { ...given, signal: AbortSignal.any([given.signal, closed]) };
@@ -57,7 +57,7 @@ export async function consume(given: Context): Promise<number> {
     const ends = flags.group === undefined ? await assign(context, consumer, begin) : undefined;
     if (ends === undefined) consumer.subscribe(context.args);
     await readAll(context, consumer, print, flags.exit === true ? ends : undefined);
-    // What nobody has read comes again.
+    // Skip the commit if standard output was closed, so that unread records are delivered again.
     if (flags.group !== undefined && !closed.aborted) await consumer.commit();
   } catch (error) {
     if (error !== context.signal.reason) throw await explained(context, error);
@@ -67,7 +67,7 @@ export async function consume(given: Context): Promise<number> {
   return EXIT.ok;
 }
 
-/** Brokers refuse a consumer in a share group with errors that have other reasons too. */
+/** Improves the error for a share group id, which brokers reject with ambiguous error codes. */
 async function explained(context: Context, error: unknown): Promise<unknown> {
   const { flags, signal } = context;
   if (flags.group === undefined || !(error instanceof KafkaError)) return error;
@@ -92,7 +92,7 @@ function consumerOptions({ env, flags, output }: Context, begin: Begin) {
 
 type Ends = ReadonlyMap<TopicPartition, number>;
 
-/** Goes to where reading begins; gives where the partitions end at that moment. */
+/** Assigns the partitions and seeks to the start position. Returns their current end offsets. */
 async function assign(context: Context, consumer: Consumer, begin: Begin): Promise<Ends> {
   const { flags, args, signal } = context;
   await using admin = connectAdmin(context, { isSecond: true });
@@ -137,7 +137,10 @@ function printer({ flags, output }: Context): Print {
   return recordFormat(flags.format ?? `${key}%s${delimiter.replaceAll('%', '%%')}`);
 }
 
-/** Until there are enough, all partitions have come to their `ends`, or somebody interrupts. */
+/**
+ * Prints records until the count is reached, all partitions reach their `ends`, or the command is
+ * interrupted.
+ */
 async function readAll(
   { flags, output, signal }: Context,
   consumer: Consumer,
@@ -152,7 +155,7 @@ async function readAll(
       if (isBeyond(record, ends)) continue;
       print(record, buffer);
       if (--left > 0) continue;
-      // What was fetched and not printed is not to be committed.
+      // Seek back, so that unprinted records are not committed.
       rewind(consumer, records.slice(index + 1));
       break;
     }

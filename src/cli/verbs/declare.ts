@@ -3,7 +3,7 @@ import { collectOverride, parsePort } from '../common/overrides.ts';
 import { completionScript, SHELLS, type Shell } from './completion.ts';
 import { action, collected, keyValue, streamingAction, wholeNumber } from './verb.ts';
 
-/** What every verb about a Kafka cluster takes. */
+/** Adds the options common to all Kafka subcommands. */
 function kafka(command: Command): Command {
   return command
     .option('-b, --bootstrap-server <host:port,...>', 'brokers to begin with (else KAFKA_BOOTSTRAP_SERVERS)')
@@ -43,7 +43,7 @@ function orUsage<T>(parse: (text: string, before?: T) => T) {
   };
 }
 
-/** `fatal` is the name that Apache's brokers have for a level above `error`. */
+/** Also accepts `fatal`, which is a level above `error` in Apache's brokers. */
 function logLevel(text: string): string {
   if (/^(?:trace|debug|info|warn|error|fatal|silent)$/i.test(text)) return text.toLowerCase();
   throw new InvalidArgumentError('Give trace, debug, info, warn, error or silent.');
@@ -94,7 +94,7 @@ export function declareStart(program: Command): void {
     .action(action(async () => (await import('./start.ts')).startServers));
 }
 
-/** The verbs about topics, configurations and the cluster. */
+/** Declares the topic, group, config and cluster subcommands. */
 export function declareAdminVerbs(program: Command): void {
   declareTopic(program.command('topic').description('list, create, describe, change and delete topics'));
   declareGroup(
@@ -165,7 +165,7 @@ function declareGroup(group: Command): void {
   );
 }
 
-/** The verbs that move records, with the short flags of kcat. */
+/** Declares `produce` and `consume`, with kcat's short flags. */
 export function declareRecordVerbs(program: Command): void {
   kafka(program.command('produce').argument('<topic>').argument('[value...]'))
     .description('send values, or each line of standard input')
@@ -214,7 +214,7 @@ function declareConfig(config: Command): void {
     .action(action(async () => (await import('./config.ts')).unsetConfig));
 }
 
-/** The verbs about ZooKeeper. */
+/** Declares the `zk` subcommands. */
 export function declareZooKeeperVerbs(program: Command): void {
   const zk = program.command('zk').description('look at and change the nodes of ZooKeeper');
   const path = (command: Command) => zookeeper(command.argument('[path]', 'default /'));
@@ -259,7 +259,6 @@ export function declareConsole(program: Command): void {
     .action(action(async () => (await import('./console.ts')).serveConsole));
 }
 
-/** The verb that looks for what is wrong. */
 export function declareDoctor(program: Command): void {
   kafka(program.command('doctor').description('look for what is wrong with the cluster, and say what to do'))
     .option('-z, --zookeeper <host:port,...>', 'servers of ZooKeeper, for quorum and clocks')
@@ -268,7 +267,7 @@ export function declareDoctor(program: Command): void {
     .action(action(async () => (await import('./doctor.ts')).examine));
 }
 
-/** The verb that teaches shells the others: declared last. */
+/** Declares `completion`. Call it last, because it describes the other subcommands. */
 export function declareCompletion(program: Command): void {
   program
     .command('completion')

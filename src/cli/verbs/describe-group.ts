@@ -8,7 +8,7 @@ import { itemError } from './items.ts';
 import type { Output } from './output.ts';
 import { EXIT, type VerbContext } from './verb.ts';
 
-/** `group describe`: where groups of all kinds stand, and who reads what. */
+/** `group describe`: prints the offsets, lag and members of groups of any type. */
 export async function describeGroups(context: VerbContext<ConnectionFlags>): Promise<number> {
   const { output, args, signal } = context;
   await using admin = connectAdmin(context);

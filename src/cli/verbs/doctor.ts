@@ -31,11 +31,13 @@ interface DoctorFlags extends ConnectionFlags {
 
 type Context = VerbContext<DoctorFlags>;
 
-/** How long one call may try before its silence is a finding. */
+/** Timeout per call, after which the missing response is reported as a finding. */
 const CALL_LIMIT_MS = 10_000;
 const SESSION_MS = 10_000;
 
-/** `doctor`: looks at a cluster from the client's side, and says what is wrong and what to do. */
+/**
+ * The `doctor` subcommand. Checks a cluster from the client's side and prints problems with their remedies.
+ */
 export async function examine(context: Context): Promise<number> {
   const { env, flags, output } = context;
   const { options, notes } = parseAdminConfig(clientProperties(env, flags), kafkaOpts());
@@ -44,7 +46,7 @@ export async function examine(context: Context): Promise<number> {
   const findings = await checkAddresses(env, clusterSettings(settings).bootstrap);
   const security = await checkSecurity(env, settings);
   findings.push(...security);
-  // What keeps this client out has been said; its silence would say nothing more.
+  // After a security problem, skip the broker checks, which would only time out.
   const isShutOut = security.some(({ verdict }) => verdict === 'problem');
   const metadata = isShutOut ? undefined : await metadataOf(context, settings);
   const known = metadata instanceof KafkaError ? undefined : metadata;
@@ -132,7 +134,7 @@ async function examineZooKeeper(context: Context, metadata: ClusterMetadata | un
     });
     if (metadata !== undefined) findings.push(...(await compareWithZooKeeper(client, metadata)));
     findings.push(...(await compareBrokerClocks(client)));
-    // Only with one server is it sure that the connection is to the one that is asked.
+    // Only with a single server is the session known to be on the server that is queried.
     const [first] = servers;
     const cons =
       servers.length === 1 && first !== undefined

@@ -58,7 +58,7 @@ export async function deleteGroups(context: Context): Promise<number> {
   return reportItems(output, 'groups', outcomes, (name) => `deleted group ${name}`);
 }
 
-/** `group reset`: sets where a group without members goes on. */
+/** `group reset`: resets the offsets of an empty group. */
 export async function resetGroup(context: Context): Promise<number> {
   const { output, flags, args, signal } = context;
   const [groupId = ''] = args;
@@ -115,7 +115,10 @@ function targetOf(text: string): OffsetSpec | number {
   );
 }
 
-/** What it is, or what `--share` says that it is to become. Where it cannot be described, setting its offsets will say why. */
+/**
+ * Uses the group's type, or `--share` if it does not exist. A describe error is ignored, because the reset
+ * will report it.
+ */
 async function isShareGroup(admin: Admin, groupId: string, { flags, signal }: Context): Promise<boolean> {
   const found = (await findGroups(admin, [groupId], signal)).get(groupId);
   if (found === undefined || found instanceof KafkaError || isMissing(found)) return flags.share === true;

@@ -2,7 +2,7 @@ import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import type { Output } from './output.ts';
 import { EXIT, failureText } from './verb.ts';
 
-/** What became of one of several things, for programs. */
+/** The error of one item, for JSON output. */
 export interface ItemError {
   readonly code: string;
   readonly message: string;
@@ -13,8 +13,8 @@ export function itemError(outcome: unknown): ItemError | null {
 }
 
 /**
- * Prints what became of each thing under `name`: a line each for people, `done` in front of what succeeded. Gives the
- * exit code, which is a failure when one of them failed.
+ * Prints the outcome of each item, as a JSON list under `name` or as one line each. `done` formats a success.
+ * Returns a failure exit code if any item failed.
  */
 export function reportItems<V>(
   output: Output,

@@ -1,7 +1,7 @@
 import { createStyle, type Style } from './style.ts';
 import { type Cell, tableText } from './table.ts';
 
-/** One of the two standard streams. */
+/** Standard output or standard error. */
 export interface TextStream {
   readonly isTerminal: boolean;
   write(content: string | Uint8Array): void;
@@ -15,8 +15,8 @@ export interface OutputOptions {
 }
 
 /**
- * Where a verb prints: text for people, or one JSON object for programs (`--json`), errors included. Only results go to
- * standard output; remarks, warnings and errors of text go to standard error.
+ * The output of a subcommand: text, or with `--json` one JSON object, also for errors. Only results go to
+ * standard output. Remarks, warnings and text errors go to standard error.
  */
 export class Output {
   readonly json: boolean;
@@ -33,18 +33,18 @@ export class Output {
     this.errorStyle = createStyle({ isTerminal: err.isTerminal, environment });
   }
 
-  /** Whether somebody watches standard error, so that progress may be shown there. */
+  /** Whether standard error is a terminal on which progress may be shown. */
   get showsProgress(): boolean {
     return !this.json && this.err.isTerminal;
   }
 
-  /** The result of a verb: `value` for programs, what `print` prints for people. */
+  /** Prints `value` with `--json`, and otherwise calls `print`. */
   result(value: unknown, print: () => void): void {
     if (this.json) this.out.write(`${jsonText(value)}\n`);
     else print();
   }
 
-  /** Bytes or text as they are: of streams, NDJSON with `--json`. */
+  /** Writes bytes or text unchanged. Used for streams, which are NDJSON with `--json`. */
   raw(content: string | Uint8Array): void {
     this.out.write(content);
   }
@@ -57,7 +57,7 @@ export class Output {
     this.out.write(tableText(heading, rows, this.style));
   }
 
-  /** A word for people beside the result. */
+  /** Prints an informational note. Suppressed with `--json`. */
   remark(text: string): void {
     if (!this.json) this.err.write(`${text}\n`);
   }
@@ -66,19 +66,22 @@ export class Output {
     this.err.write(`${this.errorStyle('yellow', 'warning:')} ${text}\n`);
   }
 
-  /** What went wrong: an object on standard output for programs, a line on standard error for people. */
+  /**
+   * Prints an error: as an object on standard output with `--json`, and otherwise as a line on standard
+   * error.
+   */
   error(code: string, message: string): void {
     if (this.json) this.out.write(`${jsonText({ error: { code, message } })}\n`);
     else this.err.write(`${this.errorStyle('red', 'error:')} ${message}\n`);
   }
 
-  /** Overwrites the line at the end of standard error. For progress alone. */
+  /** Overwrites the last line of standard error, for progress output. */
   rewriteLine(text: string): void {
     this.err.write(`\r\u001b[K${text}`);
   }
 }
 
-/** JSON of values that may hold bigints and maps. */
+/** Like `JSON.stringify`, with support for bigints and maps. */
 export function jsonText(value: unknown): string {
   return JSON.stringify(value, (_, inner: unknown) => {
     if (typeof inner === 'bigint')

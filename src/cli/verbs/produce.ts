@@ -30,7 +30,7 @@ interface ProduceFlags extends ConnectionFlags {
 type Context = VerbContext<ProduceFlags>;
 type Line = ProducerRecord<Sendable, Sendable>;
 
-/** `produce`: sends the values given, or each line of standard input. */
+/** The `produce` subcommand. Sends the given values, or each line of standard input. */
 export async function produce(context: Context): Promise<number> {
   const { env, output, flags, args, signal } = context;
   const [topic = '', ...values] = args;
@@ -52,7 +52,7 @@ export async function produce(context: Context): Promise<number> {
       (error: unknown) => {
         counts.failed++;
         const text = failureText(error);
-        // For people one word on each reason is enough, however many records it met.
+        // In text mode, print each distinct error only once.
         if (output.json || !reported.has(text)) output.error(failureCode(error), text);
         reported.add(text);
       },
@@ -92,7 +92,7 @@ function recordMaker(topic: string, flags: ProduceFlags): (line: Buffer) => Line
   const delimiter = flags.keyDelimiter === undefined ? undefined : Buffer.from(unescaped(flags.keyDelimiter));
   const { partition } = flags;
   const given = headers.length === 0 ? undefined : headers;
-  // Each record is written out: there may be millions, and copies of an object made of parts are slow.
+  // Use plain object literals, because spreads are slow for millions of records.
   return (line) => {
     const at = delimiter === undefined ? -1 : line.indexOf(delimiter);
     if (delimiter === undefined || at < 0) {

@@ -4,7 +4,7 @@ import type { Output } from './output.ts';
 const BAR_WIDTH = 30;
 const REDRAW_MS = 100;
 
-/** A bar on standard error for work that takes long; nothing where nobody watches. */
+/** A progress bar on standard error. It is shown only on a terminal. */
 export class Progress {
   private readonly output: Output;
   private readonly clock: Clock;
@@ -13,7 +13,7 @@ export class Progress {
   private drawnAtMs = Number.NEGATIVE_INFINITY;
   private readonly startedAtMs: number;
 
-  /** `total` is undefined where the end is not known. */
+  /** `total` is undefined if it is unknown. */
   constructor(output: Output, clock: Clock, what: string, total?: number) {
     this.output = output;
     this.clock = clock;
@@ -30,13 +30,13 @@ export class Progress {
     this.output.rewriteLine(progressText(this.what, done, this.total, (nowMs - this.startedAtMs) / 1000));
   }
 
-  /** Takes the bar away. */
+  /** Erases the bar. */
   end(): void {
     if (this.output.showsProgress && this.drawnAtMs !== Number.NEGATIVE_INFINITY) this.output.rewriteLine('');
   }
 }
 
-/** Such as `records [#######.......] 50/100 25/s`. */
+/** Formats a bar such as `records [#######.......] 50/100 25/s`. */
 export function progressText(
   what: string,
   done: number,

@@ -25,12 +25,15 @@ const TOKENS: Readonly<Record<string, Part>> = {
 
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r', '0': '\0', '\\': '\\' };
 
-/** `\n`, `\t` and the like in texts of the command line. */
+/** Resolves escapes such as `\n` and `\t` in a command line argument. */
 export function unescaped(text: string): string {
   return text.replace(/\\(.)/g, (all, letter: string) => ESCAPES[letter] ?? all);
 }
 
-/** A format of kcat's `-f`: `%t %p %o %k %s %T %h`, sizes `%K %S`. Throws {@link UsageError}. */
+/**
+ * Compiles a format like kcat's `-f`: `%t %p %o %k %s %T %h`, and the sizes `%K %S`. Throws {@link
+ * UsageError}.
+ */
 export function recordFormat(format: string): Part {
   const parts: Part[] = [];
   for (const [all, token] of unescaped(format).matchAll(/%(.)|[^%]+|%$/gs)) {

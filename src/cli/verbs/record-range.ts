@@ -1,6 +1,9 @@
 import { UsageError } from './verb.ts';
 
-/** Where to begin: an end of the log, an offset, so many records before the end, a time, or what the group has. */
+/**
+ * A start position: either end of the log, the committed offset, an offset, N records before the end, or a
+ * timestamp.
+ */
 export type Begin =
   | 'beginning'
   | 'end'
@@ -9,14 +12,17 @@ export type Begin =
   | { readonly beforeEnd: number }
   | { readonly timestampMs: number };
 
-/** Milliseconds since the epoch: as a number, or as a date of ISO 8601. */
+/** Parses epoch milliseconds or an ISO 8601 date. */
 export function parseTime(text: string): number | undefined {
   if (/^\d{9,}$/.test(text)) return Number(text);
   const timeMs = Date.parse(text);
   return Number.isNaN(timeMs) ? undefined : timeMs;
 }
 
-/** As kcat's `-o`: `beginning`, `end`, `stored`, `5`, `-5`, `s@TIME`. Throws {@link UsageError}. */
+/**
+ * Parses a position like kcat's `-o`: `beginning`, `end`, `stored`, `5`, `-5` or `s@TIME`. Throws {@link
+ * UsageError}.
+ */
 export function parseBegin(text: string): Begin {
   if (text === 'beginning' || text === 'earliest') return 'beginning';
   if (text === 'end' || text === 'latest') return 'end';

@@ -7,7 +7,7 @@ import { brokerIdPath, brokerIdsPath, decodeBrokerId } from '../../kafka/zk/znod
 
 const CONNECT_TIMEOUT_MS = 10_000;
 
-/** `host:port` of each broker in ZooKeeper that has a listener of `protocol`. */
+/** Returns `host:port` for each registered broker that has a listener with `protocol`. */
 export async function registeredBrokers(
   env: Env,
   options: ZooKeeperClientOptions,

@@ -1,4 +1,4 @@
-/** The console of `start`: its flags, and what it says. */
+/** The console flags of `start`. */
 import type { ConsoleStartOptions, Servers } from '../../embedded/index.ts';
 import type { Env } from '../../env/env.ts';
 import { takeRegistry, withRegistryTrustStore } from './console-registry.ts';
@@ -24,7 +24,7 @@ export async function consoleOfFlags(
   );
 }
 
-/** `facts` are for `--json`. */
+/** Returns the console's startup output: `facts` for `--json`, and `lines` for text. */
 export function consoleReport(env: Env, servers: Servers, asked: ConsoleStartOptions | false) {
   const { consoleUrl, directory } = servers;
   if (asked === false || consoleUrl === undefined) return { facts: {}, lines: [] };

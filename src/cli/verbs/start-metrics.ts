@@ -12,7 +12,7 @@ export function metricsOfFlags(flags: MetricsFlags): NonNullable<StartOptions['m
   return metrics && { ...(port !== undefined && { port }), ...(host !== undefined && { host }) };
 }
 
-/** For a further broker: its port counts on from one that is given. */
+/** Returns the metrics flags for an additional broker. An explicit port is offset by `index`. */
 export function metricsArguments(
   index: number,
   { metrics, metricsPort, metricsHost }: MetricsFlags,

@@ -1,4 +1,6 @@
-/** `start --secure`: its flags, and what it says. Never a secret, only where they are. */
+/**
+ * The flags and output of `start --secure`. The output names the files that hold secrets, never the secrets.
+ */
 import { join } from 'node:path';
 import type { ClusterSecurity, JoinOptions, SecureProtocol, SecurityOptions } from '../../embedded/index.ts';
 import { makeScratchDirectory } from '../../env/node/scratch-directory.ts';
@@ -27,7 +29,7 @@ export function securityOfFlags(flags: SecureFlags): SecurityOptions | JoinOptio
     hosts,
     ...(secure !== true && { protocol: secure }),
     ...(users && { users }),
-    // Clients and further brokers have no other way to the secrets.
+    // Even with in-memory storage, clients and additional brokers need files to get the secrets.
     ...(flags.memory === true && { directory: makeScratchDirectory('streamkeeper-') }),
   };
 }

@@ -24,7 +24,10 @@ interface StartFlags extends CommonFlags, SecureFlags, MetricsFlags, StartConsol
   readonly logLevel: NonNullable<StartOptions['logLevel']>;
 }
 
-/** `start`: ZooKeeper and a broker in this process, until it is told to end; further brokers in processes of their own. */
+/**
+ * The `start` subcommand. Runs ZooKeeper and a broker in this process until it receives a signal. Additional
+ * brokers run in child processes.
+ */
 export async function startServers({ env, output, flags }: VerbContext<StartFlags>): Promise<number> {
   tuneEngineForServer();
   const config = { ...multiBrokerSettings(flags.brokers), ...flags.override };

@@ -1,10 +1,13 @@
-/** What a stream and the environment say about colours and the like. */
+/** The inputs that decide whether to use color. */
 export interface StreamFacts {
   readonly isTerminal: boolean;
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
 
-/** Whether to use colours: on terminals, unless NO_COLOR is set; FORCE_COLOR (but for 0) decides before both. */
+/**
+ * Color is used on terminals unless NO_COLOR is set. FORCE_COLOR overrides both, and disables color if it is
+ * 0.
+ */
 export function usesColour({ isTerminal, environment }: StreamFacts): boolean {
   const forced = environment['FORCE_COLOR'];
   if (forced !== undefined && forced !== '') return forced !== '0' && forced !== 'false';
@@ -17,7 +20,7 @@ const CODES = { bold: 1, dim: 2, red: 31, green: 32, yellow: 33, cyan: 36 } as c
 
 export type Colour = keyof typeof CODES;
 
-/** Dresses text in colours, or leaves it alone. */
+/** Colors text if color is enabled. */
 export type Style = (colour: Colour, text: string) => string;
 
 export function createStyle(facts: StreamFacts): Style {

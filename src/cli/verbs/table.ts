@@ -2,7 +2,7 @@ import type { Style } from './style.ts';
 
 export type Cell = string | number | boolean | null | undefined;
 
-/** Rows under a heading, in columns that are as wide as what is in them; numbers stand on the right. */
+/** Formats a table with columns sized to their content. Numeric columns are right-aligned. */
 export function tableText(
   heading: readonly string[],
   rows: readonly (readonly Cell[])[],
@@ -30,11 +30,11 @@ function isNumber(cell: Cell): boolean {
 
 function cellText(cell: Cell): string {
   if (cell === null || cell === undefined) return '-';
-  // Whatever a name holds, a row stays a row.
+  // Escape control characters, so that a name cannot break the row.
   return String(cell).replace(/\p{Cc}/gu, (character) => JSON.stringify(character).slice(1, -1));
 }
 
-/** Columns that text takes on a terminal: one for each character. */
+/** Returns the terminal width of text, counting one column per character. */
 function displayWidth(text: string): number {
   return [...text].length;
 }

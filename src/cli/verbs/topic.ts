@@ -78,7 +78,7 @@ export async function deleteTopics(context: Context): Promise<number> {
   );
 }
 
-/** Outcomes with one error made into `undefined`. */
+/** Replaces errors that have the given code with `undefined`. */
 function ignoringError<V>(
   outcomes: ReadonlyMap<string, V | KafkaError>,
   code: 'TOPIC_ALREADY_EXISTS' | 'UNKNOWN_TOPIC_OR_PARTITION' | undefined,
@@ -113,7 +113,7 @@ export async function alterTopics(context: Context): Promise<number> {
     );
     for (const [topic, outcome] of await grown.settled()) outcomes.set(topic, outcome);
   }
-  // What could not be made larger is left as it is.
+  // Skip the config changes for topics whose partition increase failed.
   const open = args.filter((topic) => !(outcomes.get(topic) instanceof KafkaError));
   if (changes.length > 0 && open.length > 0) {
     const altered = admin.incrementalAlterConfigs(

@@ -7,26 +7,26 @@ import { describeFailure } from '../common/failure.ts';
 import { JavaError } from '../java/java-error.ts';
 import { Output } from './output.ts';
 
-/** The exit codes of all verbs. */
+/** The exit codes of all subcommands. */
 export const EXIT = { ok: 0, failed: 1, usage: 2 } as const;
 
-/** Options that all verbs have. */
+/** Options common to all subcommands. */
 export interface CommonFlags {
   readonly json?: boolean;
 }
 
-/** What a verb works with. */
+/** The context passed to a subcommand. */
 export interface VerbContext<Flags> {
   readonly env: Env;
   readonly output: Output;
   readonly flags: Flags;
-  /** The words behind the verb. */
+  /** The positional arguments. */
   readonly args: readonly string[];
-  /** Aborted by Ctrl-C, for verbs that end by it in an orderly way. */
+  /** Aborted on Ctrl-C, for subcommands that stop gracefully. */
   readonly signal: AbortSignal;
 }
 
-/** A command line that cannot be carried out: exit code 2. */
+/** An invalid command line. Exits with code 2. */
 export class UsageError extends Error {
   override name = 'UsageError';
 }
@@ -43,8 +43,8 @@ export function createOutput(json: boolean): Output {
 type Body<Flags> = (context: VerbContext<Flags>) => Promise<number>;
 
 /**
- * Makes the action of a verb of its body, whose module is loaded when the verb is called: `--help` of all verbs should
- * not wait for the clients. The body gives the exit code; an error becomes a line, or an object with `--json`.
+ * Creates a Commander action that loads the subcommand lazily, so that `--help` does not load the clients.
+ * The body returns the exit code. An error is printed as a line, or as an object with `--json`.
  */
 export function action<Flags extends CommonFlags>(
   load: () => Promise<Body<Flags>>,
@@ -52,7 +52,10 @@ export function action<Flags extends CommonFlags>(
   return async (...given) => run(given, load, new AbortController().signal);
 }
 
-/** As {@link action}, of a verb that ends in an orderly way on the first Ctrl-C; the second ends it at once. */
+/**
+ * Like {@link action}, for a subcommand that stops gracefully on the first Ctrl-C and immediately on the
+ * second.
+ */
 export function streamingAction<Flags extends CommonFlags>(
   load: () => Promise<Body<Flags>>,
 ): (...given: unknown[]) => Promise<void> {
@@ -88,7 +91,7 @@ async function run<Flags extends CommonFlags>(
   }
 }
 
-/** Prints what went wrong; gives the exit code. */
+/** Prints an error and returns the exit code. */
 function reportFailure(output: Output, error: unknown): number {
   if (error instanceof UsageError) {
     output.error('USAGE', error.message);
@@ -98,11 +101,11 @@ function reportFailure(output: Output, error: unknown): number {
   return error instanceof Error && error.name === 'ConfigError' ? EXIT.usage : EXIT.failed;
 }
 
-/** Errors by which brokers say that something is not there, in words that do not say it. */
+/** Broker errors that mean "not found" but whose default message is unclear. */
 const MISSING: ReadonlySet<string> = new Set(['UNKNOWN_TOPIC_OR_PARTITION', 'GROUP_ID_NOT_FOUND']);
 const NAMED = /^(topic|group|partition) \S+$/;
 
-/** The name of an error for programs. */
+/** Returns an error's code for JSON output. */
 export function failureCode(error: unknown): string {
   if (error instanceof KafkaError || error instanceof ZooKeeperError) return error.code;
   return error instanceof Error ? error.name : 'ERROR';
@@ -112,7 +115,7 @@ export function failureText(error: unknown): string {
   if (error instanceof BrokerError && MISSING.has(error.code) && NAMED.test(error.subject)) {
     return `there is no ${error.subject} (${error.code})`;
   }
-  // Who is no member may set the offsets of a group only while it has none.
+  // A non-member can set a group's offsets only while the group is empty.
   if (
     error instanceof BrokerError &&
     error.code === 'UNKNOWN_MEMBER_ID' &&
@@ -128,7 +131,7 @@ export function failureText(error: unknown): string {
   return isExpected ? error.message : describeFailure(error);
 }
 
-/** The kinds of groups of which brokers would have to serve one for the error not to be. */
+/** Returns the rebalance protocols of which the brokers must enable one to avoid this error. */
 function lackingProtocols(error: unknown): string | undefined {
   if (
     error instanceof BrokerError &&
@@ -141,7 +144,7 @@ function lackingProtocols(error: unknown): string | undefined {
   return isUnserved && error.message.includes('ShareGroup') ? 'share' : undefined;
 }
 
-/** An option's parser for whole numbers from `least` on. */
+/** Returns an option parser for integers of at least `min`. */
 export function wholeNumber(min: number): (text: string) => number {
   return (text) => {
     const value = Number(text);
@@ -150,7 +153,7 @@ export function wholeNumber(min: number): (text: string) => number {
   };
 }
 
-/** An option's parser for repeated `key=value`. */
+/** An option parser for repeated `key=value` arguments. */
 export function keyValue(
   text: string,
   before: Readonly<Record<string, string>> = {},
@@ -160,7 +163,7 @@ export function keyValue(
   return { ...before, [text.slice(0, at).trim()]: text.slice(at + 1) };
 }
 
-/** An option's parser for a value that may be given several times. */
+/** An option parser for a repeatable value. */
 export function collected(text: string, before: readonly string[] = []): string[] {
   return [...before, text];
 }

@@ -28,7 +28,7 @@ function connectStringOf({ flags }: Context): string {
   return flags.zookeeper ?? process.env['ZOOKEEPER_CONNECT'] ?? '127.0.0.1:2181';
 }
 
-/** Runs `work` in a session of its own. */
+/** Runs `work` in a new session. */
 async function inSession(
   context: Context,
   work: (client: ZooKeeperClient) => Promise<number>,
@@ -85,7 +85,7 @@ export function list(context: Context): Promise<number> {
       return EXIT.ok;
     }
     const stats = await Promise.all(paths.map((each) => client.exists(each)));
-    // Gone between the two looks: no longer there to be listed.
+    // Skip znodes that were deleted between the two reads.
     const nodes = stats.flatMap((stat, index) => (stat === null ? [] : [nodeOf(paths[index] ?? '', stat)]));
     output.result({ path, nodes }, () => {
       output.table(
@@ -97,7 +97,7 @@ export function list(context: Context): Promise<number> {
   });
 }
 
-/** `zk get`. Data that is no text comes in base64 with `--json`. */
+/** `zk get`. With `--json`, non-UTF-8 data is printed as base64. */
 export function get(context: Context): Promise<number> {
   const { output, flags } = context;
   const path = pathOf(context);
@@ -198,7 +198,7 @@ export function remove(context: Context): Promise<number> {
   });
 }
 
-/** `zk status`: what the servers of the connect string say of themselves. */
+/** `zk status`: prints the status of each server in the connect string. */
 export async function status(context: Context): Promise<number> {
   const { env, output } = context;
   const { servers } = parseConnectString(connectStringOf(context));

@@ -1,9 +1,9 @@
 import type { Env } from '../../env/env.ts';
 
-/** Events as lines of JSON on standard output, each with its time and name in front. */
+/** Prints events to standard output as JSON lines that start with a timestamp and name. */
 export interface Events {
   print(name: string, facts: Readonly<Record<string, unknown>>): void;
-  /** As {@link print}, of facts that are JSON already: members without their braces. */
+  /** Like {@link print}, for preformatted JSON members without the enclosing braces. */
   printText(name: string, facts: string): void;
 }
 

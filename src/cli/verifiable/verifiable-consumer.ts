@@ -16,7 +16,7 @@ const LOGGER = 'org.apache.kafka.tools.VerifiableConsumer';
 
 type CommitData = TopicPartition & { readonly offset: number };
 
-/** `VerifiableConsumer`: reads a topic as a member of a group, and prints an event for all that happens. */
+/** Consumes a topic as a group member and prints each event, like `VerifiableConsumer`. */
 export async function runVerifiableConsumer(values: ArgValues): Promise<number> {
   const env = withNetworkWarnings(createNodeEnv({ logLevel: 'silent' }), 'Consumer');
   const events = createEvents(env);
@@ -53,7 +53,7 @@ export async function runVerifiableConsumer(values: ArgValues): Promise<number> 
   return interrupted.exitCode ?? 0;
 }
 
-/** What was read so far; tells of it. */
+/** Counts the consumed records and prints their events. */
 class Reading {
   private readonly events: Events;
   private readonly limit: number;
@@ -70,7 +70,7 @@ class Reading {
     return this.consumed >= this.limit;
   }
 
-  /** The offsets to commit then. */
+  /** Reports the records and returns the offsets to commit. */
   received(records: readonly ConsumerRecord[]): CommitData[] {
     const offsets: CommitData[] = [];
     const partitions: Readonly<Record<string, unknown>>[] = [];
@@ -128,7 +128,7 @@ function properties(env: Env, values: ArgValues): Map<string, string> {
     if (assignor !== undefined) given.set('group.remote.assignor', assignor);
   } else {
     given.set('partition.assignment.strategy', values.required('assignment-strategy'));
-    // In new groups the brokers say how long members may be silent.
+    // Classic protocol only. With the consumer protocol, the broker sets the session timeout.
     given.set('session.timeout.ms', values.required('session-timeout'));
   }
   given.set('group.id', values.required('group-id'));

@@ -13,10 +13,10 @@ import { loadProperties, producerOptionsFor } from '../tool/client-settings.ts';
 import { withNetworkWarnings } from '../tool/network-warnings.ts';
 import { createEvents } from './events.ts';
 
-/** After so many records in one go, answers get their turn. */
+/** Yield to the event loop after this many records, so that responses are processed. */
 const RECORDS_PER_TURN = 100;
 
-/** `VerifiableProducer`: sends numbers, and prints an event for each outcome. */
+/** Sends increasing integers and prints an event for each result, like `VerifiableProducer`. */
 export async function runVerifiableProducer(values: ArgValues): Promise<number> {
   const env = withNetworkWarnings(createNodeEnv({ logLevel: 'silent' }), 'Producer clientId=producer-1');
   const throughput = values.number('throughput') ?? -1;

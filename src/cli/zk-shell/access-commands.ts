@@ -24,7 +24,7 @@ const getAcl: Command = {
   async run({ zk, output }, line) {
     const path = checkedPath(wordAt(line, 1));
     const { acl, stat } = await zk.getACL(path);
-    // Jute's text of an identity ends with a line break.
+    // Jute's `toString` for an Id ends with a line break.
     for (const { id, perms } of acl) output.out(`'${id.scheme},'${id.id}\n: ${permissionText(perms)}`);
     if (line.has('s')) output.out(statLines(stat));
     const entries = acl.map(({ id, perms }) => ({ ...id, perms: permissionText(perms) }));
@@ -71,7 +71,7 @@ const addauth: Command = {
       await zk.addAuth(wordAt(line, 1), line.words[2] ?? '');
       output.result({ added: true });
     } catch (error) {
-      // The session is over, and has said so.
+      // The session has ended, and its AuthFailed event was already printed.
       if (!isZooKeeperError(error, 'AUTHFAILED')) throw error;
       output.result({ added: false });
     }

@@ -17,8 +17,8 @@ export function permissionText(perms: number): string {
 }
 
 /**
- * Reads `scheme:id:perms,...` (AclParser). As in Apache, an entry of another form is told and left out, and so is
- * a letter that means nothing. Throws ShellError when nothing is left.
+ * Parses `scheme:id:perms,...` like AclParser, which reports and skips malformed entries and unknown
+ * permission letters. Throws ShellError if no entry remains.
  */
 export function parseAcl(text: string, report: (problem: string) => void): NodeAcl[] {
   const acl: NodeAcl[] = [];
@@ -37,7 +37,7 @@ export function parseAcl(text: string, report: (problem: string) => void): NodeA
     }
     acl.push({ perms, id: { scheme: entry.slice(0, first), id: entry.slice(first + 1, last) } });
   }
-  // Java's client refuses an empty list before there is a path to speak of.
+  // Java's client rejects an empty ACL before it sends a request, so the message has no path.
   if (acl.length === 0) throw new ShellError('Acl is not valid : null', { code: 'INVALIDACL' });
   return acl;
 }

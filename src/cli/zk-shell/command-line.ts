@@ -7,13 +7,13 @@ export interface OptionSpec {
 
 export interface OptionRules {
   readonly options: readonly OptionSpec[];
-  /** Whether the options exclude each other. */
+  /** Whether the options are mutually exclusive. */
   readonly exclusive?: boolean;
-  /** Whether one of the options has to be there. */
+  /** Whether one of the options is required. */
   readonly required?: boolean;
 }
 
-/** A command line that does not fit its command; the message is that of Apache's parser. */
+/** An invalid command line, with the message of Apache's parser. */
 export class CommandLineError extends Error {
   override name = 'CommandLineError';
 
@@ -22,9 +22,9 @@ export class CommandLineError extends Error {
   }
 }
 
-/** Words and options of one command line. */
+/** A parsed command line. */
 export class CommandLine {
-  /** What is no option, the command's own name first. */
+  /** The non-option arguments, starting with the command name. */
   readonly words: string[] = [];
   private readonly values = new Map<string, string | undefined>();
 
@@ -32,7 +32,7 @@ export class CommandLine {
     return this.values.has(option);
   }
 
-  /** The first value that was given. */
+  /** Returns the first value given for an option. */
   value(option: string): string | undefined {
     return this.values.get(option);
   }
@@ -43,8 +43,9 @@ export class CommandLine {
 }
 
 /**
- * Parses as the DefaultParser of commons-cli 1.5 does: options may stand anywhere, short ones may be run together
- * (`-sw`), a value may follow at once (`-v3`) or after `=`, `--` ends the options. Throws {@link CommandLineError}.
+ * Parses like DefaultParser in commons-cli 1.5: options may appear anywhere, short options may be combined
+ * (`-sw`), a value may follow directly (`-v3`) or after `=`, and `--` ends the options. Throws {@link
+ * CommandLineError}.
  */
 export function parseCommandLine(words: readonly string[], rules: OptionRules): CommandLine {
   const parser = new Parser(rules);
@@ -56,7 +57,7 @@ class Parser {
   private readonly rules: OptionRules;
   private readonly byName: ReadonlyMap<string, OptionSpec>;
   private readonly line = new CommandLine();
-  /** The option that waits for its value. */
+  /** The option whose value comes next. */
   private waiting: OptionSpec | undefined;
   private selected: string | undefined;
   private optionsEnded = false;
@@ -115,7 +116,7 @@ class Parser {
     this.takeRunTogether(word);
   }
 
-  /** `-sw`, and `-v3`. */
+  /** Parses combined options such as `-sw`, and attached values such as `-v3`. */
   private takeRunTogether(word: string): void {
     for (let at = 1; at < word.length; at++) {
       const option = this.byName.get(word.charAt(at));

@@ -3,37 +3,37 @@ import type { Env } from '../../env/env.ts';
 import { type CommandLine, describeOptions, type OptionRules, type OptionSpec } from './command-line.ts';
 import { ShellError } from './shell-error.ts';
 
-/** Where a command's results go. */
+/** The output of a shell command. */
 export interface Output {
-  /** A line of text for people, on standard output. */
+  /** Prints a line of text on standard output. */
   out(text: string): void;
-  /** A line on standard error. */
+  /** Prints a line on standard error. */
   err(text: string): void;
-  /** The result for programs, printed when they asked for JSON. */
+  /** Prints the result in JSON mode. */
   result(value: unknown): void;
 }
 
-/** What a command works with. */
+/** The context passed to a shell command. */
 export interface CommandContext {
   readonly zk: ZooKeeperClient;
   readonly env: Env;
   readonly output: Output;
-  /** The one callback of the shell: an event is told once, whatever is watched. */
+  /** The shell's single watcher, so that an event is printed once even if several watches match. */
   readonly watch: Watch;
 }
 
-/** A command of the shell that needs a session. */
+/** A shell command that needs a session. */
 export interface Command {
   readonly name: string;
-  /** Its arguments, as the usage shows them. */
+  /** The arguments as shown in the usage. */
   readonly syntax: string;
   readonly rules: OptionRules;
-  /** Words that have to be there, the name included. */
+  /** The minimum number of words, including the command name. */
   readonly minWords: number;
   readonly maxWords?: number;
   /** Whether the usage lists the options too. */
   readonly listsOptions?: boolean;
-  /** `path watch` was the way to ask for a watch before 3.5; what to say about it. */
+  /** The deprecation message for the `path watch` syntax from before 3.5. */
   readonly oldWatchWord?: string;
   run(context: CommandContext, line: CommandLine): Promise<void>;
 }
@@ -51,7 +51,7 @@ export function usageOf(command: Command): string {
   return command.listsOptions === true ? `${text}\n${describeOptions(command.rules.options)}` : text;
 }
 
-/** The word at `index`, which `minWords` says is there. */
+/** Returns the word at `index`, which `minWords` guarantees to exist. */
 export function wordAt(line: CommandLine, index: number): string {
   const word = line.words[index];
   if (word === undefined) throw new ShellError(`argument ${index} is missing`);
@@ -60,7 +60,7 @@ export function wordAt(line: CommandLine, index: number): string {
 
 const JAVA_INT_MIN = -(2 ** 31);
 
-/** A number as Java's Integer.parseInt takes it; undefined for anything else. */
+/** Parses like Java's Integer.parseInt. Returns undefined for invalid text. */
 export function parseJavaInt(text: string | undefined): number | undefined {
   const value = Number(text);
   const isInt =
@@ -68,7 +68,7 @@ export function parseJavaInt(text: string | undefined): number | undefined {
   return isInt ? value : undefined;
 }
 
-/** The version that an option asks for, -1 for any. */
+/** Returns the `-v` version, or -1 for any version. */
 export function versionOf(line: CommandLine): number {
   if (!line.has('v')) return -1;
   const version = parseJavaInt(line.value('v'));

@@ -3,7 +3,7 @@ import { ShellError } from './shell-error.ts';
 // biome-ignore lint/suspicious/noControlCharactersInRegex: these are what ZooKeeper refuses in paths.
 const REFUSED = /[\u0001-\u001f\u007f-\u009f\ud800-\uf8ff\ufff0-\uffff]/;
 
-/** Throws ShellError with the words of PathUtils for what is no path. */
+/** Throws ShellError with PathUtils' message if the path is invalid. */
 export function checkedPath(path: string, isSequential = false): string {
   const problem = problemOf(isSequential ? `${path}1` : path);
   if (problem !== undefined) throw new ShellError(problem, { code: 'BADARGUMENTS' });

@@ -79,7 +79,7 @@ const config: Command = {
   },
 };
 
-/** The configuration's version and where its servers listen for clients (ConfigUtils.getClientConfigStr). */
+/** Returns the config version and the servers' client addresses (ConfigUtils.getClientConfigStr). */
 function clientConfig(text: string): string {
   const lines = parseProperties(text, 'configuration');
   const clients = lines
@@ -146,7 +146,7 @@ function changeOf(line: CommandLine, read: (path: string) => string) {
   };
 }
 
-/** The members that a dynamic configuration file lists, each line checked. */
+/** Reads and validates the members in a dynamic configuration file. */
 function membersOf(path: string, read: (path: string) => string): string {
   try {
     const lines = lastOfEachKey(parseProperties(read(path), path)).filter(({ key }) =>

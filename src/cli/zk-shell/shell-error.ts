@@ -1,10 +1,10 @@
 import { ZooKeeperError } from '../../clients/index.ts';
 
-/** A command that came to nothing: what is printed, and what a one-shot call exits with. */
+/** A failed command, with its message and the exit code for non-interactive use. */
 export class ShellError extends Error {
   override name = 'ShellError';
   readonly exitCode: number;
-  /** The name of ZooKeeper's error, for programs. */
+  /** The ZooKeeper error name, for JSON output. */
   readonly code: string | undefined;
 
   constructor(message: string, options: { exitCode?: number; code?: string } = {}) {
@@ -14,7 +14,7 @@ export class ShellError extends Error {
   }
 }
 
-/** How CliWrapperException says the usual errors. */
+/** CliWrapperException's messages for common errors. */
 const MESSAGES: Readonly<Record<string, (path: string) => string>> = {
   NONODE: (path) => `Node does not exist: ${path}`,
   NOCHILDRENFOREPHEMERALS: (path) => `Ephemerals cannot have children: ${path}`,
@@ -33,7 +33,7 @@ const MESSAGES: Readonly<Record<string, (path: string) => string>> = {
   QUOTAEXCEEDED: (path) => `Quota has exceeded : ${path}`,
 };
 
-/** The names in `KeeperException.getCodeMessage` that are not the plain name of the error. */
+/** The error names used by `KeeperException.getCodeMessage`. */
 const KEEPER_NAMES: Readonly<Record<string, string>> = {
   OK: 'ok',
   SYSTEMERROR: 'SystemError',
@@ -73,7 +73,7 @@ export function keeperMessage(code: string, path: string): string {
   return `KeeperErrorCode = ${name}${path === '' ? '' : ` for ${path}`}`;
 }
 
-/** An error of the client as Apache's shell tells it; any other as it is. */
+/** Converts a client error to the message of Apache's shell. Returns other errors unchanged. */
 export function toShellError(error: unknown): unknown {
   if (!(error instanceof ZooKeeperError)) return error;
   const { code, path } = error;

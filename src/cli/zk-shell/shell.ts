@@ -16,7 +16,7 @@ const COMMANDS: ReadonlyMap<string, Command> = new Map(
   [...nodeCommands, ...accessCommands, ...sessionCommands].map((command) => [command.name, command]),
 );
 
-/** Commands that the shell does itself, with their arguments. */
+/** The shell's built-in commands and their arguments. */
 const OWN_COMMANDS: Readonly<Record<string, string>> = {
   connect: 'host:port',
   help: '[command]',
@@ -61,11 +61,11 @@ export interface ShellOptions {
 }
 
 /**
- * Apache's shell (ZooKeeperMain): one session at a time, commands by name, their history by number. It knows
- * nothing of terminals.
+ * The ZooKeeper shell (ZooKeeperMain). It holds one session at a time, runs commands and keeps their history.
+ * Terminal handling is separate.
  */
 export class Shell {
-  /** What the last command came to. */
+  /** The exit code of the last command. */
   exitCode = 0;
   hasQuit = false;
   private readonly options: ShellOptions;
@@ -85,7 +85,9 @@ export class Shell {
     return `[zk: ${this.server}(${this.stateName()}) ${this.lines.length}] `;
   }
 
-  /** Begins a session, having ended the one before. Resolves at once unless told to wait for the connection. */
+  /**
+   * Closes any current session and opens a new one. Waits for the connection only with `waitForConnection`.
+   */
   async connect(server = this.server): Promise<void> {
     const { env, timeoutMs, readOnly, waitForConnection, maxFrameBytes, security = {} } = this.options;
     await this.zk?.close();
@@ -108,7 +110,7 @@ export class Shell {
     await this.zk?.close();
   }
 
-  /** Runs a line that somebody typed; an empty one is none. */
+  /** Runs an input line. Empty lines are ignored. */
   async executeLine(line: string): Promise<void> {
     if (line === '') return;
     const at = this.lines.length;
@@ -116,11 +118,11 @@ export class Shell {
     this.lines[at] ??= line;
   }
 
-  /** Runs one command; what goes wrong is told and becomes the exit code. */
+  /** Runs one command. An error is printed and sets the exit code. */
   async execute(words: readonly string[], line = words.join(' ')): Promise<void> {
     try {
       await this.run(words, line);
-      // Whoever leaves takes along what the last command came to.
+      // `quit` keeps the exit code of the previous command.
       if (!this.hasQuit) this.exitCode = 0;
     } catch (error) {
       const shellError = toShellError(error);
@@ -138,11 +140,11 @@ export class Shell {
     }
   }
 
-  /** What a word can become: a path when it begins like one, else a command. */
+  /** Returns the completions of a word: paths if it starts with a slash, and command names otherwise. */
   async complete(word: string): Promise<string[]> {
     if (!word.startsWith('/')) {
       const names = COMMAND_NAMES.filter((name) => name.startsWith(word));
-      // The arguments come next.
+      // Append a space after a unique match, because arguments follow.
       return names.length === 1 ? names.map((name) => `${name} `) : names;
     }
     const slash = word.lastIndexOf('/');
@@ -155,7 +157,7 @@ export class Shell {
         .filter((path) => path.startsWith(word))
         .sort();
     } catch (error) {
-      // There is no such node, or nobody to ask: nothing to complete with.
+      // A missing znode or connection means no completions.
       if (error instanceof ZooKeeperError) return [];
       throw error;
     }
@@ -249,7 +251,7 @@ export class Shell {
     if (line === undefined) throw new ShellError('Command index out of range');
     const words = splitLine(line);
     if (words[0] === 'redo') throw new ShellError('No redoing redos');
-    // The history has what was done, not that it was done again.
+    // The history records the repeated command instead of `redo`.
     const at = this.lines.length;
     await this.execute(words, line);
     this.lines[at] = line;
@@ -285,7 +287,7 @@ export class Shell {
     this.reportProblem();
   }
 
-  /** Apache's errors name no reason: that stands in its log. */
+  /** Prints the cause of a connection problem. Apache's shell only writes it to its log. */
   private reportProblem(): void {
     const trouble = this.zk?.trouble;
     if (trouble !== undefined && trouble !== this.reportedProblem) this.options.output.err(trouble);
@@ -293,7 +295,7 @@ export class Shell {
   }
 
   private watchFired({ type, path, zxid }: WatchEvent): void {
-    // Once for each watch, where the event of the session has been told.
+    // Skip `sessionEnded`, which fires for each watch after the session event was already printed.
     if (!this.printsWatches || type === 'sessionEnded') return;
     const event = { state: 'SyncConnected', type: EVENT_TYPES[type], path, zxid: zxid ?? -1 };
     this.printEvent(`WatchedEvent state:${event.state} type:${event.type} path:${path} zxid: ${event.zxid}`);

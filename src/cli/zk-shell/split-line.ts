@@ -1,6 +1,6 @@
 /**
- * Cuts a typed line into words as ZooKeeperMain does: quotes hold a word together where it begins with one, and
- * are taken off; elsewhere they are part of the word.
+ * Splits a line into words like ZooKeeperMain. Quotes at the start of a word group it and are removed.
+ * Elsewhere they are literal.
  */
 export function splitLine(line: string): string[] {
   const words = [...line.matchAll(/\s*([^"'\s]\S*|"[^"]*"|'[^']*')\s*/g)].map(([, word = '']) => word);

@@ -4,7 +4,7 @@ import type { NodeData } from '../../clients/index.ts';
 
 type Stat = NodeData['stat'];
 
-/** A node's stat as StatPrinter prints it. */
+/** Formats a stat like StatPrinter. */
 export function statLines(stat: Stat): string {
   return [
     `cZxid = ${hex(stat.czxid)}`,
@@ -21,7 +21,7 @@ export function statLines(stat: Stat): string {
   ].join('\n');
 }
 
-/** The same for programs; what needs 64 bits is hexadecimal text. */
+/** Formats a stat for JSON output, with 64-bit ids as hex strings. */
 export function statJson(stat: Stat): Record<string, unknown> {
   return {
     cZxid: hex(stat.czxid),
@@ -38,7 +38,7 @@ export function statJson(stat: Stat): Record<string, unknown> {
   };
 }
 
-/** Data for programs: text where it is UTF-8, base64 otherwise. */
+/** Formats data for JSON output: as text if it is valid UTF-8, and otherwise as base64. */
 export function dataJson(data: Buffer | null): Record<string, unknown> {
   if (data === null) return { data: null };
   const text = data.toString('utf8');

@@ -22,7 +22,7 @@ type Column = keyof typeof FLAGS;
 
 type ColumnWriter = (record: PrintableRecord, output: OutputBuffer) => void;
 
-/** Columns in their order, as `DefaultMessageFormatter` of 3.9, with those that 4.x has added. */
+/** Prints the columns of `DefaultMessageFormatter` in 3.9, plus those added in 4.x. */
 export class DefaultFormatter implements MessageFormatter {
   private readonly columns: readonly ColumnWriter[];
   private readonly columnSeparator: Buffer;
@@ -88,7 +88,7 @@ export class DefaultFormatter implements MessageFormatter {
     deserializer: TextOfBytes | undefined,
     output: OutputBuffer,
   ): void {
-    // Java deserializes the literal, too.
+    // Java also passes the null literal to the deserializer.
     const shown = bytes ?? this.nullLiteral;
     if (deserializer === undefined) output.bytes(shown);
     else output.text(deserializer(shown));
@@ -108,7 +108,10 @@ export class DefaultFormatter implements MessageFormatter {
   }
 }
 
-/** A deserializer that cannot be made is complained of, and the bytes are shown as they are. */
+/**
+ * If the deserializer cannot be created, reports the error and returns undefined, so that raw bytes are
+ * printed.
+ */
 function deserializerOf(
   properties: FormatterProperties,
   complain: Complain,

@@ -14,7 +14,7 @@ const OLD_OFFSETS = 'kafka.coordinator.group.GroupMetadataManager$OffsetsMessage
 
 export const DEFAULT_FORMATTER = `${PACKAGE}DefaultMessageFormatter`;
 
-/** Names before 3.9, and what took their place. */
+/** Class names from before 3.9, and their replacements. */
 const DEPRECATED: Readonly<Record<string, string>> = {
   'kafka.tools.DefaultMessageFormatter': DEFAULT_FORMATTER,
   'kafka.tools.LoggingMessageFormatter': `${PACKAGE}LoggingMessageFormatter`,
@@ -26,13 +26,13 @@ const DEPRECATED: Readonly<Record<string, string>> = {
 
 class NoOpFormatter implements MessageFormatter {
   write(): void {
-    // Shows nothing: records are counted all the same.
+    // Prints nothing. Records are still counted.
   }
 }
 
 /**
- * The formatter of a Java class. `warn` hears of names that are going away. Throws {@link JavaError}
- * (`ClassNotFoundException`) for one that is not there.
+ * Creates the formatter for a Java class name. Deprecated names are reported to `warn`. Throws {@link
+ * JavaError} (`ClassNotFoundException`) for an unknown class.
  */
 export function createFormatter(
   className: string,
@@ -47,7 +47,7 @@ export function createFormatter(
   if (className === OLD_OFFSETS) return new OldOffsetsFormatter();
   switch (deprecated ?? className) {
     case DEFAULT_FORMATTER:
-    // What the logging one adds goes to a log at a level that the tools do not show.
+    // The logging formatter's extra output is at a log level that the tools do not show.
     case `${PACKAGE}LoggingMessageFormatter`:
       return new DefaultFormatter(properties, complain);
     case `${PACKAGE}NoOpMessageFormatter`:

@@ -11,11 +11,11 @@ import { JavaError } from '../../java/java-error.ts';
 import type { MessageFormatter, PrintableRecord } from './message-formatter.ts';
 import type { OutputBuffer } from './output-buffer.ts';
 
-/** What a formatter makes of the record types that keys begin with. */
+/** How a formatter handles each record type. A key starts with its type. */
 interface JsonFormat {
-  /** The keys that are shown, by their type. */
+  /** The key schemas of the printed records, by type. */
   readonly keys: ReadonlyMap<number, Message>;
-  /** Types that are passed over without a word; others are shown as unknown. */
+  /** Types that are silently skipped. Other types are printed as unknown. */
   readonly silent: ReadonlySet<number>;
   readonly value: Message;
 }
@@ -44,7 +44,7 @@ export const TRANSACTION_LOG_FORMAT: JsonFormat = {
   value: TransactionLogValue,
 };
 
-/** Records of internal topics as JSON, without line feeds between them, as `ApiMessageFormatter` of 3.9. */
+/** Prints internal topic records as JSON with no newlines between them, like `ApiMessageFormatter` in 3.9. */
 export class InternalTopicFormatter implements MessageFormatter {
   private readonly format: JsonFormat;
 
@@ -59,12 +59,12 @@ export class InternalTopicFormatter implements MessageFormatter {
     output.text(`{"key":${keyText},"value":${valueText}}`);
   }
 
-  /** Undefined for a record that this formatter does not show. */
+  /** Returns undefined for a record that this formatter skips. */
   private keyText(key: Buffer): string | undefined {
     const version = versionOf(key);
     if (this.format.silent.has(version)) return undefined;
     const message = this.format.keys.get(version);
-    // 3.9 calls the type of a record the version of its key, of which there is one layout each.
+    // 3.9 calls the record type the key's version. Each type has only one schema version.
     const data = message === undefined ? '"unknown"' : dataText(message, 0, key);
     return `{"version":${version},"data":${data}}`;
   }

@@ -1,10 +1,13 @@
 import { javaDoubleText } from '../../../base/java-double.ts';
 import { JavaError } from '../../java/java-error.ts';
 
-/** Bytes to what Java's `toString` shows of the value that they are; throws {@link JavaError} when they are none. */
+/**
+ * Deserializes bytes and formats the value like Java's `toString`. Throws {@link JavaError} for invalid
+ * bytes.
+ */
 export type TextOfBytes = (bytes: Buffer) => string;
 
-/** Makes a deserializer from its properties, `isKey` saying of what. */
+/** Creates a key or value deserializer from its properties. */
 type Factory = (properties: ReadonlyMap<string, string>, isKey: boolean) => TextOfBytes;
 
 function serializationError(message: string): JavaError {
@@ -18,7 +21,7 @@ function fixed(size: number, deserializer: string, text: TextOfBytes): Factory {
   };
 }
 
-/** The shortest decimal that is this float (Java's `Float.toString`). */
+/** Returns the shortest decimal that identifies the float, like Java's `Float.toString`. */
 function floatText(value: number): string {
   if (!Number.isFinite(value)) return String(value);
   for (let digits = 1; digits < 9; digits++) {
@@ -35,7 +38,7 @@ function booleanText(bytes: Buffer): string {
   throw serializationError(`Unexpected byte received by BooleanDeserializer: ${bytes.readInt8()}`);
 }
 
-/** As `Bytes.toString`: printable ASCII as it is, all else in hexadecimal. */
+/** Like `Bytes.toString`: printable ASCII is kept, and other bytes are hex-escaped. */
 function escapedText(bytes: Buffer): string {
   const texts = Array.from(bytes, (byte) =>
     byte >= 0x20 && byte <= 0x7e && byte !== 0x5c
@@ -75,10 +78,10 @@ function decoderOf(encoding: string) {
   }
 }
 
-/** Apache's deserializers in `org.apache.kafka.common.serialization`, without the one of lists. */
+/** The deserializers in `org.apache.kafka.common.serialization`, except for ListDeserializer. */
 const DESERIALIZERS: Readonly<Record<string, Factory>> = {
   BooleanDeserializer: fixed(1, 'BooleanDeserializer', booleanText),
-  // Java shows the identity of the array, which helps nobody.
+  // Printed as UTF-8. Java prints only the array's identity hash.
   ByteArrayDeserializer: () => (bytes) => bytes.toString('utf8'),
   ByteBufferDeserializer: () => (bytes) => {
     const size = bytes.length;
@@ -99,7 +102,7 @@ const DESERIALIZERS: Readonly<Record<string, Factory>> = {
 
 const PACKAGE = 'org.apache.kafka.common.serialization.';
 
-/** The deserializer of a class of Java's. Throws {@link JavaError} for a class that is not there. */
+/** Returns the deserializer for a Java class name. Throws {@link JavaError} for an unknown class. */
 export function javaDeserializer(
   className: string,
   properties: ReadonlyMap<string, string>,

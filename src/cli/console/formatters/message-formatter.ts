@@ -1,12 +1,12 @@
 import type { OutputBuffer } from './output-buffer.ts';
 
-/** What formatters print of a record; that of a consumer without deserializers. */
+/** The fields that formatters print, from a consumer without deserializers. */
 export interface PrintableRecord {
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
   readonly timestamp: number;
-  /** There only where `timestamp` is not exact. */
+  /** Set only if `timestamp` has lost precision. */
   readonly exactTimestamp?: bigint;
   readonly timestampType: 'NoTimestampType' | 'CreateTime' | 'LogAppendTime';
   readonly key: Buffer | null;
@@ -18,12 +18,12 @@ export interface PrintableRecord {
 
 /** Prints records (`org.apache.kafka.common.MessageFormatter`). */
 export interface MessageFormatter {
-  /** Throws {@link JavaError} for a record that cannot be shown. */
+  /** Throws {@link JavaError} if the record cannot be formatted. */
   write(record: PrintableRecord, output: OutputBuffer): void;
 }
 
-/** How a formatter tells of what it goes on without: an error with Java's class. */
+/** Reports a non-fatal formatter error, with its Java exception as the cause. */
 export type Complain = (message: string, cause: Error) => void;
 
-/** Properties of `--property` and `--formatter-config`. */
+/** The properties from `--property` and `--formatter-config`. */
 export type FormatterProperties = ReadonlyMap<string, string>;

@@ -2,7 +2,7 @@ import { OffsetCommitKey, OffsetCommitValue } from '../../../wire/kafka/stored/o
 import type { MessageFormatter, PrintableRecord } from './message-formatter.ts';
 import type { OutputBuffer } from './output-buffer.ts';
 
-/** Committed offsets as `kafka.coordinator.group.GroupMetadataManager$OffsetsMessageFormatter` shows them. */
+/** Prints committed offsets like `kafka.coordinator.group.GroupMetadataManager$OffsetsMessageFormatter`. */
 export class OldOffsetsFormatter implements MessageFormatter {
   write({ key, value }: PrintableRecord, output: OutputBuffer): void {
     if (key === null || key.length < 2 || key.readInt16BE() > 1) return;

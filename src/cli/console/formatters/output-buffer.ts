@@ -1,6 +1,6 @@
 const INITIAL_BYTES = 64 * 1024;
 
-/** Collects what goes to standard output, so that many records are one write. */
+/** Buffers standard output, so that many records need only one write. */
 export class OutputBuffer {
   private buffer = Buffer.allocUnsafe(INITIAL_BYTES);
   private length = 0;
@@ -10,7 +10,7 @@ export class OutputBuffer {
   }
 
   text(text: string): void {
-    // No character of UTF-16 becomes more than three bytes.
+    // A UTF-16 code unit takes at most three bytes in UTF-8.
     this.reserve(text.length * 3);
     this.length += this.buffer.write(text, this.length, 'utf8');
   }
@@ -21,7 +21,7 @@ export class OutputBuffer {
     this.length += bytes.length;
   }
 
-  /** Hands out what was collected, and begins anew. */
+  /** Returns the buffered bytes and resets the buffer. */
   take(): Buffer {
     const taken = this.buffer.subarray(0, this.length);
     this.buffer = Buffer.allocUnsafe(INITIAL_BYTES);
