@@ -1,6 +1,6 @@
 import { commonOptions, type OptionSpecs } from '../jopt/option-spec.ts';
 
-/** The options of Apache's kafka-broker-api-versions.sh 3.9.2, with the words of its help text. */
+/** The options of Apache's kafka-broker-api-versions.sh 3.9.2, with the same help text. */
 export const kafkaBrokerApiVersionsOptions = {
   'command-config': {
     description: 'A property file containing configs to be passed to Admin Client.',

@@ -18,7 +18,7 @@ const connection: readonly ArgSpec[] = [
 ];
 const groups = { connection: { required: true } } as const;
 
-/** The verbs of Apache's kafka-cluster.sh 3.9.2, with the words of its help text. */
+/** The subcommands of Apache's kafka-cluster.sh 3.9.2, with the same help text. */
 export const kafkaClusterOptions: ArgToolSpec = {
   prog: 'kafka-cluster',
   description: 'The Kafka cluster tool.',

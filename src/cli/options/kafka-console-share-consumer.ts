@@ -1,7 +1,7 @@
 import type { OptionSet } from '../jopt/option-set.ts';
 import { commonOptions, type OptionSpecs } from '../jopt/option-spec.ts';
 
-/** The options of Apache's kafka-console-share-consumer.sh 4.3.0, with the words of its help text. */
+/** The options of Apache's kafka-console-share-consumer.sh 4.3.0, with the same help text. */
 export const kafkaConsoleShareConsumerOptions = {
   topic: { description: 'The topic to consume from.', argument: 'topic' },
   'consumer-property': {

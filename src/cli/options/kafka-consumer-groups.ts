@@ -1,7 +1,7 @@
 import type { OptionSet } from '../jopt/option-set.ts';
 import { commonOptions, type OptionSpecs } from '../jopt/option-spec.ts';
 
-/** The options of Apache's kafka-consumer-groups.sh 3.9.2, with the words of its help text. */
+/** The options of Apache's kafka-consumer-groups.sh 3.9.2, with the same help text. */
 export const kafkaConsumerGroupsOptions = {
   'bootstrap-server': {
     description: 'REQUIRED: The server(s) to connect to.',

@@ -4,7 +4,7 @@ const unsafe = (help: string): ArgSpec => ({ flags: ['--unsafe'], help, takes: '
 const dryRun = (help: string): ArgSpec => ({ flags: ['--dry-run'], help, takes: 'flag' });
 const feature = (help: string): ArgSpec => ({ flags: ['--feature'], help, takes: 'each' });
 
-/** The verbs of Apache's kafka-features.sh 3.9.2, with the words of its help text. */
+/** The subcommands of Apache's kafka-features.sh 3.9.2, with the same help text. */
 export const kafkaFeaturesOptions: ArgToolSpec = {
   prog: 'kafka-features',
   description: 'This tool manages feature flags in Kafka.',

@@ -1,6 +1,6 @@
 import type { ArgToolSpec } from '../argparse/arg-spec.ts';
 
-/** The options of Apache's kafka-producer-perf-test.sh 3.9.2, with the words of its help text. */
+/** The options of Apache's kafka-producer-perf-test.sh 3.9.2, with the same help text. */
 export const kafkaProducerPerfTestOptions: ArgToolSpec = {
   prog: 'producer-performance',
   description: 'This tool is used to verify the producer performance.',

@@ -1,7 +1,7 @@
 import type { OptionSet } from '../jopt/option-set.ts';
 import { commonOptions, type OptionSpecs } from '../jopt/option-spec.ts';
 
-/** The options of Apache's kafka-replica-verification.sh 3.9.2, with the words of its help text. */
+/** The options of Apache's kafka-replica-verification.sh 3.9.2, with the same help text. */
 export const kafkaReplicaVerificationOptions = {
   'broker-list': {
     description: 'REQUIRED: The list of hostname and port of the server to connect to.',

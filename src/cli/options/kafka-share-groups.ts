@@ -1,7 +1,7 @@
 import type { OptionSet } from '../jopt/option-set.ts';
 import { commonOptions, type OptionSpecs } from '../jopt/option-spec.ts';
 
-/** The options of Apache's kafka-share-groups.sh 4.3.0, with the words of its help text. */
+/** The options of Apache's kafka-share-groups.sh 4.3.0, with the same help text. */
 export const kafkaShareGroupsOptions = {
   'bootstrap-server': {
     description: 'REQUIRED: The server(s) to connect to.',

@@ -1,6 +1,6 @@
 import type { ArgToolSpec } from '../argparse/arg-spec.ts';
 
-/** The verbs of Apache's kafka-storage.sh 3.9.2, with the words of its help text. */
+/** The subcommands of Apache's kafka-storage.sh 3.9.2, with the same help text. */
 export const kafkaStorageOptions: ArgToolSpec = {
   prog: 'kafka-storage',
   description: 'The Kafka storage tool.',

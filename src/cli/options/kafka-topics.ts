@@ -2,7 +2,7 @@ import type { OptionSet } from '../jopt/option-set.ts';
 import { commonOptions, type OptionSpecs } from '../jopt/option-spec.ts';
 import { zookeeperOption } from './zookeeper-option.ts';
 
-/** The options of Apache's kafka-topics.sh 3.9.2, with the words of its help text. */
+/** The options of Apache's kafka-topics.sh 3.9.2, with the same help text. */
 export const kafkaTopicsOptions = {
   'bootstrap-server': {
     description: 'REQUIRED: The Kafka server to connect to.',

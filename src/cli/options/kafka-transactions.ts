@@ -4,7 +4,7 @@ import { KAFKA_VERSION } from '../common/kafka-version.ts';
 const topic: ArgSpec = { flags: ['--topic'], help: 'topic name', required: true };
 const partition: ArgSpec = { flags: ['--partition'], help: 'partition number', type: 'Integer' };
 
-/** The verbs of Apache's kafka-transactions.sh 3.9.2, with the words of its help text. */
+/** The subcommands of Apache's kafka-transactions.sh 3.9.2, with the same help text. */
 export const kafkaTransactionsOptions: ArgToolSpec = {
   prog: 'kafka-transactions.sh',
   description:

@@ -1,6 +1,6 @@
 import type { ArgToolSpec } from '../argparse/arg-spec.ts';
 
-/** The options of Apache's kafka-verifiable-consumer.sh 3.9.2, with the words of its help text. */
+/** The options of Apache's kafka-verifiable-consumer.sh 3.9.2, with the same help text. */
 export const kafkaVerifiableConsumerOptions: ArgToolSpec = {
   prog: 'verifiable-consumer',
   description:
