@@ -130,7 +130,7 @@ async function measureServers(job: Job, { figures, measure, apache }: Part): Pro
 async function measureCurves(job: Job, isWritten: boolean): Promise<string> {
   const measured = new Curves();
   await measured.measure(job);
-  if (isWritten) measured.writePlots(join(job.toolbox.root, 'docs'));
+  if (isWritten) measured.writePlots(join(job.toolbox.root, 'docs/reference'));
   return `One run on ${await machine(job.toolbox)}.\n\n${measured.text}`;
 }
 
