@@ -172,8 +172,8 @@ export class AdminCall {
   }
 
   /**
-   * Sends each partition to its leader, which is looked up before each attempt. Keys are {@link
-   * partitionKey}s.
+   * Sends each partition to its leader, which is looked up before each attempt. Keys are
+   * {@link partitionKey}s.
    */
   toLeaders<T extends TopicPartition, V>(
     partitions: readonly T[],

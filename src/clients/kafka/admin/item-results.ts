@@ -2,8 +2,8 @@ import type { TopicPartition } from '../cluster/cluster-metadata.ts';
 import { KafkaError } from '../common/kafka-error.ts';
 
 /**
- * The result of a call on several items. Awaiting it gives all values or rejects with the first error. {@link
- * settled} gives each item's value or error.
+ * The result of a call on several items. Awaiting it gives all values or rejects with the first error.
+ * {@link settled} gives each item's value or error.
  *
  * ```ts
  * await admin.deleteTopics(['a', 'b']); // rejects if either fails
@@ -12,8 +12,8 @@ import { KafkaError } from '../common/kafka-error.ts';
  * }
  * ```
  *
- * The key is the name for topics, groups, transactional ids and users, the id for brokers, {@link
- * partitionKey} for partitions, {@link configResourceKey} for configurations, and the index in the input for
+ * The key is the name for topics, groups, transactional ids and users, the id for brokers,
+ * {@link partitionKey} for partitions, {@link configResourceKey} for configurations, and the index in the input for
  * ACLs and quotas.
  */
 export interface ItemResults<K, V, All = ReadonlyMap<K, V>> extends Promise<All> {

@@ -7,8 +7,8 @@ import type { OffsetSpec } from './list-offsets.ts';
 export type ResetTarget = OffsetSpec | number | ((partition: TopicPartition) => number);
 
 /**
- * Resolves `target` to an offset within each log, and returns it with the end offset, by {@link
- * partitionKey}.
+ * Resolves `target` to an offset within each log, and returns it with the end offset, by
+ * {@link partitionKey}.
  */
 export async function offsetsAt(
   admin: Admin,

@@ -224,8 +224,8 @@ export class Cluster {
   }
 
   /**
-   * Sends a request and returns the response without checking its error codes. Rejects with a {@link
-   * KafkaError}.
+   * Sends a request and returns the response without checking its error codes. Rejects with a
+   * {@link KafkaError}.
    */
   async request<Q extends Message, R extends Message>(
     target: Target,
@@ -276,8 +276,8 @@ export class Cluster {
   }
 
   /**
-   * Returns the connection to a broker, for callers that pipeline requests. Rejects with a {@link
-   * NetworkError} or BROKER_NOT_AVAILABLE.
+   * Returns the connection to a broker, for callers that pipeline requests. Rejects with a
+   * {@link NetworkError} or BROKER_NOT_AVAILABLE.
    */
   async connectTo(nodeId: number, channel: Channel = 'data'): Promise<OpenConnection> {
     return this.connect(nodeId, channel);

@@ -264,8 +264,8 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   /**
-   * Calls `handler` for every record, and commits up to the oldest unfinished one. Resolves after {@link
-   * stop}, {@link close} or an abort of the signal. Rejects with the handler's error if a record fails its
+   * Calls `handler` for every record, and commits up to the oldest unfinished one. Resolves after
+   * {@link stop}, {@link close} or an abort of the signal. Rejects with the handler's error if a record fails its
    * last attempt and no dead letter topic is set.
    */
   run(handler: RecordHandler<K, V>, options: RunOptions = {}): Promise<void> {

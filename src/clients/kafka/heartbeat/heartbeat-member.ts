@@ -19,8 +19,8 @@ export interface HeartbeatResult {
 export type AssignedPartitions = ReadonlyMap<string, readonly number[]>;
 
 /**
- * The state machine of a heartbeat-based group member. It builds requests and handles responses; {@link
- * Heartbeats} schedules and sends them.
+ * The state machine of a heartbeat-based group member. It builds requests and handles responses;
+ * {@link Heartbeats} schedules and sends them.
  */
 export interface HeartbeatMember<Body, Answer extends HeartbeatResult> {
   /** Builds the next heartbeat and records its fields as sent. Returns undefined if none should be sent. */

@@ -151,8 +151,8 @@ export class BrokerConnection {
   }
 
   /**
-   * Connects, with the TLS handshake and SASL authentication that `security` specifies. Rejects with a {@link
-   * NetworkError}; an `AuthenticationError` means that a retry will not help.
+   * Connects, with the TLS handshake and SASL authentication that `security` specifies. Rejects with a
+   * {@link NetworkError}; an `AuthenticationError` means that a retry will not help.
    */
   static async connect(env: Env, options: BrokerConnectionOptions): Promise<BrokerConnection> {
     const { host, port, connectTimeoutMs: timeoutMs, security, signal } = options;
@@ -195,8 +195,8 @@ export class BrokerConnection {
   }
 
   /**
-   * Sends a request in exactly this version and resolves to its response. Rejects with a {@link
-   * NetworkError}. Throws UnsupportedVersionError if the version cannot express the request.
+   * Sends a request in exactly this version and resolves to its response. Rejects with a
+   * {@link NetworkError}. Throws UnsupportedVersionError if the version cannot express the request.
    */
   request<Q extends Message, R extends Message>(
     messages: ApiMessages<Q, R>,

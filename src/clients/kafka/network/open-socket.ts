@@ -6,8 +6,8 @@ import type { BrokerSecurity } from './broker-security.ts';
 import { NetworkError, OtherProtocolError } from './network-error.ts';
 
 /**
- * Connects and completes the TLS handshake, if any. The connection is not started yet. Rejects with a {@link
- * NetworkError}.
+ * Connects and completes the TLS handshake, if any. The connection is not started yet. Rejects with a
+ * {@link NetworkError}.
  */
 export async function openSocket(
   env: Env,

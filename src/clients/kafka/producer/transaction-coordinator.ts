@@ -81,7 +81,7 @@ export class TransactionCoordinator {
   private readonly target: { readonly coordinator: 'transaction'; readonly key: string };
   private isClosed = false;
   private inFlight: RequestKind | undefined;
-  /** Ends the pause before the next retry. */
+  /** Interrupts the backoff before the next retry. */
   private backoff: AbortController | undefined;
 
   constructor(options: CoordinatorOptions) {

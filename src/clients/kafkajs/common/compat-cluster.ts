@@ -178,7 +178,7 @@ export class CompatCluster implements KafkaJSCluster {
     });
   }
 
-  /** Forgets the coordinator of a group when this error says that it has moved. */
+  /** Invalidates the cached coordinator of a group if this error shows that it has moved. */
   coordinatorMoved(groupId: string, errorCode: number): void {
     this.cluster?.coordinatorMoved('group', groupId, errorCode);
   }

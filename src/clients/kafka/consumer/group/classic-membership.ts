@@ -28,7 +28,7 @@ export interface ClassicOptions {
 
 type State = 'unjoined' | 'joining' | 'joined' | 'stable' | 'failed' | 'left';
 
-/** Errors that say that the coordinator does not know this member, or not in this generation. */
+/** Errors which mean that the coordinator does not know this member, or not in this generation. */
 const LOST: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.ILLEGAL_GENERATION]);
 
 /** Errors whose cause lies with the other members or with the ACLs, and may be gone by the next read. */

@@ -26,8 +26,8 @@ export interface JoinOptions {
 }
 
 /**
- * The requests of a classic group member to its coordinator. Each rejects with the response's {@link
- * BrokerError}.
+ * The requests of a classic group member to its coordinator. Each rejects with the response's
+ * {@link BrokerError}.
  */
 export class ClassicRequests {
   private readonly cluster: Cluster;

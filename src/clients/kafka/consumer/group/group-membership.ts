@@ -49,8 +49,8 @@ export interface GroupMembership {
 export type LeavePolicy = 'if-dynamic' | 'always' | 'never';
 
 /**
- * The consumer's callbacks for a membership. Assignment changes are made only within {@link
- * GroupMembership.turn}.
+ * The consumer's callbacks for a membership. Assignment changes are made only within
+ * {@link GroupMembership.turn}.
  */
 export interface MembershipHost {
   readonly subscription: Subscription;

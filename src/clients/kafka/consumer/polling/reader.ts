@@ -21,7 +21,7 @@ interface ReadOptions {
 /** After this many records without waiting, yield to the event loop. */
 const RECORDS_PER_TURN = 1000;
 
-/** Errors that concern one topic or partition, and recur with every retry until somebody removes the cause. */
+/** Errors that concern one topic or partition, and recur with every retry until the cause is removed. */
 const RECURRING: ReadonlySet<string> = new Set<KafkaError['code']>([
   'TOPIC_AUTHORIZATION_FAILED',
   'INVALID_TOPIC_EXCEPTION',
