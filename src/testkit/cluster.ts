@@ -120,8 +120,8 @@ export class TestCluster implements AsyncDisposable {
   readonly #machines: LoopbackMachines;
   readonly #interference: Interference;
   #blueprint: Blueprint | undefined;
-  #era: ClusterGeneration | undefined;
-  #eraNumber = -1;
+  #generation: ClusterGeneration | undefined;
+  #generationNumber = -1;
   /**
    * Blocks client creation during a reset. Such a client could write to a half-started cluster, and into the
    * snapshot that later resets use.
@@ -146,8 +146,13 @@ export class TestCluster implements AsyncDisposable {
     this.#real = { ...createNodeEnv({ logLevel }), ...unfakedTime };
     const patienceMs = millisecondsOf(options.patience ?? 4000, 'patience');
     this.#waiting = new Waiting(this.#real, patienceMs);
-    const eras = { current: () => this.#era, now: this.#now };
-    this.#interference = interferenceOf({ real: this.#real, layout: this.#layout, patienceMs, ...eras });
+    const generations = { current: () => this.#generation, now: this.#now };
+    this.#interference = interferenceOf({
+      real: this.#real,
+      layout: this.#layout,
+      patienceMs,
+      ...generations,
+    });
     this.#machines = new LoopbackMachines(this.#real);
   }
 
@@ -327,7 +332,7 @@ export class TestCluster implements AsyncDisposable {
   /** Stops the servers and the cluster's clients, and releases their ports and memory. */
   close(): Promise<void> {
     this.#closing ??= this.#inTurn(async () => {
-      await this.#endEra();
+      await this.#endGeneration();
       this.#machines.replaceDisks(new Map());
       await this.#machines.ports.close();
     });
@@ -365,14 +370,14 @@ export class TestCluster implements AsyncDisposable {
     const machines = this.#machines;
     const blueprint = this.#started();
     // A fork's initial snapshot is used only once, so its tidied disks are not cached.
-    const kept = this.#eraNumber < 0 ? undefined : snapshot;
+    const kept = this.#generationNumber < 0 ? undefined : snapshot;
     machines.ports.detain();
     this.#isRenewing = true;
     try {
-      await this.#endEra();
+      await this.#endGeneration();
       machines.time.leadMs = snapshot?.content.leadMs ?? 0;
       machines.replaceDisks(snapshot?.tidiedDisks ?? snapshot?.content.disks ?? new Map());
-      this.#eraNumber = Math.max(this.#eraNumber, snapshot?.content.generation ?? -1) + 1;
+      this.#generationNumber = Math.max(this.#generationNumber, snapshot?.content.generation ?? -1) + 1;
       const generation = new ClusterGeneration({
         real: this.#real,
         blueprint,
@@ -380,8 +385,8 @@ export class TestCluster implements AsyncDisposable {
         waiting: this.#waiting,
         hooks: this.#interference,
       });
-      this.#era = generation;
-      await generation.startZooKeeper(this.#eraNumber);
+      this.#generation = generation;
+      await generation.startZooKeeper(this.#generationNumber);
       if (kept !== undefined) kept.tidiedDisks ??= await generation.tidiedDisks();
       await generation.startBrokers(snapshot === undefined);
       if (snapshot === undefined && this.#layout.brokerIds.length === 1) this.#pristine = this.#snapshotNow();
@@ -395,14 +400,14 @@ export class TestCluster implements AsyncDisposable {
     return new Snapshot({
       disks: this.#machines.copyDisks(),
       layout: this.#layout,
-      generation: this.#eraNumber,
+      generation: this.#generationNumber,
       leadMs: this.#machines.time.leadMs,
     });
   }
 
-  async #endEra(): Promise<void> {
-    const generation = this.#era;
-    this.#era = undefined;
+  async #endGeneration(): Promise<void> {
+    const generation = this.#generation;
+    this.#generation = undefined;
     this.#interference.reset();
     await generation?.end();
   }
@@ -418,9 +423,9 @@ export class TestCluster implements AsyncDisposable {
   readonly #now = (): ClusterGeneration => {
     this.#started();
     if (this.#closing !== undefined) throw new Error('the cluster is closed');
-    if (this.#era === undefined || this.#isRenewing)
+    if (this.#generation === undefined || this.#isRenewing)
       throw new Error('the cluster is being reset: await that first');
-    return this.#era;
+    return this.#generation;
   };
 
   #started(): Blueprint {

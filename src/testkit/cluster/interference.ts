@@ -17,25 +17,25 @@ import { TrafficLog } from '../traffic/traffic-log.ts';
 export class Interference {
   readonly faults: Faults;
   readonly traffic: Traffic;
-  readonly #book: FaultRegistry;
+  readonly #registry: FaultRegistry;
   readonly #brokers: BrokerInternals;
   readonly #kafka: KafkaFaults;
   readonly #zookeeper: ZooKeeperFaults;
   readonly #log: TrafficLog;
 
   constructor(host: FaultHost & TrafficHost) {
-    this.#book = new FaultRegistry(host);
+    this.#registry = new FaultRegistry(host);
     this.#brokers = new BrokerInternals(host);
-    this.#kafka = new KafkaFaults(host, this.#book, this.#brokers);
-    this.#zookeeper = new ZooKeeperFaults(host, this.#book);
+    this.#kafka = new KafkaFaults(host, this.#registry, this.#brokers);
+    this.#zookeeper = new ZooKeeperFaults(host, this.#registry);
     this.#log = new TrafficLog(() => host.env.clock.monotonicMs(), this.#brokers);
-    this.faults = new Faults(host, this.#book, this.#brokers, this.#zookeeper);
+    this.faults = new Faults(host, this.#registry, this.#brokers, this.#zookeeper);
     this.traffic = new Traffic(host, this.#log);
   }
 
   /** Returns the environment and options for one incarnation of a broker. */
   broker(id: number, env: Env): { env: Env; options: Pick<BrokerOptions, 'interceptors' | 'onHandlers'> } {
-    const disk = withFaultyDisk(env.disk, () => this.#book.refusesWrite({ broker: id }));
+    const disk = withFaultyDisk(env.disk, () => this.#registry.refusesWrite({ broker: id }));
     return {
       env: { ...env, disk, net: this.#zookeeper.netOf(id, env.net) },
       options: {
@@ -47,7 +47,7 @@ export class Interference {
 
   /** Returns the environment for one incarnation of a ZooKeeper server. */
   zookeeper(id: number, env: Env): Env {
-    const disk = withFaultyDisk(env.disk, () => this.#book.refusesWrite({ zookeeper: id }));
+    const disk = withFaultyDisk(env.disk, () => this.#registry.refusesWrite({ zookeeper: id }));
     return { ...env, disk, net: this.#zookeeper.netOfServer(id, env) };
   }
 
@@ -58,7 +58,7 @@ export class Interference {
 
   /** Removes all faults and clears the recording. Requests held by a fault are dropped. */
   reset(): void {
-    this.#book.liftAll('drop');
+    this.#registry.liftAll('drop');
     this.#log.clear();
     this.#zookeeper.clear();
   }

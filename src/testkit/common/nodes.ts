@@ -22,7 +22,8 @@ interface Incarnation<S> {
 
 /**
  * The lifecycle of one server.
- *   down --start--> starting --> running --stop--> down;   any --kill--> down
+ *
+ *     down --start--> starting --> running --stop--> down;   any --kill--> down
  */
 class Node<S extends { close(): Promise<void> }> {
   private readonly machines: Machines;

@@ -62,14 +62,14 @@ const OLDER_NAMES: readonly (readonly [ApiName, since: number, code: number, old
  * top level.
  */
 export class ErrorResponse {
-  readonly #asked: DecodedRequest;
+  readonly #decoded: DecodedRequest;
   readonly #filter: RequestFilter;
   readonly #code: number;
   readonly #levels: readonly Level[];
   readonly #whole: Subject;
 
   constructor(asked: DecodedRequest, filter: RequestFilter, code: number) {
-    this.#asked = asked;
+    this.#decoded = asked;
     this.#filter = filter;
     const renamed = OLDER_NAMES.find(
       ([api, since, newer]) => newer === code && api === asked.api.name && asked.version < since,
@@ -81,7 +81,7 @@ export class ErrorResponse {
 
   /** Whether the error applies to the whole request, regardless of the broker's response. */
   get isOfWhole(): boolean {
-    const { api } = this.#asked;
+    const { api } = this.#decoded;
     if (!this.#hasError(api.response.fields)) return false;
     if (api.key === ApiKey.Fetch) return OF_FETCH_SESSIONS.has(this.#code);
     return !this.#levels.some((level) => this.#isNarrowedIn(level));
@@ -92,15 +92,15 @@ export class ErrorResponse {
    * brokers-only Metadata.
    */
   get hasPlace(): boolean {
-    const { request } = this.#asked;
+    const { request } = this.#decoded;
     if (this.isOfWhole || this.#levels.length === 0) return true;
     if (this.#levels.some((level) => itemsOf(request, level.asked).length > 0)) return true;
-    return subjectsOf(this.#asked).some(({ open }) => open !== undefined);
+    return subjectsOf(this.#decoded).some(({ open }) => open !== undefined);
   }
 
   /** Returns the part of the request that the broker must still handle, or undefined if none remains. */
   rest(): Struct | undefined {
-    const { api, request } = this.#asked;
+    const { api, request } = this.#decoded;
     if (this.isOfWhole) return undefined;
     if (this.#overwrites) return request;
     const lists = this.#levels.map(
@@ -113,7 +113,7 @@ export class ErrorResponse {
 
   /** Merges the error with the broker's response for the unselected items. */
   response(served?: Struct): Struct {
-    const { api, request } = this.#asked;
+    const { api, request } = this.#decoded;
     const { fields } = api.response;
     const { tellsItemsToo } = shapeOf(api.name);
     const { isOfWhole } = this;
@@ -139,7 +139,7 @@ export class ErrorResponse {
    * could auto-create the selected topic.
    */
   get #overwrites(): boolean {
-    const { api, request } = this.#asked;
+    const { api, request } = this.#decoded;
     if (api.key === ApiKey.Metadata)
       return itemsOf(request, 'topics').length === 0 || this.#filter.partition !== undefined;
     return shapeOf(api.name).lists === true;
@@ -147,13 +147,13 @@ export class ErrorResponse {
 
   /** An UNSUPPORTED_VERSION response lists the versions that the client can retry with (KIP-511). */
   #knownVersions(): Struct {
-    const { key, request } = this.#asked.api;
+    const { key, request } = this.#decoded.api;
     if (key !== ApiKey.ApiVersions || this.#code !== ErrorCode.UNSUPPORTED_VERSION) return {};
     return { apiKeys: [{ apiKey: key, minVersion: 0, maxVersion: request.versions.max }] };
   }
 
   #hasError(fields: Fields): boolean {
-    return ERROR_FIELDS.some((name) => hasField(fields, name, this.#asked.version));
+    return ERROR_FIELDS.some((name) => hasField(fields, name, this.#decoded.version));
   }
 
   #isNarrowedIn(level: Level | undefined): boolean {
@@ -167,9 +167,9 @@ export class ErrorResponse {
 
   #spared(level: Level, parent: unknown, outer: Subject): unknown[] {
     return itemsOf(parent, level.asked).flatMap((item) => {
-      const subject = subjectOf(this.#asked, outer, level.names, item);
+      const subject = subjectOf(this.#decoded, outer, level.names, item);
       // A Metadata request has no partitions. Only the response does.
-      if (level.inner === undefined || this.#asked.api.key === ApiKey.Metadata)
+      if (level.inner === undefined || this.#decoded.api.key === ApiKey.Metadata)
         return fitsSubject(this.#filter, subject) ? [] : [item];
       const inner = this.#spared(level.inner, item, subject);
       return inner.length === 0 ? [] : [{ ...(item as Struct), [level.inner.asked]: inner }];
@@ -185,7 +185,7 @@ export class ErrorResponse {
     }
     const fields = fieldsWithin(outerFields, level.answered);
     return items.flatMap((item) => {
-      const subject = subjectOf(this.#asked, outer, level.names, item);
+      const subject = subjectOf(this.#decoded, outer, level.names, item);
       const names = this.#namesOf(level, fields, item, requestField);
       if (inner === undefined || this.#takesError(level, fields)) {
         return fitsSubject(this.#filter, subject) ? [{ ...this.#blank(fields, true), ...names }] : [];
@@ -202,7 +202,7 @@ export class ErrorResponse {
     const { inner } = level;
     const fields = fieldsWithin(outerFields, level.answered);
     return itemsOf(parent, level.answered).map((entry) => {
-      const subject = subjectOf(this.#asked, outer, level.names, entry, responseField);
+      const subject = subjectOf(this.#decoded, outer, level.names, entry, responseField);
       if (inner !== undefined && !this.#takesError(level, fields)) {
         return { ...(entry as Struct), [inner.answered]: this.#overwritten(inner, fields, entry, subject) };
       }
@@ -219,7 +219,7 @@ export class ErrorResponse {
     if (!isNamed && inner === undefined) return [...refused];
     const keyOf = (entry: unknown) =>
       JSON.stringify([
-        subjectOf(this.#asked, {}, names, entry, responseField),
+        subjectOf(this.#decoded, {}, names, entry, responseField),
         ...['user', 'resourceName', ...level.repeats].map((name) => String(fieldOf(entry, name))),
       ]);
     const entries = [...served];
@@ -245,14 +245,14 @@ export class ErrorResponse {
     for (const place of places) {
       const value = fieldOf(item, at(place));
       const name = responseField(place);
-      if (value !== undefined && hasField(fields, name, this.#asked.version)) names[name] = value;
+      if (value !== undefined && hasField(fields, name, this.#decoded.version)) names[name] = value;
     }
     return names;
   }
 
   /** Builds a struct of default values, optionally with the error. */
   #blank(fields: Fields, hasError: boolean): Record<string, unknown> {
-    const { version } = this.#asked;
+    const { version } = this.#decoded;
     const struct: Record<string, unknown> = {};
     for (const [name, field] of Object.entries(fields)) {
       const { type, options } = field;

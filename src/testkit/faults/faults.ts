@@ -70,14 +70,14 @@ const SHARE_OPTIONS = ['share', 'seed'];
 /** Injects faults into a cluster. See docs/testing/fault-injection.md. */
 export class Faults {
   readonly #host: FaultHost;
-  readonly #book: FaultRegistry;
+  readonly #registry: FaultRegistry;
   readonly #brokers: BrokerInternals;
   readonly #zookeeper: ZooKeeperFaults;
 
   /** @internal */
   constructor(host: FaultHost, book: FaultRegistry, brokers: BrokerInternals, zookeeper: ZooKeeperFaults) {
     this.#host = host;
-    this.#book = book;
+    this.#registry = book;
     this.#brokers = brokers;
     this.#zookeeper = zookeeper;
   }
@@ -95,7 +95,7 @@ export class Faults {
       if (isAboutSession(effect) && rolesIn(filter).length > 0)
         throw new TypeError('this error is about a whole fetch session: choose it by clientId or broker');
       const unfit = listOf(filter.api, 'api').find((name) => !canStrike(effect, apiNamed(name)));
-      if (unfit === undefined) return this.#book.addKafka(filter, effect);
+      if (unfit === undefined) return this.#registry.addKafka(filter, effect);
       if (effect.kind === 'error') throw new TypeError(`only a Fetch has a fetch session: ${unfit} has none`);
       const needed =
         effect.kind === 'moveLeader' ? 'partitions, such as Produce' : 'a member, such as Heartbeat';
@@ -125,7 +125,7 @@ export class Faults {
           `${effect.kind} needs a session, which connect has not yet: delay it, or disconnect`,
         );
       }
-      return this.#book.addZooKeeper(filter, effect);
+      return this.#registry.addZooKeeper(filter, effect);
     });
   }
 
@@ -136,7 +136,7 @@ export class Faults {
       throw new TypeError('diskFull takes { broker: 1 } or { zookeeper: 1 }');
     if ('broker' in machine) checkChoice('broker', machine.broker, this.#host.brokerIds);
     else checkChoice('server of ZooKeeper', machine.zookeeper, this.#host.zookeeperIds);
-    return this.#book.addFullDisk({ ...machine });
+    return this.#registry.addFullDisk({ ...machine });
   }
 
   /** Expires sessions immediately, as if they had timed out. Rejects if no session matches. */
@@ -161,7 +161,7 @@ export class Faults {
   }
 
   liftAll(): void {
-    this.#book.liftAll('go on');
+    this.#registry.liftAll('go on');
   }
 }
 

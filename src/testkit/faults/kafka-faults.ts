@@ -19,12 +19,12 @@ import { type ConnectionState, canStrike, type FaultContext, hasEffectOn, strike
 /** Passes broker requests through the matching faults, oldest fault first. */
 export class KafkaFaults {
   readonly #host: FaultHost;
-  readonly #book: FaultRegistry;
+  readonly #registry: FaultRegistry;
   readonly #brokers: BrokerInternals;
 
   constructor(host: FaultHost, book: FaultRegistry, brokers: BrokerInternals) {
     this.#host = host;
-    this.#book = book;
+    this.#registry = book;
     this.#brokers = brokers;
   }
 
@@ -32,7 +32,7 @@ export class KafkaFaults {
   interceptor(broker: number, env: Env): RequestInterceptor {
     const lines = new WeakMap<ConnectionInfo, ConnectionState>();
     const shareSessions = new WeakMap<ConnectionState, ShareSessions>();
-    const [host, book, brokers] = [this.#host, this.#book, this.#brokers];
+    const [host, book, brokers] = [this.#host, this.#registry, this.#brokers];
     return (given, context, next) => {
       const { apiKey, connection } = context;
       const line = lines.get(connection) ?? { isCut: false, ahead: undefined };
@@ -53,7 +53,7 @@ export class KafkaFaults {
 
   /** Returns the rules that may match a request, without inspecting its body. */
   #rulesFor({ broker, context }: FaultContext, request: Struct): readonly KafkaRule[] {
-    const rules = this.#book.kafka;
+    const rules = this.#registry.kafka;
     if (rules.length === 0) return rules;
     const seen = this.#brokers.see(broker, request, context);
     const { api } = this.#brokers.asked(broker, request, context);
@@ -95,7 +95,7 @@ export class KafkaFaults {
     serve: (request: Struct) => HandlerReturn<unknown>,
   ): HandlerReturn<unknown> {
     const { line } = faultContext;
-    if (line.ahead === undefined && !line.isCut && this.#book.kafka.length === 0) return serve(request);
+    if (line.ahead === undefined && !line.isCut && this.#registry.kafka.length === 0) return serve(request);
     let hasPassed = false;
     let letNextGo = (): void => {};
     const pass = (): void => {
@@ -125,7 +125,7 @@ export class KafkaFaults {
     request: Struct,
     serve: (request: Struct) => HandlerReturn<unknown>,
   ): HandlerReturn<unknown> {
-    const known = this.#book.kafka;
+    const known = this.#registry.kafka;
     const inFull = (
       rules: readonly KafkaRule[],
       fetch: Struct,
@@ -149,7 +149,7 @@ export class KafkaFaults {
       const response = serve(fetch);
       if (!(response instanceof Promise)) return response;
       return response.then((late) => {
-        if (this.#book.kafka === known) return late;
+        if (this.#registry.kafka === known) return late;
         const newer = this.#rulesFor(faultContext, fetch).filter((rule) => !known.includes(rule));
         if (newer.length === 0) return late;
         return inFull(newer, fetch, (rest) => (rest === fetch ? late : serve({ ...rest, maxWaitMs: 0 })));

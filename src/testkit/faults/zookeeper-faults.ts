@@ -9,17 +9,17 @@ import { type Initiator, ZooKeeperTap } from './zookeeper-tap.ts';
 /** Passes all connections to the ZooKeeper servers through the faults. */
 export class ZooKeeperFaults {
   readonly #host: FaultHost;
-  readonly #book: FaultRegistry;
+  readonly #registry: FaultRegistry;
   readonly #taps = new Set<ZooKeeperTap>();
   /**
    * Records which broker or test kit client opened a connection, because the ZooKeeper protocol has no client
    * ids.
    */
-  readonly #makers = new Map<string, Initiator>();
+  readonly #initiators = new Map<string, Initiator>();
 
   constructor(host: FaultHost, book: FaultRegistry) {
     this.#host = host;
-    this.#book = book;
+    this.#registry = book;
   }
 
   netOf(maker: Initiator, net: Net): Net {
@@ -27,13 +27,13 @@ export class ZooKeeperFaults {
       connect: async (options) => {
         const connection = await net.connect(options);
         const key = keyOf(connection.localHost, connection.localPort, connection.remotePort);
-        this.#makers.set(key, maker);
+        this.#initiators.set(key, maker);
         // Forget the entry on close, because a client may reuse the port.
         const start = (handler: ConnectionHandler): void =>
           connection.start(
             overriding(handler, {
               close: (error) => {
-                if (this.#makers.get(key) === maker) this.#makers.delete(key);
+                if (this.#initiators.get(key) === maker) this.#initiators.delete(key);
                 handler.close(error);
               },
             }),
@@ -51,11 +51,11 @@ export class ZooKeeperFaults {
       const tap: ZooKeeperTap = new ZooKeeperTap(connection, server, {
         timers: env.timers,
         makerOf: () => {
-          const maker = this.#makers.get(key);
-          this.#makers.delete(key);
+          const maker = this.#initiators.get(key);
+          this.#initiators.delete(key);
           return maker;
         },
-        rules: () => this.#book.zookeeper,
+        rules: () => this.#registry.zookeeper,
         strikes: (rule, seen) =>
           rule.fault.isActive &&
           fitsOperation(rule.filter, seen, rule.effect.kind === 'blackHole') &&
@@ -73,7 +73,7 @@ export class ZooKeeperFaults {
 
   /** Forgets all connections, after the servers and clients were killed. */
   clear(): void {
-    this.#makers.clear();
+    this.#initiators.clear();
     for (const tap of this.#taps) tap.gone();
   }
 

@@ -18,9 +18,10 @@ function isMistake(error: unknown): boolean {
 
 /**
  * A user's process on its own simulated machine.
- *   running --its function returns--> done
- *   running --it throws, or exits or times out after a stop request--> down, then restarted
- *   running --kill()--> down, until bringUp()
+ *
+ *     running --its function returns--> done
+ *     running --it throws, or exits or times out after a stop request--> down, then restarted
+ *     running --kill()--> down, until bringUp()
  */
 export class SupervisedProcess {
   readonly name: string;

@@ -23,8 +23,9 @@ export interface Alarm {
 
 /**
  * A cluster's clock and timers.
- *   running (real time plus an offset; each alarm is a real timer)  --stop-->  stopped
- *   stopped (time moves and alarms fire only on request)  --flow-->  running
+ *
+ *     running (real time plus an offset; each alarm is a real timer)  --stop-->  stopped
+ *     stopped (time moves and alarms fire only on request)  --flow-->  running
  */
 export class Timeline implements Clock {
   private readonly real: Pick<Env, 'clock' | 'timers'>;

@@ -5,8 +5,9 @@ import type { Timeline, TimerOwner } from './timeline.ts';
 
 /**
  * The timers and deferred actions of one server or client.
- *   running  <--freeze, thaw-->  frozen (due actions are queued)
- *   running, frozen  --end-->  ended (no action runs)
+ *
+ *     running  <--freeze, thaw-->  frozen (due actions are queued)
+ *     running, frozen  --end-->  ended (no action runs)
  */
 export class Turns implements Timers, TimerOwner {
   readonly isClient: boolean;
