@@ -73,12 +73,12 @@ export class Admin implements AsyncDisposable {
     return topics.deleteTopics(this.call(options), selection, options);
   }
 
-  /** All topics of the cluster, by name. */
+  /** Lists the cluster's topics, keyed by name. */
   listTopics(options: topics.ListTopicsOptions = {}): Promise<ReadonlyMap<string, TopicDescription>> {
     return topics.listTopics(this.call(options), options);
   }
 
-  /** Partitions, leaders and replicas of topics, by name or by id. */
+  /** Describes the partitions, leaders and replicas of topics, by name or by id. */
   describeTopics(
     selection: topics.TopicSelection,
     options: DescribeTopicsOptions = {},
@@ -107,7 +107,7 @@ export class Admin implements AsyncDisposable {
     return description.describeCluster(this.call(options), options);
   }
 
-  /** Configurations of topics, brokers, loggers, groups and client metrics. */
+  /** Describes the configurations of topics, brokers, loggers, groups and client metrics. */
   describeConfigs(
     resources: readonly configs.ConfigsToDescribe[],
     options: configs.DescribeConfigsOptions = {},
@@ -169,7 +169,7 @@ export class Admin implements AsyncDisposable {
     return describeClassicGroups(this.call(options), groupIds, options);
   }
 
-  /** Members and assignments of share groups. */
+  /** Describes the members and assignments of share groups. */
   describeShareGroups(
     groupIds: readonly string[],
     options: DescribeGroupsOptions = {},
@@ -177,7 +177,7 @@ export class Admin implements AsyncDisposable {
     return describeShareGroups(this.call(options), groupIds, options);
   }
 
-  /** Topologies, members and tasks of groups of Kafka Streams applications. */
+  /** Describes the topologies, members and tasks of Kafka Streams groups. */
   describeStreamsGroups(
     groupIds: readonly string[],
     options: DescribeGroupsOptions = {},
@@ -299,7 +299,7 @@ export class Admin implements AsyncDisposable {
     return logDirs.alterReplicaLogDirs(this.call(options), moves);
   }
 
-  /** The ACLs that a filter matches. */
+  /** Lists the ACLs that match a filter. */
   describeAcls(
     filter: acls.AclBindingFilter = {},
     options: CallOptions = {},
@@ -323,7 +323,7 @@ export class Admin implements AsyncDisposable {
     return acls.deleteAcls(this.call(options), filters);
   }
 
-  /** The quotas of users, client ids and addresses. */
+  /** Describes the quotas of users, client ids and IP addresses. */
   describeClientQuotas(options: quotas.DescribeQuotasOptions = {}): Promise<readonly quotas.ClientQuotas[]> {
     return quotas.describeClientQuotas(this.call(options), options);
   }
@@ -336,7 +336,7 @@ export class Admin implements AsyncDisposable {
     return quotas.alterClientQuotas(this.call(options), alterations, options);
   }
 
-  /** Which SCRAM mechanisms users have, by user. */
+  /** Lists the SCRAM mechanisms of users, keyed by user. */
   describeUserScramCredentials(
     options: scram.DescribeScramOptions = {},
   ): ItemResults<string, readonly scram.ScramCredential[]> {
@@ -382,7 +382,7 @@ export class Admin implements AsyncDisposable {
     return transactions.describeProducers(this.call(options), partitions, options);
   }
 
-  /** State and partitions of transactions, by transactional id. */
+  /** Describes the state and partitions of transactions, by transactional id. */
   describeTransactions(
     transactionalIds: readonly string[],
     options: CallOptions = {},
@@ -420,7 +420,7 @@ export class Admin implements AsyncDisposable {
     return transactions.fenceProducers(this.call(options), transactionalIds);
   }
 
-  /** The APIs that each broker serves, by broker id. */
+  /** Lists the API versions that each broker supports, by broker id. */
   apiVersions(options: CallOptions = {}): ItemResults<number, features.BrokerApis> {
     return features.apiVersions(this.call(options));
   }

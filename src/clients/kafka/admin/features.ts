@@ -20,7 +20,7 @@ export interface VersionRange {
 
 /** The API versions and features that a broker supports. */
 export interface BrokerApis {
-  /** By API key: docs/internals/kafka-wire.md has their names. */
+  /** The supported versions by API key. docs/internals/kafka-wire.md lists the API names. */
   readonly versions: ReadonlyMap<number, VersionRange>;
   readonly features: FeatureMetadata;
 }

@@ -12,7 +12,7 @@ import { type ItemResults, partitionKey } from './item-results.ts';
 
 /** A group's committed offset for a partition. */
 export interface CommittedOffset extends TopicPartition {
-  /** The next record to read. */
+  /** The offset of the next record to read. */
   readonly offset: number;
   /** The leader epoch of the last record read; undefined if none was committed. */
   readonly leaderEpoch?: number | undefined;

@@ -38,7 +38,7 @@ export interface ClientQuotas {
 
 export interface ClientQuotaAlteration {
   readonly entity: QuotaEntity;
-  /** New values by the names of the quotas; null removes one. */
+  /** The new values by quota name. Null removes a quota. */
   readonly quotas: Readonly<Record<string, number | null>>;
 }
 

@@ -7,7 +7,7 @@ import type { Log } from '../../../env/log.ts';
  */
 interface WordOption<T extends string> {
   readonly name: string;
-  /** The first is the default. */
+  /** The allowed values. The first is the default. */
   readonly words: readonly [T, ...T[]];
   /** The value used for an unknown string, if not the default. */
   readonly otherwise?: T;

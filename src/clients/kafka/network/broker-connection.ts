@@ -105,7 +105,7 @@ export class BrokerConnection {
   readonly #options: BrokerConnectionOptions;
   readonly #connection: Connection;
   private readonly splitter: FrameSplitter;
-  /** In the order in which they were sent. */
+  /** The requests in flight, in send order. */
   private readonly inFlight: InFlight[] = [];
   /** The number of requests in flight that keep the process alive. */
   private awaited = 0;

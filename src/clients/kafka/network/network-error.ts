@@ -40,7 +40,7 @@ export class OtherProtocolError extends NetworkError {}
 
 /** The broker does not support an API, or no version of it that can express the request. */
 export class UnsupportedApiError extends NetworkError {
-  /** `DescribeAcls` */
+  /** The API name, such as `DescribeAcls`. */
   readonly api: string;
   /** The versions that the request needs; undefined if the broker lacks the API altogether. */
   readonly wanted: { readonly min: number; readonly max: number } | undefined;

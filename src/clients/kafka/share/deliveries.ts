@@ -157,7 +157,7 @@ export class Deliveries<K, V> {
     const { partition, bytes, ranges } = batch;
     const { settings } = this;
     this.counts.bytes += bytes.length;
-    // The end of the session releases them.
+    // While closing, ignore the records: the end of the session releases them.
     if (this.closing !== undefined) return;
     if (!this.topics.includes(partition.topic)) {
       this.send([Acknowledgements.of(batch, offsetsIn(ranges), 'release')], true);

@@ -200,7 +200,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     return this.receive(this.settings.maxPollRecords, timeoutMs, signal, () => this.send(true));
   }
 
-  /** Records one by one, as with `records()`. */
+  /** Iterates over records, like {@link records}. */
   [Symbol.asyncIterator](): AsyncGenerator<ConsumerRecord<K, V>, void> {
     return this.records();
   }

@@ -8,7 +8,7 @@ import type { UnparsablePolicy } from '../consumer/state/consumer-record.ts';
 export interface AcknowledgementResult {
   readonly topic: string;
   readonly partition: number;
-  /** Ascending. */
+  /** The acknowledged offsets, in ascending order. */
   readonly offsets: readonly number[];
   /** Undefined on success. Otherwise the records are redelivered when their locks expire. */
   readonly error: KafkaError | undefined;

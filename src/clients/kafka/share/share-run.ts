@@ -285,7 +285,7 @@ export class ShareRun<K, V> implements StoppableRun, Caller {
     this.feed.deliveries.send(all, isUrgent);
   }
 
-  /** Until something changes, a lock may be lost, or `endMs`. */
+  /** Waits until something changes, a lock may have expired, or `endMs` is reached. */
   private wait(endMs: number): Promise<void> {
     const { nowMs } = this;
     const { inbox, bell } = this.feed.deliveries;

@@ -24,7 +24,7 @@ import {
 
 /** The setting names in parentheses and the defaults are those of Kafka 0.8. */
 export interface ZooKeeperConsumerOptions extends ClassicSessionOptions {
-  /** (`group.id`) */
+  /** The consumer group. (`group.id`) */
   readonly groupId: string;
   /** Unique in the group. Default `hostname:uuid`. (`consumer.id`) */
   readonly consumerId?: string;

@@ -76,7 +76,7 @@ export class CompatConsumer implements Consumer {
   private restartTimer: Timer | undefined;
   /** Whether the user has called `run`, and neither `stop` nor `disconnect` since. */
   private isWanted = false;
-  /** From the user's `disconnect` to the next `connect` or `run`. */
+  /** True from the application's `disconnect` until the next `connect` or `run`. */
   private isClosed = false;
 
   /** Throws a KafkaJSNonRetriableError for a configuration that cannot work. */

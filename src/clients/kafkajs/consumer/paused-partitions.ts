@@ -4,7 +4,7 @@ import type { TopicPartitions } from '../types/common.ts';
 interface PauseState {
   isWholeTopic: boolean;
   readonly paused: Set<number>;
-  /** Exceptions while the whole topic is paused. */
+  /** The partitions that were resumed while the whole topic is paused. */
   readonly resumed: Set<number>;
 }
 

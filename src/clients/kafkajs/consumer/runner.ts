@@ -42,7 +42,7 @@ export class Runner implements MemberOwner {
   /** Calls of `seek` before there is a member. */
   private readonly earlySeeks: [topic: string, partition: number, offset: number][] = [];
   private readonly denied: DeniedTopics;
-  /** From the first assignment until the member leaves. */
+  /** True from the first assignment until the member leaves. */
   private isMember = false;
   /** The error that the next retry is for. */
   private failure: { readonly error: unknown } | undefined;

@@ -54,7 +54,7 @@ export class CompatProducer implements Producer {
   private readonly sender: MessageSender;
   private readonly transactions: Transactions | undefined;
   private status: 'connected' | 'disconnecting' | 'disconnected' = 'disconnected';
-  /** From `disconnect` to the next `connect`. */
+  /** True from `disconnect` until the next `connect`. */
   private isClosed = false;
   /** The last call of `disconnect`. */
   private disconnecting: Promise<void> | undefined;

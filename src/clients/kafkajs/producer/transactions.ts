@@ -21,7 +21,7 @@ export interface TransactionsDependencies {
 
 /** One transaction, from the call of `transaction()` on. */
 interface Current {
-  /** `ended` from the call of `abort` on. */
+  /** Becomes `ended` as soon as `abort` is called. */
   phase: 'open' | 'committing' | 'ended';
   /** The last call of `commit` or `abort`. */
   ending?: Promise<void>;
@@ -69,7 +69,7 @@ export class Transactions {
   async close(): Promise<void> {
     const own = this.current;
     if (own?.phase === 'open') this.giveUp(own);
-    // Its caller gets the error.
+    // The caller of `commit` or `abort` gets its error.
     else await own?.ending?.catch(() => this.giveUp(own));
     if (own !== undefined) this.release(own);
     await this.retire();
@@ -160,7 +160,7 @@ export class Transactions {
     );
     await producer.sendOffsetsToTransaction(entries, { groupId });
     if (own.phase === 'ended') return;
-    // A consumer of the same `Kafka` need not commit them again.
+    // Record the offsets, so that a consumer of the same `Kafka` does not commit them again.
     for (const { topic, partition, offset } of entries) {
       const committed = getOrPut(this.given.committedOf(groupId), topic, () => new Map<number, number>());
       const before = committed.get(partition);

@@ -85,7 +85,7 @@ const OUTDATED: ReadonlySet<number> = new Set([
 export class CommittedOffsets {
   private readonly ports: CommitPorts;
   private waiting: Waiting | undefined;
-  /** Settles with the last commit that was begun; never rejects. */
+  /** Settles when the most recently started commit does. Never rejects. */
   private last: Promise<unknown> | undefined;
 
   constructor(ports: CommitPorts) {

@@ -63,7 +63,7 @@ export class ModernMember implements HeartbeatMember<ModernHeartbeat, ModernHear
   private memberEpoch = JOIN_EPOCH;
   private wanted: Wanted;
   private target: AssignedPartitions = new Map();
-  /** Undefined before the first reconciliation since it joined. */
+  /** The partitions owned; undefined until the first reconciliation after a join. */
   private current: AssignedPartitions | undefined;
   private told: SentFields = {};
   /** Once a pattern was sent the coordinator may still have it, because heartbeats can be lost. */
@@ -82,7 +82,7 @@ export class ModernMember implements HeartbeatMember<ModernHeartbeat, ModernHear
     return this.isJoined || this.state === 'joining';
   }
 
-  /** Whether it has an epoch to commit with. */
+  /** Whether the member has an epoch to commit with. */
   get isJoined(): boolean {
     return this.state === 'stable' || this.state === 'reconciling' || this.state === 'acknowledging';
   }

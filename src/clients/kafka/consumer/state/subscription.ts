@@ -125,7 +125,7 @@ export class Subscription {
     if (pattern === undefined) return false;
     const matches = new Set<string>();
     for (const { name, isInternal } of metadata.topics.values()) {
-      // A global or sticky pattern would remember where it stopped.
+      // Reset, because a global or sticky RegExp would continue from its last match.
       pattern.lastIndex = 0;
       if (!(isInternal && excludeInternal) && pattern.test(name)) matches.add(name);
     }

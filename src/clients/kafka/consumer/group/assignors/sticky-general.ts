@@ -15,7 +15,7 @@ export function assignGenerally(input: StickyInput): ReadonlyMap<string, Unit[]>
 
 class General {
   private readonly input: StickyInput;
-  /** In Java's order. */
+  /** The subscribers of each topic, in the iteration order of Java's `HashMap`. */
   private readonly subscribersOf = new Map<string, string[]>();
   private readonly topicsOf = new JavaHashMap<readonly string[]>();
   private assignment: Map<string, Unit[]>;

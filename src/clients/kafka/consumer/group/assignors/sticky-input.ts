@@ -22,11 +22,11 @@ export interface Previous {
 export interface StickyInput {
   readonly units: Units;
   readonly racks: RackRules;
-  /** In Java's order. */
+  /** In the iteration order of Java's `HashMap`. */
   readonly members: JavaHashMap<{ readonly topics: readonly string[]; readonly previous: Previous }>;
   /** The partitions that each member may keep. Only existing topics are included. */
   readonly owned: JavaHashMap<Unit[]>;
-  /** Claimed by several members of the same generation. */
+  /** Partitions claimed by several members of the same generation. */
   readonly contested: ReadonlySet<Unit>;
   readonly allWantTheSame: boolean;
   readonly maxGeneration: number;
