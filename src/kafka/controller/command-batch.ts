@@ -9,25 +9,25 @@ import type {
 import { leaderDuringDelete, type PartitionLeadership, zeroUuid } from '../metadata/model.ts';
 import type { ControllerContext, PartitionContext } from './controller-context.ts';
 
-/** Leader epoch of a StopReplica: the topic is being deleted, or there never was a leader. */
+/** Special StopReplica leader epochs: the topic is being deleted, or the partition never had a leader. */
 const epochDuringDelete = -2;
 const noEpoch = -1;
 
-/** Sends one command; a broker's answer comes back as an event. */
+/** Sends one command. The broker's response is delivered as an event. */
 export type SendCommand = (
   brokerId: number,
   command: ControllerCommand,
   done: (result: CommandResult) => void,
 ) => void;
 
-/** What became of the replicas that a broker was told of. */
+/** Receives the brokers' responses to a batch. */
 export interface BatchEvents {
   leaderAndIsrDone(brokerId: number, result: CommandResult): void;
-  /** Only partitions that were to be deleted, of topics whose deletion has started. */
+  /** Reports only partitions that were to be deleted, of topics whose deletion has started. */
   replicasDeleted(brokerId: number, result: CommandResult): void;
 }
 
-/** The commands that one step of the controller has for brokers, one of each kind for each broker. */
+/** Collects the commands of one controller step: at most one of each kind per broker. */
 export class CommandBatch {
   readonly #context: ControllerContext;
   readonly #controllerId: number;
@@ -41,14 +41,14 @@ export class CommandBatch {
     this.#controllerId = controllerId;
   }
 
-  /** Tells replicas who leads; and everyone, for clients. */
+  /** Adds LeaderAndIsr for the given replicas, and UpdateMetadata for all brokers. */
   leaderAndIsr(brokerIds: Iterable<number>, partition: PartitionContext, isNew: boolean): void {
     const { leadership, assignment } = partition;
     if (leadership === null) return;
     for (const brokerId of brokerIds) {
       const partitions = entry(this.#leaderAndIsr, brokerId);
       partitions.set(partition, {
-        // No spreads, here and in images: V8 is slow to make such an object.
+        // No object spreads here or in images: V8 creates such objects slowly.
         topic: partition.topic.name,
         leader: leadership.leader,
         leaderEpoch: leadership.leaderEpoch,
@@ -78,7 +78,7 @@ export class CommandBatch {
     });
   }
 
-  /** Tells brokers of these partitions, and always of all brokers. */
+  /** Adds UpdateMetadata for these partitions. It always includes the full broker list. */
   updateMetadata(brokerIds: Iterable<number>, partitions: Iterable<PartitionContext>): void {
     for (const brokerId of brokerIds) this.#updateMetadata.add(brokerId);
     for (const partition of partitions) {
@@ -87,7 +87,7 @@ export class CommandBatch {
     }
   }
 
-  /** Sends everything, in the order in which a broker needs it, and leaves the batch empty. */
+  /** Sends LeaderAndIsr, UpdateMetadata and StopReplica in that order, and empties the batch. */
   send(send: SendCommand, events: BatchEvents): void {
     for (const [brokerId, partitions] of this.#leaderAndIsr) {
       this.#toBroker(brokerId, (header) =>
@@ -147,7 +147,10 @@ export class CommandBatch {
     });
   }
 
-  /** Null for a partition without a leader so far, unless it is being deleted: an earlier controller may have told of it. */
+  /**
+   * Returns null for a partition that never had a leader, unless it is being deleted: an earlier controller
+   * may have announced it.
+   */
   #image(partition: PartitionContext): PartitionImage | null {
     const { assignment } = partition;
     const leadership = partition.topic.deletion === 'none' ? partition.leadership : this.#deleted(partition);

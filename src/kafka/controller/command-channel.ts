@@ -4,23 +4,27 @@ import type { CommandResult, ControllerCommand } from '../metadata/controller-co
 import type { Broker } from '../metadata/model.ts';
 import type { BrokerChannel } from './ports.ts';
 
-/** The way to one broker. */
+/** The connection to one broker. */
 export interface CommandPath {
-  /** Has a command carried out. Rejects when the broker was not reached: whether it has been done is not known then. */
+  /**
+   * Sends a command. Rejects if the broker was not reached, in which case the command may or may not have
+   * been applied.
+   */
   deliver(command: ControllerCommand): Promise<CommandResult>;
-  /** Lets go of what is under way, which rejects. */
+  /** Rejects the command in flight. */
   close(): void;
 }
 
-/** Opens the way to a broker, whose addresses may change: `brokers` has all that are alive now. */
+/** Opens a connection to a broker. Addresses can change, so `brokers` returns the current live brokers. */
 export type OpenCommandPath = (brokerId: number, brokers: () => ReadonlyMap<number, Broker>) => CommandPath;
 
-/** How long a broker is left alone that could not be reached (`RequestSendThread.backoff`, 3.9). */
+/** Backoff after failing to reach a broker (`RequestSendThread.backoff`, 3.9). */
 const retryMs = 100;
 
 /**
- * The controller's way to all brokers: a queue for each, one command under way, tried again until it was answered or
- * the broker is gone, as `kafka.controller.ControllerChannelManager` (3.9) does.
+ * The controller's channel to all brokers, like `kafka.controller.ControllerChannelManager` (3.9). Each
+ * broker has a queue with one command in flight, which is retried until it gets a response or the broker is
+ * gone.
  */
 export class CommandChannel implements BrokerChannel {
   readonly #env: { timers: Timers; log: Log };
@@ -34,7 +38,7 @@ export class CommandChannel implements BrokerChannel {
     this.#open = open;
   }
 
-  /** A broker that is gone, or has another epoch than before, loses what was meant for it. */
+  /** Drops the queued commands of brokers that are gone or have a new epoch. */
   setBrokers(brokers: readonly Broker[]): void {
     const before = this.#brokers;
     this.#brokers = new Map(brokers.map((broker) => [broker.id, broker]));
@@ -61,7 +65,7 @@ export class CommandChannel implements BrokerChannel {
     this.#queues.get(brokerId)?.put({ command, done });
   }
 
-  /** Resolves when nothing is under way any more for brokers that were given up. */
+  /** Resolves when the queues of removed brokers have nothing in flight. */
   async idle(): Promise<void> {
     await Promise.all(this.#ending);
   }
@@ -93,7 +97,7 @@ class CommandQueue {
     this.#running ??= this.#drain();
   }
 
-  /** Drops what waits; resolves when nothing is under way. */
+  /** Drops the queued commands. Resolves when none is in flight. */
   async close(): Promise<void> {
     this.#closed = true;
     this.#waiting = [];
@@ -104,7 +108,7 @@ class CommandQueue {
   }
 
   async #drain(): Promise<void> {
-    // The step of the controller that sent it comes to its end first.
+    // Let the controller step that sent the command finish first.
     await Promise.resolve();
     for (;;) {
       const item = this.#waiting.shift();
@@ -115,14 +119,14 @@ class CommandQueue {
     this.#running = null;
   }
 
-  /** Null when the broker was given up before it answered. */
+  /** Returns null if the queue was closed before the broker responded. */
   async #deliver(command: ControllerCommand): Promise<CommandResult | null> {
     for (let tries = 1; !this.#closed; tries++) {
       try {
         return await this.#path.deliver(command);
       } catch (error) {
         if (this.#closed) return null;
-        // A broker that is down is gone from ZooKeeper soon; until then one line says it.
+        // A dead broker soon disappears from ZooKeeper, so log only the first failure.
         if (tries === 1) {
           this.#env.log.warn('the controller does not reach a broker; trying again until it is gone', {
             broker: this.#brokerId,

@@ -3,18 +3,18 @@ import { CommandBatch } from './command-batch.ts';
 import type { PartitionContext } from './controller-context.ts';
 import type { Machines } from './machines.ts';
 
-/** Epoch in requests of brokers that know of none (before KIP-380). */
+/** Broker epoch in requests from brokers that predate KIP-380. */
 const unknownBrokerEpoch = -1;
 
 export interface ControlledShutdownResult {
   errorCode: number;
-  /** What the broker still leads, since nobody else can. */
+  /** Partitions that the broker still leads because no other replica is eligible. */
   remaining: readonly { topic: string; partition: number }[];
 }
 
 /**
- * A broker is about to stop: what it leads goes to other replicas in sync, and it leaves all other ISRs
- * (`KafkaController.doControlledShutdown`, 3.9). From here on it counts as shutting down, and gets no leaderships.
+ * Prepares a broker for shutdown: moves its leaderships to other in-sync replicas and removes it from all
+ * other ISRs (`KafkaController.doControlledShutdown`, 3.9). From then on it is not elected leader.
  */
 export async function shutDownBroker(
   machines: Machines,

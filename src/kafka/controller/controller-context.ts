@@ -2,8 +2,8 @@ import { assert } from '../../base/assert.ts';
 import type { Broker, PartitionLeadership, ReplicaAssignment } from '../metadata/model.ts';
 
 /**
- * Partition states: nonExistent -> new (assignment known) -> online (has had a leader) <-> offline (its leader is
- * gone) -> nonExistent (being deleted). Online and offline also pass into themselves.
+ * Partition states: nonExistent -> new (assignment known) -> online (has had a leader) <-> offline (its
+ * leader is gone) -> nonExistent (being deleted). Online and offline can also transition to themselves.
  */
 export type PartitionPhase = 'nonExistent' | 'new' | 'online' | 'offline';
 
@@ -45,7 +45,7 @@ export function mayMoveReplica(from: ReplicaPhase, to: ReplicaPhase): boolean {
   return replicaPhasesBefore[to].includes(from);
 }
 
-/** What the controller knows of one partition. */
+/** The controller's state for one partition. */
 export interface PartitionContext {
   readonly topic: TopicContext;
   readonly partition: number;
@@ -56,13 +56,15 @@ export interface PartitionContext {
   readonly replicaPhases: Map<number, ReplicaPhase>;
 }
 
-/** What the controller knows of one topic. */
+/** The controller's state for one topic. */
 export interface TopicContext {
   readonly name: string;
-  /** Null for a topic that came without, until one has been written; and in protocols before topic ids. */
+  /**
+   * Null until an id is written for a topic created without one, and with protocols that predate topic ids.
+   */
   id: string | null;
   readonly partitions: Map<number, PartitionContext>;
-  /** queued: is to be deleted; started: brokers have been told. */
+  /** `queued`: marked for deletion. `started`: the brokers have been notified. */
   deletion: 'none' | 'queued' | 'started';
   /** Deletion has to wait: a replica is dead, or could not be deleted. */
   deletionIneligible: boolean;
@@ -74,17 +76,17 @@ export interface Replica {
   brokerId: number;
 }
 
-/** Everything the controller of one epoch knows; the state that all its machines share. */
+/** The controller's state for one epoch, shared by all its state machines. */
 export class ControllerContext {
   readonly epoch: number;
-  /** Version of `/controller_epoch` that guards this controller's writes. */
+  /** The version of `/controller_epoch` on which this controller's writes are conditional. */
   readonly epochZkVersion: number;
-  /** Registered brokers, also those that are shutting down. */
+  /** Registered brokers, including those that are shutting down. */
   readonly brokers = new Map<number, Broker>();
   readonly shuttingDown = new Set<number>();
   readonly topics = new Map<string, TopicContext>();
   readonly #topicsById = new Map<string, TopicContext>();
-  /** Partitions of which a broker's replica is on a failed log directory, by broker. */
+  /** For each broker, the partitions whose replica is on a failed log directory. */
   readonly #onFailedDirs = new Map<number, Set<PartitionContext>>();
 
   constructor(epoch: number, epochZkVersion: number) {
@@ -141,7 +143,7 @@ export class ControllerContext {
     return this.topics.get(topic)?.partitions.get(partition);
   }
 
-  /** Brokers that are up and stay up. */
+  /** Whether a broker is registered and not shutting down. */
   isLive(brokerId: number): boolean {
     return this.brokers.has(brokerId) && !this.shuttingDown.has(brokerId);
   }
@@ -169,7 +171,7 @@ export class ControllerContext {
     else partitions.delete(partition);
   }
 
-  /** A broker that comes up or goes starts with healthy disks. */
+  /** Resets a broker's failed directories when it starts or stops. */
   forgetFailedDirs(brokerId: number): void {
     this.#onFailedDirs.delete(brokerId);
   }

@@ -1,10 +1,10 @@
 import { Summary } from '../../base/summary.ts';
 import type { Clock } from '../../env/clock.ts';
 
-/** What a broker counts for its metrics, over all its terms as the controller. */
+/** Controller metrics, accumulated over all of this broker's terms. */
 export class ControllerCounts {
   uncleanElections = 0;
-  /** From the news that brokers have come or gone until all partitions have their leaders. */
+  /** Time from a broker change notification until the resulting leader elections finish. */
   readonly electionMs = new Summary();
   readonly #clock: Clock;
 
@@ -12,7 +12,7 @@ export class ControllerCounts {
     this.#clock = clock;
   }
 
-  /** Returns what to call at their end. */
+  /** Returns a function to call when the elections finish. */
   beginElections(): () => void {
     const beganMs = this.#clock.monotonicMs();
     return () => this.electionMs.add(this.#clock.monotonicMs() - beganMs);

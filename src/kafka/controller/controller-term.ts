@@ -49,7 +49,7 @@ import { WatchSlot } from './watch-slot.ts';
 export interface ControllerProtocol {
   /** Whether topics without an id get one (KIP-516). */
   topicIds: boolean;
-  /** Whether states of partitions say that a leader has not recovered yet (KIP-704). */
+  /** Whether partition states record the leader recovery state (KIP-704). */
   leaderRecovery: boolean;
   features: FeatureProtocol;
 }
@@ -70,7 +70,7 @@ export interface TermDependencies {
   counts: ControllerCounts;
   epoch: number;
   epochZkVersion: number;
-  /** Registrations, by broker, that controllers have dealt with; null when nobody knows. */
+  /** The broker epochs that earlier controllers have handled, by broker id. Null if unknown. */
   settledEpochs: ReadonlyMap<number, number> | null;
   store: ControllerStore;
   channel: BrokerChannel;
@@ -81,13 +81,13 @@ export interface TermDependencies {
   uncleanElectionDefault: () => boolean;
   protocol: ControllerProtocol;
   knownTopicId: (topic: string) => string | undefined;
-  /** Puts an event behind those that wait; it is dropped when the term is over by then. */
+  /** Queues an event. It is dropped if the term ends before it runs. */
   enqueue(name: string, run: () => Promise<void>): void;
 }
 
 /**
- * The reign of this broker as controller, from one won election to the resignation. Every method is one event:
- * it reads what has changed, brings the machines up to date and tells the brokers. The caller runs one event at a
+ * This broker's term as controller, from winning the election to resigning. Each method handles one event: it
+ * reads what changed, updates the state machines and notifies the brokers. The caller runs one event at a
  * time.
  */
 export class ControllerTerm {
@@ -152,7 +152,7 @@ export class ControllerTerm {
     });
   }
 
-  /** Takes over: learns the whole cluster, sees to partitions without a leader and to deletions under way. */
+  /** Handles failover: loads the cluster state, elects missing leaders and resumes topic deletions. */
   async start(): Promise<void> {
     const { store, channel } = this.#parts;
     await store.election.setUpFeatures(this.#parts.protocol.features);
@@ -165,7 +165,8 @@ export class ControllerTerm {
     );
     await this.#readLeaders(topics);
     await this.#queueDeletions(await store.topics.deletions(this.#deletionsWatch.arm()));
-    // The next steps tell of single partitions: a broker that has just started would show clients topics that have no others.
+    // Send full metadata first. Later steps send single partitions, so a newly started broker would show
+    // clients incomplete topics.
     const staying = [...this.context.partitions()].filter(({ topic }) => topic.deletion === 'none');
     await sendUpdateMetadata(this.#machines, this.context.brokers.keys(), staying);
     await this.#restarts.setAside();
@@ -180,9 +181,9 @@ export class ControllerTerm {
   }
 
   /**
-   * Deals with brokers that have come, gone or restarted. Who has restarted may lack records, and is neither to lead nor to be
-   * left alone in sync: so this comes before everything else that elects leaders or takes replicas away. The news of it may
-   * still wait behind other events.
+   * Handles brokers that started, stopped or restarted. A restarted broker may have lost records, so it must
+   * not become leader or the only ISR member. This therefore runs before any step that elects leaders or
+   * removes replicas, since the watch event for the restart may still be queued.
    */
   async brokersChanged(): Promise<void> {
     const { context } = this;
@@ -206,7 +207,7 @@ export class ControllerTerm {
     await this.#restarts.settle();
   }
 
-  /** New topics get leaders, and an id where they have none; gone ones are forgotten. */
+  /** Gives new topics leaders and, if needed, an id. Forgets deleted topics. */
   async topicsChanged(): Promise<void> {
     const names = new Set(await this.#parts.store.topics.topics(this.#topicsWatch.arm()));
     for (const name of [...this.context.topics.keys()]) if (!names.has(name)) this.context.removeTopic(name);
@@ -218,7 +219,7 @@ export class ControllerTerm {
     await this.#createPartitions(topics.flatMap((topic) => [...topic.partitions.values()]));
   }
 
-  /** The assignment of a topic was rewritten: partitions were added. */
+  /** Handles a changed topic assignment, such as added partitions. */
   async topicModified(name: string): Promise<void> {
     const topic = this.context.topics.get(name);
     if (topic === undefined) return this.topicsChanged();
@@ -244,7 +245,7 @@ export class ControllerTerm {
     await this.#deletion.proceed();
   }
 
-  /** A log directory has failed: the broker says in its answers which replicas were on it. */
+  /** Handles a log directory failure. The broker's LeaderAndIsr response identifies the affected replicas. */
   async logDirEvents(): Promise<void> {
     const { notifications } = this.#parts.store;
     const events = await notifications.logDirEvents(this.#logDirWatch.arm());
@@ -256,7 +257,7 @@ export class ControllerTerm {
     );
   }
 
-  /** Leaders with a protocol from before 2.7 changed their ISRs in ZooKeeper themselves. */
+  /** Handles ISR changes that leaders with a protocol before 2.7 wrote to ZooKeeper themselves. */
   async isrChanges(): Promise<void> {
     const { notifications, topics } = this.#parts.store;
     const events = await notifications.isrChanges(this.#isrWatch.arm());
@@ -271,7 +272,8 @@ export class ControllerTerm {
       changed.push(context);
     }
     if (changed.length > 0) await sendUpdateMetadata(this.#machines, this.context.brokers.keys(), changed);
-    // Also of those whose state this controller has met meanwhile, when it changed it: their moves wait for this.
+    // Include partitions whose new state this controller already read while changing it: their reassignments
+    // wait for this.
     await this.#reassignments.isrsChanged(notified);
     await notifications.removeIsrChanges(
       events.map((event) => event.node),
@@ -281,7 +283,7 @@ export class ControllerTerm {
 
   async alterPartition(command: AlterPartitionCommand): Promise<AlterPartitionResult> {
     const { result, altered } = await alterIsrs(this.#machines, command);
-    // The leader has its answer before what may follow from it.
+    // Queue the follow-up work, so that the leader gets its response first.
     this.#parts.enqueue('ISRs changed', () => this.#reassignments.isrsChanged(altered));
     return result;
   }
@@ -305,7 +307,7 @@ export class ControllerTerm {
     return this.#elections.elect(partitions, type);
   }
 
-  /** Unclean elections have been allowed, for a topic or (null) by default. */
+  /** Called when unclean election is enabled for a topic or (null) as the default. */
   uncleanElectionsAllowed(topic: string | null): Promise<void> {
     return this.#elections.uncleanAllowed(topic);
   }
@@ -319,7 +321,7 @@ export class ControllerTerm {
     return updateFeatures(this.#parts.store.election, updates);
   }
 
-  /** A block of producer ids for a broker. */
+  /** Allocates a block of producer ids to a broker. */
   async allocateProducerIds(brokerId: number, brokerEpoch: number): Promise<ProducerIdAllocation> {
     const known = this.context.brokers.get(brokerId);
     if (known === undefined) return { errorCode: ErrorCode.BROKER_ID_NOT_REGISTERED, first: 0n, count: 0 };
@@ -360,7 +362,8 @@ export class ControllerTerm {
       offline.push({ partition, brokerId });
     });
     if (offline.length > 0) await this.#replicasFailed(offline);
-    // A broker that wanted for file descriptors has its replicas after all, and one of them may be the last in sync.
+    // A broker that was out of file descriptors has now opened its replicas, and one may be the last ISR
+    // member.
     if (isBack) await this.#partitions.electForOffline();
   }
 
@@ -374,13 +377,13 @@ export class ControllerTerm {
     }
     const ids = new Set(brokers.map((broker) => broker.id));
     await sendUpdateMetadata(this.#machines, before, []);
-    // A broker that has begun a new session has not heard yet of topics whose deletion has started.
+    // A broker with a new session has not yet been notified of topics whose deletion has started.
     const notified = [...context.partitions()].filter(({ topic }) => topic.deletion !== 'queued');
     await sendUpdateMetadata(this.#machines, ids, notified);
     const replicas = [...context.replicasOn(ids)];
     await this.#replicas.move(replicas, 'online');
     await this.#partitions.electForOffline();
-    // Not yet: others that have gone or restarted at the same time are in ISRs still.
+    // Deferred, because other brokers that stopped or restarted at the same time are still in ISRs.
     this.#parts.enqueue('moves go on', () => this.#reassignments.brokersStarted(ids));
     await this.#deletion.resume(new Set(replicas.map(({ partition }) => partition.topic)));
   }
@@ -396,7 +399,7 @@ export class ControllerTerm {
     await this.#replicasFailed([...this.context.replicasOn(new Set(brokerIds))]);
   }
 
-  /** New leaders for what lost its own; then the replicas leave their ISRs. */
+  /** Elects new leaders for partitions that lost theirs, then removes the replicas from their ISRs. */
   async #replicasFailed(replicas: readonly Replica[]): Promise<void> {
     const { context } = this;
     const leaderless = [...context.partitions()].filter(
@@ -464,7 +467,7 @@ export class ControllerTerm {
     return null;
   }
 
-  /** The listeners of a broker have changed. */
+  /** Handles a change to a broker's listeners. */
   async #brokerModified(id: number): Promise<void> {
     const found = await this.#readBroker(id);
     const known = this.context.brokers.get(id);
@@ -474,7 +477,7 @@ export class ControllerTerm {
     await sendUpdateMetadata(this.#machines, this.context.brokers.keys(), []);
   }
 
-  /** Null for a topic that has gone, or that no one can make sense of. */
+  /** Returns null for a topic that was deleted or is malformed. */
   async #readTopic(name: string): Promise<TopicContext | null> {
     const nameError = topicNameError(name);
     if (nameError !== null) {
@@ -485,10 +488,11 @@ export class ControllerTerm {
     if (stored === null) return null;
     const { topicIds } = this.#parts.protocol;
     if (stored.topicId === null && topicIds) {
-      // Old admin clients write it without (KAFKA-14190). With another id no broker takes its logs for this topic's any more.
+      // Old admin clients erase the id (KAFKA-14190). Restore it, or brokers would no longer match their logs
+      // to the topic.
       const { random, knownTopicId, store } = this.#parts;
       const known = knownTopicId(name) ?? zeroUuid;
-      // One whose partitions have no states yet was made anew, and old logs must not be taken for its own.
+      // A topic without partition states was recreated, and old logs must not be mistaken for its own.
       const isSame = known !== zeroUuid && (await store.topics.partitionsWithNode(name)).size > 0;
       const withId = { ...stored, topicId: isSame ? known : randomUuid(random) };
       return (await this.#replaceAssignment(name, withId, stored))
@@ -523,12 +527,12 @@ export class ControllerTerm {
     }
   }
 
-  /** False when somebody was faster: the topic's watch tells of what stands now. */
+  /** Returns false on a version conflict. The topic's watch then reports the new assignment. */
   #replaceAssignment(name: string, next: StoredTopic, { zkVersion }: VersionedTopic): Promise<boolean> {
     return this.#parts.store.topics.setAssignment(name, next, zkVersion, this.context.epochZkVersion);
   }
 
-  /** Takes partitions out again that were added to a topic while it is being deleted. */
+  /** Removes partitions that were added to a topic that is being deleted. */
   async #restoreAssignment(topic: TopicContext, stored: VersionedTopic): Promise<void> {
     const { store } = this.#parts;
     const existing = await store.topics.partitionsWithNode(topic.name);
@@ -552,7 +556,7 @@ export class ControllerTerm {
     });
   }
 
-  /** Notifications from before this term are covered by what the term reads anyway. */
+  /** Deletes notifications from before this term. The initial load covers them. */
   async #dropNotifications(): Promise<void> {
     const { notifications } = this.#parts.store;
     const { epochZkVersion } = this.context;

@@ -27,32 +27,32 @@ export interface ControllerOptions {
   channel: BrokerChannel;
   /** `delete.topic.enable`. */
   deleteTopicEnable: boolean;
-  /** `unclean.leader.election.enable` as it is now. */
+  /** The current `unclean.leader.election.enable`. */
   uncleanElectionDefault: () => boolean;
   protocol: ControllerProtocol;
-  /** The id that this broker was told a topic has; undefined, or zeros, for none. */
+  /** A topic's id in this broker's metadata cache. Undefined or the zero UUID if there is none. */
   knownTopicId: (topic: string) => string | undefined;
-  /** `auto.leader.rebalance.enable` and the keys beside it; null when it is off. */
+  /** `auto.leader.rebalance.enable` and related settings. Null if disabled. */
   autoBalance: { intervalMs: number; percentage: number } | null;
-  /** Whether a term goes by what earlier ones have written down of restarts; off in tests that show what it is for. */
+  /** Whether a new term uses the restart records of earlier controllers. Only tests disable this. */
   remembersRestarts: boolean;
   /** Registers this broker again after its session was lost. */
   registerBroker: () => Promise<void>;
 }
 
 const retryMs = 1000;
-/** From the election to the first look at the balance of leaders. */
+/** Delay from the controller election to the first leader balance check. */
 const firstBalanceMs = 5000;
 
 /**
- * One broker's part in the controller election, and the controller itself while this broker has won.
+ * Takes part in the controller election, and runs the controller while this broker holds the role.
  *
- * States: idle -> (start) follower or active; follower -> active when `/controller` goes and this broker creates
- * it first; active -> follower when another controller appears, a guarded write fails, or the session is lost;
- * any -> stopped. A term that fails for another reason gives up `/controller`, so that an election is held again
- * after a pause.
+ * States: idle -> (start) follower or active; follower -> active when `/controller` is deleted and this
+ * broker creates it first; active -> follower when another controller appears, a conditional write fails, or
+ * the session is lost; any -> stopped. A term that fails for another reason deletes `/controller`, so that a
+ * new election is held after a pause.
  *
- * Events run one at a time, in order. A watch or an answer that belongs to an earlier term does nothing.
+ * Events run one at a time, in order. Watches and responses from an earlier term are ignored.
  */
 export class Controller {
   readonly counts: ControllerCounts;
@@ -75,7 +75,7 @@ export class Controller {
     this.#controllerWatch = this.#newControllerWatch();
   }
 
-  /** The broker that is the controller, as far as this one knows. */
+  /** The controller's broker id, as last seen by this broker. */
   get activeControllerId(): number | null {
     return this.#activeControllerId;
   }
@@ -84,12 +84,12 @@ export class Controller {
     return this.#term !== null;
   }
 
-  /** Epoch of the term of this broker; null while another is the controller. */
+  /** This broker's controller epoch. Null if it is not the controller. */
   get epoch(): number | null {
     return this.#term?.context.epoch ?? null;
   }
 
-  /** What this broker knows as the controller; undefined while another is. To be read only. */
+  /** The controller state, read-only. Undefined if this broker is not the controller. */
   get context(): ControllerContext | undefined {
     return this.#term?.context;
   }
@@ -98,7 +98,7 @@ export class Controller {
     return this.#queue.size;
   }
 
-  /** Whether a topic is on its way out; false while another broker is the controller. */
+  /** Whether a topic is being deleted. False if this broker is not the controller. */
   isTopicQueuedForDeletion(topic: string): boolean {
     return (this.#term?.context.topics.get(topic)?.deletion ?? 'none') !== 'none';
   }
@@ -108,7 +108,7 @@ export class Controller {
     this.#queue.put('startup', () => this.#elect());
   }
 
-  /** Ends the term, if there is one; `/controller` goes with the session. */
+  /** Ends any current term. `/controller` is deleted when the session closes. */
   async stop(): Promise<void> {
     this.#stopped = true;
     this.#retry?.cancel();
@@ -116,7 +116,7 @@ export class Controller {
     this.#resign();
   }
 
-  /** The session has expired: someone else may be elected at any moment. */
+  /** Called when the session expires. Another broker may be elected at any moment. */
   sessionLost(): void {
     this.#queue.clear();
     this.#controllerWatch = this.#newControllerWatch();
@@ -127,12 +127,12 @@ export class Controller {
     });
   }
 
-  /** A new session stands. */
+  /** Called when a new session is established. */
   sessionRenewed(): void {
     this.#queue.put('register and elect again', () => this.#elect());
   }
 
-  /** A leader wants other ISRs. NOT_CONTROLLER while another broker is the controller. */
+  /** Handles AlterPartition. Returns NOT_CONTROLLER if this broker is not the controller. */
   alterPartition(command: AlterPartitionCommand): Promise<AlterPartitionResult> {
     const failed = (errorCode: ErrorCode) => ({ errorCode, partitions: [] });
     return this.#ask('AlterPartition', (term) => term.alterPartition(command), {
@@ -141,7 +141,7 @@ export class Controller {
     });
   }
 
-  /** A broker is about to stop. STALE_CONTROLLER_EPOCH while another broker is the controller. */
+  /** Handles ControlledShutdown. Returns STALE_CONTROLLER_EPOCH if this broker is not the controller. */
   controlledShutdown(brokerId: number, brokerEpoch: number): Promise<ControlledShutdownResult> {
     const failed = (errorCode: ErrorCode) => ({ errorCode, remaining: [] });
     return this.#ask('controlled shutdown', (term) => term.controlledShutdown(brokerId, brokerEpoch), {
@@ -150,7 +150,7 @@ export class Controller {
     });
   }
 
-  /** Moves replicas, or cancels moves. Null while another broker is the controller. */
+  /** Starts or cancels reassignments. Returns null if this broker is not the controller. */
   alterReassignments(requests: readonly ReassignmentRequest[]): Promise<ReassignmentOutcome[] | null> {
     const failed = requests.map(({ topic, partition }) => ({
       topic,
@@ -162,7 +162,10 @@ export class Controller {
     return this.#ask<ReassignmentOutcome[] | null>('reassign', run, { elsewhere: null, failed });
   }
 
-  /** Moves under way, of all partitions or of these. Null while another broker is the controller. */
+  /**
+   * Lists reassignments in progress, for all partitions or the given ones. Returns null if this broker is not
+   * the controller.
+   */
   listReassignments(partitions: readonly PartitionName[] | null): Promise<OngoingReassignment[] | null> {
     const run = (term: ControllerTerm) => term.listReassignments(partitions);
     return this.#ask<OngoingReassignment[] | null>('list reassignments', run, {
@@ -171,7 +174,7 @@ export class Controller {
     });
   }
 
-  /** Elects leaders by request. NOT_CONTROLLER for each partition while another broker is the controller. */
+  /** Handles ElectLeaders. Returns NOT_CONTROLLER for each partition if this broker is not the controller. */
   electLeaders(partitions: readonly PartitionName[], type: ElectionType): Promise<ElectionOutcome[]> {
     const all = (errorCode: ErrorCode): ElectionOutcome[] =>
       partitions.map((each) => ({ ...each, errorCode, errorMessage: null, leader: -1 }));
@@ -181,7 +184,7 @@ export class Controller {
     });
   }
 
-  /** Changes finalized features. Null while another broker is the controller. */
+  /** Changes finalized features. Returns null if this broker is not the controller. */
   updateFeatures(updates: readonly FeatureUpdate[]): Promise<FeatureOutcome[] | null> {
     const failed = updates.map(({ feature }) => ({
       feature,
@@ -192,7 +195,7 @@ export class Controller {
     return this.#ask<FeatureOutcome[] | null>('update features', run, { elsewhere: null, failed });
   }
 
-  /** Gives a broker a block of producer ids. NOT_CONTROLLER while another broker is the controller. */
+  /** Allocates a block of producer ids. Returns NOT_CONTROLLER if this broker is not the controller. */
   allocateProducerIds(brokerId: number, brokerEpoch: number): Promise<ProducerIdAllocation> {
     const failed = (errorCode: ErrorCode) => ({ errorCode, first: 0n, count: 0 });
     const run = (term: ControllerTerm) => term.allocateProducerIds(brokerId, brokerEpoch);
@@ -202,7 +205,10 @@ export class Controller {
     });
   }
 
-  /** Unclean elections have been allowed, for a topic or (null) by default: some partitions can be led again. */
+  /**
+   * Called when unclean election is enabled for a topic or (null) as the default, so offline partitions may
+   * get a leader.
+   */
   uncleanElectionsAllowed(topic: string | null): void {
     const term = this.#term;
     if (term === null) return;
@@ -212,8 +218,8 @@ export class Controller {
   }
 
   /**
-   * Has the term do something, in its turn among the events. `elsewhere` is the answer when this broker is not the
-   * controller by then, `failed` when it came to no end.
+   * Queues a request as an event of the current term. Resolves to `elsewhere` if this broker is not the
+   * controller by then, and to `failed` if the event throws.
    */
   #ask<T>(
     name: string,
@@ -240,7 +246,7 @@ export class Controller {
     return this.#queue.idle();
   }
 
-  /** Looks who is the controller; becomes it when there is none. */
+  /** Checks who the controller is, and tries to become it if there is none. */
   async #elect(): Promise<void> {
     const { store, brokerId, registerBroker } = this.#options;
     if (!this.#registered) {
@@ -249,7 +255,8 @@ export class Controller {
     }
     const found = await store.election.controllerId(this.#controllerWatch.arm());
     this.#activeControllerId = found;
-    // Apache's controller (`KafkaController.elect`, 3.9) takes its own node for a controller, and there is none then.
+    // Apache's `KafkaController.elect` (3.9) mistakes its own leftover znode for an active controller,
+    // leaving the cluster without one.
     const isLeft = found === brokerId && this.#term === null && (await store.election.abandon());
     if (found !== null && !isLeft) {
       if (found !== brokerId) this.#resign();
@@ -340,7 +347,7 @@ export class Controller {
     await this.#giveUp();
   }
 
-  /** Leaves the controllership to whoever is elected next, and joins the election again after a pause. */
+  /** Resigns as controller, and rejoins the election after a pause. */
   async #giveUp(): Promise<void> {
     const term = this.#term;
     this.#resign();

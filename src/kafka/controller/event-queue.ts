@@ -1,8 +1,8 @@
-/** One thing for the controller to do. Runs alone, to its end. */
+/** A unit of controller work. Runs to completion before the next one starts. */
 export interface ControllerEvent {
   name: string;
   run(): Promise<void>;
-  /** Called instead when the event is not to run any more. */
+  /** Called instead of `run` if the event is dropped. */
   dropped?: (() => void) | undefined;
 }
 
@@ -13,7 +13,7 @@ export class EventQueue {
   #running: Promise<void> | null = null;
   #closed = false;
 
-  /** `failed` is told of an event that threw, before the next one runs. */
+  /** `failed` is called for an event that throws, before the next one runs. */
   constructor(failed: (event: ControllerEvent, error: unknown) => Promise<void>) {
     this.#failed = failed;
   }
@@ -31,17 +31,17 @@ export class EventQueue {
     this.#running ??= this.#drain();
   }
 
-  /** Drops what waits. The event under way goes on. */
+  /** Drops the queued events. The running event continues. */
   clear(): void {
     for (const event of this.#waiting.splice(0)) event.dropped?.();
   }
 
-  /** Resolves when nothing waits and nothing runs. */
+  /** Resolves when no event is queued or running. */
   async idle(): Promise<void> {
     while (this.#running !== null) await this.#running;
   }
 
-  /** Takes no more events and drops those that wait; resolves when the one under way has ended. */
+  /** Rejects new events and drops the queued ones. Resolves when the running event has finished. */
   async close(): Promise<void> {
     this.#closed = true;
     this.clear();

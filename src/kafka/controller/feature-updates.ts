@@ -6,7 +6,7 @@ export type FeatureChange = 'upgrade' | 'safeDowngrade' | 'unsafeDowngrade' | 'u
 
 export interface FeatureUpdate {
   readonly feature: string;
-  /** Below 1 takes the feature away. */
+  /** A level below 1 deletes the feature. */
   readonly level: number;
   readonly change: FeatureChange;
 }
@@ -18,8 +18,9 @@ export interface FeatureOutcome {
 }
 
 /**
- * Changes finalized features, each update by itself (`KafkaController.processFeatureUpdatesWithActiveController`, 3.9).
- * A broker in ZooKeeper mode supports none, so that all that can be done is to take away what is there.
+ * Applies each finalized feature update independently
+ * (`KafkaController.processFeatureUpdatesWithActiveController`, 3.9). A ZooKeeper-mode broker supports no
+ * features, so only deletions can succeed.
  */
 export async function updateFeatures(
   store: ElectionPort,
@@ -41,7 +42,7 @@ export async function updateFeatures(
   return outcomes;
 }
 
-/** Null for an update that can be done: one that takes a feature away. */
+/** Returns null for a valid update, which can only be a deletion. */
 function updateError({ feature, level, change }: FeatureUpdate, existing: number | undefined): string | null {
   if (feature === '') return 'Feature name can not be empty.';
   if (change === 'unknown') return 'Received unknown upgrade type.';

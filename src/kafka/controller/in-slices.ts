@@ -1,11 +1,11 @@
 import type { Timers } from '../../env/timers.ts';
 
-/** So many partitions or replicas take a few milliseconds, in code that is not compiled yet too. */
+/** Items per slice. This many take a few milliseconds, even before JIT compilation. */
 const SLICE = 400;
 
 /**
- * Visits partitions or replicas in order, and lets the broker serve its clients after each slice of them. Only events change
- * what a term knows, and the next one waits for this one: nothing moves under the visitor.
+ * Visits partitions or replicas in order, yielding to the event loop after each slice. The controller state
+ * cannot change meanwhile, because only events change it and they run one at a time.
  */
 export async function inSlices<T>(
   { timers }: { readonly timers: Pick<Timers, 'soon'> },

@@ -13,7 +13,7 @@ import { leadershipOf } from './leader-election.ts';
 import type { Machines } from './machines.ts';
 import { sendUpdateMetadata } from './send-update-metadata.ts';
 
-/** A change that passed the rules. */
+/** A change that passed validation. */
 interface Accepted {
   readonly asked: PartitionAlteration;
   readonly partition: PartitionContext;
@@ -21,9 +21,9 @@ interface Accepted {
 }
 
 /**
- * Changes ISRs as their leaders ask (KIP-497), by the rules of `KafkaController.tryProcessAlterPartition` (3.9). One
- * rule is added: a member of the new ISR that comes with a broker epoch must have that very epoch now (KIP-903), so that
- * a follower that was restarted meanwhile, and may have lost records, does not get in.
+ * Applies leaders' ISR changes (KIP-497) by the rules of `KafkaController.tryProcessAlterPartition` (3.9),
+ * plus one: if a proposed member has a broker epoch, it must be the current one (KIP-903). This keeps out a
+ * follower that has since restarted and may have lost records.
  */
 export async function alterIsrs(
   machines: Machines,
@@ -90,14 +90,14 @@ function validate(
   const current = partition.leadership;
   if (current === null) return { errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION };
   const isr = asked.isr.map((member) => member.brokerId);
-  // A leader that knows more than its controller speaks to one that has been replaced.
+  // If the leader has a newer epoch than this controller knows, this controller has been replaced.
   if (asked.partitionEpoch > current.partitionEpoch || asked.leaderEpoch > current.leaderEpoch) {
     return { errorCode: ErrorCode.NOT_CONTROLLER };
   }
   if (asked.leaderEpoch < current.leaderEpoch) return { errorCode: ErrorCode.FENCED_LEADER_EPOCH };
-  // Apache's controller would make it the leader.
+  // The sender is not the leader. Apache's controller would make it the leader.
   if (current.leader !== brokerId) return { errorCode: ErrorCode.INVALID_REQUEST };
-  // Before the versions are compared: a request that was sent again has its first answer.
+  // Check this before the partition epoch, so that a retried request gets the same response.
   if (isSame(current, brokerId, asked, isr)) {
     const { controllerEpoch: _, ...state } = current;
     return { isUnchanged: true, state };
@@ -142,7 +142,7 @@ function isEligible(
   return brokerEpoch === unknownEpoch || brokerEpoch === context.brokers.get(brokerId)?.epoch;
 }
 
-/** Writes what was accepted; returns the partitions whose ISR has changed. */
+/** Writes the accepted changes. Returns the partitions whose ISR changed. */
 async function write(
   machines: Machines,
   accepted: readonly Accepted[],
@@ -184,9 +184,9 @@ async function write(
 }
 
 /**
- * The state has another version than this controller knows. When it is what was to be written, the first answer to
- * the write was lost with a connection to ZooKeeper: gives its version then. Otherwise takes over what stands, so that
- * the leader's next try is judged by it; Apache's controller stays with what it knew.
+ * Handles a version conflict. If ZooKeeper has exactly the state that we tried to write, the first response
+ * was lost with the connection, and this returns its version. Otherwise it adopts the stored state, so that
+ * the leader's next attempt is validated against it. Apache's controller keeps its stale state.
  */
 async function refresh(
   { context, topics }: Machines,

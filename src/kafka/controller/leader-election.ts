@@ -1,12 +1,12 @@
 import type { LeaderAndIsr, PartitionLeadership } from '../metadata/model.ts';
 
-/** Why a leader is elected, and what is allowed in doing so. */
+/** The reason for a leader election, which decides its rules. */
 export type ElectionStrategy =
   /** The leader is gone, or there was never one. */
   | { kind: 'offline'; allowUnclean: boolean }
-  /** A reassignment took the leader's replica away. */
+  /** A reassignment removed the leader's replica. */
   | { kind: 'reassign' }
-  /** The first replica is to lead. */
+  /** The first replica should lead. */
   | { kind: 'preferred' }
   /** The leader is about to stop (KIP-49). */
   | { kind: 'controlledShutdown' };
@@ -18,14 +18,14 @@ export interface ElectionInput {
   /** Replicas on live brokers (not shutting down) and healthy disks. */
   online: ReadonlySet<number>;
   shuttingDown: ReadonlySet<number>;
-  /** Whether a leader may come from outside the ISR, at the price of records. */
+  /** Whether a replica outside the ISR may be elected, at the risk of losing records. */
   unclean: boolean;
 }
 
 export interface ElectionResult {
   /** Null when no replica can lead. */
   elected: LeaderAndIsr | null;
-  /** Replicas that have to hear of it. */
+  /** The replicas to notify. */
   recipients: readonly number[];
 }
 
@@ -72,14 +72,14 @@ function ledBy(current: LeaderAndIsr, leader: number | undefined): LeaderAndIsr 
   return leader === undefined ? null : { ...current, leader, leaderEpoch: current.leaderEpoch + 1 };
 }
 
-/** The first leadership of a new partition: all live replicas are in sync. Null without one. */
+/** The initial state of a new partition, with all live replicas in sync. Null if none is live. */
 export function firstLeadership(live: readonly number[]): LeaderAndIsr | null {
   const leader = live[0];
   if (leader === undefined) return null;
   return { leader, leaderEpoch: 0, isr: [...live], leaderRecovering: false, partitionEpoch: 0 };
 }
 
-/** Leadership after a replica has gone offline; the last one in sync stays in the ISR (`newLeaderAndIsr`). */
+/** The state after a replica goes offline. The last ISR member stays in the ISR (`newLeaderAndIsr`). */
 export function withoutReplica(current: LeaderAndIsr, replica: number, noLeader: number): LeaderAndIsr {
   return {
     ...current,
@@ -89,7 +89,7 @@ export function withoutReplica(current: LeaderAndIsr, replica: number, noLeader:
   };
 }
 
-/** Field by field: V8 is slow to add to an object that begins as a spread, and there may be thousands in a turn. */
+/** Copies field by field: V8 is slow to extend a spread object, and a turn may create thousands. */
 export function leadershipOf(
   state: LeaderAndIsr,
   controllerEpoch: number,

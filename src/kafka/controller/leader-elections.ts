@@ -5,7 +5,7 @@ import { electLeader } from './leader-election.ts';
 import type { Machines } from './machines.ts';
 import type { AdminPort, Watch } from './ports.ts';
 
-/** Which leaders a client wants to have elected (KIP-460). */
+/** The election type of an ElectLeaders request (KIP-460). */
 export type ElectionType = 'preferred' | 'unclean';
 
 export interface ElectionOutcome {
@@ -13,17 +13,17 @@ export interface ElectionOutcome {
   readonly partition: number;
   readonly errorCode: number;
   readonly errorMessage: string | null;
-  /** Who leads now; -1 with an error. */
+  /** The current leader. -1 on error. */
   readonly leader: number;
 }
 
 const noBroker = -1;
 
-/** Elects leaders that are not missing but wanted: preferred ones by request or by balance, any one at any price. */
+/** Runs elections on demand: preferred elections, by request or for leader balance, and unclean elections. */
 export class LeaderElections {
   readonly #machines: Machines;
   readonly #admin: AdminPort;
-  /** The request of `/admin/preferred_replica_election` that was taken up last. */
+  /** Identifies the last `/admin/preferred_replica_election` request that was handled. */
   #takenUp = -1;
 
   constructor(machines: Machines, admin: AdminPort) {
@@ -31,7 +31,7 @@ export class LeaderElections {
     this.#admin = admin;
   }
 
-  /** ElectLeaders. */
+  /** Handles ElectLeaders. */
   async elect(
     partitions: readonly { readonly topic: string; readonly partition: number }[],
     type: ElectionType,
@@ -57,7 +57,7 @@ export class LeaderElections {
     return outcomes;
   }
 
-  /** Does what `/admin/preferred_replica_election` asks for, and removes it. */
+  /** Runs the elections requested in `/admin/preferred_replica_election`, and deletes the znode. */
   async requested(watch: Watch | undefined): Promise<void> {
     const { context, log } = this.#machines;
     let request: Awaited<ReturnType<AdminPort['preferredElection']>>;
@@ -81,8 +81,8 @@ export class LeaderElections {
   }
 
   /**
-   * Gives leaderships back to preferred replicas, broker by broker, where one lacks more than `percentage` of what it
-   * should lead (`checkAndTriggerAutoLeaderRebalance`, 3.9).
+   * Moves leadership back to the preferred replicas of each broker whose leader imbalance exceeds
+   * `percentage` (`checkAndTriggerAutoLeaderRebalance`, 3.9).
    */
   async balance(percentage: number): Promise<void> {
     const { context, log, partitions: states } = this.#machines;
@@ -106,7 +106,7 @@ export class LeaderElections {
     }
   }
 
-  /** Unclean elections have been allowed, for one topic or for all that do not say otherwise. */
+  /** Called when unclean election is enabled for one topic or (null) as the default. */
   async uncleanAllowed(topic: string | null): Promise<void> {
     await this.#machines.partitions.electForOffline(topic);
   }
@@ -117,7 +117,7 @@ export class LeaderElections {
     return !this.#machines.context.isLive(leader);
   }
 
-  /** Returns why partitions have no other leader now. */
+  /** Returns the reason for each partition whose election failed. */
   #electAll(partitions: readonly PartitionContext[], type: ElectionType) {
     const strategy =
       type === 'preferred'

@@ -17,7 +17,7 @@ import { inSlices } from './in-slices.ts';
 import { type ElectionStrategy, electLeader, firstLeadership, leadershipOf } from './leader-election.ts';
 import type { ConfigsPort, StateWrite, TopicsPort } from './ports.ts';
 
-/** What the machines of one controller epoch share. */
+/** Dependencies shared by the state machines of one controller term. */
 export interface MachineDependencies {
   controllerId: number;
   context: ControllerContext;
@@ -26,7 +26,7 @@ export interface MachineDependencies {
   /** `unclean.leader.election.enable` of topics that do not set it. */
   uncleanElectionDefault: () => boolean;
   counts: ControllerCounts;
-  /** Whether states say that a leader elected out of sync has not recovered yet (KIP-704). */
+  /** Whether partition states mark an uncleanly elected leader as recovering (KIP-704). */
   leaderRecovery: boolean;
   /** Sends the commands of a finished step. */
   send(batch: CommandBatch): void;
@@ -34,17 +34,17 @@ export interface MachineDependencies {
   log: Log;
 }
 
-/** As many as a connection to ZooKeeper has under way. */
+/** Matches the number of requests that a ZooKeeper connection keeps in flight. */
 const MAX_CONCURRENT_READS = 32;
 
-/** What ZooKeeper has of partitions now, in their order. */
+/** Reads the partitions' current states from ZooKeeper, in order. */
 export function readStates(topics: TopicsPort, partitions: readonly PartitionContext[]) {
   return mapConcurrently(partitions, MAX_CONCURRENT_READS, ({ topic, partition }) =>
     topics.partitionState(topic.name, partition),
   );
 }
 
-/** A partition that is being given a leader, and what ZooKeeper has of it. */
+/** A partition and the state elected for it. */
 interface Candidate {
   partition: PartitionContext;
   elected: LeaderAndIsr;
@@ -53,10 +53,10 @@ interface Candidate {
   isUnclean?: boolean;
 }
 
-/** Why partitions did not change their states. */
+/** The reason for each failed state change. */
 type Failures = Map<PartitionContext, string>;
 
-/** Moves partitions through their states (see `PartitionPhase`), writing leaders down and telling brokers. */
+/** The partition state machine (see `PartitionPhase`). Writes leaders to ZooKeeper and notifies brokers. */
 export class PartitionStates {
   readonly #parts: MachineDependencies;
 
@@ -64,7 +64,7 @@ export class PartitionStates {
     this.#parts = parts;
   }
 
-  /** Gives every partition the state that its leadership and its leader's life imply. */
+  /** Initializes each partition's state from whether it has a leader and that leader is online. */
   async startup(): Promise<void> {
     const { context } = this.#parts;
     for (const partition of context.partitions()) {
@@ -75,13 +75,15 @@ export class PartitionStates {
     await this.electForOffline();
   }
 
-  /** Has leaders elected under a new epoch for partitions that are thought to have one. */
+  /** Forces an election, with a new leader epoch, for partitions that appear to have a leader. */
   reelect(partitions: readonly PartitionContext[]): Promise<PartitionContext[]> {
     for (const partition of partitions) partition.phase = 'offline';
     return this.moveOnline(partitions, { kind: 'offline', allowUnclean: false });
   }
 
-  /** Tries to give a leader to every partition without one, of all topics or of one. Returns those that have one now. */
+  /**
+   * Tries to elect a leader for every leaderless partition, of all topics or one. Returns those that got one.
+   */
   electForOffline(topic: string | null = null): Promise<PartitionContext[]> {
     const { context } = this.#parts;
     const all = topic === null ? context.partitions() : context.topics.get(topic)?.partitions.values();
@@ -92,12 +94,12 @@ export class PartitionStates {
     return this.moveOnline(partitions, { kind: 'offline', allowUnclean: false });
   }
 
-  /** To new, offline or nonExistent: nothing is written and no one is told. */
+  /** Moves partitions to new, offline or nonExistent. Writes nothing and notifies no broker. */
   move(partitions: Iterable<PartitionContext>, phase: Exclude<PartitionPhase, 'online'>): void {
     for (const partition of partitions) if (this.#mayMove(partition, phase)) partition.phase = phase;
   }
 
-  /** To online, by a first leader or by an election. Returns the partitions that got there. */
+  /** Moves partitions online by initializing or electing a leader. Returns those that succeeded. */
   async moveOnline(
     partitions: readonly PartitionContext[],
     strategy: ElectionStrategy,
@@ -107,7 +109,7 @@ export class PartitionStates {
     return partitions.filter((partition) => !failures.has(partition));
   }
 
-  /** As {@link moveOnline}; returns why partitions did not get there, and logs nothing. */
+  /** Like {@link moveOnline}, but returns the reasons for failures instead of logging them. */
   async tryOnline(
     partitions: readonly PartitionContext[],
     strategy: ElectionStrategy,
@@ -125,7 +127,7 @@ export class PartitionStates {
       batch,
       failures,
     );
-    // Those that have a state after all are offline now.
+    // New partitions that turned out to have a state in ZooKeeper are offline by now, and so are included.
     const elected = await this.#elect(
       able.filter((partition) => partition.phase !== 'new'),
       strategy,
@@ -167,8 +169,9 @@ export class PartitionStates {
   }
 
   /**
-   * Whether the state that is there already is the one that was to be written: the answer to the first try was lost. Apache's
-   * controller (`PartitionStateMachine.initializeLeaderAndIsrForPartitions`, 3.9) leaves the partition without a leader.
+   * Whether the existing state is the one that we tried to create, which means the first response was lost.
+   * Apache's `PartitionStateMachine.initializeLeaderAndIsrForPartitions` (3.9) leaves the partition without a
+   * leader.
    */
   async #isWritten({ partition, elected }: Candidate): Promise<boolean> {
     const { context, topics } = this.#parts;
@@ -210,7 +213,10 @@ export class PartitionStates {
     return elected;
   }
 
-  /** Elects on what ZooKeeper says now, for a leader may have changed its ISR unseen. */
+  /**
+   * Elects from the current states in ZooKeeper, because a leader may have changed its ISR without the
+   * controller knowing.
+   */
   async #candidates(
     partitions: readonly PartitionContext[],
     strategy: ElectionStrategy,
@@ -265,7 +271,7 @@ export class PartitionStates {
     const config = await this.#parts.configs.get('topics', topic).catch((error: unknown) => {
       if (!(error instanceof MalformedError)) throw error;
     });
-    // A damaged one may have forbidden what the default allows, and is to hold up no other election.
+    // A malformed config may have forbidden unclean election, and must not block other elections.
     if (config === undefined) return false;
     const set = config.get('unclean.leader.election.enable');
     return set === undefined ? this.#parts.uncleanElectionDefault() : set.trim().toLowerCase() === 'true';
@@ -305,7 +311,7 @@ function moveError(partition: PartitionContext, phase: PartitionPhase): string |
   return `it cannot go from ${partition.phase} to ${phase}`;
 }
 
-/** Names of the strategies as clients see them in the answer to ElectLeaders. */
+/** Strategy names as they appear in ElectLeaders error messages. */
 const strategyNames: Readonly<Record<ElectionStrategy['kind'], string>> = {
   offline: 'OfflinePartitionLeaderElectionStrategy',
   reassign: 'ReassignPartitionLeaderElectionStrategy',

@@ -1,19 +1,19 @@
 import type { CommandResult, ControllerCommand } from '../metadata/controller-commands.ts';
 import type { Broker, PartitionLeadership, ReplicaAssignment } from '../metadata/model.ts';
 
-/** What the controller needs of ZooKeeper and of brokers. The stores of `kafka/zk` have these shapes. */
+/** The controller's interfaces to ZooKeeper and the brokers. The stores in `kafka/zk` implement them. */
 
-/** Called once, when what was read has changed. */
+/** Called once, when the data that was read changes. */
 export type Watch = () => void;
 
-/** A topic as it is written down. */
+/** A topic as stored in ZooKeeper. */
 export interface StoredTopic {
   /** Null for a topic from before topic ids. */
   topicId: string | null;
   partitions: ReadonlyMap<number, ReplicaAssignment>;
 }
 
-/** With the version of its node. */
+/** A stored topic and the version of its znode. */
 export interface VersionedTopic extends StoredTopic {
   zkVersion: number;
 }
@@ -30,33 +30,33 @@ export type StateWriteResult =
   | { kind: 'conflict' }
   | { kind: 'failed'; reason: string };
 
-/** How the cluster keeps its finalized features: format of `/feature`, and whether they are in use at all. */
+/** The format version of `/feature`, and whether finalized features are enabled. */
 export interface FeatureProtocol {
   version: 1 | 2;
   enabled: boolean;
 }
 
-/** A won election. */
+/** The result of winning the controller election. */
 export interface Election {
   epoch: number;
   epochZkVersion: number;
-  /** Epochs, by broker, of the registrations that controllers have dealt with; null when nobody knows. */
+  /** The broker epochs that earlier controllers have handled, by broker id. Null if unknown. */
   settledEpochs: ReadonlyMap<number, number> | null;
 }
 
 export interface ElectionPort {
   controllerId(watch?: Watch): Promise<number | null>;
   register(brokerId: number): Promise<Election>;
-  /** Writes down which registrations have been dealt with by now. */
+  /** Stores the broker epochs that have been handled so far. */
   settleEpochs(
     settled: { controllerEpoch: number; brokerEpochs: ReadonlyMap<number, number> },
     epochZkVersion: number,
   ): Promise<void>;
   resign(epochZkVersion: number): Promise<void>;
-  /** Resigns for an earlier term of this session, if there was one that could not. */
+  /** Resigns on behalf of an earlier term of this session that failed to resign, if any. */
   abandon(): Promise<boolean>;
   setUpFeatures(features: FeatureProtocol): Promise<void>;
-  /** Null when the cluster keeps none. */
+  /** Null if the cluster has no feature znode. */
   features(): Promise<{ node: { enabled: boolean; features: ReadonlyMap<string, number> } } | null>;
   setFeatures(features: ReadonlyMap<string, number>): Promise<void>;
 }
@@ -72,7 +72,7 @@ export interface BrokersPort {
 export interface TopicsPort {
   topics(watch?: Watch): Promise<string[]>;
   assignment(topic: string, watch?: Watch): Promise<VersionedTopic | null>;
-  /** False when the topic has another version by now. */
+  /** Returns false on a version conflict. */
   setAssignment(
     topic: string,
     assignment: StoredTopic,
@@ -80,7 +80,7 @@ export interface TopicsPort {
     epochZkVersion: number,
   ): Promise<boolean>;
   partitionsWithNode(topic: string): Promise<ReadonlySet<number>>;
-  /** `writtenZxid` is that of the last write; a broker whose epoch is greater has registered since. */
+  /** `writtenZxid` is the zxid of the last write. A broker with a greater epoch has registered since. */
   partitionState(
     topic: string,
     partition: number,
@@ -89,7 +89,7 @@ export interface TopicsPort {
   updatePartitionStates(writes: readonly StateWrite[], epochZkVersion: number): Promise<StateWriteResult[]>;
   deletions(watch?: Watch): Promise<string[]>;
   removeDeletion(topic: string, epochZkVersion: number): Promise<void>;
-  /** With its configuration and the request to delete it. */
+  /** Deletes the topic, its configuration and the deletion request. */
   deleteTopic(topic: string, epochZkVersion: number): Promise<void>;
 }
 
@@ -106,12 +106,12 @@ export interface NotificationsPort {
   removeIsrChanges(nodes: readonly string[], epochZkVersion: number): Promise<void>;
 }
 
-/** Blocks of producer ids, each given out once; both ends inclusive. */
+/** Allocates blocks of producer ids, each only once. Both bounds are inclusive. */
 export interface ProducerIdsPort {
   nextBlock(brokerId: number): Promise<{ first: bigint; last: bigint }>;
 }
 
-/** What old tools ask for by nodes of their own. `created` tells one request from the next. */
+/** Requests that old tools make through `/admin` znodes. `created` distinguishes successive requests. */
 export interface AdminPort {
   reassignment(watch?: Watch): Promise<{
     created: number;
@@ -129,7 +129,7 @@ export interface AdminPort {
   removePreferredElection(epochZkVersion: number): Promise<void>;
 }
 
-/** All that the controller keeps in ZooKeeper. */
+/** Everything that the controller stores in ZooKeeper. */
 export interface ControllerStore {
   admin: AdminPort;
   election: ElectionPort;
@@ -143,11 +143,11 @@ export interface ControllerStore {
 }
 
 /**
- * The way to the brokers. Commands to one broker arrive in the order in which they were sent; `done` is called in
- * a turn of its own, and never for a broker that is gone.
+ * The channel to the brokers. Commands to one broker arrive in order. `done` is called in a later turn, and
+ * never for a broker that is gone.
  */
 export interface BrokerChannel {
-  /** The brokers that are to be reached from now on. */
+  /** Sets the live brokers. */
   setBrokers(brokers: readonly Broker[]): void;
   send(brokerId: number, command: ControllerCommand, done: (result: CommandResult) => void): void;
 }

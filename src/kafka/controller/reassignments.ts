@@ -15,7 +15,7 @@ import type { Machines } from './machines.ts';
 import type { AdminPort, Watch } from './ports.ts';
 import { sendUpdateMetadata } from './send-update-metadata.ts';
 
-/** Where one partition's replicas are to go; null cancels what is under way. */
+/** The target replicas of one partition. Null cancels the reassignment in progress. */
 export interface ReassignmentRequest {
   readonly topic: string;
   readonly partition: number;
@@ -35,7 +35,7 @@ export interface OngoingReassignment {
   readonly assignment: ReplicaAssignment;
 }
 
-/** A step cannot be taken; the reassignment stays as it is. */
+/** A step failed. The reassignment stays in its current state. */
 class ReassignmentError extends Error {
   override name = 'ReassignmentError';
 }
@@ -43,29 +43,29 @@ class ReassignmentError extends Error {
 const none: ReplicaAssignment = { replicas: [], addingReplicas: [], removingReplicas: [] };
 
 /**
- * Moves replicas between brokers (KIP-455), as `KafkaController.onPartitionReassignment` (3.9).
+ * Reassigns replicas between brokers (KIP-455), like `KafkaController.onPartitionReassignment` (3.9).
  *
- * States of a partition: at rest -> adding (the targets are added to the assignment and catch up) -> at rest at the
- * targets, once all of them are in sync: another leader if need be, then the replicas left behind go. adding -> adding
- * when other targets are asked for, or the old ones, which cancels. All of it stands in the topic's node, so that the next
- * controller goes on where this one ends.
+ * States of a partition: stable -> adding (the targets join the assignment and catch up) -> stable at the
+ * targets. Once all targets are in sync, a new leader is elected if needed and the old replicas are deleted.
+ * Requesting other targets restarts the adding state, and requesting the original replicas cancels it. All
+ * state is in the topic's znode, so the next controller can continue.
  */
 export class Reassignments {
   readonly #machines: Machines;
   readonly #admin: AdminPort;
   readonly #lookAtBrokers: () => Promise<void>;
   readonly #ongoing = new Set<PartitionContext>();
-  /** The request of `/admin/reassign_partitions` that was taken up last. */
+  /** Identifies the last `/admin/reassign_partitions` request that was handled. */
   #takenUp = -1;
 
-  /** `lookAtBrokers` deals with those who have come, gone or restarted by now. */
+  /** `refreshBrokers` handles any brokers that have started, stopped or restarted by now. */
   constructor(machines: Machines, admin: AdminPort, refreshBrokers: () => Promise<void>) {
     this.#machines = machines;
     this.#admin = admin;
     this.#lookAtBrokers = refreshBrokers;
   }
 
-  /** Takes up what an earlier controller left, and what was asked for in between. */
+  /** Resumes an earlier controller's reassignments, and starts those requested since. */
   async start(watch: Watch | undefined): Promise<void> {
     for (const partition of this.#machines.context.partitions()) {
       if (isBeingReassigned(partition.assignment)) this.#ongoing.add(partition);
@@ -76,14 +76,14 @@ export class Reassignments {
     }
   }
 
-  /** These brokers have come up: replicas that they are to have may be added now. */
+  /** Resumes the reassignments that have a target on these newly started brokers. */
   async brokersStarted(brokerIds: ReadonlySet<number>): Promise<void> {
     for (const partition of [...this.#ongoing]) {
       if (targetReplicas(partition.assignment).some((id) => brokerIds.has(id))) await this.#resume(partition);
     }
   }
 
-  /** Partitions whose ISR has changed may have come to their targets. */
+  /** Completes reassignments whose targets are all in sync after an ISR change. */
   async isrsChanged(partitions: readonly PartitionContext[]): Promise<void> {
     for (const partition of partitions) {
       if (!this.#isOngoing(partition)) continue;
@@ -91,7 +91,7 @@ export class Reassignments {
     }
   }
 
-  /** Reads `/admin/reassign_partitions`; returns the partitions whose move was taken up. */
+  /** Reads `/admin/reassign_partitions`. Returns the partitions whose reassignment was started. */
   async requested(watch: Watch | undefined): Promise<ReadonlySet<PartitionContext>> {
     const { log } = this.#machines;
     const request = await this.#request(watch);
@@ -112,7 +112,7 @@ export class Reassignments {
     );
   }
 
-  /** AlterPartitionReassignments. Takes precedence over what is asked for in ZooKeeper for the same partitions. */
+  /** Handles AlterPartitionReassignments. Overrides requests in ZooKeeper for the same partitions. */
   async alter(requests: readonly ReassignmentRequest[]): Promise<ReassignmentOutcome[]> {
     const refused = new Map<ReassignmentRequest, ReassignmentOutcome>();
     for (const request of requests) {
@@ -132,7 +132,7 @@ export class Reassignments {
     return [...refused.values(), ...(await this.#takeUp(valid))];
   }
 
-  /** What is under way, of all partitions or of these. */
+  /** Lists reassignments in progress, for all partitions or the given ones. */
   list(
     partitions: readonly { readonly topic: string; readonly partition: number }[] | null,
   ): OngoingReassignment[] {
@@ -146,7 +146,7 @@ export class Reassignments {
       .map(({ topic, partition, assignment }) => ({ topic: topic.name, partition, assignment }));
   }
 
-  /** A topic that is on its way out, or is gone, takes its reassignments with it. */
+  /** Deleting a topic ends its reassignments. */
   #isOngoing(partition: PartitionContext): boolean {
     if (!this.#ongoing.has(partition)) return false;
     const { topic } = partition;
@@ -158,7 +158,7 @@ export class Reassignments {
   async #takeUp(requests: readonly ReassignmentRequest[]): Promise<ReassignmentOutcome[]> {
     const outcomes: ReassignmentOutcome[] = [];
     for (const request of requests) {
-      // The moves before this one have taken their time.
+      // Brokers may have changed while the previous requests were handled.
       if (outcomes.length > 0) await this.#lookAtBrokers();
       const next = this.#next(request);
       const partition = this.#machines.context.partition(request.topic, request.partition);
@@ -181,9 +181,10 @@ export class Reassignments {
   }
 
   /**
-   * Null unless replicas would go that alone have all that is committed: a target may have caught up and lead, while those
-   * that were there before have fallen behind. Apache's controller (`KafkaController.updateCurrentReassignment`, 3.9)
-   * deletes them; KRaft's refuses as this one does.
+   * Returns an error if the change would delete the only replicas that have all committed records. A target
+   * may have caught up and become leader while the original replicas fell behind. Apache's
+   * `KafkaController.updateCurrentReassignment` (3.9) deletes them; the KRaft controller refuses, as this one
+   * does.
    */
   async #lossError(partition: PartitionContext, next: ReplicaAssignment): Promise<string | null> {
     const { context, topics } = this.#machines;
@@ -205,7 +206,7 @@ export class Reassignments {
     return isBeingReassigned(current) ? reassignTo(current, originReplicas(current)) : null;
   }
 
-  /** Null for replicas that a partition can have. */
+  /** Validates a replica list. Returns null if it is valid. */
   #replicasError({ topic, partition }: ReassignmentRequest, replicas: readonly number[]): string | null {
     const { context } = this.#machines;
     if (replicas.length === 0) return 'Empty replica list specified in partition reassignment.';
@@ -224,7 +225,10 @@ export class Reassignments {
     );
   }
 
-  /** A target that has restarted unseen may lack what only those have who are deleted next. */
+  /**
+   * Checks brokers first: a target that restarted unnoticed may lack records held only by the replicas about
+   * to be deleted.
+   */
   async #resume(partition: PartitionContext): Promise<void> {
     await this.#lookAtBrokers();
     if (this.#isOngoing(partition)) await this.#tryAdvance(partition, partition.assignment);
@@ -244,13 +248,13 @@ export class Reassignments {
     }
   }
 
-  /** Takes a partition as far towards its targets as it can go now. */
+  /** Advances a partition's reassignment as far as is possible now. */
   async #advance(partition: PartitionContext, next: ReplicaAssignment): Promise<void> {
     await this.#replaceAssignment(partition, next);
     if (await this.#isComplete(partition, next)) await this.#complete(partition, next);
     else {
       await this.#raiseLeaderEpoch(partition);
-      // Those that an earlier controller has added are there already.
+      // Skip replicas that an earlier controller already added.
       const added = replicasOf(partition, next.addingReplicas).filter(
         (replica) => replicaPhase(replica) === 'nonExistent',
       );
@@ -258,7 +262,9 @@ export class Reassignments {
     }
   }
 
-  /** Writes another assignment down; replicas that were being added, and are not wanted any more, go at once. */
+  /**
+   * Stores a new assignment. Replicas that were being added and are no longer wanted are deleted immediately.
+   */
   async #replaceAssignment(partition: PartitionContext, next: ReplicaAssignment): Promise<void> {
     const current = partition.assignment;
     if (!isSameAssignment(current, next)) {
@@ -275,7 +281,7 @@ export class Reassignments {
     this.#ongoing.add(partition);
   }
 
-  /** All targets are in sync: they are the replicas from now on. */
+  /** Completes a reassignment whose targets are all in sync. */
   async #complete(partition: PartitionContext, reached: ReplicaAssignment): Promise<void> {
     const { context, replicas, log } = this.#machines;
     await replicas.move(replicasOf(partition, reached.addingReplicas), 'online');
@@ -287,7 +293,7 @@ export class Reassignments {
     partition.assignment = final;
     await this.#moveLeader(partition);
     await this.#remove(partition, reached.removingReplicas);
-    // Last of all, since nothing else says which replicas are left behind.
+    // Write this last, because nothing else records which replicas must be deleted.
     await this.#write(partition, final);
     this.#ongoing.delete(partition);
     await this.#removeRequest(
@@ -300,7 +306,7 @@ export class Reassignments {
     log.info('moved replicas', { partition: partitionName(partition), replicas: final.replicas });
   }
 
-  /** Elects a leader among the targets, or tells the one that stays of its new fellow replicas. */
+  /** Elects a leader among the targets, or notifies the current leader of its new replica set. */
   async #moveLeader(partition: PartitionContext): Promise<void> {
     const { context, partitions } = this.#machines;
     const leader = partition.leadership?.leader ?? -1;
@@ -318,14 +324,14 @@ export class Reassignments {
     await replicas.move(removed, 'nonExistent');
   }
 
-  /** Leaves the leader, if there is one, and raises its epoch, so that it takes note of the other assignment. */
+  /** Bumps the leader epoch, keeping the leader if there is one, so that it applies the new assignment. */
   async #raiseLeaderEpoch(partition: PartitionContext): Promise<void> {
     const { context, controllerId } = this.#machines;
     partition.leadership = await this.#writeLeaderEpoch(partition);
     if (partition.leadership.leader !== noLeader) partition.phase = 'online';
     const batch = new CommandBatch(context, controllerId);
     batch.leaderAndIsr(originReplicas(partition.assignment), partition, false);
-    // A replica that comes to a broker may be made on any of its directories.
+    // Added replicas are marked new, so a broker may create them in any of its log directories.
     batch.leaderAndIsr(partition.assignment.addingReplicas, partition, true);
     this.#machines.send(batch);
   }
@@ -353,8 +359,8 @@ export class Reassignments {
   }
 
   /**
-   * The leader may have been a target that is not wanted any more. Apache's controller leaves the partition without one then,
-   * until the new targets are in sync, which they cannot be without a leader.
+   * Picks a leader if the last one was a target that has been dropped. Apache's controller leaves the
+   * partition leaderless until the new targets are in sync, which is impossible without a leader.
    */
   #nextLeader(partition: PartitionContext, { isr }: PartitionLeadership): number {
     const { context } = this.#machines;
@@ -365,13 +371,13 @@ export class Reassignments {
     if (!isBeingReassigned(assignment)) return true;
     const { context, topics } = this.#machines;
     const targets = targetReplicas(assignment);
-    // With all of them down, what is left behind may be all that can be had again.
+    // If all targets are down, the old replicas may be the only recoverable copies.
     if (!targets.some((id) => context.isOnline(id, partition))) return false;
     const state = await topics.partitionState(partition.topic.name, partition.partition);
     return state !== null && targets.every((id) => state.isr.includes(id));
   }
 
-  /** Partitions that were added to the topic meanwhile stay. */
+  /** Writes the assignment, preserving partitions that were added to the topic meanwhile. */
   async #write(partition: PartitionContext, assignment: ReplicaAssignment): Promise<void> {
     const { context, topics } = this.#machines;
     const { topic } = partition;
@@ -386,7 +392,7 @@ export class Reassignments {
     }
   }
 
-  /** Takes partitions out of `/admin/reassign_partitions`; the node goes with the last of them. */
+  /** Removes partitions from `/admin/reassign_partitions`, and deletes the znode with the last one. */
   async #removeRequest(
     isRemoved: (item: { topic: string; partition: number; replicas: readonly number[] }) => boolean,
   ): Promise<void> {

@@ -1,9 +1,12 @@
-/** Assigns replicas to brokers as `kafka.admin.AdminUtils` (3.9) does. Pure: the caller draws the random starts. */
+/**
+ * Assigns replicas to brokers like `kafka.admin.AdminUtils` (3.9). Deterministic: the caller supplies the
+ * random start values.
+ */
 
 export interface AssignmentRequest {
   partitions: number;
   replicationFactor: number;
-  /** The broker (by its place among the brokers) that the first partition starts from. */
+  /** Index in the broker list at which the first partition starts. */
   startIndex: number;
   /** How far the second replica of the first partition is shifted from the first. */
   firstShift: number;
@@ -11,7 +14,7 @@ export interface AssignmentRequest {
   startPartition: number;
 }
 
-/** Replicas by partition, without regard to racks. `brokerIds` must hold at least as many as are to be replicas. */
+/** Assigns replicas without regard to racks. `brokerIds` must have at least `replicationFactor` entries. */
 export function assignReplicas(
   brokerIds: readonly number[],
   request: AssignmentRequest,
@@ -33,8 +36,8 @@ export function assignReplicas(
 }
 
 /**
- * Replicas by partition, spread over racks (KIP-36): every replica in another rack as far as there are racks.
- * Every broker must have a rack.
+ * Assigns replicas across racks (KIP-36), each in a different rack where possible. Every broker must have a
+ * rack.
  */
 export function assignReplicasRackAware(
   racks: ReadonlyMap<number, string>,
@@ -74,7 +77,7 @@ function spreadOverRacks(spread: {
     const broker = brokers[replicaIndex(first, shift * rackCount, tries, brokers.length)] ?? -1;
     const rack = racks.get(broker);
     tries += 1;
-    // A rack (a broker) comes twice only when every rack (every broker) has come once.
+    // A rack or broker is reused only after all have been used once.
     const rackFree = !usedRacks.has(rack) || usedRacks.size === rackCount;
     const brokerFree = !usedBrokers.has(broker) || usedBrokers.size === brokers.length;
     if (!rackFree || !brokerFree) continue;
@@ -85,7 +88,7 @@ function spreadOverRacks(spread: {
   return chosen;
 }
 
-/** Brokers so ordered that neighbours are in different racks: one of each rack in turn. */
+/** Orders brokers round-robin by rack, so that neighbors are in different racks. */
 export function alternateByRack(racks: ReadonlyMap<number, string>): number[] {
   const byRack = new Map<string, number[]>();
   for (const [broker, rack] of [...racks].sort(([left], [right]) => left - right)) {

@@ -13,7 +13,7 @@ import { inSlices } from './in-slices.ts';
 import { leadershipOf, withoutReplica } from './leader-election.ts';
 import { type MachineDependencies, readStates } from './partition-states.ts';
 
-/** Moves replicas through their states (see `ReplicaPhase`), telling their brokers. */
+/** The replica state machine (see `ReplicaPhase`). Notifies the affected brokers. */
 export class ReplicaStates {
   readonly #parts: MachineDependencies;
 
@@ -21,7 +21,10 @@ export class ReplicaStates {
     this.#parts = parts;
   }
 
-  /** Gives every replica the state that its broker's life implies, and tells the live ones what they are. */
+  /**
+   * Initializes each replica's state from whether its broker is alive, and sends the live replicas their
+   * roles.
+   */
   async startup(): Promise<void> {
     const { context } = this.#parts;
     const online: Replica[] = [];
@@ -64,7 +67,10 @@ export class ReplicaStates {
     partition.replicaPhases.set(brokerId, phase);
   }
 
-  /** Stops replicas and takes them out of their ISRs; the last one in sync stays in, without a leader. */
+  /**
+   * Stops replicas and removes them from their ISRs. The last ISR member stays, and its partition has no
+   * leader.
+   */
   async #moveOffline(replicas: readonly Replica[], batch: CommandBatch): Promise<void> {
     const { context } = this.#parts;
     await inSlices(this.#parts, replicas, ({ brokerId, partition }) =>
@@ -75,7 +81,7 @@ export class ReplicaStates {
       replica.partition.replicaPhases.set(replica.brokerId, 'offline');
     }
     let remaining = replicas.filter(({ partition }) => partition.leadership !== null);
-    // Several replicas of one partition change the same node, so they go one after the other.
+    // Replicas of the same partition update the same znode, so handle one per round.
     while (remaining.length > 0) {
       const seen = new Set<PartitionContext>();
       const now = remaining.filter(({ partition }) => !seen.has(partition) && seen.add(partition));
@@ -86,7 +92,7 @@ export class ReplicaStates {
     }
   }
 
-  /** Returns the replicas whose partition was changed by someone else meanwhile. */
+  /** Returns the replicas to retry because their partition state changed concurrently. */
   async #leaveIsr(replicas: readonly Replica[], batch: CommandBatch): Promise<Set<Replica>> {
     const { context, topics } = this.#parts;
     const states = await readStates(
@@ -131,7 +137,8 @@ export class ReplicaStates {
     const { partition, brokerId } = replica;
     partition.leadership = leadershipOf(leadership, this.#parts.context.epoch);
     partition.replicaPhases.set(brokerId, 'offline');
-    // Whoever took the leader away may fail to elect another one: the next event that elects tries again.
+    // The caller that removed the leader may fail to elect another. Marking it offline makes the next
+    // election retry.
     if (leadership.leader === noLeader && partition.phase === 'online') partition.phase = 'offline';
     if (partition.topic.deletion !== 'none') return;
     const others = partition.assignment.replicas.filter((other) => other !== brokerId);

@@ -3,7 +3,7 @@ import type { PartitionContext } from './controller-context.ts';
 import { inSlices } from './in-slices.ts';
 import type { MachineDependencies } from './partition-states.ts';
 
-/** Tells brokers how these partitions stand, and which brokers there are. */
+/** Sends brokers an UpdateMetadata with these partitions and the live brokers. */
 export async function sendUpdateMetadata(
   parts: MachineDependencies,
   brokerIds: Iterable<number>,

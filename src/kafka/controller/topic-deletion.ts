@@ -6,11 +6,11 @@ import type { ReplicaStates } from './replica-states.ts';
 import { sendUpdateMetadata } from './send-update-metadata.ts';
 
 /**
- * Deletes topics that `/admin/delete_topics` names, as `kafka.controller.TopicDeletionManager` (3.9) does.
+ * Deletes the topics listed in `/admin/delete_topics`, like `kafka.controller.TopicDeletionManager` (3.9).
  *
- * Steps of a topic: queued -> its partitions are taken from all brokers' metadata -> every replica is stopped,
- * then deleted -> once all have been, its znodes go: the topic, its configuration, the request. A dead replica,
- * or one that could not be deleted, makes the topic wait (ineligible) until {@link TopicDeletion.resume}.
+ * Steps: queue the topic -> remove its partitions from all brokers' metadata -> stop and delete every replica
+ * -> delete its znodes (topic, configuration and request). An offline replica, or one that could not be
+ * deleted, makes the topic ineligible until {@link TopicDeletion.resume}.
  */
 export class TopicDeletion {
   readonly #parts: MachineDependencies;
@@ -23,7 +23,7 @@ export class TopicDeletion {
     this.#replicas = replicas;
   }
 
-  /** Marks topics as being deleted, without starting: those with a dead replica have to wait. */
+  /** Marks topics for deletion without starting it, because those with an offline replica must wait. */
   queue(topics: Iterable<TopicContext>): void {
     for (const topic of topics) {
       if (topic.deletion === 'none') topic.deletion = 'queued';
@@ -38,7 +38,7 @@ export class TopicDeletion {
     }
   }
 
-  /** Tries again topics whose reason to wait may be gone. */
+  /** Retries the deletion of topics that may have become eligible. */
   async resume(topics: Iterable<TopicContext>): Promise<void> {
     let any = false;
     for (const topic of topics) {
@@ -49,7 +49,7 @@ export class TopicDeletion {
     if (any) await this.proceed();
   }
 
-  /** A broker has deleted replicas, or failed to. */
+  /** Handles a broker's response to a request to delete replicas. */
   async replicasDeleted(brokerId: number, result: CommandResult): Promise<void> {
     const { context } = this.#parts;
     const deleted: Replica[] = [];
@@ -64,7 +64,7 @@ export class TopicDeletion {
     await this.proceed();
   }
 
-  /** Replicas of topics that are being deleted have failed, or their broker has gone. */
+  /** Handles failed or offline replicas of topics that are being deleted. */
   async fail(replicas: readonly Replica[], reason: string): Promise<void> {
     const queued = replicas.filter(({ partition }) => partition.topic.deletion !== 'none');
     if (queued.length === 0) return;
@@ -73,7 +73,7 @@ export class TopicDeletion {
     await this.proceed();
   }
 
-  /** Takes every queued topic as far as it goes. */
+  /** Advances every queued deletion as far as possible. */
   async proceed(): Promise<void> {
     const retry: Replica[] = [];
     const start: TopicContext[] = [];

@@ -2,36 +2,39 @@ import type { PartitionContext, Replica } from './controller-context.ts';
 import type { Machines } from './machines.ts';
 import type { ElectionPort } from './ports.ts';
 
-/** How much speaks for it that a broker has begun a new life since its replica got in sync. */
+/** How likely it is that a broker has restarted since its replica joined the ISR. */
 type Doubt = 0 | 1 | 2;
 const none: Doubt = 0;
-/** No controller has dealt with its registration: the ISR may have been written by one that had not heard of it. */
+/**
+ * No controller has handled its registration, so the ISR may have been written without knowing of the
+ * restart.
+ */
 const possible: Doubt = 1;
-/** It has registered since the ISR was written. */
+/** It registered after the ISR was written. */
 const certain: Doubt = 2;
 
-/** Replicas of one partition that are in sync by its state, and in doubt. */
+/** The ISR members of one partition that may have restarted. */
 interface Finding {
   readonly partition: PartitionContext;
-  /** Others are more to be trusted. */
+  /** Replicas to remove, because the ISR has more trustworthy members. */
   readonly leaving: readonly Replica[];
-  /** Nobody is. */
+  /** Replicas to keep, because no member is more trustworthy. */
   readonly staying: readonly Replica[];
 }
 
 /**
- * Brokers that have begun a new life before this controller's term, and whom no controller has taken out of the ISRs. A
- * machine that lost its power has lost what it had not flushed, so their replicas count as failed at first and come back in
- * only once they have all that is committed. Where nobody in sync is more to be trusted, they stay, but whoever of them leads
- * does so under a new epoch: two histories of one epoch could not be told apart. Apache's controller
- * (`KafkaController.onControllerFailover`, 3.9) takes them all for replicas that never were away.
+ * Handles brokers that restarted before this controller's term and that no controller removed from the ISRs.
+ * A machine that lost power lost its unflushed records, so these replicas are treated as failed and rejoin
+ * only once they have all committed records. If no ISR member is more trustworthy they stay, but a leader
+ * among them gets a new epoch, because two histories within one epoch could not be distinguished. Apache's
+ * `KafkaController.onControllerFailover` (3.9) treats them as if they had never been down.
  *
- * Which registrations have been dealt with is kept in ZooKeeper for the next controller, and written after the ISRs.
+ * The handled broker epochs are stored in ZooKeeper for the next controller, and are written after the ISRs.
  */
 export class UnseenRestarts {
   readonly #machines: Machines;
   readonly #election: ElectionPort;
-  /** Null when nobody knows: the cluster had a controller that does not keep it. */
+  /** The handled broker epochs. Null if the previous controller did not store them. */
   #settled: ReadonlyMap<number, number> | null;
   readonly #findings: Finding[] = [];
   #leaving: readonly Replica[] = [];
@@ -42,9 +45,9 @@ export class UnseenRestarts {
     this.#settled = settled;
   }
 
-  /** Judges the ISR of a partition, whose state was written last by the transaction `writtenZxid`. */
+  /** Examines the ISR of a partition whose state was last written at `writtenZxid`. */
   examine(partition: PartitionContext, writtenZxid: number): void {
-    // Without other replicas there is nobody to differ from.
+    // A single replica cannot diverge from another.
     if (partition.leadership === null || partition.assignment.replicas.length === 1) return;
     const { brokers } = this.#machines.context;
     const live = partition.leadership.isr
@@ -56,7 +59,7 @@ export class UnseenRestarts {
     if (leaving.length + staying.length > 0) this.#findings.push({ partition, leaving, staying });
   }
 
-  /** Has those who leave count as failed, until {@link rejoin}. */
+  /** Treats the replicas to remove as failed, until {@link rejoin}. */
   async setAside(): Promise<void> {
     const { context, log, partitions } = this.#machines;
     const findings = this.#findings.splice(0).filter(({ partition }) => partition.topic.deletion === 'none');
@@ -79,12 +82,14 @@ export class UnseenRestarts {
     await partitions.electForOffline();
   }
 
-  /** Tells the next controller that all brokers known here have been dealt with. Comes after the writes of their ISRs. */
+  /**
+   * Records for the next controller that all known brokers are handled. Must follow the writes of their ISRs.
+   */
   async settle(): Promise<void> {
     const { context } = this.#machines;
     const settled = this.#settled;
     const epochs = new Map([...context.brokers.values()].map(({ id, epoch }) => [id, epoch]));
-    // Who has gone registers with another epoch.
+    // Brokers that are gone need no update, because they will register with a new epoch.
     if ([...epochs].every(([id, epoch]) => settled?.get(id) === epoch)) return;
     await this.#election.settleEpochs(
       { controllerEpoch: context.epoch, brokerEpochs: epochs },

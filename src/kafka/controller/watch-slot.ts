@@ -1,8 +1,8 @@
 import type { Watch } from './ports.ts';
 
 /**
- * Room for one pending watch on one thing, so that reading it again while a watch is still out does not add
- * another: ZooKeeper's watches fire once each.
+ * Keeps at most one pending watch on a znode, so that reading it again does not add a second one. ZooKeeper
+ * watches fire once each.
  */
 export class WatchSlot {
   readonly #fire: () => void;
@@ -12,7 +12,7 @@ export class WatchSlot {
     this.#fire = fire;
   }
 
-  /** The watch to read with; undefined while one is out. */
+  /** Returns the watch to pass to a read, or undefined if one is already pending. */
   arm(): Watch | undefined {
     if (this.#armed) return undefined;
     this.#armed = true;

@@ -3,7 +3,7 @@ import { replaceFileAsync } from '../../storage/replace-file.ts';
 
 const NAME = '.kafka_cleanshutdown';
 
-/** Says that everything in the log directory is durable and consistent: JSON with the broker's epoch. */
+/** Writes the marker (JSON with the broker epoch) that declares the log directory durable and consistent. */
 export async function writeCleanShutdownFile(disk: Disk, logDir: string, brokerEpoch: number): Promise<void> {
   const content = Buffer.from(JSON.stringify({ version: 0, brokerEpoch }));
   await replaceFileAsync(disk, `${logDir}/${NAME}`, content);
@@ -13,7 +13,7 @@ export function hasCleanShutdownFile(disk: Disk, logDir: string): boolean {
   return disk.stat(`${logDir}/${NAME}`) !== undefined;
 }
 
-/** Durable on return: to be called before anything is appended. */
+/** Removes the marker durably. Must be called before any append. */
 export function removeCleanShutdownFile(disk: Disk, logDir: string): void {
   if (!hasCleanShutdownFile(disk, logDir)) return;
   disk.remove(`${logDir}/${NAME}`);

@@ -2,15 +2,15 @@ import { type TopicPartition, topicPartitionKey } from '../../wire/kafka/topic-p
 import { LogDirectoryError } from './log-directory.ts';
 import type { UnifiedLog } from './unified-log.ts';
 
-/** A partition as the cluster has it today. */
+/** The cluster's current state of a partition. */
 export interface CurrentPartitionState {
-  /** Null when the topic has none, or nobody knows. */
+  /** Null if the topic has no id, or the id is unknown. */
   readonly topicId: string | null;
-  /** Others count on what this broker has. */
+  /** This broker is in the ISR, so the cluster relies on its copy. */
   readonly isInSync: boolean;
 }
 
-/** Null when there is no topic of that name. */
+/** Resolves to null if no topic has that name. */
 export type PartitionStateLookup = (topicPartition: TopicPartition) => Promise<CurrentPartitionState | null>;
 
 interface DuplicateSet {
@@ -19,14 +19,14 @@ interface DuplicateSet {
 }
 
 /**
- * Partitions that have logs in several log directories: the broker fell while one was taking the place of another, or a
- * directory that had failed is back, whose replicas have come elsewhere since, perhaps those of a new topic of the same name.
- * Apache's `LogManager.loadLog` (3.9) does not start then.
+ * Resolves partitions that have a log in several log directories. This happens when the broker crashed while
+ * one copy was replacing another, or when a failed directory returns after its replicas (or a new topic of
+ * the same name) were created elsewhere. Apache's `LogManager.loadLog` (3.9) refuses to start.
  */
 export class DuplicateLogResolver {
   private readonly duplicateSets: DuplicateSet[] = [];
 
-  /** Both are loaded; which of them is to be in `logs` is decided by {@link settle}. */
+  /** Registers two loaded logs of one partition. {@link settle} decides which one stays in `logs`. */
   addDuplicate(log: UnifiedLog, other: UnifiedLog, logs: Map<string, UnifiedLog>): void {
     const known = this.duplicateSets.find(
       (contest) => contest.logs === logs && contest.rivals.includes(other),
@@ -36,9 +36,9 @@ export class DuplicateLogResolver {
   }
 
   /**
-   * Has the right logs in their places, and gives those that are in nobody's use any more. Where the right one is in a
-   * directory that has failed since, no other takes its place. Throws {@link LogDirectoryError} where records may be lost
-   * by a wrong choice.
+   * Selects the log to use for each partition and returns the unused ones. If the selected log's directory
+   * has failed since loading, no other log replaces it. Throws {@link LogDirectoryError} if a wrong choice
+   * could lose records.
    */
   async settle(
     ask: PartitionStateLookup,
@@ -67,10 +67,10 @@ async function choose(
   const own = rivals.filter((each) => each.topicId !== undefined && each.topicId === current?.topicId);
   if (own.length > 0) return furthestOf(own);
   const online = rivals.filter(isOnline);
-  // Creations that failed half-way leave such logs, and no choice among them loses anything.
+  // Partly failed creations leave such empty logs, so any choice is safe.
   const unnamed = online.find((each) => each.topicId === undefined);
   if (unnamed !== undefined && rivals.every((each) => each.logEndOffset === 0)) return unnamed;
-  // A topic's id may have changed (KAFKA-14190): another one does not say that a log is of no use.
+  // A topic's id can change (KAFKA-14190), so a different id does not prove that a log is obsolete.
   if (online.length > 1 && current?.isInSync === true) {
     const directories = rivals.map(({ directory }) => directory).join(' and in ');
     throw new LogDirectoryError(
@@ -81,7 +81,7 @@ async function choose(
   return furthestOf(online.length > 0 ? online : rivals);
 }
 
-/** Of copies of one partition: that which a later leader has written to, or the same one more. */
+/** Picks the copy with the latest leader epoch and, among those, the highest end offset. */
 function furthestOf(logs: readonly UnifiedLog[]): UnifiedLog {
   return logs.reduce((furthest, log) => (isFurther(log, furthest) ? log : furthest));
 }

@@ -5,7 +5,7 @@ import { FileSuffix, offsetOfFileName } from './common/file-names.ts';
 
 const MEGABYTE = 1024 * 1024;
 
-/** Says every few seconds how far the loading of a log directory is. */
+/** Logs the progress of loading a log directory every few seconds. */
 export class LoadProgress {
   private readonly env: Env;
   private readonly logDir: string;
@@ -22,7 +22,7 @@ export class LoadProgress {
     this.timer = reportSlowWait(env.timers, () => this.report());
   }
 
-  /** A log is to be loaded; what lies from its recovery point on is to be checked. */
+  /** Adds a log to the totals, including the segments to recover from its recovery point on. */
   expect(directory: string, recoveryPoint: number | undefined): void {
     this.logs.total += 1;
     if (recoveryPoint === undefined) return;

@@ -17,16 +17,16 @@ const MIN_CHUNK_BYTES = 4096;
 
 export interface CleanerPorts {
   readonly logs: () => Iterable<UnifiedLog>;
-  /** The offset up to which a log has been cleaned is another now: write the checkpoint of its directory. */
+  /** Writes the cleaner checkpoint of a log directory after a log's cleaned offset has changed. */
   readonly cleanedOffsetChanged: (logDir: string) => Promise<void>;
 }
 
 /** The state of the cleaner, for metrics. */
 export interface CleanerState {
-  /** Dirty share of the dirtiest log, in the last round. */
+  /** Dirty ratio of the dirtiest log in the last round. */
   readonly maxDirtyRatio: number;
   readonly lastRunMs: number;
-  /** Of each thread's last cleaning. */
+  /** Statistics of each thread's last cleaning. */
   readonly lastCleanings: readonly CleaningStats[];
   /** Longest wait beyond `max.compaction.lag.ms`, in the last round. */
   readonly maxOverdueMs: number;
@@ -44,23 +44,23 @@ interface InProgress {
   readonly log: CleanableLog;
   readonly generation: number;
   aborted: boolean;
-  /** Ends a wait for the throttle at once. */
+  /** Interrupts a throttle delay. */
   wake: () => void;
 }
 
 interface Worker {
   running: boolean;
-  /** Ends a pause at once. */
+  /** Interrupts the backoff. */
   wake: () => void;
   ended: Promise<void>;
 }
 
 /**
- * Cleans compacted logs in the background, the dirtiest first (LogCleaner and LogCleanerManager of Apache).
+ * Compacts logs in the background, dirtiest first (Apache's LogCleaner and LogCleanerManager).
  *
- * A log is idle -> in progress -> idle. While it is paused it is not chosen; a cleaning in progress is aborted by a
- * pause, a truncation, or the log's closing, and changes nothing more from that moment on. A log whose cleaning
- * failed by what is in it is uncleanable until the broker restarts.
+ * States of a log: idle -> in progress -> idle. A paused log is never selected. Pausing, truncating or
+ * closing a log aborts its cleaning, which then changes nothing more. If a cleaning fails because of the
+ * log's contents, the log is uncleanable until the broker restarts.
  */
 export class LogCleaner {
   private readonly env: Env;
@@ -69,7 +69,7 @@ export class LogCleaner {
   private throttle: IoThrottle;
   private workers: Worker[] = [];
   private isStopped = false;
-  /** Counts changes of the settings: of several at a time the last one starts the workers. */
+  /** Counts reconfigurations, so that only the last of several concurrent ones restarts the workers. */
   private reconfigurations = 0;
   private readonly inProgress = new Map<string, InProgress>();
   private readonly paused = new Map<string, number>();
@@ -112,7 +112,7 @@ export class LogCleaner {
     for (let index = 0; index < this.config.threads; index++) this.workers.push(this.startWorker(index));
   }
 
-  /** For good. Resolves when no cleaning is under way any more. */
+  /** Stops permanently. Resolves when no cleaning is in progress. */
   stop(): Promise<void> {
     this.isStopped = true;
     return this.stopWorkers();
@@ -129,7 +129,7 @@ export class LogCleaner {
     await Promise.all(workers.map(({ ended }) => ended));
   }
 
-  /** Takes over other settings: what is under way is aborted and begins anew. */
+  /** Applies new settings. Cleanings in progress are aborted and start over. */
   async reconfigure(config: CleanerConfig): Promise<void> {
     if (isSame(config, this.config)) return;
     this.config = config;
@@ -145,7 +145,7 @@ export class LogCleaner {
     return this.inProgress.has(topicPartitionKey(topicPartition));
   }
 
-  /** Aborts the cleaning of a log and keeps it from being cleaned until {@link LogCleaner.resume}. Nests. */
+  /** Aborts the log's cleaning and prevents new ones until {@link LogCleaner.resume}. Calls can be nested. */
   pause(topicPartition: TopicPartition): void {
     const key = topicPartitionKey(topicPartition);
     this.paused.set(key, (this.paused.get(key) ?? 0) + 1);
@@ -167,7 +167,7 @@ export class LogCleaner {
   }
 
   private async work(worker: Worker, index: number): Promise<void> {
-    // A turn of its own: whoever starts the cleaner is not kept waiting.
+    // Start in a new turn, so that the caller is not blocked.
     await this.sleep(0, worker);
     const leaps = this.env.timers.onLeap?.('checks', () => worker.wake());
     while (worker.running) {
@@ -184,7 +184,7 @@ export class LogCleaner {
     for (const log of this.uncleanable.keys()) if (!logs.has(log)) this.uncleanable.delete(log);
   }
 
-  /** Returns whether there may be more to clean at once. */
+  /** Returns true if the next round should start without a backoff. */
   private async cleanDirtiest(worker: Worker, index: number): Promise<boolean> {
     const chosen = await this.choose();
     const shouldContinue = chosen !== undefined && (!worker.running || (await this.clean(index, chosen)));
@@ -234,13 +234,13 @@ export class LogCleaner {
     }
   }
 
-  /** Returns false when the disk did not let it, and may do so later. */
+  /** Returns false after a storage error, which may be transient. */
   private async clean(
     index: number,
     { log, target }: { log: UnifiedLog; target: LogToClean },
   ): Promise<boolean> {
     const key = topicPartitionKey(log.topicPartition);
-    // Between the choice and now a checkpoint was written: another may have been faster, or the log is gone.
+    // While `choose` wrote a checkpoint, another worker may have taken the log, or it may have been removed.
     if (this.inProgress.has(key) || this.paused.has(key)) return true;
     const { cleanable } = log;
     const progress: InProgress = {
@@ -290,7 +290,7 @@ export class LogCleaner {
     return stats;
   }
 
-  /** Runs a cleaning a piece at a time, giving up as soon as the log is not what it was. */
+  /** Runs a cleaning step by step, and aborts as soon as the log is truncated, closed or paused. */
   private async run<T>(progress: InProgress, cleaning: Cleaning<T>): Promise<T> {
     const { log } = progress;
     this.check(progress);
@@ -304,7 +304,7 @@ export class LogCleaner {
       }
       return step.value;
     } catch (error) {
-      // Lets the cleaning remove what it has half done.
+      // Lets the cleaning remove its partial files.
       cleaning.return(undefined as never);
       throw error;
     }
@@ -330,7 +330,7 @@ export class LogCleaner {
     if (delayMs > 0) await this.sleep(delayMs, progress);
   }
 
-  /** Until the time has passed, or the sleeper is woken. */
+  /** Resolves after the delay, or when `sleeper.wake` is called. */
   private sleep(delayMs: number, sleeper: { wake: () => void }): Promise<void> {
     return new Promise((resolve) => {
       const timer: Timer = this.env.timers.after(delayMs, resolve);
@@ -353,7 +353,7 @@ export class LogCleaner {
       return;
     }
     if (isStorageError(error)) {
-      // That of a log directory that has failed is told elsewhere.
+      // The failure of a log directory is logged elsewhere.
       if (!log.cleanable.isOffline) this.env.log.error(error.message);
       return;
     }

@@ -22,31 +22,31 @@ import { OffsetCheckpoint, type PartitionOffset } from './offset-checkpoint.ts';
 import { openLog } from './open-log.ts';
 import type { UnifiedLog } from './unified-log.ts';
 
-/** Longest time that loading keeps everything else waiting. */
+/** Maximum time that loading blocks the event loop. */
 const TURN_MS = 20;
 
 /** Directories that Kafka or the file system keeps beside the logs. */
 const IGNORED = new Set(['lost+found', 'remote-log-index-cache', '__cluster_metadata-0']);
 
-/** A log directory that cannot be used as it is; the message says what to do. */
+/** A log directory cannot be used. The message gives the remedy. */
 export class LogDirectoryError extends Error {
   override name = 'LogDirectoryError';
 }
 
-/** A directory that is left as it is. */
+/** A log that failed to load. Its directory is left untouched. */
 export interface UnreadableLog {
   readonly topicPartition: TopicPartition;
   readonly directory: string;
-  /** It was a copy for another log directory. */
+  /** It is a future log: a copy being moved from another log directory. */
   readonly isFuture: boolean;
   readonly error: Error;
 }
 
 export interface LoadContext {
   readonly configFor: (topic: string) => LogConfig;
-  /** `isFuture`: a copy under way from another log directory. */
+  /** `isFuture`: the log is a copy being moved from another log directory. */
   readonly onLoaded: (log: UnifiedLog, isFuture: boolean) => void;
-  /** What is in the directory is no log that can be served; the disk is not to blame. */
+  /** Called for a log that cannot be loaded because of its contents, not a disk error. */
   readonly onUnreadable: (log: UnreadableLog) => void;
   /** How many logs are loaded at the same time: `num.recovery.threads.per.data.dir`. */
   readonly concurrency: number;
@@ -64,14 +64,17 @@ export class LogDirectory {
   private readonly logStarts: OffsetCheckpoint;
   private readonly highWatermarks: OffsetCheckpoint;
   private readonly cleanedOffsets: OffsetCheckpoint;
-  /** Partitions without a log here which the checkpoints on the disk may still name; in which order their logs went. */
+  /**
+   * Partitions that have no log here but may still be in the on-disk checkpoints, with the sequence number of
+   * each removal.
+   */
   private readonly leftovers = new Map<string, number>();
   private removals = 0;
   private readonly names: CoalescedTask;
 
   /**
-   * Creates the directory if need be and takes it. `logs` tells those that are in it, copies under way included. Throws
-   * {@link LogDirectoryError} when another has it.
+   * Creates the directory if needed and locks it. `logs` returns its logs, including future logs. Throws
+   * {@link LogDirectoryError} if another broker holds the lock.
    */
   constructor(context: LogContext, path: string, logs: () => readonly UnifiedLog[]) {
     this.context = context;
@@ -94,7 +97,7 @@ export class LogDirectory {
         `log directory ${path} is in use by another broker: stop it, or choose another log.dirs (streamkeeper start: --data)`,
       );
     }
-    // A directory that has failed meanwhile has no logs any more, which its checkpoints must not say.
+    // A failed directory has no logs in memory, and that empty state must not be checkpointed.
     const current = () => context.failures.guard(path, 'write a checkpoint', logs);
     const checkpoint = (name: string, offsets: (logs: readonly UnifiedLog[]) => PartitionOffset[]) =>
       new OffsetCheckpoint(disk, `${path}/${name}`, () => offsets(current()));
@@ -109,7 +112,7 @@ export class LogDirectory {
     this.names = new CoalescedTask(() => syncDirectoryAsync(disk, path));
   }
 
-  /** From now on no append is written on the main thread, however quick the disk is. */
+  /** From now on, never write an append on the main thread, however fast the disk is. */
   distrust(): void {
     if (this.isDistrusted) return;
     this.isDistrusted = true;
@@ -121,12 +124,12 @@ export class LogDirectory {
     }
   }
 
-  /** Undefined once it has been given back. */
+  /** Undefined once the lock is released. */
   get lockIdentity(): string | undefined {
     return this.lock?.identity;
   }
 
-  /** Loads the logs in here, some at a time, recovering them after an unclean shutdown. */
+  /** Loads the directory's logs, a few at a time, recovering them after an unclean shutdown. */
   async load(options: LoadContext): Promise<void> {
     const { env } = this;
     completeRename(env.disk, this.path);
@@ -163,7 +166,7 @@ export class LogDirectory {
           onSegmentRecovered: () => progress.segmentDone(),
         });
         const log = await runAsync(loading, (bytes) => progress.bytesRead(bytes)).catch((error: unknown) => {
-          // One odd log does not end the others. A failing disk does, and takes the directory offline.
+          // One unreadable log does not stop the others. A disk error does, and takes the directory offline.
           if (!(error instanceof Error) || isDiskError(error) || isOffline(error)) throw error;
           const isFuture = parsed.kind === 'future';
           options.onUnreadable({ topicPartition, directory: `${this.path}/${name}`, isFuture, error });
@@ -186,8 +189,8 @@ export class LogDirectory {
   }
 
   /**
-   * The logs to load. Directories marked for removal are removed soon, others of special kinds left alone, and those that
-   * are named like no log: for them, LogManager of 3.9 does not start.
+   * Lists the logs to load. Schedules `-delete` directories for removal, and ignores `-stray` directories and
+   * unrecognized names. LogManager 3.9 refuses to start on an unrecognized name.
    */
   private findLogs(): { name: string; key: string; parsed: ParsedDirectoryName }[] {
     const { disk, log } = this.env;
@@ -241,13 +244,13 @@ export class LogDirectory {
     );
   }
 
-  /** Removes a log's directory that has been renamed away. */
+  /** Schedules the removal of a renamed log directory. */
   removeLater(directory: string, delayMs: number): void {
     const names = [basename(directory)];
     this.context.removals.schedule({ logDir: this.path, directory: () => this.path, names, delayMs });
   }
 
-  /** Loading is over, and the logs are about to change: their next clean end is still to come. */
+  /** Removes the clean-shutdown marker after loading, before any log changes. */
   begin(): void {
     const { failures } = this.context;
     if (failures.isOffline(this.path)) return;
@@ -256,12 +259,12 @@ export class LogDirectory {
         removeCleanShutdownFile(this.env.disk, this.path);
       });
     } catch (error) {
-      // The directory is offline, and that is told.
+      // The directory is now offline, and the failure has been logged.
       if (!(error instanceof LogError)) throw error;
     }
   }
 
-  /** Renames a log's directory, of which nothing is open, and removes it later. Throws KAFKA_STORAGE_ERROR. */
+  /** Renames the directory of a log with no open files, and removes it later. Throws KAFKA_STORAGE_ERROR. */
   async discard(key: string, asideName: string, delayMs: number): Promise<void> {
     const [from, to] = [`${this.path}/${key}`, `${this.path}/${asideName}`];
     this.context.failures.guard(this.path, `rename ${from}`, () => this.env.disk.rename(from, to));
@@ -270,7 +273,7 @@ export class LogDirectory {
     this.removeLater(to, delayMs);
   }
 
-  /** Resolves when the names of all directories in here are durable as they are now. */
+  /** Resolves when the current names of all subdirectories are durable. */
   namesWritten(): Promise<void> {
     const { failures, patience } = this.context;
     return patience.run(() =>
@@ -294,19 +297,20 @@ export class LogDirectory {
     return this.cleanedOffsets.write();
   }
 
-  /** The log of a partition has been removed. */
+  /** Records that a partition's log was removed. */
   logRemoved(key: string): void {
     this.removals += 1;
-    // In the order of their numbers, so that each of thousands that share a write looks at its own alone.
+    // Keep the map in removal order, so that each of thousands of callers sharing a write scans only its own
+    // entry.
     this.leftovers.delete(key);
     this.leftovers.set(key, this.removals);
   }
 
-  /** All checkpoints, as when a log has been removed. */
+  /** Writes all checkpoints, as needed after a log is removed. */
   async writeAll(): Promise<void> {
     const number = this.removals;
     const all = [this.recoveryPoints, this.logStarts, this.highWatermarks, this.cleanedOffsets];
-    // One after the other, for each goes through all logs within a turn.
+    // One at a time, because each scans all logs within one turn.
     for (const checkpoint of all) await checkpoint.write();
     for (const [each, at] of this.leftovers) {
       if (at > number) break;
@@ -315,16 +319,16 @@ export class LogDirectory {
   }
 
   /**
-   * Whether a checkpoint may name an earlier log of a partition. The next one must not begin before {@link writeAll}: after a
-   * crash it would be taken for the earlier one, with the start and the high watermark of that.
+   * Whether a checkpoint may still list an earlier log of the partition. A new log must not be created before
+   * {@link writeAll}: after a crash it would inherit the earlier log's start offset and high watermark.
    */
   remembers(key: string): boolean {
     return this.leftovers.has(key);
   }
 
-  /** After all its logs have been closed in good order: the checkpoints and the marker that says so. */
+  /** Writes the checkpoints and the clean-shutdown marker, after all logs have closed cleanly. */
   async writeClean(brokerEpoch: number): Promise<void> {
-    // Logs that were never looked at have their checkpoints still, and their marker if they had one.
+    // If the logs were never loaded, the existing checkpoints and marker are still correct.
     if (!this.isLoaded) return;
     await this.writeAll();
     await writeCleanShutdownFile(this.env.disk, this.path, brokerEpoch);
@@ -336,7 +340,7 @@ export class LogDirectory {
   }
 }
 
-/** The log directory has failed meanwhile. */
+/** Whether the error means that the log directory has failed. */
 function isOffline(error: Error): boolean {
   return error instanceof LogError && error.error === 'KAFKA_STORAGE_ERROR';
 }
@@ -355,7 +359,7 @@ function cleanedOffsetsOf(logs: readonly UnifiedLog[]): PartitionOffset[] {
   return entries;
 }
 
-/** A log that starts where a segment does needs no checkpoint. */
+/** Log start offsets inside a segment. A start at a segment boundary needs no checkpoint. */
 function insideSegments(logs: readonly UnifiedLog[]): PartitionOffset[] {
   return logs
     .filter((log) => log.logStartOffset > log.firstSegmentBaseOffset)

@@ -20,9 +20,9 @@ import { LogTasks, type LogTaskTimes, logTaskFailure } from './log-tasks.ts';
 import type { UnifiedLog } from './unified-log.ts';
 import { UnreadableLogs } from './unreadable-logs.ts';
 
-/** Small files of logs that are written at a time in one log directory: others wait for disks, too. */
+/** Concurrent small-file writes per log directory. Limited so that other disk I/O is not starved. */
 const SMALL_WRITES = 3;
-/** Logs that are flushed or closed at a time: each opens files for it. */
+/** Logs flushed or closed concurrently. Each opens files. */
 const FLUSHES = 8;
 
 export interface LogManagerOptions extends LogTaskTimes {
@@ -30,16 +30,16 @@ export interface LogManagerOptions extends LogTaskTimes {
   readonly logDirs: readonly string[];
   /** The resolved settings of a topic, with or without overrides. */
   readonly configFor: (topic: string) => LogConfig;
-  /** `producer.id.expiration.ms`, as it is now. */
+  /** The current `producer.id.expiration.ms`. */
   readonly producerIdExpirationMs: () => number;
   /** `num.recovery.threads.per.data.dir`: logs that are loaded at the same time. */
   readonly recoveryThreadsPerDataDir: number;
   readonly cleaner: CleanerConfig;
   /** Memory for the hot tails of all logs together. */
   readonly hotTailBytes: number;
-  /** A log directory has failed: its partitions are gone from here and must go offline. */
+  /** Called when a log directory fails. Its logs are already removed, and the partitions must go offline. */
   readonly onLogDirFailure: (logDir: string, partitions: readonly TopicPartition[]) => void;
-  /** The last log directory has failed: the broker cannot go on. */
+  /** Called when the last log directory fails. The broker cannot continue. */
   readonly onAllLogDirsFailed: () => void;
 }
 
@@ -50,24 +50,24 @@ export interface LogDirDescription {
   readonly totalBytes: number;
   readonly usableBytes: number;
   readonly logs: readonly UnifiedLog[];
-  /** Copies under way from other directories. */
+  /** Future logs: copies being moved from other directories. */
   readonly futures: readonly UnifiedLog[];
 }
 
-/** All logs of one broker over its log directories. */
+/** Manages all logs of a broker across its log directories. */
 export class LogManager {
   readonly flushMs = new Summary();
   private readonly env: Env;
   private readonly options: LogManagerOptions;
   private readonly context: LogContext;
   private readonly logs = new Map<string, UnifiedLog>();
-  /** Copies in other log directories, which are to take the places of logs (KIP-113). */
+  /** Future logs: copies in other log directories that will replace current logs (KIP-113). */
   private readonly futures = new Map<string, UnifiedLog>();
   private readonly duplicates = new DuplicateLogResolver();
   private readonly unreadable: UnreadableLogs;
-  /** Where replicas that are not here yet are wanted. */
+  /** The requested log directory of replicas that do not exist here yet. */
   private readonly preferredLogDirs = new Map<string, string>();
-  /** Live ones, in the order of `log.dirs`. */
+  /** The online directories, in the order of `log.dirs`. */
   private readonly directories = new Map<string, LogDirectory>();
   private readonly cleaner: LogCleaner;
   private readonly tasks: LogTasks;
@@ -139,7 +139,7 @@ export class LogManager {
     return [...this.directories.keys()];
   }
 
-  /** Of the lock on a log directory; undefined for one that is offline. */
+  /** The identity of a log directory's lock. Undefined if the directory is offline. */
   lockIdentity(logDir: string): string | undefined {
     return this.context.failures.isOffline(logDir) ? undefined : this.directories.get(logDir)?.lockIdentity;
   }
@@ -149,8 +149,8 @@ export class LogManager {
   }
 
   /**
-   * Loads every log, recovering where the last shutdown was not clean; then starts the background tasks. `ask` is for
-   * partitions that have logs of two topics.
+   * Loads every log, recovering after an unclean shutdown, then starts the background tasks.
+   * `lookUpPartition` resolves partitions that have logs of two different topics.
    */
   async load(
     lookUpPartition: PartitionStateLookup = async () => ({ topicId: null, isInSync: true }),
@@ -170,7 +170,7 @@ export class LogManager {
     this.cleaner.start();
   }
 
-  /** Where a stalled disk must not stop the broker: it has other directories, or other brokers count on it. */
+  /** Keeps a stalled disk from blocking a broker that has other directories or that other brokers rely on. */
   distrustDisks(): void {
     for (const directory of this.directories.values()) directory.distrust();
   }
@@ -192,8 +192,8 @@ export class LogManager {
   }
 
   /**
-   * What a fallen broker wrote may be in the page cache only. Where `flush.messages` promises a flush, it has to be
-   * durable before anybody sees it again.
+   * After a crash, records may be only in the page cache. If `flush.messages` promises a flush, they must be
+   * durable before they are served again.
    */
   private async flushRecovered(log: UnifiedLog): Promise<void> {
     if (!log.isFlushDue) return;
@@ -228,8 +228,8 @@ export class LogManager {
   }
 
   /**
-   * Resolves when a log can begin for a partition that had one before: no checkpoint names that one any more. Undefined when
-   * none does.
+   * Rewrites the checkpoints that still list an earlier log of the partition. Await this before creating a
+   * new log. Returns undefined if no checkpoint lists one.
    */
   forgetEarlier(topicPartition: TopicPartition): Promise<void> | undefined {
     const key = topicPartitionKey(topicPartition);
@@ -239,10 +239,10 @@ export class LogManager {
   }
 
   /**
-   * The log of a partition, created in the live directory with the fewest logs when there is none. `isNew` is
-   * false when the partition existed before: then it is not created while a directory is offline, as its data
-   * may lie there. {@link LogManager.forgetEarlier} comes before, and {@link UnifiedLog.topicIdWritten} before the first
-   * record. Throws KAFKA_STORAGE_ERROR or INCONSISTENT_TOPIC_ID.
+   * Returns a partition's log, creating it in the online directory with the fewest logs if needed. Unless
+   * `isNew`, refuses to create it while a directory is offline, because its data may be there. Call
+   * {@link LogManager.forgetEarlier} first, and await {@link UnifiedLog.topicIdWritten} before the first
+   * append. Throws KAFKA_STORAGE_ERROR or INCONSISTENT_TOPIC_ID.
    */
   getOrCreate(
     topicPartition: TopicPartition,
@@ -253,12 +253,12 @@ export class LogManager {
     return log;
   }
 
-  /** There is a log that cannot be loaded. */
+  /** Whether the partition has a log that failed to load. */
   isUnreadable(topicPartition: TopicPartition): boolean {
     return this.unreadable.has(topicPartitionKey(topicPartition));
   }
 
-  /** Whether a log that could not be opened or made may be there the next time: no log directory is in the way. */
+  /** Whether retrying a failed open or create may succeed, because no failed log directory prevents it. */
   mayOpenLater(topicPartition: TopicPartition, isNew: boolean): boolean {
     const isFailed = (logDir: string) => this.context.failures.isOffline(logDir);
     const log = this.get(topicPartition);
@@ -292,7 +292,7 @@ export class LogManager {
         if (!(error instanceof LogError)) throw error;
         failure = error;
         if (this.context.failures.isOffline(logDir) || error.error === 'INCONSISTENT_TOPIC_ID') continue;
-        // Its directory may be there by now: a second one elsewhere would be its rival at the next start.
+        // Its directory may exist by now, and a second one elsewhere would be a duplicate at the next start.
         this.preferredLogDirs.set(key, logDir);
         break;
       }
@@ -312,12 +312,12 @@ export class LogManager {
     return this.futures.get(topicPartitionKey(topicPartition));
   }
 
-  /** Has a replica that is not here yet made in this log directory, when it comes. */
+  /** Sets the log directory in which a replica will be created when it is assigned. */
   preferLogDir(topicPartition: TopicPartition, logDir: string): void {
     this.preferredLogDirs.set(topicPartitionKey(topicPartition), logDir);
   }
 
-  /** Begins an empty copy in another log directory, as {@link LogManager.getOrCreate} does, with the same errors. */
+  /** Creates an empty future log in another log directory. Same errors as {@link LogManager.getOrCreate}. */
   createFuture(log: UnifiedLog, logDir: string): UnifiedLog {
     const { topicPartition, topicId } = log;
     const future = this.begin(
@@ -331,7 +331,7 @@ export class LogManager {
     return future;
   }
 
-  /** Gives a copy up. */
+  /** Deletes a future log. */
   async deleteFuture(topicPartition: TopicPartition): Promise<void> {
     const key = topicPartitionKey(topicPartition);
     const future = this.futures.get(key);
@@ -339,8 +339,8 @@ export class LogManager {
   }
 
   /**
-   * Gives a copy the name of the log, before it takes its place: should the broker fall in between there are two logs, and
-   * somebody has to say which; never none.
+   * Gives a future log the partition's name before it replaces the current log, so that a crash in between
+   * leaves two logs to choose from, never none.
    */
   async nameFuture(future: UnifiedLog): Promise<void> {
     const name = topicPartitionKey(future.topicPartition);
@@ -350,7 +350,7 @@ export class LogManager {
     await directory?.namesWritten();
   }
 
-  /** The copy has everything and its name: it takes the place of the log, which is removed. Returns what is the log now. */
+  /** Replaces the current log with its caught-up, renamed future log, and returns the latter. */
   replaceWithFuture(topicPartition: TopicPartition): UnifiedLog {
     const key = topicPartitionKey(topicPartition);
     const future = this.futures.get(key);
@@ -358,13 +358,13 @@ export class LogManager {
     assert(future !== undefined && old !== undefined, `${key} has no copy to take its place`);
     this.futures.delete(key);
     this.logs.set(key, future);
-    // What was cleaned in the one is clean in the other.
+    // The copy is compacted as far as the original.
     const { cleanedOffset } = old.cleanable;
     if (cleanedOffset !== undefined) future.cleanable.cleanedOffset = cleanedOffset;
-    // Where its directory has failed, that takes it along.
+    // If the old log's directory has failed, the log goes offline with it.
     void this.checkpoint((directory) => directory.writeAll());
     this.discard(old, () => {}).catch((error) => {
-      // It has its name still, and nobody else who would let its files go.
+      // The rename failed, and nothing else would close its files.
       old.abandon();
       logTaskFailure(this.env.log, 'remove the moved log', old, error);
     });
@@ -379,7 +379,7 @@ export class LogManager {
     return [...counts].sort((a, b) => a[1] - b[1]).map(([logDir]) => logDir);
   }
 
-  /** Renames the log's directory away at once, durably when it resolves; its files go after `file.delete.delay.ms`. */
+  /** Renames the log's directory (durable on resolve), and deletes it after `file.delete.delay.ms`. */
   async delete(topicPartition: TopicPartition): Promise<void> {
     const key = topicPartitionKey(topicPartition);
     const log = this.logs.get(key);
@@ -393,14 +393,14 @@ export class LogManager {
     if (offline.length > 0) throw storageError(`the log of ${key} may lie in ${offline.join(', ')}, offline`);
   }
 
-  /** Takes a log away that belongs to a topic that is gone. */
+  /** Marks the log of a deleted topic as stray. */
   async setAside(topicPartition: TopicPartition): Promise<void> {
     const key = topicPartitionKey(topicPartition);
     const log = this.logs.get(key);
     if (log !== undefined) await this.markStray(log, () => this.logs.delete(key));
   }
 
-  /** Renames a log's directory for good: it is not in use any more, and nobody here can say for certain that it may go. */
+  /** Renames an unused log to `-stray`, because this broker cannot be sure that deleting it is safe. */
   private async markStray(log: UnifiedLog, forget: () => void = () => {}): Promise<void> {
     log.rename(asideDirectoryName(log.topicPartition, 'stray', this.env.random));
     forget();
@@ -411,18 +411,18 @@ export class LogManager {
 
   private async discard(log: UnifiedLog, forget: () => void): Promise<void> {
     log.rename(asideDirectoryName(log.topicPartition, 'delete', this.env.random));
-    // Not before: what keeps its name is found again, and must not be taken for the log of a new topic.
+    // Only after the rename: a log that keeps its name is loaded again, and must not pass for a new topic's.
     forget();
     log.abandon();
     this.env.log.info(
       `Log of ${topicPartitionKey(log.topicPartition)} is ${log.directory} until it is removed`,
     );
     await this.afterLogRenamed(log);
-    // Not before: a power failure would bring the log back under its name, without the files that have gone.
+    // Only once the rename is durable: a power failure would otherwise restore the log with files missing.
     this.directories.get(log.logDir)?.removeLater(log.directory, log.config.fileDeleteDelayMs);
   }
 
-  /** A log has another name, and what comes in its place must not find its start, say. Resolves when the name is durable. */
+  /** Clears a renamed log's checkpoints, so that no new log inherits them. Awaits a durable rename. */
   private async afterLogRenamed({ topicPartition, logDir }: UnifiedLog): Promise<void> {
     const directory = this.directories.get(logDir);
     if (directory === undefined) return;
@@ -431,24 +431,24 @@ export class LogManager {
     await directory.namesWritten();
   }
 
-  /** The topic's settings have changed. */
+  /** Applies changed topic settings. */
   updateTopicConfig(topic: string): void {
     for (const log of [...this.logs.values(), ...this.futures.values()]) {
       if (log.topicPartition.topic === topic) log.updateConfig(this.options.configFor(topic));
     }
   }
 
-  /** The broker's defaults have changed. */
+  /** Applies changed broker defaults. */
   updateAllConfigs(): void {
     for (const log of this.logs.values()) log.updateConfig(this.options.configFor(log.topicPartition.topic));
   }
 
-  /** The broker's `log.cleaner.*` have changed. */
+  /** Applies changed `log.cleaner.*` settings. */
   updateCleanerConfig(config: CleanerConfig): Promise<void> {
     return this.cleaner.reconfigure(config);
   }
 
-  /** A log is not cleaned, and a cleaning under way is aborted, until {@link LogManager.resumeCleaning}. Nests. */
+  /** Aborts and prevents cleaning of a log until {@link LogManager.resumeCleaning}. Calls can be nested. */
   pauseCleaning(topicPartition: TopicPartition): void {
     this.cleaner.pause(topicPartition);
   }
@@ -461,7 +461,6 @@ export class LogManager {
     return this.cleaner.state;
   }
 
-  /** For DescribeLogDirs. */
   describe(): LogDirDescription[] {
     return this.options.logDirs.map((logDir) => {
       const volume = this.directories.has(logDir) ? this.measure(logDir) : undefined;
@@ -472,7 +471,7 @@ export class LogManager {
     });
   }
 
-  /** Undefined when the directory cannot even be looked at, which takes it offline. */
+  /** Returns undefined if the query fails, which also takes the directory offline. */
   private measure(logDir: string): { totalBytes: number; usableBytes: number } | undefined {
     try {
       return this.context.failures.guard(logDir, 'measure', () => this.env.disk.volume(logDir));
@@ -492,14 +491,14 @@ export class LogManager {
     void this.checkpoint((directory) => directory.writeRecoveryPoints());
   }
 
-  /** A log has been cut: resolves when recovery would look at what comes in place of the old records. */
+  /** After a truncation: resolves when recovery would validate the records that replace the old ones. */
   lowerRecoveryPoint({ logDir }: UnifiedLog): Promise<void> {
     const directory = this.directories.get(logDir);
     const directories = directory === undefined ? [] : [directory];
     return this.checkpoint((each) => each.writeRecoveryPoints(), directories, 'until written');
   }
 
-  /** The end of a cleaning, or a truncation, has moved it. */
+  /** Called when a cleaning or truncation has moved a cleaned offset. */
   private async checkpointCleanedOffsets(logDir: string): Promise<void> {
     const directory = this.directories.get(logDir);
     if (directory === undefined || this.isShutDown) return;
@@ -514,7 +513,7 @@ export class LogManager {
     void this.checkpoint((directory) => directory.writeHighWatermarks());
   }
 
-  /** Resolves when it is done, or has failed and is told. */
+  /** Resolves when the write has succeeded, or has failed and been logged. */
   private async checkpoint(
     write: (directory: LogDirectory) => Promise<void>,
     directories: Iterable<LogDirectory> = this.directories.values(),
@@ -537,7 +536,7 @@ export class LogManager {
 
   // --- failure and shutdown
 
-  /** Called in the middle of what failed: the logs are taken away in a turn of their own. */
+  /** Called from inside the failing operation, so the logs are removed in a later turn. */
   private onFailure(logDir: string, what: string, error: Error): void {
     this.env.log.error(`Log directory ${logDir} is offline: cannot ${what}: ${describeDiskError(error)}`);
     this.env.timers.soon(() => this.takeOffline(logDir));

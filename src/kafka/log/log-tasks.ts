@@ -5,7 +5,7 @@ import type { Timer } from '../../env/timers.ts';
 import { LogError } from './common/log-error.ts';
 import type { UnifiedLog } from './unified-log.ts';
 
-/** What a look at a log takes, in microseconds, and the removal of a segment. */
+/** Estimated microseconds to check one log, and to delete one segment. */
 const CHECK_US = 10;
 const SEGMENT_US = 60;
 
@@ -33,7 +33,7 @@ export interface LogTaskPorts {
   checkpointHighWatermarks(): void;
 }
 
-/** What is done for all logs every now and then. */
+/** Periodic tasks over all logs: retention, flushes, checkpoints and producer expiry. */
 export class LogTasks {
   private readonly env: Env;
   private readonly times: LogTaskTimes;
@@ -77,7 +77,7 @@ export class LogTasks {
 
   private deleteOldSegments(): Promise<void> {
     return this.forEachLog('delete old segments', async (log) => {
-      // The cleaner does it for compacted logs, between its rounds.
+      // The cleaner does this for compacted logs, between its rounds.
       while (!log.isClosed && !log.config.compact) {
         const count = log.deleteOldSegments();
         if (count === 0) break;
@@ -92,8 +92,8 @@ export class LogTasks {
   }
 
   /**
-   * One after the other in each log directory: flushes open files, and many at once would leave none to others. A disk that
-   * has stalled keeps no other waiting.
+   * Flushes one log at a time per log directory, because concurrent flushes could exhaust file descriptors. A
+   * stalled disk does not delay the other directories.
    */
   private async flushDue(): Promise<void> {
     const logDirs = new Set(Array.from(this.ports.logs(), ({ logDir }) => logDir));
@@ -103,7 +103,7 @@ export class LogTasks {
     await Promise.all(Array.from(logDirs, (logDir) => this.forEachLog('flush', flush, logDir)));
   }
 
-  /** Of one log directory, or of all. */
+  /** Runs a task on each log of one log directory, or of all. */
   private async forEachLog(
     what: string,
     task: (log: UnifiedLog) => Promise<void> | void,
@@ -114,7 +114,7 @@ export class LogTasks {
     this.inProgress.add(key);
     const logs = [...this.ports.logs()].filter((log) => logDir === undefined || log.logDir === logDir);
     for (const log of logs) {
-      // It may have gone since the first one had its turn.
+      // The log may have been closed since the loop started.
       if (log.isClosed) continue;
       try {
         await task(log);
@@ -128,7 +128,7 @@ export class LogTasks {
   }
 }
 
-/** The failure of a task on one log does not keep it from the others. */
+/** Logs a task's failure on one log, so that the task can continue with the others. */
 export function logTaskFailure(to: Log, what: string, log: UnifiedLog, error: unknown): void {
   if (!(error instanceof LogError)) throw error;
   to.error(`Cannot ${what} of ${log.directory}: ${error.message}`);

@@ -5,7 +5,7 @@ import { replaceFile } from '../../storage/replace-file.ts';
 
 const NAME = 'meta.properties';
 
-/** Whose a log directory is. */
+/** The cluster and broker that own a log directory. */
 export interface MetaProperties {
   readonly clusterId: string | undefined;
   readonly brokerId: number | undefined;
@@ -16,7 +16,7 @@ export class MetaPropertiesError extends Error {
   override name = 'MetaPropertiesError';
 }
 
-/** Undefined when the directory is new. Throws {@link MetaPropertiesError} for a version of KRaft mode. */
+/** Returns undefined for a new directory. Throws {@link MetaPropertiesError} for a KRaft directory. */
 export function readMetaProperties(disk: Disk, logDir: string): MetaProperties | undefined {
   const path = `${logDir}/${NAME}`;
   if (disk.stat(path) === undefined) return undefined;
@@ -53,8 +53,8 @@ export function writeMetaProperties(
 }
 
 /**
- * Checks that no log directory belongs to another broker or cluster, and writes `meta.properties` where it is
- * missing. Returns the broker id that the directories have, if any. Throws {@link MetaPropertiesError}.
+ * Checks that no log directory belongs to another broker or cluster. Returns the expected broker id, or else
+ * the one stored in the directories. Throws {@link MetaPropertiesError}.
  */
 export function checkMetaProperties(
   disk: Disk,

@@ -30,22 +30,21 @@ const FORMAT: CheckpointFormat<PartitionOffset> = {
 };
 
 /**
- * An offset for each partition of a log directory, in its own file there:
- * `recovery-point-offset-checkpoint` (durable up to here), `log-start-offset-checkpoint` (for logs that start
- * inside a segment), `replication-offset-checkpoint` (the high watermark) and `cleaner-offset-checkpoint` (the log
- * cleaner has been through everything below).
+ * A file with one offset per partition of a log directory: `recovery-point-offset-checkpoint` (durable up to
+ * here), `log-start-offset-checkpoint` (for logs that start inside a segment),
+ * `replication-offset-checkpoint` (the high watermark) or `cleaner-offset-checkpoint` (compacted up to here).
  */
 export class OffsetCheckpoint {
   private readonly file: CheckpointFile<PartitionOffset>;
   private readonly writes: CoalescedTask;
 
-  /** `offsets` tells them as they are. */
+  /** `offsets` returns the current values. */
   constructor(disk: Disk, path: string, offsets: () => readonly PartitionOffset[]) {
     this.file = new CheckpointFile(disk, path, FORMAT, replaceFileAside);
     this.writes = new CoalescedTask(() => this.file.write(offsets()));
   }
 
-  /** By `topic-partition`. A file that cannot be read counts as empty: recovery then begins earlier. */
+  /** Returns the offsets by `topic-partition`. A corrupt file counts as empty, so recovery starts earlier. */
   read(log: Log): Map<string, number> {
     const offsets = new Map<string, number>();
     try {
@@ -60,7 +59,7 @@ export class OffsetCheckpoint {
     return offsets;
   }
 
-  /** Resolves when the offsets are durable as they were at the call, or later. */
+  /** Resolves when offsets at least as recent as the call are durable. */
   write(): Promise<void> {
     return this.writes.run();
   }

@@ -19,7 +19,7 @@ export interface OpenLogOptions {
   readonly config: LogConfig;
   /** Nothing needs recovery. */
   readonly cleanShutdown: boolean;
-  /** From the checkpoints; 0 when they say nothing. */
+  /** From the checkpoints, or 0 if they have no entry. */
   readonly logStartOffset: number;
   readonly recoveryPoint: number;
   /** From `cleaner-offset-checkpoint`; undefined for a log that was never cleaned. */
@@ -28,8 +28,8 @@ export interface OpenLogOptions {
 }
 
 /**
- * Loads the log in a directory, or begins one in an empty or missing directory. Throws MalformedError when it does not
- * tell whose records these are.
+ * Loads the log in a directory, or creates one if the directory is empty or missing. Throws MalformedError if
+ * its topic id cannot be read.
  */
 export function* openLog(context: LogContext, options: OpenLogOptions): FileComputation<UnifiedLog> {
   const { topicPartition, logDir, directory, config } = options;
@@ -73,7 +73,7 @@ export function* openLog(context: LogContext, options: OpenLogOptions): FileComp
   return new UnifiedLog(parts);
 }
 
-/** Magic 0 and 1 carry no leader epochs: a file left from a time with magic 2 would be wrong. */
+/** Magic 0 and 1 carry no leader epochs, so a file left over from magic 2 would be wrong and is removed. */
 function openEpochs(context: LogContext, options: OpenLogOptions, log: Log): LeaderEpochCache | undefined {
   const file = new LeaderEpochFile(context.env.disk, options.directory, (work) => {
     const what = 'write a leader epoch checkpoint';

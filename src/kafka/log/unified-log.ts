@@ -43,7 +43,7 @@ import type { ProducerStateManager } from './producer/producer-state-manager.ts'
 import { Verifications, type Verified } from './producer/verifications.ts';
 import type { LogSegment } from './segment/segment.ts';
 
-/** Each has four or five files to rename. */
+/** Maximum number of segments that a truncation deletes in one turn. Each costs four or five renames. */
 const MAX_TRUNCATED_SEGMENTS = 20;
 
 export interface UnifiedLogDependencies {
@@ -63,13 +63,12 @@ export interface UnifiedLogDependencies {
 }
 
 /**
- * The log of one partition: what is appended, read, truncated and asked about. Everything but flushes, cold reads
- * and searches by time happens within the call.
+ * The log of one partition. Everything except flushes, cold reads and timestamp searches is synchronous.
  *
  *   log start <= last stable offset <= high watermark <= log end
  *
- * Consumers read below the high watermark, or below the last stable offset if they want committed data only.
- * A failing disk takes the whole log directory offline: every call on its logs throws KAFKA_STORAGE_ERROR then.
+ * Consumers read below the high watermark, or below the last stable offset with read_committed. A disk error
+ * takes the whole log directory offline, and every call on its logs then throws KAFKA_STORAGE_ERROR.
  */
 export class UnifiedLog {
   readonly topicPartition: TopicPartition;
@@ -87,7 +86,7 @@ export class UnifiedLog {
   private closed = false;
   readonly writes: LogWrites;
   readonly verifications: Verifications;
-  /** The log as its cleaner sees it. */
+  /** The log cleaner's view of this log. */
   readonly cleanable: CleanableLog;
 
   constructor(parts: UnifiedLogDependencies) {
@@ -134,12 +133,12 @@ export class UnifiedLog {
     return this.local.directory;
   }
 
-  /** It cannot be used any more: closed, removed, or its directory has failed. */
+  /** The log is unusable: it was closed or removed, or its directory has failed. */
   get isClosed(): boolean {
     return this.closed;
   }
 
-  /** 22 characters of base64url; undefined when nobody has told yet. */
+  /** 22 characters of base64url. Undefined until an id is assigned. */
   get topicId(): string | undefined {
     return this.topic.value;
   }
@@ -160,7 +159,7 @@ export class UnifiedLog {
     return this.bounds.highWatermark;
   }
 
-  /** Below it every transaction is decided, and the decision replicated. */
+  /** Every transaction below this offset has a replicated commit or abort marker. */
   get lastStableOffset(): number {
     return this.bounds.lastStable;
   }
@@ -185,7 +184,7 @@ export class UnifiedLog {
     return this.local.segments.first?.baseOffset ?? 0;
   }
 
-  /** Of the last record; undefined for an empty log whose leader has not told its epoch. */
+  /** The latest leader epoch. Undefined for an empty log that has not been assigned one. */
   get latestEpoch(): number | undefined {
     return this.epochs?.latest?.epoch;
   }
@@ -197,19 +196,19 @@ export class UnifiedLog {
     return this.guard('look up an offset', () => this.bounds.snapshot(), 'guardRepeatable');
   }
 
-  /** Sets the high watermark, held between log start and log end; returns what it became. */
+  /** Sets the high watermark, clamped between log start and log end. Returns the new value. */
   updateHighWatermark(highWatermark: number | LogOffsetMetadata): number {
     const wanted = typeof highWatermark === 'number' ? offsetOnly(highWatermark) : highWatermark;
     this.bounds.updateHighWatermark(wanted);
     return this.highWatermark;
   }
 
-  /** Raises the high watermark; returns the old one, or undefined when it stays. */
+  /** Raises the high watermark. Returns the old one, or undefined if it did not change. */
   maybeIncrementHighWatermark(highWatermark: LogOffsetMetadata): LogOffsetMetadata | undefined {
     return this.bounds.maybeIncrementHighWatermark(highWatermark);
   }
 
-  /** DeleteRecords, and a follower's copy of it. Throws OFFSET_OUT_OF_RANGE past the high watermark. */
+  /** Raises the log start, as for DeleteRecords. Throws OFFSET_OUT_OF_RANGE above the high watermark. */
   maybeIncrementLogStartOffset(newLogStartOffset: number, reason: string): boolean {
     if (newLogStartOffset > this.highWatermark) {
       throw new LogError(
@@ -227,10 +226,10 @@ export class UnifiedLog {
   // --- appending
 
   /**
-   * Appends validated batches as the leader: sets base offsets (from the log end) and leader epoch in place, checks
-   * producers, writes. The buffer must not change afterwards: readers share it. Throws the errors of
-   * {@link ProducerAppend}, RECORD_LIST_TOO_LARGE and KAFKA_STORAGE_ERROR. With `verified`, the first records of a
-   * transaction need the verification in it.
+   * Appends validated batches as the leader: sets their offsets and leader epoch in place, checks producers
+   * and writes. Readers share the buffer, so it must not change afterwards. With `verified`, the first
+   * records of a transaction need its token. Throws the errors of {@link ProducerAppend},
+   * RECORD_LIST_TOO_LARGE and KAFKA_STORAGE_ERROR.
    */
   appendAsLeader(
     records: Buffer,
@@ -241,7 +240,7 @@ export class UnifiedLog {
     return this.append(assignOffsets(records, this.logEndOffset, leaderEpoch), origin, verified);
   }
 
-  /** Appends a leader's batches as they are. Throws CORRUPT_MESSAGE and {@link UnexpectedAppendOffsetError}. */
+  /** Appends replicated batches unchanged. Throws CORRUPT_MESSAGE and {@link UnexpectedAppendOffsetError}. */
   appendAsFollower(records: Buffer, leaderEpoch: number): AppendInfo {
     const analyzed = checkReplicated(records, leaderEpoch);
     if (analyzed !== undefined) checkFollowsEnd(analyzed, this.logEndOffset);
@@ -264,7 +263,7 @@ export class UnifiedLog {
       const at = { segmentBaseOffset: next ?? active.baseOffset, positionInSegment };
       const check = checkProducers(this.producers, analyzed.batches, origin, at);
       if (check.duplicate !== undefined) {
-        // The first attempt may not have been flushed before its broker fell.
+        // The original may not have been flushed before the broker crashed.
         return { ...duplicateInfo(check.duplicate, this.logStartOffset), flushed: this.flushIfDue() };
       }
       if (verified !== undefined) this.verifications.require(analyzed.batches, verified);
@@ -303,18 +302,18 @@ export class UnifiedLog {
     });
   }
 
-  /** Where a new segment has to begin for an append; undefined when there is room. */
+  /** The base offset of the new segment if this append needs a roll, otherwise undefined. */
   private nextSegmentFor(analyzed: AnalyzedAppend): number | undefined {
     const { records, maxTimestamp, lastOffset } = analyzed;
     const nowMs = this.context.env.clock.nowMs();
     const question = { config: this.config, nowMs, bytes: records.length, maxTimestamp, lastOffset };
     const rolls = this.local.segments.active.shouldRoll(question);
-    // At the log end, also when a compacted leader has left out what came next: a gap between segments means that the
-    // end of one was lost. But no segment holds more than 2^31 offsets.
+    // Roll at the log end even if compaction removed the leader's next offsets, because recovery treats a gap
+    // between segments as a lost tail. But a segment spans at most 2^31 offsets.
     return rolls ? Math.max(this.logEndOffset, lastOffset - 0x7fff_ffff) : undefined;
   }
 
-  /** Begins a new segment; the old one is flushed in the background. */
+  /** Starts a new segment. The old one is flushed in the background. */
   roll(expectedNextOffset?: number): LogSegment {
     const segment = this.local.roll(expectedNextOffset);
     this.producers.mapEndOffset = segment.baseOffset;
@@ -326,7 +325,7 @@ export class UnifiedLog {
     return segment;
   }
 
-  /** Whether `flush.messages` wants a flush that has not come back yet. */
+  /** Whether `flush.messages` requires a flush that has not completed yet. */
   get isFlushDue(): boolean {
     return this.logEndOffset - this.recoveryPoint >= this.config.flushMessages;
   }
@@ -334,7 +333,7 @@ export class UnifiedLog {
   private flushIfDue(): Promise<void> | undefined {
     if (!this.isFlushDue) return undefined;
     const flushed = this.flush();
-    // Whoever waits for it is told; without anybody, the directory is offline and that is enough.
+    // Callers that await it get the error. Otherwise it is enough that the directory goes offline.
     flushed.catch(() => undefined);
     return flushed;
   }
@@ -347,22 +346,22 @@ export class UnifiedLog {
 
   // --- reading
 
-  /** Whether the answer is in the hot tail, or empty. */
+  /** Whether the read is empty or can be served from the hot tail. */
   isHot(options: ReadOptions): boolean {
     return this.reader.isHot(options);
   }
 
-  /** Reads at once, from the hot tail or, blocking, from the segment. Throws OFFSET_OUT_OF_RANGE. */
+  /** Reads synchronously, from the hot tail or with blocking file I/O. Throws OFFSET_OUT_OF_RANGE. */
   read(options: ReadOptions): LogReadResult {
     return this.reader.read(options);
   }
 
-  /** As {@link read} where that takes no wait for the disk, else as {@link readAsync}. */
+  /** Like {@link read} if the data is in memory or the page cache, otherwise like {@link readAsync}. */
   readSoon(options: ReadOptions): LogReadResult | Promise<LogReadResult> {
     return this.reader.readSoon(options);
   }
 
-  /** As {@link read}, with files read off the main thread. */
+  /** Like {@link read}, but reads files off the main thread. */
   readAsync(options: ReadOptions): Promise<LogReadResult> {
     return this.reader.readAsync(options);
   }
@@ -370,8 +369,8 @@ export class UnifiedLog {
   // --- looking up
 
   /**
-   * ListOffsets: a time, or one of `ListOffsetsTimestamp`. Undefined when no record is that late. Throws
-   * UNSUPPORTED_FOR_MESSAGE_FORMAT for a time in a magic 0 log.
+   * Looks up a timestamp or one of `ListOffsetsTimestamp`. Returns undefined if all records are older. Throws
+   * UNSUPPORTED_FOR_MESSAGE_FORMAT for a timestamp in a magic 0 log.
    */
   async offsetForTimestamp(timestamp: Int64): Promise<TimestampAndOffset | undefined> {
     this.checkOpen();
@@ -385,7 +384,7 @@ export class UnifiedLog {
     return this.local.compute('look up an offset', search, () => this.offsetForTimestamp(timestamp));
   }
 
-  /** ListOffsets version 0: starts of segments last changed at or before a time, newest first. */
+  /** ListOffsets version 0: base offsets of segments last modified at or before a time, newest first. */
   legacyOffsetsBefore(timestamp: Int64, maxOffsets: number): number[] {
     const { logStartOffset, logEndOffset } = this;
     const { segments } = this.local;
@@ -395,12 +394,12 @@ export class UnifiedLog {
     );
   }
 
-  /** OffsetForLeaderEpoch. */
+  /** Serves OffsetForLeaderEpoch. */
   endOffsetForEpoch(leaderEpoch: number): EpochEndOffset {
     return this.epochs?.endOffsetFor(leaderEpoch, this.logEndOffset) ?? { leaderEpoch: -1, endOffset: -1 };
   }
 
-  /** A new leader records where its epoch begins. */
+  /** Records where a new leader's epoch starts. */
   assignEpochStartOffset(leaderEpoch: number, startOffset: number): void {
     this.guard('record a leader epoch', () => this.epochs?.begin(leaderEpoch, startOffset));
   }
@@ -416,14 +415,16 @@ export class UnifiedLog {
 
   // --- truncating and removing
 
-  /** A truncation to here drops as many segments as a turn has time for; undefined when the log has no more than that. */
+  /**
+   * The lowest offset that a truncation can reach in one turn. Undefined if the log has few enough segments.
+   */
   get minQuickTruncationOffset(): number | undefined {
     return this.local.segments.all.at(-1 - MAX_TRUNCATED_SEGMENTS)?.baseOffset;
   }
 
   /**
-   * Reads off the main thread what {@link truncateTo} needs; the log stays as it is. To be called until it returns undefined:
-   * in that turn the truncation is quick.
+   * Reads what {@link truncateTo} needs, off the main thread and without changing the log. Call it until it
+   * returns undefined, then truncate in the same turn.
    */
   prepareTruncation(offset: number, isWanted: () => boolean): Promise<void> | undefined {
     this.checkOpen();
@@ -432,7 +433,7 @@ export class UnifiedLog {
     return this.planner.prepare(offset, () => !this.closed && isWanted());
   }
 
-  /** Drops the records from an offset on; false when there are none. */
+  /** Removes the records from an offset on. Returns false if there are none. */
   truncateTo(targetOffset: number): boolean {
     if (targetOffset >= this.logEndOffset) {
       this.epochs?.truncateFromEnd(this.logEndOffset);
@@ -478,7 +479,7 @@ export class UnifiedLog {
     this.local.removeLater([], paths);
   }
 
-  /** Applies retention and the log start offset, to so many segments at a time; returns how many went. */
+  /** Deletes a limited number of segments by retention and log start offset. Returns how many. */
   deleteOldSegments(): number {
     this.guard('delete old segments', () => this.local.finishSwap(), 'guardRepeatable');
     return this.guard('delete old segments', () => {
@@ -506,7 +507,7 @@ export class UnifiedLog {
 
   // --- life cycle
 
-  /** Returns the settings until now. */
+  /** Returns the previous settings. */
   updateConfig(config: LogConfig): LogConfig {
     const old = this.local.config;
     this.local.config = config;
@@ -524,14 +525,16 @@ export class UnifiedLog {
       this.local.inBackground('write partition metadata', async () => this.topicIdWritten());
   }
 
-  /** Resolves when the log's files tell its topic, as they have to before its first record; undefined when they do. */
+  /**
+   * Resolves when the topic id is durable, which must precede the first append. Undefined if it already is.
+   */
   topicIdWritten(): Promise<void> | undefined {
     return this.topic.dirty ? this.topic.written(() => this.directory) : undefined;
   }
 
   /**
-   * Gives the log's directory another name, which is durable once the log directory has been synced. On its way to removal
-   * its leader epochs are not kept up any more.
+   * Renames the log's directory. The rename is durable once the log directory is synced. A log renamed for
+   * removal stops maintaining its leader epochs.
    */
   rename(name: string, purpose: 'use' | 'removal' = 'removal'): void {
     this.guard('rename', () => {
@@ -558,7 +561,9 @@ export class UnifiedLog {
     });
   }
 
-  /** Lets all files go and writes nothing more: the log directory has failed, or the log is to be removed. */
+  /**
+   * Closes all files without further writes, because the log directory failed or the log is being removed.
+   */
   abandon(): void {
     if (this.closed) return;
     this.closed = true;

@@ -5,8 +5,8 @@ import { storageError } from './common/log-error.ts';
 import type { LogDirectory, UnreadableLog } from './log-directory.ts';
 
 /**
- * Logs that could not be loaded, though the disk is not to blame. They stay as they are for whoever mends them, and their
- * partitions are offline here: nothing new begins in their place.
+ * Logs that failed to load for a reason other than a disk error. They are left untouched for an operator to
+ * repair. Their partitions are offline on this broker, and no new log is created for them.
  */
 export class UnreadableLogs {
   private readonly env: Env;
@@ -27,7 +27,7 @@ export class UnreadableLogs {
     return this.logs.has(key);
   }
 
-  /** Throws KAFKA_STORAGE_ERROR for a partition of which there is one. */
+  /** Throws KAFKA_STORAGE_ERROR if the partition has an unreadable log. */
   refuse(key: string): void {
     const log = this.logs.get(key);
     if (log === undefined) return;
@@ -35,7 +35,7 @@ export class UnreadableLogs {
     throw storageError(`${directory} holds a log that cannot be loaded: ${error.message}`, error);
   }
 
-  /** The topic has been deleted. Returns false when there is no such log. */
+  /** Deletes an unreadable log whose topic was deleted. Returns false if there is none. */
   async remove(key: string, directories: Iterable<LogDirectory>, delayMs: number): Promise<boolean> {
     const log = this.logs.get(key);
     const owner = [...directories].find(({ path }) => log?.directory === `${path}/${key}`);

@@ -18,9 +18,12 @@ import { ValidationTurns } from './validation-turns.ts';
 export interface AppendsOptions {
   readonly clock: Clock;
   readonly guards: ReplicationGuards;
-  /** Of validating what is large. */
+  /** Time slicing for the later validation steps of large batches. */
   readonly pace: TimeSlicer;
-  /** Of first steps, which for most batches are all: they do not wait in line with what is large. */
+  /**
+   * Time slicing for first validation steps. Most batches need only one, so they do not queue behind large
+   * ones.
+   */
   readonly firstStepPace: TimeSlicer;
   readonly partitions: PartitionSource;
   readonly settingsFor: (topic: string) => TopicSettings;
@@ -28,7 +31,10 @@ export interface AppendsOptions {
   readonly uncompressedLimitBytes: number;
   /** `transaction.partition.verification.enable` */
   readonly verifiesTransactions: () => boolean;
-  /** Followers wait for new records, whether or not the high watermark has moved. */
+  /**
+   * Called after each append, because followers wait for new records even if the high watermark has not
+   * moved.
+   */
   readonly onAppended: (topicPartition: TopicPartition) => void;
 }
 
@@ -43,13 +49,13 @@ const UNMETERED: WorkMeter = { during: (work) => work() };
 type Appended = PartitionAppended | Promise<PartitionAppended>;
 
 /**
- * Appends to partitions that this broker leads. What clients send is validated first. That takes a turn, or many for a
- * batch that is large once it is unpacked; whatever clients send to that partition meanwhile waits behind it. Of large or
- * compressed batches that come at the same time, in one request say, each turn takes as many as it has room for.
+ * Appends to partitions that this broker leads. Client batches are validated first, in one turn or, if they
+ * are large once decompressed, in many. Later client appends to the same partition queue behind them. When
+ * many large or compressed batches arrive together, each turn validates as many as fit its time slice.
  */
 export class Appends {
   private readonly options: AppendsOptions;
-  /** The last of those that wait, by partition. */
+  /** The last queued append of each partition. */
   private readonly waiting = new Map<Partition, Promise<unknown>>();
   private readonly turns: ValidationTurns;
   private closed = false;
@@ -59,7 +65,7 @@ export class Appends {
     this.turns = new ValidationTurns(options.firstStepPace);
   }
 
-  /** As a client wants it. */
+  /** Validates and appends a client's records. */
   append(
     acks: number,
     { topicPartition, records, verification, meter = UNMETERED }: PartitionAppend,
@@ -81,7 +87,10 @@ export class Appends {
     return this.unlessRepeated(partition, records, result);
   }
 
-  /** A batch that is out of order because it is in the log already is answered with its offsets. Nobody waits behind the search. */
+  /**
+   * If an out-of-order batch is already in the log, returns its offsets. The search does not block other
+   * appends.
+   */
   private unlessRepeated(partition: Partition, records: Buffer, result: PartitionAppended): Appended {
     if (result.error !== ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER) return result;
     if (!this.options.guards.findsRepeatedBatches) return result;
@@ -101,7 +110,7 @@ export class Appends {
         };
       },
       (error: unknown) => {
-        // Retention or a failing disk has ended the search: the producer is to send the batch again as it is.
+        // Retention or a disk error ended the search. Make the producer retry the same batch.
         if (error instanceof LogError) return failedAppend(ErrorCode.KAFKA_STORAGE_ERROR, error.message);
         if (error instanceof MalformedError) return result;
         throw error;
@@ -109,7 +118,7 @@ export class Appends {
     );
   }
 
-  /** Batches of the broker's own, which are right. */
+  /** Appends batches that the broker built itself, without validation. */
   appendHere(topicPartition: TopicPartition, records: Buffer, verification?: symbol): PartitionAppended {
     const partition = this.options.partitions.lookup(topicPartition);
     if (isRefused(partition)) return failedAppend(partition.error);
@@ -119,7 +128,7 @@ export class Appends {
     return result;
   }
 
-  /** Nothing is appended any more. */
+  /** Rejects all further appends. */
   close(): void {
     this.closed = true;
   }
@@ -150,7 +159,8 @@ export class Appends {
         .run({ next: () => meter.during(() => steps.next()) }, () => partition.isLeader && !this.closed)
         .then(
           (validated) => {
-            // Messages of an old format have their offsets inside. Clients have waited, but another leader may have written.
+            // Old-format messages have their offsets built in. Other client appends were queued, but another
+            // leader may have written meanwhile.
             const isMisplaced = how.magic < 2 && partition.localLog?.logEndOffset !== how.nextOffset;
             if (validated === undefined || isMisplaced) return failedAppend(ErrorCode.NOT_LEADER_OR_FOLLOWER);
             this.turns.count(records, validated.tookUs);

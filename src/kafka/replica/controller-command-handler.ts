@@ -19,11 +19,11 @@ import type { LogDirMoves } from './log-dir-moves.ts';
 import type { Partition } from './partition/partition.ts';
 import { isStrayLog } from './stray-logs.ts';
 
-/** Told of changes of role and progress, in the turn in which they happen. */
+/** Notified synchronously of role changes and high watermark advances. */
 export interface ReplicaListener {
   becameLeader?(partition: Partition): void;
   becameFollower?(partition: Partition): void;
-  /** The replica rests, has been deleted (`isGone`), or its log directory has failed. */
+  /** The replica was stopped or deleted (`isGone`), or its log directory failed. */
   resigned?(partition: Partition, isGone: boolean): void;
   highWatermarkAdvanced?(partition: Partition): void;
 }
@@ -32,7 +32,7 @@ export interface CommandHandlerDependencies {
   readonly env: Env;
   readonly brokerId: number;
   readonly logManager: LogManager;
-  /** Those of the broker, by `topic-partition`. */
+  /** The broker's replicas, by `topic-partition`. */
   readonly partitions: Map<string, Partition>;
   readonly fetchers: Fetchers;
   readonly pace: TimeSlicer;
@@ -40,25 +40,28 @@ export interface CommandHandlerDependencies {
   readonly listeners: ReadonlySet<ReplicaListener>;
   readonly setsStrayLogsAside: boolean;
   createPartition(topicPartition: TopicPartition, topicId: string): Partition;
-  /** Has the controller tell again what this broker leads and follows. */
+  /** Asks the controller to resend the roles of this broker's replicas. */
   askController(): void;
-  /** Lets everyone who waits for a partition look again. */
+  /** Rechecks the delayed operations that wait on a partition. */
   wake(partition: Partition): void;
 }
 
-/** Of an epoch-less StopReplica, and of one for a topic that is being deleted. */
+/**
+ * A StopReplica leader epoch at or below this is not compared: it is absent, or the topic is being deleted.
+ */
 const NO_EPOCH = -1;
-/** What it takes of a turn, in microseconds, to begin a log (all that there is), to take one away, and to change a role. */
+/** Estimated microseconds of a turn to create a log (the whole time slice), remove one, and change a role. */
 const BEGIN_US = 3000;
 const REMOVE_US = 1000;
 const ROLE_US = 20;
-/** How long after a replica could not be opened the controller is asked to tell of it again. */
+/** Delay before asking the controller to resend the state of a replica that could not be opened. */
 const RESEND_REQUEST_DELAY_MS = 5_000;
 
 /**
- * What the controller has replicas do: lead, follow, rest, go away. One command after the other; a command for thousands of
- * partitions takes many turns, in which clients, other partitions and failing disks have theirs, and no turn waits for a
- * disk. Each partition changes its role in a single turn, and leads only when its log can take records.
+ * Applies the controller's commands to lead, follow, stop or delete replicas, one command at a time. A
+ * command for thousands of partitions spans many turns, so that clients, other partitions and disk failures
+ * are still handled, and no turn waits for the disk. Each partition changes role within one turn, and leads
+ * only once its log can accept records.
  */
 export class ControllerCommandHandler {
   private readonly parts: CommandHandlerDependencies;
@@ -75,14 +78,14 @@ export class ControllerCommandHandler {
     this.resendTimer?.cancel();
   }
 
-  /** Whether a command comes from the latest controller that this broker has heard of; remembers it when it does. */
+  /** Returns false for a command from a stale controller epoch. Otherwise records the epoch. */
   accepts({ controllerEpoch }: CommandHeader): boolean {
     if (controllerEpoch < this.controllerEpoch) return false;
     this.controllerEpoch = controllerEpoch;
     return true;
   }
 
-  /** Who leads and who follows. A leader epoch that is not later than the known one changes nothing. */
+  /** Applies LeaderAndIsr. A leader epoch that is not newer than the known one changes nothing. */
   leaderAndIsr(command: LeaderAndIsrCommand): Promise<CommandResult> {
     return this.execute(command, command.partitions, (state) => {
       const obstacle = this.setStrayAside(state, command.brokerEpoch !== NO_EPOCH);
@@ -91,14 +94,14 @@ export class ControllerCommandHandler {
     });
   }
 
-  /** Lets replicas rest, or takes them away with their logs when the controller says so. */
+  /** Applies StopReplica: stops replicas, and deletes their logs if requested. */
   stopReplica(command: StopReplicaCommand): Promise<CommandResult> {
     return this.execute(command, command.partitions, ({ topic, partition, ...stop }) => ({
       code: this.stop({ topic, partition }, stop.leaderEpoch, stop.deletePartition),
     }));
   }
 
-  /** Begins with one partition after the other; what they wait for the disk for, they do together. */
+  /** Starts on the partitions one at a time, then awaits their disk I/O together. */
   private async execute<T extends TopicPartition>(
     command: CommandHeader,
     items: readonly T[],
@@ -165,7 +168,7 @@ export class ControllerCommandHandler {
   ): Promise<ErrorCode> {
     try {
       await isReady;
-      // A cut in steps has gone on meanwhile.
+      // A multi-step truncation may have continued meanwhile.
       while (partition.pendingTruncationCheckpoint !== undefined) await partition.pendingTruncationCheckpoint;
       this.assume(partition, state, log);
       return ErrorCode.NONE;
@@ -176,7 +179,7 @@ export class ControllerCommandHandler {
 
   private assume(partition: Partition, state: LeaderAndIsrPartition, log: UnifiedLog): void {
     const { brokerId, fetchers, listeners, partitions } = this.parts;
-    // Its log directory may have failed since the command began, or the broker been closed.
+    // The log directory may have failed, or the broker closed, since the command started.
     if (this.isClosed || log.isClosed) throw storageError(`the log in ${log.directory} is closed`);
     const key = topicPartitionKey(partition.topicPartition);
     partitions.set(key, partition);
@@ -210,7 +213,9 @@ export class ControllerCommandHandler {
     return ErrorCode[error.error];
   }
 
-  /** The log of a deleted topic may be in the way of the one that has its name now: undefined when none is. */
+  /**
+   * Sets aside the log of a deleted topic that has the new topic's name. Returns undefined if there is none.
+   */
   private setStrayAside(
     state: LeaderAndIsrPartition,
     isForThisLife: boolean,
@@ -239,7 +244,9 @@ export class ControllerCommandHandler {
     }
   }
 
-  /** Nothing but a passing want kept a replica from being opened: it is as if nobody had told of it yet. */
+  /**
+   * Handles a transient failure to open a replica: forgets it and asks the controller to resend its state.
+   */
   private retryOpenLater(partition: Partition): void {
     this.remove(partition);
     if (this.isClosed) return;
@@ -249,10 +256,13 @@ export class ControllerCommandHandler {
     });
   }
 
-  /** Other brokers have the replicas by now. The log stays, for only a controller has logs deleted. */
+  /**
+   * Drops a replica that was reassigned to other brokers. Its log stays, because only the controller orders
+   * deletions.
+   */
   abandon(topicPartition: TopicPartition): void {
     const partition = this.parts.partitions.get(topicPartitionKey(topicPartition));
-    // A move that went on would end by removing a log that the replica, once it is back, writes to.
+    // If the move continued, it would end by removing a log that the replica writes to once it returns.
     void this.parts.moves.cancel(topicPartition);
     if (partition !== undefined) this.remove(partition);
     this.parts.fetchers.closeIdle();
@@ -268,7 +278,7 @@ export class ControllerCommandHandler {
     for (const listener of listeners) listener.resigned?.(partition, true);
   }
 
-  /** An upgraded controller tells the ids of old topics without a new leader epoch. */
+  /** An upgraded controller sends the ids of existing topics without a new leader epoch. */
   private learnTopicId(partition: Partition, topicId: string): ErrorCode {
     if (topicId === zeroUuid || partition.topicId !== zeroUuid) return ErrorCode.STALE_CONTROLLER_EPOCH;
     partition.localLog?.assignTopicId(topicId);
@@ -277,7 +287,7 @@ export class ControllerCommandHandler {
     return ErrorCode.NONE;
   }
 
-  /** Whether the leader can be reached is found out by its fetcher. */
+  /** The fetcher finds out whether the leader is reachable. */
   private follow(partition: Partition): void {
     const { leaderId, leaderEpoch, topicId } = partition;
     const { fetchers } = this.parts;
@@ -322,7 +332,7 @@ export class ControllerCommandHandler {
     }
   }
 
-  /** A log directory has failed. */
+  /** Takes the partitions of a failed log directory offline. */
   markOffline(topicPartitions: readonly TopicPartition[]): void {
     for (const topicPartition of topicPartitions) {
       const partition = this.parts.partitions.get(topicPartitionKey(topicPartition));
@@ -340,7 +350,7 @@ export class ControllerCommandHandler {
   }
 }
 
-/** What came of a partition, or will. */
+/** The result for one partition, possibly still pending. */
 interface PartitionOutcome {
   readonly code: ErrorCode | Promise<ErrorCode>;
 }

@@ -4,7 +4,7 @@ import type { PartitionSource } from './delayed-produce.ts';
 import { isRefused } from './partition/partition.ts';
 import type { DelayedOperation } from './purgatory.ts';
 
-/** DeleteRecords of one partition; -1 means up to the high watermark. */
+/** DeleteRecords for one partition. An offset of -1 means the high watermark. */
 export interface PartitionDelete {
   readonly topicPartition: TopicPartition;
   readonly offset: number;
@@ -12,18 +12,18 @@ export interface PartitionDelete {
 
 export interface PartitionDeleted {
   readonly error: ErrorCode;
-  /** No live replica has records below; -1 when there is an error. */
+  /** The lowest log start offset among live replicas. -1 on error. */
   readonly lowWatermark: number;
 }
 
-/** A deletion that the leader has done: where to the others have to come. */
+/** A deletion that the leader has applied, and the offset that the followers must reach. */
 export interface StartedDelete {
   readonly topicPartition: TopicPartition;
   readonly requestedOffset: number;
   readonly result: PartitionDeleted;
 }
 
-/** DeleteRecords: waits until every live replica has let the records go. */
+/** A DeleteRecords request that waits until every live replica has raised its log start offset. */
 export class DelayedDelete implements DelayedOperation {
   onComplete: ((results: PartitionDeleted[]) => void) | undefined;
   private readonly source: PartitionSource;

@@ -5,7 +5,7 @@ import { isRefused, type Partition, type Refused } from './partition/partition.t
 import type { DelayedOperation } from './purgatory.ts';
 import type { RecordErrorDetail } from './validate-records.ts';
 
-/** Counts the time of work against a client's quota. */
+/** Charges the time spent on work to a client's quota. */
 export interface WorkMeter {
   during<T>(work: () => T): T;
 }
@@ -20,31 +20,33 @@ export interface PartitionAppend {
 
 export interface PartitionAppended {
   readonly error: ErrorCode;
-  /** For people, when there is something to say. */
+  /** An optional human-readable error message. */
   readonly message?: string;
   readonly recordErrors?: readonly RecordErrorDetail[];
   /** -1 when there is an error. */
   readonly baseOffset: number;
   /** The offset after the last record; -1 when there is an error. */
   readonly nextOffset: number;
-  /** -1 unless the records got the time of their append. */
+  /** -1 unless the topic uses LogAppendTime. */
   readonly logAppendTimeMs: Int64;
   readonly logStartOffset: number;
 }
 
-/** The partitions of this broker, as those who wait look them up. */
+/** Lets delayed operations look up this broker's partitions. */
 export interface PartitionSource {
   lookup(topicPartition: TopicPartition): Partition | Refused;
 }
 
-/** Waits until what was appended is where it has to be, in every partition: here, or with acks=-1 on all in-sync replicas. */
+/**
+ * Waits until the records of every partition are stored locally or, with acks=-1, on all in-sync replicas.
+ */
 export class DelayedProduce implements DelayedOperation {
   private readonly acks: number;
   readonly results: PartitionAppended[];
   onComplete: ((results: PartitionAppended[]) => void) | undefined;
   private readonly source: PartitionSource;
   private readonly requests: readonly PartitionAppend[];
-  /** Indexes of the partitions that are waited for. */
+  /** Indexes of the partitions that are still pending. */
   private pending: number[] = [];
 
   constructor(

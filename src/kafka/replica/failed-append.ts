@@ -3,7 +3,7 @@ import { LogError } from '../log/common/log-error.ts';
 import type { PartitionAppended } from './delayed-produce.ts';
 import { RecordsRejectedError } from './validate-records.ts';
 
-/** With these `ReplicaManager.appendToLocalLog` does not tell where the log starts. */
+/** Errors for which Apache's `ReplicaManager.appendToLocalLog` does not report the log start offset. */
 const ERRORS_WITHOUT_LOG_START: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'CORRUPT_MESSAGE',
   'MESSAGE_TOO_LARGE',
@@ -11,13 +11,13 @@ const ERRORS_WITHOUT_LOG_START: ReadonlySet<ErrorName> = new Set<ErrorName>([
   'KAFKA_STORAGE_ERROR',
 ]);
 
-/** Nothing has been appended. */
+/** The result of an append that wrote nothing. */
 export function failedAppend(error: ErrorCode, message?: string): PartitionAppended {
   const failed = { error, baseOffset: -1, nextOffset: -1, logAppendTimeMs: -1, logStartOffset: -1 };
   return message === undefined ? failed : { ...failed, message };
 }
 
-/** What went wrong with an append, for its producer; throws on what is no fault of the records or the log. */
+/** Converts a validation or log error to an append result. Rethrows any other error. */
 export function failureOf(error: unknown, logStartOffset: number): PartitionAppended {
   if (!(error instanceof RecordsRejectedError) && !(error instanceof LogError)) throw error;
   const failed = failedAppend(ErrorCode[error.error], error.message);

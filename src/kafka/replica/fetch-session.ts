@@ -6,11 +6,11 @@ import { ErrorCode } from '../../wire/kafka/errors.ts';
 export const NO_SESSION = 0;
 /** Epoch that begins a session. */
 const INITIAL_EPOCH = 0;
-/** Epoch that asks for no session, and ends one. */
+/** Epoch that closes a session, or requests none. */
 const FINAL_EPOCH = -1;
 const MAX_SESSION_ID = 0x7fff_ffff;
 
-/** A partition as a fetch request names it: by name, or from version 13 on by id. */
+/** A partition in a fetch request, identified by topic name or, from version 13, by topic id. */
 export interface SessionPartition {
   readonly topic: string;
   readonly topicId: string;
@@ -19,18 +19,18 @@ export interface SessionPartition {
   readonly maxBytes: number;
   readonly currentLeaderEpoch: number;
   readonly lastFetchedEpoch: number;
-  /** Of a follower's log; -1 for a consumer. */
+  /** The follower's log start offset. -1 for a consumer. */
   readonly logStartOffset: number;
 }
 
-/** What a session remembers to have told about a partition. */
+/** A partition's request, and the offsets last sent to the client. */
 interface Cached {
   request: SessionPartition;
   highWatermark: number;
   logStartOffset: number;
 }
 
-/** The part of a partition's answer that decides whether the client must hear of it. */
+/** The fields of a partition's response that decide whether an incremental response includes it. */
 export interface SessionPartitionResponse {
   readonly error: ErrorCode;
   readonly highWatermark: number;
@@ -43,13 +43,13 @@ export interface SessionPartitionResponse {
 interface Session {
   readonly id: number;
   readonly byTopicId: boolean;
-  /** A follower's session: worth more than a consumer's. */
+  /** A follower's session, which has priority over consumer sessions in eviction. */
   readonly privileged: boolean;
   readonly createdMs: number;
   lastUsedMs: number;
   /** The epoch that the next request must have. */
   epoch: number;
-  /** In the order in which they are read: those with data go to the end. */
+  /** In read order. Partitions that returned data move to the end. */
   readonly partitions: Map<string, Cached>;
 }
 
@@ -66,19 +66,19 @@ export interface SessionRequest {
   }[];
 }
 
-/** Which answers go out, under which session id; or an error for the whole fetch. */
+/** The session id and the partitions to include in the response, or an error for the whole fetch. */
 export interface SessionOutcome {
   readonly sessionId: number;
   readonly included: (index: number) => boolean;
   readonly error: ErrorCode;
 }
 
-/** How one fetch is to be carried out and answered. */
+/** The partitions that one fetch reads, and how its response updates the session. */
 export interface FetchContext {
   readonly partitions: readonly SessionPartition[];
   /**
-   * Takes the answers, in the order of `partitions`. After a trial the client counts as not having heard them, and no
-   * session is made.
+   * Takes the responses in the order of `partitions`. With `isTrial`, records nothing as sent and creates no
+   * session.
    */
   finish(responses: readonly SessionPartitionResponse[], isTrial?: boolean): SessionOutcome;
 }
@@ -95,11 +95,11 @@ function nextEpoch(epoch: number): number {
 }
 
 /**
- * Fetch sessions (KIP-227): a client that fetches the same partitions again and again names only what changes, and
- * hears only of what has changed.
+ * Incremental fetch sessions (KIP-227): a client that repeatedly fetches the same partitions sends and
+ * receives only changes.
  *
- * States of a session: new (epoch 0 came) -> used (each request has the next epoch) -> gone (final epoch, a new full
- * fetch, no partitions left, or evicted for a newer one).
+ * States of a session: new (epoch 0) -> in use (each request has the next epoch) -> closed (by the final
+ * epoch, a new full fetch, having no partitions left, or eviction).
  */
 export class FetchSessions {
   private readonly clock: Clock;
@@ -121,7 +121,10 @@ export class FetchSessions {
     return this.sessions.size;
   }
 
-  /** What a request means for its session; an error code when the session is not there or out of step. */
+  /**
+   * Applies a request to its session. Returns an error if the session is unknown or does not match the
+   * request.
+   */
   begin(request: SessionRequest): FetchContext | { readonly error: ErrorCode } {
     const { sessionId, sessionEpoch } = request;
     if (sessionEpoch === INITIAL_EPOCH || sessionEpoch === FINAL_EPOCH) {
@@ -168,7 +171,7 @@ export class FetchSessions {
       partitions: cached.map((entry) => entry.request),
       finish: (responses, isTrial) => {
         const sessionId = session.id;
-        // The client did not wait and sent its next request already.
+        // The client has already sent its next request.
         if (session.epoch !== expectedEpoch) {
           return { sessionId, included: () => false, error: ErrorCode.INVALID_FETCH_SESSION_EPOCH };
         }
@@ -210,7 +213,10 @@ export class FetchSessions {
     return id;
   }
 
-  /** Makes room: a session long unused goes first, else the smallest old one that is worth less than the new. */
+  /**
+   * Evicts a long-unused session or, failing that, the smallest old session whose priority does not exceed
+   * the new one's.
+   */
   private evictFor(request: SessionRequest, nowMs: number): boolean {
     const [oldest] = this.sessions.values();
     if (oldest === undefined) return false;
@@ -261,7 +267,7 @@ function mustRespond(cached: Cached | undefined, response: SessionPartitionRespo
   );
 }
 
-/** Whether the client must hear of this answer; notes what it hears. */
+/** Records what is sent for a partition. Returns whether the response must include it. */
 function updateCached(
   session: Session,
   cached: Cached | undefined,
@@ -270,11 +276,11 @@ function updateCached(
   if (cached === undefined) return true;
   const failed = response.error !== ErrorCode.NONE;
   const changed = mustRespond(cached, response);
-  // After an error the partition is told again as soon as it is well.
+  // After an error, include the partition again as soon as it recovers.
   cached.highWatermark = failed ? -1 : response.highWatermark;
   cached.logStartOffset = response.logStartOffset;
   if (response.bytes > 0) {
-    // Others are read before it next time, so that none starves.
+    // Move it to the end, so that no partition starves.
     const key = keyOf(session.byTopicId, cached.request);
     if (session.partitions.delete(key)) session.partitions.set(key, cached);
   }

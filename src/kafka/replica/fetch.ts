@@ -18,78 +18,78 @@ import type { UnifiedLog } from '../log/unified-log.ts';
 import { isRefused, type Partition, type Refused } from './partition/partition.ts';
 import type { DelayedOperation, Purgatory } from './purgatory.ts';
 
-/** What a fetch asks of one partition. */
+/** One partition of a fetch request. */
 export interface PartitionFetch {
   readonly topicPartition: TopicPartition;
-  /** Compared with the partition's own when given. */
+  /** If given, must match the partition's topic id. */
   readonly topicId: string | undefined;
   readonly fetchOffset: number;
   readonly maxBytes: number;
-  /** -1 when the client names none. */
+  /** -1 if the client sent none. */
   readonly currentLeaderEpoch: number;
-  /** Epoch of the last record that the reader has, for finding divergence (KIP-595); -1 when not given. */
+  /** Epoch of the fetcher's last record, for detecting divergence (KIP-595). -1 if not given. */
   readonly lastFetchedEpoch: number;
-  /** Of a follower's log; -1 for a consumer. */
+  /** The follower's log start offset. -1 for a consumer. */
   readonly logStartOffset: number;
 }
 
 /** A consumer that may be sent to a replica in its rack (KIP-392). */
 export interface FetchingClient {
-  /** Empty when it does not tell. */
+  /** Empty if the client sent none. */
   readonly rack: string;
-  /** On which listener it would reach another replica. */
+  /** The listener on which the client would connect to another replica. */
   readonly listenerName: string;
 }
 
 export interface FetchParams {
-  /** Broker id of a follower; negative for everybody else. */
+  /** The follower's broker id. Negative for other clients. */
   readonly replicaId: number;
-  /** Epoch of the follower's registration (KIP-903); -1 when it does not tell. */
+  /** The follower's broker epoch (KIP-903). -1 if not given. */
   readonly replicaEpoch: number;
-  /** Undefined for a follower, and for clients that know the leader only. */
+  /** Undefined for followers, and for clients that can fetch only from the leader. */
   readonly client: FetchingClient | undefined;
   readonly isolation: ReadIsolation;
   readonly maxWaitMs: number;
   readonly minBytes: number;
   readonly maxBytes: number;
-  /** Old versions get no more than `maxBytes`, even if that cuts the first batch. */
+  /** Old protocol versions get at most `maxBytes`, even if that truncates the first batch. */
   readonly hardMaxBytes: boolean;
-  /** What the answer may hold on to; without it all of it is read into memory. */
+  /** The response's memory budget. Without one, everything is read into memory. */
   readonly room?: ReadRoom | undefined;
 }
 
 export interface PartitionFetched {
   readonly error: ErrorCode;
-  /** -1, as the two offsets after it, when there is an error. */
+  /** This and the next two offsets are -1 on error. */
   readonly highWatermark: number;
   readonly lastStableOffset: number;
   readonly logStartOffset: number;
   readonly chunks: readonly Buffer[];
-  /** The records, where {@link FetchParams.room} has none for them in memory. */
+  /** The records as a file slice, if they do not fit in {@link FetchParams.room}. */
   readonly slice?: LateBytes | undefined;
   readonly bytes: number;
   readonly abortedTransactions: readonly AbortedTransaction[] | undefined;
-  /** The reader's log parts from this one: where its last epoch ends here. */
+  /** Set if the fetcher's log diverges from this one: where its last epoch ends here. */
   readonly divergingEpoch: { readonly epoch: number; readonly endOffset: number } | undefined;
-  /** Where the fetch offset lies. */
+  /** Position of the fetch offset. */
   readonly fetchOffset: LogOffsetMetadata;
-  /** Where the client had better read; -1 for here. */
+  /** The replica that the client should read from, or -1 for this one. */
   readonly preferredReadReplica: number;
 }
 
-/** The partitions of this broker, as a fetch looks them up. */
+/** The broker state that a fetch needs. */
 export interface FetchSource {
   readonly clock: Clock;
-  /** Of reading from the page cache. */
+  /** Time slicing for synchronous reads from the page cache. */
   readonly readPace: TimeSlicer;
   lookup(topicPartition: TopicPartition): Partition | Refused;
-  /** -1 for this one. */
+  /** Returns -1 for this broker. */
   preferredReplica(partition: Partition, client: FetchingClient, fetchOffset: number): number;
-  /** Whether a follower has to wait for the throttle of this leader. */
+  /** Whether the leader replication throttle currently holds back this follower. */
   isThrottled(partition: Partition, replicaId: number): boolean;
-  /** Whether the throttle of this leader is about a partition. */
+  /** Whether the leader replication throttle applies to a partition. */
   isCounted(topicPartition: TopicPartition): boolean;
-  /** Counts what a follower gets. */
+  /** Records bytes sent to a follower against the throttle. */
   countSent(partition: Partition, bytes: number): void;
 }
 
@@ -109,11 +109,11 @@ export function failedFetch(error: ErrorCode): PartitionFetched {
 }
 
 /**
- * Partitions that are read beside the one that a fetch waits for. More would only wait for a thread, each with its buffer, and
- * there may be hundreds of fetches.
+ * Maximum number of further partitions read while a fetch waits for the disk. More would only queue for a
+ * thread, each holding a buffer, and there may be hundreds of fetches.
  */
 const MAX_READ_AHEAD = 7;
-/** About what it takes to find a partition's records in the page cache. */
+/** Estimated microseconds to read a partition's records from the page cache. */
 const CACHED_READ_US = 30;
 
 interface PartitionRead {
@@ -124,9 +124,9 @@ interface PartitionRead {
 }
 
 /**
- * One fetch over several partitions: reads, and waits for more when there is too little.
+ * One fetch over several partitions. Reads them, and waits in the purgatory if there is too little data.
  *
- * States: reading -> answered | waiting -> (enough data, an error, or the time is up) reading -> answered.
+ * States: reading -> complete, or reading -> waiting -> (enough data, error or timeout) reading -> complete.
  */
 export class Fetch implements DelayedOperation {
   private readonly source: FetchSource;
@@ -134,7 +134,7 @@ export class Fetch implements DelayedOperation {
   private readonly params: FetchParams;
   private readonly requests: readonly PartitionFetch[];
   private readonly startedMs: number;
-  /** Where the first read has begun in each log. */
+  /** The position at which the first read started in each log. */
   private places: LogOffsetMetadata[] = [];
   private isFirstRead = true;
   private resolve: ((results: PartitionFetched[] | Promise<PartitionFetched[]>) => void) | undefined;
@@ -152,12 +152,12 @@ export class Fetch implements DelayedOperation {
     this.startedMs = source.clock.monotonicMs();
   }
 
-  /** Consumers that know of followers may read from them. */
+  /** Only consumers that support fetching from followers may read from one. */
   private get leaderOnly(): boolean {
     return this.params.client === undefined;
   }
 
-  /** Results in the order of the requests; at once when nothing has to be waited for. */
+  /** Returns results in request order, synchronously if there is nothing to wait for. */
   run(): PartitionFetched[] | Promise<PartitionFetched[]> {
     const { readPace } = this.source;
     const results = readPace.isSpent ? readPace.nextTurn().then(() => this.readAll()) : this.readAll();
@@ -165,13 +165,13 @@ export class Fetch implements DelayedOperation {
   }
 
   private decide(results: PartitionFetched[]): PartitionFetched[] | Promise<PartitionFetched[]> {
-    // The second read of a fetch that has waited tells nothing new about the follower.
+    // The second read of a delayed fetch says nothing new about the follower's position.
     this.isFirstRead = false;
     const { maxWaitMs, minBytes } = this.params;
     const bytes = results.reduce((sum, result) => sum + result.bytes, 0);
     const now = maxWaitMs <= 0 || results.length === 0 || bytes >= minBytes || results.some(mustRespondNow);
     if (now) return results;
-    // No more than that: a fetch may wait for long.
+    // Keep only the positions, not the data: a fetch can wait a long time.
     this.places = results.map(({ fetchOffset }) => fetchOffset);
     this.params.room?.clear();
     return new Promise((resolve) => {
@@ -193,7 +193,7 @@ export class Fetch implements DelayedOperation {
     resolve?.(this.readAll());
   }
 
-  /** As Apache's `DelayedFetch.tryComplete`: counts bytes by positions, without reading. */
+  /** Like Apache's `DelayedFetch.tryComplete`: counts available bytes from positions, without reading. */
   private canComplete(): boolean {
     let available = 0;
     for (const [index, request] of this.requests.entries()) {
@@ -203,10 +203,10 @@ export class Fetch implements DelayedOperation {
       if (isRefused(log)) return true;
       if (divergence(log, request) !== undefined) return true;
       const from = this.places[index] ?? offsetOnly(request.fetchOffset);
-      // Most partitions have nothing new: that is seen without looking up positions.
+      // Most partitions have no new data, which can be seen without looking up positions.
       if (endOffsetOf(log, this.params.isolation) === from.messageOffset) continue;
       const end = endOf(partition, this.params.isolation);
-      // Its log has failed: the answer says so.
+      // The log has failed. Respond with the error.
       if (end === undefined) return true;
       if (
         end.messageOffset === from.messageOffset ||
@@ -230,7 +230,10 @@ export class Fetch implements DelayedOperation {
     return this.readFrom(0, this.params.maxBytes, !this.params.hardMaxBytes, []);
   }
 
-  /** Reads the partitions in order: the first with data gets a whole batch, the others what room is left. */
+  /**
+   * Reads the partitions in order. The first with data gets at least a whole batch, and the others get the
+   * remaining bytes.
+   */
   private readFrom(
     start: number,
     remainingBytes: number,
@@ -251,8 +254,8 @@ export class Fetch implements DelayedOperation {
   }
 
   /**
-   * A partition's data has to come from the disk. Where there is room for whatever the next few give, they
-   * are read meanwhile, for the same results as one after the other.
+   * Awaits a disk read. If the next few partitions are sure to fit in the response, reads them concurrently,
+   * with the same results as sequential reads.
    */
   private async readOffThread(
     index: number,
@@ -263,7 +266,7 @@ export class Fetch implements DelayedOperation {
   ): Promise<PartitionFetched[]> {
     const ownBytes = this.requests[index]?.maxBytes ?? 0;
     const behind = this.requests.slice(index + 1, index + 1 + MAX_READ_AHEAD);
-    // What is read counts for a throttle, also when it is dropped below.
+    // Bytes that are read count against the throttle even if they are dropped below.
     const isCounted =
       this.params.replicaId >= 0 &&
       behind.some(({ topicPartition }) => this.source.isCounted(topicPartition));
@@ -298,7 +301,7 @@ export class Fetch implements DelayedOperation {
     if (isRefused(log)) return failedFetch(log.error);
     const elsewhere = this.redirected(partition, log, request);
     if (elsewhere !== undefined) return elsewhere;
-    // Before the read: what is appended meanwhile does not make the follower late.
+    // Taken before the read, so that concurrent appends do not count as follower lag.
     const leaderEndOffset = log.logEndOffset;
     try {
       const diverging = divergence(log, request);
@@ -326,7 +329,7 @@ export class Fetch implements DelayedOperation {
     return log.readSoon(options);
   }
 
-  /** A consumer is told to read from the replica that suits it better. */
+  /** Redirects a consumer to its preferred read replica, if that is another broker. */
   private redirected(
     partition: Partition,
     log: UnifiedLog,
@@ -345,7 +348,7 @@ export class Fetch implements DelayedOperation {
     };
   }
 
-  /** While the disk was waited for, another leader epoch may have begun. */
+  /** The leader epoch may have changed during the disk read. */
   private finishLater(from: PartitionRead, read: LogReadResult): PartitionFetched {
     const { partition, request } = from;
     const log = partition.logFor(request.currentLeaderEpoch, this.leaderOnly);
@@ -386,13 +389,13 @@ export class Fetch implements DelayedOperation {
   }
 }
 
-/** Old followers name no leader epoch: whether they or the leader are behind cannot be told. */
+/** Old followers send no leader epoch, so it is unknown whether they or the leader are out of date. */
 function refusalFor(error: ErrorCode, { currentLeaderEpoch }: PartitionFetch): ErrorCode {
   const isUnknown = error === ErrorCode.UNKNOWN_LEADER_EPOCH && currentLeaderEpoch < 0;
   return isUnknown ? ErrorCode.NOT_LEADER_OR_FOLLOWER : error;
 }
 
-/** Something that the reader must hear of at once, records or not. */
+/** Whether a result must be returned immediately, even without records. */
 function mustRespondNow({ error, divergingEpoch, preferredReadReplica }: PartitionFetched): boolean {
   return error !== ErrorCode.NONE || divergingEpoch !== undefined || preferredReadReplica >= 0;
 }
@@ -402,7 +405,7 @@ function endOffsetOf(log: UnifiedLog, isolation: ReadIsolation): number {
   return isolation === 'high-watermark' ? log.highWatermark : log.lastStableOffset;
 }
 
-/** Where a reader finds the end; undefined when the log cannot tell any more. */
+/** The end offset for this isolation level. Undefined if the log has failed. */
 function endOf(partition: Partition, isolation: ReadIsolation): LogOffsetMetadata | undefined {
   try {
     return partition.endOffset(isolation);
@@ -417,7 +420,7 @@ function failureOf(error: unknown): PartitionFetched {
   throw error;
 }
 
-/** Whether the reader's last record is of an epoch that ends earlier here (KIP-595). */
+/** Detects divergence: the epoch of the fetcher's last record ends at a lower offset here (KIP-595). */
 function divergence(log: UnifiedLog, request: PartitionFetch): PartitionFetched | undefined {
   if (request.lastFetchedEpoch < 0) return undefined;
   const { leaderEpoch, endOffset } = log.endOffsetForEpoch(request.lastFetchedEpoch);

@@ -27,17 +27,17 @@ export interface LogDirMovesOptions {
 interface Move {
   readonly partition: Partition;
   readonly future: UnifiedLog;
-  /** The copy was made durable once, and has the name of the log: what is added after that is little. */
+  /** The future log has been flushed once and renamed. Little remains to be copied. */
   isReady: boolean;
 }
 
 /**
- * Moves replicas to other log directories (KIP-113, Apache's ReplicaAlterLogDirsThread): copies the log beside it, and
- * when nothing is missing lets the copy take its place. One partition at a time, the others wait.
+ * Moves replicas between log directories (KIP-113, Apache's ReplicaAlterLogDirsThread). Copies the log to a
+ * future log, which replaces it once caught up. Moves one partition at a time.
  *
- * States of a move: waiting -> copying -> flushing -> copying what has come meanwhile -> done; given up for another
- * directory, when the replica goes away, or when one of the two directories fails. A cut of the log cuts the copy in
- * the same turn, so that the copy never has what the log does not have.
+ * States of a move: waiting -> copying -> flushing -> copying new records -> done. A move is abandoned if
+ * another directory is requested, the replica is removed, or either directory fails. Truncating the log
+ * truncates the copy in the same turn, so the copy never has records that the log lacks.
  */
 export class LogDirMoves {
   private readonly env: Env;
@@ -52,7 +52,9 @@ export class LogDirMoves {
     this.options = options;
   }
 
-  /** AlterReplicaLogDirs of one partition. A replica that is not here yet will be made in this directory. */
+  /**
+   * AlterReplicaLogDirs for one partition. A replica that is not here yet will be created in this directory.
+   */
   async move(topicPartition: TopicPartition, logDir: string, isSecondTry = false): Promise<ErrorCode> {
     const { logManager } = this.options;
     if (!canHaveFuture(topicPartition)) return ErrorCode.INVALID_TOPIC_EXCEPTION;
@@ -71,9 +73,9 @@ export class LogDirMoves {
       this.resume(partition);
       return ErrorCode.NONE;
     }
-    // A copy of it may lie in one of those.
+    // An offline directory may already hold a future log of this partition.
     if (logManager.offlineLogDirs.length > 0) return ErrorCode.KAFKA_STORAGE_ERROR;
-    // Where the checkpoints could not be written, the copy is refused below.
+    // If the checkpoints could not be written, creating the future log fails below.
     const earlier = isSecondTry ? undefined : logManager.forgetEarlier(topicPartition);
     if (earlier !== undefined) {
       await earlier;
@@ -95,17 +97,17 @@ export class LogDirMoves {
     return error === ErrorCode.NOT_LEADER_OR_FOLLOWER ? ErrorCode.REPLICA_NOT_AVAILABLE : error;
   }
 
-  /** Goes on with a move that an earlier life of the broker had begun. */
+  /** Resumes a move that was started before the broker restarted. */
   resume(partition: Partition): void {
     const key = topicPartitionKey(partition.topicPartition);
     const future = this.options.logManager.getFuture(partition.topicPartition);
     if (future === undefined || this.moves.has(key)) return;
-    // The copy may be of a deleted topic of the same name.
+    // The future log may belong to a deleted topic of the same name.
     if (partition.isOfTopic(future.topicId ?? zeroUuid)) this.begin(partition, future);
     else void this.cancel(partition.topicPartition);
   }
 
-  /** Gives a move up, and removes the copy. */
+  /** Cancels a move and deletes the future log. */
   async cancel(topicPartition: TopicPartition): Promise<void> {
     this.end(topicPartitionKey(topicPartition));
     try {
@@ -115,12 +117,15 @@ export class LogDirMoves {
     }
   }
 
-  /** The log directory of the copy, or of the log, has failed; what is left of the copy lies where it is. */
+  /** Ends a move because either log directory has failed. The future log's files are left in place. */
   failed(topicPartition: TopicPartition): void {
     this.end(topicPartitionKey(topicPartition));
   }
 
-  /** {@link UnifiedLog.prepareTruncation} of the copy, which is cut when the log is. A lasting failure ends the move alone. */
+  /**
+   * Calls {@link UnifiedLog.prepareTruncation} on the future log, which is truncated with the log. A
+   * permanent failure ends only the move.
+   */
   prepareTruncation(
     topicPartition: TopicPartition,
     offset: number,
@@ -138,7 +143,7 @@ export class LogDirMoves {
     });
   }
 
-  /** The log has been cut, or begun anew at an offset. */
+  /** Called after the log was truncated or restarted at an offset. */
   truncated(topicPartition: TopicPartition): void {
     const move = this.moves.get(topicPartitionKey(topicPartition));
     const log = move?.partition.localLog;
@@ -200,7 +205,7 @@ export class LogDirMoves {
     return true;
   }
 
-  /** Lets the others go first. */
+  /** Moves it to the back of the queue. */
   private putBack(move: Move): void {
     const key = topicPartitionKey(move.partition.topicPartition);
     if (this.moves.get(key) !== move) return;
@@ -208,7 +213,7 @@ export class LogDirMoves {
     this.moves.set(key, move);
   }
 
-  /** Copies one stretch, or ends the move; false when there was nothing to do. */
+  /** Copies one chunk or finishes the move. Returns false if there was nothing to do. */
   private async step(move: Move): Promise<boolean> {
     const { partition, future } = move;
     const log = partition.localLog;
@@ -236,13 +241,13 @@ export class LogDirMoves {
       minOneMessage: true,
     } as const;
     const { chunks } = log.isHot(options) ? log.read(options) : await log.readAsync(options);
-    // The log may have been cut while it was read.
+    // The log may have been truncated during the read.
     if (!isCurrent() || future.logEndOffset !== startOffset) return true;
     const records = Buffer.concat(chunks);
     appendReplicated(future, records, Number.MAX_SAFE_INTEGER);
     this.options.quota.record(records.length, this.env.clock.monotonicMs());
     follow(future, log);
-    // A compacted log may end behind its last record.
+    // A compacted log's end offset can lie beyond its last record.
     return records.length > 0;
   }
 
@@ -256,7 +261,7 @@ export class LogDirMoves {
     }
     if (!future.writes.isSettled) {
       await future.writes.settled().catch((error: unknown) => {
-        // The copy of a move that was cancelled is closed, which must not end the next one.
+        // A canceled move's future log is closed, and that error must not end the next move.
         if (isCurrent()) throw error;
       });
       if (!isCurrent()) return;
@@ -266,7 +271,10 @@ export class LogDirMoves {
     partition.moveTo(this.options.logManager.replaceWithFuture(partition.topicPartition));
   }
 
-  /** What counts as flushed where the log is has to be so where the copy is. What is being flushed is flushed again. */
+  /**
+   * Records that count as flushed in the log must be flushed in the copy too. A flush in progress is repeated
+   * on the copy.
+   */
   private isLessDurable(future: UnifiedLog, log: UnifiedLog): boolean {
     return this.options.guards.countsWhatIsFlushed && future.recoveryPoint < log.recoveryPoint;
   }
@@ -298,12 +306,12 @@ export class LogDirMoves {
   }
 }
 
-/** Storage errors of directories that are online pass: a file descriptor was wanting, perhaps. */
+/** A storage error in an online directory is transient, such as a lack of file descriptors. */
 function isTransient(error: unknown, future: UnifiedLog): boolean {
   return error instanceof LogError && error.error === 'KAFKA_STORAGE_ERROR' && !future.isClosed;
 }
 
-/** Lets a copy have no more than the log, and bounds as the log has them. */
+/** Truncates the future log to the log's end, and copies the high watermark and log start offset. */
 function follow(future: UnifiedLog, log: UnifiedLog): void {
   if (future.logEndOffset > log.logEndOffset) future.truncateTo(log.logEndOffset);
   if (future.logEndOffset < log.logStartOffset) future.truncateFullyAndStartAt(log.logStartOffset);
@@ -313,7 +321,7 @@ function follow(future: UnifiedLog, log: UnifiedLog): void {
     future.maybeIncrementLogStartOffset(logStart, 'the log that it copies starts here');
 }
 
-/** A copy from an earlier life of the broker may have what the log has lost since. */
+/** A future log from before a restart may have records that the log has since lost. */
 function alignEpochs(future: UnifiedLog, log: UnifiedLog): void {
   for (let complete = false; !complete; ) {
     const { latestEpoch } = future;

@@ -1,10 +1,10 @@
 import type { Timer, Timers } from '../../env/timers.ts';
 
-/** Something that waits for other requests, or for time to pass. Completes once. */
+/** An operation that waits for a condition or a timeout. Completes exactly once. */
 export interface DelayedOperation {
-  /** Completes the operation when what it waits for has come; true when it is (now or already) complete. */
+  /** Completes the operation if its condition holds. Returns true if it is complete. */
   tryComplete(): boolean;
-  /** Completes it because its time is up. */
+  /** Completes the operation on timeout. */
   expire(): void;
 }
 
@@ -15,10 +15,10 @@ interface Watched {
 }
 
 /**
- * Operations that wait, watched by key: whoever changes what a key stands for calls {@link Purgatory.check}, and
- * the operations waiting there look again.
+ * Holds delayed operations by key. When the state behind a key changes, {@link Purgatory.check} retries the
+ * operations that watch it.
  *
- * States of an operation: new -> complete at once | watched -> complete by a check | complete by its timer.
+ * States of an operation: new -> complete, or new -> watched -> complete (by a check or by its timeout).
  */
 export class Purgatory {
   private readonly timers: Timers;
@@ -30,12 +30,12 @@ export class Purgatory {
     this.timers = timers;
   }
 
-  /** Operations that wait now. */
+  /** Number of waiting operations. */
   get size(): number {
     return this.count;
   }
 
-  /** Completes the operation at once if it can be; else it waits for its keys, but no longer than `timeoutMs`. */
+  /** Completes the operation now if possible. Otherwise it watches its keys for at most `timeoutMs`. */
   add(operation: DelayedOperation, keys: readonly string[], timeoutMs: number): void {
     if (operation.tryComplete()) return;
     const watched: Watched = { operation, keys, timer: undefined };
@@ -51,7 +51,7 @@ export class Purgatory {
     });
   }
 
-  /** Looks again at every operation that waits for the key. */
+  /** Tries to complete every operation that watches the key. */
   check(key: string): void {
     const there = this.watchers.get(key);
     if (there === undefined) return;
@@ -60,7 +60,10 @@ export class Purgatory {
     }
   }
 
-  /** As {@link Purgatory.check}, after the requests that have come in already: one answer has what all of them bring. */
+  /**
+   * Like {@link Purgatory.check}, but after the requests already received, so that one response covers them
+   * all.
+   */
   checkSoon(key: string): void {
     if (!this.watchers.has(key)) return;
     if (this.due.size === 0) this.timers.soon(() => this.checkDue());
@@ -73,12 +76,12 @@ export class Purgatory {
     for (const key of due) this.check(key);
   }
 
-  /** Looks again at every operation. */
+  /** Tries to complete every operation. */
   checkAll(): void {
     for (const key of [...this.watchers.keys()]) this.check(key);
   }
 
-  /** Lets everything that waits expire now. */
+  /** Expires all waiting operations now. */
   expireAll(): void {
     const all = new Set<Watched>();
     for (const there of this.watchers.values()) for (const watched of there) all.add(watched);

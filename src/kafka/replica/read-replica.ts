@@ -2,7 +2,7 @@ import type { ClusterImage } from '../metadata/cluster-image.ts';
 import type { FetchingClient } from './fetch.ts';
 import type { Partition } from './partition/partition.ts';
 
-/** `replica.selector.class`: which replica a consumer had better read from. */
+/** `replica.selector.class`: how a consumer's preferred read replica is chosen. */
 export type ReplicaSelection = 'leader' | 'rack-aware';
 
 interface Candidate {
@@ -12,8 +12,8 @@ interface Candidate {
 }
 
 /**
- * The replica in the client's rack that has the most, of those in sync that have the offset (KIP-392,
- * RackAwareReplicaSelector); -1 when that is the leader or there is none.
+ * Selects the most caught-up in-sync replica in the client's rack that has the offset (KIP-392,
+ * RackAwareReplicaSelector). Returns -1 if that is the leader or there is none.
  */
 export function selectReadReplica(
   image: ClusterImage,
@@ -40,7 +40,7 @@ export function selectReadReplica(
   return best?.brokerId ?? -1;
 }
 
-/** Further ahead; among equals, caught up more lately; among these the larger id, as in `ReplicaView.comparator`. */
+/** Orders by log end offset, then last caught-up time, then broker id, like `ReplicaView.comparator`. */
 function isBetter(one: Candidate, other: Candidate): boolean {
   const ahead = one.logEndOffset - other.logEndOffset || one.caughtUpMs - other.caughtUpMs;
   return ahead > 0 || (ahead === 0 && one.brokerId > other.brokerId);

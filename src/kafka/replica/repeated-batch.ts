@@ -2,16 +2,16 @@ import type { TimeSlicer } from '../../base/time-slicer.ts';
 import { batchesIn, type RecordBatch } from '../../wire/kafka/records/batch.ts';
 import type { UnifiedLog } from '../log/unified-log.ts';
 
-/** As much as Java's producer has room for by default. */
+/** The default buffer size of the Java producer. */
 const SEARCHED_BYTES = 32 * 1024 * 1024;
-/** A stretch is read from its old end: a longer one is given up for its newer part. */
+/** A range is read from its oldest offset, so a larger one is abandoned in favor of its newer part. */
 const MAX_RANGE_BYTES = 4 * 1024 * 1024;
-/** One request makes the broker read no more than this. */
+/** Maximum number of bytes read for one request. */
 const MAX_READ_BYTES = 4 * SEARCHED_BYTES;
 const BATCH_US = 2;
 const READ_BYTES = 256 * 1024;
 
-/** Whether the log has later records of the batch's producer: it may be one that is sent again. */
+/** Whether the log has later sequences from the batch's producer, so the batch may be a retry. */
 export function isOvertaken(
   log: UnifiedLog,
   { producerId, producerEpoch, lastSequence }: RecordBatch,
@@ -21,9 +21,10 @@ export function isOvertaken(
 }
 
 /**
- * Looks for the very same batch near the end of the log, a stretch of offsets at a time. While one request waits at a former leader,
- * Java's producer sends any number of later batches to the new one, so no count of remembered ones is enough. That later
- * sequences are there does not prove that this one is: a producer that a log does not know may begin with any.
+ * Searches backwards from the log end for an identical batch, one offset range at a time. While a request is
+ * stuck at a former leader, the Java producer can send any number of later batches to the new one, so no
+ * fixed number of remembered batches is enough. Later sequences alone do not prove that this batch was
+ * written, because an unknown producer may start at any sequence.
  */
 export async function findRepeated(
   log: UnifiedLog,

@@ -42,27 +42,27 @@ import type { TopicSettings } from './topic-settings.ts';
 
 export interface ReplicaManagerOptions {
   readonly brokerId: number;
-  /** Epoch of this broker's registration, -1 before it. */
+  /** This broker's epoch. -1 before it registers. */
   readonly brokerEpoch: () => number;
   readonly logManager: LogManager;
   readonly metadata: MetadataCache;
   readonly settingsFor: (topic: string) => TopicSettings;
-  /** Most bytes that one compressed batch may unpack to in memory. */
+  /** Maximum in-memory size of one decompressed batch. */
   readonly uncompressedLimitBytes: number;
-  /** `transaction.partition.verification.enable`, as it is now. */
+  /** The current `transaction.partition.verification.enable`. */
   readonly verifiesTransactions: () => boolean;
   /** `replica.lag.time.max.ms` */
   readonly replicaLagTimeMaxMs: number;
   readonly isrChanges: IsrChanges;
-  /** Has the controller tell again what this broker leads and follows. */
+  /** Asks the controller to resend the roles of this broker's replicas. */
   readonly askController: () => void;
   readonly fetching: Omit<FetchersOptions, 'brokerId' | 'brokerEpoch'>;
-  /** The throttle of what followers get from here. */
+  /** The throttle on data sent to followers. */
   readonly leaderQuota: ReplicaQuota;
-  /** The throttle of moves between log directories. */
+  /** The throttle on moves between log directories. */
   readonly alterLogDirsQuota: ReplicaQuota;
   readonly replicaSelection: ReplicaSelection;
-  /** For tests that show what a rule is for. */
+  /** For tests only: disables safety checks. */
   readonly guards?: ReplicationGuards;
 }
 
@@ -71,16 +71,16 @@ export interface AppendParams {
   readonly timeoutMs: number;
 }
 
-/** ISRs are looked at this often within `replica.lag.time.max.ms`. */
+/** Number of ISR checks per `replica.lag.time.max.ms`. */
 const ISR_CHECKS_PER_LAG = 2;
 
-/** All replicas of one broker: their roles, appends and fetches, and who waits for what. */
+/** Manages all replicas of a broker: their roles, appends, fetches and delayed operations. */
 export class ReplicaManager {
   readonly clock: Clock;
-  /** Of whatever is long on this broker: it shares turns. */
+  /** Time slicing shared by the broker's long-running work. */
   readonly pace: TimeSlicer;
   readonly readPace: TimeSlicer;
-  /** Replicas on their way to other log directories. */
+  /** Moves between log directories. */
   readonly moves: LogDirMoves;
   readonly counts = new ReplicaCounts();
   private readonly env: Env;
@@ -90,8 +90,8 @@ export class ReplicaManager {
   private readonly produces: Purgatory;
   private readonly fetches: Purgatory;
   /**
-   * Fetches that read to the log end, to which a high watermark is no news. Each check walks all partitions of a fetch, and one
-   * fetch of another follower may move the high watermarks of thousands.
+   * Fetches that read to the log end, and so ignore the high watermark. Kept separate because each check
+   * scans all partitions of a fetch, and one follower's fetch can move thousands of high watermarks.
    */
   private readonly followerFetches: Purgatory;
   private readonly deletes: Purgatory;
@@ -126,7 +126,7 @@ export class ReplicaManager {
     this.appends = new Appends({
       clock: env.clock,
       guards,
-      // Of their own: they do not wait behind what a controller has to have done.
+      // Separate time slices, so that appends do not queue behind controller commands.
       pace: new TimeSlicer(env.timers),
       firstStepPace: new TimeSlicer(env.timers),
       partitions: this,
@@ -202,13 +202,13 @@ export class ReplicaManager {
     };
   }
 
-  /** Returns the function that ends the listening. */
+  /** Returns a function that removes the listener. */
   listen(listener: ReplicaListener): () => void {
     this.listeners.add(listener);
     return () => this.listeners.delete(listener);
   }
 
-  /** The replica here, or the error for a client that asks for it. */
+  /** Returns the local replica, or the error to send to a client. */
   lookup(topicPartition: TopicPartition): Partition | Refused {
     const partition = this.partitions.get(topicPartitionKey(topicPartition));
     if (partition !== undefined) {
@@ -227,7 +227,7 @@ export class ReplicaManager {
     return this.fetchers.lags();
   }
 
-  /** `num.replica.fetchers` has changed. */
+  /** Applies a changed `num.replica.fetchers`. */
   resizeFetchers(): void {
     this.fetchers.resize();
   }
@@ -238,11 +238,11 @@ export class ReplicaManager {
     for (const [id, broker] of image.brokers) {
       if (isElsewhere(broker, before.broker(id))) this.fetchers.brokerChanged(id);
     }
-    // Nobody waits for replicas that are gone.
+    // DeleteRecords does not wait for brokers that are gone.
     for (const id of before.brokers.keys()) if (image.broker(id) === undefined) this.deletes.checkAll();
   }
 
-  // --- what the controller says; see {@link ControllerCommandHandler}
+  // --- controller commands; see {@link ControllerCommandHandler}
 
   accepts(header: CommandHeader): boolean {
     return this.commandHandler.accepts(header);
@@ -260,12 +260,12 @@ export class ReplicaManager {
     this.commandHandler.abandon(topicPartition);
   }
 
-  /** A log directory has failed. */
+  /** Takes the partitions of a failed log directory offline. */
   markOffline(topicPartitions: readonly TopicPartition[]): void {
     this.commandHandler.markOffline(topicPartitions);
   }
 
-  /** Lets everyone who waits for this partition look again. */
+  /** Rechecks the delayed operations that wait on this partition. */
   private wake(partition: Partition): void {
     const key = topicPartitionKey(partition.topicPartition);
     this.wakeClients(key);
@@ -281,8 +281,8 @@ export class ReplicaManager {
   // --- appending
 
   /**
-   * Appends to several partitions as their leader. The answer waits until the records are stored here, and with acks=-1
-   * on all in-sync replicas, for `timeoutMs` at most.
+   * Appends to several partitions as their leader. Completes when the records are stored locally and, with
+   * acks=-1, on all in-sync replicas or after `timeoutMs`.
    */
   append(
     params: AppendParams,
@@ -290,7 +290,8 @@ export class ReplicaManager {
   ): PartitionAppended[] | Promise<PartitionAppended[]> {
     const appended = requests.map((request) => this.appends.append(params.acks, request));
     if (allResolved(appended)) return this.awaitOthers(params, requests, appended);
-    // Nobody watches the partitions meanwhile: one that follows and leads again may have cut off what its result names.
+    // No purgatory watches the partitions yet. One that becomes follower and then leader again may have
+    // truncated the offsets in its result.
     const areLedStill = requests.map(({ topicPartition }) => this.watchLead(topicPartition));
     return Promise.all(appended).then((results) => {
       const checked = results.map((result, at) =>
@@ -300,7 +301,10 @@ export class ReplicaManager {
     });
   }
 
-  /** Tells later whether the replica has led ever since; undefined where there is none. */
+  /**
+   * Returns a function that checks whether the replica has been leader since this call. Undefined if there is
+   * no replica.
+   */
   private watchLead(topicPartition: TopicPartition): (() => boolean) | undefined {
     const partition = this.lookup(topicPartition);
     if (isRefused(partition)) return undefined;
@@ -324,15 +328,12 @@ export class ReplicaManager {
     });
   }
 
-  /**
-   * Appends one batch of the broker's own (a coordinator's) with acks=-1, and does not wait: the caller watches
-   * the high watermark.
-   */
+  /** Appends a coordinator's batch with acks=-1, without waiting. The caller watches the high watermark. */
   appendHere(topicPartition: TopicPartition, records: Buffer, verification?: symbol): PartitionAppended {
     return this.appends.appendHere(topicPartition, records, verification);
   }
 
-  /** As {@link appendHere}, to several partitions: waits for all in-sync replicas, or for `timeoutMs`. */
+  /** Like {@link appendHere} for several partitions, but waits up to `timeoutMs` for all in-sync replicas. */
   appendMarkers(
     timeoutMs: number,
     requests: readonly PartitionAppend[],
@@ -342,8 +343,9 @@ export class ReplicaManager {
   }
 
   /**
-   * What a producer's first records in a transaction have to come with, once the transaction's coordinator has said that it
-   * has this partition; undefined when it has begun one here. In protocol 2 the coordinator learns of partitions no other way.
+   * Returns the token that a transaction's first records must carry once the coordinator has verified this
+   * partition, or undefined if the transaction is already open here. Protocol 2 always verifies, because that
+   * is how the coordinator learns of partitions.
    */
   beginVerification(topicPartition: TopicPartition, write: TransactionalWrite): symbol | Refused | undefined {
     if (!write.hasOwnEpoch && !this.options.verifiesTransactions()) return undefined;
@@ -354,7 +356,7 @@ export class ReplicaManager {
 
   // --- deleting
 
-  /** DeleteRecords, as the leader: waits until all live replicas have let the records go, or for `timeoutMs`. */
+  /** DeleteRecords on the leader. Waits up to `timeoutMs` for all live replicas to raise their log start. */
   deleteRecords(
     timeoutMs: number,
     requests: readonly PartitionDelete[],
@@ -400,13 +402,13 @@ export class ReplicaManager {
     return new Fetch(this, purgatory, params, requests).run();
   }
 
-  /** Where a consumer had better read (KIP-392); -1 for here. */
+  /** The consumer's preferred read replica (KIP-392), or -1 for this broker. */
   preferredReplica(partition: Partition, client: FetchingClient, fetchOffset: number): number {
     if (this.options.replicaSelection === 'leader') return -1;
     return selectReadReplica(this.options.metadata.image, partition, client, fetchOffset);
   }
 
-  /** Whether a follower has to wait for the throttle of this leader: one that is in sync never does. */
+  /** Whether the leader throttle holds back a follower. In-sync followers are never throttled. */
   isThrottled(partition: Partition, replicaId: number): boolean {
     const { leaderQuota } = this.options;
     return (
@@ -421,14 +423,14 @@ export class ReplicaManager {
     return this.options.leaderQuota.isThrottled(topicPartition);
   }
 
-  /** Counts what a follower gets. */
+  /** Records bytes sent to a follower against the throttle. */
   countSent(partition: Partition, bytes: number): void {
     const { leaderQuota } = this.options;
     if (bytes === 0 || !leaderQuota.isThrottled(partition.topicPartition)) return;
     leaderQuota.record(bytes, this.env.clock.monotonicMs());
   }
 
-  /** Requests that wait in each purgatory. */
+  /** Number of requests in each purgatory. */
   get waiting(): { produces: number; fetches: number; deletes: number } {
     return {
       produces: this.produces.size,
@@ -437,7 +439,7 @@ export class ReplicaManager {
     };
   }
 
-  /** Follows nobody any more, and answers everyone who still waits. */
+  /** Stops replication and completes all waiting requests. */
   close(): void {
     this.isrTimer.cancel();
     this.commandHandler.close();

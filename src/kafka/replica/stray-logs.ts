@@ -2,21 +2,21 @@ import type { UnifiedLog } from '../log/unified-log.ts';
 import type { LeaderAndIsrPartition } from '../metadata/controller-commands.ts';
 import { zeroUuid } from '../metadata/model.ts';
 
-/** How a log was found when the controller told of its partition. */
+/** The broker's state when the controller's command for a partition arrived. */
 export interface LocalLogContext {
   readonly brokerId: number;
-  /** The controller has told of the partition before, in this life of the broker. */
+  /** The controller has already sent this partition since the broker started. */
   readonly isHosted: boolean;
-  /** The command names the registration that it is for: none of an earlier life comes through. */
+  /** The command has a broker epoch, so it cannot be meant for an earlier registration. */
   readonly isForThisLife: boolean;
 }
 
 /**
- * Whether a log is that of a deleted topic whose name is used anew: this broker was away when the topic went. Another id
- * does not prove it, for old admin clients make ZooKeeper forget a topic's id and the controller then gives it a new one
- * (KAFKA-14190): either the partition is new, or the replica is one that nobody counts on. Without ids, a partition that
- * has just been created has no log yet. Apache's `ReplicaManager.becomeLeaderOrFollower` (3.9) refuses the partition in
- * the one case, for good, and serves the old records in the other.
+ * Whether a log belongs to a topic that was deleted and recreated while this broker was down. A different id
+ * alone is no proof, because old admin clients erase a topic's id in ZooKeeper and the controller then
+ * assigns a new one (KAFKA-14190). So the partition must also be new, or this replica outside the ISR.
+ * Without ids, any log of a just-created partition is stray. Apache's `ReplicaManager.becomeLeaderOrFollower`
+ * (3.9) rejects the partition permanently in the first case, and serves the old records in the second.
  */
 export function isStrayLog(log: UnifiedLog, state: LeaderAndIsrPartition, at: LocalLogContext): boolean {
   if (log.topicId !== undefined && state.topicId !== zeroUuid) {

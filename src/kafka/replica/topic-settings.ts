@@ -1,11 +1,11 @@
 import type { CompressionName } from '../../wire/kafka/records/batch.ts';
 
 /**
- * What a topic's configuration says about appending and fetching: its overrides over the broker's defaults,
- * resolved by the caller. What concerns the log itself is in `LogConfig`.
+ * A topic's settings for appends and fetches: its overrides on top of the broker's defaults, resolved by the
+ * caller. Storage settings are in `LogConfig`.
  */
 export interface TopicSettings {
-  /** `compression.type`; `producer` keeps each batch as it came. */
+  /** `compression.type`. `producer` keeps each batch's own codec. */
   readonly compressionType: CompressionName | 'producer';
   /** `compression.gzip.level` or `compression.zstd.level`, where `compressionType` is that codec. */
   readonly compressionLevel: number | undefined;

@@ -23,13 +23,13 @@ import { scanRecords } from '../../wire/kafka/records/scan-records.ts';
 import { describeDiskError, storageError } from '../log/common/log-error.ts';
 import type { TopicSettings } from './topic-settings.ts';
 
-/** One record of a batch that may not be appended. */
+/** A rejected record in a batch. */
 export interface RecordErrorDetail {
   batchIndex: number;
   message: string;
 }
 
-/** Records that may not be appended: the error of their partition, and which records are to blame (KIP-467). */
+/** Rejects a partition's records, with the error code and the offending records (KIP-467). */
 export class RecordsRejectedError extends Error {
   override name = 'RecordsRejectedError';
   readonly error: ErrorName;
@@ -50,38 +50,40 @@ export interface ValidationOptions {
   readonly compact: boolean;
   /** The format to append: 2, or older with `log.message.format.version` and a protocol before 3.0. */
   readonly magic: Magic;
-  /** Where the records will begin: old formats say so inside. */
+  /** The offset of the first record. Old formats store offsets inside the messages. */
   readonly nextOffset: number;
   /** Wall clock. */
   readonly nowMs: number;
-  /** Most bytes that a compressed batch may unpack to where it has to be in memory as a whole. */
+  /** Maximum decompressed size of a batch that must be held in memory as a whole. */
   readonly uncompressedLimitBytes: number;
 }
 
 export interface ValidatedRecords {
-  /** What to append: the bytes that came in, changed in place, or new ones after a conversion. */
+  /** The bytes to append: the received buffer, modified in place, or a new one after conversion. */
   readonly records: Buffer;
-  /** The append time that the records got, -1 when they keep their own. */
+  /** The LogAppendTime given to the records, or -1 if they keep their own timestamps. */
   readonly logAppendTimeMs: number;
-  /** How many microseconds the last step took, about. */
+  /** Estimated microseconds that the last step took. */
   readonly tookUs: number;
 }
 
 const MAX_SHOWN_ERRORS = 3;
-/** A packed batch may have many millions of records, all of them wrong: the rest is not looked at. */
+/**
+ * Validation stops after this many errors, because a compressed batch can hold millions of invalid records.
+ */
 const MAX_RECORD_ERRORS = 10_000;
 
-/** What gzip makes of a byte at most: a batch of zstd that makes more is taken for a bomb. */
+/** gzip's maximum compression ratio. A zstd batch that exceeds it is treated as a decompression bomb. */
 const MAX_COMPRESSION_RATIO = 1032;
-/** How much longer records may be in an old format than in today's. */
+/** How many times larger records can be in an old format than in the current one. */
 const OLD_FORMAT_FACTOR = 5;
 
 /**
- * Checks and completes what a producer sent, as Apache's `UnifiedLog.analyzeAndValidateRecords` and `LogValidator`
- * do: size, checksum, count against offsets, every record's structure, keys on compacted topics, timestamps; sets
- * append time; converts another format or codec and broken inner offsets to new batches. Throws
- * {@link RecordsRejectedError}. Small batches take one step, others several, each of which yields how many microseconds
- * it took, about.
+ * Validates a producer's records like Apache's `UnifiedLog.analyzeAndValidateRecords` and `LogValidator`:
+ * size, checksum, record count against offsets, record structure, keys on compacted topics, and timestamps.
+ * Sets the append time, and rebuilds batches that need another format or codec or have wrong inner offsets.
+ * Throws {@link RecordsRejectedError}. Small batches take one step. Others take several, each yielding its
+ * estimated microseconds.
  */
 export function* validateRecords(records: Buffer, options: ValidationOptions): Steps<ValidatedRecords> {
   try {
@@ -93,7 +95,7 @@ export function* validateRecords(records: Buffer, options: ValidationOptions): S
   }
 }
 
-/** The protocol's error for records that cannot even be read. */
+/** The protocol error for records that cannot be parsed. */
 export function rejected(error: MalformedError): RecordsRejectedError {
   return new RecordsRejectedError(errorNameOf(error), error.message);
 }
@@ -125,14 +127,14 @@ function* validate(records: Buffer, options: ValidationOptions): Steps<Validated
     return (yield* rebuildSmall(first, target, options)) ?? (yield* recompressLarge(first, target, options));
   }
   const { maxTimestamp, sequential, tookUs } = yield* scan(first, options);
-  // Some old clients number the records of a compressed batch wrongly; they are numbered anew, not refused.
+  // Some old clients write wrong inner offsets in compressed batches. Renumber them instead of rejecting.
   if (source !== 'none' && !sequential) return yield* rebuild(batches, target, options);
   const logAppendTimeMs = stamp(first, maxTimestamp, options);
   // Bytes after the last whole batch are dropped, as Apache's `trimInvalidBytes` does.
   return { records: first.end === records.length ? records : first.bytes(), logAppendTimeMs, tookUs };
 }
 
-/** Gives a batch its time; returns the append time, -1 when the records keep their own. */
+/** Sets a batch's timestamp. Returns the append time, or -1 if the records keep their own timestamps. */
 function stamp(batch: RecordBatch, maxTimestamp: Int64, options: ValidationOptions): number {
   const { timestampType } = options.settings;
   const logAppendTimeMs = timestampType === 'LogAppendTime' ? options.nowMs : -1;
@@ -144,7 +146,7 @@ function invalid(message: string): RecordsRejectedError {
   return new RecordsRejectedError('INVALID_RECORD', message);
 }
 
-/** Checks of the header alone. */
+/** Validates the batch header and checksum. */
 function checkBatch(batch: RecordBatch, first: RecordBatch, options: ValidationOptions): void {
   if (batch.magic === 2 && batch.baseOffset !== 0) {
     throw invalid(`a produced batch has base offset ${batch.baseOffset}, not 0`);
@@ -174,7 +176,7 @@ function checkBatch(batch: RecordBatch, first: RecordBatch, options: ValidationO
   }
 }
 
-/** Collects what is wrong with records, and throws it together at the end of their batch. */
+/** Collects the record errors of a batch and throws them together at its end. */
 class RecordErrors {
   private readonly options: ValidationOptions;
   private readonly batch: RecordBatch;
@@ -248,13 +250,16 @@ function* scan(
   return { maxTimestamp, sequential, tookUs };
 }
 
-/** Walking over a batch takes time alone, which what the topic takes bounds. A cleaner has to have it in memory, though. */
+/**
+ * Scanning a batch costs only time, which `max.message.bytes` bounds. But the log cleaner must hold a whole
+ * batch in memory.
+ */
 function scanLimit({ compact, maxMessageBytes, uncompressedLimitBytes }: ValidationOptions): number {
   if (compact) return uncompressedLimitBytes;
   return Math.max(uncompressedLimitBytes, maxMessageBytes * MAX_COMPRESSION_RATIO);
 }
 
-/** What will not be packed again need not be unpacked when it cannot fit. */
+/** If the target is uncompressed, decompression can stop once the result cannot fit. */
 function conversionLimit(target: CompressionName, options: ValidationOptions): number {
   const { maxMessageBytes, uncompressedLimitBytes } = options;
   return target === 'none'
@@ -262,7 +267,7 @@ function conversionLimit(target: CompressionName, options: ValidationOptions): n
     : uncompressedLimitBytes;
 }
 
-/** Undefined for a batch that is too large to be unpacked at once. */
+/** Returns undefined for a batch that is too large to decompress in one step. */
 function* rebuildSmall(
   batch: RecordBatch,
   target: CompressionName,
@@ -278,7 +283,7 @@ function* rebuildSmall(
   }
 }
 
-/** Walks over the records twice: to check them, and to pack their bytes as they are. */
+/** Makes two passes over the records: one to validate them, and one to recompress their bytes unchanged. */
 function* recompressLarge(
   batch: RecordBatch,
   codec: CompressionName,
@@ -327,7 +332,7 @@ function rebuilt(readBytes: number, records: Buffer, logAppendTimeMs: number): V
   return { records, logAppendTimeMs, tookUs: (readBytes + records.length) / RECOMPRESSED_BYTES_PER_US };
 }
 
-/** Writes all records as messages of an old format, under the offsets that they will have. */
+/** Writes all records as old-format messages with their final offsets. */
 function* rebuildLegacy(
   batches: readonly RecordBatch[],
   target: CompressionName,
@@ -360,8 +365,8 @@ function* rebuildLegacy(
 }
 
 /**
- * Visits all records, each checked by the rules of the topic; those of one batch are judged together at its end. Gives how many
- * bytes it has read, packed and unpacked.
+ * Validates and visits all records, throwing each batch's errors together at its end. Returns the compressed
+ * plus decompressed bytes read.
  */
 function* checkRecords(
   batches: readonly RecordBatch[],

@@ -1,15 +1,21 @@
 import type { TimeSlicer } from '../../base/time-slicer.ts';
 import { BatchField, COMPRESSION_MASK, LegacyField } from '../../wire/kafka/records/batch.ts';
 
-/** Smaller batches are soon validated, unless they are compressed. */
+/** Smaller batches are quick to validate, unless they are compressed. */
 const LARGE_BYTES = 16 * 1024;
-/** The pace sets a timer when it is told, which one quick batch is not worth. */
+/** Reporting time to the time slicer sets a timer, which is not worth it for one quick batch. */
 const MIN_REPORTED_US = 200;
-/** Nobody knows how much of a batch was unpacked before it was refused: a step at most, and little of a small one. */
+/**
+ * Assumed cost of a rejected batch, since it is unknown how much was decompressed: at most one step, and less
+ * for a small batch.
+ */
 const REFUSED_US = 3000;
 const REFUSED_US_PER_BYTE = 3;
 
-/** Which batches are validated in this turn: those that are sure to be quick, and as many others as it has room for. */
+/**
+ * Decides which batches are validated in the current turn: all quick ones, and as many others as fit the time
+ * slice.
+ */
 export class ValidationTurns {
   private readonly pace: TimeSlicer;
   private readonly waiting: (() => void)[] = [];
@@ -23,7 +29,7 @@ export class ValidationTurns {
     return this.pace.isSpent && mayTakeLong(records);
   }
 
-  /** In a turn with room, in the order of the calls. */
+  /** Runs `validate` in a later turn that has time left, in call order. */
   later<T>(validate: () => T | Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       if (this.waiting.length === 0) this.pace.later(() => this.drain());
@@ -55,7 +61,10 @@ export class ValidationTurns {
   }
 }
 
-/** Of bytes that may be anything. A compressed batch that is not the first is refused without being unpacked. */
+/**
+ * Accepts arbitrary bytes. Checks only the first batch, because a later compressed batch is rejected without
+ * decompression.
+ */
 function mayTakeLong(records: Buffer): boolean {
   if (records.length >= LARGE_BYTES) return true;
   const codecAt = records[BatchField.magic] === 2 ? BatchField.attributes + 1 : LegacyField.attributes;

@@ -13,9 +13,9 @@ import type { CleanedTransactions } from './cleaned-transactions.ts';
 import type { CleaningStats } from './cleaning-stats.ts';
 import type { OffsetMap } from './offset-map.ts';
 
-/** The last that an active producer has left in the log. */
+/** The last record that an active producer wrote to the log. */
 export interface LastRecordOfProducer {
-  /** -1 when that is a transaction marker: there the epoch tells. */
+  /** -1 if the last record is a transaction marker, which is identified by the epoch instead. */
   readonly lastDataOffset: number;
   readonly producerEpoch: number;
 }
@@ -24,27 +24,30 @@ export interface BatchFilterOptions {
   readonly map: OffsetMap;
   readonly transactions: CleanedTransactions;
   readonly lastRecords: ReadonlyMap<bigint, LastRecordOfProducer>;
-  /** When the cleaning began. */
+  /** When the cleaning started. */
   readonly nowMs: number;
   /** `delete.retention.ms` */
   readonly deleteRetentionMs: number;
-  /** False while a replica may lack tombstones and markers: then they stay beyond their delete horizon. */
+  /** False while a replica may lack tombstones and markers. They are then kept past their delete horizon. */
   readonly isFullyReplicated: boolean;
-  /** Magic 0 and 1 have no delete horizon: whether their tombstones stay, judged by the age of the segment. */
+  /**
+   * Whether to keep tombstones of magic 0 and 1. These have no delete horizon, so the segment's age decides.
+   */
   readonly keepLegacyTombstones: boolean;
-  /** First offset that this cleaning leaves alone. */
+  /** First offset that this cleaning does not touch. */
   readonly endOffset: number;
   readonly stats: CleaningStats;
 }
 
-/** What becomes of a batch without records: `keep` for the sequence or the last offset that it tells. */
+/** What to do with a batch that has no records left: `keep` preserves its sequence or last offset. */
 type EmptyBatch = 'keep' | 'drop';
 
 /**
- * Decides batch by batch what a cleaning keeps: of each key the last record, tombstones and transaction markers
- * until their delete horizon, the last batch of each active producer and of the cleaning itself even without
- * records (LogCleaner.cleanInto and MemoryRecords.filterTo in Apache's). Unlike LogCleaner of 3.9, it removes no
- * tombstone or marker while a replica is out of sync: that replica would keep the deleted value or the aborted records.
+ * Decides, batch by batch, what a cleaning keeps: the last record of each key, tombstones and transaction
+ * markers until their delete horizon, and, even if empty, the last batch of each active producer and of the
+ * cleaned range (Apache's LogCleaner.cleanInto and MemoryRecords.filterTo). Unlike LogCleaner 3.9, it removes
+ * no tombstone or marker while a replica is out of sync, because that replica would keep the deleted value or
+ * the aborted records.
  */
 export class BatchFilter {
   private readonly options: BatchFilterOptions;
@@ -54,8 +57,8 @@ export class BatchFilter {
   }
 
   /**
-   * What is kept of a batch: the batch itself, the bytes of a new one in its place, or undefined. Throws
-   * MalformedError for a damaged batch, which must not become a sound one.
+   * Returns the bytes to keep (the batch itself or a rewritten one), or undefined to drop it. Throws
+   * MalformedError for a corrupt batch, which must not be rewritten into a valid one.
    */
   *filter(batch: RecordBatch): Steps<Buffer | undefined> {
     batch.ensureValid();
@@ -142,7 +145,7 @@ export class BatchFilter {
     return scanner.hasValue || !this.isExpired(batch);
   }
 
-  /** Of magic 0 and 1: one message, or a wrapper around several. */
+  /** Filters a magic 0 or 1 batch: a single message, or a compressed wrapper around several. */
   private *keepLegacy(batch: RecordBatch): Steps<Buffer | undefined> {
     const { stats } = this.options;
     assert(batch.magic < 2, 'records of an old format');
@@ -184,7 +187,7 @@ export class BatchFilter {
   }
 }
 
-/** Offsets, epoch and producer stay what they were, whatever records go. */
+/** A rewritten batch keeps its offsets, leader epoch and producer, whichever records are removed. */
 function identityOf(batch: RecordBatch): BatchOptions {
   return {
     baseOffset: batch.baseOffset,

@@ -4,14 +4,17 @@ import { RECOMPRESSED_BYTES_PER_US } from '../../../wire/kafka/records/compressi
 import { bodyInSteps, RecordTally } from '../../../wire/kafka/records/read-in-steps.ts';
 import { RecordScanner } from '../../../wire/kafka/records/record-scanner.ts';
 
-/** Of a magic 2 batch. What is unpacked at once counts too: a single read may bring thousands of such batches. */
+/**
+ * Returns the decompressed body of a magic 2 batch. Small batches are charged to the time slice too, because
+ * one read can return thousands of them.
+ */
 export function* bodyOf(batch: RecordBatch): Steps<Buffer> {
   const body = yield* bodyInSteps(batch);
   if (batch.isCompressed) yield body.length / RECOMPRESSED_BYTES_PER_US;
   return body;
 }
 
-/** Visits records as long as the visitor returns true; gives whether it always did. */
+/** Visits records until the visitor returns false. Returns true if it never did. */
 export function* everyRecord(
   body: Buffer,
   count: number,

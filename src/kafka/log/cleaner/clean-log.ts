@@ -21,16 +21,16 @@ export interface CleanLogOptions {
   readonly mapSeed: number;
   /** Bytes read at a time, unless a batch is larger. */
   readonly chunkBytes: number;
-  /** When the cleaning begins. */
+  /** When the cleaning starts. */
   readonly nowMs: number;
   readonly stats: CleaningStats;
   readonly mapComplete: () => void;
 }
 
 /**
- * Cleans one log: first finds the last offset of each key in its dirty part, as far as the map has room, then
- * writes all segments up to there anew, without the records that a later one of the same key supersedes.
- * Returns where the next cleaning begins. After LogCleaner's Cleaner of Apache.
+ * Cleans one log, like Apache's Cleaner. First maps each key in the dirty section to its last offset, until
+ * the map is full. Then rewrites all segments up to that point without the superseded records. Returns the
+ * offset at which the next cleaning starts.
  */
 export class LogCleaning {
   private readonly log: CleanableLog;
@@ -51,7 +51,7 @@ export class LogCleaning {
     const { deleteRetentionMs } = log.config;
     const lastClean = log.segmentsIn(0, target.firstDirtyOffset).at(-1);
     const legacyHorizonMs = lastClean === undefined ? 0 : lastClean.modifiedMs - deleteRetentionMs;
-    // Or a power failure might take the record that another has made way for.
+    // Flush first, or a power failure could lose a record after the one that it superseded was removed.
     yield { kind: 'wait', what: 'flush', work: () => log.flush(target.firstUncleanableOffset) };
     yield* this.buildMap();
     stats.bufferUtilization = this.map.utilization;
@@ -73,12 +73,12 @@ export class LogCleaning {
     for (const [index, segment] of dirty.entries()) {
       const isFull = yield* this.mapSegment(segment, start, transactions);
       if (isFull) return;
-      // Where offsets are left out at the end of a segment, nothing else is to come before the next.
+      // Skip any offset gap at the end of the segment: no record comes before the next base offset.
       this.map.latestOffset = (dirty[index + 1]?.baseOffset ?? end) - 1;
     }
   }
 
-  /** Returns true when the map was full before the segment's end. */
+  /** Returns true if the map filled up before the end of the segment. */
   private *mapSegment(
     segment: LogSegment,
     start: number,
@@ -91,7 +91,7 @@ export class LogCleaning {
     const self = this;
     yield* this.eachChunk(segment, position, function* (chunk): Cleaning<boolean> {
       for (const batch of batchesIn(chunk)) {
-        // A damaged key might be the name of another, and make that one's record go.
+        // A corrupt key could equal another key and cause that key's record to be removed.
         batch.ensureValid();
         stats.mapBytesRead += batch.sizeInBytes;
         const isSkipped = batch.isControl ? transactions.passControl(batch) : transactions.passData(batch);
@@ -105,7 +105,7 @@ export class LogCleaning {
     return isFull;
   }
 
-  /** Returns false when the map has no room for a key. */
+  /** Returns false if the map is full. */
   private *mapRecords(batch: RecordBatch, start: number): Steps<boolean> {
     const { map } = this;
     const { stats } = this.options;
@@ -153,7 +153,7 @@ export class LogCleaning {
       const lastRecords = log.lastRecordsOfProducers();
       for (const [index, segment] of group.entries()) {
         const next = group[index + 1]?.baseOffset ?? (yield* segment.readNextOffset());
-        // All that touch the segment, as its transaction index is written anew.
+        // Load every aborted transaction that overlaps the segment, because its transaction index is rebuilt.
         transactions.expect(log.abortedTransactions(segment.baseOffset, next));
         const filter = new BatchFilter({
           map: this.map,
@@ -203,7 +203,7 @@ export class LogCleaning {
     });
   }
 
-  /** Visits a segment in pieces of whole batches, until the visitor returns false. */
+  /** Visits a segment in chunks of whole batches, until the visitor returns false. */
   private *eachChunk(
     segment: LogSegment,
     from: number,
@@ -230,7 +230,10 @@ export class LogCleaning {
     }
   }
 
-  /** A microsecond counts as a record. Memory is not waited for: there are no more cleanings than `log.cleaner.threads`. */
+  /**
+   * Runs steps across turns, counting a microsecond as one record. Does not wait for memory, because at most
+   * `log.cleaner.threads` cleanings run at once.
+   */
   private *inTurns<T>(steps: Steps<T>): Cleaning<T> {
     for (;;) {
       const step = steps.next();

@@ -23,12 +23,12 @@ export interface CleanableLogDependencies {
   readonly isClosed: () => boolean;
 }
 
-/** A cleaning cannot go on with the log as it is now; the next one begins anew. */
+/** The log changed so that the cleaning cannot continue. The next cleaning starts over. */
 export class CleaningAbortedError extends Error {
   override name = 'CleaningAbortedError';
 }
 
-/** One log as its cleaner sees it. */
+/** The log cleaner's view of one log. */
 export class CleanableLog {
   readonly topicPartition: TopicPartition;
   private readonly local: LocalLog;
@@ -81,7 +81,7 @@ export class CleanableLog {
     return this.local.segments;
   }
 
-  /** Everything below has been cleaned once; undefined before the first cleaning. */
+  /** Every offset below this has been cleaned at least once. Undefined before the first cleaning. */
   get cleanedOffset(): number | undefined {
     return this.local.cleanedOffset;
   }
@@ -90,17 +90,17 @@ export class CleanableLog {
     this.local.cleanedOffset = offset;
   }
 
-  /** Changes when records are cut off or the log is closed: what was read before does not hold any more. */
+  /** Changes when the log is truncated or closed, which invalidates earlier reads. */
   get generation(): number {
     return this.isClosed() ? -1 : this.local.truncations;
   }
 
-  /** As {@link Segments.range}, but nothing for an empty range. */
+  /** Like {@link Segments.range}, but returns no segments for an empty range. */
   segmentsIn(from: number, to: number): LogSegment[] {
     return from >= to ? [] : this.local.segments.range(from, to);
   }
 
-  /** All but the active segment, from the one that holds an offset on. */
+  /** The segments from the one that contains `offset`, excluding the active segment. */
   inactiveSegmentsFrom(offset: number): LogSegment[] {
     return this.segmentsIn(offset, this.local.segments.active.baseOffset);
   }
@@ -117,12 +117,12 @@ export class CleanableLog {
     return this.local.flush(upTo, false);
   }
 
-  /** A new segment beside those of the log, which nobody reads. */
+  /** Creates a `.cleaned` segment, which readers do not see yet. */
   createCleaned(baseOffset: number): LogSegment {
     return this.local.createCleaned(baseOffset);
   }
 
-  /** Puts several segments in the place of one whose offsets are too far apart (KAFKA-6264). */
+  /** Splits a segment whose offsets overflow its index (KAFKA-6264). */
   *split(segment: LogSegment): Cleaning<void> {
     const { pieces, lostBytes } = yield* this.local.splitIntoPieces(segment);
     if (lostBytes === 0) {
@@ -135,13 +135,19 @@ export class CleanableLog {
     );
   }
 
-  /** Lets a half-written segment go. Where the log is closed, its files go with their directory or at the next start. */
+  /**
+   * Discards a partly written segment. If the log is closed, its files are removed with the directory or at
+   * the next start.
+   */
   discardCleaned(segment: LogSegment): void {
     if (this.isClosed() || this.isOffline) segment.release();
     else this.guard('remove a half-written segment', () => segment.remove());
   }
 
-  /** Puts finished segments in the place of others, at once for all readers and safe from crashes, or discards them. */
+  /**
+   * Replaces `old` with the finished segments, atomically for readers and crash-safe, or discards the new
+   * segments.
+   */
   *replace(segments: readonly LogSegment[], old: readonly LogSegment[]): Cleaning<void> {
     const { local } = this;
     const what = 'put cleaned segments';
@@ -156,7 +162,7 @@ export class CleanableLog {
       if (!isDecided) for (const segment of segments) this.discardCleaned(segment);
     }
     const removeOld = (): void => {
-      // It may hold what was cleaned away, and places in the old files.
+      // The hot tail may hold removed records and positions in the old files.
       this.hotTail.clear();
       local.discard(old);
       const bases = new Set(segments.map(({ baseOffset }) => baseOffset));
@@ -176,14 +182,14 @@ export class CleanableLog {
   }
 
   /**
-   * Runs disk work of the cleaner: an error of the disk takes the log directory offline, but not want of descriptors, after
-   * which a cleaning begins anew.
+   * Runs the cleaner's disk I/O. A disk error takes the log directory offline, except when file descriptors
+   * run out: then the cleaning starts over.
    */
   guard<T>(what: string, action: () => T): T {
     return this.failures.guardRepeatable(this.logDir, `${what} in ${this.directory}`, action);
   }
 
-  /** As {@link CleanableLog.guard}; the files stay open meanwhile. */
+  /** Like {@link CleanableLog.guard}, and keeps the files open until the action ends. */
   whileOpen<T>(what: string, action: () => Promise<T>): Promise<T> {
     return this.local.whileOpen(() =>
       this.failures.guardRepeatableAsync(this.logDir, `${what} in ${this.directory}`, action),

@@ -10,19 +10,19 @@ interface OngoingAbort {
 }
 
 /**
- * The transactions that a cleaning is inside of, as it goes through a log. Says of each batch whether it may go:
- * data of aborted transactions at once, a marker when nothing of its transaction was met. Writes the transaction
- * index of the cleaned segments meanwhile (CleanedTransactionMetadata in Apache's LogCleaner).
+ * Tracks open transactions as a cleaning scans a log, and decides whether each batch can be removed: aborted
+ * data immediately, and a marker once no batch of its transaction remains. Also writes the transaction index
+ * of the cleaned segments. Apache's equivalent is CleanedTransactionMetadata.
  */
 export class CleanedTransactions {
-  /** Where the aborts go that stay in the log; undefined while only the map is built. */
+  /** Receives the aborted transactions that stay in the log. Undefined while the offset map is built. */
   index: TransactionIndex | undefined;
-  /** Aborted ones that are known and not reached yet, by first offset, the latest first. */
+  /** Aborted transactions that the scan has not reached, in descending order of first offset. */
   private expected: AbortedTransactionEntry[] = [];
   private readonly aborted = new Map<bigint, OngoingAbort>();
   private readonly committed = new Set<bigint>();
 
-  /** Aborted transactions that touch what comes next; those known already may be among them. */
+  /** Adds the aborted transactions that overlap the next range. May repeat known ones. */
   expect(entries: readonly AbortedTransactionEntry[]): void {
     this.expected = [...this.expected, ...entries].sort((a, b) => b.firstOffset - a.firstOffset);
   }
@@ -49,7 +49,7 @@ export class CleanedTransactions {
       if (marker.type === 'COMMIT') return !this.committed.delete(batch.producerId);
       return this.endAborted(batch.producerId);
     }
-    // A batch that an earlier cleaning has emptied.
+    // An earlier cleaning emptied this batch.
     return true;
   }
 

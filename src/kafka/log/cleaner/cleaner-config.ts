@@ -4,19 +4,19 @@ export interface CleanerConfig {
   readonly enabled: boolean;
   /** `log.cleaner.threads`: how many logs are cleaned at the same time. */
   readonly threads: number;
-  /** `log.cleaner.dedupe.buffer.size`: memory for keys and their offsets, of all threads together. */
+  /** `log.cleaner.dedupe.buffer.size`: memory for the offset maps, summed over all threads. */
   readonly dedupeBufferBytes: number;
   /** `log.cleaner.io.buffer.load.factor` */
   readonly dedupeBufferLoadFactor: number;
-  /** `log.cleaner.io.buffer.size`: for reads and writes of all threads together. */
+  /** `log.cleaner.io.buffer.size`: read and write buffers, summed over all threads. */
   readonly ioBufferBytes: number;
-  /** `log.cleaner.io.max.bytes.per.second`, reads and writes of all threads together. */
+  /** `log.cleaner.io.max.bytes.per.second`: reads plus writes, summed over all threads. */
   readonly maxIoBytesPerSecond: number;
   /** `log.cleaner.backoff.ms`: the pause when there is nothing to clean. */
   readonly backoffMs: number;
 }
 
-/** Kafka's own defaults. */
+/** Kafka's defaults. */
 export const DEFAULT_CLEANER_CONFIG: CleanerConfig = {
   enabled: true,
   threads: 1,

@@ -1,4 +1,4 @@
-/** What one cleaning of a log has read and written (CleanerStats in Apache's), for the broker's log and metrics. */
+/** Statistics of one cleaning, for the broker log and metrics (Apache's CleanerStats). */
 export class CleaningStats {
   readonly startedMs: number;
   mapCompleteMs = -1;
@@ -9,9 +9,9 @@ export class CleaningStats {
   bytesWritten = 0;
   messagesRead = 0;
   messagesWritten = 0;
-  /** Records without a key, which have no place in a compacted log. */
+  /** Records without a key, which are invalid in a compacted log. */
   invalidMessages = 0;
-  /** Share of the offset map's memory that was taken. */
+  /** Fraction of the offset map that was used. */
   bufferUtilization = 0;
 
   constructor(startedMs: number) {

@@ -1,16 +1,16 @@
 import type { FileRead } from '../common/file-io.ts';
 
-/** What a cleaning asks for beside bytes to read. */
+/** The steps, other than file reads, that a cleaning yields. */
 export type CleaningPause =
-  /** Bytes were written, which count against `log.cleaner.io.max.bytes.per.second`. */
+  /** Reports written bytes, which count against `log.cleaner.io.max.bytes.per.second`. */
   | { readonly kind: 'written'; readonly bytes: number }
-  /** Go on when work on the log's files is done. It begins in the same turn, and is not aborted. */
+  /** Waits for I/O on the log's files. The work starts in the same turn and is never aborted. */
   | { readonly kind: 'wait'; readonly what: string; readonly work: () => Promise<void> }
-  /** Let others have a turn. */
+  /** Yields to the event loop. */
   | { readonly kind: 'turn' };
 
-/** A computation of the cleaner, run by {@link LogCleaner} a piece at a time. */
+/** A cleaner computation, which {@link LogCleaner} runs step by step. */
 export type Cleaning<T> = Generator<FileRead | CleaningPause, T, Buffer>;
 
-/** How many records are gone through before others have a turn: a few milliseconds. */
+/** Records processed before yielding to the event loop. Takes a few milliseconds. */
 export const RECORDS_PER_TURN = 4096;

@@ -1,10 +1,10 @@
 import type { Clock } from '../../../env/clock.ts';
 
-/** Shares out bytes per second among all who ask: each is told how long to wait for its own. */
+/** A bytes-per-second limit shared by all callers. Returns how long each caller must wait. */
 export class IoThrottle {
   private readonly clock: Clock;
   private readonly bytesPerSecond: number;
-  /** Until then the bytes that were asked for so far take. */
+  /** When the bytes counted so far will have been paid for at the allowed rate. */
   private busyUntilMs = 0;
 
   constructor(clock: Clock, bytesPerSecond: number) {
@@ -12,7 +12,10 @@ export class IoThrottle {
     this.bytesPerSecond = bytesPerSecond;
   }
 
-  /** How long to wait after reading or writing so many bytes; 0 below a millisecond, which is not forgotten. */
+  /**
+   * How long to wait after reading or writing `bytes`. A delay under a millisecond returns 0 and carries
+   * over.
+   */
   delayMs(bytes: number): number {
     const nowMs = this.clock.monotonicMs();
     this.busyUntilMs = Math.max(this.busyUntilMs, nowMs) + (bytes / this.bytesPerSecond) * 1000;

@@ -1,25 +1,25 @@
 import type { LogSegment } from '../segment/segment.ts';
 import type { CleanableLog } from './cleanable-log.ts';
 
-/** What a cleaning of a log would have to do. */
+/** The work that cleaning a log would involve. */
 export interface LogToClean {
   readonly log: CleanableLog;
   /** Records from here on have not been cleaned yet. */
   readonly firstDirtyOffset: number;
-  /** Base offset of the first segment that must stay as it is. */
+  /** Base offset of the first segment that must not be cleaned. */
   readonly firstUncleanableOffset: number;
-  /** Of all segments that a cleaning would go through. */
+  /** Size of all segments that a cleaning would read. */
   readonly totalBytes: number;
   readonly cleanableBytes: number;
-  /** Of the log from the first that must stay as it is. */
+  /** Size of the log from the first uncleanable segment on. */
   readonly uncleanableBytes: number;
-  /** How long the oldest dirty record waits beyond `max.compaction.lag.ms`; 0 within it. */
+  /** How far the oldest dirty record is past `max.compaction.lag.ms`, or 0. */
   readonly overdueMs: number;
-  /** The checkpoint cannot be: the log begins later, or ends earlier. */
+  /** The cleaner checkpoint is invalid: it lies outside the log's offset range. */
   readonly resetsCheckpoint: boolean;
 }
 
-/** Share of the log that has not been cleaned. */
+/** Fraction of the log that has not been cleaned. */
 export function dirtyRatio({ cleanableBytes, totalBytes }: LogToClean): number {
   return totalBytes === 0 ? 0 : cleanableBytes / totalBytes;
 }
@@ -29,7 +29,7 @@ export function isWorthCleaning(candidate: LogToClean): boolean {
   return dirtyRatio(candidate) > candidate.log.config.minCleanableDirtyRatio;
 }
 
-/** Judges a log as Apache's LogCleanerManager does. */
+/** Evaluates a log for cleaning, like Apache's LogCleanerManager. */
 export function logToClean(log: CleanableLog, nowMs: number): LogToClean {
   const { firstDirtyOffset, resetsCheckpoint } = findFirstDirty(log);
   const limit = Math.max(firstDirtyOffset, uncleanableLimit(log, firstDirtyOffset, nowMs));
@@ -57,8 +57,8 @@ function findFirstDirty(log: CleanableLog): { firstDirtyOffset: number; resetsCh
 }
 
 /**
- * Nothing at or after it may be cleaned: it is not decided or not replicated, still appended to, or younger than
- * `min.compaction.lag.ms`.
+ * The first offset that must not be cleaned, because it is in an open transaction, unreplicated, in the
+ * active segment, or newer than `min.compaction.lag.ms`.
  */
 function uncleanableLimit(log: CleanableLog, firstDirtyOffset: number, nowMs: number): number {
   const limit = Math.min(log.lastStableOffset, log.segments.active.baseOffset);

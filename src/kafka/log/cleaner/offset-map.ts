@@ -1,37 +1,37 @@
 import { assert } from '../../../base/assert.ts';
 import { murmur3 } from '../../../base/murmur3.ts';
 
-/** What Apache's SkimpyOffsetMap takes for a key: a hash of 16 bytes and an offset. */
+/** Bytes per key in Apache's SkimpyOffsetMap: a 16-byte hash and an offset. */
 const ENTRY_BYTES = 24;
 const HASH_WORDS = 4;
-/** Above this share of taken slots, looking for one takes many steps. */
+/** Above this load factor, linear probing becomes slow. */
 const TARGET_LOAD_FACTOR = 0.75;
 
 export interface OffsetMapLimits {
-  /** Memory for the map; `log.cleaner.dedupe.buffer.size` shared among the cleaner's threads. */
+  /** Memory for the map: `log.cleaner.dedupe.buffer.size` divided among the cleaner's threads. */
   readonly bufferBytes: number;
-  /** How much of the memory keys may take: `log.cleaner.io.buffer.load.factor`. */
+  /** Fraction of the memory that keys may fill: `log.cleaner.io.buffer.load.factor`. */
   readonly loadFactor: number;
 }
 
 /**
- * The last offset of each key in the dirty part of a log. Keys are known by a hash of 128 bits alone, so that
- * memory is bounded; two keys of one hash are as unlikely as with Apache's MD5. It holds as many keys as Apache's
- * SkimpyOffsetMap of the same settings.
+ * Maps each key in the dirty section of a log to its last offset. Stores only a 128-bit hash of each key,
+ * which bounds memory; a collision is as unlikely as with Apache's MD5. Holds as many keys as Apache's
+ * SkimpyOffsetMap with the same settings.
  */
 export class OffsetMap {
-  /** How many keys may be put. */
+  /** Maximum number of keys. */
   readonly capacity: number;
   private readonly slots: number;
   private readonly seed: number;
   private readonly hashes: Int32Array;
-  /** Plus one, so that 0 says that the slot is free. */
+  /** Each offset plus one, so that 0 marks a free slot. */
   private readonly offsets: Float64Array;
   private readonly hash = new Int32Array(HASH_WORDS);
   private keys = 0;
   private latest = -1;
 
-  /** `maxKeys` is the most that can come: no more memory is taken than they need. */
+  /** `maxKeys` is an upper bound on the number of keys, so that no more memory is allocated than needed. */
   constructor(limits: OffsetMapLimits, maxKeys: number, seed: number) {
     const slots = Math.floor(limits.bufferBytes / ENTRY_BYTES);
     this.capacity = Math.floor(slots * limits.loadFactor);
@@ -46,7 +46,7 @@ export class OffsetMap {
     return this.keys;
   }
 
-  /** Share of the memory allowed that keys take, for metrics. */
+  /** Fraction of the capacity in use, for metrics. */
   get utilization(): number {
     return this.keys / this.capacity;
   }
@@ -73,12 +73,12 @@ export class OffsetMap {
     return true;
   }
 
-  /** -1 for a key that is not there. */
+  /** Returns -1 for an unknown key. */
   get(bytes: Buffer, key: { start: number; end: number }): number {
     return (this.offsets[this.find(bytes, key)] ?? 0) - 1;
   }
 
-  /** The key's slot, or the free one where it would go. */
+  /** Returns the key's slot, or the free slot where it would be inserted. */
   private find(bytes: Buffer, key: { start: number; end: number }): number {
     const { hash, hashes, offsets, slots } = this;
     murmur3(bytes, key, this.seed, hash);

@@ -10,8 +10,8 @@ interface Group {
 }
 
 /**
- * Puts neighbouring segments together that fit into one by size, indexes and offsets, so that segments do not
- * become ever smaller. `endOffset` is where the last one ends at most.
+ * Groups adjacent segments whose size, indexes and offset range fit into one segment, so that cleaning does
+ * not leave ever smaller segments. `endOffset` is an upper bound for the end of the last segment.
  */
 export function groupSegments(
   segments: readonly LogSegment[],
@@ -20,7 +20,7 @@ export function groupSegments(
 ): LogSegment[][] {
   const groups: Group[] = [];
   for (const [index, segment] of segments.entries()) {
-    // Only reading it through tells where a segment ends; the next one's beginning is near enough.
+    // Finding a segment's exact end needs a read. The next base offset is close enough.
     const lastOffset = (segments[index + 1]?.baseOffset ?? endOffset) - 1;
     const group = groups.at(-1);
     if (group === undefined || !fits(group, segment, lastOffset, config)) groups.push(newGroup(segment));

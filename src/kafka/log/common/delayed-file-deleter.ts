@@ -6,26 +6,25 @@ import type { DescriptorRetry } from './descriptor-retry.ts';
 import type { LogDirFailures } from './log-dir-failures.ts';
 import { isDiskError, LogError } from './log-error.ts';
 
-/** A smaller file is gone at once. */
+/** Smaller files are quick to delete. */
 const LARGE_BYTES = 1024 * 1024;
 /** How long to wait before retrying a directory that still contains an open file. */
 const RETRY_MS = 1000;
 
 export interface FileDeletion {
   readonly logDir: string;
-  /** Where they are: a log's directory may get another name meanwhile. */
+  /** A function, because the log's directory may be renamed during the delay. */
   readonly directory: () => string;
-  /** Files, and directories with all that is in them. */
+  /** Files, and directories to delete recursively. */
   readonly names: readonly string[];
   readonly delayMs: number;
-  /** Runs an action once nobody uses the files any more. */
+  /** Runs an action once the files are no longer in use. */
   readonly onceUnused?: (action: () => void) => void;
 }
 
 /**
- * Files that are renamed away and go for good after a delay. They do so off the main thread, and large ones one after the
- * other in each log directory: the larger a file the longer its removal takes, and many at once would leave no room for
- * others who wait for a disk.
+ * Deletes renamed files after a delay, off the main thread. Large files are deleted one at a time per log
+ * directory, because deletion time grows with file size and many at once would starve other disk I/O.
  */
 export class DelayedFileDeleter {
   private readonly env: Env;
@@ -56,7 +55,7 @@ export class DelayedFileDeleter {
     this.waiting.set(begin, this.env.timers.after(delayMs, begin));
   }
 
-  /** Does now what waits, at shutdown; resolves when all of it is gone. */
+  /** Runs all scheduled deletions now, at shutdown. Resolves when they are done. */
   async finish(): Promise<void> {
     this.isFinishing = true;
     for (const [begin, timer] of [...this.waiting]) {
@@ -83,7 +82,7 @@ export class DelayedFileDeleter {
   private async remove(logDir: string, path: string): Promise<void> {
     const { disk, log } = this.env;
     const found = await statAsync(disk, path);
-    // It may have come into other hands meanwhile.
+    // If the log directory has gone offline, another process may own it by now.
     if (found === undefined || this.failures.isOffline(logDir)) return;
     if (found.kind !== 'directory') {
       await removeAsync(disk, path);

@@ -5,8 +5,8 @@ import { LogError } from './log-error.ts';
 const RETRY_BACKOFF_MS = 200;
 
 /**
- * Waits out a want of file descriptors, for disk work that is the second half of something and that nobody would ask for
- * again: a log has its new name already, or has been cut.
+ * Retries a disk operation while the process is out of file descriptors. Used for steps that finish a rename
+ * or truncation, which no caller would retry.
  */
 export class DescriptorRetry {
   private readonly env: Pick<Env, 'timers' | 'log'>;
@@ -17,7 +17,10 @@ export class DescriptorRetry {
     this.env = env;
   }
 
-  /** Repeats work that `LogDirFailures.guardRepeatableAsync` guards until it is done, or fails for another reason. */
+  /**
+   * Retries work wrapped in `LogDirFailures.guardRepeatableAsync` until it succeeds or fails for another
+   * reason.
+   */
   async run(work: () => Promise<void>): Promise<void> {
     for (let isFirst = true; ; isFirst = false) {
       try {
@@ -31,7 +34,7 @@ export class DescriptorRetry {
     }
   }
 
-  /** The broker stops: what waits fails with its last error. */
+  /** Called at shutdown: pending retries fail with their last error. */
   end(): void {
     this.isStopped = true;
     for (const end of [...this.pauses]) end();

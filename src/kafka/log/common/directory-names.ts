@@ -2,9 +2,9 @@ import type { Random } from '../../../env/random.ts';
 import type { TopicPartition } from '../../../wire/kafka/topic-partition.ts';
 
 /**
- * What a log's directory is by its name: `topic-3` is the partition's current log;
- * `topic-3.<32 hex digits>-delete` waits for its removal, `-future` is being copied to another log directory,
- * `-stray` belongs to nobody in the cluster.
+ * The kind of a log's directory, by name. `topic-3` is the partition's current log. `topic-3.<32 hex
+ * digits>-delete` awaits deletion, `-future` is a copy being made from another log directory, and `-stray`
+ * belongs to no partition in the cluster.
  */
 export type DirectoryKind = 'current' | 'delete' | 'future' | 'stray';
 
@@ -16,7 +16,7 @@ export interface ParsedDirectoryName {
 const MAX_NAME_LENGTH = 255;
 const UNIQUE_LENGTH = 32;
 
-/** Undefined for a name that no log's directory has. */
+/** Returns undefined if the name is not that of a log's directory. */
 export function parseDirectoryName(name: string): ParsedDirectoryName | undefined {
   const special = /^(\S+-\S+)\.\S+-(delete|future|stray)$/.exec(name);
   const kind = special === null ? 'current' : kindOf(special[2]);
@@ -31,12 +31,15 @@ function kindOf(suffix: string | undefined): DirectoryKind {
   return suffix === 'delete' || suffix === 'future' ? suffix : 'stray';
 }
 
-/** Whether a copy of the log can be made: its directory's name has to tell the whole topic. */
+/** Whether a future log can be created: its directory name must contain the whole topic name. */
 export function canHaveFuture({ topic, partition }: TopicPartition): boolean {
   return `${topic}-${partition}.-future`.length + UNIQUE_LENGTH <= MAX_NAME_LENGTH;
 }
 
-/** A directory name for a log that is none of the partition's own now; topics with long names are cut to fit. */
+/**
+ * The directory name for a log that is not the partition's current one. Long topic names are shortened to
+ * fit.
+ */
 export function asideDirectoryName(
   topicPartition: TopicPartition,
   kind: Exclude<DirectoryKind, 'current'>,

@@ -2,24 +2,26 @@ import type { DiskFile } from '../../../env/disk.ts';
 
 export type ReadableFile = Pick<DiskFile, 'read' | 'readAsync' | 'readCached'>;
 
-/** A piece of file wanted by a computation over files. */
+/** A read requested by a {@link FileComputation}. */
 export interface FileRead {
   readonly file: ReadableFile;
   readonly position: number;
   readonly length: number;
-  /** Nothing refers to the bytes once the computation reads again, or has ended. */
+  /** The buffer may be reused once the computation reads again or ends. */
   readonly isGlance?: boolean;
 }
 
 const PEEK_BYTES = 8 * 1024;
 const MAX_POOLED_PEEK_BUFFERS = 64;
-/** Memory that has waited for a disk is old to the collector, and would lie about by the hundred megabytes. */
+/**
+ * Pooled, because buffers that wait for the disk reach the old generation, where hundreds of megabytes of
+ * them would pile up.
+ */
 const peekBufferPool: Buffer[] = [];
 
 /**
- * A computation that reads files: it yields what it wants to read and is given the bytes, fewer than wanted at
- * the end of the file. Written once, it runs blocking ({@link runBlocking}) or off the main thread
- * ({@link runAsync}).
+ * A generator that yields file reads and receives their bytes (fewer at the end of the file). The same code
+ * can run blocking ({@link runBlocking}) or off the main thread ({@link runAsync}).
  */
 export type FileComputation<T> = Generator<FileRead, T, Buffer>;
 
@@ -27,17 +29,20 @@ export function* readAt(file: ReadableFile, position: number, length: number): F
   return yield { file, position, length };
 }
 
-/** As {@link readAt}, of {@link PEEK_BYTES} at most, which are good until the next read. */
+/** Like {@link readAt}, for at most {@link PEEK_BYTES}. The buffer is valid only until the next read. */
 export function* peekAt(file: ReadableFile, position: number, length: number): FileComputation<Buffer> {
   return yield { file, position, length: Math.min(length, PEEK_BYTES), isGlance: true };
 }
 
-/** For a long computation: what is read off the main thread comes in a later turn, a single byte too. */
+/**
+ * Lets a long computation yield to the event loop: even a one-byte asynchronous read completes in a later
+ * turn.
+ */
 export function* yieldTurn(file: ReadableFile): FileComputation<void> {
   yield* readAt(file, 0, 1);
 }
 
-/** Gives a computation up, with undefined, when `holds` says no after a read. */
+/** Abandons a computation and returns undefined if `holds` returns false after a read. */
 export function* asLongAs<T>(
   holds: () => boolean,
   computation: FileComputation<T>,
@@ -62,11 +67,14 @@ export function runBlocking<T>(computation: FileComputation<T>): T {
   return step.value;
 }
 
-/** More than this is worth another thread's while. */
+/** Larger reads are worth handing to another thread. */
 const MAX_CACHED_BYTES = 64 * 1024;
 const cachedPeekBuffer = Buffer.allocUnsafeSlow(PEEK_BYTES);
 
-/** Runs a computation at once, for as long as it wants little, and that from the page cache; `rest` goes on from there. */
+/**
+ * Runs a computation synchronously while its reads are small and in the page cache. `rest` continues from the
+ * first other read.
+ */
 export function runCached<T>(
   computation: FileComputation<T>,
 ): { readonly result: T } | { readonly rest: FileComputation<T> } {
@@ -89,7 +97,7 @@ function* resumed<T>(computation: FileComputation<T>, wanted: FileRead): FileCom
   return step.value;
 }
 
-/** `onRead` hears of every read's bytes, for progress. */
+/** `onRead` receives the size of each read, for progress reports. */
 export async function runAsync<T>(
   computation: FileComputation<T>,
   onRead?: (bytes: number) => void,

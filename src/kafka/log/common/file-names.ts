@@ -5,13 +5,16 @@ export const FileSuffix = {
   timeIndex: '.timeindex',
   transactionIndex: '.txnindex',
   producerSnapshot: '.snapshot',
-  /** Waits for its removal. */
+  /** Awaiting deletion. */
   deleted: '.deleted',
   /** Being written by the cleaner or by a split. */
   cleaned: '.cleaned',
-  /** A new segment whose predecessor is not completely written. Loading removes it, as every `.cleaned` file. */
+  /**
+   * A new segment whose predecessor is not completely written. Loading removes it, like every `.cleaned`
+   * file.
+   */
   pending: '.pending.cleaned',
-  /** Complete, about to take the place of the segments it was made from. */
+  /** Complete, and about to replace the segments that it was built from. */
   swap: '.swap',
 } as const;
 
@@ -22,7 +25,7 @@ export function offsetFileName(offset: number, suffix: string): string {
   return `${String(offset).padStart(20, '0')}${suffix}`;
 }
 
-/** The offset at the front of a file name; undefined for a name that no broker gives. */
+/** Parses the offset at the start of a file name. Returns undefined for names that no broker creates. */
 export function offsetOfFileName(name: string): number | undefined {
   const match = /^(\d{20})\./.exec(name);
   if (match === null) return undefined;

@@ -2,18 +2,21 @@ import type { LateBytes } from '../../../base/byte-writer.ts';
 import type { FileSink } from '../../../env/net.ts';
 import type { ReadableFile } from './file-io.ts';
 
-/** What was promised to a reader is not in the log's file any more. */
+/** The bytes of a slice are no longer in the segment file. */
 export class SliceGoneError extends Error {
   override name = 'SliceGoneError';
 }
 
 interface SlicedFile extends ReadableFile {
   readonly path: string;
-  /** As {@link FileSink.sendFile}. */
+  /** See {@link FileSink.sendFile}. */
   sendTo(sink: FileSink, position: number, length: number): Promise<number> | undefined;
 }
 
-/** A part of a segment's file that is read later than it was promised. To be closed, whether it was read or not. */
+/**
+ * A range of a segment file that is read later, when the response is sent. Must be closed even if it is never
+ * read.
+ */
 export class FileSlice implements LateBytes {
   readonly length: number;
   private readonly owner: FileSlices;
@@ -28,7 +31,7 @@ export class FileSlice implements LateBytes {
     this.length = length;
   }
 
-  /** The log has no more use for the file: only its slices keep it. */
+  /** The log has released the file, and only slices keep it open. */
   get isLeftOver(): boolean {
     return this.owner.isLeftOver;
   }
@@ -36,12 +39,15 @@ export class FileSlice implements LateBytes {
   async readInto(target: Buffer, from: number): Promise<void> {
     this.check();
     const count = await this.owner.file.readAsync(target, this.position + from);
-    // Other records may have come there while the disk was waited for.
+    // The range may have been truncated and overwritten during the read.
     this.check();
     if (count < target.length) throw new SliceGoneError(`${this.owner.file.path} ends too early`);
   }
 
-  /** A socket refers to the file until its peer has read: so not for records that the next leader may replace. */
+  /**
+   * Zero-copy send, for committed records only: the socket refers to the file until the peer has read the
+   * bytes, and a new leader could replace uncommitted ones.
+   */
   sendTo(sink: FileSink, from: number): Promise<number> | undefined {
     if (!this.isCommitted || this.isTruncated) return undefined;
     return this.owner.file.sendTo(sink, this.position + from, this.length - from)?.then((count) => {
@@ -50,7 +56,7 @@ export class FileSlice implements LateBytes {
     });
   }
 
-  /** The file ends here from now on. */
+  /** Called when the file is truncated to `fileBytes`. */
   cut(fileBytes: number): void {
     if (this.position + this.length > fileBytes) this.isTruncated = true;
   }
@@ -65,8 +71,8 @@ export class FileSlice implements LateBytes {
 }
 
 /**
- * The slices of one file. They share its descriptor, which stays open for them when the log closes or removes the file:
- * nothing is ever overwritten in there, only cut off.
+ * The slices of one file. They share its descriptor, which stays open for them after the log closes or
+ * deletes the file. This is safe because the file is only appended to or truncated, never overwritten.
  */
 export class FileSlices {
   readonly file: SlicedFile;
@@ -83,7 +89,7 @@ export class FileSlices {
     return this.isReleased;
   }
 
-  /** `isCommitted`: all of it lies below the high watermark. */
+  /** `isCommitted`: the whole range is below the high watermark. */
   take(position: number, length: number, isCommitted = false): FileSlice {
     const slice = new FileSlice(this, position, length, isCommitted);
     this.open.add(slice);
@@ -98,7 +104,7 @@ export class FileSlices {
     if (this.open.delete(slice) && this.isReleased && this.open.size === 0) this.close();
   }
 
-  /** The log needs the file no longer: it is closed now, or with its last slice. */
+  /** The log no longer needs the file. Closes it now, or when its last slice is closed. */
   closeFile(): void {
     this.isReleased = true;
     if (this.open.size === 0) this.close();

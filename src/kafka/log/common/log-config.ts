@@ -16,9 +16,9 @@ export interface LogConfig {
   readonly retentionMs: number;
   readonly fileDeleteDelayMs: number;
   readonly maxMessageBytes: number;
-  /** `cleanup.policy` holds `compact`. */
+  /** `cleanup.policy` includes `compact`. */
   readonly compact: boolean;
-  /** `cleanup.policy` holds `delete`. */
+  /** `cleanup.policy` includes `delete`. */
   readonly delete: boolean;
   readonly minCompactionLagMs: number;
   readonly maxCompactionLagMs: number;
@@ -26,13 +26,13 @@ export interface LogConfig {
   readonly minCleanableDirtyRatio: number;
   /** Record format written to this log: 2, or 0 and 1 with an inter-broker protocol before 3.0. */
   readonly messageFormatMagic: 0 | 1 | 2;
-  /** New segments' files get their full size at once. */
+  /** Allocate new segment files at their full size. */
   readonly preallocate: boolean;
 }
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 
-/** Kafka's own defaults. */
+/** Kafka's defaults. */
 export const DEFAULT_LOG_CONFIG: LogConfig = {
   segmentBytes: 1024 * 1024 * 1024,
   segmentMs: 7 * DAY_MS,
@@ -55,7 +55,7 @@ export const DEFAULT_LOG_CONFIG: LogConfig = {
   preallocate: false,
 };
 
-/** How old the first record of a segment may get before a new one is begun. */
+/** Maximum age of a segment's first record before the log rolls. */
 export function maxSegmentMs(config: LogConfig): number {
   return config.compact && config.maxCompactionLagMs > 0
     ? Math.min(config.maxCompactionLagMs, config.segmentMs)

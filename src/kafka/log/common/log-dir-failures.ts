@@ -1,12 +1,14 @@
 import { isOutOfDescriptors } from '../../../base/out-of-descriptors.ts';
 import { describeDiskError, isDiskError, storageError } from './log-error.ts';
 
-/** Which log directories have failed. A failed one stays so until a restart. */
+/** Tracks failed log directories. A failed directory stays offline until the broker restarts. */
 export class LogDirFailures {
   private readonly failed = new Map<string, Error>();
   private readonly onFailure: (logDir: string, what: string, error: Error) => void;
 
-  /** `onFailure` hears of each directory once, in the middle of what failed: it must put off its work. */
+  /**
+   * `onFailure` is called once per directory, from inside the failing operation, so it must defer its work.
+   */
   constructor(onFailure: (logDir: string, what: string, error: Error) => void) {
     this.onFailure = onFailure;
   }
@@ -21,7 +23,7 @@ export class LogDirFailures {
     this.onFailure(logDir, what, error);
   }
 
-  /** Runs disk work; an error of the disk takes the directory offline and becomes KAFKA_STORAGE_ERROR. */
+  /** Runs disk I/O. A disk error takes the directory offline and is thrown as KAFKA_STORAGE_ERROR. */
   guard<T>(logDir: string, what: string, action: () => T): T {
     this.check(logDir);
     try {
@@ -41,8 +43,8 @@ export class LogDirFailures {
   }
 
   /**
-   * As {@link LogDirFailures.guard}, for work that can be done anew when the opening of a file fails on the way: want
-   * of descriptors becomes KAFKA_STORAGE_ERROR and leaves the directory online. Apache's brokers give it up.
+   * Like {@link LogDirFailures.guard}, for work that can be retried if opening a file fails. Running out of
+   * file descriptors throws KAFKA_STORAGE_ERROR but leaves the directory online. Apache takes it offline.
    */
   guardRepeatable<T>(logDir: string, what: string, action: () => T): T {
     return this.guard(logDir, what, () => {
@@ -54,7 +56,7 @@ export class LogDirFailures {
     });
   }
 
-  /** As {@link LogDirFailures.guardRepeatable}. */
+  /** See {@link LogDirFailures.guardRepeatable}. */
   guardRepeatableAsync<T>(logDir: string, what: string, action: () => Promise<T>): Promise<T> {
     return this.guardAsync(logDir, what, async () => {
       try {
@@ -83,7 +85,7 @@ function failed(logDir: string, what: string, error: Error): Error {
   return storageError(`cannot ${what} in log directory ${logDir}: ${describeDiskError(error)}`, error);
 }
 
-/** What is no failure of the directory. */
+/** Converts an out-of-descriptors error, so that it does not count as a directory failure. */
 function toRetriableError(logDir: string, what: string, error: unknown): unknown {
   return error instanceof Error && isOutOfDescriptors(error) ? failed(logDir, what, error) : error;
 }

@@ -16,8 +16,8 @@ export type LogErrorName =
   | 'UNSUPPORTED_FOR_MESSAGE_FORMAT';
 
 /**
- * A request that this log cannot fulfil. `error` is the name in the protocol's error table, which the API handler
- * answers for the partition.
+ * A request that the log cannot serve. `error` names the protocol error that the API handler returns for the
+ * partition.
  */
 export class LogError extends Error {
   override name = 'LogError';
@@ -44,18 +44,18 @@ export function isDiskError(error: unknown): error is Error & { code: string } {
   );
 }
 
-/** What a call off the main thread meets when a rename has overtaken it. */
+/** Whether a file was not found, as when a rename overtakes an asynchronous call. */
 export function isMissing(error: unknown): boolean {
   return isDiskError(error) && error.code === 'ENOENT';
 }
 
-/** The message of a disk error, with what to do where the disk is not to blame. */
+/** The message of a disk error, plus the remedy if the process is out of file descriptors. */
 export function describeDiskError(error: Error): string {
   if (!isOutOfDescriptors(error)) return error.message;
   return `${error.message}: raise the limit of open files (ulimit -n) above the number of segments and connections`;
 }
 
-/** Bytes in a segment that follow no format are the reader's to know: CORRUPT_MESSAGE. Other errors stay as they are. */
+/** Converts malformed segment data to CORRUPT_MESSAGE for the reader. Returns other errors unchanged. */
 export function damageAsLogError(error: unknown): unknown {
   return error instanceof MalformedError
     ? new LogError('CORRUPT_MESSAGE', error.message, { cause: error })

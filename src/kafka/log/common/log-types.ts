@@ -2,7 +2,7 @@ import type { LateBytes } from '../../../base/byte-writer.ts';
 import type { Int64 } from '../../../base/int64.ts';
 import type { ReadRoom } from './read-memory-budget.ts';
 
-/** An offset and where its batch lies, when that is known. */
+/** An offset and, if known, the position of its batch. */
 export interface LogOffsetMetadata {
   readonly messageOffset: number;
   /** Base offset of the segment, or -1 when only the offset is known. */
@@ -19,24 +19,24 @@ export function isOffsetOnly(metadata: LogOffsetMetadata): boolean {
   return metadata.segmentBaseOffset < 0;
 }
 
-/** Who appends: decides which producer checks apply (AppendOrigin in Kafka). */
+/** The source of an append, which decides the producer checks that apply (Apache's AppendOrigin). */
 export type AppendOrigin = 'client' | 'coordinator' | 'replication';
 
 export interface AppendInfo {
-  /** Offset of the first record; -1 for a follower's magic 0/1 data, which does not tell. */
+  /** Offset of the first record. -1 for replicated magic 0 or 1 data, whose header does not have it. */
   readonly firstOffset: number;
   readonly lastOffset: number;
-  /** Of the whole append; -1 without timestamps. */
+  /** Largest timestamp in the append, or -1. */
   readonly maxTimestamp: Int64;
   /** Bytes written; 0 for a duplicate. */
   readonly appendedBytes: number;
-  /** The log held this batch already: the offsets are those of the first time, nothing was written. */
+  /** The batch was already in the log. Nothing was written, and the offsets are those of the original. */
   readonly duplicate: boolean;
-  /** The time the duplicate was written first; -1 otherwise. */
+  /** For a duplicate, the timestamp of the original batch. Otherwise -1. */
   readonly duplicateTimestamp: Int64;
   readonly lastLeaderEpoch: number;
   readonly logStartOffset: number;
-  /** Set when `flush.messages` asked for a flush: answer only once it has come back. */
+  /** Set if `flush.messages` triggered a flush. The response must wait for it. */
   readonly flushed: Promise<void> | undefined;
 }
 
@@ -49,7 +49,7 @@ export interface ReadOptions {
   readonly isolation: ReadIsolation;
   /** Return the first batch even when it is larger than `maxBytes`, so that a reader always makes progress. */
   readonly minOneMessage: boolean;
-  /** What may be held on to; without it all is read into memory. */
+  /** The memory budget of the read. Without one, everything is read into memory. */
   readonly room?: ReadRoom | undefined;
 }
 
@@ -59,11 +59,11 @@ export interface AbortedTransaction {
 }
 
 export interface LogReadResult {
-  /** Where the batch that holds the start offset lies. */
+  /** Position of the batch that contains the start offset. */
   readonly fetchOffset: LogOffsetMetadata;
   /** Whole batches in order, sharing memory with the log: read only. The first may begin below the start offset. */
   readonly chunks: readonly Buffer[];
-  /** The batches, where there was no room for them in memory; `chunks` is empty then. */
+  /** The batches as a file slice, if they did not fit the memory budget. `chunks` is then empty. */
   readonly slice?: LateBytes | undefined;
   readonly bytes: number;
   /** The first batch alone is larger than `maxBytes`: `chunks` holds only its beginning. */
@@ -72,7 +72,7 @@ export interface LogReadResult {
   readonly abortedTransactions: readonly AbortedTransaction[] | undefined;
 }
 
-/** The four offsets of one moment. */
+/** A consistent snapshot of the log's four offsets. */
 export interface LogOffsetSnapshot {
   readonly logStartOffset: number;
   readonly logEnd: LogOffsetMetadata;
@@ -87,7 +87,7 @@ export interface TimestampAndOffset {
   readonly leaderEpoch: number;
 }
 
-/** Answer to OffsetForLeaderEpoch; both -1 when the epoch is unknown. */
+/** The result of OffsetForLeaderEpoch. Both fields are -1 if the epoch is unknown. */
 export interface EpochEndOffset {
   readonly leaderEpoch: number;
   readonly endOffset: number;

@@ -5,14 +5,14 @@ import { isMissing } from './log-error.ts';
 import { SegmentGoneError } from './segment-errors.ts';
 
 /**
- * A file of a segment that is open only while it is used: a broker has thousands of them, and the number of descriptors is
- * limited. It may be renamed, and another file get its name, while a thread is on its way to open it.
+ * A segment file that is open only while in use, because a broker has thousands and file descriptors are
+ * limited. It may be renamed, and its name reused, while an asynchronous open is in flight.
  */
 export class NamedFile implements ReadableFile {
   private readonly disk: Disk;
-  /** Whoever renames the file sets it in the same turn. */
+  /** Must be updated in the same turn as a rename. */
   path: string;
-  /** It is on its way out, and `path` is not kept up. */
+  /** The file is being deleted, and `path` is no longer updated. */
   isRetired = false;
 
   constructor(disk: Disk, path: string) {

@@ -1,12 +1,12 @@
 import type { FileSlice } from './file-slices.ts';
 
-/** What a reader may hold on to until its answer has left. Whoever made it lets all of that go again. */
+/** Memory and file slices that a fetch may hold until its response is sent. The creator releases them. */
 export interface ReadRoom {
-  /** Whether so many bytes more may be read into memory; what is refused stays in its file. */
+  /** Reserves memory for `bytes`. If it returns false, the data must stay in its file. */
   take(bytes: number): boolean;
-  /** Whether so many committed bytes had better go from their file to the reader, without passing through this process. */
+  /** Whether this many committed bytes should be sent straight from the file (zero-copy). */
   prefersFile?(bytes: number, otherwise: 'read' | 'in memory'): boolean;
   keep(slice: FileSlice): void;
-  /** Nothing of what was read is needed: it will be read anew. */
+  /** Releases everything read so far, because it will be read again. */
   clear(): void;
 }

@@ -1,4 +1,4 @@
-/** A batch whose offset does not follow the ones before it: the segment cannot be indexed as it is. */
+/** A batch's offset is not above those of earlier batches, so the segment cannot be indexed. */
 export class OffsetOrderError extends Error {
   override name = 'OffsetOrderError';
 }
@@ -17,7 +17,9 @@ export class SegmentOverflowError extends Error {
   }
 }
 
-/** A segment has left its log while a computation waited for one of its indexes: the computation has to begin anew. */
+/**
+ * A segment was removed from its log while a computation waited for its index. The computation must restart.
+ */
 export class SegmentGoneError extends Error {
   override name = 'SegmentGoneError';
 }

@@ -1,6 +1,6 @@
 import { batchesIn } from '../../../wire/kafka/records/batch.ts';
 
-/** A piece of log as it was appended: whole batches, and where they lie. */
+/** The buffer of one append (whole batches) and its position in the log. */
 export interface HotChunk {
   readonly buffer: Buffer;
   readonly baseOffset: number;
@@ -12,7 +12,7 @@ export interface HotChunk {
 export interface HotRead {
   readonly chunks: readonly Buffer[];
   readonly bytes: number;
-  /** Of the last batch returned; undefined when none is. */
+  /** Last offset of the last batch returned. Undefined if there is none. */
   readonly lastOffset: number | undefined;
   readonly segmentBaseOffset: number;
   readonly position: number;
@@ -30,17 +30,14 @@ export interface HotReadOptions {
 /** A slice that pins a much larger buffer is copied instead. */
 const MIN_BUFFER_FRACTION = 0.5;
 /**
- * A log that has grown by this much since its last read has no reader to keep a tail for. Memory that is kept
- * outlives the collector's cheap rounds: keeping none of it saves a broker that only takes records in most of
- * its full collections.
+ * A log that grows by this much without being read stops keeping a tail. Retained buffers survive minor
+ * garbage collections, so dropping them saves a write-only broker most of its full collections.
  */
 const UNREAD_LIMIT_BYTES = 8 * 1024 * 1024;
-/** What a chunk costs besides its bytes, so that very small ones are counted fairly. */
+/** Fixed cost per chunk, so that very small chunks are accounted for realistically. */
 const CHUNK_OVERHEAD_BYTES = 256;
 
-/**
- * Memory of the hot tails of all logs of a broker. What was appended longest ago, to whichever log, goes first.
- */
+/** Limits the memory of all hot tails on a broker. Evicts the oldest append across all logs first. */
 export class HotTailBudget {
   private readonly limitBytes: number;
   private usedBytes = 0;
@@ -55,7 +52,7 @@ export class HotTailBudget {
     return this.usedBytes;
   }
 
-  /** A tail has taken a chunk: one entry in the queue per chunk, in order of the appends. */
+  /** Called when a tail adds a chunk. The queue has one entry per chunk, in append order. */
   added(tail: HotTail, bytes: number): void {
     this.usedBytes += bytes;
     this.queue.push(tail);
@@ -77,25 +74,25 @@ export class HotTailBudget {
 }
 
 /**
- * The end of one log as the buffers that were appended, so that a consumer or follower that has caught up reads
- * no file. Its chunks follow one another without a hole; a truncation empties it, and so does a long time in
- * which nobody reads, until the next read.
+ * Caches the most recently appended buffers of one log, so that caught-up consumers and followers need no
+ * file reads. The chunks are contiguous. A truncation empties the cache, and so does a long period without
+ * reads, until the next read.
  */
 export class HotTail {
   private readonly budget: HotTailBudget;
-  /** Undefined before `head`: what the budget does not count any more must not be held. */
+  /** Entries before `head` are undefined, so that evicted buffers can be garbage collected. */
   private chunks: (HotChunk | undefined)[] = [];
   private head = 0;
-  /** Queue entries whose chunks are gone already, for the budget's count of one entry a chunk. */
+  /** Chunks that were cleared but still have an entry in the budget's queue. */
   private forgotten = 0;
-  /** Bytes appended since anybody read the log. */
+  /** Bytes appended since the last read. */
   private unreadBytes = 0;
 
   constructor(budget: HotTailBudget) {
     this.budget = budget;
   }
 
-  /** The first offset that can be read from here. */
+  /** The first cached offset. */
   get startOffset(): number | undefined {
     return this.chunks[this.head]?.baseOffset;
   }
@@ -104,7 +101,7 @@ export class HotTail {
     return this.forgotten > 0;
   }
 
-  /** Somebody reads the log: what is appended from now on may be wanted. */
+  /** Records a read, so that later appends are cached again. */
   noteReader(): void {
     this.unreadBytes = 0;
   }
@@ -178,7 +175,7 @@ function costOf(chunk: HotChunk): number {
   return chunk.buffer.length + CHUNK_OVERHEAD_BYTES;
 }
 
-/** One read: collects whole batches until a limit is met. */
+/** Collects whole batches for one read, until a limit is reached. */
 class HotReader {
   private readonly options: HotReadOptions;
   private readonly result: Buffer[] = [];
@@ -197,7 +194,7 @@ class HotReader {
   readFrom(chunks: readonly (HotChunk | undefined)[], first: number): HotRead {
     for (let index = first; index < chunks.length; index++) {
       const chunk = chunks[index];
-      // As reads of files do: a follower's segments begin where the leader's do.
+      // Stop at a segment boundary, like file reads, so that a follower's segments line up with the leader's.
       if (chunk === undefined || chunk.segmentBaseOffset !== this.segmentBaseOffset) break;
       if (!this.take(chunk, index === first)) break;
     }
@@ -211,7 +208,7 @@ class HotReader {
     };
   }
 
-  /** Returns false when the read is at its end. */
+  /** Returns false when the read is complete. */
   private take(chunk: HotChunk, isFirst: boolean): boolean {
     const { limitOffset, maxBytes } = this.options;
     const whole = chunk.lastOffset < limitOffset && this.bytes + chunk.buffer.length <= maxBytes;

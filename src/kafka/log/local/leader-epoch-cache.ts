@@ -10,26 +10,29 @@ export interface EpochEntry {
 export const UNDEFINED_EPOCH = -1;
 export const UNDEFINED_EPOCH_OFFSET = -1;
 
-/** Where the entries are kept: the partition's `leader-epoch-checkpoint`. */
+/** Persists the entries in the partition's `leader-epoch-checkpoint`. */
 export interface EpochStore {
-  /** Soon, not at once: what a crash leaves out or too many is found again, or cut, when the log is loaded. */
+  /** Writes asynchronously. Loading restores entries that a crash lost and drops extra ones. */
   write(entries: readonly EpochEntry[]): void;
-  /** With the next write, or when somebody waits for {@link EpochStore.written}: the last one has no records yet. */
+  /**
+   * Defers the write until the next one, or until {@link EpochStore.written} is called. For an epoch that has
+   * no records yet.
+   */
   writeLater(entries: readonly EpochEntry[]): void;
   /**
-   * Resolves when what was written so far is durable. The recovery point must not pass records of an epoch before:
-   * only behind it are epochs found again. Rejects with the disk's error.
+   * Resolves when all writes so far are durable; rejects with the disk error. The recovery point must not
+   * pass an epoch's records before then, because recovery rebuilds epochs only above the recovery point.
    */
   written(): Promise<void>;
-  /** The log's directory has another name now. */
+  /** Called after the log's directory is renamed. */
   moveTo(directory: string, entries: readonly EpochEntry[]): void;
-  /** Nothing is written any more: the log is closed or goes away. */
+  /** Stops writing, because the log is being closed or deleted. */
   close(): void;
 }
 
 /**
- * At which offset each leader's epoch began in this log (KIP-101). Entries ascend strictly in epoch and in start
- * offset. Replicas find by it where their logs part.
+ * The start offset of each leader epoch in a log (KIP-101). Entries are strictly ascending in both epoch and
+ * offset. Replicas use them to find where their logs diverge.
  */
 export class LeaderEpochCache {
   private entries: EpochEntry[] = [];
@@ -53,22 +56,22 @@ export class LeaderEpochCache {
   }
 
   /**
-   * A leader's epoch begins at the end of the log. Its first record tells of it, too, so that a broker that leads thousands of
-   * partitions from now on need not write as many files.
+   * Starts a leader's epoch at the log end. The write is deferred because the epoch's first record also
+   * carries it, so a broker that becomes leader of thousands of partitions need not write thousands of files.
    */
   begin(epoch: number, startOffset: number): void {
     if (this.put({ epoch, startOffset })) this.store.writeLater(this.entries);
   }
 
-  /** Records that an epoch began here, unless that is known. */
+  /** Records the start of an epoch, unless it is already known. */
   assign(epoch: number, startOffset: number): void {
     if (this.put({ epoch, startOffset })) this.store.write(this.entries);
   }
 
   /**
-   * A batch that is in the log says of which epoch it is, and is right where that is not what is known here: a power loss may
-   * bring back records that had been cut off, while the epochs of those in their place are known already. LogLoader of 3.9
-   * only adds epochs, and such a replica keeps records that no other has. Returns whether something known was wrong.
+   * Corrects the cache from a batch in the log, whose epoch is authoritative: a power loss can bring back
+   * truncated records after the epochs of their replacements were saved. LogLoader 3.9 only adds epochs, so
+   * such a replica keeps records that no other has. Returns true if an existing entry was wrong.
    */
   reconcileWithBatch(epoch: number, baseOffset: number, lastOffset: number): boolean {
     const latest = this.latest?.epoch ?? UNDEFINED_EPOCH;
@@ -84,7 +87,10 @@ export class LeaderEpochCache {
     return epoch <= latest;
   }
 
-  /** A leader's batches begin its epoch. Those of old formats have none, and then all are forgotten: returns whether they were. */
+  /**
+   * Records the epochs of appended batches. Old message formats have no epoch and clear the cache; returns
+   * true in that case.
+   */
   appended(batches: readonly Pick<RecordBatch, 'magic' | 'leaderEpoch' | 'baseOffset'>[]): boolean {
     let isForgotten = false;
     for (const { magic, leaderEpoch, baseOffset } of batches) {
@@ -106,14 +112,14 @@ export class LeaderEpochCache {
     const keep = this.entries.findIndex(
       (each) => each.epoch >= entry.epoch || each.startOffset >= entry.startOffset,
     );
-    // Entries that the new one contradicts were never committed.
+    // Entries that conflict with the new one were never committed.
     this.entries = [...(keep < 0 ? this.entries : this.entries.slice(0, keep)), entry];
     return true;
   }
 
   /**
-   * Where the records of an epoch end: the largest epoch at or below the requested one, and the start of the next
-   * (the log end for the latest). Undefined epoch and offset (-1) when nothing can be said.
+   * Returns the largest epoch at or below the requested one, and the start offset of the next epoch (the log
+   * end for the latest). Both are -1 if unknown.
    */
   endOffsetFor(epoch: number, logEndOffset: number): EpochEndOffset {
     const unknown = { leaderEpoch: UNDEFINED_EPOCH, endOffset: UNDEFINED_EPOCH_OFFSET };
@@ -125,12 +131,12 @@ export class LeaderEpochCache {
     return { leaderEpoch: floor?.epoch ?? epoch, endOffset: next.startOffset };
   }
 
-  /** The epoch of the record at an offset; undefined before the first known. */
+  /** The epoch of the record at an offset. Undefined before the first entry. */
   epochFor(offset: number): number | undefined {
     return this.entries.findLast((entry) => entry.startOffset <= offset)?.epoch;
   }
 
-  /** The log ends here now: epochs that began here or later are gone. */
+  /** Removes the epochs that start at or after the new log end. */
   truncateFromEnd(endOffset: number): void {
     const kept = this.entries.filter((entry) => entry.startOffset < endOffset);
     if (endOffset < 0 || kept.length === this.entries.length) return;
@@ -138,7 +144,9 @@ export class LeaderEpochCache {
     this.store.write(kept);
   }
 
-  /** The log starts here now: the epoch of its first record starts here too, earlier ones are gone. */
+  /**
+   * Removes the epochs that end before the new log start, and moves the first remaining epoch's start there.
+   */
   truncateFromStart(startOffset: number): void {
     const first = this.entries.findLastIndex((entry) => entry.startOffset <= startOffset);
     const entry = this.entries[first];
@@ -148,12 +156,12 @@ export class LeaderEpochCache {
     if (changed) this.store.write(this.entries);
   }
 
-  /** Resolves when all that is known here is durable; rejects with the disk's error. */
+  /** Resolves when all entries are durable. Rejects with the disk error. */
   written(): Promise<void> {
     return this.store.written();
   }
 
-  /** The log's directory has another name now. */
+  /** Called after the log's directory is renamed. */
   moveTo(directory: string): void {
     this.store.moveTo(directory, this.entries);
   }

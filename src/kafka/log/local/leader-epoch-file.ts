@@ -26,18 +26,18 @@ export class LeaderEpochFile implements EpochStore {
   private file: CheckpointFile<EpochEntry> | undefined;
   private lastWrite: Promise<void> = Promise.resolve();
   private latest: readonly EpochEntry[] = [];
-  /** The latest entries are not on their way to the disk. */
+  /** No write of the latest entries has started yet. */
   private isDue = false;
   private isQueued = false;
 
-  /** `inBackground` runs work that nobody waits for when its turn has come, and deals with its failure. */
+  /** `inBackground` queues work that no caller awaits, and handles its failure. */
   constructor(disk: Disk, directory: string, inBackground: (work: () => Promise<void>) => void) {
     this.disk = disk;
     this.inBackground = inBackground;
     this.file = new CheckpointFile(disk, `${directory}/${LEADER_EPOCH_CHECKPOINT}`, FORMAT);
   }
 
-  /** Entries of a file that cannot be read are found again in the batches, as far as they are recovered. */
+  /** Returns no entries for a corrupt file. Recovery rebuilds them from the batches that it reads. */
   read(log: Log): EpochEntry[] {
     try {
       return this.file?.read() ?? [];
@@ -64,7 +64,10 @@ export class LeaderEpochFile implements EpochStore {
     });
   }
 
-  /** A flush waits for it, and not for those in front. What could not be written, for want of a descriptor, is tried anew. */
+  /**
+   * Bypasses the background queue, because a flush waits for it. Retries a write that ran out of file
+   * descriptors.
+   */
   written(): Promise<void> {
     const { file } = this;
     if (file === undefined || !this.isDue) return this.lastWrite;
@@ -82,7 +85,7 @@ export class LeaderEpochFile implements EpochStore {
         throw error;
       }
     }
-    // The directory has got another name meanwhile.
+    // The directory was renamed during the write.
     if (this.file !== undefined && this.file !== file) await this.written();
   }
 
@@ -92,7 +95,7 @@ export class LeaderEpochFile implements EpochStore {
     this.write(entries);
   }
 
-  /** The log is closed, or its directory has gone elsewhere: nothing is written any more. */
+  /** Stops writing, because the log is closed or its directory was moved. */
   close(): void {
     this.file?.abandon();
     this.file = undefined;

@@ -32,13 +32,13 @@ export interface LogPlace {
   readonly logDir: string;
   readonly directory: string;
   readonly log: Log;
-  /** Waits for what must be durable, besides the segments, before the recovery point moves. */
+  /** Waits for the other files that must be durable before the recovery point advances. */
   readonly companions: () => Promise<void> | undefined;
 }
 
 /**
- * The segments of one log on disk: appending, rolling, flushing, truncating and removing them. What producers,
- * replicas and consumers make of it is {@link UnifiedLog}'s.
+ * The on-disk segments of one log: appends, rolls, flushes, truncates and deletes them. {@link UnifiedLog}
+ * adds producer state, replication offsets and reads.
  */
 export class LocalLog {
   private readonly context: LogContext;
@@ -47,28 +47,28 @@ export class LocalLog {
   readonly logDir: string;
   private path: string;
   config: LogConfig;
-  /** Everything below is durable: recovery begins here. */
+  /** Everything below this offset is durable. Recovery starts here. */
   private recoveryOffset: number;
   private end: LogOffsetMetadata;
   private lastFlush: number;
-  /** The log cleaner has been through everything below; undefined before its first time. */
+  /** Everything below this offset has been compacted. Undefined before the first cleaning. */
   cleanedOffset: number | undefined;
   private directoryIsDurable = false;
-  /** Counts truncations, so that a flush or read that spans one knows. */
+  /** Lets a flush or read detect a concurrent truncation. */
   private truncationCount = 0;
   /** The sync of the last truncation, while it is in flight. */
   private truncationSync: Promise<void> | undefined;
   /** A truncation has removed whole segments since the last sync of the directory. */
   private hasUnsyncedRemovals = false;
   private readonly companions: () => Promise<void> | undefined;
-  /** On their way to the files. */
+  /** Tracks appends that have not reached the files yet. */
   readonly writes: LogWrites;
   private readonly writeIndex: InBackground = (work) => this.inBackground('write an index', work);
-  /** No flush that has begun moves the recovery point further. */
+  /** The highest recovery point that any started flush will set. */
   private flushTarget = 0;
-  /** The segment that the cleaner began last. */
+  /** The cleaner's most recent `.cleaned` segment. */
   private cleaned: LogSegment | undefined;
-  /** The rest of an exchange of segments, which waits for the sync of the directory. */
+  /** The remaining step of a segment swap, which waits for the directory sync. */
   private restOfSwap: (() => void) | undefined;
   /** Segments whose files still have the suffix {@link FileSuffix.pending}. */
   private readonly pending = new Set<LogSegment>();
@@ -121,7 +121,7 @@ export class LocalLog {
     return this.truncationCount;
   }
 
-  /** Records are gone below this offset: nothing there needs recovery. */
+  /** Called when the records below `offset` are deleted, so they need no recovery. */
   raiseRecoveryPoint(offset: number): void {
     if (this.recoveryOffset < offset) this.recoveryOffset = offset;
   }
@@ -151,20 +151,21 @@ export class LocalLog {
     return position;
   }
 
-  /** Begins a new segment at the log end, or at a later offset that the next append is known to have. */
+  /** Starts a new segment at the log end, or at a later offset if the next append is known to start there. */
   roll(expectedNextOffset = 0): LogSegment {
     const { active } = this.segments;
     const baseOffset = Math.max(expectedNextOffset, this.logEndOffset);
     if (active.baseOffset === baseOffset) {
       assert(active.sizeBytes === 0, `segment ${baseOffset} exists already and has records`);
-      // An index without room for a single entry makes an empty segment roll (KAFKA-6388).
+      // An index too small for a single entry makes an empty segment roll (KAFKA-6388).
       this.log.warn(`Replacing the empty segment ${baseOffset}`);
       return this.replaceActive(baseOffset);
     }
     assert(baseOffset > active.baseOffset, `segment ${baseOffset} would be before the active one`);
     return this.context.failures.guardRepeatable(this.logDir, `begin a segment of ${this.path}`, () => {
       this.removeLeftovers(baseOffset);
-      // Recovery rebuilds no index below the recovery point: what may get there without another flush must not wait.
+      // Recovery does not rebuild indexes below the recovery point, so write them now if the segment may end
+      // up there without another flush.
       active.seal(Math.max(this.recoveryOffset, this.flushTarget) < this.logEndOffset ? 'soon' : 'now');
       const segment = this.create(baseOffset);
       this.setEnd(this.logEndOffset);
@@ -206,14 +207,14 @@ export class LocalLog {
     if (this.pending.delete(segment)) segment.changeSuffix('');
   }
 
-  /** A segment that is no part of the log yet: {@link LocalLog.replaceSegments} makes it one. */
+  /** Creates a segment that joins the log only through {@link LocalLog.replaceSegments}. */
   createCleaned(baseOffset: number): LogSegment {
     // Compaction changes the sizes of flushed segments.
     this.removeFlushedMarkers();
     this.removeLeftovers(baseOffset, FileSuffix.cleaned);
     const place = { directory: this.path, baseOffset, suffix: FileSuffix.cleaned };
     const segment = new LogSegment(this.context.env, place, this.config);
-    // The cleaner waits for each of its writes, and hears how it went.
+    // The cleaner awaits each of its writes and handles their errors.
     segment.writeBehind({ written: () => undefined, failed: () => undefined });
     segment.indexBehind(this.writeIndex);
     this.cleaned = segment;
@@ -230,8 +231,8 @@ export class LocalLog {
   }
 
   /**
-   * Puts segments that were written aside, and are durable with their names, in the place of others: the steps of `swapIn`, with
-   * the syncs off the main thread. `removeOld` takes the others out.
+   * Swaps in cleaned segments whose contents and names are durable. Same steps as `swapIn`, with the syncs
+   * off the main thread. `removeOld` removes the replaced segments.
    */
   async replaceSegments(segments: readonly LogSegment[], removeOld: () => void): Promise<void> {
     const { failures, patience } = this.context;
@@ -255,14 +256,14 @@ export class LocalLog {
       if (error instanceof LogError) failures.fail(this.logDir, what, error);
       throw error;
     } finally {
-      // Their files stay for the next start: the old ones may be gone.
+      // Keep their files for the next start, because the old segments may be gone.
       if (!isSwapped) for (const segment of segments) segment.release();
     }
   }
 
   /**
-   * Comes before all else that removes segments. Loading would complete an exchange that is under way, and so bring
-   * back what has been dropped since.
+   * Completes a swap in progress. Must precede any other removal of segments: otherwise loading would
+   * complete the swap and restore records that were dropped since.
    */
   finishSwap(): void {
     if (this.restOfSwap === undefined) return;
@@ -288,7 +289,7 @@ export class LocalLog {
     return segment;
   }
 
-  /** Takes segments out of the log; their files go after `file.delete.delay.ms`. */
+  /** Removes segments from the log. Their files are deleted after `file.delete.delay.ms`. */
   discard(segments: readonly LogSegment[]): void {
     const last = segments.at(-1);
     if (last === undefined) return;
@@ -306,7 +307,7 @@ export class LocalLog {
     this.removeLater(segments, []);
   }
 
-  /** Removes segments that were taken out of the log, and other files, after `file.delete.delay.ms`. */
+  /** Deletes the files of removed segments, and `paths`, after `file.delete.delay.ms`. */
   removeLater(segments: readonly LogSegment[], paths: readonly string[]): void {
     if (segments.length === 0 && paths.length === 0) return;
     this.context.removals.schedule({
@@ -323,8 +324,8 @@ export class LocalLog {
   }
 
   /**
-   * Runs work that nobody waits for. A disk error takes the directory offline and is told in the broker's log;
-   * any other is a bug, and is thrown.
+   * Runs work that no caller awaits. A disk error takes the directory offline and is logged. Any other error
+   * is a bug and is thrown.
    */
   inBackground(what: string, work: () => Promise<void>): void {
     this.users += 1;
@@ -338,7 +339,9 @@ export class LocalLog {
     void done;
   }
 
-  /** Runs a computation over the files, off the main thread; `anew` answers in its place when a segment has left under it. */
+  /**
+   * Runs a file computation off the main thread. Calls `restart` instead if a segment is removed meanwhile.
+   */
   async compute<T>(what: string, computation: FileComputation<T>, restart: () => Promise<T>): Promise<T> {
     try {
       return await this.whileOpen(() =>
@@ -352,7 +355,7 @@ export class LocalLog {
     }
   }
 
-  /** The files stay open for work that goes on over several turns. */
+  /** Keeps the files open during an asynchronous action. */
   async whileOpen<T>(action: () => Promise<T>): Promise<T> {
     this.users += 1;
     try {
@@ -370,15 +373,15 @@ export class LocalLog {
     for (const action of actions) action();
   }
 
-  /** Runs now, or once nobody uses the files. */
+  /** Runs the action now, or once the files are no longer in use. */
   onceUnused(action: () => void): void {
     if (this.users === 0) action();
     else this.whenUnused.push(action);
   }
 
   /**
-   * Throws KAFKA_STORAGE_ERROR when a truncation would end half-way for want of descriptors: it has the turn to itself, and
-   * opens no more than one file besides that of a new segment.
+   * Throws KAFKA_STORAGE_ERROR if a truncation would fail halfway for lack of file descriptors. Two are
+   * enough: a truncation runs within one turn and opens at most one file besides a new segment.
    */
   checkDescriptors(): void {
     const path = this.segments.active.path(FileSuffix.log);
@@ -393,7 +396,10 @@ export class LocalLog {
     });
   }
 
-  /** Drops everything from an offset on, after {@link LocalLog.finishSwap}; returns the segments dropped whole. */
+  /**
+   * Removes everything from an offset on. Call {@link LocalLog.finishSwap} first. Returns the segments that
+   * were dropped entirely.
+   */
   truncate(truncation: SegmentTruncation): LogSegment[] {
     const { offset } = truncation;
     this.truncationCount += 1;
@@ -424,11 +430,12 @@ export class LocalLog {
   }
 
   /**
-   * Makes the log durable up to an offset and moves the recovery point there. With `force` an active segment that
-   * begins at the offset is synced too, empty as it is.
+   * Makes the log durable up to an offset and moves the recovery point there. `force` also syncs an empty
+   * active segment that starts at the offset.
    */
   async flush(offset: number, force: boolean): Promise<void> {
-    // The log may have been cut since the offset was its end; what is appended during the sync is not covered by it.
+    // The log may have been truncated below `offset`, and the sync does not cover records appended while it
+    // runs.
     const upTo = Math.min(offset, this.logEndOffset);
     const from = this.recoveryOffset;
     const end = force ? upTo + 1 : upTo;
@@ -442,7 +449,8 @@ export class LocalLog {
         this.hasUnsyncedRemovals || segments.some((segment) => segment.hasNewFiles)
           ? this.syncDirectories(segments)
           : undefined;
-      // All in one turn, and each failure a rejection: several at once must not leave one that nobody hears.
+      // Start all syncs in one turn, and make every failure a rejection, so that concurrent failures leave
+      // none unhandled.
       await Promise.all([this.companions(), ...segments.map(async (segment) => segment.sync()), names]);
     });
     this.context.flushMs.add(this.context.env.clock.monotonicMs() - beganMs);
@@ -459,9 +467,11 @@ export class LocalLog {
     );
   }
 
-  /** New files are durable only with their directory, and that with the log directory. */
+  /**
+   * New files are durable only once their directory is synced, and that directory only once its parent is.
+   */
   private async syncDirectories(segments: readonly LogSegment[]): Promise<void> {
-    // It is the final names that must be durable.
+    // Wait for pending segments to be renamed: their final names must be durable.
     if (segments.some((segment) => this.pending.has(segment)))
       await Promise.all(segments.map((segment) => segment.settled()));
     const { disk } = this.context.env;
@@ -474,7 +484,7 @@ export class LocalLog {
     if (this.truncationCount === truncationCount) this.hasUnsyncedRemovals = false;
   }
 
-  /** Syncs the log's directory under whatever name it has by then; that of a deleted log may be gone. */
+  /** Syncs the log's directory, following renames. The directory of a deleted log may no longer exist. */
   async syncNames(): Promise<void> {
     for (let path: string | undefined; path !== this.path; ) {
       path = this.path;
@@ -505,7 +515,7 @@ export class LocalLog {
     for (const segment of this.segments.all) segment.close();
   }
 
-  /** Lets all descriptors go, once nobody uses them, and writes nothing more. */
+  /** Stops all writes, and closes the files once they are no longer in use. */
   abandon(): void {
     this.pending.clear();
     this.rollMarkers.abandon();

@@ -11,12 +11,12 @@ import type { AppendInfo, AppendOrigin } from '../common/log-types.ts';
 import { OffsetOrderError } from '../common/segment-errors.ts';
 import type { BatchMetadata } from '../producer/producer-state-entry.ts';
 
-/** The batches of one append and what they amount to. */
+/** The batches of one append, and a summary of them. */
 export interface AnalyzedAppend {
   /** Whole batches, without a partial one at the end. */
   readonly records: Buffer;
   readonly batches: readonly RecordBatch[];
-  /** -1 for a follower's magic 0 and 1, whose first offset only unpacking tells. */
+  /** -1 for replicated magic 0 or 1 data, whose first offset is known only after decompression. */
   readonly firstOffset: number;
   readonly lastOffsetOfFirstBatch: number;
   readonly lastOffset: number;
@@ -25,8 +25,9 @@ export interface AnalyzedAppend {
 }
 
 /**
- * Gives a leader's new batches their offsets and epoch, in place. Messages of magic 0 and 1 come with their offsets,
- * as in magic 0 those inside a wrapper are absolute. Undefined when there are no batches.
+ * Sets the offsets and leader epoch of a leader's new batches, in place. Magic 0 and 1 messages must already
+ * have their offsets, because magic 0 stores absolute offsets inside the wrapper. Returns undefined if there
+ * are no batches.
  */
 export function assignOffsets(
   records: Buffer,
@@ -40,7 +41,7 @@ export function assignOffsets(
       batch.setBaseOffset(next);
       batch.setLeaderEpoch(leaderEpoch);
     } else {
-      // Where a wrapper begins only unpacking tells, which may take seconds.
+      // Finding a wrapper's first offset needs decompression, which can take seconds.
       const follows = batch.isCompressed ? batch.lastOffset >= next : batch.lastOffset === next;
       assert(follows, 'messages of an old format come with their offsets');
     }
@@ -50,9 +51,9 @@ export function assignOffsets(
 }
 
 /**
- * Checks a leader's batches on their way into a follower's log. Batches of a later epoch than the follower knows
- * are left out, with all behind them: the leader that sent them may have lost its place meanwhile. Undefined when
- * nothing remains.
+ * Validates replicated batches before a follower appends them. Stops at the first batch whose epoch is newer
+ * than the follower knows, because the sender may no longer be the leader. Returns undefined if no batch
+ * remains.
  */
 export function checkReplicated(records: Buffer, leaderEpoch: number): AnalyzedAppend | undefined {
   const batches: RecordBatch[] = [];
@@ -94,7 +95,7 @@ function summarize(
   };
 }
 
-/** A follower was sent offsets that it has already: it must look again where it stands. */
+/** A follower received offsets that it already has, and must recompute its fetch position. */
 export class UnexpectedAppendOffsetError extends Error {
   override name = 'UnexpectedAppendOffsetError';
   readonly firstOffset: number;
@@ -107,7 +108,7 @@ export class UnexpectedAppendOffsetError extends Error {
   }
 }
 
-/** A follower's batches must not go back behind its log end. */
+/** Throws if replicated batches start below the follower's log end. */
 export function checkFollowsEnd(analyzed: AnalyzedAppend, logEndOffset: number): void {
   const { firstOffset, lastOffset, lastOffsetOfFirstBatch } = analyzed;
   const first = firstOffset >= 0 ? firstOffset : lastOffsetOfFirstBatch;
@@ -116,13 +117,13 @@ export function checkFollowsEnd(analyzed: AnalyzedAppend, logEndOffset: number):
   throw new UnexpectedAppendOffsetError(message, { firstOffset: first, lastOffset });
 }
 
-/** Throws RECORD_LIST_TOO_LARGE for more than a segment may hold. */
+/** Throws RECORD_LIST_TOO_LARGE if the append is larger than a segment. */
 export function checkSize(
   { records, batches }: AnalyzedAppend,
   origin: AppendOrigin,
   segmentBytes: number,
 ): void {
-  // `segment.bytes` may have been lowered since the leader took it: such a batch has a segment of its own.
+  // `segment.bytes` may have been lowered since the leader accepted the batch. It then gets its own segment.
   if (records.length <= segmentBytes || (origin === 'replication' && batches.length === 1)) return;
   throw new LogError(
     'RECORD_LIST_TOO_LARGE',

@@ -6,7 +6,7 @@ import type { DescriptorRetry } from '../common/descriptor-retry.ts';
 import type { LogDirFailures } from '../common/log-dir-failures.ts';
 import type { HotTailBudget } from './hot-tail.ts';
 
-/** What all logs of a broker share. */
+/** Services shared by all logs of a broker. */
 export interface LogContext {
   readonly env: Env;
   readonly failures: LogDirFailures;
@@ -14,8 +14,8 @@ export interface LogContext {
   readonly hotTails: HotTailBudget;
   readonly removals: DelayedFileDeleter;
   readonly flushMs: Summary;
-  /** By which the small files that each log has go to the disk, a few at a time in a log directory. */
+  /** Limits concurrent writes of small per-log files in a log directory. */
   readonly smallWrites: (logDir: string) => ConcurrencyLimiter;
-  /** As it is now. */
+  /** The current `producer.id.expiration.ms`. */
   readonly producerIdExpirationMs: () => number;
 }

@@ -28,7 +28,7 @@ export interface LoadOptions {
   readonly cleanedOffset?: number | undefined;
   readonly epochs: LeaderEpochCache | undefined;
   readonly producers: ProducerStateManager;
-  /** A segment has been recovered, or was found to need none any more. */
+  /** Called when a segment has been recovered or no longer needs recovery. */
   readonly onSegmentRecovered: () => void;
 }
 
@@ -41,7 +41,7 @@ export interface LoadedLog {
   readonly rollMarkers: RollMarkers;
 }
 
-/** What is not part of the log any more. Its files are marked as deleted, and go after the usual delay. */
+/** Files that loading removed from the log. They are marked as deleted and removed after the usual delay. */
 export interface DroppedFiles {
   readonly segments: readonly LogSegment[];
   readonly paths: readonly string[];
@@ -49,11 +49,12 @@ export interface DroppedFiles {
 
 /**
  * Loads a log from its directory:
- * 1. removes what a crash has left half done, and completes finished swaps of the cleaner or of a split;
- * 2. opens the segments, rebuilding the indexes that are missing or damaged;
- * 3. after an unclean shutdown checks every batch from the recovery point on, cuts at the first damaged one and
- *    drops the segments behind it, and empty last segments that do not begin where the records end;
- * 4. brings leader epochs and producer state to the end that was found.
+ * 1. Removes temporary files left by a crash, and completes finished swaps of the cleaner or a split.
+ * 2. Opens the segments and rebuilds missing or corrupt indexes.
+ * 3. After an unclean shutdown, validates every batch from the recovery point on, truncates at the first
+ * corrupt one and drops all later segments. Also drops trailing empty segments that do not start where the
+ * records end.
+ * 4. Brings leader epochs and producer state in line with the log end.
  */
 export class LogLoader {
   private readonly context: LogContext;
@@ -61,9 +62,9 @@ export class LogLoader {
   private readonly segments = new Segments();
   private readonly rollMarkers: RollMarkers;
   private readonly dropped = { segments: [] as LogSegment[], paths: [] as string[] };
-  /** Offsets are left out inside a segment: the log, or that which it was copied from, was compacted once. */
+  /** A segment has an offset gap, so this log, or the log that it replicated, was compacted at some point. */
   private hasGaps = false;
-  /** A batch is of another epoch than the checkpoint says. */
+  /** A batch's leader epoch disagrees with the checkpoint. */
   private hasWrongEpochs = false;
 
   constructor(context: LogContext, options: LoadOptions) {
@@ -110,12 +111,13 @@ export class LogLoader {
     return new LogSegment(this.context.env, { directory, baseOffset, ...preallocated }, config);
   }
 
-  /** Returns the `.swap` files that are complete. Files with strange names are nobody's here. */
+  /** Returns the complete `.swap` files. Ignores files whose names do not start with an offset. */
   private removeTemporaryFiles(): string[] {
     const names = this.names.filter((name) => offsetOfFileName(name) !== undefined);
     const cleaned = names.filter((name) => name.endsWith(FileSuffix.cleaned));
     const firstCleaned = Math.min(...cleaned.map(baseOf));
-    // A split renames its last segment first: swap files behind a cleaned one belong to a split cut short.
+    // A split renames its last segment first, so `.swap` files after a `.cleaned` one belong to an
+    // interrupted split.
     const isComplete = (name: string) => baseOf(name) < firstCleaned;
     const swaps = names.filter((name) => name.endsWith(FileSuffix.swap));
     const rest = names.filter((name) => name.endsWith(FileSuffix.deleted) && !this.rollMarkers.load(name));
@@ -196,8 +198,9 @@ export class LogLoader {
   }
 
   /**
-   * The records were whole when the broker closed, or flushed before it fell. What is damaged all the same stays, as where
-   * the indexes are there, and whoever reads it is told. LogLoader of 3.9 cuts it off, with the sound records behind it.
+   * Rebuilds the indexes of a segment that was cleanly closed or flushed. Corrupt batches stay, as they would
+   * with intact indexes, and readers get an error for them. LogLoader 3.9 truncates there and loses the valid
+   * records that follow.
    */
   private *rebuildIndexes(
     baseOffset: number,
@@ -218,7 +221,10 @@ export class LogLoader {
     this.segments.add(segment);
   }
 
-  /** Puts pieces into the log in the place of a segment that is not in it; returns the bytes that were damaged. */
+  /**
+   * Splits a segment that is not in the log and adds the resulting segments. Returns the number of corrupt
+   * bytes dropped.
+   */
   private *split(
     segment: LogSegment,
     why: SegmentOverflowError,
@@ -240,7 +246,7 @@ export class LogLoader {
     return truncatedBytes;
   }
 
-  /** Checks every batch and rebuilds the indexes; returns the bytes cut off. */
+  /** Validates every batch and rebuilds the indexes. Returns the number of bytes truncated. */
   private *recoverSegment(segment: LogSegment, cuts: RecoveryTruncation): FileComputation<number> {
     const { options } = this;
     const snapshots = new ProducerSnapshotFiles(this.context.env.disk, options.directory);
@@ -261,7 +267,7 @@ export class LogLoader {
         if (batch.magic < 2) return;
         if (batch.baseOffset > next) this.hasGaps = true;
         next = batch.nextOffset;
-        // Indexes are rebuilt one segment at a time, and of records whose epochs are durable.
+        // Skip this for an index rebuild, which covers a single segment whose epochs are already durable.
         if (cuts === 'damage') this.reconcileEpoch(batch.leaderEpoch, batch.baseOffset, batch.lastOffset);
         const ended = producers.replay(batch);
         if (ended?.completed.aborted === true) {
@@ -273,14 +279,14 @@ export class LogLoader {
         options.log.warn(`Damaged batch at byte ${at} of ${segment.path(FileSuffix.log)}: ${error.message}`);
       },
     );
-    // The next segment's recovery goes on from here.
+    // Recovery of the next segment starts from this snapshot.
     producers.takeSnapshot(true);
     return truncatedBytes;
   }
 
   /**
-   * Followers cut their logs by the epochs of their leader's. Where the file that has them is gone or damaged they are
-   * read from the batches; LeaderEpochFileCache of 3.9 begins with none.
+   * Rebuilds the leader epochs from the batches if their checkpoint is missing or corrupt, because followers
+   * truncate by their leader's epochs. LeaderEpochFileCache 3.9 starts empty.
    */
   private *findLostEpochs(): FileComputation<void> {
     const { segments } = this;
@@ -311,12 +317,13 @@ export class LogLoader {
       yield* this.recoverUnflushed();
       yield* this.dropMisplacedEmptySegments();
     }
-    // What came back may begin before the recovery point, which was that of the records in its place.
+    // Truncated records that came back may start below the recovery point, which was set for their
+    // replacements.
     if (this.hasWrongEpochs) yield* this.readEpochs();
     const end = yield* this.dropAllIfBehindStart();
     if (segments.count === 0) segments.add(this.open(options.logStartOffset, true));
     const logEndOffset = end ?? (yield* this.endOf(segments.active));
-    // The recovery point only moves by a flush: what was just checked is not yet known to be durable.
+    // Only a flush advances the recovery point: the data just validated may not be durable.
     const recoveryPoint =
       options.cleanShutdown && end !== undefined
         ? logEndOffset
@@ -324,7 +331,10 @@ export class LogLoader {
     return { recoveryPoint, logEndOffset };
   }
 
-  /** The offset after the last record. What follows no format there is cut off, as nothing can be appended behind it. */
+  /**
+   * Returns the offset after the last record. Truncates a malformed tail, because nothing can be appended
+   * after it.
+   */
   private *endOf(segment: LogSegment): FileComputation<number> {
     try {
       return yield* segment.readNextOffset();
@@ -347,7 +357,8 @@ export class LogLoader {
       const rest = unflushed.slice(index + 1);
       const last = rest[0] === undefined ? segments.active : segments.lower(rest[0].baseOffset);
       const end = yield* (last ?? segment).readNextOffset();
-      // No flush comes back to a segment that ends at the recovery point, or is cut to it, and after a roll no recovery does.
+      // Sync now: no later flush covers a segment that ends at (or is truncated to) the recovery point, and
+      // after a roll no recovery does.
       if (truncatedBytes > 0) (last ?? segment).syncNow();
       else if (segment.baseOffset < options.recoveryPoint) (last ?? segment).syncIndexesNow();
       if (truncatedBytes === 0 && !this.isTailLost(last ?? segment, end, rest[0])) continue;
@@ -362,9 +373,10 @@ export class LogLoader {
   }
 
   /**
-   * A power failure can take the end of a segment away between two batches and keep the next segment. The rest has
-   * to go as well: a log is a prefix of what was appended. A roll marker shows the loss in any log; without one, a gap
-   * shows it in a log that was never compacted. Departs from Apache's LogLoader 3.9, which keeps the gap.
+   * A power failure can lose the end of a segment, exactly at a batch boundary, yet keep the next segment.
+   * The later segments must then be dropped, because a log must be a prefix of what was appended. A roll
+   * marker reveals the loss in any log. Without one, an offset gap reveals it in a log that was never
+   * compacted. Apache's LogLoader 3.9 keeps the gap.
    */
   private isTailLost(segment: LogSegment, end: number, next: LogSegment | undefined): boolean {
     if (next === undefined) return false;
@@ -406,7 +418,10 @@ export class LogLoader {
     }
   }
 
-  /** Segment files were removed by hand: records between the end and the start checkpoint are gone. */
+  /**
+   * Drops all segments if the log ends below its checkpointed start offset, as after segment files were
+   * deleted manually.
+   */
   private *dropAllIfBehindStart(): FileComputation<number | undefined> {
     const { options, segments } = this;
     if (segments.count === 0) return undefined;
@@ -422,7 +437,7 @@ export class LogLoader {
     return undefined;
   }
 
-  /** Takes segments and their snapshots out. */
+  /** Removes segments and their producer snapshots. */
   private drop(segments: readonly LogSegment[]): void {
     for (const segment of segments) this.segments.remove(segment);
     this.renameAway(segments);
@@ -438,7 +453,7 @@ export class LogLoader {
   }
 }
 
-/** Reads as far as the batches follow their format; undefined where they end before. */
+/** Runs a read, and returns undefined if it reaches a malformed batch. */
 function* readable<T>(reading: FileComputation<T>): FileComputation<T | undefined> {
   try {
     return yield* reading;
@@ -448,7 +463,7 @@ function* readable<T>(reading: FileComputation<T>): FileComputation<T | undefine
   }
 }
 
-/** Of a file whose name begins with an offset. */
+/** The offset at the start of a file name. */
 function baseOf(name: string): number {
   return offsetOfFileName(name) ?? 0;
 }

@@ -10,8 +10,8 @@ import type { ProducerStateManager } from '../producer/producer-state-manager.ts
 import type { LocalLog } from './local-log.ts';
 
 /**
- * The offsets that bound what readers of a log see: log start, last stable offset, high watermark. They are held
- * in this order, up to the log end.
+ * The offsets that limit what readers see. Maintains log start <= last stable offset <= high watermark <= log
+ * end.
  */
 export class LogOffsets {
   private readonly local: LocalLog;
@@ -41,14 +41,14 @@ export class LogOffsets {
     return Math.min(this.firstUnstable?.messageOffset ?? this.highWatermark, this.highWatermark);
   }
 
-  /** What a reader may see ends here. */
+  /** The end of the range that is visible at this isolation level. */
   limitOf(isolation: ReadIsolation): LogOffsetMetadata {
     if (isolation === 'log-end') return this.local.logEnd;
     const isUnstable = isolation === 'last-stable-offset' && this.lastStable < this.highWatermark;
     return isUnstable ? (this.firstUnstable ?? this.highWatermarkAt) : this.highWatermarkAt;
   }
 
-  /** All offsets with their positions, looked up where they are not known. */
+  /** Returns all offsets with their positions, looking up unknown positions. */
   snapshot(): LogOffsetSnapshot {
     this.highWatermarkAt = this.resolve(this.highWatermarkAt);
     const unstable = this.firstUnstable;
@@ -72,17 +72,17 @@ export class LogOffsets {
     return { messageOffset, segmentBaseOffset: segment.baseOffset, positionInSegment: place.position };
   }
 
-  /** Sets the high watermark, held between log start and log end. */
+  /** Sets the high watermark, clamped between log start and log end. */
   updateHighWatermark(wanted: LogOffsetMetadata): void {
     if (wanted.messageOffset < this.start) this.setHighWatermark(offsetOnly(this.start));
     else if (wanted.messageOffset >= this.local.logEndOffset) this.setHighWatermark(this.local.logEnd);
     else this.setHighWatermark(wanted);
   }
 
-  /** Returns the old one, or undefined when it stays. */
+  /** Returns the old high watermark, or undefined if it did not change. */
   maybeIncrementHighWatermark(wanted: LogOffsetMetadata): LogOffsetMetadata | undefined {
     const old = this.highWatermarkAt;
-    // At the same offset a new segment may have begun.
+    // A roll changes the segment without changing the offset.
     const moves =
       old.messageOffset < wanted.messageOffset ||
       (old.messageOffset === wanted.messageOffset && old.segmentBaseOffset < wanted.segmentBaseOffset);
@@ -97,18 +97,21 @@ export class LogOffsets {
     this.producersChanged();
   }
 
-  /** The log end has moved back to or below the high watermark, or into a new segment. */
+  /** Called when the log end has moved back to or below the high watermark, or into a new segment. */
   holdHighWatermarkAtEnd(): void {
     if (this.highWatermark >= this.local.logEndOffset) this.setHighWatermark(this.local.logEnd);
   }
 
-  /** The log has been cut. Its producers were read anew, with transactions whose ends are replicated. */
+  /**
+   * Called after a truncation. The reloaded producer state still lists transactions whose markers are
+   * replicated.
+   */
   truncated(): void {
     const { logEnd } = this.local;
     this.setHighWatermark(this.highWatermark >= logEnd.messageOffset ? logEnd : this.highWatermarkAt);
   }
 
-  /** Transactions may have begun or ended. */
+  /** Recomputes the first unstable offset after transactions start or end. */
   producersChanged(): void {
     const first = this.producers.firstUnstableOffset;
     const isBelowStart = first !== undefined && first.messageOffset < this.start;
@@ -123,7 +126,7 @@ export class LogOffsets {
     this.producersChanged();
   }
 
-  /** After a truncation, which can only lower it or begin anew. */
+  /** Sets the log start after a truncation, which can only lower it or restart the log. */
   resetLogStart(offset: number): void {
     this.start = offset;
   }

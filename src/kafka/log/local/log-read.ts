@@ -13,11 +13,11 @@ import type { HotRead, HotReadOptions } from './hot-tail.ts';
 
 export interface ColdReadOptions extends HotReadOptions {
   readonly room?: ReadRoom | undefined;
-  /** The limit is not beyond the high watermark. */
+  /** The limit is at or below the high watermark. */
   readonly isCommitted?: boolean;
 }
 
-/** `slice` stands for the batches where there is no room for them in memory. */
+/** `slice` replaces the chunks if the batches do not fit the memory budget. */
 export interface ColdRead extends HotRead {
   readonly slice?: LateBytes | undefined;
 }
@@ -77,8 +77,8 @@ function* readSegment(segment: LogSegment, options: ColdReadOptions): FileComput
 }
 
 /**
- * As {@link readSegment}, leaving the batches in the file: only headers close to the end are looked at, for the index tells
- * that those before them are whole.
+ * Like {@link readSegment}, but returns a file slice. Scans only the headers near the end, because the index
+ * shows that earlier batches are whole.
  */
 function* sliceSegment(
   segment: LogSegment,
@@ -112,7 +112,7 @@ function* sliceSegment(
       return false;
     });
   } catch (error) {
-    // What is before the damage is served: the reader comes back for the rest, and hears of it.
+    // Serve the batches before the corruption. The reader gets the error on its next fetch.
     if (!(error instanceof MalformedError) || end === position) throw error;
   }
   if (lastOffset !== undefined && segment.cuts === cuts) {
@@ -125,7 +125,7 @@ function* sliceSegment(
     chunks: [],
     slice,
     bytes,
-    // Where damage hides it, any that is not too small: by it are aborted transactions looked for.
+    // If corruption hides the last offset, use an upper bound: it limits the search for aborted transactions.
     lastOffset: lastOffset ?? (end === position ? undefined : limitOffset - 1),
     segmentBaseOffset: segment.baseOffset,
     position,
@@ -133,7 +133,7 @@ function* sliceSegment(
   };
 }
 
-/** Where the last batch ends that is whole and ends below the limit. */
+/** Finds the end of the last complete batch below `limitOffset`. */
 function wholeBatches(
   buffer: Buffer,
   limitOffset: number,
@@ -153,7 +153,7 @@ function wholeBatches(
   return { end, lastOffset };
 }
 
-/** The aborted transactions that a reader of [startOffset, upperBound) must know of. */
+/** The aborted transactions that a reader of [startOffset, upperBound) needs. */
 export function collectAborted(
   segments: Segments,
   startOffset: number,
@@ -165,7 +165,7 @@ export function collectAborted(
   }));
 }
 
-/** The aborted transactions that touch [startOffset, upperBound), with all that the index says of them. */
+/** The full index entries of the aborted transactions that overlap [startOffset, upperBound). */
 export function collectAbortedEntries(
   segments: Segments,
   startOffset: number,

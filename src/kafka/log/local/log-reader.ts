@@ -20,23 +20,21 @@ const EMPTY_READ: ColdRead = {
   firstEntryIncomplete: false,
 };
 
-/** How a log has its files used: only while it is open, and with their failures as its own errors. */
+/** Runs file I/O only while the log is open, and converts failures to log errors. */
 type Guard = <T>(action: () => T) => T;
 
 function readsCommitted({ isolation }: ReadOptions): boolean {
   return isolation !== 'log-end';
 }
 
-/** False for bytes of the hot tail that are to be taken from their file all the same. */
+/** Returns false if bytes in the hot tail should be served from their file instead. */
 function reserveMemory(options: ReadOptions, bytes: number): boolean {
   const { room } = options;
   if (room === undefined) return true;
   return !(readsCommitted(options) && room.prefersFile?.(bytes, 'in memory') === true) && room.take(bytes);
 }
 
-/**
- * Reads of one log: from its hot tail where that reaches back far enough, otherwise from the segments.
- */
+/** Reads one log: from the hot tail if it has the start offset, otherwise from the segments. */
 export class LogReader {
   private readonly local: LocalLog;
   private readonly hotTail: HotTail;
@@ -79,18 +77,18 @@ export class LogReader {
     const result = await this.local
       .compute('read', reading, () => this.readAsync(options))
       .catch((error: unknown) => {
-        // Other batches may lie where it began: that is no damage.
+        // After a concurrent truncation, other batches may be at the read position. That is not corruption.
         if (error instanceof LogError && truncations !== this.local.truncations) return undefined;
         throw error;
       });
     if (result === undefined) return this.readAsync(options);
-    // With segments that retention has taken meanwhile it is forgotten which transactions were aborted.
+    // If retention deleted the segments during the read, their aborted transactions are no longer known.
     const hasAbortedList =
       options.isolation !== 'last-stable-offset' || options.startOffset >= this.offsets.logStart;
     return truncations === this.local.truncations && hasAbortedList ? result : this.readAsync(options);
   }
 
-  /** Undefined when a file is needed. Throws OFFSET_OUT_OF_RANGE. */
+  /** Returns undefined if a file read is needed. Throws OFFSET_OUT_OF_RANGE. */
   private readHot(options: ReadOptions): LogReadResult | undefined {
     const { startOffset, isolation } = options;
     if (startOffset < this.offsets.logStart || startOffset > this.local.logEndOffset) {

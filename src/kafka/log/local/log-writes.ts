@@ -8,19 +8,20 @@ interface Append {
 }
 
 /**
- * What is appended to a log reaches its files off the main thread, in order. Whoever counts on a record that it outlives
- * this process, as an answer or a high watermark does, counts what lies below {@link LogWrites.end} alone.
+ * Tracks a log's appends, which are written off the main thread, in order. Anything that relies on a record
+ * surviving a process crash, such as a produce response or the high watermark, may count only offsets below
+ * {@link LogWrites.end}.
  */
 export class LogWrites {
   private readonly logEnd: () => LogOffsetMetadata;
   private readonly fail: (error: Error) => void;
   private active: LogSegment | undefined;
-  /** Appends that are not in the page cache, from `head` on. */
+  /** From `head` on, the appends that are not yet in the page cache. */
   private appends: Append[] = [];
   private head = 0;
-  /** Where the last append that is there ended; it counts while others wait. */
+  /** The end of the last written append. Used while later appends are pending. */
   private reached: LogOffsetMetadata | undefined;
-  /** Hears when there is more than before, in a turn of its own. */
+  /** Called, in its own turn, when more data has been written. */
   onProgress: (() => void) | undefined;
 
   constructor(logEnd: () => LogOffsetMetadata, fail: (error: Error) => void) {
@@ -28,18 +29,18 @@ export class LogWrites {
     this.fail = fail;
   }
 
-  /** Everything below is in the page cache. */
+  /** Everything below this is in the page cache. */
   get end(): LogOffsetMetadata {
     const { reached } = this;
     return reached === undefined || this.head === this.appends.length ? this.logEnd() : reached;
   }
 
-  /** Nothing is on its way to the files, be it records or a cut. */
+  /** No write or truncation is pending. */
   get isSettled(): boolean {
     return this.head === this.appends.length && this.active?.isSettled !== false;
   }
 
-  /** Resolves when what was appended or cut before the call is in the files; throws KAFKA_STORAGE_ERROR. */
+  /** Resolves when all earlier appends and truncations have reached the files. Throws KAFKA_STORAGE_ERROR. */
   async settled(): Promise<void> {
     const segments = new Set(this.appends.slice(this.head).map(({ segment }) => segment));
     if (this.active !== undefined) segments.add(this.active);
@@ -49,14 +50,18 @@ export class LogWrites {
       if (!isDiskError(error)) throw error;
       throw storageError(`records cannot be written: ${error.message}`, error);
     }
-    // Another file may have been the first to fail, and the log been closed with its directory.
+    // Another file may have failed first, closing this log with its directory before these appends were
+    // written.
     const isGivenUp = ({ segment, end }: Append) =>
       segment.isSettled && segment.writtenBytes < end.positionInSegment;
     if (this.appends.slice(this.head).some(isGivenUp))
       throw storageError('records cannot be written: their log is closed');
   }
 
-  /** What is appended until the callback under way has returned goes to the file in one call, at half the cost of five. */
+  /**
+   * Combines all appends made before the current callback returns into one write, which costs half as much as
+   * five separate ones.
+   */
   gather(): void {
     if (this.active?.isSettled === true) this.active.holdWritesUntil(Promise.resolve());
   }
@@ -76,7 +81,7 @@ export class LogWrites {
     });
   }
 
-  /** The log ended at `before`, and `segment` has more now. */
+  /** Records an append to `segment`. The log previously ended at `before`. */
   appended(before: LogOffsetMetadata, segment: LogSegment): void {
     const end = this.logEnd();
     if (this.head === this.appends.length) {
@@ -96,16 +101,16 @@ export class LogWrites {
     if (this.head === this.appends.length || this.head > 1024) this.keep(() => true);
   }
 
-  /** The log has been cut; its end lies in `segment`. */
+  /** Called after a truncation that leaves the log end in `segment`. */
   truncated(segment: LogSegment): void {
     const end = this.logEnd();
     if (segment !== this.active) this.follow(segment);
-    // Also one that ends where the log does now: it may be in the segment before, and on its way.
+    // Keep an append that ends exactly at the new log end: it may still be in flight to the previous segment.
     this.keep((append) => append.end.messageOffset <= end.messageOffset);
     if (segment.writtenBytes < end.positionInSegment) this.appends.push({ end, segment });
   }
 
-  /** The segments are no part of the log any more. */
+  /** Called when segments are removed from the log. */
   discarded(segments: readonly LogSegment[]): void {
     this.keep(({ segment }) => !segments.includes(segment));
   }

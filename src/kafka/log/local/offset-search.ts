@@ -11,10 +11,10 @@ import type { LogSegment } from '../segment/segment.ts';
 import type { Segments } from '../segment/segments.ts';
 import type { LeaderEpochCache } from './leader-epoch-cache.ts';
 
-/** How long a search looks at records before others have their turns. */
+/** How long a search scans records before it yields to the event loop. */
 const TURN_US = 3000;
 
-/** What ListOffsets needs to know of a log. */
+/** The log state that ListOffsets needs. */
 export interface OffsetSearchScope {
   readonly segments: Segments;
   readonly logStartOffset: number;
@@ -24,8 +24,8 @@ export interface OffsetSearchScope {
 }
 
 /**
- * ListOffsets: a time, or one of {@link ListOffsetsTimestamp}. Undefined when no record is that late. Throws
- * UNSUPPORTED_FOR_MESSAGE_FORMAT for a time in a magic 0 log.
+ * Looks up a timestamp or one of {@link ListOffsetsTimestamp}. Returns undefined if all records are older.
+ * Throws UNSUPPORTED_FOR_MESSAGE_FORMAT for a timestamp in a magic 0 log.
  */
 export function* offsetForTimestamp(
   timestamp: Int64,
@@ -55,8 +55,8 @@ export function* offsetForTimestamp(
 }
 
 /**
- * The first record at or after a time, not before `startOffset`. Segments that end before it are passed over,
- * which Apache's UnifiedLog 3.9 does not do: it finds nothing there until they have been deleted.
+ * Finds the first record at or after a timestamp and at or above `startOffset`. Skips segments that end below
+ * `startOffset`. Apache's UnifiedLog 3.9 does not, and finds nothing until they are deleted.
  */
 function* searchByTimestamp(
   segments: readonly LogSegment[],
@@ -108,7 +108,7 @@ interface FoundBatch {
   readonly position: number;
 }
 
-/** The first batch from a position on whose header satisfies a condition, read whole. */
+/** Finds and reads the first batch from a position on whose header matches. */
 function* findBatch(
   segment: LogSegment,
   from: number,
@@ -126,19 +126,19 @@ function* findBatch(
   return content === undefined ? undefined : { content, position };
 }
 
-/** What a search looks at. */
+/** The fields of a record that a search needs. */
 interface Place {
   readonly timestamp: Int64;
   readonly offset: number;
 }
 
-/** The records that are looked at in one go, and how many microseconds it took to come to them, about. */
+/** The records scanned in one step, and the estimated microseconds that the step took. */
 interface Portion {
   readonly places: readonly Place[];
   readonly tookUs: number;
 }
 
-/** Throws INVALID_RECORD for damage within a batch: it does not pass, and clients are not to ask again. */
+/** Throws INVALID_RECORD for a corrupt batch: the error is permanent, so clients should not retry. */
 function* findRecord(
   file: ReadableFile,
   batch: RecordBatch,
@@ -164,7 +164,7 @@ function* findRecord(
   return undefined;
 }
 
-/** Of a batch that is large when it is unpacked, a piece at a time is in memory. */
+/** Yields a batch's records in portions, so that a large batch is never fully decompressed in memory. */
 function* portionsOf(batch: RecordBatch): Generator<Portion, void> {
   if (batch.magic < 2) {
     for (const record of readBatch(batch)) yield { places: [record], tookUs: 0 };
@@ -187,13 +187,13 @@ function* portionsOf(batch: RecordBatch): Generator<Portion, void> {
     } catch (error) {
       damage = error;
     }
-    // What lies in front of the damage is as good as ever.
+    // The records before the corruption are still valid.
     yield { places, tookUs };
     if (damage !== undefined) throw damage;
   }
 }
 
-/** A log whose segments are asked about. */
+/** The log state that {@link segmentStartsBefore} needs. */
 export interface SegmentedLog {
   readonly segments: Segments;
   readonly logStartOffset: number;
@@ -202,8 +202,8 @@ export interface SegmentedLog {
 }
 
 /**
- * ListOffsets version 0: starts of segments that were last changed at or before a time, newest first. The log's end counts as one
- * that is changed now, unless the active segment is empty.
+ * ListOffsets version 0: the base offsets of segments last modified at or before a time, newest first. The
+ * log end counts as a segment modified now, unless the active segment is empty.
  */
 export function segmentStartsBefore(
   { segments, logStartOffset, logEndOffset, nowMs }: SegmentedLog,

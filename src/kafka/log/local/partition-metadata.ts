@@ -20,7 +20,10 @@ export function readPartitionMetadata(disk: Disk, directory: string): string | u
   return topicId;
 }
 
-/** The topic id of a log: in memory at once, and in `partition.metadata` (version and topic id, as lines of `key: value`) soon. */
+/**
+ * A log's topic id. It is set in memory immediately and written asynchronously to `partition.metadata`
+ * (version and topic id, as `key: value` lines).
+ */
 export class TopicIdOfLog {
   private readonly disk: Disk;
   private known: string | undefined;
@@ -28,7 +31,7 @@ export class TopicIdOfLog {
   private writing: Promise<void> | undefined;
   private readonly inTurn: (work: () => Promise<void>) => Promise<void>;
 
-  /** `inTurn` runs work on small files when its turn has come. */
+  /** `inTurn` queues a small file write. */
   constructor(
     disk: Disk,
     fromFile: string | undefined,
@@ -43,7 +46,7 @@ export class TopicIdOfLog {
     return this.known;
   }
 
-  /** The file does not have it yet. */
+  /** The id has not been written yet. */
   get dirty(): boolean {
     return this.isDirty;
   }
@@ -61,7 +64,7 @@ export class TopicIdOfLog {
     this.isDirty = true;
   }
 
-  /** Resolves when the file has it, durably. `place` tells the directory of the log as it is now. */
+  /** Resolves when the id is durable. `place` returns the log's current directory. */
   written(place: () => string): Promise<void> {
     this.writing ??= this.inTurn(() => this.write(place)).finally(() => {
       this.writing = undefined;
@@ -69,7 +72,7 @@ export class TopicIdOfLog {
     return this.writing;
   }
 
-  /** The log goes away. */
+  /** Called when the log is abandoned. */
   stopWriting(): void {
     this.isDirty = false;
   }

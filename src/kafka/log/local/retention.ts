@@ -1,7 +1,7 @@
 import type { LogConfig } from '../common/log-config.ts';
 import type { LogSegment } from '../segment/segment.ts';
 
-/** Segments that go in one turn: each has some files to rename. */
+/** Maximum number of segments deleted in one turn. Each costs several renames. */
 const MAX_SEGMENTS_PER_TURN = 50;
 
 export interface RetentionInput {
@@ -15,7 +15,7 @@ export interface RetentionRule {
   readonly reason: string;
 }
 
-/** By which segments go. Each rule looks at what the ones before it have left of the log. */
+/** The rules for deleting segments, in order. Each rule sees the log as the previous rules left it. */
 export function* retentionRules(
   log: { readonly config: LogConfig; readonly logStartOffset: number; readonly sizeBytes: number },
   nowMs: number,
@@ -28,8 +28,8 @@ export function* retentionRules(
 }
 
 /**
- * The segments from the oldest on that may go by a rule, or the first of them. None at or above the high watermark goes, as it may
- * still be truncated, nor an active segment without records.
+ * Returns the oldest segments that a rule allows deleting, up to the per-turn limit. Never includes a segment
+ * with offsets at or above the high watermark, which may still be truncated, or an empty active segment.
  */
 export function deletableSegments(input: RetentionInput, rule: RetentionRule['applies']): LogSegment[] {
   const deletable: LogSegment[] = [];

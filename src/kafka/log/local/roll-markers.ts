@@ -51,7 +51,7 @@ export class RollMarkers {
     this.directory = directory;
   }
 
-  /** Leaves the files as they are from now on. */
+  /** Stops managing the marker files and leaves them on disk. */
   abandon(): void {
     this.sizes.clear();
   }

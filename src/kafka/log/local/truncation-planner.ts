@@ -9,13 +9,13 @@ import type { LogOffsets } from './log-offsets.ts';
 interface TruncationPlan {
   readonly cut: SegmentTruncation;
   readonly producers: ProducerStateManager;
-  /** How many the log had been through when it was read. */
+  /** The log's truncation count when the plan was made. */
   readonly truncations: number;
 }
 
 /**
- * Reads what a truncation has to know, and changes nothing. A plan is about the records before its offset: appends, retention
- * and compaction leave it true, another truncation does not.
+ * Reads what a truncation needs, without changing the log. A plan describes only the records below its
+ * offset, so it stays valid across appends, retention and compaction, but not across another truncation.
  */
 export class TruncationPlanner {
   private readonly local: LocalLog;
@@ -33,7 +33,9 @@ export class TruncationPlanner {
     return this.prepared?.cut.offset === offset && this.prepared.truncations === this.local.truncations;
   }
 
-  /** Off the main thread. It comes to nothing when it is overtaken, or not wanted any more. */
+  /**
+   * Builds a plan off the main thread. Gives up if another truncation happens or `isWanted` returns false.
+   */
   async prepare(offset: number, isWanted: () => boolean): Promise<void> {
     const { truncations } = this.local;
     const planning = asLongAs(() => truncations === this.local.truncations && isWanted(), this.plan(offset));
@@ -41,12 +43,12 @@ export class TruncationPlanner {
     if (plan !== undefined) this.prepared = plan;
   }
 
-  /** For a truncation in this turn. What is not prepared is read within the call. */
+  /** Returns the plan for a truncation in this turn. Reads synchronously if none is prepared. */
   take(offset: number): TruncationPlan {
     const plan = this.isPrepared(offset) ? this.prepared : undefined;
     this.prepared = undefined;
     if (plan === undefined) return runBlocking(this.plan(offset));
-    // The cleaner may have put another one in its place.
+    // The cleaner may have replaced the segment.
     const segment = this.segmentOf(offset);
     return segment === plan.cut.segment
       ? plan

@@ -1,20 +1,20 @@
 import { encodeProducerSnapshot } from './producer-snapshot.ts';
 import type { ProducerStateEntry } from './producer-state-entry.ts';
 
-/** How much of a log is replayed at most before it is cut. */
+/** Maximum number of bytes to replay for a truncation. */
 const EVERY_BYTES = 32 * 1024 * 1024;
-/** Where so many producers write, a longer replay costs less than the memory. */
+/** With more producers, a longer replay is cheaper than the memory. */
 const MAX_PRODUCERS = 2000;
 
 interface InMemorySnapshot {
   readonly offset: number;
-  /** As in a snapshot file. */
+  /** Encoded like a snapshot file. */
   readonly state: Buffer;
 }
 
 /**
- * What a log's producers were like at some offsets of its last segment, in memory: a log that is cut there need not be
- * read from where the segment begins, which may be a gigabyte away.
+ * In-memory snapshots of producer state at intervals in the active segment, so that a truncation need not
+ * replay from the start of the segment, which may be a gigabyte away.
  */
 export class InMemoryProducerSnapshots {
   private list: InMemorySnapshot[] = [];
@@ -28,7 +28,7 @@ export class InMemoryProducerSnapshots {
     this.list.push({ offset, state: encodeProducerSnapshot(producers.values()) });
   }
 
-  /** The last one at or before an offset. */
+  /** The last snapshot at or before an offset. */
   floor(offset: number): InMemorySnapshot | undefined {
     return this.list.findLast((each) => each.offset <= offset);
   }

@@ -14,7 +14,7 @@ export interface StartedTransaction {
 export interface CompletedTransaction {
   readonly producerId: bigint;
   readonly firstOffset: number;
-  /** Of the marker. */
+  /** Offset of the marker. */
   readonly lastOffset: number;
   readonly aborted: boolean;
 }
@@ -22,8 +22,8 @@ export interface CompletedTransaction {
 const MAX_SEQUENCE = 0x7fff_ffff;
 
 /**
- * Checks what one append brings for one producer against what the partition knows of it, and collects the state
- * that it will have once the append is in the log. Nothing is changed until {@link ProducerStateManager.update}.
+ * Validates one producer's batches in an append against its known state, and builds its state after the
+ * append. Nothing changes until {@link ProducerStateManager.update}.
  */
 export class ProducerAppend {
   private readonly known: ProducerStateEntry;
@@ -46,7 +46,8 @@ export class ProducerAppend {
       this.appendData(batch, firstOffset ?? offsetOnly(batch.baseOffset));
       return undefined;
     }
-    // The cleaner may have taken the marker away and left its batch empty; other control records end nothing.
+    // The cleaner may have removed the marker and left an empty batch. Other control records end no
+    // transaction.
     for (const record of readBatch(batch)) {
       const marker = readEndTransactionMarker(record);
       return marker === undefined ? undefined : this.appendMarker(batch, marker, record.timestamp);
@@ -102,7 +103,7 @@ export class ProducerAppend {
     };
   }
 
-  /** A replica takes what its leader took; only clients and coordinators are refused. */
+  /** Followers accept whatever their leader accepted. Only clients and coordinators are rejected. */
   private checkEpoch(producerEpoch: number, offset: number): void {
     if (producerEpoch >= this.updated.producerEpoch || this.origin === 'replication') return;
     throw new LogError(
@@ -123,13 +124,13 @@ export class ProducerAppend {
 
   private checkSequence(producerEpoch: number, firstSequence: number, offset: number): void {
     if (producerEpoch !== this.updated.producerEpoch) {
-      // A new epoch begins at sequence 0, unless nothing is known of the producer at all.
+      // A new epoch starts at sequence 0, unless the producer is unknown.
       if (firstSequence !== 0 && this.updated.producerEpoch !== NO_PRODUCER_EPOCH) {
         throw this.outOfOrder(offset, `${firstSequence} where epoch ${producerEpoch} begins`);
       }
       return;
     }
-    // With all of a producer's records deleted by retention, any sequence may come next.
+    // If retention deleted all of a producer's records, any sequence may come next.
     if (this.known.producerEpoch === NO_PRODUCER_EPOCH) return;
     const last = this.lastSequence(producerEpoch);
     const follows = firstSequence === last + 1 || (firstSequence === 0 && last === MAX_SEQUENCE);

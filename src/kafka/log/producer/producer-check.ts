@@ -5,7 +5,7 @@ import type { BatchMetadata } from './producer-state-entry.ts';
 import type { ProducerStateManager } from './producer-state-manager.ts';
 
 export interface ProducerCheck {
-  /** The append is one that the log holds already; then nothing else is set. */
+  /** Set if the log already has this batch. The other fields are then empty. */
   readonly duplicate: BatchMetadata | undefined;
   readonly updates: Iterable<ProducerAppend>;
   readonly completed: readonly CompletedTransaction[];
@@ -14,8 +14,8 @@ export interface ProducerCheck {
 const NO_PRODUCERS: ProducerCheck = { duplicate: undefined, updates: [], completed: [] };
 
 /**
- * Checks the producers of an append that is about to be written at a place in a segment. Throws the errors of
- * {@link ProducerAppend}; changes nothing.
+ * Validates the producers of an append that will be written at `at`, without changing state. Throws the
+ * errors of {@link ProducerAppend}.
  */
 export function checkProducers(
   state: ProducerStateManager,

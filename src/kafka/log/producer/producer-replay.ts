@@ -6,7 +6,7 @@ import type { LogSegment } from '../segment/segment.ts';
 import type { Segments } from '../segment/segments.ts';
 import type { ProducerStateManager } from './producer-state-manager.ts';
 
-/** Replayed in one turn while others are served: some 2,000 of the smallest batches. */
+/** Bytes replayed per turn on a running broker: about 2,000 of the smallest batches. */
 const STEP_BYTES = 128 * 1024;
 
 export interface ReplayOptions {
@@ -17,8 +17,8 @@ export interface ReplayOptions {
 }
 
 /**
- * Brings producer state to an offset of the log: from the last snapshot at or before it, replaying what follows,
- * and taking snapshots where the last two segments begin and at the end.
+ * Rebuilds producer state up to an offset by replaying from the last snapshot at or before it. Takes
+ * snapshots at the start of the last two segments and at the end.
  */
 export function* replayProducers(
   state: ProducerStateManager,
@@ -31,7 +31,7 @@ export function* replayProducers(
   const snapshotAt = [beforeLast, last, lastOffset].filter((offset) => offset !== undefined);
   const neverHadProducers = state.snapshots.latest === undefined && options.cleanShutdown === true;
   if (options.messageFormatMagic < 2 || neverHadProducers) {
-    // A log from before idempotent producers: empty snapshots spare the scan, now and after a truncation.
+    // The log has no idempotent producers. Empty snapshots avoid a scan, now and after a truncation.
     for (const offset of snapshotAt) {
       state.mapEndOffset = offset;
       state.takeSnapshot(true);
@@ -40,7 +40,7 @@ export function* replayProducers(
   }
   const hadNone = state.isEmpty && state.mapEndOffset >= lastOffset;
   state.truncateAndReload(options.logStartOffset, lastOffset);
-  // The snapshot may know some that have been forgotten since: what became of them is in the log.
+  // The snapshot may list producers that have since expired, and only the log has their later state.
   const nothingToFind = hadNone && state.isEmpty;
   if (lastOffset > state.mapEndOffset && !nothingToFind) {
     for (const segment of segments.range(state.mapEndOffset, lastOffset)) {
@@ -54,7 +54,7 @@ export function* replayProducers(
   state.takeSnapshot(true);
 }
 
-/** What the producers were like at an offset of the log. Changes neither `present` nor a file. */
+/** Computes the producer state at an offset, without changing `present` or any file. */
 export function* producersAt(
   present: ProducerStateManager,
   segments: Segments,
@@ -67,7 +67,7 @@ export function* producersAt(
   if (from === to || (present.isEmpty && state.isEmpty)) return state;
   const { highWatermark } = offsets;
   const replay = (batch: RecordBatch): void => {
-    // Ended transactions would pile up, for the turn of the cut to forget.
+    // Drop replicated transactions now, or they would pile up and slow the turn that truncates.
     if (state.replay(batch) !== undefined && batch.lastOffset < highWatermark)
       state.onHighWatermark(highWatermark);
   };
@@ -93,7 +93,7 @@ function* replaySegment(
   try {
     yield* scanBatches(segment.records, range, visit, chunkBytes);
   } catch (error) {
-    // Old damage: producers go on with the next segment, as readers do.
+    // Existing corruption: continue with the next segment, as readers do.
     if (!(error instanceof MalformedError)) throw error;
   }
 }

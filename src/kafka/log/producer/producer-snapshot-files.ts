@@ -8,7 +8,7 @@ export class ProducerSnapshotFiles {
   private directory: string;
   /** Ascending. */
   private offsets: number[] = [];
-  /** Contents that their files may not have yet. */
+  /** Contents of snapshots whose write is in flight. */
   private readonly pendingWrites = new Map<number, Buffer>();
 
   constructor(disk: Disk, directory: string) {
@@ -17,7 +17,7 @@ export class ProducerSnapshotFiles {
     this.reload();
   }
 
-  /** Looks into the directory again. */
+  /** Lists the directory again. */
   reload(): void {
     const names = this.disk.list(this.directory).filter((name) => name.endsWith(FileSuffix.producerSnapshot));
     const offsets = names.map(offsetOfFileName).filter((offset) => offset !== undefined);
@@ -52,8 +52,8 @@ export class ProducerSnapshotFiles {
   }
 
   /**
-   * Resolves when a snapshot is durable. Its file is made within the call, so that a truncation finds and removes it; what a crash
-   * leaves of its content fails the checksum.
+   * Resolves when the snapshot is durable. Creates the file synchronously, so that a truncation finds and
+   * removes it. A partial file left by a crash fails its checksum.
    */
   writeAsync(offset: number, bytes: Buffer): Promise<void> {
     return this.fill(this.create(offset), offset, bytes);
@@ -70,7 +70,7 @@ export class ProducerSnapshotFiles {
     }
   }
 
-  /** Never the file of an earlier snapshot, to which a write may be under way. */
+  /** Always creates a new file, because a write to an earlier snapshot's file may be in flight. */
   private create(offset: number): DiskFile {
     if (this.disk.stat(this.path(offset)) !== undefined) this.disk.remove(this.path(offset));
     this.forget(offset);
@@ -85,7 +85,7 @@ export class ProducerSnapshotFiles {
     this.disk.remove(this.path(offset));
   }
 
-  /** Renames a snapshot away for a later removal; returns the path it has then. */
+  /** Renames a snapshot for later deletion and returns its new path. */
   markDeleted(offset: number): string | undefined {
     if (!this.offsets.includes(offset)) return undefined;
     this.forget(offset);
@@ -95,7 +95,10 @@ export class ProducerSnapshotFiles {
     return path + FileSuffix.deleted;
   }
 
-  /** As {@link ProducerSnapshotFiles.markDeleted} for several; returns the paths of those that were there. */
+  /**
+   * Calls {@link ProducerSnapshotFiles.markDeleted} for each offset. Returns the paths of the snapshots that
+   * existed.
+   */
   markAllDeleted(offsets: readonly number[]): string[] {
     return offsets.map((offset) => this.markDeleted(offset)).filter((path) => path !== undefined);
   }

@@ -12,15 +12,15 @@ const EARLIER_BATCHES = 1;
 const BATCH_BYTES = 24;
 
 /**
- * The producers of a partition at one offset (`<offset>.snapshot`): int16 version 1, uint32 CRC-32C of the rest,
+ * Encodes a partition's producer state (`<offset>.snapshot`): int16 version 1, uint32 CRC-32C of the rest,
  * int32 count, then per producer int64 id, int16 epoch, int32 last sequence, int64 last offset, int32 offset
  * delta, int64 timestamp, int32 coordinator epoch, int64 first offset of its open transaction (-1 for none).
  *
- * That is what Kafka reads and writes, which comes back from it with the last batch of each producer alone: it takes
- * the others that are under way then, when they are sent again, for new ones, and has the producer write them twice or
- * try for ever. So the earlier ones follow, where Kafka does not look: int8 1, int32 count, and per producer that has
- * any int64 id, int8 count, and per batch, oldest first, int32 last sequence, int64 last offset, int32 offset delta,
- * int64 timestamp.
+ * That is Kafka's format, and it holds only each producer's last batch. After loading it, Kafka does not
+ * recognize retries of the other in-flight batches, so the producer writes duplicates or retries forever. We
+ * therefore append the earlier batches, which Kafka ignores: int8 1, int32 count, then per producer that has
+ * any, int64 id, int8 count, and per batch, oldest first, int32 last sequence, int64 last offset, int32
+ * offset delta, int64 timestamp.
  */
 export function encodeProducerSnapshot(entries: Iterable<ProducerStateEntry>): Buffer {
   const sorted = [...entries].sort((a, b) => (a.producerId < b.producerId ? -1 : 1));
@@ -61,7 +61,7 @@ function writeEarlierBatches(writer: ByteWriter, entries: readonly ProducerState
   }
 }
 
-/** Throws MalformedError for an unknown version, a wrong checksum or a cut file. */
+/** Throws MalformedError for an unknown version, a wrong checksum or a truncated file. */
 export function decodeProducerSnapshot(bytes: Buffer): ProducerStateEntry[] {
   const reader = new ByteReader(bytes);
   const version = reader.int16();
@@ -78,7 +78,7 @@ export function decodeProducerSnapshot(bytes: Buffer): ProducerStateEntry[] {
 }
 
 function readEarlierBatches(reader: ByteReader, entries: readonly ProducerStateEntry[]): void {
-  // What others may put there one day is theirs.
+  // Ignore trailing data in any other format.
   if (reader.int8() !== EARLIER_BATCHES) return;
   const byId = new Map(entries.map((entry) => [entry.producerId, entry]));
   const count = reader.checkCount(reader.int32(), 1 + BATCH_BYTES);

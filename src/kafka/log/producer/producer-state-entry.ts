@@ -2,18 +2,18 @@ import type { Int64 } from '../../../base/int64.ts';
 import { decrementSequence, NO_PRODUCER_EPOCH, NO_SEQUENCE } from '../../../wire/kafka/records/batch.ts';
 
 /**
- * How many batches of a producer are remembered, to know a repeated one. Java's has five requests under way to each
- * broker, and more of one partition where its leader changes while the former one does not answer: the next five go to the
- * new one. Apache's broker remembers five, and refuses the first of ten for ever.
+ * Batches remembered per producer to detect duplicates. The Java producer has five requests in flight per
+ * broker, so one partition can have more: if the leader changes while the old one does not respond, five more
+ * go to the new one. Apache's broker remembers five, and rejects the first of ten forever.
  */
 const BATCHES_KEPT = 25;
-/** Of a producer that has been silent for long. */
+/** Batches remembered for an idle producer. */
 const BATCHES_KEPT_WHEN_IDLE = 5;
 
 export interface BatchMetadata {
   readonly lastSequence: number;
   readonly lastOffset: number;
-  /** Last minus first offset, and so the same for the sequences. */
+  /** Last offset minus first offset, which is also the difference of the sequences. */
   readonly offsetDelta: number;
   readonly timestamp: Int64;
 }
@@ -22,13 +22,16 @@ export function firstSequenceOf(batch: BatchMetadata): number {
   return decrementSequence(batch.lastSequence, batch.offsetDelta);
 }
 
-/** What a partition knows about one idempotent or transactional producer. */
+/** A partition's state for one idempotent or transactional producer. */
 export class ProducerStateEntry {
   readonly producerId: bigint;
   producerEpoch = NO_PRODUCER_EPOCH;
   coordinatorEpoch = -1;
   lastTimestamp: Int64 = -1;
-  /** When it was last heard of, or its state was loaded, by the monotonic clock: its records may have any time. */
+  /**
+   * Monotonic time of the last append, or of loading. Record timestamps are not used, because they can be
+   * arbitrary.
+   */
   lastSeenMs = 0;
   /** First offset of the open transaction; undefined when none is open. */
   currentTransactionFirstOffset: number | undefined;
@@ -39,7 +42,7 @@ export class ProducerStateEntry {
     this.producerId = producerId;
   }
 
-  /** The same state without its batches: the start of an append's own entry. */
+  /** Copies the state without its batches, as the starting point for an append. */
   withoutBatches(): ProducerStateEntry {
     const copy = new ProducerStateEntry(this.producerId);
     copy.producerEpoch = this.producerEpoch;
@@ -57,7 +60,7 @@ export class ProducerStateEntry {
     return this.batches.at(-1);
   }
 
-  /** Those before the last one, oldest first. */
+  /** All batches except the last, oldest first. */
   get earlierBatches(): readonly BatchMetadata[] {
     return this.batches.slice(0, -1);
   }
@@ -76,7 +79,7 @@ export class ProducerStateEntry {
     this.lastTimestamp = batch.timestamp;
   }
 
-  /** Batches of an earlier epoch are forgotten: its sequences begin anew. */
+  /** A new epoch restarts the sequences, so the remembered batches are dropped. */
   setEpoch(producerEpoch: number): void {
     if (this.producerEpoch === producerEpoch) return;
     this.batches = [];
@@ -88,7 +91,7 @@ export class ProducerStateEntry {
     this.batches.push(batch);
   }
 
-  /** Takes over what an append has made of this producer. */
+  /** Applies the state that an append produced. */
   update(next: ProducerStateEntry): void {
     this.setEpoch(next.producerEpoch);
     for (const batch of next.batches) this.keep(batch);
@@ -97,13 +100,13 @@ export class ProducerStateEntry {
     this.lastTimestamp = next.lastTimestamp;
   }
 
-  /** Has sent nothing for so long that hardly anything is under way. */
+  /** Remembers fewer batches for a producer that has been idle too long to have many in flight. */
   trimIdleBatches(): void {
     if (this.batches.length > BATCHES_KEPT_WHEN_IDLE)
       this.batches = this.batches.slice(-BATCHES_KEPT_WHEN_IDLE);
   }
 
-  /** Recalls batches before the only one that is known. */
+  /** Restores the batches that precede the last one, from a snapshot. */
   restoreEarlierBatches(earlier: readonly BatchMetadata[]): void {
     this.batches = [...earlier, ...this.batches].slice(-BATCHES_KEPT);
   }

@@ -16,7 +16,7 @@ import { decodeProducerSnapshot, encodeProducerSnapshot } from './producer-snaps
 import type { ProducerSnapshotFiles } from './producer-snapshot-files.ts';
 import { ProducerStateEntry } from './producer-state-entry.ts';
 
-/** Longer than clients try to deliver a batch. */
+/** Longer than clients keep retrying a batch. */
 const IDLE_AFTER_MS = 600_000;
 
 interface UnreplicatedTransaction {
@@ -24,30 +24,33 @@ interface UnreplicatedTransaction {
   readonly lastOffset: number;
 }
 
-/** So long at least a producer is known after a load: for the requests that it sends again, whatever times they have. */
+/**
+ * Minimum time that a producer is kept after loading, so that its retries are recognized whatever their
+ * timestamps.
+ */
 const KNOWN_AFTER_LOAD_MS = 3_600_000;
 
 /**
- * Idempotent and transactional producers of one partition: their last sequences and epochs, open transactions,
- * and the snapshots that save a restart from reading the whole log.
+ * Tracks the idempotent and transactional producers of one partition: their last sequences and epochs, open
+ * transactions, and the snapshots that save a restart from reading the whole log.
  *
- * A transaction goes open -> (marker appended) unreplicated -> (high watermark past the marker) forgotten. The
- * first offset of the oldest that is not forgotten bounds what a read_committed consumer sees.
+ * States of a transaction: open -> (marker appended) unreplicated -> (high watermark past the marker)
+ * removed. The first offset of the oldest remaining transaction limits what read_committed consumers see.
  */
 export class ProducerStateManager {
   private readonly clock: Clock;
   private readonly log: Log;
   private readonly expirationMs: () => number;
   private producers = new Map<bigint, ProducerStateEntry>();
-  /** By first offset, which always grows, so that the first in order of insertion is the oldest. */
+  /** Keyed by first offset, which only grows, so the first entry is the oldest. */
   private open = new Map<number, StartedTransaction>();
   private unreplicated = new Map<number, UnreplicatedTransaction>();
   readonly snapshots: ProducerSnapshotFiles;
   private readonly memorySnapshots = new InMemoryProducerSnapshots();
-  /** State covers the log up to here. */
+  /** The state covers the log up to this offset. */
   private endOffset = 0;
   private lastSnapshotOffset = 0;
-  /** When a snapshot was loaded: nobody has been silent for longer for sure. */
+  /** When a snapshot was loaded. Idle time before then is not known for certain. */
   private loadedMs = 0;
 
   constructor(
@@ -68,7 +71,7 @@ export class ProducerStateManager {
     this.endOffset = offset;
   }
 
-  /** The log has grown by so many bytes, whose producers are known, and ends at `offset`. */
+  /** Called after an append of `bytes` that ends at `offset`, once its producers are updated. */
   appended(offset: number, bytes: number): void {
     this.endOffset = offset;
     this.memorySnapshots.appended(bytes, offset, this.producers);
@@ -97,7 +100,7 @@ export class ProducerStateManager {
     }));
   }
 
-  /** What of each producer must stay in the log, so that its state can be found there again. */
+  /** The last record of each producer, which compaction must keep so that the state can be rebuilt. */
   lastRecords(): Map<bigint, { lastDataOffset: number; producerEpoch: number }> {
     const records = new Map<bigint, { lastDataOffset: number; producerEpoch: number }>();
     for (const { producerId, lastOffset, producerEpoch } of this.producers.values()) {
@@ -134,7 +137,7 @@ export class ProducerStateManager {
     return new ProducerAppend(this.producers.get(producerId) ?? new ProducerStateEntry(producerId), origin);
   }
 
-  /** Takes over what is in the log now, of all producers of an append. */
+  /** Applies the producer updates of an append that is now in the log. */
   update(appends: Iterable<ProducerAppend>): void {
     const started: StartedTransaction[] = [];
     for (const append of appends) {
@@ -148,15 +151,15 @@ export class ProducerStateManager {
     this.begin(started);
   }
 
-  /** A follower hears of many at once, producer by producer. */
+  /** Sorts first, because a follower's append can start many transactions, grouped by producer. */
   private begin(transactions: StartedTransaction[]): void {
     transactions.sort((a, b) => a.firstOffset.messageOffset - b.firstOffset.messageOffset);
     for (const each of transactions) this.open.set(each.firstOffset.messageOffset, each);
   }
 
   /**
-   * The last stable offset once this transaction is complete: where the oldest other open one begins, which may be the next
-   * of the same producer.
+   * The last stable offset once this transaction completes: the start of the oldest other open transaction,
+   * which may be the same producer's next one.
    */
   lastStableOffset(completed: CompletedTransaction): number {
     for (const firstOffset of this.open.keys()) if (firstOffset !== completed.firstOffset) return firstOffset;
@@ -172,8 +175,8 @@ export class ProducerStateManager {
   }
 
   /**
-   * Replays a batch of the log. Returns the transaction that it ended, already completed here. A marker that cannot be
-   * read ends none, and stays in the log.
+   * Replays a batch. Returns the transaction that it ended, already marked complete. An unreadable marker
+   * ends no transaction and stays in the log.
    */
   replay(batch: RecordBatch): { completed: CompletedTransaction; lastStableOffset: number } | undefined {
     if (!batch.hasProducerId) return undefined;
@@ -193,7 +196,7 @@ export class ProducerStateManager {
     return { completed, lastStableOffset };
   }
 
-  /** Writes a snapshot of the present state unless there is one already. */
+  /** Writes a snapshot of the current state, unless one exists. */
   takeSnapshot(sync: boolean): void {
     if (this.endOffset <= this.lastSnapshotOffset) return;
     this.snapshots.write(this.endOffset, encodeProducerSnapshot(this.producers.values()), sync);
@@ -201,7 +204,7 @@ export class ProducerStateManager {
     this.memorySnapshots.clear();
   }
 
-  /** As {@link takeSnapshot}, of the state at the call; resolves when it is durable. */
+  /** Like {@link takeSnapshot}, for the state at the time of the call. Resolves when it is durable. */
   async takeSnapshotAsync(): Promise<void> {
     if (this.endOffset <= this.lastSnapshotOffset) return;
     const durable = this.snapshots.writeAsync(
@@ -214,8 +217,8 @@ export class ProducerStateManager {
   }
 
   /**
-   * As {@link takeSnapshotAsync}, where a segment begins. For want of a descriptor, of which that may have taken the last, there is
-   * none: whoever looks for the producers there begins at an earlier one.
+   * Like {@link takeSnapshotAsync}, at a roll. Skips the snapshot if no file descriptor is free (the roll may
+   * have taken the last); replay then starts from an earlier one.
    */
   async takeSnapshotIfPossible(): Promise<void> {
     try {
@@ -225,7 +228,7 @@ export class ProducerStateManager {
     }
   }
 
-  /** Goes back to the state of the last snapshot at or before `logEndOffset`; the caller replays the rest. */
+  /** Restores the last snapshot at or before `logEndOffset`. The caller replays the rest. */
   truncateAndReload(logStartOffset: number, logEndOffset: number): void {
     this.removeSnapshotsOutside(logStartOffset, logEndOffset);
     if (logEndOffset === this.endOffset) {
@@ -237,8 +240,8 @@ export class ProducerStateManager {
   }
 
   /**
-   * A state beside this one, as it was last noted at or before an offset. It is for a replay and {@link adopt}, and must take no
-   * snapshots: the files are this one's.
+   * Returns a separate state, loaded from the last snapshot at or before an offset, for replay and {@link
+   * adopt}. It must not take snapshots, because it shares this state's files.
    */
   earlier(logStartOffset: number, offset: number): ProducerStateManager {
     const { clock, log, expirationMs, snapshots } = this;
@@ -261,7 +264,7 @@ export class ProducerStateManager {
     return state;
   }
 
-  /** The log is cut where `state` ends, which is of no use afterwards. */
+  /** Takes over `state` when the log is truncated to its end offset. `state` must not be used afterwards. */
   adopt(state: ProducerStateManager, logStartOffset: number): void {
     this.removeSnapshotsOutside(logStartOffset, state.endOffset);
     this.memorySnapshots.clear();
@@ -308,8 +311,8 @@ export class ProducerStateManager {
   }
 
   /**
-   * A snapshot tells no more than the times of records. Going by them alone would forget who has sent old records and sends
-   * them again; not at all, would keep everybody for ever where brokers are started anew each day.
+   * A snapshot has only record timestamps. Expiring by those alone would drop a producer that is retrying old
+   * records, and ignoring them would keep producers forever on brokers that restart daily.
    */
   private load(entries: readonly ProducerStateEntry[]): void {
     const [nowMs, wallMs] = [this.clock.monotonicMs(), this.clock.nowMs()];
@@ -328,7 +331,7 @@ export class ProducerStateManager {
     this.begin(transactions);
   }
 
-  /** Forgets producers of which nothing was heard for long; not those with an open transaction. */
+  /** Removes expired producers, except those with an open transaction. */
   removeExpired(): void {
     const nowMs = this.clock.monotonicMs();
     const expiredMs = nowMs - this.expirationMs();

@@ -2,35 +2,40 @@ import type { RecordBatch } from '../../../wire/kafka/records/batch.ts';
 import { LogError } from '../common/log-error.ts';
 import type { ProducerStateManager } from './producer-state-manager.ts';
 
-/** What an append has to show for itself where transactions are verified. */
+/** The verification token that an append carries when transactions are verified. */
 export interface Verified {
   readonly verification: symbol | undefined;
 }
 
-/** Who is about to write in a transaction, and from which sequence on. */
+/** A producer that is about to write in a transaction, and its first sequence. */
 export interface TransactionalWrite {
   readonly producerId: bigint;
   readonly producerEpoch: number;
   readonly firstSequence: number;
-  /** Each transaction of this producer has an epoch of its own, and so begins at sequence 0 (protocol 2). */
+  /** The producer uses a new epoch per transaction, so each starts at sequence 0 (transaction protocol 2). */
   readonly hasOwnEpoch: boolean;
 }
 
 interface PendingVerification {
   readonly verification: symbol;
   readonly producerEpoch: number;
-  /** Of all requests that have come: the first may have found no coordinator, and comes again. */
+  /**
+   * The lowest sequence of all requests so far. The first may have found no coordinator and will be retried.
+   */
   readonly lowestSequence: number;
   readonly hasOwnEpoch: boolean;
 }
 
-/** More producers than ever wait for a coordinator's word at a time; the oldest have given up. */
+/**
+ * More than the number of producers that ever await verification at once. The oldest entries are abandoned
+ * ones.
+ */
 const MAX_PENDING_VERIFICATIONS = 10_000;
 
 /**
- * Who is about to begin a transaction in a log, while the transaction's coordinator is asked whether it has this partition.
- * Its end may reach the log meanwhile: then the word counts no more, and records that come behind would belong to no
- * transaction that anybody will ever end (KIP-890).
+ * Tracks producers that are starting a transaction in a log while the coordinator verifies that it includes
+ * this partition. If the transaction's marker arrives meanwhile, the verification is void: records written
+ * after the marker would form a hanging transaction (KIP-890).
  */
 export class Verifications {
   private readonly producers: Pick<ProducerStateManager, 'hasOpenTransaction' | 'entry'>;
@@ -40,7 +45,10 @@ export class Verifications {
     this.producers = producers;
   }
 
-  /** What a producer needs for its first records in a transaction; undefined when it has begun one here. */
+  /**
+   * Returns the token that a producer needs for its first records in a transaction, or undefined if the
+   * transaction is already open here.
+   */
   begin(write: TransactionalWrite): symbol | undefined {
     const { producerId, producerEpoch, hasOwnEpoch } = write;
     if (this.hasBegun(producerId, producerEpoch)) return undefined;
@@ -59,9 +67,9 @@ export class Verifications {
   }
 
   /**
-   * Throws INVALID_TXN_STATE for records that would begin a transaction without a word that still counts, and
-   * OUT_OF_ORDER_SEQUENCE_NUMBER for those of an unknown producer before which others have to come: the log would refuse
-   * these for ever.
+   * Throws INVALID_TXN_STATE for records that would start a transaction without a valid verification. Throws
+   * OUT_OF_ORDER_SEQUENCE_NUMBER if an unknown producer's earlier batches must come first, because the log
+   * would reject those forever.
    */
   require(batches: readonly RecordBatch[], { verification }: Verified): void {
     for (const batch of batches) {
@@ -79,7 +87,10 @@ export class Verifications {
     }
   }
 
-  /** What is open in an earlier epoch is another transaction, whose end would be refused behind records of this one. */
+  /**
+   * A transaction open in an earlier epoch does not count: its marker would be rejected after records of the
+   * new epoch.
+   */
   private hasBegun(producerId: bigint, producerEpoch: number): boolean {
     const { producers } = this;
     return (
@@ -88,13 +99,13 @@ export class Verifications {
     );
   }
 
-  /** Transactions have been begun or ended here. */
+  /** Drops the verifications of transactions that these batches started or ended. */
   appended(batches: readonly RecordBatch[]): void {
     if (this.pending.size === 0) return;
     for (const { isTransactional, isControl, producerId, producerEpoch } of batches) {
       const pending = isTransactional ? this.pending.get(producerId) : undefined;
       if (pending === undefined) continue;
-      // Records of the transaction before have an earlier epoch, and its end has this one.
+      // The previous transaction's records have an earlier epoch, and its marker has this one.
       const isOfEarlier = isControl
         ? producerEpoch <= pending.producerEpoch
         : producerEpoch < pending.producerEpoch;
@@ -103,8 +114,8 @@ export class Verifications {
   }
 
   /**
-   * Whether an end of protocol 2 comes once more when the producer's next transaction has begun, in the epoch that this end brought:
-   * it would end that one too (KIP-1228).
+   * Whether a protocol 2 marker is a duplicate that arrives after the producer's next transaction has started
+   * in the marker's epoch. It would wrongly end that transaction too (KIP-1228).
    */
   isLateEnd(producerId: bigint, producerEpoch: number): boolean {
     const { producers } = this;

@@ -10,7 +10,7 @@ import {
 import { CorruptBatchError } from '../../../wire/kafka/records/errors.ts';
 import { type FileComputation, peekAt, type ReadableFile, readAt } from '../common/file-io.ts';
 
-/** Reads of a whole segment; large, as every read off the main thread costs a turn. */
+/** Chunk size for scanning a whole segment. Large, because each asynchronous read costs a turn. */
 const WHOLE_CHUNK_BYTES = 4 * 1024 * 1024;
 const LEGACY_HEADER_BYTES = 26;
 
@@ -23,8 +23,9 @@ export interface ScanRange {
 }
 
 /**
- * Visits all whole batches of a part of a segment file. Returns the position where it stopped: of the batch that
- * the visitor refused, of a partial last batch, or the end. Throws CorruptBatchError where no batch can begin.
+ * Visits the whole batches in a range of a segment file. Returns the position where it stopped: at the batch
+ * for which the visitor returned false, at a partial last batch, or at the end. Throws CorruptBatchError for
+ * an invalid header.
  */
 export function* scanBatches(
   file: ReadableFile,
@@ -54,7 +55,10 @@ export function* scanBatches(
   return position;
 }
 
-/** As {@link scanBatches}, reading headers alone: the visitor may use nothing that lies behind them, and keep no batch. */
+/**
+ * Like {@link scanBatches}, but reads only headers. The visitor must not use a batch's records or keep the
+ * batch.
+ */
 export function* scanHeaders(
   file: ReadableFile,
   range: ScanRange,
@@ -68,7 +72,7 @@ export function* scanHeaders(
       const at = position - chunkStart;
       const batch = headerAt(buffer, at, range.to - position);
       if (batch === undefined) {
-        // Cut off by the end of the chunk, not of the file: go on with a chunk that begins here.
+        // The header crosses the end of the chunk, not of the file: read the next chunk from here.
         if (at > 0 && chunkStart + buffer.length < range.to) break;
         return position;
       }
@@ -80,7 +84,7 @@ export function* scanHeaders(
   return position;
 }
 
-/** The batch at `at`, of which the buffer holds the header and the file the whole; otherwise undefined. */
+/** Returns the batch at `at` if its header is in the buffer and the whole batch is in the file. */
 export function headerAt(buffer: Buffer, at: number, leftInFile: number): RecordBatch | undefined {
   const left = buffer.length - at;
   if (left < HEADER_SIZE_UP_TO_MAGIC) return undefined;

@@ -9,17 +9,20 @@ import { NamedFile } from '../common/named-file.ts';
 const PAGE_BYTES = 4096;
 const NOTHING = Buffer.alloc(0);
 
-/** Runs work that nobody waits for, and deals with its failure. */
+/** Runs work that no caller awaits, and handles its failure. */
 export type InBackground = (work: () => Promise<void>) => void;
 
-/** The entries from `first` up to, and without, `end`. */
+/** The entries in [first, end). */
 interface Page {
   readonly first: number;
   readonly end: number;
   readonly buffer: Buffer;
 }
 
-/** Interrupts a lookup of {@link IndexFile.paged}. No `Error`, whose trace would cost more than the lookup. */
+/**
+ * Interrupts a lookup in {@link IndexFile.paged}. Not an `Error`, whose stack trace would cost more than the
+ * lookup.
+ */
 class PageWanted {
   readonly page: Page;
 
@@ -29,14 +32,14 @@ class PageWanted {
 }
 
 /**
- * A file of fixed-size entries that grows at its end. New entries wait in memory and reach the file a page at a time, or with
- * a sync. The last ones that were written stay in memory too, so that appends and readers at the end need no disk; older ones
- * are read a page at a time.
+ * An append-only file of fixed-size entries. New entries are buffered and written a page at a time, or on
+ * sync. The most recently written entries also stay in memory, so appends and reads near the end need no disk
+ * I/O. Older entries are read a page at a time.
  *
  *   0 <= start of the tail <= persisted <= count
  *
- * The file holds the entries and nothing else. Apache's brokers fill the active segment's index with zeros up to
- * its limit; they (and this one) rebuild it after a crash and trim it otherwise.
+ * The file holds only entries. Apache's brokers pad the active segment's index with zeros to its maximum
+ * size. Both implementations rebuild it after a crash and trim it otherwise.
  */
 export class IndexFile {
   private readonly file: NamedFile;
@@ -46,23 +49,23 @@ export class IndexFile {
   /** Whether the file was found to end in the middle of an entry. */
   readonly hasPartialEntry: boolean;
   private count: number;
-  /** Entries below this are on file. */
+  /** Entries below this index are in the file. */
   private persisted: number;
-  /** The entries from `tailStart` on, and room for more. */
+  /** The entries from `tailStart` on, plus spare capacity. */
   private tail: Buffer = NOTHING;
   private tailStart = 0;
   private page: Page | undefined;
-  /** Within a lookup that must not wait for the disk: what has been read for it. */
+  /** The pages read so far for a non-blocking lookup. Undefined outside such a lookup. */
   private loadedPages: readonly Page[] | undefined;
   private truncations = 0;
-  /** Counts what was done to the file; it may hold what is not durable when it is opened. */
+  /** Counts changes to the file. Starts at 1 because existing contents may not be durable. */
   private changes = 1;
   /** How many of the changes are durable. */
   private syncedChanges = 0;
   private rounds: CoalescedTask | undefined;
   private isSyncWanted = false;
   private isWriting = false;
-  /** Without it, as while a log is loaded, full pages are written within the call. */
+  /** If unset, as during loading, full pages are written synchronously. */
   inBackground: InBackground | undefined;
 
   /** `keptBytes` of the file's end stay in memory. */
@@ -83,7 +86,7 @@ export class IndexFile {
     return this.count;
   }
 
-  /** The buffer and the position in it where entry `index` lies, until the next call. */
+  /** Returns the buffer and position of entry `index`, valid until the next call. */
   locate(index: number): { readonly buffer: Buffer; readonly at: number } {
     assert(index >= 0 && index < this.count, () => `entry ${index} of ${this.count} in ${this.file.path}`);
     if (index >= this.tailStart) return { buffer: this.tail, at: this.inTail(index) };
@@ -92,15 +95,15 @@ export class IndexFile {
   }
 
   /**
-   * Runs a lookup in this index, anew for each page that has to be read for it. So its answer is that of one turn, whatever is
-   * appended or cut meanwhile. Throws SegmentGoneError.
+   * Runs a lookup, restarting it after each page that must be read. The result therefore comes from a single
+   * turn, whatever is appended or truncated meanwhile. Throws SegmentGoneError.
    */
   *paged<T>(lookup: () => T): FileComputation<T> {
     let from = this.page;
     let pages = from === undefined ? [] : [from];
     for (;;) {
       let wanted: Page;
-      // From the same page it takes the same way.
+      // Starting from the same page makes the lookup take the same path.
       this.page = from;
       this.loadedPages = pages;
       try {
@@ -119,8 +122,9 @@ export class IndexFile {
   }
 
   /**
-   * The last entry whose key is at most `target`; -1 when all are larger. Keys ascend. What is in memory is asked first: readers
-   * are at the end, or go on where they were, and halving from the middle would read a page at each step.
+   * Returns the last entry whose key is at most `target`, or -1. Keys ascend. Tries the entries in memory
+   * first: readers are usually at the end or continuing, and a plain binary search would read a page per
+   * step.
    */
   floor(target: Int64, keyAt: (slot: number) => Int64): number {
     let low = -1;
@@ -153,7 +157,7 @@ export class IndexFile {
     return page;
   }
 
-  /** Room for one more entry at the end, to be filled before anything else is called. */
+  /** Reserves an entry at the end. The caller must fill it before any other call. */
   append(): { readonly buffer: Buffer; readonly at: number } {
     if ((this.count - this.persisted) % this.pageEntries === 0) this.persistSoon();
     const at = this.inTail(this.count);
@@ -162,21 +166,23 @@ export class IndexFile {
     return { buffer: this.tail, at };
   }
 
-  /** Writes what waits in memory, within the call. */
+  /** Writes the buffered entries synchronously. */
   persist(): void {
     if (this.persisted === this.count) return;
     this.file.use('write', (file) => file.write([this.waiting], this.persisted * this.entryBytes));
-    // The write under way may land on top of this one, with entries that have been cut.
+    // The write in flight may overwrite this one with entries that have since been truncated.
     if (!this.isWriting) this.wrote(this.count);
   }
 
-  /** Sends what waits in memory on its way. What cannot be written, for want of a descriptor, goes with the next page. */
+  /**
+   * Writes the buffered entries in the background. If no file descriptor is free, they go with the next page.
+   */
   persistSoon(): void {
     if (this.inBackground === undefined) this.persist();
     else if (this.persisted < this.count) this.inBackground(() => this.nextRound());
   }
 
-  /** Keeps the first `entries` and cuts the file there. */
+  /** Keeps the first `entries` and truncates the file there. */
   truncate(entries: number): void {
     assert(entries <= this.count, `truncating ${this.file.path} to more than it has`);
     this.persisted = Math.min(this.persisted, entries);
@@ -187,14 +193,14 @@ export class IndexFile {
     if (entries <= this.tailStart) this.readTail();
   }
 
-  /** Writes and makes durable. */
+  /** Writes the buffered entries and syncs the file. */
   async sync(): Promise<void> {
     if (this.persisted === this.count && this.changes === this.syncedChanges) return;
     this.isSyncWanted = true;
     await this.nextRound();
   }
 
-  /** As {@link IndexFile.sync}, waiting for it. */
+  /** Blocking version of {@link IndexFile.sync}. */
   syncNow(): void {
     this.persist();
     if (this.changes === this.syncedChanges) return;
@@ -206,7 +212,7 @@ export class IndexFile {
     this.file.path = path;
   }
 
-  /** The file is on its way out: no other thread opens it any more. */
+  /** Marks the file as being deleted, so that no background I/O opens it again. */
   retire(): void {
     this.file.isRetired = true;
   }
@@ -241,7 +247,7 @@ export class IndexFile {
       this.wrote(count);
       return;
     }
-    // A cut has overtaken the write.
+    // A truncation happened during the write.
     this.truncateFile(file);
     await this.writeWaiting(file);
   }
@@ -273,7 +279,7 @@ export class IndexFile {
     this.tailStart = start;
   }
 
-  /** While all entries are on file. */
+  /** Requires that all entries are in the file. */
   private readTail(): void {
     this.tailStart = Math.max(0, this.count - this.keptEntries);
     if (this.count === 0) return;

@@ -4,7 +4,7 @@ import { OffsetOrderError } from '../common/segment-errors.ts';
 import { IndexFile } from './index-file.ts';
 
 const ENTRY_BYTES = 8;
-/** How far an offset may be from the base of its segment. */
+/** Maximum distance of an offset from its segment's base offset. */
 export const MAX_RELATIVE_OFFSET = 0x7fff_ffff;
 
 export interface OffsetPosition {
@@ -43,13 +43,13 @@ export class OffsetIndex {
     return this.index.entries >= this.maxEntries;
   }
 
-  /** Whether an offset can be told relative to the base, in 31 bits. */
+  /** Whether an offset fits in 31 bits relative to the base offset. */
   fits(offset: number): boolean {
     const relative = offset - this.baseOffset;
     return relative >= 0 && relative <= MAX_RELATIVE_OFFSET;
   }
 
-  /** Of the last entry; the segment's base offset when there is none. */
+  /** Offset of the last entry, or the base offset if the index is empty. */
   get lastOffset(): number {
     const entries = this.index.entries;
     return entries === 0 ? this.baseOffset : this.offsetAt(entries - 1);
@@ -65,7 +65,7 @@ export class OffsetIndex {
     return slot < 0 ? { offset: this.baseOffset, position: 0 } : this.entry(slot);
   }
 
-  /** The position of the last entry that is no further than this, in the file and by its offset; 0 when there is none. */
+  /** The position of the last entry that exceeds neither `position` nor `offset`, or 0. */
   lastPosition(position: number, offset: number): number {
     const slot = this.index.floor(position, (at) => this.positionAt(at));
     if (slot < 0) return 0;
@@ -78,7 +78,10 @@ export class OffsetIndex {
     return slot < this.index.entries ? this.entry(slot) : undefined;
   }
 
-  /** Throws OffsetOrderError when the offset does not follow the last: the segment holds disordered batches. */
+  /**
+   * Throws OffsetOrderError if the offset is not above the last one, which means the segment's batches are
+   * out of order.
+   */
   append(offset: number, position: number): void {
     assert(!this.isFull, () => `the offset index of segment ${this.baseOffset} is full`);
     if (this.index.entries > 0 && offset <= this.lastOffset) {
@@ -99,7 +102,7 @@ export class OffsetIndex {
     this.index.truncate(0);
   }
 
-  /** What is wrong with the file, judged by its length and last entry; undefined when nothing is. */
+  /** Checks the file's length and last entry. Returns the problem, or undefined. */
   damage(): string | undefined {
     if (this.index.hasPartialEntry) return 'its length is no multiple of its entries';
     if (this.index.entries > 0 && this.lastOffset < this.baseOffset)

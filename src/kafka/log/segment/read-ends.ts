@@ -1,13 +1,15 @@
-/** Readers of one segment that are remembered at a time. */
+/** Maximum number of read positions remembered per segment. */
 const MAX_ENDS = 16;
 
 interface ReadEnd {
-  /** The offset that the next read asks for, and where in the file it begins. */
+  /** The offset that the next read will request, and its file position. */
   readonly offset: number;
   readonly position: number;
 }
 
-/** Where recent reads of a segment ended: who reads on from there needs neither index nor search. */
+/**
+ * Remembers where recent reads of a segment ended, so that sequential readers need no index lookup or scan.
+ */
 export class ReadEnds {
   private ends: ReadEnd[] = [];
 
@@ -15,13 +17,13 @@ export class ReadEnds {
     return this.ends.find((end) => end.offset === offset)?.position;
   }
 
-  /** A read that began at `startOffset` has ended; its reader's earlier end is not needed any more. */
+  /** Records the end of a read that started at `startOffset`, replacing that reader's previous entry. */
   moved(startOffset: number, end: ReadEnd): void {
     const others = this.ends.filter(({ offset }) => offset !== startOffset && offset !== end.offset);
     this.ends = [...others.slice(-(MAX_ENDS - 1)), end];
   }
 
-  /** The file was cut: positions may mean something else from now on. */
+  /** Called on truncation, which invalidates the positions. */
   clear(): void {
     this.ends = [];
   }

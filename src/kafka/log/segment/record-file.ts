@@ -6,18 +6,20 @@ import type { ReadableFile } from '../common/file-io.ts';
 import { FileSlices } from '../common/file-slices.ts';
 import { isDiskError } from '../common/log-error.ts';
 
-/** Most that one write takes: a cut, and whoever waits for less, must not wait for more than this. */
+/**
+ * Maximum size of one write. Bounds how long a truncation, or a caller waiting for fewer bytes, is delayed.
+ */
 const MAX_WRITE_BYTES = 4 * 1024 * 1024;
 const MAX_WRITE_CHUNKS = 1024;
 
 export interface WriteListener {
-  /** More of the file is in the page cache than before. */
+  /** Called when more of the file is in the page cache. */
   written(): void;
-  /** The disk has refused a write: nothing behind the last one that was told of is there, nor will be. */
+  /** Called when a write fails. Nothing after the last reported write is in the file, or ever will be. */
   failed(error: Error): void;
 }
 
-/** Chunks that follow one another in the file. */
+/** Contiguous chunks of the file. */
 interface WriteRange {
   readonly start: number;
   readonly chunks: readonly Uint8Array[];
@@ -25,30 +27,33 @@ interface WriteRange {
 }
 
 /**
- * The file of a segment's batches, as its users see it: what was appended can be read at once. The bytes go to the file
- * within the call, or, once there is a listener, off the main thread: one write at a time, and what comes meanwhile goes
- * out together with the next one.
+ * The `.log` file of a segment. Appended bytes are readable immediately. They are written synchronously or,
+ * once a listener is set, off the main thread: one write at a time, with later appends combined into the next
+ * write.
  *
- *   0 <= written <= start of the write under way <= start of what waits <= length
+ *   0 <= written <= start of the write in flight <= start of the queued chunks <= length
  *
- * A cut holds for readers at once. On the file it comes after the write under way and before all that is appended after
- * it; a crash in between leaves bytes that recovery takes for records that were never cut, as after a cut that was not
- * synced.
+ * Readers see a truncation immediately. On disk it runs after the write in flight and before any later
+ * append. After a crash in between, recovery finds the records as if they had never been truncated, the same
+ * as after an unsynced truncation.
  */
 export class RecordFile implements ReadableFile {
   private readonly file: DiskFile;
-  /** The descriptor stays open for them. */
+  /** Open slices keep the file descriptor open. */
   readonly slices: FileSlices;
   private listener: WriteListener | undefined;
   private end: number;
-  /** The page cache has everything below. */
+  /** Everything below this position is in the page cache. */
   private writtenBytes: number;
   private inFlight: WriteRange | undefined;
   private waiting: Uint8Array[] = [];
   private waitingBytes = 0;
-  /** How long the file is, or is about to be: longer than its records when it was made so, or cut and not yet cut there. */
+  /**
+   * The file's size on disk, including the write in flight. Exceeds the records' length if the file was
+   * preallocated or a truncation is pending.
+   */
   private fileBytes: number;
-  /** Where the file has to be cut before anything more is written. */
+  /** A pending truncation, which must run before the next write. */
   private truncateAt: number | undefined;
   private isTruncating = false;
   private isHeld = false;
@@ -72,12 +77,12 @@ export class RecordFile implements ReadableFile {
     return this.end;
   }
 
-  /** Everything below is in the page cache. */
+  /** Everything below this position is in the page cache. */
   get written(): number {
     return this.writtenBytes;
   }
 
-  /** Nothing is on its way to the file. */
+  /** No write or truncation is pending. */
   get isSettled(): boolean {
     return !this.isBusy && !this.isHeld && this.truncateAt === undefined && this.waiting.length === 0;
   }
@@ -86,12 +91,12 @@ export class RecordFile implements ReadableFile {
     return this.inFlight !== undefined || this.isTruncating;
   }
 
-  /** From now on nobody waits for the file within a call. */
+  /** Makes all later writes asynchronous. */
   writeBehind(listener: WriteListener): void {
     this.listener = listener;
   }
 
-  /** Nothing reaches the file before `isReady` resolves; with its error this file fails, too. */
+  /** Delays all writes until `isReady` resolves. If it rejects, this file fails with the same error. */
   holdUntil(isReady: Promise<void>): void {
     this.isHeld = true;
     isReady.then(
@@ -125,7 +130,7 @@ export class RecordFile implements ReadableFile {
     if (this.error !== undefined) throw this.error;
   }
 
-  /** Drops what lies behind `length`, also zeros behind the records, for which the file may have been made larger. */
+  /** Drops everything from `length` on, including preallocated zeros after the records. */
   truncateTo(length: number): void {
     assert(length <= this.end, `cutting ${this.path} to more than it has`);
     this.slices.cut(length);
@@ -146,7 +151,7 @@ export class RecordFile implements ReadableFile {
     this.work();
   }
 
-  /** Makes the file so long at once, with zeros behind the records. */
+  /** Extends the file to `bytes` with zeros. */
   preallocate(bytes: number): void {
     this.file.truncate(bytes);
     this.fileBytes = bytes;
@@ -160,7 +165,7 @@ export class RecordFile implements ReadableFile {
 
   async readAsync(target: Uint8Array, position: number): Promise<number> {
     const total = Math.max(0, Math.min(target.length, this.end - position));
-    // First what is in memory: it may be in the file when the rest has been read.
+    // Copy the pending bytes first: they may leave memory while the file read is in flight.
     const fromFile = this.readPending(target, position);
     const count = fromFile === 0 ? 0 : await this.file.readAsync(target.subarray(0, fromFile), position);
     return count < fromFile ? count : total;
@@ -170,14 +175,17 @@ export class RecordFile implements ReadableFile {
     return position + target.length <= this.writtenBytes && this.file.readCached?.(target, position) === true;
   }
 
-  /** As {@link FileSink.sendFile}. */
+  /** See {@link FileSink.sendFile}. */
   sendTo(sink: FileSink, position: number, length: number): Promise<number> | undefined {
-    // A follower may know records to be committed that are on their way to its file: those are read.
+    // On a follower, committed records may not be written yet. The caller reads those normally.
     const written = Math.min(length, this.writtenBytes - position);
     return written > 0 ? sink.sendFile?.(this.file, position, written) : Promise.resolve(0);
   }
 
-  /** Fills in what is on its way to the file; returns how many bytes before that are in the file. */
+  /**
+   * Copies the requested bytes that are not written yet. Returns how many bytes before them must be read from
+   * the file.
+   */
   private readPending(target: Uint8Array, position: number): number {
     const wanted = Math.max(0, Math.min(target.length, this.end - position));
     const fromFile = Math.max(0, Math.min(wanted, this.writtenBytes - position));
@@ -190,19 +198,21 @@ export class RecordFile implements ReadableFile {
     return fromFile;
   }
 
-  /** Makes durable what was appended before the call, when it is in the file. */
+  /** Waits for earlier appends to be written, then syncs the file. */
   async sync(): Promise<void> {
     await this.settled();
     await this.file.sync();
   }
 
-  /** As {@link RecordFile.sync}, waiting for it: for files without a listener. */
+  /** Blocking version of {@link RecordFile.sync}, for files without a listener. */
   syncNow(): void {
     assert(this.isSettled, `${this.path} is written to`);
     this.file.syncNow();
   }
 
-  /** Resolves when what was appended or cut before the call is done, or given up by {@link RecordFile.close}. */
+  /**
+   * Resolves when earlier appends and truncations are done, or were discarded by {@link RecordFile.close}.
+   */
   async settled(): Promise<void> {
     const upTo = this.end;
     const isDone = (): boolean =>
@@ -213,7 +223,7 @@ export class RecordFile implements ReadableFile {
     if (this.error !== undefined) throw this.error;
   }
 
-  /** Lets the descriptor go when the write under way has ended; what waits is not written. */
+  /** Closes the file after the write in flight. Queued chunks are not written. */
   close(): void {
     this.closes = true;
     this.isHeld = false;
@@ -240,7 +250,7 @@ export class RecordFile implements ReadableFile {
     this.truncateAt = undefined;
   }
 
-  /** Where in the file the first chunk that waits will be. */
+  /** File position of the first queued chunk. */
   private get waitingStart(): number {
     return this.end - this.waitingBytes;
   }
@@ -265,7 +275,7 @@ export class RecordFile implements ReadableFile {
         () => writeAsync(this.file, next.chunks, next.start),
         () => {
           this.inFlight = undefined;
-          // Of what has been cut meanwhile nothing counts.
+          // Bytes truncated during the write do not count as written.
           this.writtenBytes = Math.min(next.end, this.truncateAt ?? next.end);
         },
       );
@@ -334,12 +344,12 @@ export class RecordFile implements ReadableFile {
     this.whenIdle = [];
     for (const { reject } of waiters) reject(error);
     if (this.closes) this.slices.closeFile();
-    // Also of a file that nobody needs any more: the disk is the same.
+    // Report the failure even for a closed file, because other files share the disk.
     this.listener?.failed(error);
   }
 }
 
-/** The first `bytes` of some chunks. */
+/** Returns the first `bytes` bytes of the chunks. */
 function takeBytes(chunks: readonly Uint8Array[], bytes: number): Uint8Array[] {
   const taken: Uint8Array[] = [];
   let rest = bytes;
@@ -351,7 +361,7 @@ function takeBytes(chunks: readonly Uint8Array[], bytes: number): Uint8Array[] {
   return taken;
 }
 
-/** Copies what chunks, which begin at `start`, have of the stretch that `target` shows from `position` on. */
+/** Copies the overlap of `chunks` (at file position `start`) into `target` (at file position `position`). */
 function copyFrom(chunks: readonly Uint8Array[], start: number, target: Uint8Array, position: number): void {
   let at = start;
   for (const chunk of chunks) {

@@ -3,9 +3,9 @@ import { FileSuffix } from '../common/file-names.ts';
 import type { LogSegment } from './segment.ts';
 
 /**
- * Gives durable `.cleaned` segments their places in a log's directory. A crash on the way leaves the old ones or the
- * new ones: as soon as all new ones are `.swap`, loading completes the exchange, before that it forgets it (Apache's
- * LocalLog.replaceSegments and LogLoader). `removeOld` renames the old ones away.
+ * Swaps durable `.cleaned` segments into a log's directory. A crash leaves either the old or the new
+ * segments: loading completes the swap once all new ones are named `.swap`, and discards it before that
+ * (Apache's LocalLog.replaceSegments and LogLoader). `removeOld` renames the old segments for deletion.
  */
 export function swapIn(
   disk: Disk,
@@ -21,13 +21,13 @@ export function swapIn(
   for (const segment of segments) segment.namesSynced();
 }
 
-/** Once their names are durable. From here on the exchange cannot be called off. */
+/** Call once the `.cleaned` names are durable. After this the swap cannot be canceled. */
 export function markSwap(segments: readonly LogSegment[]): void {
-  // The last one first: with a `.cleaned` before it, loading knows that a `.swap` is not complete.
+  // Last one first: a `.cleaned` file before a `.swap` file shows loading that the swap is incomplete.
   for (const segment of segments.toReversed()) segment.changeSuffix(FileSuffix.swap);
 }
 
-/** Once {@link markSwap} is durable. */
+/** Call once the renames of {@link markSwap} are durable. */
 export function completeSwap(segments: readonly LogSegment[], removeOld: () => void): void {
   removeOld();
   for (const segment of segments) segment.changeSuffix('');

@@ -31,13 +31,13 @@ export interface SegmentPlace {
   readonly directory: string;
   readonly baseOffset: number;
   readonly suffix?: string;
-  /** The indexes are written anew, beside those that are there until {@link LogSegment.adoptIndexes}. */
+  /** Write new index files beside the existing ones, until {@link LogSegment.adoptIndexes}. */
   readonly rebuildsIndexes?: boolean;
-  /** A new file gets this size at once, and is cut to its content when the segment is full (`preallocate`). */
+  /** Initial size of a new file, which is trimmed when the segment is sealed (`preallocate`). */
   readonly preallocatedBytes?: number;
 }
 
-/** What an append tells a segment about each of its batches. */
+/** The batch metadata that a segment needs for its indexes. */
 export interface AppendedBatch {
   readonly lastOffset: number;
   readonly maxTimestamp: Int64;
@@ -53,8 +53,8 @@ export interface RollParams {
 }
 
 /**
- * What a recovery cuts off: everything from the first damaged batch on, as a crash leaves it; only an end that follows
- * no format, behind which nothing can be appended; or nothing.
+ * What recovery truncates: everything from the first corrupt batch on, as after a crash (`damage`); only a
+ * malformed tail, after which nothing could be appended (`end`); or `nothing`.
  */
 export type RecoveryTruncation = 'damage' | 'end' | 'nothing';
 
@@ -64,12 +64,12 @@ export interface BatchPlace {
   readonly lastOffset: number;
 }
 
-/** What has to be read before a segment is cut. It holds until the next cut. */
+/** The data that must be read before a segment is truncated. Valid until the next truncation. */
 export interface SegmentTruncation {
   readonly segment: LogSegment;
   readonly offset: number;
   readonly keptBytes: number;
-  /** Of the batches that stay. */
+  /** Largest timestamp of the remaining batches. */
   readonly largest: TimestampOffset;
 }
 
@@ -81,8 +81,8 @@ const SUFFIXES = [
 ] as const;
 
 /**
- * One piece of a log: a file of batches (`.log`) and its indexes. Only the last segment of a log, the active one,
- * is appended to.
+ * One segment of a log: a `.log` file of batches and its indexes. Only the log's last (active) segment is
+ * appended to.
  */
 export class LogSegment {
   readonly baseOffset: number;
@@ -99,13 +99,13 @@ export class LogSegment {
   private readonly rollJitterMs: number;
   private createdMs: number;
   private bytesSinceIndexEntry = 0;
-  /** Valid since the last cut. */
+  /** Cleared on truncation. */
   readonly readEnds = new ReadEnds();
-  /** How often the file was cut. */
+  /** Number of truncations. */
   cuts = 0;
   private largest: TimestampOffset | undefined;
   private firstBatchTimestamp: Int64 | undefined;
-  /** Whether the names of all files are known to be durable, and not only what is in them. */
+  /** How many of the segment's file names are known to be durable. */
   private syncedNames = 0;
 
   /** Opens the files of a segment, creating those that are missing. */
@@ -136,7 +136,7 @@ export class LogSegment {
         this.indexPath(FileSuffix.transactionIndex),
         baseOffset,
       );
-      // Last, so that no descriptor is left behind when one of the indexes cannot be opened.
+      // Open this last, so that no descriptor leaks if an index cannot be opened.
       this.file = new RecordFile(disk.open(this.path(FileSuffix.log), 'write'));
     } catch (error) {
       // The log stays online, and loading would take a leftover `.cleaned` file for a sign that later swaps are incomplete.
@@ -158,44 +158,44 @@ export class LogSegment {
     return this.file.length;
   }
 
-  /** From now on batches reach the file off the main thread. */
+  /** Makes later batch writes asynchronous. */
   writeBehind(listener: WriteListener): void {
     this.file.writeBehind(listener);
   }
 
-  /** From now on the entries of indexes reach their files off the main thread. */
+  /** Makes later index writes asynchronous. */
   indexBehind(inBackground: InBackground): void {
     this.offsetIndex.file.inBackground = inBackground;
     this.timeIndex.file.inBackground = inBackground;
     this.transactionIndex.inBackground = inBackground;
   }
 
-  /** As {@link RecordFile.holdUntil}. */
+  /** See {@link RecordFile.holdUntil}. */
   holdWritesUntil(isReady: Promise<void>): void {
     this.file.holdUntil(isReady);
   }
 
-  /** How much of the batches is in the page cache. */
+  /** Bytes of the `.log` file that are in the page cache. */
   get writtenBytes(): number {
     return this.file.written;
   }
 
-  /** Nothing is on its way to the file, be it batches or a cut. */
+  /** No write or truncation is pending. */
   get isSettled(): boolean {
     return this.file.isSettled;
   }
 
-  /** Resolves when what was appended or cut before the call has been done. */
+  /** Resolves when all earlier appends and truncations have reached the file. */
   settled(): Promise<void> {
     return this.file.settled();
   }
 
-  /** What answers on their way have yet to read of the batches. */
+  /** The file ranges that pending responses still have to read. */
   get slices(): FileSlices {
     return this.file.slices;
   }
 
-  /** Where the batches lie, for computations over them. */
+  /** The `.log` file, for file computations. */
   get records(): ReadableFile {
     return this.file;
   }
@@ -210,13 +210,13 @@ export class LogSegment {
     return this.largest;
   }
 
-  /** For retention: the latest record's time, or when the file was last changed if no record has one. */
+  /** For retention: the largest record timestamp, or the file's modification time if there is none. */
   get largestTimestampMs(): Int64 {
     const { timestamp } = this.largestTimestampAndOffset;
     return timestamp >= 0 ? timestamp : this.modifiedMs;
   }
 
-  /** Of the first batch; -1 when there is none, or it has no time. */
+  /** Timestamp of the first batch, or -1. */
   get firstBatchTimestampMs(): Int64 {
     if (this.firstBatchTimestamp === undefined) runBlocking(this.readFirstBatchTimestamp());
     return this.firstBatchTimestamp ?? -1;
@@ -229,13 +229,13 @@ export class LogSegment {
     return this.offsetIndex.isFull || this.timeIndex.isFull || !this.offsetIndex.fits(params.lastOffset);
   }
 
-  /** How long the first record has waited, by the records' own time if they have one. */
+  /** Age of the first record, by record timestamps if there are any. */
   private ageMs(params: RollParams): number {
     const first = this.firstBatchTimestampMs;
     return first >= 0 ? Number(params.maxTimestamp) - Number(first) : params.nowMs - this.createdMs;
   }
 
-  /** Spares {@link LogSegment.firstBatchTimestampMs} the disk. */
+  /** Caches {@link LogSegment.firstBatchTimestampMs}, so that it needs no blocking read. */
   *readFirstBatchTimestamp(): FileComputation<void> {
     yield* scanHeaders(this.file, { from: 0, to: this.sizeBytes }, (batch) => {
       this.firstBatchTimestamp = batch.maxTimestamp;
@@ -267,14 +267,14 @@ export class LogSegment {
   }
 
   private addIndexEntry(offset: number, position: number): void {
-    // An index has room for less than it needs when `index.interval.bytes` became smaller: it gets coarser.
+    // An index can fill up early if `index.interval.bytes` was lowered. It then becomes sparser.
     if (this.offsetIndex.isFull || this.timeIndex.isFull) return;
     this.offsetIndex.append(offset, position);
     const { timestamp, offset: ofLargest } = this.largestTimestampAndOffset;
     this.timeIndex.maybeAppend(timestamp, ofLargest);
   }
 
-  /** From where on to look for an offset. */
+  /** The file position from which to scan for an offset. */
   positionBefore(offset: number): FileComputation<number> {
     return this.offsetIndex.file.paged(() => this.offsetIndex.lookup(offset).position);
   }
@@ -303,7 +303,7 @@ export class LogSegment {
     return next;
   }
 
-  /** Tells of each batch its leader epoch and first offset, without looking at its records. */
+  /** Reports each batch's leader epoch and offsets, reading only headers. */
   *readEpochs(
     onBatch: (epoch: number, baseOffset: number, lastOffset: number) => void,
     from = 0,
@@ -314,7 +314,7 @@ export class LogSegment {
     });
   }
 
-  /** Of the last batch; -1 when it has none. */
+  /** The leader epoch of the last batch, or -1. */
   *readLastEpoch(): FileComputation<number> {
     let last = -1;
     yield* this.readEpochs((epoch) => {
@@ -324,8 +324,8 @@ export class LogSegment {
   }
 
   /**
-   * Rebuilds all three indexes from the batches, telling `visit` each sound one, and cuts what is damaged, as far as it
-   * may. Returns the bytes cut.
+   * Rebuilds all three indexes, calls `visit` for each valid batch, and truncates corrupt data as far as
+   * `cuts` allows. Returns the number of bytes truncated.
    */
   *recover(
     cuts: RecoveryTruncation,
@@ -352,7 +352,8 @@ export class LogSegment {
         const follows = lastOffset > highest;
         if (follows) highest = lastOffset;
         this.noteTimestamp(batch.maxTimestamp, highest);
-        // A batch that goes back, as old brokers may have written it, stays in the file and is in no index.
+        // A batch with an out-of-order offset, as old brokers could write, stays in the file but is not
+        // indexed.
         if (follows && position - lastIndexEntry > this.indexIntervalBytes) {
           this.addIndexEntry(lastOffset, position);
           lastIndexEntry = position;
@@ -372,7 +373,7 @@ export class LogSegment {
     return truncatedBytes;
   }
 
-  /** The indexes that were written anew take the places of the others; a crash on the way leaves work, not damage. */
+  /** Replaces the old indexes with the rebuilt ones. A crash in between only causes another rebuild. */
   adoptIndexes(): void {
     const { disk } = this.context;
     for (const index of this.indexFiles) index.syncNow();
@@ -390,13 +391,14 @@ export class LogSegment {
     return files.filter((file) => file !== undefined);
   }
 
-  /** What is wrong with an index, as far as their lengths and ends show; undefined when nothing is. */
+  /** Checks the length and ends of each index. Returns the problem, or undefined. */
   indexDamage(nextBaseOffset = Number.POSITIVE_INFINITY): string | undefined {
     const offset = this.offsetIndex.damage();
     if (offset !== undefined) return `the offset index is damaged, ${offset}`;
     const time = this.timeIndex.damage();
     if (time !== undefined) return `the time index is damaged, ${time}`;
-    // A write that a truncation overtook leaves such entries, if the broker is killed before it hears of its end.
+    // An index write that raced with a truncation leaves such entries if the broker is killed before it
+    // handles the completion.
     if (Math.max(this.offsetIndex.lastOffset, this.timeIndex.lastEntry.offset) >= nextBaseOffset)
       return 'an index has entries beyond its segment';
     const transaction = this.transactionIndex.damage(nextBaseOffset);
@@ -416,8 +418,8 @@ export class LogSegment {
   }
 
   /**
-   * Changes nothing. With each entry of the offset index the time index got the latest timestamp until there, so no batch
-   * before the last such entry that stays has to be looked at.
+   * Plans a truncation without changing anything. Each offset index entry came with a time index entry for
+   * the largest timestamp so far, so the scan can start at the last entry that is kept.
    */
   *planTruncation(offset: number): FileComputation<SegmentTruncation> {
     const from = yield* this.positionBefore(offset - 1);
@@ -431,7 +433,7 @@ export class LogSegment {
     return { segment: this, offset, keptBytes, largest };
   }
 
-  /** Drops the batches from the one that holds the offset on. */
+  /** Removes the batch that contains the offset and all later ones. */
   truncate({ offset, keptBytes, largest }: SegmentTruncation): void {
     this.offsetIndex.truncateTo(offset);
     this.timeIndex.truncateTo(offset);
@@ -445,7 +447,7 @@ export class LogSegment {
     this.largest = largest;
   }
 
-  /** No more appends: the last timestamp goes to the time index, and the indexes to their files. */
+  /** Ends appends: adds the last timestamp to the time index and writes the indexes. */
   seal(when: 'now' | 'soon' = 'now'): void {
     this.file.truncateTo(this.sizeBytes);
     this.closeTimeIndex();
@@ -464,7 +466,7 @@ export class LogSegment {
     return this.syncedNames < this.fileCount;
   }
 
-  /** The directory has been synced since there were so many files. */
+  /** Records a directory sync that covered `count` files. */
   namesSynced(count = this.fileCount): void {
     this.syncedNames = Math.max(this.syncedNames, count);
   }
@@ -479,12 +481,12 @@ export class LogSegment {
     ]);
   }
 
-  /** As {@link LogSegment.sync} without the indexes, so it needs no further file descriptor. */
+  /** Like {@link LogSegment.sync} without the indexes, so it needs no further file descriptor. */
   syncRecords(): Promise<void> {
     return this.file.sync();
   }
 
-  /** As {@link LogSegment.sync}, waiting for it. */
+  /** Blocking version of {@link LogSegment.sync}. */
   syncNow(): void {
     this.file.syncNow();
     for (const index of this.indexFiles) index.syncNow();
@@ -494,30 +496,30 @@ export class LogSegment {
     for (const index of this.indexFiles) if (index.entries > 0) index.syncNow();
   }
 
-  /** Closes in good order, as {@link seal} does. */
+  /** Seals the segment and closes its file. */
   close(): void {
     this.seal();
     this.file.close();
   }
 
-  /** Lets the descriptor go and writes nothing more. */
+  /** Closes the file without writing anything more. */
   release(): void {
     this.retire();
     this.file.close();
   }
 
-  /** It is on its way out: its indexes are not written any more, and who waits for one is told SegmentGoneError. */
+  /** Marks the segment as being removed: index writes stop, and index reads throw SegmentGoneError. */
   retire(): void {
     for (const index of this.indexFiles) index.retire();
   }
 
-  /** The log's directory has a new name. */
+  /** Called after the log's directory is renamed. */
   moved(directory: string): void {
     this.directory = directory;
     this.updateIndexPaths();
   }
 
-  /** Renames all files, as in adding `.deleted`. */
+  /** Renames all files, for example to add `.deleted`. */
   changeSuffix(suffix: string): void {
     const from = SUFFIXES.map((name) => this.path(name));
     this.suffix = suffix;
@@ -529,7 +531,7 @@ export class LogSegment {
     this.updateIndexPaths();
   }
 
-  /** Makes the files as old as those whose place they take. */
+  /** Sets the modification time, so that a cleaned segment keeps the age of the ones it replaces. */
   setModified(modifiedMs: number): void {
     for (const suffix of [FileSuffix.log, FileSuffix.offsetIndex, FileSuffix.timeIndex]) {
       this.context.disk.setModified(this.path(suffix), modifiedMs);
@@ -546,7 +548,7 @@ export class LogSegment {
     for (const path of this.files) this.context.disk.remove(path);
   }
 
-  /** Those that are there, and those that may be. */
+  /** The paths of all the segment's files. Some may not exist. */
   get files(): readonly string[] {
     return SUFFIXES.map((suffix) => this.path(suffix));
   }

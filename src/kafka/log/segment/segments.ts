@@ -23,7 +23,7 @@ export class Segments {
     return this.list[0];
   }
 
-  /** The last: the one that is appended to. A loaded log always has one. */
+  /** The last segment, which receives appends. A loaded log always has one. */
   get active(): LogSegment {
     const last = this.list.at(-1);
     assert(last !== undefined, 'the log has no segment');

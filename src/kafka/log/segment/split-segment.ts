@@ -11,13 +11,16 @@ export interface SplitOptions {
   readonly context: SegmentContext;
   readonly directory: string;
   readonly config: LogConfig;
-  /** What the segment's index has of them, unless the pieces are going to be read for it. */
+  /**
+   * The segment's aborted transactions. Omit if the new segments will be recovered, which rebuilds their
+   * indexes.
+   */
   readonly aborted?: Iterable<AbortedTransactionEntry>;
 }
 
 /**
- * Copies a segment whose offsets are too far apart for its index (KAFKA-6264) into several that are not, durable
- * `.cleaned` ones, ready for `swapIn`. The segment itself stays as it is; an end that follows no format is not copied.
+ * Copies a segment whose offsets overflow its index (KAFKA-6264) into several durable `.cleaned` segments,
+ * ready for `swapIn`. The original is not changed. A malformed tail is not copied.
  */
 export function* splitSegment(
   segment: LogSegment,
@@ -31,7 +34,7 @@ export function* splitSegment(
       const { lastOffset, maxTimestamp, sizeInBytes } = batch;
       let piece = pieces.at(-1);
       if (piece !== undefined && !batch.isValid()) {
-        // Its header may say anything: it stays where it is, in no index.
+        // A corrupt header cannot be trusted: copy the batch in place without indexing it.
         piece.append(batch.bytes(), []);
         return true;
       }

@@ -59,7 +59,7 @@ export class TimeIndex {
     return slot < 0 ? { timestamp: -1, offset: this.baseOffset } : this.entry(slot);
   }
 
-  /** Adds an entry unless the last one is as late already. `closing` may use the entry kept free. */
+  /** Adds an entry if its timestamp is larger than the last one. `closing` may use the reserved entry. */
   maybeAppend(timestamp: Int64, offset: number, closing = false): void {
     assert(closing || !this.isFull, () => `the time index of segment ${this.baseOffset} is full`);
     const last = this.lastEntry;
@@ -79,7 +79,7 @@ export class TimeIndex {
     this.index.truncate(this.slotBefore(offset) + 1);
   }
 
-  /** What {@link TimeIndex.lastEntry} is after a truncation to `offset`. */
+  /** The value that {@link TimeIndex.lastEntry} would have after a truncation to `offset`. */
   lastBefore(offset: number): TimestampOffset {
     const slot = this.slotBefore(offset);
     return slot < 0 ? { timestamp: -1, offset: this.baseOffset } : this.entry(slot);
@@ -93,7 +93,7 @@ export class TimeIndex {
     this.index.truncate(0);
   }
 
-  /** What is wrong with the file, judged by its length and its ends; undefined when nothing is. */
+  /** Checks the file's length and its first and last entries. Returns the problem, or undefined. */
   damage(): string | undefined {
     if (this.index.hasPartialEntry) return 'its length is no multiple of its entries';
     if (this.index.entries === 0) return undefined;

@@ -5,15 +5,18 @@ import type { Disk } from '../../../env/disk.ts';
 import { type InBackground, IndexFile } from './index-file.ts';
 
 const ENTRY_BYTES = 34;
-/** Every fetch of committed records asks within its turn: so much of the end, some 7,700 entries, needs no disk. */
+/**
+ * Bytes at the end of the index that stay in memory (about 7,700 entries), because every read_committed fetch
+ * queries it synchronously.
+ */
 const KEPT_BYTES = 256 * 1024;
 const CURRENT_VERSION = 0;
 
-/** A transaction that was aborted in this partition, with the last stable offset when its marker came. */
+/** A transaction aborted in this partition, with the last stable offset at the time of its marker. */
 export interface AbortedTransactionEntry {
   readonly producerId: bigint;
   readonly firstOffset: number;
-  /** Of the abort marker. */
+  /** Offset of the abort marker. */
   readonly lastOffset: number;
   readonly lastStableOffset: number;
 }
@@ -27,7 +30,7 @@ export class TransactionIndex {
   private path: string;
   private readonly baseOffset: number;
   private index: IndexFile | undefined;
-  /** For the file, once there is one. */
+  /** Passed to the index file once it exists. */
   inBackground: InBackground | undefined;
 
   constructor(disk: Disk, path: string, baseOffset: number) {
@@ -65,8 +68,8 @@ export class TransactionIndex {
   }
 
   /**
-   * Adds to `into` the aborted transactions that touch a fetch of [fetchOffset, upperBound). Returns true when no
-   * later segment can hold more of them.
+   * Adds the aborted transactions that overlap [fetchOffset, upperBound) to `into`. Returns true if no later
+   * segment can have more.
    */
   collect(fetchOffset: number, upperBound: number, into: AbortedTransactionEntry[]): boolean {
     for (const entry of this.all(this.countBefore(fetchOffset))) {
@@ -97,7 +100,7 @@ export class TransactionIndex {
     this.index?.truncate(0);
   }
 
-  /** What is wrong with the entries; undefined when nothing is. */
+  /** Checks the entries. Returns the problem, or undefined. */
   damage(nextBaseOffset = Number.POSITIVE_INFINITY): string | undefined {
     if (this.index?.hasPartialEntry === true) return 'its length is no multiple of its entries';
     try {

@@ -7,13 +7,13 @@ import type { LeaderPort } from './leader-port.ts';
 import { type FetcherSettings, ReplicaFetcher } from './replica-fetcher.ts';
 
 export interface FetchersOptions extends FetcherSettings {
-  /** `num.replica.fetchers`, as it is now: fetchers for each leader. */
+  /** The current `num.replica.fetchers`: fetchers per leader. */
   readonly fetchersPerLeader: () => number;
-  /** A connection of its own to a broker; where that is, is looked up whenever it has to be made. */
+  /** Creates a dedicated connection to a broker. The address is looked up on every connect. */
   readonly connect: (leaderId: number, slot: number) => LeaderPort;
 }
 
-/** By how many offsets a replica was behind its leader's high watermark at the last answer. */
+/** How far a replica was behind its leader's high watermark at the last fetch response. */
 export interface FollowerLag {
   readonly leaderId: number;
   readonly slot: number;
@@ -27,7 +27,7 @@ interface Place {
   readonly fetcher: ReplicaFetcher;
 }
 
-/** The fetchers of a broker: which partition is fetched by which of them (Apache's ReplicaFetcherManager). */
+/** Assigns followed partitions to the broker's fetchers (Apache's ReplicaFetcherManager). */
 export class Fetchers {
   private readonly env: Env;
   private readonly options: FetchersOptions;
@@ -54,7 +54,7 @@ export class Fetchers {
     }
   }
 
-  /** Follows a partition's leader from now on, whoever was followed before. */
+  /** Starts following a partition's leader, replacing any previous one. */
   follow(leaderId: number, followed: FollowedPartition): void {
     if (this.closed) return;
     const { topicPartition } = followed.partition;
@@ -71,13 +71,13 @@ export class Fetchers {
     this.places.delete(key);
   }
 
-  /** A broker has come (back), or has another address. */
+  /** Called when a broker starts, restarts or changes its address. */
   brokerChanged(brokerId: number): void {
     for (const { leaderId, fetcher } of this.fetchers.values())
       if (leaderId === brokerId) fetcher.skipBackoff();
   }
 
-  /** Lets fetchers go that have nothing to do. */
+  /** Closes the fetchers that have no partitions. */
   closeIdle(): void {
     for (const [name, { fetcher }] of this.fetchers) {
       if (fetcher.size > 0) continue;
@@ -86,7 +86,7 @@ export class Fetchers {
     }
   }
 
-  /** `num.replica.fetchers` has changed: the partitions are spread anew. */
+  /** Redistributes the partitions after `num.replica.fetchers` changes. */
   resize(): void {
     const all = [...this.fetchers.values()].flatMap(({ leaderId, fetcher }) =>
       fetcher.followed().map((followed) => ({ leaderId, followed })),
@@ -114,12 +114,12 @@ export class Fetchers {
   }
 }
 
-/** As `AbstractFetcherManager.getFetcherId`. */
+/** Same as Apache's `AbstractFetcherManager.getFetcherId`. */
 function slotOf({ topic, partition }: TopicPartition, count: number): number {
   return javaAbs((Math.imul(31, javaStringHash(topic)) + partition) | 0) % count;
 }
 
-/** Whether a broker has come, or come back, so that connecting may work now. */
+/** Whether a broker is new, restarted or at a new address, so that connecting may now succeed. */
 export function isElsewhere(broker: Broker, before: Broker | undefined): boolean {
   const addresses = ({ endpoints }: Broker) => endpoints.map(({ host, port }) => `${host}:${port}`).join();
   return before === undefined || before.epoch !== broker.epoch || addresses(before) !== addresses(broker);

@@ -3,7 +3,7 @@ import type { Partition } from '../partition/partition.ts';
 import type { ReplicationProtocol } from './leader-port.ts';
 import type { WantedPartition } from './requesting-session.ts';
 
-/** A partition to follow, as the controller has said. */
+/** A partition that the controller has assigned to this broker as a follower. */
 export interface FollowedPartition {
   readonly partition: Partition;
   readonly topicId: string;
@@ -11,27 +11,30 @@ export interface FollowedPartition {
 }
 
 /**
- * Phases: truncating -> fetching, when the log is known to be a prefix of the leader's; fetching -> out-of-range ->
- * fetching, when the leader does not have the offset. From each of them by way of cutting, in which the leader is asked
- * nothing, when records have to go.
+ * Phases: `truncating` -> `fetching`, once the log is known to be a prefix of the leader's; `fetching` ->
+ * `out-of-range` -> `fetching`, if the leader lacks the offset. Any phase passes through `cutting`, which
+ * sends no requests, when records must be removed.
  */
 export interface Entry extends FollowedPartition {
   readonly key: string;
   fetchOffset: number;
-  /** -1 when the leader is not to look for divergence. */
+  /** -1 if the leader should not check for divergence. */
   lastFetchedEpoch: number;
   phase: 'truncating' | 'cutting' | 'fetching' | 'out-of-range';
-  /** Out of range: the leader's log end, once it has told. */
+  /** In the out-of-range phase: the leader's log end offset, once known. */
   leaderEndOffset: number | undefined;
-  /** Monotonic time; nothing is asked about it before. */
+  /** Monotonic time before which the partition is left out of requests. */
   notBeforeMs: number;
-  /** Waits until what is here is stored. */
+  /** Waiting for the fetched records to be stored. */
   settling: boolean;
-  /** Behind the leader's high watermark; undefined before the first answer. */
+  /** Offsets behind the leader's high watermark. Undefined before the first response. */
   lag: number | undefined;
 }
 
-/** As `ReplicaManager.initialFetchOffset` and `AbstractFetcherThread.partitionFetchState`. */
+/**
+ * The initial fetch state, as in Apache's `ReplicaManager.initialFetchOffset` and
+ * `AbstractFetcherThread.partitionFetchState`.
+ */
 export function entryOf(
   key: string,
   followed: FollowedPartition,
@@ -55,7 +58,7 @@ export function entryOf(
   };
 }
 
-/** Whether an answer is to what would be asked now. */
+/** Whether the request behind a response still matches the partition's fetch state. */
 export function isResponseCurrent(entry: Entry, asked: WantedPartition): boolean {
   return (
     entry.phase === 'fetching' &&

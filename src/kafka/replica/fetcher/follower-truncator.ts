@@ -4,13 +4,14 @@ import type { Timers } from '../../../env/timers.ts';
 import type { UnifiedLog } from '../../log/unified-log.ts';
 import type { Partition } from '../partition/partition.ts';
 
-/** In one log directory. Each holds a buffer and a second state of its producers. */
+/** Per log directory. Each truncation holds a buffer and a second copy of the producer state. */
 const MAX_CONCURRENT_TRUNCATIONS = 4;
 
 /**
- * Cuts the logs of followers in short turns. Between two of them a log is whole, and has all that its leader shares with it: the
- * replica may become the leader at any time, as if the answer that asked for the cut had come late. From the turn in which
- * `isWanted` says no, nothing is changed. Failures are LogErrors.
+ * Truncates follower logs over several short turns. Between turns the log is consistent and has everything
+ * that it shares with the leader, so the replica can become leader at any point, as if the response that
+ * caused the truncation had arrived late. Nothing changes once `isWanted` returns false. Failures are
+ * LogErrors.
  */
 export class FollowerTruncator {
   private readonly pace: TimeSlicer;
@@ -20,7 +21,7 @@ export class FollowerTruncator {
     this.pace = new TimeSlicer(timers);
   }
 
-  /** Drops the records from an offset on; many segments go in steps, from the end. */
+  /** Removes the records from an offset on. Many segments are removed in steps, from the end. */
   truncateTo(partition: Partition, offset: number, isWanted: () => boolean): Promise<void> {
     return this.inSteps(partition, isWanted, async (log) => {
       const next = Math.max(offset, log.minQuickTruncationOffset ?? offset);
@@ -34,10 +35,13 @@ export class FollowerTruncator {
     });
   }
 
-  /** Drops everything, for a leader whose log starts beyond the end of this one; many segments go in steps, from the start. */
+  /**
+   * Removes all records, because the leader's log starts beyond the end of this one. Many segments are
+   * removed in steps, from the start.
+   */
   startAt(partition: Partition, offset: number, isWanted: () => boolean): Promise<void> {
     return this.inSteps(partition, isWanted, async (log) => {
-      // The cleaner, which may be reading them, hears only of a truncation.
+      // Not for compacted logs: the cleaner may be reading the segments, and only a truncation aborts it.
       if (log.minQuickTruncationOffset !== undefined && !log.config.compact) {
         log.maybeIncrementLogStartOffset(log.highWatermark, "the leader's has risen");
         if (log.deleteOldSegments() > 0) return false;
@@ -47,7 +51,7 @@ export class FollowerTruncator {
     });
   }
 
-  /** A step says whether it was the last. */
+  /** Repeats `step` until it returns true. */
   private async inSteps(
     partition: Partition,
     isWanted: () => boolean,

@@ -1,27 +1,30 @@
 import type { Draft, Infer, Message } from '../../../wire/kafka/schema/index.ts';
 
-/** The way to the broker that leads, over a connection of its own that is opened when it is needed and missing. */
+/** A dedicated connection to a leader, opened on demand. */
 export interface LeaderPort {
   /**
-   * Asks in this very version. Rejects, in a turn of its own, when no answer comes; the request may have been carried
-   * out all the same.
+   * Sends a request in exactly this version. Rejects, in a later turn, if no response arrives; the leader may
+   * still have processed the request.
    */
   request<Q extends Message, R extends Message>(
     messages: { readonly request: Q; readonly response: R },
     version: number,
     body: Draft<Q>,
   ): Promise<Infer<R>>;
-  /** For good; what is under way rejects. */
+  /** Closes permanently. Requests in flight reject. */
   close(): void;
 }
 
-/** The versions and rules that `inter.broker.protocol.version` stands for (Apache's MetadataVersion). */
+/** The API versions and behavior that `inter.broker.protocol.version` implies (Apache's MetadataVersion). */
 export interface ReplicationProtocol {
   readonly fetchVersion: number;
   readonly listOffsetsVersion: number;
   readonly offsetForLeaderEpochVersion: number;
-  /** Leaders tell in their answers where a follower's log parts from theirs (KIP-595, from 2.7). */
+  /** Fetch responses report where a follower's log diverges (KIP-595, since 2.7). */
   readonly truncatesOnFetch: boolean;
-  /** Leaders can be asked where an epoch ends (KIP-101, from 0.11); otherwise followers truncate to their high watermark. */
+  /**
+   * Leaders support OffsetForLeaderEpoch (KIP-101, since 0.11). Otherwise followers truncate to their high
+   * watermark.
+   */
   readonly knowsLeaderEpochs: boolean;
 }

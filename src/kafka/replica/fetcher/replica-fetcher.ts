@@ -21,14 +21,14 @@ import { type Truncation, truncationFor } from './truncation.ts';
 
 export interface FetcherSettings {
   readonly brokerId: number;
-  /** Epoch of this broker's registration (KIP-903). */
+  /** This broker's epoch (KIP-903). */
   readonly brokerEpoch: () => number;
   readonly protocol: ReplicationProtocol;
   /** `replica.fetch.wait.max.ms` */
   readonly waitMaxMs: number;
   /** `replica.fetch.min.bytes` */
   readonly minBytes: number;
-  /** `replica.fetch.max.bytes`, of one partition. */
+  /** `replica.fetch.max.bytes`, per partition. */
   readonly maxBytes: number;
   /** `replica.fetch.response.max.bytes` */
   readonly responseMaxBytes: number;
@@ -44,22 +44,24 @@ const Fetch = { request: FetchRequest, response: FetchResponse };
 type FetchedPartition = Infer<typeof FetchResponse>['responses'][number]['partitions'][number];
 
 /**
- * A fetch that leaves without the partitions whose records are being stored waits at the leader, for the other
- * partitions, and they with it. So it leaves with them, unless a disk is very slow.
+ * How long a fetch is delayed for partitions whose records are still being stored. A fetch sent without them
+ * would wait at the leader for the other partitions and hold them back too, so this is done only for very
+ * slow disks.
  */
 const SETTLE_MS = 20;
-/** From here on topics go by id (KIP-516). */
+/** First Fetch version that uses topic ids (KIP-516). */
 const TOPIC_ID_VERSION = 13;
-/** From here on the replica names itself with its epoch (KIP-903). */
+/** First Fetch version that includes the follower's broker epoch (KIP-903). */
 const REPLICA_STATE_VERSION = 15;
 
 /**
- * Copies partitions from one leader (Apache's ReplicaFetcherThread), one request under way at a time.
+ * Replicates partitions from one leader, with one request in flight at a time (Apache's
+ * ReplicaFetcherThread).
  *
- * States: idle -> asking (an epoch's end, an offset, records) -> idle; idle waits for a partition, for a delay to
- * pass, or after a failed request for the back-off; closed is the end. An answer counts only for partitions that
- * are still followed in the same leader epoch from the same offset: whatever else changed meanwhile was decided by
- * the controller.
+ * States: idle -> requesting (OffsetForLeaderEpoch, ListOffsets or Fetch) -> idle, until closed. While idle
+ * it waits for a partition, a partition's delay, or the backoff after a failed request. A response applies
+ * only to partitions still followed in the same leader epoch from the same offset, because any other change
+ * came from the controller.
  */
 export class ReplicaFetcher {
   private readonly env: Env;
@@ -74,7 +76,7 @@ export class ReplicaFetcher {
   private failing = false;
   /** Monotonic time of the next attempt after a failed one. */
   private pausedUntilMs = 0;
-  /** Until then all partitions wait for those whose records are being stored. */
+  /** Until this time, the next fetch waits for partitions whose records are being stored. */
   private settledByMs = 0;
   private timer: Timer | undefined;
   private isScheduled = false;
@@ -95,7 +97,7 @@ export class ReplicaFetcher {
     return [...this.entries.values()];
   }
 
-  /** Follows a partition in a leader epoch; one that is followed in this epoch goes on as it was. */
+  /** Follows a partition in a leader epoch. Does nothing if it is already followed in that epoch. */
   add(followed: FollowedPartition): void {
     const key = topicPartitionKey(followed.partition.topicPartition);
     const before = this.entries.get(key);
@@ -115,7 +117,7 @@ export class ReplicaFetcher {
     this.entries.delete(key);
   }
 
-  /** The leader may be reachable again: no need to wait for the back-off. */
+  /** Ends the backoff, because the leader may be reachable again. */
   skipBackoff(): void {
     this.pausedUntilMs = 0;
     this.schedule();
@@ -128,7 +130,7 @@ export class ReplicaFetcher {
     this.port.close();
   }
 
-  /** Works at the end of the turn, so that partitions that come together are asked for together. */
+  /** Defers work to the end of the turn, so that partitions added together share a request. */
   private schedule(): void {
     if (this.isScheduled || this.closed) return;
     this.isScheduled = true;
@@ -156,7 +158,9 @@ export class ReplicaFetcher {
     this.timer = this.env.timers.after(delayMs, () => this.work());
   }
 
-  /** What is neither delayed nor asked for is throttled, and looked at again after the back-off. */
+  /**
+   * A partition that is neither delayed nor requested is throttled, and is checked again after the backoff.
+   */
   private untilNextMs(nowMs: number): number {
     const { backoffMs } = this.settings;
     let nextMs = nowMs + backoffMs;
@@ -192,7 +196,7 @@ export class ReplicaFetcher {
   private pause(reason: string): void {
     const { log, clock } = this.env;
     const text = `Cannot fetch from broker ${this.leaderId}: ${reason}`;
-    // Told once, not again with every attempt.
+    // Warn once, not on every attempt.
     if (this.failing) log.debug(text);
     else log.warn(text);
     this.failing = true;
@@ -204,7 +208,7 @@ export class ReplicaFetcher {
     entry.notBeforeMs = this.env.clock.monotonicMs() + this.settings.backoffMs;
   }
 
-  /** The leader is in a later epoch: only the controller can tell us who leads now. */
+  /** The leader has a newer epoch. Stops fetching until the controller sends the new state. */
   private fenced(entry: Entry): void {
     this.entries.delete(entry.key);
     this.env.log.info(
@@ -212,7 +216,7 @@ export class ReplicaFetcher {
     );
   }
 
-  /** An error of one partition that is not a reason to do anything but wait. */
+  /** Handles a partition error that needs only a backoff. */
   private retryLater(entry: Entry, errorCode: number): void {
     if (errorCode === ErrorCode.FENCED_LEADER_EPOCH) {
       this.fenced(entry);
@@ -222,7 +226,7 @@ export class ReplicaFetcher {
     this.delay(entry);
   }
 
-  // --- finding where the log parts from the leader's, before anything is fetched
+  // --- finding where the log diverges from the leader's, before fetching
 
   private truncate(nowMs: number): boolean {
     const asked = new Map<string, { entry: Entry; leaderEpoch: number }>();
@@ -259,7 +263,7 @@ export class ReplicaFetcher {
           else this.truncateToEpochEnd(entry, { leaderEpoch, endOffset });
         }
       }
-      // What the leader has said nothing about.
+      // Retry the partitions that are missing from the response.
       for (const { entry } of asked.values()) this.delay(entry);
     });
     return true;
@@ -280,7 +284,7 @@ export class ReplicaFetcher {
     else if (this.guard(entry, () => partition.truncateTo(offset))) this.resumeFrom(entry, log, next);
   }
 
-  /** The other partitions go on meanwhile. */
+  /** Truncates in the background while the other partitions keep fetching. */
   private awaitTruncation(
     entry: Entry,
     next: Entry['phase'],
@@ -298,14 +302,14 @@ export class ReplicaFetcher {
       .then(() => this.schedule());
   }
 
-  // --- the leader does not have the offset: `AbstractFetcherThread.fetchOffsetAndTruncate`
+  // --- offset out of range, as in `AbstractFetcherThread.fetchOffsetAndTruncate`
 
   private findOffsets(nowMs: number): boolean {
     const isAsked = (entry: Entry) => entry.phase === 'out-of-range' && entry.notBeforeMs <= nowMs;
     const outside = [...this.entries.values()].filter(isAsked);
     const first = outside[0];
     if (first === undefined) return false;
-    // All of one kind at a time.
+    // One request asks for either log end offsets or log start offsets.
     const wantsEnd = first.leaderEndOffset === undefined;
     const asked = outside.filter(({ leaderEndOffset }) => (leaderEndOffset === undefined) === wantsEnd);
     const timestamp = wantsEnd ? ListOffsetsTimestamp.LATEST : ListOffsetsTimestamp.EARLIEST;
@@ -347,7 +351,7 @@ export class ReplicaFetcher {
     }
     if (!isEnd) {
       if (offset <= log.logEndOffset) {
-        // The leader has the offset after all, or cannot tell yet where the logs part.
+        // The leader has the offset after all, or cannot yet say where the logs diverge.
         this.resumeFrom(entry, log);
         this.delay(entry);
       } else
@@ -360,7 +364,7 @@ export class ReplicaFetcher {
       entry.leaderEndOffset = offset;
       return;
     }
-    // An unclean election has made a shorter log the leader's.
+    // An unclean election chose a leader with a shorter log.
     this.env.log.warn(
       `The log of ${entry.key} is cut from ${log.logEndOffset} to its leader's end, ${offset}`,
     );
@@ -420,8 +424,8 @@ export class ReplicaFetcher {
   }
 
   /**
-   * The next fetch acknowledges what came before, and has to wait until that is stored: in this leader epoch and by this
-   * fetcher, or earlier.
+   * The next fetch acknowledges all earlier records, so it must wait until they are stored. That includes
+   * records from an earlier leader epoch or another fetcher.
    */
   private isSettling(entry: Entry): boolean {
     if (entry.settling) return true;
@@ -429,7 +433,7 @@ export class ReplicaFetcher {
     if (settled === undefined) return false;
     entry.settling = true;
     settled.then((isDone) => {
-      // Without the log there is nothing to go on with.
+      // The log is gone, so stop fetching.
       if (!isDone) return;
       entry.settling = false;
       this.schedule();
@@ -437,7 +441,7 @@ export class ReplicaFetcher {
     return true;
   }
 
-  /** A replica that is in sync is never held back, so that it stays so. */
+  /** A caught-up replica is never throttled, so that it stays in sync. */
   private isThrottled(entry: Entry, nowMs: number): boolean {
     const { quota } = this.settings;
     if (entry.lag !== undefined && entry.lag <= 0) return false;
@@ -486,7 +490,7 @@ export class ReplicaFetcher {
     if (quota.isThrottled(entry.partition.topicPartition)) {
       quota.record(records.length, this.env.clock.monotonicMs());
     }
-    // The others come first next time, so that none starves.
+    // Move it to the end, so that no partition starves.
     if (this.entries.delete(entry.key)) this.entries.set(entry.key, entry);
   }
 
@@ -513,8 +517,8 @@ export class ReplicaFetcher {
   }
 
   /**
-   * Runs what changes the log. After an error it is tried again: records are damaged on their way, descriptors are
-   * wanting for a moment, settings change. A failed log directory takes the replica away.
+   * Runs a log operation, and retries after an error: corruption in transit, a lack of file descriptors and
+   * wrong settings can all be transient. A failed log directory removes the replica.
    */
   private guard(entry: Entry, action: () => void): boolean {
     try {
@@ -532,7 +536,7 @@ export class ReplicaFetcher {
     this.resetPosition(entry);
   }
 
-  /** Begins from where the log stands, after the back-off. */
+  /** Restarts from the log's current state, after the backoff. */
   private resetPosition(entry: Entry): void {
     const log = entry.partition.localLog;
     if (log !== undefined) Object.assign(entry, entryOf(entry.key, entry, log, this.settings.protocol));

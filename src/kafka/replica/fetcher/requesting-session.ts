@@ -3,7 +3,7 @@ import type { FetchRequest, FetchResponse } from '../../../wire/kafka/messages/0
 import type { Draft, Infer } from '../../../wire/kafka/schema/index.ts';
 import { zeroUuid } from '../../metadata/model.ts';
 
-/** What is asked of one partition. */
+/** The fetch parameters of one partition. */
 export interface WantedPartition {
   readonly topic: string;
   readonly topicId: string;
@@ -12,7 +12,7 @@ export interface WantedPartition {
   readonly logStartOffset: number;
   readonly maxBytes: number;
   readonly currentLeaderEpoch: number;
-  /** -1 when the leader is not to look for divergence. */
+  /** -1 if the leader should not check for divergence. */
   readonly lastFetchedEpoch: number;
 }
 
@@ -21,7 +21,7 @@ type Topics = Request['topics'];
 type Forgotten = NonNullable<Request['forgottenTopicsData']>;
 type Response = Infer<typeof FetchResponse>;
 
-/** The part of a fetch request that a session decides. */
+/** The fields of a fetch request that depend on the session. */
 export interface SessionFetch {
   readonly sessionId: number;
   readonly sessionEpoch: number;
@@ -35,22 +35,22 @@ const INITIAL_EPOCH = 0;
 const MAX_EPOCH = 0x7fff_ffff;
 
 /**
- * The requesting side of a fetch session (KIP-227, Apache's FetchSessionHandler): after a first full request only
- * what changes is named.
+ * The client side of a fetch session (KIP-227, Apache's FetchSessionHandler). After the first full request,
+ * only changes are sent.
  *
- * States: full (the next request names everything) -> incremental, when the leader has opened a session; back to
- * full when the leader does not know the session, answers something else than was asked, or does not answer.
+ * States: full (the next request lists everything) -> incremental, once the leader creates a session. Returns
+ * to full if the leader does not know the session, responds with unexpected partitions, or does not respond.
  */
 export class RequestingSession {
   private id = NO_SESSION;
   private epoch = INITIAL_EPOCH;
   private byTopicId = false;
-  /** What the leader has been told, by the keys of {@link keyOf}. */
+  /** The partitions as last sent to the leader, keyed by {@link keyOf}. */
   private told = new Map<string, WantedPartition>();
 
   /**
-   * The next request for these partitions; undefined when there is nothing to ask. Goes by topic ids where the
-   * protocol has them and every topic has one.
+   * Builds the next request, or returns undefined if there is nothing to fetch. Uses topic ids if the
+   * protocol supports them and every topic has one.
    */
   next(wanted: readonly WantedPartition[], hasTopicIds: boolean): SessionFetch | undefined {
     const byTopicId =
@@ -69,7 +69,7 @@ export class RequestingSession {
       if (known === undefined || !sameRequest(known, partition)) changed.push(partition);
     }
     const forgotten: WantedPartition[] = [];
-    // As a rule nothing has gone, and then there is nothing to look for.
+    // Usually no partition was removed, and the scan can be skipped.
     if (changed.length > 0 || now.size < before.size) {
       for (const [key, partition] of before) if (!now.has(key)) forgotten.push(partition);
     }
@@ -99,12 +99,15 @@ export class RequestingSession {
     };
   }
 
-  /** What was asked of a partition in an answer; undefined when nothing was. */
+  /** The request parameters of a partition in a response. Undefined if it was not requested. */
   asked(topic: string, topicId: string, partition: number): WantedPartition | undefined {
     return this.told.get(this.keyOf({ topic, topicId, partition }));
   }
 
-  /** Takes an answer; false when it is not one to the request, which then has to be made anew and in full. */
+  /**
+   * Handles a response. Returns false if it is an error or does not match the request; the next request is
+   * then a full one.
+   */
   answered(response: Response): boolean {
     if (response.errorCode !== ErrorCode.NONE) {
       this.startOver(response.errorCode === ErrorCode.FETCH_SESSION_ID_NOT_FOUND ? NO_SESSION : this.id);
@@ -123,7 +126,7 @@ export class RequestingSession {
     return true;
   }
 
-  /** No answer came: whether the leader has seen the request is not known. */
+  /** Called when no response arrived, so the leader may or may not have seen the request. */
   lost(): void {
     this.startOver(this.id);
   }
@@ -134,7 +137,7 @@ export class RequestingSession {
     this.epoch = INITIAL_EPOCH;
   }
 
-  /** A full answer tells of everything, an incremental one of nothing but what was asked. */
+  /** A full response must have every requested partition. No response may have any other. */
   private fits(response: Response): boolean {
     let known = 0;
     for (const { topic, topicId, partitions } of response.responses) {
@@ -169,7 +172,7 @@ function sameRequest(one: WantedPartition, other: WantedPartition): boolean {
   );
 }
 
-/** Neighbours of one topic go together; the order of the partitions stays. */
+/** Groups adjacent partitions of the same topic, preserving their order. */
 function groupByTopic(partitions: readonly WantedPartition[]) {
   const groups: { topic: string; topicId: string; items: WantedPartition[] }[] = [];
   for (const partition of partitions) {

@@ -1,21 +1,22 @@
 import type { EpochEndOffset } from '../../log/common/log-types.ts';
 
-/** What truncation has to know of a follower's log. */
+/** The follower log state needed to compute a truncation. */
 export interface TruncatedLog {
   readonly logEndOffset: number;
-  /** Where the largest epoch at or below this one ends here; both -1 when there is none. */
+  /** The end of the largest local epoch at or below this one. Both fields are -1 if there is none. */
   endOffsetForEpoch(leaderEpoch: number): EpochEndOffset;
 }
 
 export interface Truncation {
   readonly offset: number;
-  /** False when the leader has to be asked again, about an earlier epoch. */
+  /** False if the leader must be asked again, about an earlier epoch. */
   readonly complete: boolean;
 }
 
 /**
- * Where a follower cuts its log, by what the leader says about the end of the follower's last epoch (KIP-101 and
- * KIP-279, `AbstractFetcherThread.getOffsetTruncationState`). `initialOffset` is where fetching was to begin.
+ * Computes a follower's truncation offset from the leader's end offset for the follower's last epoch
+ * (KIP-101, KIP-279, `AbstractFetcherThread.getOffsetTruncationState`). `initialOffset` is the initial fetch
+ * offset.
  */
 export function truncationFor(
   log: TruncatedLog,
@@ -25,13 +26,13 @@ export function truncationFor(
   const { leaderEpoch, endOffset } = response;
   if (endOffset < 0) return { offset: initialOffset, complete: true };
   const leaderEnd = Math.min(endOffset, log.logEndOffset);
-  // A leader of before KIP-279 does not tell which epoch it speaks of.
+  // A leader from before KIP-279 does not return the epoch.
   if (leaderEpoch < 0) return { offset: leaderEnd, complete: true };
   const own = log.endOffsetForEpoch(leaderEpoch);
   if (own.leaderEpoch < 0) return { offset: leaderEnd, complete: true };
   if (own.leaderEpoch === leaderEpoch) {
     return { offset: Math.min(own.endOffset, leaderEnd), complete: true };
   }
-  // The leader's epoch is unknown here: everything after our own epoch before it goes, then the leader is asked about that.
+  // The leader's epoch is unknown here. Truncate to the end of our previous epoch, then ask about that one.
   return { offset: Math.min(own.endOffset, log.logEndOffset), complete: false };
 }

@@ -2,28 +2,31 @@ import type { Timers } from '../../../env/timers.ts';
 import { LogError } from '../../log/common/log-error.ts';
 import type { UnifiedLog } from '../../log/unified-log.ts';
 
-/** After a flush that has failed and left the log directory online, as for want of a file descriptor. */
+/**
+ * Delay before retrying a flush that failed but left the log directory online, as when file descriptors run
+ * out.
+ */
 const RETRY_MS = 1000;
 
 export interface FlushedPartition {
-  /** Undefined when its directory has failed. */
+  /** Undefined if the log directory has failed. */
   currentLog(): UnifiedLog | undefined;
-  /** More is on the disk than before. */
+  /** Called when more records are durable. */
   onDone(): void;
 }
 
 /**
- * The flushes that `flush.messages` asks for, of one partition. Apache's append flushes before it returns; here the
- * broker goes on meanwhile, and whoever counts records has to know which of them are on the disk: of the log that the
- * partition has then, for it may have moved to another directory.
+ * Tracks the flushes that `flush.messages` requires for one partition. Apache's append flushes before it
+ * returns. Here the flush is asynchronous, so code that counts records must know which are durable in the
+ * partition's current log, which may have moved to another directory.
  *
- * States of a flush: under way -> done | (failed, or made where the log is not any more) -> under way; given up when
+ * States of a flush: in progress -> done. It is repeated if it fails or the log has moved, and abandoned if
  * the log is gone.
  */
 export class Flushes {
   private readonly timers: Timers;
   private readonly partition: FlushedPartition;
-  /** The last one that was begun. */
+  /** The most recently started flush. */
   private latest: Promise<boolean> | undefined;
 
   constructor(timers: Timers, partition: FlushedPartition) {
@@ -31,7 +34,7 @@ export class Flushes {
     this.partition = partition;
   }
 
-  /** Resolves when what a flush was begun for is on the disk; with false when the log is gone. */
+  /** Resolves to true when the records that a flush covers are durable, or to false if the log is gone. */
   follow(log: UnifiedLog, flushed: Promise<void>): Promise<boolean> {
     const done = this.repeat(log, flushed).then((isDone) => {
       if (this.latest === done) this.latest = undefined;
@@ -42,7 +45,7 @@ export class Flushes {
     return done;
   }
 
-  /** As {@link Flushes.follow}, for all that is in the log; undefined when nothing has to be flushed. */
+  /** Like {@link Flushes.follow}, for the whole log. Returns undefined if no flush is due. */
   due(log: UnifiedLog): Promise<boolean> | undefined {
     if (!log.isFlushDue) return undefined;
     return this.latest ?? this.follow(log, log.flush());

@@ -7,10 +7,10 @@ import { UnexpectedAppendOffsetError } from '../../log/local/log-append.ts';
 import type { UnifiedLog } from '../../log/unified-log.ts';
 
 /**
- * Appends a leader's batches as they are; one by one where they are more than a segment may hold, as after
- * `segment.bytes` was lowered. The first of an empty log may begin below the log's start, when the
- * leader's log starts in the middle of a batch (after DeleteRecords). Throws LogError: CORRUPT_MESSAGE for damage,
- * OFFSET_OUT_OF_RANGE for what does not follow the log's end.
+ * Appends replicated batches unchanged, one at a time if together they exceed a segment (as after
+ * `segment.bytes` was lowered). The first batch of an empty log may begin below the log start, if
+ * DeleteRecords left the leader's log starting inside a batch. Throws LogError: CORRUPT_MESSAGE for corrupt
+ * data, OFFSET_OUT_OF_RANGE for batches below the log end.
  */
 export function appendReplicated(log: UnifiedLog, records: Buffer, leaderEpoch: number): AppendInfo {
   try {

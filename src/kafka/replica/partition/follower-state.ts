@@ -1,35 +1,35 @@
 import { type LogOffsetMetadata, offsetOnly } from '../../log/common/log-types.ts';
 
-/** Epoch of a registration that is not known, and so not compared. */
+/** An unknown broker epoch, which is never compared. */
 export const UNKNOWN_BROKER_EPOCH = -1;
 
 /** What a leader learns from a follower's fetch. */
 export interface FollowerFetch {
-  /** From here on it fetches, so it has all before it. */
+  /** The fetch offset. The follower has everything below it. */
   readonly logEnd: LogOffsetMetadata;
   readonly logStartOffset: number;
-  /** Monotonic time at which the fetch came. */
+  /** Monotonic time at which the fetch arrived. */
   readonly atMs: number;
-  /** Where the leader's log ended then. */
+  /** The leader's log end offset at that time. */
   readonly leaderEndOffset: number;
-  /** Epoch of the follower's registration (KIP-903); -1 when it does not tell. */
+  /** The follower's broker epoch (KIP-903). -1 if not given. */
   readonly brokerEpoch: number;
 }
 
-/** What a leader knows of one follower (Apache's Replica). */
+/** A leader's state for one follower (Apache's Replica). */
 export class FollowerState {
   logEnd: LogOffsetMetadata = offsetOnly(-1);
   logStartOffset = -1;
-  /** Monotonic time at which it had everything; minus infinity for never. */
+  /** Monotonic time at which the follower was last caught up. -Infinity for never. */
   lastCaughtUpMs = Number.NEGATIVE_INFINITY;
-  /** Of its last fetch; undefined before the first. */
+  /** The broker epoch in its last fetch. Undefined before the first. */
   brokerEpoch: number | undefined;
   private lastFetchMs = Number.NEGATIVE_INFINITY;
   private leaderEndAtLastFetch = 0;
 
   /**
-   * A follower is caught up when it fetches from the leader's end, or from where that was at its last fetch: with
-   * many small appends it may never reach the end itself.
+   * A follower counts as caught up if it fetches from the leader's log end, or from where that was at its
+   * previous fetch. Under many small appends it might never reach the end itself.
    */
   record(fetch: FollowerFetch): void {
     const { logEnd, atMs, leaderEndOffset } = fetch;
@@ -44,7 +44,10 @@ export class FollowerState {
     this.brokerEpoch = fetch.brokerEpoch;
   }
 
-  /** The leader begins a new epoch. What was known under another leader says nothing; in sync is taken on trust. */
+  /**
+   * Starts a new leader epoch. State from another leader's term is discarded, and ISR members are assumed to
+   * be caught up.
+   */
   reset(options: { nowMs: number; leaderEndOffset: number; isNewLeader: boolean; inSync: boolean }): void {
     const { nowMs, leaderEndOffset, isNewLeader, inSync } = options;
     this.lastCaughtUpMs = inSync ? nowMs : Number.NEGATIVE_INFINITY;

@@ -9,24 +9,27 @@ import type {
 } from '../../metadata/alter-partition.ts';
 import type { LeaderAndIsr } from '../../metadata/model.ts';
 
-/** A change of the ISR that a leader asks for. */
+/** An ISR change that a leader proposes. */
 export interface IsrChange extends PartitionAlteration {
-  /** Of the controller that made this broker the leader. */
+  /** Epoch of the controller that made this broker the leader. */
   readonly controllerEpoch: number;
 }
 
-/** What became of a change: the state that holds now, or why it was refused. */
+/** The result of an ISR change: the new state, or an error code. */
 export type IsrChangeOutcome = { readonly state: LeaderAndIsr } | { readonly error: number };
 
-/** Where leaders have their ISRs changed: by the controller (KIP-497), or with old protocols in ZooKeeper. */
+/**
+ * Applies a leader's ISR changes, through the controller (KIP-497) or, with old protocols, directly in
+ * ZooKeeper.
+ */
 export interface IsrChanges {
-  /** Calls `done` once, within the call or later. One change of a partition may be under way at a time. */
+  /** Calls `done` once, synchronously or later. Only one change per partition may be in flight. */
   submit(change: IsrChange, done: (outcome: IsrChangeOutcome) => void): void;
 }
 
-/** The controller, wherever it is. */
+/** The connection to the current controller. */
 export interface AlterPartitionPort {
-  /** Rejects when no answer comes. */
+  /** Rejects if no response arrives. */
   alterPartition(command: AlterPartitionCommand): Promise<AlterPartitionResult>;
 }
 
@@ -35,20 +38,23 @@ interface Pending {
   readonly done: (outcome: IsrChangeOutcome) => void;
 }
 
-/** `DefaultAlterPartitionManager` waits as long after a refusal. */
+/** Same backoff as Apache's `DefaultAlterPartitionManager`. */
 const RETRY_MS = 50;
 
 /**
- * Sends changes of ISRs to the controller (Apache's DefaultAlterPartitionManager): all that have gathered go in one
- * request, one request is under way at a time, and what was not answered goes again until it is.
+ * Sends ISR changes to the controller (Apache's DefaultAlterPartitionManager). Batches all pending changes
+ * into one request, keeps one request in flight, and resends each change until it gets a response.
  *
- * States: idle -> asking -> idle | waiting (after a failure) -> asking; closed is the end.
+ * States: idle -> sending -> idle, or backoff (after a failure) -> sending, until closed.
  */
 export class AlterPartitionQueue implements IsrChanges {
   private readonly env: Env;
   private readonly options: { readonly brokerId: number; readonly brokerEpoch: () => number };
   private readonly controller: AlterPartitionPort;
-  /** Not answered yet, by partition name: a topic made anew under the same name waits for the old one. */
+  /**
+   * Changes awaiting a response, by partition name. A recreated topic of the same name must wait for the old
+   * one.
+   */
   private readonly pending = new Map<string, Pending>();
   private isRequestInFlight = false;
   private closed = false;
@@ -71,7 +77,7 @@ export class AlterPartitionQueue implements IsrChanges {
       return;
     }
     this.pending.set(key, { change, done });
-    // At the end of the turn, so that changes that come together go together.
+    // Send in a later turn, so that changes made together share a request.
     if (!this.isRequestInFlight && this.timer === undefined) this.sendAfter(0);
   }
 
@@ -117,7 +123,7 @@ export class AlterPartitionQueue implements IsrChanges {
       const response = responses.get(topicPartitionKey(change));
       return response !== undefined && response.errorCode === ErrorCode.NONE;
     });
-    // First, so that those who are answered can ask for the next change; some do so at once after an error.
+    // Do this first, so that callbacks can submit their next change. Some do so immediately after an error.
     this.scheduleNext(allSucceeded ? 0 : RETRY_MS);
     for (const { change, done } of asked) {
       const key = topicPartitionKey(change);

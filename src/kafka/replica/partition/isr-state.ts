@@ -1,21 +1,21 @@
 import type { IsrChange } from './isr-changes.ts';
 
 /**
- * The in-sync replicas of a partition as its leader sees them (Apache's PartitionState, KIP-497).
+ * A leader's view of a partition's ISR (Apache's PartitionState, KIP-497).
  *
- * States: committed -> expanding | shrinking (the controller has been asked) -> committed, by its answer or by what
- * it says meanwhile.
+ * States: committed -> expanding or shrinking (request in flight) -> committed, on the response or a newer
+ * controller command.
  */
 export interface IsrState {
   readonly kind: 'committed' | 'expanding' | 'shrinking';
-  /** What the controller has said. */
+  /** The ISR that the controller has confirmed. */
   readonly isr: ReadonlySet<number>;
   /**
-   * The largest set that may hold now. Acknowledgements wait for all of it: while an expansion is under way the
-   * new member counts already, and while a shrinking is, the old members still do.
+   * The largest ISR that may be in effect. Acknowledgements wait for all of it: a new member counts as soon
+   * as an expansion is requested, and old members count until a shrink is confirmed.
    */
   readonly maximal: ReadonlySet<number>;
-  /** What was asked for; undefined when committed. */
+  /** The proposed change. Undefined when committed. */
   readonly change: IsrChange | undefined;
 }
 
@@ -24,7 +24,7 @@ export function committedIsr(isr: Iterable<number>): IsrState {
   return { kind: 'committed', isr: members, maximal: members, change: undefined };
 }
 
-/** While the answer is out, on top of a committed state. */
+/** The state while a change to a committed ISR is in flight. */
 export function pendingIsr(committed: IsrState, change: IsrChange): IsrState {
   const wanted = new Set(change.isr.map(({ brokerId }) => brokerId));
   const expands = [...wanted].some((id) => !committed.isr.has(id));

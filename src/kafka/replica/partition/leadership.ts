@@ -10,12 +10,14 @@ import { committedIsr, type IsrState, pendingIsr } from './isr-state.ts';
 import type { PartitionContext } from './partition-context.ts';
 import { storedEnd } from './stored-end.ts';
 
-/** With these the change was not applied, and what the controller said before holds. */
+/** Errors that mean the change was not applied, so the previous ISR still holds. */
 const NOT_APPLIED: ReadonlySet<number> = new Set([
   ErrorCode.OPERATION_NOT_ATTEMPTED,
   ErrorCode.INELIGIBLE_REPLICA,
 ]);
-/** With these the leader's knowledge is out of date: the controller's next command ends the wait. */
+/**
+ * Errors that mean the leader's state is stale. The change stays pending until the controller's next command.
+ */
 const OUT_OF_DATE: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
   ErrorCode.UNKNOWN_TOPIC_ID,
@@ -29,14 +31,14 @@ export interface LeadershipDependencies {
   readonly context: PartitionContext;
   readonly topicPartition: TopicPartition;
   readonly topicId: () => string;
-  /** The ISR has changed, or what is needed to commit. */
+  /** Called when the ISR, or the set of replicas needed to commit, changes. */
   readonly onChange: () => void;
 }
 
 /**
- * What a broker knows as the leader of a partition: its followers, and the ISR with the change that is under way
- * (`kafka.cluster.Partition`). Lives from the day the broker takes the lead until it loses it, over several leader
- * epochs if need be.
+ * The leader's state for a partition: its followers, the ISR and any pending ISR change
+ * (`kafka.cluster.Partition`). Exists as long as this broker is the leader, possibly across several leader
+ * epochs.
  */
 export class Leadership {
   private readonly parts: LeadershipDependencies;
@@ -45,9 +47,9 @@ export class Leadership {
   private current: IsrState = committedIsr([]);
   private state: LeaderAndIsrPartition;
   private partitionEpoch: number;
-  /** Where this leader's epoch begins. */
+  /** Start offset of the current leader epoch. */
   private epochStart: number;
-  /** What has been logged since the ISR was last set. */
+  /** Messages logged since the ISR was last set. */
   private readonly logged = new Set<string>();
 
   constructor(parts: LeadershipDependencies, log: UnifiedLog, state: LeaderAndIsrPartition) {
@@ -63,7 +65,7 @@ export class Leadership {
     return this.epochStart;
   }
 
-  /** What the controller has confirmed. */
+  /** The ISR that the controller has confirmed. */
   get isr(): ReadonlySet<number> {
     return this.current.isr;
   }
@@ -72,20 +74,20 @@ export class Leadership {
     return this.current;
   }
 
-  /** Followers with what is known of them. */
+  /** The state of each follower, by broker id. */
   get followerStates(): ReadonlyMap<number, FollowerState> {
     return this.followers;
   }
 
-  /** The log is in another log directory now. */
+  /** Called when the log has moved to another log directory. */
   moveTo(log: UnifiedLog): void {
     this.log = log;
-    // The copy knows of the epochs that have records.
+    // The copy has only the epochs that contain records.
     const { leaderEpoch } = this.state;
     if (log.latestEpoch !== leaderEpoch) log.assignEpochStartOffset(leaderEpoch, this.epochStart);
   }
 
-  /** The controller has chosen this leader again, in a higher epoch. */
+  /** Called when the controller reelects this leader in a higher epoch. */
   reelected(state: LeaderAndIsrPartition): void {
     this.epochStart = this.log.logEndOffset;
     this.assume(state, false);
@@ -102,7 +104,7 @@ export class Leadership {
     for (const id of state.replicas) {
       if (id !== context.brokerId && !this.followers.has(id)) this.followers.set(id, new FollowerState());
     }
-    // In successive elections a follower may ask about this epoch before it has a record.
+    // With successive elections, a follower may ask about this epoch before it has any records.
     log.assignEpochStartOffset(state.leaderEpoch, this.epochStart);
     const nowMs = context.clock.monotonicMs();
     for (const [id, follower] of this.followers) {
@@ -111,7 +113,7 @@ export class Leadership {
     }
   }
 
-  /** No more replicas are asked for than the partition has. */
+  /** `min.insync.replicas`, capped at the number of replicas. */
   private get effectiveMinIsr(): number {
     const { context, topicPartition } = this.parts;
     return Math.min(context.minInsyncReplicas(topicPartition.topic), this.followers.size + 1);
@@ -125,8 +127,7 @@ export class Leadership {
     return this.current.isr.size === this.effectiveMinIsr;
   }
 
-  /** Replicas that a reassignment adds are not missed. */
-  /** Without the replicas that are being added. */
+  /** Excludes replicas that a reassignment is adding, so they do not count as under-replicated. */
   get replicationFactor(): number {
     return this.state.replicas.length - this.state.addingReplicas.length;
   }
@@ -139,12 +140,12 @@ export class Leadership {
     return this.state.addingReplicas.length + this.state.removingReplicas.length > 0;
   }
 
-  /** Whether those that have to have a record are enough to acknowledge it. */
+  /** Whether the maximal ISR is large enough to acknowledge a write. */
   get hasEnoughToAcknowledge(): boolean {
     return this.current.maximal.size >= this.effectiveMinIsr;
   }
 
-  /** A follower's fetch; the error for the follower when it does not count. */
+  /** Records a follower's fetch. Returns an error code if the fetch is rejected. */
   fetched(replicaId: number, fetch: FollowerFetch): ErrorCode {
     const follower = this.followers.get(replicaId);
     if (follower === undefined) return ErrorCode.UNKNOWN_LEADER_EPOCH;
@@ -157,8 +158,9 @@ export class Leadership {
   }
 
   /**
-   * A member of the ISR has had all that is committed, so it has lost some of it: its machine lost power, and no controller
-   * saw it fall. It must not be elected before it has it again. Apache's leader (`Partition`, 3.9) leaves it in.
+   * An ISR member once had every committed record, so fetching below the high watermark means it lost some:
+   * its machine lost power and no controller noticed. It must not be elected until it catches up. Apache's
+   * `Partition` (3.9) leaves it in the ISR.
    */
   private hasLostRecords(id: number, { logEnd }: FollowerState): boolean {
     const { kind, isr } = this.current;
@@ -170,7 +172,7 @@ export class Leadership {
     return [...this.current.isr].filter((member) => member !== id);
   }
 
-  /** Whether the fetch is of an earlier life of the broker than the leader knows of (KIP-903). */
+  /** Whether the fetch has an older broker epoch than the leader knows for that broker (KIP-903). */
   private hasStaleBrokerEpoch(replicaId: number, follower: FollowerState, brokerEpoch: number): boolean {
     const { guards } = this.parts.context;
     if (!guards.comparesBrokerEpochs || brokerEpoch === UNKNOWN_BROKER_EPOCH) return false;
@@ -178,7 +180,10 @@ export class Leadership {
     return brokerEpoch < registered || brokerEpoch < (follower.brokerEpoch ?? UNKNOWN_BROKER_EPOCH);
   }
 
-  /** Up to where all that count have the log; undefined while too few are in sync to commit anything. */
+  /**
+   * The offset up to which all required replicas have the log. Undefined while the ISR is too small to
+   * commit.
+   */
   committableEnd(): LogOffsetMetadata | undefined {
     if (this.isUnderMinIsr) return undefined;
     const { log } = this;
@@ -193,15 +198,15 @@ export class Leadership {
     return min.messageOffset < 0 ? undefined : min;
   }
 
-  /** The hole that KIP-497 closed: taking what was asked for as if it were granted. */
+  /** Treats a proposed ISR as already accepted: the bug that KIP-497 fixed. */
   private proposedIsr(): ReadonlySet<number> {
     const { change, isr } = this.current;
     return change === undefined ? isr : new Set(change.isr.map(({ brokerId }) => brokerId));
   }
 
   /**
-   * The high watermark waits for a follower that keeps up and is not in the ISR yet: with a busy leader alone in the
-   * ISR it would run ahead of the follower for ever.
+   * The high watermark also waits for a caught-up follower that is not yet in the ISR. Otherwise a busy
+   * leader that is alone in the ISR would stay ahead of it forever.
    */
   private isAboutToJoin(id: number, follower: FollowerState, leaderEndOffset: number): boolean {
     const { clock, replicaLagTimeMaxMs } = this.parts.context;
@@ -221,7 +226,7 @@ export class Leadership {
     this.change([...this.current.isr, id]);
   }
 
-  /** The broker is there, and it is the one that has fetched. */
+  /** Whether the broker is registered, with the same broker epoch as in its last fetch. */
   private isEligible(id: number, follower: FollowerState): boolean {
     const { guards } = this.parts.context;
     const registered = this.parts.context.liveBrokerEpoch(id);
@@ -231,7 +236,7 @@ export class Leadership {
     return brokerEpoch === undefined || brokerEpoch === UNKNOWN_BROKER_EPOCH || brokerEpoch === registered;
   }
 
-  /** Takes out of the ISR who has not been caught up for `replica.lag.time.max.ms`. */
+  /** Removes followers from the ISR that have not been caught up for `replica.lag.time.max.ms`. */
   maybeShrink(): void {
     if (this.current.kind !== 'committed') return;
     const { context } = this.parts;
@@ -263,13 +268,13 @@ export class Leadership {
     this.submit(pending, change);
   }
 
-  /** A change that is not applied is asked for again with every fetch. */
+  /** Logs a line only once, because a rejected change is retried on every fetch. */
   private logOnce(line: string): void {
     if (!this.logged.has(line)) this.parts.context.log.info(line);
     this.logged.add(line);
   }
 
-  /** The life of the broker in which it was in sync. Of one that has not fetched yet there is nothing to say. */
+  /** The broker epoch in which the replica was in sync. Unknown for a follower that has not fetched yet. */
   private epochOf(brokerId: number): number {
     const { context } = this.parts;
     if (!context.guards.comparesBrokerEpochs) return UNKNOWN_BROKER_EPOCH;
@@ -279,7 +284,7 @@ export class Leadership {
 
   private submit(pending: IsrState, change: IsrChange): void {
     this.parts.context.isrChanges.submit(change, (outcome) => {
-      // The controller has said something else meanwhile.
+      // Ignore the result if the controller has sent a newer state meanwhile.
       if (this.current === pending) this.onResponse(pending, change, outcome);
     });
   }
@@ -312,7 +317,7 @@ export class Leadership {
     this.parts.onChange();
   }
 
-  /** The least log start of the replicas that live: what is deleted everywhere (DeleteRecords). */
+  /** The lowest log start offset among live replicas, for DeleteRecords. */
   lowWatermark(): number {
     let min = this.log.logStartOffset;
     for (const [id, { logStartOffset }] of this.followers) {

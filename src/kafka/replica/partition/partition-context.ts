@@ -7,7 +7,7 @@ import type { IsrChanges } from './isr-changes.ts';
 import type { ReplicaCounts } from './replica-counts.ts';
 import type { ReplicationGuards } from './safety-checks.ts';
 
-/** What the partitions of a broker have in common. */
+/** Services and settings shared by all partitions of a broker. */
 export interface PartitionContext {
   readonly brokerId: number;
   readonly clock: Clock;
@@ -18,9 +18,9 @@ export interface PartitionContext {
   readonly counts: ReplicaCounts;
   /** `replica.lag.time.max.ms` */
   readonly replicaLagTimeMaxMs: number;
-  /** Epoch of this broker's registration. */
+  /** This broker's epoch. */
   brokerEpoch(): number;
-  /** Epoch of a broker's registration, -1 when only its being there is known; undefined when it is gone. */
+  /** A broker's epoch: -1 if it is alive with an unknown epoch, undefined if it is not alive. */
   liveBrokerEpoch(brokerId: number): number | undefined;
   /** The partition in the metadata cache. */
   metadataOf(topicPartition: TopicPartition): PartitionImage | undefined;

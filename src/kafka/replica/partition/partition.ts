@@ -21,21 +21,21 @@ import type { PartitionContext } from './partition-context.ts';
 import type { TopicTraffic } from './replica-counts.ts';
 import { storedEnd } from './stored-end.ts';
 
-/** Told of what happens to partitions, in the turn in which it does. */
+/** Notified synchronously of partition events. */
 export interface PartitionListener {
-  /** The high watermark has moved, here as the leader or as a follower. */
+  /** The high watermark advanced, on a leader or a follower. */
   highWatermarkMoved(partition: Partition): void;
-  /** More of the log is stored here, and counts. */
+  /** More of the log is stored locally and can be acknowledged. */
   stored(partition: Partition): void;
-  /** Every live replica has raised its log start. */
+  /** A follower's log start offset changed, so the low watermark may have risen. */
   lowWatermarkMoved(partition: Partition): void;
-  /** As {@link UnifiedLog.prepareTruncation}, for what is cut with the log. */
+  /** Like {@link UnifiedLog.prepareTruncation}, for the future log that is truncated with this one. */
   prepareTruncation(partition: Partition, offset: number, isWanted: () => boolean): Promise<void> | undefined;
-  /** The log has been cut: resolves when recovery does not trust any more what was durable of it before. */
+  /** The log was truncated. Resolves when recovery no longer assumes that the removed range is durable. */
   truncated(partition: Partition, log: UnifiedLog): Promise<void>;
 }
 
-/** A request that this partition refuses; the error goes to the client. */
+/** A rejected request. The error is returned to the client. */
 export interface Refused {
   readonly error: ErrorCode;
 }
@@ -54,7 +54,7 @@ const NO_EPOCH = -1;
  */
 export class Partition {
   readonly topicPartition: TopicPartition;
-  /** `zeroUuid` while nobody has told it. */
+  /** `zeroUuid` until the id is known. */
   topicId: string;
   /** Shared with the other replicas of its topic. */
   traffic: TopicTraffic;
@@ -63,11 +63,11 @@ export class Partition {
   private log: UnifiedLog | undefined;
   private role: 'leader' | 'follower' | 'offline' = 'follower';
   private state: LeaderAndIsrPartition | undefined;
-  /** While it leads. */
+  /** Set while this replica is the leader. */
   private leading: Leadership | undefined;
   private stopped = false;
   private readonly flushes: Flushes;
-  /** Of a follower: what lies below counts as flushed. */
+  /** On a follower: offsets below this count as flushed. */
   private trustedEnd = 0;
   private truncationCheckpoint: Promise<void> | undefined;
 
@@ -100,7 +100,7 @@ export class Partition {
     return this.role === 'leader';
   }
 
-  /** The controller has stopped this replica, and may set it going again in the same leader epoch. */
+  /** The controller has stopped this replica, and may restart it in the same leader epoch. */
   get isStopped(): boolean {
     return this.stopped;
   }
@@ -109,7 +109,7 @@ export class Partition {
     return this.role === 'offline';
   }
 
-  /** As the leader knows it; what the controller told last, for a follower. */
+  /** The leader's current ISR or, on a follower, the last one received from the controller. */
   get isr(): readonly number[] {
     return this.leading === undefined ? (this.state?.isr ?? []) : [...this.leading.isr];
   }
@@ -124,12 +124,12 @@ export class Partition {
     return this.log;
   }
 
-  /** What the leader knows of its followers; undefined for a follower. */
+  /** The leader state. Undefined on a follower. */
   get leadership(): Leadership | undefined {
     return this.leading;
   }
 
-  /** Takes the lead of an epoch that is later than any before. */
+  /** Becomes the leader in a newer epoch. */
   makeLeader(state: LeaderAndIsrPartition, log: UnifiedLog): void {
     this.use(log);
     this.role = 'leader';
@@ -146,7 +146,7 @@ export class Partition {
     this.advanceHighWatermark();
   }
 
-  /** Follows another leader, or nobody as long as there is none. */
+  /** Becomes a follower, possibly of no leader yet. */
   makeFollower(state: LeaderAndIsrPartition, log: UnifiedLog): void {
     this.use(log);
     this.role = 'follower';
@@ -156,7 +156,7 @@ export class Partition {
     if (!this.context.guards.countsWhatIsFlushed) this.trustedEnd = log.logEndOffset;
   }
 
-  /** The controller wants this replica to rest; the log stays. */
+  /** Stops the replica and keeps its log. */
   stop(): void {
     if (this.state !== undefined) this.state = { ...this.state, leader: noLeader };
     this.stopped = true;
@@ -164,7 +164,7 @@ export class Partition {
     this.leading = undefined;
   }
 
-  /** A copy in another log directory has taken the place of the log. */
+  /** Switches to the copy in another log directory that has replaced the log. */
   moveTo(log: UnifiedLog): void {
     this.use(log);
     this.leading?.moveTo(log);
@@ -172,7 +172,8 @@ export class Partition {
   }
 
   private use(log: UnifiedLog): void {
-    // While its log was being made this was no replica yet, and its topic may have been forgotten.
+    // While its log was being created this replica was not registered, so its topic's counters may have been
+    // dropped.
     this.traffic = this.context.counts.trafficOf(this.topicPartition.topic);
     this.log = log;
     log.writes.onProgress = () => {
@@ -195,14 +196,14 @@ export class Partition {
     this.listener.stored(this);
   }
 
-  /** Its log directory has failed. */
+  /** Called when the log directory fails. */
   markOffline(): void {
     this.role = 'offline';
     this.log = undefined;
     this.leading = undefined;
   }
 
-  /** Compares the leader epoch that a client believes in (KIP-320); -1 is none. */
+  /** Validates a client's current leader epoch (KIP-320). -1 skips the check. */
   checkLeaderEpoch(currentLeaderEpoch: number): ErrorCode {
     if (currentLeaderEpoch < 0 || currentLeaderEpoch === this.leaderEpoch) return ErrorCode.NONE;
     return currentLeaderEpoch < this.leaderEpoch
@@ -210,7 +211,10 @@ export class Partition {
       : ErrorCode.UNKNOWN_LEADER_EPOCH;
   }
 
-  /** The log, for a request that only the leader may answer (or, for debugging clients, a follower). */
+  /**
+   * Returns the log, or the error for a wrong leader epoch, an offline replica or, with `leaderOnly`, a
+   * follower.
+   */
   logFor(currentLeaderEpoch: number, leaderOnly: boolean): UnifiedLog | Refused {
     if (this.isOffline) return { error: ErrorCode.KAFKA_STORAGE_ERROR };
     const error = this.context.guards.fencesFetchers
@@ -235,7 +239,7 @@ export class Partition {
     if (options.acks === -1 && this.leading?.isUnderMinIsr === true) {
       return { error: ErrorCode.NOT_ENOUGH_REPLICAS };
     }
-    // The answer waits for the followers anyway.
+    // Combine writes, since the response waits for the followers anyway.
     if (options.acks === -1 && (this.leading?.isr.size ?? 0) > 1) log.writes.gather();
     const info = log.appendAsLeader(records, this.leaderEpoch, options.origin, options.verified);
     if (info.flushed !== undefined) this.flushes.follow(log, info.flushed);
@@ -244,8 +248,8 @@ export class Partition {
   }
 
   /**
-   * Sees to it that all that is here is stored: resolves when it is, with false when the log is gone; undefined when it
-   * is already. Until then nobody may be told that this follower has it.
+   * Resolves to true when the whole local log is stored, or to false if the log is gone. Returns undefined if
+   * it is already stored. Until then this follower must not acknowledge the records.
    */
   settled(): Promise<boolean> | undefined {
     const { log } = this;
@@ -257,7 +261,7 @@ export class Partition {
     return this.written(log);
   }
 
-  /** The log may have moved to another directory meanwhile, and that one counts then. */
+  /** Waits for pending writes, following the log if it moves to another directory. */
   private async written(begunIn: UnifiedLog): Promise<boolean> {
     for (let log = begunIn; ; ) {
       const isWritten = await isSettled(log);
@@ -275,7 +279,10 @@ export class Partition {
     return { done: messageOffset >= requiredOffset, error: ErrorCode.NONE };
   }
 
-  /** Whether records up to `requiredOffset` are on all in-sync replicas, and those are enough (acks=-1). */
+  /**
+   * Whether records up to `requiredOffset` are on all in-sync replicas, and the ISR is large enough
+   * (acks=-1).
+   */
   checkEnoughReplicas(requiredOffset: number): { done: boolean; error: ErrorCode } {
     const log = this.logFor(NO_EPOCH, true);
     if (isRefused(log)) return { done: true, error: log.error };
@@ -284,7 +291,7 @@ export class Partition {
     return { done: true, error: enough ? ErrorCode.NONE : ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND };
   }
 
-  /** A follower has fetched; the error that it gets for it. */
+  /** Records a follower's fetch. Returns the error code for its response. */
   followerFetched(replicaId: number, fetch: FollowerFetch): ErrorCode {
     const { leading } = this;
     if (leading === undefined) return ErrorCode.NOT_LEADER_OR_FOLLOWER;
@@ -297,7 +304,10 @@ export class Partition {
     return error;
   }
 
-  /** Lets followers that have fallen behind leave the ISR; nothing waits any longer for those that were to join. */
+  /**
+   * Removes lagging followers from the ISR, and stops holding the high watermark back for lagging followers
+   * outside it.
+   */
   checkIsr(): void {
     this.leading?.maybeShrink();
     this.advanceHighWatermark();
@@ -314,14 +324,14 @@ export class Partition {
     return { requestedOffset, lowWatermark: this.lowWatermark() };
   }
 
-  /** Below it no live replica has records. */
+  /** The lowest log start offset among live replicas. */
   lowWatermark(): number {
     return this.leading?.lowWatermark() ?? -1;
   }
 
   /**
-   * Whether a client must not be told the end of the log yet: a new leader does not know whether what was committed
-   * before its epoch is all of what it has (KIP-207).
+   * Whether clients must not be given the latest offset yet: a new leader does not know how much of its log
+   * was committed before its epoch (KIP-207).
    */
   get isEndUnknown(): boolean {
     const { leading, log } = this;
@@ -335,15 +345,16 @@ export class Partition {
     if (end !== undefined && log.maybeIncrementHighWatermark(end) !== undefined) {
       this.listener.highWatermarkMoved(this);
     }
-    // Also what was on the disk already, or came before `flush.messages` was lowered.
+    // Also flush records that were already in the log, or were appended before `flush.messages` was lowered.
     this.flushes.due(log);
   }
 
   // --- as a follower
 
   /**
-   * Appends a leader's batches as they are and takes over its offsets. The high watermark never goes back: what was
-   * committed under an earlier leader is committed. Throws what {@link appendReplicated} does.
+   * Appends replicated batches and adopts the leader's high watermark and log start. The high watermark never
+   * decreases: records committed under an earlier leader stay committed. Throws like {@link
+   * appendReplicated}.
    */
   appendFetched(
     records: Buffer,
@@ -366,7 +377,10 @@ export class Partition {
     return info;
   }
 
-  /** Until this resolves no records may come in place of those that were cut off; undefined when they may. */
+  /**
+   * Resolves when the last truncation is checkpointed. No records may be appended before then. Undefined if
+   * none is pending.
+   */
   get pendingTruncationCheckpoint(): Promise<void> | undefined {
     return this.truncationCheckpoint;
   }
@@ -378,14 +392,14 @@ export class Partition {
     this.truncationCheckpoint = isKnown;
   }
 
-  /** As {@link UnifiedLog.prepareTruncation}. */
+  /** See {@link UnifiedLog.prepareTruncation}. */
   prepareTruncation(offset: number, isWanted: () => boolean): Promise<void> | undefined {
     return (
       this.log?.prepareTruncation(offset, isWanted) ?? this.listener.prepareTruncation(this, offset, isWanted)
     );
   }
 
-  /** Drops what the leader does not have. Throws LogError. */
+  /** Removes records that the leader does not have. Throws LogError. */
   truncateTo(offset: number): void {
     const { log } = this;
     if (log === undefined || this.isLeader) return;
@@ -398,7 +412,7 @@ export class Partition {
     if (log.truncateTo(offset)) this.onTruncated(log);
   }
 
-  /** Drops everything: the leader's log starts beyond the end of this one. Throws LogError. */
+  /** Removes all records, because the leader's log starts beyond the end of this one. Throws LogError. */
   startAt(offset: number): void {
     const { log } = this;
     if (log === undefined || this.isLeader) return;
@@ -408,7 +422,7 @@ export class Partition {
 
   // --- reading
 
-  /** Where a reader of this isolation finds the end. */
+  /** The end offset for this isolation level. */
   endOffset(isolation: ReadIsolation): LogOffsetMetadata {
     assert(this.log !== undefined, 'a partition without log has no end offset');
     const offsets = this.log.offsets();
@@ -417,7 +431,7 @@ export class Partition {
   }
 }
 
-/** Waits for what is on its way to the files of a log; false when it does not come there. */
+/** Waits for a log's pending writes. Returns false if they fail. */
 async function isSettled({ writes }: UnifiedLog): Promise<boolean> {
   try {
     await writes.settled();

@@ -1,6 +1,6 @@
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 
-/** What has come to one topic on this broker, and gone from it. */
+/** Traffic counters of one topic on this broker. */
 export class TopicTraffic {
   messagesIn = 0;
   bytesIn = 0;
@@ -11,7 +11,10 @@ export class TopicTraffic {
   fetches = 0;
   failedFetches = 0;
 
-  /** Counts as `ReplicaManager.appendToLocalLog` (3.9) does, which holds some errors to be no failures. */
+  /**
+   * Counts like Apache's `ReplicaManager.appendToLocalLog` (3.9), which does not count some errors as
+   * failures.
+   */
   appended(bytes: number, result: { error: ErrorCode; baseOffset: number; nextOffset: number }): void {
     const { error } = result;
     this.produces += 1;
@@ -36,26 +39,26 @@ const NO_FAILURES_OF_APPENDS: ReadonlySet<ErrorCode> = new Set([
   ErrorCode.KAFKA_STORAGE_ERROR,
 ]);
 
-/** What the replicas of a broker count for its metrics. */
+/** Replication and traffic counters for the broker's metrics. */
 export class ReplicaCounts {
   isrShrinks = 0;
   isrExpands = 0;
   failedIsrUpdates = 0;
   replicationBytesIn = 0;
   replicationBytesOut = 0;
-  /** Of topics that have replicas here: what clients ask for makes no entry. */
+  /** Only topics with replicas on this broker, so client requests cannot create entries. */
   readonly topics = new Map<string, TopicTraffic>();
-  /** Of topics that are gone, so that the sum of all never falls. */
+  /** The totals of removed topics, so that the overall sums never decrease. */
   readonly retired = new TopicTraffic();
 
-  /** For a replica, which keeps it. */
+  /** Returns a topic's counters, for a replica to keep. */
   trafficOf(topic: string): TopicTraffic {
     const traffic = this.topics.get(topic) ?? new TopicTraffic();
     this.topics.set(topic, traffic);
     return traffic;
   }
 
-  /** One partition of a Fetch has its answer. */
+  /** Counts one partition of a Fetch response. */
   fetched(topic: string, { error, bytes }: { error: ErrorCode; bytes: number }, byFollower: boolean): void {
     const traffic = this.topics.get(topic);
     if (traffic === undefined) return;
@@ -66,7 +69,7 @@ export class ReplicaCounts {
     else traffic.bytesOut += bytes;
   }
 
-  /** Forgets the topics that none of these replicas is of. */
+  /** Drops the counters of topics that have none of these replicas. */
   keepOnly(replicas: Iterable<{ readonly traffic: TopicTraffic }>): void {
     const kept = new Set<TopicTraffic>();
     for (const { traffic } of replicas) kept.add(traffic);

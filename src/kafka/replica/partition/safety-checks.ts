@@ -1,31 +1,37 @@
 /**
- * Rules that keep acknowledged records. Each has been missing in some release of Kafka and cost it data; a test takes
- * one out to show what it is for, everybody else has them all.
+ * Safety checks that protect acknowledged records. Each was missing in some Kafka release and caused data
+ * loss. Only tests disable one, to show that it is needed.
  */
 export interface ReplicationGuards {
-  /** A follower cuts its log where its epochs part from the leader's, not at its high watermark (KIP-101, KIP-279). */
+  /**
+   * A follower truncates where its epochs diverge from the leader's, not at its high watermark (KIP-101,
+   * KIP-279).
+   */
   readonly truncatesByEpoch: boolean;
-  /** A leader answers no fetch that was made for another leader epoch (KIP-320). */
+  /** A leader rejects fetches for another leader epoch (KIP-320). */
   readonly fencesFetchers: boolean;
-  /** A follower that has begun a new life is in sync by what it fetches in it alone (KIP-903). */
+  /** A restarted follower joins the ISR only through fetches with its new broker epoch (KIP-903). */
   readonly comparesBrokerEpochs: boolean;
-  /** A record is committed only when both the old and the new ISR of a change under way have it (KIP-497). */
+  /** During an ISR change, a record is committed only when both the old and the new ISR have it (KIP-497). */
   readonly waitsForMaximalIsr: boolean;
   /** A replica joins the ISR only with everything up to the start of the leader's epoch. */
   readonly joinsFromEpochStart: boolean;
-  /** A command of the controller that comes over an older connection than the last one is refused. */
+  /** A controller command is rejected if it arrives on an older connection than the previous command. */
   readonly refusesLateCommands: boolean;
-  /** Where records are to be flushed, a replica counts only those that are: across epochs, threads and directories. */
+  /**
+   * Where flushes are required, a replica counts only flushed records, across epochs, threads and
+   * directories.
+   */
   readonly countsWhatIsFlushed: boolean;
-  /** A replica counts only records that are in the page cache, and outlive its process. */
+  /** A replica counts only records that are in the page cache and so survive a process crash. */
   readonly countsWhatIsWritten: boolean;
-  /** A leader takes a member out of the ISR that fetches from below what it had acknowledged. */
+  /** A leader removes an ISR member that fetches below what it had acknowledged. */
   readonly noticesLostRecords: boolean;
-  /** The log that a deleted topic has left behind is set aside when its name is used anew. */
+  /** The log left by a deleted topic is set aside when the name is reused. */
   readonly setsStrayLogsAside: boolean;
-  /** A new controller takes those out of ISRs whose restart the one before it has not dealt with. */
+  /** A new controller removes brokers from ISRs if the previous controller did not handle their restart. */
   readonly remembersRestarts: boolean;
-  /** A leader looks in its log for a batch that comes again and is older than those it remembers. */
+  /** A leader searches its log for a retried batch that is older than the ones it remembers. */
   readonly findsRepeatedBatches: boolean;
 }
 

@@ -3,8 +3,8 @@ import type { UnifiedLog } from '../../log/unified-log.ts';
 import type { ReplicationGuards } from './safety-checks.ts';
 
 /**
- * Up to where a replica's own records count, for answers and high watermarks: in the page cache, and flushed where
- * `flush.messages` asks for it. Apache's append returns when both have happened.
+ * The offset up to which a replica's own records count for responses and the high watermark: they must be in
+ * the page cache, and flushed if `flush.messages` requires it. Apache's append returns only after both.
  */
 export function storedEnd(log: UnifiedLog, guards: ReplicationGuards): LogOffsetMetadata {
   if (log.isFlushDue) return offsetOnly(log.recoveryPoint);
