@@ -202,8 +202,8 @@ export class ShareBroker {
       const origin = { nodeId: this.nodeId, generation: this.session.generation };
       const response = await this.sendFetch(open, this.session.fetch(partitions, sent), this.demand);
       if (!(await this.handleResponse(response, sent))) return;
-      for (const { topicId, partitions: answers } of response.responses) {
-        for (const result of answers) {
+      for (const { topicId, partitions: partitionResponses } of response.responses) {
+        for (const result of partitionResponses) {
           const partition = known.get(partitionKey({ topicId, partition: result.partitionIndex }));
           if (partition === undefined) continue;
           const { acknowledgeErrorCode, acknowledgeErrorMessage } = result;

@@ -167,8 +167,8 @@ export class PartitionFetchers {
     if (ready.length === 0 || this.isStopped) return;
     const { responses } = await this.fetch(node, ready);
     if (this.isStopped) return;
-    for (const { topic, partitions: answers } of responses) {
-      for (const response of answers) {
+    for (const { topic, partitions: partitionResponses } of responses) {
+      for (const response of partitionResponses) {
         const owned = ready.find(
           (each) => each.topic === topic && each.partition === response.partitionIndex,
         );

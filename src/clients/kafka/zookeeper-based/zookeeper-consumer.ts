@@ -286,9 +286,9 @@ export class ZooKeeperConsumer implements AsyncDisposable {
 
   /** Retries `attempt` while another session holds the id or partition. */
   private async whileTaken(what: string, attempt: () => Promise<boolean>): Promise<void> {
-    const { rebalanceMaxRetries: most = 4, rebalanceBackoffMs = 2000, groupId } = this.#options;
+    const { rebalanceMaxRetries: maxRetries = 4, rebalanceBackoffMs = 2000, groupId } = this.#options;
     for (let attempts = 1; !(await attempt()); attempts++) {
-      if (attempts % most === 0) {
+      if (attempts % maxRetries === 0) {
         const text = `consumer ${this.consumerId} of group ${groupId} could not take ${what} in ${attempts} attempts`;
         if (!this.hasStarted) throw new KafkaError('TIMED_OUT', text, { retriable: true });
         this.env.log.error(text);

@@ -128,7 +128,7 @@ export class ZooKeeperProducer implements AsyncDisposable {
    * and some records may have been written.
    */
   async send(topic: string, records: readonly ClassicRecord[]): Promise<ClassicReport[]> {
-    const { messageSendMaxRetries: most = 3, retryBackoffMs = 100 } = this.#options;
+    const { messageSendMaxRetries: maxRetries = 3, retryBackoffMs = 100 } = this.#options;
     const reports: ClassicReport[] = [];
     let left = records.map((record, index): Placed => ({ index, record }));
     for (let attempt = 0; ; attempt++) {
@@ -137,7 +137,7 @@ export class ZooKeeperProducer implements AsyncDisposable {
       left = outcome.failed;
       if (outcome.error === undefined) return reports;
       this.forget();
-      if (attempt >= most || !isTransient(outcome.error)) throw outcome.error;
+      if (attempt >= maxRetries || !isTransient(outcome.error)) throw outcome.error;
       await pause(this.env.timers, retryBackoffMs);
     }
   }

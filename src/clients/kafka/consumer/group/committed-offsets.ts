@@ -147,8 +147,8 @@ export class CommittedOffsets {
     throwIfError(result.errorCode, `offsets of group ${groupId}`);
     const offsets = new Map<string, CommittedPosition>();
     const errors = new Map<string, BrokerError>();
-    for (const { name, partitions: answers } of result.topics) {
-      for (const one of answers) {
+    for (const { name, partitions: partitionResponses } of result.topics) {
+      for (const one of partitionResponses) {
         cluster.coordinatorMoved('group', groupId, one.errorCode);
         const key = `${name}-${one.partitionIndex}`;
         if (one.errorCode !== ErrorCode.NONE)

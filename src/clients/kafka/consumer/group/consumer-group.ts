@@ -155,8 +155,8 @@ export class ConsumerGroup implements MembershipHost {
         'a transform commits offsets in its transactions: stop() it first',
       );
     }
-    const { activeHandlers: atHand } = this;
-    atHand?.account();
+    const { activeHandlers } = this;
+    activeHandlers?.account();
     const isWanted = (one: AssignedPartition) => one.hasPosition && !(this.wasTransformed && mayBeStale(one));
     const wanted = offsets ?? [...this.subscription.partitions].filter(isWanted);
     await this.commitAll(
@@ -165,8 +165,8 @@ export class ConsumerGroup implements MembershipHost {
           ? {
               topic: one.topic,
               partition: one.partition,
-              offset: atHand === undefined ? one.position : one.consumed,
-              leaderEpoch: atHand === undefined ? one.positionEpoch : one.consumedEpoch,
+              offset: activeHandlers === undefined ? one.position : one.consumed,
+              leaderEpoch: activeHandlers === undefined ? one.positionEpoch : one.consumedEpoch,
             }
           : one,
       ),

@@ -115,7 +115,7 @@ async function requestFromLeader(
   const topics = new Map<string, OffsetQuery[]>();
   for (const query of queries) getOrPut(topics, query.topic, () => []).push(query);
   const committed = isolationLevel === 'read_committed';
-  const { topics: answers } = await cluster.request(
+  const { topics: topicResponses } = await cluster.request(
     nodeId,
     API,
     (version) => ({
@@ -139,7 +139,7 @@ async function requestFromLeader(
     },
   );
   return new Map(
-    answers.flatMap(({ name, partitions }) =>
+    topicResponses.flatMap(({ name, partitions }) =>
       partitions.map((response) => [`${name}-${response.partitionIndex}`, response] as const),
     ),
   );
