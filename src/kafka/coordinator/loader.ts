@@ -5,7 +5,7 @@ import { readEndTransactionMarker } from '../../wire/kafka/records/control.ts';
 import { firstOffset, readBatch } from '../../wire/kafka/records/records.ts';
 import type { CoordinatorCodec, CoordinatorShard } from './shard.ts';
 
-/** What replaying a stretch of the log needs. */
+/** The shard and codec that a replay uses. */
 export interface ReplayTarget<R> {
   readonly partition: number;
   readonly shard: Pick<CoordinatorShard<R, unknown>, 'replay' | 'replayEndTransaction'>;
@@ -15,15 +15,14 @@ export interface ReplayTarget<R> {
   readonly onReplayed?: (nextOffset: number) => void;
 }
 
-/** What a record takes; a batch counts as one more. */
+/** Estimated microseconds to replay a record. Each batch counts as one extra record. */
 const REPLAY_US = 8;
 const RECORDS_PER_STEP = 32;
 
 /**
- * Replays whole batches into a shard, in steps for a {@link Pace}; gives the offset after the last one, undefined when
- * there is none. Throws for a batch whose checksum or framing is wrong: what follows cannot be trusted. A record that is
- * sound and says something unknown (left by an upgrade that was taken back) or damaged is passed over with a line in the
- * log.
+ * Replays whole batches into a shard, in steps for a {@link TimeSlicer}. Returns the offset after the last
+ * batch, or undefined if there is none. Throws on a bad checksum or framing, because later data cannot be
+ * trusted. Logs and skips a record that is malformed or of an unknown type (left by a rolled-back upgrade).
  */
 export function* replayBatches<R>(
   buffer: Buffer,

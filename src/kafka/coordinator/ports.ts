@@ -1,40 +1,39 @@
-/** What became of an append: where the batch lies now, or the protocol error that the log or partition gave. */
+/** The result of an append: the batch's offsets, or a protocol error. */
 export type AppendResult =
   | { readonly baseOffset: number; readonly nextOffset: number }
   | { readonly error: number };
 
-/** A stretch of a coordinator partition's log, read for loading. */
+/** A chunk of a coordinator partition's log, read during loading. */
 export interface LoadedChunk {
-  /** Whole batches from the asked offset on, in order; empty when nothing lies there. */
+  /** Whole batches from the requested offset on. Empty if there are none. */
   readonly records: Buffer;
-  /** First offset that the log still has: where loading begins. */
+  /** The first offset in the log, where loading starts. */
   readonly logStartOffset: number;
   readonly logEndOffset: number;
   readonly highWatermark: number;
 }
 
 /**
- * The log of an internal topic, as its coordinator needs it. The owner of the replicas implements it and also
- * calls {@link CoordinatorRuntime.highWatermarkAdvanced} when a partition's high watermark has moved, which it may
- * do inside `append`.
+ * A coordinator's interface to the log of its internal topic. The implementation must also call {@link
+ * CoordinatorRuntime.highWatermarkAdvanced} when a high watermark moves, and may do so inside `append`.
  */
 export interface CoordinatorLog {
   /**
-   * Appends one batch as the partition's leader with acks=all: refused when too few replicas are in sync. The batch
-   * has base offset 0 and no leader epoch; the log fills both in. It is committed when the high watermark has
-   * reached `nextOffset`. The first batch of a transaction in a partition needs the verification that was begun there, while
-   * brokers verify (`transaction.partition.verification.enable`).
+   * Appends one batch as the leader with acks=all, and fails if too few replicas are in sync. The log sets
+   * the batch's base offset (0 on input) and leader epoch. The batch is committed once the high watermark
+   * reaches `nextOffset`. With `transaction.partition.verification.enable`, a transaction's first batch in a
+   * partition needs its verification token.
    */
   append(partition: number, batch: Buffer, verification?: symbol): AppendResult;
   /**
-   * Reads batches up to the end of the log (beyond the high watermark too). `fromOffset` undefined means the log's
-   * start. `maxBytes` bounds the answer, but a first batch that is longer comes whole.
+   * Reads batches up to the log end, even beyond the high watermark. An undefined `fromOffset` means the log
+   * start. The first batch is returned whole even if it exceeds `maxBytes`.
    */
   read(
     partition: number,
     fromOffset: number | undefined,
     maxBytes: number,
   ): Promise<LoadedChunk | { readonly error: number }>;
-  /** The largest batch that `append` takes now (`max.message.bytes` of the topic). */
+  /** The largest batch that `append` currently accepts (the topic's `max.message.bytes`). */
   maxBatchBytes(partition: number): number;
 }

@@ -21,16 +21,16 @@ import type {
 } from './shard.ts';
 import { TimerTable } from './timer-table.ts';
 
-/** Most that a record adds to a batch besides its key and value. */
+/** Maximum bytes that a record adds to a batch besides its key and value. */
 const RECORD_OVERHEAD_BYTES = 21;
 
-/** How long after a failed read the log is read again. */
+/** Delay before retrying a failed read. */
 const READ_RETRY_MS = 1000;
 
-/** Writes that are replayed in one go. More are only there when replicas have been late: then all are committed at once. */
+/** Maximum writes replayed per turn. More pile up only when replicas lag and then commit them all at once. */
 const MAX_REPLAYED_PER_TURN = 128;
 
-/** What a timer that is due takes: a session's end, a rebalance. */
+/** Estimated microseconds to handle a timer, such as a session expiry or rebalance. */
 const TIMER_US = 50;
 
 export type PartitionStatus = 'active' | 'loading' | 'failed' | 'absent';
@@ -40,7 +40,7 @@ interface PendingWrite<R> {
   readonly baseOffset: number;
   readonly nextOffset: number;
   readonly records: readonly R[];
-  /** In whose transaction they are. */
+  /** The producer, if the records are transactional. */
   readonly producerId: bigint | undefined;
   /** Absent in all but the last batch of a write. */
   readonly result: CoordinatorResult<R> | undefined;
@@ -55,17 +55,17 @@ interface Partition<R, T, S> {
   status: 'loading' | 'active' | 'failed' | 'closed';
   epoch: number;
   highWatermark: number;
-  /** Where loading ended, once it has: serving begins when the high watermark is there. */
+  /** The offset at which loading ended. The partition becomes active once the high watermark reaches it. */
   loadedTo: number | undefined;
-  /** It has been: the shard gets ready. */
+  /** The high watermark has reached `loadedTo`, and the shard is initializing. */
   isActivating: boolean;
   readonly pending: PendingWrite<R>[];
-  /** More of them are committed than one turn could replay: the rest waits for the next. */
+  /** More writes are committed than one turn may replay. The rest wait for the next turn. */
   isBehind: boolean;
-  /** A turn is under way; what comes meanwhile waits in the inbox. */
+  /** A turn is in progress. Actions that arrive meanwhile wait in `inbox`. */
   busy: boolean;
   readonly inbox: (() => void)[];
-  /** What was to be done while it was loading. */
+  /** Actions deferred until loading completes. */
   readonly onceLoaded: (() => CoordinatorResult<R> | undefined)[];
   wake: { readonly timer: Timer; readonly deadlineMs: number } | undefined;
 }
@@ -73,39 +73,37 @@ interface Partition<R, T, S> {
 export interface CoordinatorRuntimeOptions<R, T, S extends CoordinatorShard<R, T>> {
   readonly clock: Clock;
   readonly timers: Timers;
-  /** Of what is long: loading, and work on all that a partition keeps. */
+  /** Time slicing for loading and for work on a partition's whole state. */
   readonly pace: TimeSlicer;
   readonly log: Log;
   readonly partitionLog: CoordinatorLog;
   readonly codec: CoordinatorCodec<R>;
   readonly createShard: (context: ShardContext<T>) => S;
-  /** How long a write may wait for its commitment before it is answered REQUEST_TIMED_OUT. */
+  /** How long a write may wait to be committed before it fails with REQUEST_TIMED_OUT. */
   readonly writeTimeoutMs: number;
   readonly loadBufferBytes: number;
   readonly compression: CompressionName;
 }
 
 /**
- * Runs the shards of one coordinator: one per partition of its topic that this broker leads. States of a partition:
+ * Runs a coordinator's shards, one per partition of its topic that this broker leads. Partition states:
+ * - absent -> loading, on election. The log is replayed, and requests get COORDINATOR_LOAD_IN_PROGRESS.
+ * - loading -> active, once the log is replayed and the high watermark has reached its end. Apache does not
+ *   wait for the high watermark. Here nothing is served that another election could roll back.
+ * - loading -> failed, if the log is corrupt. Requests get NOT_COORDINATOR until the next election.
+ * - any -> absent, on resignation. Pending writes fail with NOT_COORDINATOR.
  *
- * - absent -> loading, when elected: the log is read and replayed. Requests are to be answered
- *   COORDINATOR_LOAD_IN_PROGRESS.
- * - loading -> active, when the log's end has been replayed and the high watermark has reached it. Apache does not wait
- *   for the latter; here nothing is ever served that another election could take back.
- * - loading -> failed, when the log is damaged. Requests are to be answered NOT_COORDINATOR, until another
- *   election loads it again.
- * - any -> absent, when resigned: pending writes are answered NOT_COORDINATOR.
- *
- * A write goes: handler -> records -> append -> high watermark passes -> replay into the shard -> answer. State changes
- * by replay alone, so a write that fails or is lost leaves no trace, and replaying the log gives the same state.
+ * Write path: handler -> records -> append -> high watermark passes -> replay into the shard -> response.
+ * State changes only on replay, so a failed or lost write leaves no trace, and replaying the log gives the
+ * same state.
  */
 export class CoordinatorRuntime<R, T, S extends CoordinatorShard<R, T>> {
   private readonly options: CoordinatorRuntimeOptions<R, T, S>;
   private readonly partitions = new Map<number, Partition<R, T, S>>();
-  /** The newest leader epoch heard of per partition: older elections and resignations come too late. */
+  /** The latest leader epoch seen per partition. Older elections and resignations are ignored. */
   private readonly epochs = new Map<number, number>();
   private readonly pace: TimeSlicer;
-  /** Ends with the last of the partitions that are to be loaded. */
+  /** Resolves when the last queued partition has loaded. */
   private loading: Promise<void> = Promise.resolve();
 
   constructor(options: CoordinatorRuntimeOptions<R, T, S>) {
@@ -118,19 +116,18 @@ export class CoordinatorRuntime<R, T, S extends CoordinatorShard<R, T>> {
     return status === undefined || status === 'closed' ? 'absent' : status;
   }
 
-  /** What requests to a partition are answered for as long as it does not serve; NONE when it does. */
+  /** The error for requests to a partition that is not active, otherwise NONE. */
   refusal(index: number): number {
     const status = this.status(index);
     if (status === 'loading') return ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
     return status === 'active' ? ErrorCode.NONE : ErrorCode.NOT_COORDINATOR;
   }
 
-  /** The shards that serve. */
   activeShards(): S[] {
     return [...this.partitions.values()].filter((each) => each.status === 'active').map((each) => each.shard);
   }
 
-  /** The shard of a partition that serves, for reading. */
+  /** The shard of an active partition, for reading. */
   activeShard(index: number): S | undefined {
     const partition = this.partitions.get(index);
     return partition?.status === 'active' ? partition.shard : undefined;
@@ -140,12 +137,14 @@ export class CoordinatorRuntime<R, T, S extends CoordinatorShard<R, T>> {
     return [...this.partitions.values()].some((each) => each.status === 'loading');
   }
 
-  /** This broker leads the partition in `epoch`. Resolves when loading has ended, or has to wait for the disk. */
+  /**
+   * Starts leading the partition in `epoch`. Resolves when loading ends, or is put off by a storage error.
+   */
   async elect(index: number, epoch: number): Promise<void> {
     if (!this.noteEpoch(index, epoch)) return;
     const known = this.partitions.get(index);
     if (known !== undefined && known.status !== 'failed') {
-      // Leader all along, under a new epoch: the log is what it was.
+      // Still the leader, in a new epoch, so the log is unchanged.
       known.epoch = epoch;
       return;
     }
@@ -172,9 +171,9 @@ export class CoordinatorRuntime<R, T, S extends CoordinatorShard<R, T>> {
   }
 
   /**
-   * This broker leads the partition no more: in `epoch` another does, or (undefined) the replica is gone, and its epochs
-   * with it: a topic that is made anew begins with the first one. Apache's GroupMetadataManager (3.9) remembers them, and
-   * the groups have no coordinator until it is restarted.
+   * Stops leading the partition. `epoch` is the new leader's, or undefined if the replica was deleted. Its
+   * epochs are then forgotten, because a recreated topic restarts at the first epoch. Apache's
+   * GroupMetadataManager (3.9) keeps them, leaving the groups without a coordinator until a restart.
    */
   resign(index: number, epoch: number | undefined): void {
     if (epoch === undefined) this.epochs.delete(index);
@@ -183,12 +182,12 @@ export class CoordinatorRuntime<R, T, S extends CoordinatorShard<R, T>> {
     if (partition !== undefined) this.unload(partition);
   }
 
-  /** Resigns from everything; nothing happens any more. */
+  /** Resigns from all partitions. */
   close(): void {
     for (const partition of [...this.partitions.values()]) this.unload(partition);
   }
 
-  /** The partition's high watermark has moved: writes below it are committed. May be called within an append. */
+  /** Commits the writes below the new high watermark. May be called from inside an append. */
   highWatermarkAdvanced(index: number, highWatermark: number): void {
     const partition = this.partitions.get(index);
     if (partition === undefined || highWatermark <= partition.highWatermark) return;
@@ -198,8 +197,8 @@ export class CoordinatorRuntime<R, T, S extends CoordinatorShard<R, T>> {
   }
 
   /**
-   * Runs a handler in the partition's turn and writes its records. When the partition does not serve (any more),
-   * `refuse` gets COORDINATOR_LOAD_IN_PROGRESS or NOT_COORDINATOR instead.
+   * Runs a handler in the partition's turn and writes its records. If the partition is not active, calls
+   * `refuse` with COORDINATOR_LOAD_IN_PROGRESS or NOT_COORDINATOR instead.
    */
   write(
     index: number,
@@ -219,7 +218,7 @@ export class CoordinatorRuntime<R, T, S extends CoordinatorShard<R, T>> {
     });
   }
 
-  /** Has every partition write something that nobody waits for; one that is loading does so when it serves. */
+  /** Runs a background write on every partition. A loading partition runs it once active. */
   writeEverywhere(handler: (shard: S) => CoordinatorResult<R> | undefined): void {
     for (const partition of [...this.partitions.values()]) {
       const action = () => (partition.status === 'active' ? handler(partition.shard) : undefined);
@@ -238,7 +237,7 @@ export class CoordinatorRuntime<R, T, S extends CoordinatorShard<R, T>> {
     return true;
   }
 
-  /** One partition after the other: what is read of each takes memory, and clients can use the first ones sooner. */
+  /** Loads one partition at a time, which limits memory use and makes the first ones available sooner. */
   private loadInOrder(partition: Partition<R, T, S>, from?: number): Promise<void> {
     const load = () => this.load(partition, from);
     const loaded = this.loading.then(load, load);
@@ -289,7 +288,10 @@ export class CoordinatorRuntime<R, T, S extends CoordinatorShard<R, T>> {
     await this.activateIfLoaded(partition);
   }
 
-  /** A passing want, of file descriptors say: where the log directory has failed, this broker resigns meanwhile. */
+  /**
+   * Retries after a transient error, such as a lack of file descriptors. If the log directory has failed,
+   * this broker resigns in the meantime.
+   */
   private loadAgainFrom(partition: Partition<R, T, S>, offset: number | undefined): void {
     const { log, timers } = this.options;
     log.warn('reading a coordinator partition again in a moment', { partition: partition.index, offset });
@@ -308,7 +310,7 @@ export class CoordinatorRuntime<R, T, S extends CoordinatorShard<R, T>> {
     });
   }
 
-  /** At once where the shard is soon ready. */
+  /** Activates a fully loaded partition, synchronously if the shard initializes quickly. */
   private async activateIfLoaded(partition: Partition<R, T, S>): Promise<void> {
     if (partition.isActivating || partition.loadedTo === undefined) return;
     if (partition.highWatermark < partition.loadedTo) return;
@@ -320,7 +322,7 @@ export class CoordinatorRuntime<R, T, S extends CoordinatorShard<R, T>> {
     try {
       yield* partition.shard.loaded();
     } catch (error) {
-      // What the log says makes no sense: a bug here or in whoever wrote it, but no reason to stop the broker.
+      // The stored state is inconsistent. That is a bug here or in its writer, but must not stop the broker.
       this.fail(partition, error instanceof Error ? error.message : String(error));
       return;
     }
@@ -338,7 +340,7 @@ export class CoordinatorRuntime<R, T, S extends CoordinatorShard<R, T>> {
       partition.wake?.timer.cancel();
       partition.wake = undefined;
       if (!wasActive) return undefined;
-      // The shard lets go first, so that what it hears about its writes finds it closed.
+      // Unload the shard first, so that it is already closed when its write callbacks run.
       partition.shard.unloaded();
       for (const write of partition.pending.splice(0))
         this.finish(partition, write, ErrorCode.NOT_LEADER_OR_FOLLOWER);
@@ -347,7 +349,7 @@ export class CoordinatorRuntime<R, T, S extends CoordinatorShard<R, T>> {
     });
   }
 
-  /** One turn: the action, its writes, whatever is committed by now, and then what came in meanwhile. */
+  /** Runs one turn: the action, its writes, the replay of committed writes, and then any queued actions. */
   private turn(partition: Partition<R, T, S>, action: () => CoordinatorResult<R> | undefined): void {
     if (partition.busy) {
       partition.inbox.push(() => this.accept(partition, action()));
@@ -391,7 +393,7 @@ export class CoordinatorRuntime<R, T, S extends CoordinatorShard<R, T>> {
         this.conclude(partition, result, ErrorCode.KAFKA_STORAGE_ERROR);
         return;
       }
-      // A name that has grown by being read: bytes that are no UTF-8 become longer.
+      // A name became too long to encode, because invalid UTF-8 grows when it is decoded.
       if (!(error instanceof UnencodableError)) throw error;
       this.conclude(partition, result, ErrorCode.MESSAGE_TOO_LARGE);
       return;
@@ -446,7 +448,7 @@ export class CoordinatorRuntime<R, T, S extends CoordinatorShard<R, T>> {
     }));
   }
 
-  /** The records of a write in as many batches as it may take. */
+  /** Splits a write's records into batches that fit the size limit, if the write allows it. */
   private split(
     partition: Partition<R, T, S>,
     result: CoordinatorResult<R>,
@@ -505,7 +507,7 @@ export class CoordinatorRuntime<R, T, S extends CoordinatorShard<R, T>> {
     this.accept(partition, result.committed?.(error));
   }
 
-  /** Answers writes that have waited too long. They stay pending: the log may still commit them. */
+  /** Fails the writes that have timed out. They stay pending, because the log may still commit them. */
   private timeOutWrites(partition: Partition<R, T, S>, nowMs: number): void {
     for (const write of [...partition.pending]) {
       if (write.deadlineMs > nowMs) return;
@@ -534,14 +536,14 @@ export class CoordinatorRuntime<R, T, S extends CoordinatorShard<R, T>> {
         this.accept(partition, partition.shard.timer(due.event));
         this.replayCommitted(partition);
         this.pace.spend(TIMER_US);
-        // All members of a thousand groups may have gone at once.
+        // The members of a thousand groups may expire at once.
         if (this.pace.isSpent) break;
       }
       return undefined;
     });
   }
 
-  /** Has the partition called at its next deadline. */
+  /** Schedules a wake-up at the partition's next deadline. */
   private setWake(partition: Partition<R, T, S>): void {
     if (partition.status !== 'active') return;
     const waiting = partition.pending.find((write) => !write.answered);

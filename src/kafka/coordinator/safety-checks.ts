@@ -1,14 +1,14 @@
-/** Rules of groups and transactions. A test takes one out to show what it is for, everybody else has them all. */
+/** Safety checks of groups and transactions. Only tests disable one, to show that it is needed. */
 export interface CoordinatorGuards {
-  /** A member gets no partition that another one has not given up yet (KIP-848). */
+  /** A member gets no partition that another member has not yet revoked (KIP-848). */
   readonly waitsForRelease: boolean;
-  /** Offsets are not told while a transaction is about to change them (KIP-447). */
+  /** Offsets are not returned while a transaction may change them (KIP-447). */
   readonly waitsForPendingOffsets: boolean;
-  /** A producer that takes a transactional id over ends its open transaction, and gets a later epoch. */
+  /** A producer that takes over a transactional id aborts its open transaction and gets a newer epoch. */
   readonly fencesProducers: boolean;
-  /** A new coordinator ends a transaction as its predecessor has decided, and does not abort what is unfinished. */
+  /** A new coordinator completes a transaction as its predecessor decided, instead of aborting it. */
   readonly keepsDecisions: boolean;
-  /** The marker of a transaction that was aborted says so. */
+  /** An aborted transaction gets an ABORT marker. */
   readonly marksAborts: boolean;
 }
 

@@ -1,7 +1,7 @@
 import type { TimeSlicer } from '../../base/time-slicer.ts';
 import type { TimerTable } from './timer-table.ts';
 
-/** Where a record came from, for replaying it. */
+/** The origin of a record that is being replayed. */
 export interface RecordPosition {
   /** Offset of the batch's first record. */
   readonly baseOffset: number;
@@ -9,15 +9,18 @@ export interface RecordPosition {
   readonly producerId: bigint | undefined;
 }
 
-/** Whose transaction something is written in. */
+/** Identifies the transaction that a write belongs to. */
 export interface InTransaction {
   readonly producerId: bigint;
   readonly producerEpoch: number;
-  /** The word of the transaction's coordinator that it has this partition; see {@link CoordinatorLog.append}. */
+  /**
+   * The token showing that the transaction coordinator has verified this partition. See {@link
+   * CoordinatorLog.append}.
+   */
   readonly verification: symbol | undefined;
 }
 
-/** The end of a producer's transaction, as its coordinator has decided it. */
+/** The outcome of a transaction, as decided by its coordinator. */
 export interface TransactionEnd {
   readonly producerId: bigint;
   readonly producerEpoch: number;
@@ -26,39 +29,39 @@ export interface TransactionEnd {
 }
 
 /**
- * What a handler makes of an event: records to append, and what to do once they are committed (or refused). The
- * shard must not have changed what replay changes; it may have changed what lives in memory only.
+ * A handler's result: the records to append, and callbacks for when they are committed or rejected. The
+ * handler may change in-memory state, but not state that replay maintains.
  */
 export interface CoordinatorResult<R> {
   readonly records: readonly R[];
   /**
-   * Called once: with 0 after the records have been replayed, or with the error of the append
-   * (REQUEST_TIMED_OUT when they were not committed in time: they may still be, later). May ask for another write.
+   * Called once: with 0 after the records are replayed, or with the append's error. After REQUEST_TIMED_OUT
+   * the records may still be committed later. May return another write.
    */
   readonly committed?: (error: number) => CoordinatorResult<R> | undefined;
   /**
-   * Called once when the records are out of the way: replayed, refused, or given up with the leadership. The same as
+   * Called once, when the records are replayed, rejected or abandoned with the leadership. Coincides with
    * `committed` except after a timeout.
    */
   readonly settled?: () => void;
-  /** The records may be appended as several batches; otherwise all in one, whole or not at all. */
+  /** The records may be split into several batches. Otherwise they are appended atomically in one. */
   readonly splittable?: boolean;
   /** The records take effect with the commit of this transaction. */
   readonly transaction?: InTransaction;
-  /** What is written instead of records: a transaction's end in this partition. */
+  /** A transaction marker to write instead of records. */
   readonly end?: TransactionEnd;
 }
 
-/** Records of one kind of coordinator <-> keys and values in its topic. */
+/** Converts a coordinator's records to and from the keys and values of its topic. */
 export interface CoordinatorCodec<R> {
   encode(record: R): { readonly key: Buffer; readonly value: Buffer | null };
-  /** Undefined for a record type that this coordinator does not know; throws MalformedError for damaged ones. */
+  /** Returns undefined for an unknown record type. Throws MalformedError for a corrupt record. */
   decode(key: Buffer, value: Buffer | null): R | undefined;
 }
 
 /**
- * The state machine of one partition of a coordinator's topic. Replay is the only way its durable state changes; the
- * rest (who waits for what) lives in memory and is lost with the leadership.
+ * The state machine for one partition of a coordinator's topic. Its durable state changes only on replay.
+ * Other state, such as pending requests, is in memory and is lost with the leadership.
  *
  * @template R records, @template T timer events
  */
@@ -66,9 +69,14 @@ export interface CoordinatorShard<R, T> {
   replay(record: R, position: RecordPosition): void;
   /** A transaction that wrote to this partition has ended. */
   replayEndTransaction(producerId: bigint, committed: boolean): void;
-  /** The log has been replayed to its end: set timers, get ready to serve. In steps, as {@link TimeSlicer.run} takes them. */
+  /**
+   * Called when the log is fully replayed, to set timers and prepare to serve. Runs in steps for {@link
+   * TimeSlicer.run}.
+   */
   loaded(): Generator<number, void>;
-  /** The leadership is lost: answer everyone who waits. Nothing can be appended any more. */
+  /**
+   * Called when leadership is lost. Must respond to all pending requests. No further appends are possible.
+   */
   unloaded(): void;
   /** A timer of this shard is due. */
   timer(event: T): CoordinatorResult<R> | undefined;
@@ -78,6 +86,6 @@ export interface CoordinatorShard<R, T> {
 export interface ShardContext<T> {
   readonly partition: number;
   readonly timers: TimerTable<T>;
-  /** Counts what a timer has taken beyond the usual: the next ones wait for another turn then. */
+  /** Lets a timer report unusually long work, which defers the remaining timers to another turn. */
   readonly pace: TimeSlicer;
 }

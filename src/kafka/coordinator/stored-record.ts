@@ -4,7 +4,7 @@ import { MalformedError } from '../../base/malformed-error.ts';
 import type { Message } from '../../wire/kafka/schema/index.ts';
 import { hasVersion } from '../../wire/kafka/schema/version-range.ts';
 
-/** A key or value of an internal topic: the number of its type or version, then what that says. */
+/** Encodes a key or value of an internal topic: its type or version number, then its fields. */
 export function prefixed<D>(
   prefix: number,
   codec: { write(writer: ByteWriter, draft: D): void },
@@ -16,7 +16,9 @@ export function prefixed<D>(
   return writer.toBuffer();
 }
 
-/** Stands behind the version of a value. Throws {@link MalformedError} for one that is not known. */
+/**
+ * Returns a reader positioned after a value's version. Throws {@link MalformedError} for an unknown version.
+ */
 export function valueReader(buffer: Buffer, schema: Message): { reader: ByteReader; version: number } {
   const reader = new ByteReader(buffer);
   const version = reader.int16();

@@ -1,6 +1,6 @@
 import { assert } from '../../base/assert.ts';
 
-/** A timer that is due: its name and what its setter wants to be told. */
+/** An expired timer: its key and event. */
 export interface DueTimer<T> {
   readonly key: string;
   readonly event: T;
@@ -9,7 +9,7 @@ export interface DueTimer<T> {
 interface Timer<T> {
   deadlineMs: number;
   event: T;
-  /** Which slot of the heap stands for this timer; slots with another number are stale. */
+  /** The number of this timer's heap slot. Slots with the same key and another number are stale. */
   slot: number;
 }
 
@@ -23,11 +23,11 @@ interface Slot {
 const SLACK = 64;
 
 /**
- * Timers as named data: set, replaced and cancelled by key, asked for what is due. Nothing fires by itself; the
- * owner asks for the next deadline and comes back with the time.
+ * Passive timers that are set, replaced and canceled by key. Nothing fires by itself: the owner asks for the
+ * next deadline and calls {@link TimerTable.takeDue} then.
  *
- * Heartbeats push a member's deadline out again and again. The heap keeps the earlier slot then and moves it only
- * when it has reached the top, so that such a reset costs one map look-up.
+ * Heartbeats keep extending a member's deadline. The heap keeps the earlier slot and moves it only when it
+ * reaches the top, so an extension costs one map lookup.
  */
 export class TimerTable<T> {
   private readonly timers = new Map<string, Timer<T>>();
@@ -64,7 +64,10 @@ export class TimerTable<T> {
     return this.top()?.deadlineMs;
   }
 
-  /** Takes out the first timer whose deadline is not after `nowMs`. Timers may be set and cancelled in between. */
+  /**
+   * Removes and returns the earliest timer that is due at `nowMs`. Timers may be set and canceled between
+   * calls.
+   */
   takeDue(nowMs: number): DueTimer<T> | undefined {
     const slot = this.top();
     if (slot === undefined || slot.deadlineMs > nowMs) return undefined;
@@ -75,7 +78,7 @@ export class TimerTable<T> {
     return { key: slot.key, event: timer.event };
   }
 
-  /** The slot of the earliest timer: stale slots above it are dropped, moved timers put where they belong. */
+  /** Returns the earliest timer's slot, dropping stale slots and repositioning extended timers on the way. */
   private top(): Slot | undefined {
     for (;;) {
       const slot = this.heap[0];
@@ -139,7 +142,7 @@ export class TimerTable<T> {
     );
   }
 
-  /** Exchanges the two slots when the one at `lower` is the earlier; false when they stay. */
+  /** Swaps two slots if the one at `lower` is earlier. Returns whether it did. */
   private swapIfEarlier(lower: number, upper: number): boolean {
     const below = this.heap[lower];
     const above = this.heap[upper];

@@ -1,6 +1,6 @@
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 
-/** A leader's error for a failed write, as clients of a coordinator know it; others stay as they are. */
+/** Maps a leader's write error to one that coordinator clients expect. Other errors are unchanged. */
 export function coordinatorWriteError(error: number): number {
   switch (error) {
     case ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:

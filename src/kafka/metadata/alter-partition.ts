@@ -5,11 +5,11 @@ import type {
 import type { Draft, Infer } from '../../wire/kafka/schema/index.ts';
 import { type LeaderAndIsr, zeroUuid } from './model.ts';
 
-/** AlterPartition (KIP-497) as values: a leader asks the controller to change its partitions' ISRs. */
+/** Types and codecs for AlterPartition (KIP-497), with which a leader asks the controller to change ISRs. */
 
 /** From this version on the ISR comes with broker epochs (KIP-903). */
 const epochsSince = 3;
-/** Epoch of an ISR member that the leader does not know, and that is not compared. */
+/** An unknown broker epoch of an ISR member, which is never compared. */
 export const unknownEpoch = -1;
 
 export interface PartitionAlteration {
@@ -26,7 +26,7 @@ export interface PartitionAlteration {
 }
 
 export interface AlterPartitionCommand {
-  /** The leader and the epoch of its registration. */
+  /** The leader's broker id and broker epoch. */
   readonly brokerId: number;
   readonly brokerEpoch: number;
   readonly partitions: readonly PartitionAlteration[];
@@ -37,12 +37,12 @@ export interface AlteredPartition {
   readonly topicId: string;
   readonly partition: number;
   readonly errorCode: number;
-  /** What holds now; null with an error. */
+  /** The resulting state. Null on error. */
   readonly state: LeaderAndIsr | null;
 }
 
 export interface AlterPartitionResult {
-  /** Of the request as a whole; there are no partitions then. */
+  /** An error for the whole request. `partitions` is then empty. */
   readonly errorCode: number;
   readonly partitions: readonly AlteredPartition[];
 }
@@ -117,7 +117,7 @@ export function encodeAlterPartitionResult(
   };
 }
 
-/** `topics` are those that were asked about: an answer by ids has no names. */
+/** Takes topic names from `command`, because a response that uses topic ids has none. */
 export function decodeAlterPartitionResult(
   response: Infer<typeof AlterPartitionResponse>,
   command: AlterPartitionCommand,

@@ -1,7 +1,7 @@
 import { type Broker, leaderDuringDelete, type PartitionLeadership, zeroUuid } from './model.ts';
 import { ShardedMap } from './sharded-map.ts';
 
-/** One partition as the cluster knows it. */
+/** The metadata of one partition. */
 export interface PartitionImage extends PartitionLeadership {
   topic: string;
   partition: number;
@@ -17,7 +17,7 @@ export interface TopicImage {
   partitions: ReadonlyMap<number, PartitionImage>;
 }
 
-/** What one UpdateMetadata brings. A partition with {@link leaderDuringDelete} as its leader is taken out. */
+/** The changes in one UpdateMetadata. A partition whose leader is {@link leaderDuringDelete} is removed. */
 export interface ImageChange {
   controllerId?: number | null;
   controllerEpoch?: number;
@@ -29,8 +29,8 @@ export interface ImageChange {
 }
 
 /**
- * All that a broker knows of the cluster at one moment. Never changes; {@link ClusterImage.with} derives the next
- * one and shares what stays.
+ * An immutable snapshot of a broker's cluster metadata. {@link ClusterImage.with} derives the next one,
+ * sharing the unchanged parts.
  */
 export class ClusterImage {
   static readonly empty = new ClusterImage({
@@ -88,9 +88,10 @@ export class ClusterImage {
   }
 
   /**
-   * Whether a topic of an earlier image is here still, and not another one of its name. An id of its own does not prove that:
-   * where an old admin client has left a topic's id out, Apache's next controller gives it another one (KAFKA-14190), and the
-   * partitions go on. Those of a topic made anew begin with the first epoch, under the controller that tells of them.
+   * Whether a topic from an earlier image still exists and was not recreated. A different id does not prove
+   * recreation: if an old admin client erased the id, Apache's next controller assigns a new one
+   * (KAFKA-14190) and the partitions continue. A recreated topic's partitions restart at the first epoch,
+   * under the controller that announces them.
    */
   hasStill({ name, id, partitions }: TopicImage): boolean {
     const now = this.topic(name);
@@ -133,7 +134,8 @@ export class ClusterImage {
       let partitions = partitionsOf.get(update.topic);
       if (partitions === undefined) {
         const known = this.#topics.get(update.topic);
-        // A topic that was made anew has nothing of the one before it, of whose end nobody may have told.
+        // A recreated topic inherits no partitions from the old one, whose deletion this broker may have
+        // missed.
         partitions = new Map(isSameTopic(known?.id, topicIds.get(update.topic)) ? known?.partitions : []);
         partitionsOf.set(update.topic, partitions);
       }
@@ -150,7 +152,7 @@ export class ClusterImage {
   }
 }
 
-/** Most changes are of leaders and ISRs, and leave the order as it is. */
+/** Sorts only if needed. Most changes affect leaders and ISRs, and keep the order. */
 function inOrder(partitions: ReadonlyMap<number, PartitionImage>): ReadonlyMap<number, PartitionImage> {
   let last = -1;
   for (const partition of partitions.keys()) {
@@ -160,7 +162,7 @@ function inOrder(partitions: ReadonlyMap<number, PartitionImage>): ReadonlyMap<n
   return partitions;
 }
 
-/** Whether two ids can be of the same topic: one that came without gets an id later. */
+/** Whether two ids can belong to the same topic. A topic created without an id gets one later. */
 function isSameTopic(left: string | undefined, right: string | undefined): boolean {
   const [one, other] = [left ?? zeroUuid, right ?? zeroUuid];
   return one === other || one === zeroUuid || other === zeroUuid;

@@ -18,9 +18,9 @@ import type {
 } from './controller-commands.ts';
 import { type Broker, type BrokerEndpoint, zeroUuid } from './model.ts';
 
-/** Controller's commands <-> LeaderAndIsr, StopReplica and UpdateMetadata in all their versions. */
+/** Converts controller commands to and from all versions of LeaderAndIsr, StopReplica and UpdateMetadata. */
 
-/** Fields that came with a version; before it partitions are listed without their topics. */
+/** The versions that introduced each layout. The earliest versions do not group partitions by topic. */
 const leaderAndIsrByTopic = 2;
 const leaderAndIsrTopicIds = 5;
 const stopReplicaByTopic = 1;
@@ -28,9 +28,9 @@ const stopReplicaPerPartition = 3;
 const updateMetadataByTopic = 5;
 const updateMetadataListeners = 3;
 
-/** `leaderEpoch` of a StopReplica that does not name one (`LeaderAndIsr.NoEpoch`). */
+/** The `leaderEpoch` of a StopReplica that has none (`LeaderAndIsr.NoEpoch`). */
 const noEpoch = -1;
-/** Epoch of a broker of which only its addresses are known. */
+/** The epoch of a broker for which only the addresses are known. */
 const unknownBrokerEpoch = -1;
 
 /** `SecurityProtocol` by its id. */
@@ -64,7 +64,7 @@ export function encodeLeaderAndIsr(
     addingReplicas: partition.addingReplicas,
     removingReplicas: partition.removingReplicas,
     isNew: partition.isNew,
-    // Versions before it have no room for a leader that has not recovered.
+    // Earlier versions have no leader recovery state.
     leaderRecoveryState: version >= 6 && partition.leaderRecovering ? 1 : 0,
   }));
   const ids = new Map(command.partitions.map(({ topic, topicId }) => [topic, topicId]));
@@ -141,7 +141,7 @@ export function encodeLeaderAndIsrResult(
   };
 }
 
-/** Throws MalformedError for an answer about topics that were not asked for. */
+/** Throws MalformedError if the response has a topic that was not in the request. */
 export function decodeLeaderAndIsrResult(
   response: Infer<typeof LeaderAndIsrResponse>,
   command: LeaderAndIsrCommand,
@@ -165,8 +165,8 @@ export function decodeLeaderAndIsrResult(
 }
 
 /**
- * Before version 3 a request either deletes all its partitions or none, so a command may take two, which answers
- * in full are put together from ({@link mergeResults}).
+ * Before version 3, a request deletes either all its partitions or none, so a command may need two requests.
+ * {@link mergeResults} combines their responses.
  */
 export function encodeStopReplica(
   command: StopReplicaCommand,
@@ -261,7 +261,7 @@ export function decodeStopReplicaResult(response: Infer<typeof StopReplicaRespon
   };
 }
 
-/** What several requests of one command were answered, as if they had been one. */
+/** Combines the responses to several requests of one command. */
 export function mergeResults(results: readonly CommandResult[]): CommandResult {
   return {
     errorCode: results.find(({ errorCode }) => errorCode !== 0)?.errorCode ?? 0,

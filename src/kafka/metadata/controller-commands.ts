@@ -2,14 +2,14 @@ import type { ImageChange } from './cluster-image.ts';
 import type { PartitionLeadership, ReplicaAssignment } from './model.ts';
 
 /**
- * What the controller tells brokers: LeaderAndIsr, UpdateMetadata and StopReplica as values. A broker refuses a
- * command of a smaller controller epoch than it has seen (STALE_CONTROLLER_EPOCH), or of another broker epoch
- * than its own (STALE_BROKER_EPOCH).
+ * The header of the controller's commands: LeaderAndIsr, UpdateMetadata and StopReplica. A broker rejects a
+ * command with an older controller epoch than it has seen (STALE_CONTROLLER_EPOCH), or with a broker epoch
+ * other than its own (STALE_BROKER_EPOCH).
  */
 export interface CommandHeader {
   controllerId: number;
   controllerEpoch: number;
-  /** Epoch of the registration that the command is meant for. */
+  /** The broker epoch of the recipient. */
   brokerEpoch: number;
 }
 
@@ -17,7 +17,7 @@ export interface LeaderAndIsrPartition extends PartitionLeadership, ReplicaAssig
   topic: string;
   topicId: string;
   partition: number;
-  /** The replica is being created, so that a missing log is no lost one. */
+  /** The replica is being created, so a missing log does not mean lost data. */
   isNew: boolean;
 }
 
@@ -34,9 +34,9 @@ export interface UpdateMetadataCommand extends CommandHeader {
 export interface StopReplicaPartition {
   topic: string;
   partition: number;
-  /** Leader epoch of the stop; -2 when the topic is being deleted, -1 when not known. */
+  /** The leader epoch of the command: -2 if the topic is being deleted, -1 if unknown. */
   leaderEpoch: number;
-  /** Whether the log goes away too. */
+  /** Whether to delete the log too. */
   deletePartition: boolean;
 }
 
@@ -47,21 +47,20 @@ export interface StopReplicaCommand extends CommandHeader {
 
 export type ControllerCommand = LeaderAndIsrCommand | UpdateMetadataCommand | StopReplicaCommand;
 
-/** A broker's answer. Error codes are those of the protocol; 0 is none. */
+/** A broker's response. Error codes are those of the protocol; 0 means success. */
 export interface CommandResult {
   errorCode: number;
   /** Only partitions named in the command; none when the command as a whole failed. */
   partitions: readonly { topic: string; partition: number; errorCode: number }[];
 }
 
-/** What a broker does when a controller tells it to; one command at a time, in the order of the calls. */
+/** Applies controller commands on a broker, one at a time, in call order. */
 export interface CommandTarget {
   leaderAndIsr(command: LeaderAndIsrCommand): Promise<CommandResult>;
   stopReplica(command: StopReplicaCommand): Promise<CommandResult>;
   updateMetadata(command: UpdateMetadataCommand): Promise<CommandResult>;
 }
 
-/** Has a command carried out. */
 export function applyCommand(target: CommandTarget, command: ControllerCommand): Promise<CommandResult> {
   switch (command.kind) {
     case 'leaderAndIsr':

@@ -3,7 +3,10 @@ export type ShareStart =
   | { readonly kind: 'earliest' | 'latest' }
   | { readonly kind: 'by_duration'; readonly durationMs: number };
 
-/** What holds for one group of KIP-848 or KIP-932: its own configuration, else the broker's. */
+/**
+ * The effective settings of a consumer group (KIP-848) or share group (KIP-932): its overrides, else the
+ * broker's defaults.
+ */
 export interface GroupSettings {
   readonly consumerSessionTimeoutMs: number;
   readonly consumerHeartbeatIntervalMs: number;

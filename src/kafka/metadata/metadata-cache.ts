@@ -1,9 +1,9 @@
 import { ClusterImage, type ImageChange } from './cluster-image.ts';
 
-/** Told of every new image, in the turn in which it takes effect. */
+/** Called synchronously for every new image. */
 export type ImageListener = (image: ClusterImage, before: ClusterImage) => void;
 
-/** The image that holds now, for everyone in one broker who asks. */
+/** Holds a broker's current cluster image. */
 export class MetadataCache {
   #image = ClusterImage.empty;
   readonly #listeners = new Set<ImageListener>();
@@ -18,7 +18,7 @@ export class MetadataCache {
     for (const listener of [...this.#listeners]) listener(this.#image, before);
   }
 
-  /** Returns the function that ends the listening. */
+  /** Returns a function that removes the listener. */
   listen(listener: ImageListener): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);

@@ -2,7 +2,7 @@
 export const noLeader = -1;
 /** Leader of a partition whose topic is being deleted (`LeaderAndIsr.LeaderDuringDelete`). */
 export const leaderDuringDelete = -2;
-/** The id of no topic, as in messages. */
+/** The all-zero UUID, which means "no topic id" in the protocol. */
 export const zeroUuid = 'AAAAAAAAAAAAAAAAAAAAAA';
 
 /** An advertised listener of a broker. */
@@ -14,16 +14,16 @@ export interface BrokerEndpoint {
   port: number;
 }
 
-/** A broker that has a registration. */
+/** A registered broker. */
 export interface Broker {
   id: number;
-  /** The zxid that created its registration; tells two lives of one broker apart (KIP-380). */
+  /** The broker epoch: the zxid that created its registration, which distinguishes restarts (KIP-380). */
   epoch: number;
   rack: string | null;
   endpoints: readonly BrokerEndpoint[];
 }
 
-/** Where the replicas of a partition are, and what a reassignment under way adds and removes (KIP-455). */
+/** A partition's replicas, and those that a reassignment in progress adds and removes (KIP-455). */
 export interface ReplicaAssignment {
   /** Preferred leader first; during a reassignment the targets come first, then the ones to be removed. */
   replicas: readonly number[];
@@ -31,11 +31,11 @@ export interface ReplicaAssignment {
   removingReplicas: readonly number[];
 }
 
-/** Who leads a partition and who is in sync. */
+/** A partition's leader and in-sync replicas. */
 export interface LeaderAndIsr {
   /** Broker id, {@link noLeader} or {@link leaderDuringDelete}. */
   leader: number;
-  /** Grows with every change of the leader. */
+  /** Increases with every leader change. */
   leaderEpoch: number;
   isr: readonly number[];
   /** True while a leader elected outside the ISR has not yet recovered (KIP-704). */

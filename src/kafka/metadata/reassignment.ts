@@ -1,22 +1,24 @@
 import type { ReplicaAssignment } from './model.ts';
 
-/** What a reassignment makes of an assignment (`kafka.controller.ReplicaAssignment`, 3.9). */
+/** Whether a reassignment is in progress. This file follows `kafka.controller.ReplicaAssignment` (3.9). */
 
 export function isBeingReassigned({ addingReplicas, removingReplicas }: ReplicaAssignment): boolean {
   return addingReplicas.length > 0 || removingReplicas.length > 0;
 }
 
-/** Where the replicas were before. */
+/** The replicas before the reassignment. */
 export function originReplicas({ replicas, addingReplicas }: ReplicaAssignment): number[] {
   return replicas.filter((id) => !addingReplicas.includes(id));
 }
 
-/** Where the replicas are to be. */
+/** The replicas after the reassignment. */
 export function targetReplicas({ replicas, removingReplicas }: ReplicaAssignment): number[] {
   return replicas.filter((id) => !removingReplicas.includes(id));
 }
 
-/** The assignment while its replicas move to `target`, in its order; a move under way is replaced. */
+/**
+ * The intermediate assignment for moving to `target`, in its order. Replaces any reassignment in progress.
+ */
 export function reassignTo(assignment: ReplicaAssignment, target: readonly number[]): ReplicaAssignment {
   const origin = originReplicas(assignment);
   const replicas = [...new Set([...target, ...origin])];

@@ -1,8 +1,8 @@
 const shardCount = 64;
 
 /**
- * An immutable map of text keys whose change costs one 64th of a copy, for images that change one topic at a
- * time and have thousands.
+ * An immutable map with string keys, where a change copies only one of 64 shards. For images with thousands
+ * of topics that change one at a time.
  */
 export class ShardedMap<V> {
   static readonly empty: ShardedMap<never> = new ShardedMap<never>(

@@ -16,7 +16,7 @@ export function isInternalTopic(topic: string): boolean {
   return internalTopics.has(topic);
 }
 
-/** Why a topic cannot have this name; null for a good one. */
+/** Returns the reason why a topic name is invalid, or null. */
 export function topicNameError(topic: string): string | null {
   if (topic === '') return 'Topic name is invalid: the empty string is not allowed';
   if (topic === '.' || topic === '..') return `Topic name is invalid: '${topic}' is not allowed`;
@@ -32,7 +32,7 @@ export function topicNameError(topic: string): string | null {
   return null;
 }
 
-/** Two names that differ only in `.` and `_` make the same metric names, so they must not both exist. */
+/** Names that differ only in `.` and `_` produce the same metric names, so they must not both exist. */
 export function topicNamesCollide(left: string, right: string): boolean {
   return collisionKey(left) === collisionKey(right);
 }

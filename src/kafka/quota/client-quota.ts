@@ -1,12 +1,12 @@
 import { Sensors } from './sensors.ts';
 
-/** Whom a quota is for. A part is a name, null for the default, or undefined where the entity has none. */
+/** The entity that a quota applies to. Each field is a name, null for the default, or undefined if absent. */
 export interface QuotaEntity {
   readonly user: string | null | undefined;
   readonly clientId: string | null | undefined;
 }
 
-/** The quota that holds for a client, and the sensor that it shares with all who count against the same. */
+/** A client's effective quota, and the sensor that it shares with other clients under the same quota. */
 export interface Allowance<Sensor> {
   readonly limit: number;
   readonly sensor: Sensor;
@@ -14,7 +14,10 @@ export interface Allowance<Sensor> {
 
 type Part = QuotaEntity['user'];
 
-/** One kind of quota, such as `producer_byte_rate`, of all users and clients (`ClientQuotaManager.DefaultQuotaCallback`, 3.9). */
+/**
+ * One quota type, such as `producer_byte_rate`, for all users and clients
+ * (`ClientQuotaManager.DefaultQuotaCallback`, 3.9).
+ */
 export class ClientQuota<Sensor> {
   /** By user, then by client id. */
   readonly #limits = new Map<Part, Map<Part, number>>();
@@ -28,7 +31,7 @@ export class ClientQuota<Sensor> {
     return this.#limits.size === 0;
   }
 
-  /** Undefined removes it. What has been measured stays. */
+  /** An undefined limit removes the quota. Recorded usage is kept. */
   set({ user, clientId }: QuotaEntity, limit: number | undefined): void {
     const ofUser = this.#limits.get(user) ?? new Map<Part, number>();
     if (limit === undefined) ofUser.delete(clientId);
@@ -38,8 +41,8 @@ export class ClientQuota<Sensor> {
   }
 
   /**
-   * The most specific entity wins, the user counting before the client id. A default is no common pot: it gives each user or
-   * client id a quota of its own. Clients share a sensor when they agree in the parts that the entity has.
+   * The most specific entity wins, and the user takes precedence over the client id. A default quota is not
+   * shared: each user or client id gets its own. Clients share a sensor if they match in the entity's fields.
    */
   allowanceOf(user: string, clientId: string, nowMs: number): Allowance<Sensor> | undefined {
     for (const userPart of [user, null]) {
@@ -51,7 +54,10 @@ export class ClientQuota<Sensor> {
     return this.#allowance('', clientId, nowMs);
   }
 
-  /** The limit goes by the name of the sensor, in which an empty part is none: no default holds for an empty client id. */
+  /**
+   * Looks up the limit by the sensor's name, in which an empty field is absent. So no default applies to an
+   * empty client id.
+   */
   #allowance(user: string, clientId: string, nowMs: number): Allowance<Sensor> | undefined {
     const limit =
       user === ''

@@ -9,11 +9,11 @@ export class ClientQuotas {
   readonly windows: SampleWindows;
   /** Bytes of Produce requests per second. */
   readonly produce: ClientQuota<QuotaRate>;
-  /** Bytes of answers to Fetch and ShareFetch per second. */
+  /** Bytes of Fetch and ShareFetch responses per second. */
   readonly fetch: ClientQuota<QuotaRate>;
   /** Percent of the time of one thread. */
   readonly request: ClientQuota<QuotaRate>;
-  /** Partitions made or deleted per second. */
+  /** Partitions created or deleted per second. */
   readonly mutation: ClientQuota<TokenBucket>;
 
   constructor(windows: SampleWindows, controllerWindows: SampleWindows) {

@@ -1,21 +1,24 @@
-/** How many connections a broker takes. */
+/** A broker's connection limits. */
 export interface ConnectionLimits {
-  /** `max.connections`: further ones wait, unanswered, until one closes. */
+  /** `max.connections`. Further connections wait, unserved, until one closes. */
   readonly maxConnections: number;
-  /** `listener.name.NAME.max.connections`, by listener; else `max.connections`. Further ones wait for one of the same. */
+  /**
+   * `listener.name.NAME.max.connections`, by listener; defaults to `max.connections`. Further connections
+   * wait until one on that listener closes.
+   */
   readonly maxConnectionsPerListener: ReadonlyMap<string, number>;
-  /** `max.connections.per.ip`: further ones are closed at once. */
+  /** `max.connections.per.ip`. Further connections are closed immediately. */
   readonly maxConnectionsPerIp: number;
   /** `max.connections.per.ip.overrides`, by address. */
   readonly maxConnectionsPerIpOverrides: ReadonlyMap<string, number>;
   /**
-   * Where brokers connect, unless clients do too: these connections do not wait for `max.connections`, another one is
-   * closed for them.
+   * The inter-broker listener, unless clients use it too. Its connections do not wait for `max.connections`;
+   * another connection is closed instead.
    */
   readonly protectedListener: string | undefined;
 }
 
-/** Counts connections against the limits as they are now (`ConnectionQuotas` of Apache's SocketServer). */
+/** Counts connections against the current limits (`ConnectionQuotas` in Apache's SocketServer). */
 export class ConnectionQuotas {
   limits: ConnectionLimits;
   private total = 0;
@@ -60,7 +63,7 @@ export class ConnectionQuotas {
     return listenerName === protectedListener || this.total < maxConnections;
   }
 
-  /** More are served than there may be, for the sake of the protected listener or since the limit was lowered. */
+  /** Whether `max.connections` is exceeded, because of the protected listener or a lowered limit. */
   get isExceeded(): boolean {
     return this.total > this.limits.maxConnections;
   }

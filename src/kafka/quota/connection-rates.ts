@@ -5,13 +5,13 @@ import { Sensors } from './sensors.ts';
 /** The default of all three rates. */
 const UNLIMITED = 0x7fff_ffff;
 
-/** How many connections may be made per second. */
+/** Limits on new connections per second. */
 export interface CreationRates {
   /** `max.connection.creation.rate` */
   readonly ofBroker: number;
-  /** `listener.name.NAME.max.connection.creation.rate`, by listener; else that of the broker. */
+  /** `listener.name.NAME.max.connection.creation.rate`, by listener. Defaults to the broker's rate. */
   readonly ofListeners: ReadonlyMap<string, number>;
-  /** Its connections do not count against the broker's rate. */
+  /** The listener whose connections do not count against the broker's rate. */
   readonly protectedListener: string | undefined;
 }
 
@@ -22,7 +22,7 @@ export class ConnectionRates {
   readonly #broker: QuotaRate;
   readonly #listeners = new Map<string, QuotaRate>();
   readonly #addresses: Sensors<QuotaRate>;
-  /** `connection_creation_rate` by address; that of null is the default. */
+  /** `connection_creation_rate` by address. The null key holds the default. */
   #addressLimits: ReadonlyMap<string | null, number> = new Map();
 
   constructor(windows: SampleWindows, limits: CreationRates) {
@@ -36,7 +36,9 @@ export class ConnectionRates {
     this.#addressLimits = limits;
   }
 
-  /** Counts a connection, and tells how long its listener waits before it takes it: never more than a window. */
+  /**
+   * Counts a connection, and returns how long the listener must wait before accepting it: at most one window.
+   */
   listenerDelayMs(listenerName: string, nowMs: number): number {
     const { ofBroker, ofListeners, protectedListener } = this.limits;
     const ownMs = this.#count(
@@ -49,7 +51,10 @@ export class ConnectionRates {
       : Math.max(ownMs, this.#count(this.#broker, ofBroker, nowMs));
   }
 
-  /** Counts a connection against its address. Unless this is 0, it is to be closed after so long, and counts nowhere. */
+  /**
+   * Counts a connection against its address. A nonzero result is the delay after which to close it; it then
+   * counts against no rate.
+   */
   addressDelayMs(listenerName: string, address: string, nowMs: number): number {
     const limit = this.#addressLimits.get(address) ?? this.#addressLimits.get(null) ?? UNLIMITED;
     if (limit === UNLIMITED) return 0;

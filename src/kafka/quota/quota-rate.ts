@@ -7,9 +7,10 @@ interface Sample {
 }
 
 /**
- * What a client uses per second (`Rate` of Apache's metrics, 3.9). Unlike `SampledRate` it divides by no less than the time of
- * all windows but one, so that a client that was quiet may use that much at once. The samples are a ring in which those that
- * expire begin anew where they stand, as Apache's do: their beginnings show in the throttle times. Times are whole milliseconds.
+ * A client's usage per second (`Rate` in Apache's metrics, 3.9). Unlike `SampledRate`, it divides by at least
+ * the length of all windows but one, so a quiet client may burst that much. The samples form a ring, and
+ * expired ones are reset in place like Apache's, because their start times affect throttle times. Times are
+ * whole milliseconds.
  */
 export class QuotaRate {
   readonly #windows: SampleWindows;
@@ -20,7 +21,7 @@ export class QuotaRate {
     this.#windows = windows;
   }
 
-  /** A negative amount takes back what was recorded. */
+  /** A negative amount undoes an earlier recording. */
   record(amount: number, nowMs: number): void {
     let sample = this.#samples[this.#current];
     if (sample === undefined || nowMs - sample.startMs >= this.#windows.windowMs) {
@@ -32,7 +33,10 @@ export class QuotaRate {
     sample.lastMs = nowMs;
   }
 
-  /** How long nothing more may come for the rate to be `perSecond` again; 0 within it, infinite beyond a quota of 0. */
+  /**
+   * How long the client must pause to get back to `perSecond`. 0 within the quota; infinite if a quota of 0
+   * is exceeded.
+   */
   excessMs(perSecond: number, nowMs: number): number {
     const { samples, windowMs } = this.#windows;
     let sum = 0;

@@ -2,22 +2,23 @@ import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
 import { SampledRate, type SampleWindows } from './sampled-rate.ts';
 
 /**
- * A throttle on replication, as those who copy see it. Times are monotonic milliseconds. The rule of both sides: a
- * replica that is not in sync, whose partition is throttled, waits while the quota is exceeded; those in sync never do.
+ * A replication throttle, as leaders and fetchers use it. On both sides, an out-of-sync replica of a
+ * throttled partition waits while the quota is exceeded, and in-sync replicas never do. Times are monotonic
+ * milliseconds.
  */
 export interface ReplicaQuota {
   isThrottled(topicPartition: TopicPartition): boolean;
   isQuotaExceeded(nowMs: number): boolean;
-  /** Counts what was copied for throttled partitions; may go beyond the quota. */
+  /** Counts bytes replicated for throttled partitions. The total may exceed the quota. */
   record(bytes: number, nowMs: number): void;
 }
 
-/** Partitions of a topic of which this broker's replica is throttled. */
+/** The partitions of a topic whose replica on this broker is throttled. */
 export type ThrottledPartitions = 'all' | ReadonlySet<number>;
 
 /**
- * The throttle of one direction: leader, follower or a move between log directories (`ReplicationQuotaManager`, KIP-73).
- * Without a rate it is never exceeded.
+ * One replication throttle: leader, follower or moves between log directories (`ReplicationQuotaManager`,
+ * KIP-73). Without a rate it is never exceeded.
  */
 export class ReplicationQuota implements ReplicaQuota {
   readonly #rate: SampledRate;
@@ -32,7 +33,7 @@ export class ReplicationQuota implements ReplicaQuota {
     this.#bytesPerSecond = bytesPerSecond;
   }
 
-  /** Replaces what is throttled of a topic. */
+  /** Replaces a topic's throttled partitions. */
   setThrottled(topic: string, partitions: ThrottledPartitions): void {
     if (partitions !== 'all' && partitions.size === 0) this.#throttled.delete(topic);
     else this.#throttled.set(topic, partitions);

@@ -4,25 +4,26 @@ import type { ClientQuotas } from './client-quotas.ts';
 import type { QuotaRate } from './quota-rate.ts';
 
 const MAX_INT32 = 0x7fff_ffff;
-/** Of a second. By nanoseconds, so that throttle times round as Apache's do. */
+/** Percent of a second per nanosecond. Nanoseconds make throttle times round like Apache's. */
 const PERCENT_PER_NS = 100 / 1e9;
 
 /**
- * What a request may do to topics (KIP-599). A `strict` one is refused while its client is in debt, a `permissive` one never is;
- * both are told to wait. What is `unasked`, as a topic made for a Metadata request, only counts against later ones.
+ * How the mutation quota applies to a request (KIP-599). `strict` is rejected while the client is over quota
+ * and `permissive` never is; both are throttled. `unasked`, such as auto-creation for a Metadata request,
+ * only counts against later requests.
  */
 export type MutationMode = 'strict' | 'permissive' | 'unasked';
 
-/** Counts what one request uses against the quotas of its client, and knows how long the client has to wait for it. */
+/** Charges one request's usage to its client's quotas and computes the throttle time. */
 export class RequestMeter {
   readonly #quotas: ClientQuotas;
   readonly #clock: Clock;
   readonly #user: string;
   readonly #clientId: string;
-  /** Since when the thread works on this request; undefined while the request waits. */
+  /** When the thread started working on this request. Undefined while the request waits. */
   #busySinceMs: number | undefined;
   #unrecordedMs = 0;
-  /** The time of a request throttles once; what it takes afterwards counts against the next. */
+  /** Request time causes throttling only once. Time spent afterwards counts against the next request. */
   #isTimeJudged = false;
   #throttleMs = 0;
   #throttledAtMs = 0;
@@ -35,12 +36,12 @@ export class RequestMeter {
     this.#busySinceMs = receivedMs;
   }
 
-  /** How long the client has to wait, from when that was last found. */
+  /** The throttle time, counted from when it was last computed. */
   get throttleTimeMs(): number {
     return this.#throttleMs;
   }
 
-  /** The most that one answer may have without being throttled for good. */
+  /** The largest fetch response that would not be throttled forever. */
   maxFetchBytes(): number {
     const allowance = this.#quotas.fetch.allowanceOf(this.#user, this.#clientId, this.#nowMs());
     if (allowance === undefined) return MAX_INT32;
@@ -53,7 +54,10 @@ export class RequestMeter {
     this.#throttle(this.#record(this.#quotas.produce, bytes, nowMs), nowMs);
   }
 
-  /** Whether an answer may go out with its records. If not, they do not count; `sizeOf` is asked only where they would. */
+  /**
+   * Whether a fetch response may include its records. If not, they are not counted. Calls `sizeOf` only if a
+   * quota applies.
+   */
   mayDeliver(sizeOf: () => number): boolean {
     this.judgeTime();
     const nowMs = this.#nowMs();
@@ -66,13 +70,13 @@ export class RequestMeter {
     return this.#throttleMs === 0;
   }
 
-  /** Counts an answer that cannot be taken back: it is the next one that waits for it. */
+  /** Counts a response that cannot be withheld. The next request is throttled for it. */
   delivered(sizeOf: () => number): void {
     const nowMs = this.#nowMs();
     this.#quotas.fetch.allowanceOf(this.#user, this.#clientId, nowMs)?.sensor.record(sizeOf(), nowMs);
   }
 
-  /** Whether so many partitions may be made or deleted; if so, they count. */
+  /** Whether this many partitions may be created or deleted. If so, counts them. */
   mayMutate(partitions: number, mode: MutationMode): boolean {
     const nowMs = this.#nowMs();
     const allowance = this.#quotas.mutation.allowanceOf(this.#user, this.#clientId, nowMs);
@@ -84,19 +88,21 @@ export class RequestMeter {
     return !isRefused;
   }
 
-  /** The thread turns to something else. */
+  /** Stops the clock while the thread does other work. */
   pause(): void {
     if (this.#busySinceMs !== undefined) this.#unrecordedMs += this.#clock.monotonicMs() - this.#busySinceMs;
     this.#busySinceMs = undefined;
   }
 
-  /** The thread works on the request again. The time that it has waited is taken off what its client is yet to wait. */
+  /** Restarts the clock. The time spent waiting is deducted from the throttle time. */
   resume(): void {
     this.#busySinceMs ??= this.#clock.monotonicMs();
     this.#throttle(0, this.#nowMs());
   }
 
-  /** Counts work that was put off to a later turn, and has the request judged anew when it is answered. */
+  /**
+   * Counts work deferred to a later turn, and makes the request's time be evaluated again at response time.
+   */
   during<T>(work: () => T): T {
     if (this.#busySinceMs !== undefined || this.#quotas.request.isEmpty) return work();
     this.#isTimeJudged = false;
@@ -108,7 +114,7 @@ export class RequestMeter {
     }
   }
 
-  /** Counts the time spent so far, and throttles for it by no more than one window. */
+  /** Records the time spent so far, and throttles for it by at most one window. */
   judgeTime(): void {
     if (this.#isTimeJudged) return;
     this.#isTimeJudged = true;
@@ -116,7 +122,7 @@ export class RequestMeter {
     if (excessMs > 0) this.#throttle(Math.min(excessMs, this.#quotas.windows.windowMs), this.#nowMs());
   }
 
-  /** Counts the time spent so far, and tells by how much the client is beyond its quota. */
+  /** Records the time spent so far. Returns how many milliseconds the client is over its quota. */
   recordTime(): number {
     if (this.#quotas.request.isEmpty) return 0;
     const isBusy = this.#busySinceMs !== undefined;
@@ -134,7 +140,10 @@ export class RequestMeter {
     return allowance.sensor.excessMs(allowance.limit, nowMs);
   }
 
-  /** The endless time of a quota of 0 becomes -1 in Apache's `ClientQuotaManager` (3.9), which throttles nobody. */
+  /**
+   * A quota of 0 gives an infinite time, which becomes -1 in Apache's `ClientQuotaManager` (3.9) and does not
+   * throttle.
+   */
   #throttle(forMs: number, nowMs: number): void {
     const leftMs = this.#throttleMs - (nowMs - this.#throttledAtMs);
     this.#throttleMs = Math.max(0, leftMs, Number.isFinite(forMs) ? Math.min(forMs, MAX_INT32) : 0);

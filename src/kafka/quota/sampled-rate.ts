@@ -11,13 +11,17 @@ interface Sample {
 }
 
 /**
- * What is recorded per second, over a sliding window of samples (`SimpleRate` of Apache's metrics): a sample takes what
- * comes within its window, and counts until nothing was added to it for the time of all windows. The time that the sum
- * is divided by runs from the start of the oldest sample and is at least one window, so that a first record is no burst.
+ * A per-second rate over a sliding window of samples (`SimpleRate` in Apache's metrics). A sample collects
+ * the values within its window, and expires after the length of all windows without additions. The sum is
+ * divided by the time since the oldest sample started, but at least one window, so the first value does not
+ * look like a burst.
  */
 export class SampledRate {
   readonly #windows: SampleWindows;
-  /** Oldest first; never more than one beyond the number of windows, for the one that reaches into the oldest. */
+  /**
+   * Oldest first. At most one more than the number of windows, for the sample that overlaps the oldest
+   * window.
+   */
   #samples: Sample[] = [];
 
   constructor(windows: SampleWindows) {

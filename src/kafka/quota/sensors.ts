@@ -1,13 +1,13 @@
 /** `ClientQuotaManager.InactiveSensorExpirationTimeSeconds` */
 const EXPIRY_MS = 3_600_000;
-/** Of one generation; there are two. */
+/** Memory limit of each of the two generations. */
 const GENERATION_BYTES = 8 * 1024 * 1024;
-/** About what a sensor takes with all its samples, without its name. */
+/** Estimated size of a sensor with all its samples, excluding its name. */
 const SENSOR_BYTES = 1000;
 
 /**
- * What is measured of each client, by a name that clients choose. A sensor that is not used for an hour or two is forgotten; sooner
- * when thousands of other names come meanwhile, where Apache's broker (3.9) keeps them all for the hour.
+ * Per-client sensors, keyed by names that clients choose. An unused sensor is dropped after one to two hours,
+ * or sooner if thousands of other names appear. Apache's broker (3.9) keeps them all for the full hour.
  */
 export class Sensors<Sensor> {
   readonly #create: () => Sensor;

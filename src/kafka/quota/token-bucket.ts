@@ -1,8 +1,8 @@
 import type { SampleWindows } from './sampled-rate.ts';
 
 /**
- * Permits that grow at the rate of a quota, up to what it grants in all windows together (`TokenBucket`, KIP-599). It is full at
- * first, and more may be taken than it has: then it is in debt until that has grown back.
+ * A token bucket that refills at the quota's rate, up to the total of all windows (`TokenBucket`, KIP-599).
+ * It starts full and can go negative, in which case it is in debt until it refills to zero.
  */
 export class TokenBucket {
   readonly #burstSeconds: number;
@@ -18,7 +18,7 @@ export class TokenBucket {
     this.#tokens -= permits;
   }
 
-  /** How long the debt lasts, infinite at a rate of 0; undefined without one. */
+  /** Time until the debt is repaid: infinite at a rate of 0, undefined if there is no debt. */
   debtMs(perSecond: number, nowMs: number): number | undefined {
     this.#refill(perSecond, nowMs);
     return this.#tokens < 0 ? Math.max(0, Math.round((-this.#tokens / perSecond) * 1000)) : undefined;

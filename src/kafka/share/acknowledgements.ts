@@ -1,16 +1,16 @@
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 
-/** What a member says of a record; of an offset without one it says `gap`. */
+/** How a member acknowledges a record. `gap` is for an offset that has no record. */
 export const AcknowledgeType = { gap: 0, accept: 1, release: 2, reject: 3, renew: 4 } as const;
 
 export interface AcknowledgementBatch {
   readonly firstOffset: number;
   readonly lastOffset: number;
-  /** One for all its offsets, or one for each. */
+  /** A single type for all offsets, or one per offset. */
   readonly acknowledgeTypes: readonly number[];
 }
 
-/** An error of the protocol, as an answer carries it. */
+/** A protocol error code and message for a response. */
 export interface Problem {
   readonly errorCode: number;
   readonly errorMessage: string | null;
@@ -22,7 +22,10 @@ export function problem(errorCode: number, errorMessage: string | null = null): 
   return { errorCode, errorMessage };
 }
 
-/** Whether they ascend and say something of every offset. Renewals must be announced by their request. */
+/**
+ * Whether the batches ascend and have a valid type for every offset. Renewals are valid only if the request
+ * declares them.
+ */
 export function areWellFormed(batches: readonly AcknowledgementBatch[], mayRenew: boolean): boolean {
   const highest = mayRenew ? AcknowledgeType.renew : AcknowledgeType.reject;
   return batches.every(
@@ -34,7 +37,7 @@ export function areWellFormed(batches: readonly AcknowledgementBatch[], mayRenew
   );
 }
 
-/** Calls back for each stretch of offsets of which the same is said. */
+/** Calls `visit` for each run of offsets with the same acknowledge type. */
 export function forEachRun(
   { firstOffset, lastOffset, acknowledgeTypes: types }: AcknowledgementBatch,
   visit: (first: number, last: number, type: number) => void,

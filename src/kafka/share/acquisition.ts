@@ -1,11 +1,11 @@
 import { DeliveryState } from '../coordinator/share/state-batches.ts';
 import type { Span, Spans } from './spans.ts';
 
-/** What a member asks of one partition. */
+/** A member's fetch parameters for one partition. */
 export interface AcquireRequest {
   readonly memberId: string;
   readonly maxRecords: number;
-  /** No more than `maxRecords`, even where that parts a batch (KIP-1206). */
+  /** Never exceed `maxRecords`, even if that splits a batch (KIP-1206). */
   readonly isStrict: boolean;
   /** About how many records the member would like to acknowledge at a time. */
   readonly batchSize: number;
@@ -30,20 +30,23 @@ export interface AcquisitionTerms {
   readonly isAvailable: (span: Span) => boolean;
 }
 
-/** By how many records the rest of a batch may exceed what was asked for: the state of all in flight must fit into one record. */
+/**
+ * Maximum records beyond `maxRecords` to finish a batch. The state of all in-flight records must fit in one
+ * log record.
+ */
 const MAX_OVERSHOOT_RECORDS = 16_384;
 
-/** Acquires records for one fetch in one partition, stretch by stretch in ascending order. */
+/** Acquires records for one fetch in one partition, range by range in ascending order. */
 export class Acquisition {
   readonly ranges: AcquiredRange[] = [];
-  /** It takes nothing more. */
+  /** No more records can be acquired. */
   isOver = false;
   private readonly spans: Spans;
   private readonly request: AcquireRequest;
   private readonly terms: AcquisitionTerms;
   private count = 0;
   private lastBatch: Span['batch'] | undefined;
-  /** Less than infinite once records are among them that have failed often. */
+  /** A finite limit once the acquisition includes records that have failed repeatedly. */
   private maxCount = Infinity;
 
   constructor(spans: Spans, request: AcquireRequest, terms: AcquisitionTerms) {
@@ -52,7 +55,7 @@ export class Acquisition {
     this.terms = terms;
   }
 
-  /** Takes what it may from `from` to the end of the batches. */
+  /** Acquires the available records from `from` to the end of the batches, within the limits. */
   take(from: number, batches: readonly BatchBounds[]): void {
     const { spans, terms } = this;
     const to = batches.at(-1)?.last ?? -1;
@@ -92,8 +95,9 @@ export class Acquisition {
   }
 
   /**
-   * From half the limit on, records come apart from other batches and in halves of what they came in before, and the last time
-   * alone: one that makes its consumers fail does not take its neighbours with it.
+   * From half the delivery limit on, records are delivered apart from other batches, in halves of their
+   * previous batch, and alone on the last attempt. So a poison record does not use up its neighbors'
+   * attempts.
    */
   private takeAgain({ batch, deliveryCount }: Span, first: number, last: number): void {
     const { maxRecords, isStrict } = this.request;

@@ -20,15 +20,15 @@ export type DeliverySettings = Pick<
   | 'shareRenewAcknowledgeEnable'
 >;
 
-/** When something happens, and what holds for the group then. */
+/** The current time and group settings. */
 export interface Moment {
   readonly nowMs: number;
   readonly settings: DeliverySettings;
 }
 
-/** What is not durable yet. */
+/** The changes that are not durable yet. */
 export interface Unwritten {
-  /** To be told to {@link InFlight.written}. */
+  /** Pass this to {@link InFlight.written}. */
   readonly change: number;
   readonly startOffset: number;
   readonly deliveryCompleteCount: number;
@@ -36,11 +36,12 @@ export interface Unwritten {
 }
 
 /**
- * The records of a share partition from the first that is not done with to the last that was ever delivered.
+ * The in-flight records of a share partition, from the first unfinished one to the last one ever delivered.
  *
- * States of a record: available -> acquired -> acknowledged | archived (rejected, a gap, delivered too often) | available
- * (released, lock expired); available -> archived (aborted, compacted away). Every change but an acquisition has to be made
- * durable, and until it is the record is not delivered again: so a delivery that has ended is counted by every later leader.
+ * Record states: available -> acquired -> acknowledged, archived (rejected, a gap, or over the delivery
+ * limit) or available (released, or lock expired); available -> archived (aborted or compacted away). Every
+ * change except an acquisition must be durable before the record is redelivered, so every later leader counts
+ * each finished delivery attempt.
  */
 export class InFlight {
   private readonly spans: Spans;
@@ -63,7 +64,7 @@ export class InFlight {
     this.advance();
   }
 
-  /** The number of the last change; everything is durable when that has been written. */
+  /** The number of the last change. All state is durable once it is written. */
   get change(): number {
     return this.lastChange;
   }
@@ -81,7 +82,7 @@ export class InFlight {
     return deadlineMs;
   }
 
-  /** From where the log is to be read for the next delivery; undefined while too many records are in flight. */
+  /** The offset to read from for the next delivery. Undefined while too many records are in flight. */
   nextOffset({ sharePartitionMaxRecordLocks }: DeliverySettings): number | undefined {
     const { all, start, end } = this.spans;
     return (
@@ -89,7 +90,9 @@ export class InFlight {
     );
   }
 
-  /** `batches` are what the log has from `offset` on, which {@link nextOffset} has given, maybe a while ago. */
+  /**
+   * Acquires from `batches`, which were read at `offset`: a possibly outdated result of {@link nextOffset}.
+   */
   acquire(
     request: AcquireRequest,
     offset: number,
@@ -120,7 +123,10 @@ export class InFlight {
     return acquisition.ranges;
   }
 
-  /** All or nothing. What lies below the start offset is done with already, by whomever. */
+  /**
+   * Applies all acknowledgements or none. Offsets below the start offset are already finished and are
+   * ignored.
+   */
   acknowledge(
     memberId: string,
     batches: readonly AcknowledgementBatch[],
@@ -156,7 +162,7 @@ export class InFlight {
     this.releaseWhere((span) => span.deadlineMs <= nowMs, settings);
   }
 
-  /** The log has nothing below the offset any more. */
+  /** Advances to the log start offset. */
   startAt(offset: number): void {
     if (offset <= this.spans.start) return;
     this.spans.startAt(offset);
@@ -175,7 +181,7 @@ export class InFlight {
     return {
       change: this.lastChange,
       startOffset: this.spans.start,
-      // What compaction has left out may be more than the field holds.
+      // Compaction gaps can make the count exceed an int32.
       deliveryCompleteCount: Math.min(deliveryCompleteCount, 0x7fff_ffff),
       stateBatches,
     };
@@ -218,7 +224,7 @@ export class InFlight {
     return invalid('Locks cannot be renewed: share.renew.acknowledge.enable is false for this group.');
   }
 
-  /** There is nothing to deliver at those offsets. */
+  /** Archives offsets that have nothing to deliver. */
   private skip(first: number, last: number): void {
     if (first > last) return;
     this.spans.extendTo(last);

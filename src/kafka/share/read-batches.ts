@@ -3,7 +3,7 @@ import { readEndTransactionMarker } from '../../wire/kafka/records/control.ts';
 import { readBatch } from '../../wire/kafka/records/records.ts';
 import type { AbortedTransaction, LogReadResult } from '../log/common/log-types.ts';
 
-/** A batch of a log, as far as its header tells. */
+/** A batch and the offsets from its header. */
 export interface ReadBatch {
   readonly first: number;
   readonly last: number;
@@ -11,7 +11,7 @@ export interface ReadBatch {
   readonly batch: RecordBatch;
 }
 
-/** The batches of a read that began at `offset`. Throws MalformedError for damage. */
+/** Parses the batches of a read that started at `offset`. Throws MalformedError for corrupt data. */
 export function batchesOfRead(
   read: Pick<LogReadResult, 'chunks' | 'abortedTransactions'>,
   offset: number,
@@ -20,7 +20,8 @@ export function batchesOfRead(
   const batches: ReadBatch[] = [];
   for (const chunk of read.chunks) {
     for (const batch of batchesOf(chunk)) {
-      // Only unpacking tells where a compressed message of the old formats begins; members report what is not there.
+      // A compressed old-format message reveals its first offset only when decompressed. Members report
+      // missing offsets as gaps.
       const isWrapper = batch.magic < 2 && batch.isCompressed;
       const first = isWrapper ? (batches.at(-1)?.last ?? offset - 1) + 1 : batch.baseOffset;
       batches.push({ first, last: batch.lastOffset, isAborted: isAborted(batch), batch });
@@ -29,7 +30,7 @@ export function batchesOfRead(
   return batches;
 }
 
-/** The function is to be given all batches in their order. */
+/** The returned function must be called for every batch, in order. */
 function abortedAmong(transactions: readonly AbortedTransaction[]): (batch: RecordBatch) => boolean {
   if (transactions.length === 0) return () => false;
   const ahead = transactions.toSorted((one, other) => other.firstOffset - one.firstOffset);
@@ -52,7 +53,7 @@ function abortedAmong(transactions: readonly AbortedTransaction[]): (batch: Reco
   };
 }
 
-/** The bytes of the batches that have offsets from `first` to `last`, where they lie. */
+/** Returns the bytes of the batches that overlap `first` to `last`, without copying. */
 export function bytesBetween(batches: readonly ReadBatch[], first: number, last: number): Buffer[] {
   const pieces: { readonly buffer: Buffer; readonly start: number; end: number }[] = [];
   for (const each of batches) {

@@ -1,14 +1,14 @@
-/** Rules of delivery to share groups. A test takes one out to show what it is for, everybody else has them all. */
+/** Safety checks of share group delivery. Only tests disable one, to show that it is needed. */
 export interface ShareGuards {
-  /** A record that is acquired is given to nobody else while its lock holds. */
+  /** An acquired record goes to no other member while its lock is held. */
   readonly locksAcquiredRecords: boolean;
-  /** The start offset passes only records that are done with, not all that lie below an accepted one. */
+  /** The start offset advances only past finished records, not to the highest accepted one. */
   readonly keepsUnfinishedRecords: boolean;
-  /** An acknowledgement is answered when the state's coordinator has it. */
+  /** An acknowledgement succeeds only once the share coordinator has stored it. */
   readonly answersWhenDurable: boolean;
-  /** A record that has failed `share.delivery.count.limit` times is delivered no more. */
+  /** A record that has failed `share.delivery.count.limit` times is not delivered again. */
   readonly limitsDeliveries: boolean;
-  /** Records of aborted transactions are kept from groups that read what is committed. */
+  /** Records of aborted transactions are not delivered to read_committed groups. */
   readonly passesOverAborted: boolean;
 }
 

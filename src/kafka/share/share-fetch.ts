@@ -14,7 +14,7 @@ export interface ShareFetchParams extends AcquireRequest {
   readonly minBytes: number;
   readonly maxBytes: number;
   readonly room: ReadRoom | undefined;
-  /** Of its connection. */
+  /** The close listeners of the request's connection. */
   readonly closeListeners: Set<() => void>;
   /** Partitions of the session that the member may not read. */
   readonly denied: ReadonlySet<SessionPartition>;
@@ -29,17 +29,23 @@ export interface Fetched {
 interface Target {
   readonly of: SessionPartition;
   partition: SharePartition | undefined;
-  /** Undefined while there is nothing to say of it. */
+  /** Undefined while the partition has nothing to report. */
   result: Fetched | undefined;
   readonly watcher: () => void;
 }
 
-/** Answers are in memory as a whole; a first batch that is larger comes all the same. */
+/** Responses are held in memory as a whole. A larger first batch is still returned. */
 const MAX_RESPONSE_BYTES = 1024 * 1024;
-/** How long beyond its time a fetch waits for a partition that is busy: one that wants no waiting might never get records otherwise. */
+/**
+ * How long past its deadline a fetch waits for a busy partition. Otherwise a fetch with no wait time might
+ * never get records.
+ */
 const BUSY_TIMEOUT_MS = 500;
 
-/** One ShareFetch: looks at each partition of its session whenever there is news of it, until it has records, an error or no more time. */
+/**
+ * One ShareFetch. Polls each partition of its session whenever it changes, until there are records, an error
+ * or a timeout.
+ */
 export class ShareFetch {
   private readonly env: Pick<Env, 'clock' | 'timers'>;
   private readonly partitions: SharePartitions;
@@ -51,7 +57,7 @@ export class ShareFetch {
   private hasProblem = false;
   private isEnded = false;
   private hasChanges = false;
-  /** To be looked at next: there is news of them, or they have records that were too few. */
+  /** The partitions to poll next: they changed, or had too few bytes last time. */
   private due: Set<Target>;
   private readonly busy = new Set<Target>();
   private resumeWait: (() => void) | undefined;
@@ -59,7 +65,7 @@ export class ShareFetch {
     this.hasChanges = true;
     this.resumeWait?.();
   };
-  /** Nobody would get what it acquires. */
+  /** Ends the fetch, because no client would receive the records that it acquires. */
   private readonly end = (): void => {
     this.isEnded = true;
     this.wake();
@@ -85,7 +91,8 @@ export class ShareFetch {
         const target: Target = { of, partition: undefined, result: undefined, watcher };
         return target;
       });
-    // Each is the first in its turn. By the epoch, as in 4.3, every other one never is where each fetch is acknowledged apart.
+    // Rotate the first partition by fetch count. Rotating by session epoch, as 4.3 does, starves every other
+    // partition when each fetch is acknowledged separately.
     const first = session.fetches++ % Math.max(1, all.length);
     this.targets = [...all.slice(first), ...all.slice(0, first)];
     this.due = new Set(this.targets);
@@ -125,7 +132,7 @@ export class ShareFetch {
     const maxBytes = Math.min(this.params.maxBytes, MAX_RESPONSE_BYTES);
     for (const target of ready) {
       if (this.records >= maxRecords || this.bytes >= maxBytes) return;
-      // Others have had their turns meanwhile.
+      // Check again, because other fetches may have run meanwhile.
       if (this.isReady(target)) await this.takeFrom(target, maxBytes - this.bytes);
     }
   }
@@ -181,7 +188,7 @@ export class ShareFetch {
 
   private readFailed(target: Target, error: unknown): void {
     const problem = problemOfRead(error);
-    // Retention has overtaken the read: the next one begins where the log does.
+    // Retention deleted the offset during the read. The next read starts at the log start.
     if (problem.errorCode !== ErrorCode.OFFSET_OUT_OF_RANGE) this.fail(target, problem);
   }
 

@@ -14,7 +14,7 @@ import type { ShareGuards } from './safety-checks.ts';
 import { bytesFrom, firstOffsetOf, type ReadLimits, ShareReader } from './share-reader.ts';
 import { StateSync } from './state-sync.ts';
 
-/** What all share partitions of a broker have in common. */
+/** Services shared by all share partitions of a broker. */
 export interface ShareContext {
   readonly env: Pick<Env, 'clock' | 'timers' | 'log'>;
   readonly keeper: StateKeeper;
@@ -24,36 +24,37 @@ export interface ShareContext {
 
 export interface Delivery {
   readonly acquiredRecords: readonly AcquiredRange[];
-  /** Whole batches, with all that was acquired in them. */
+  /** Whole batches that contain the acquired records. */
   readonly records: readonly Buffer[];
 }
 
 export const NO_DELIVERY: Delivery = { acquiredRecords: [], records: [] };
 
 /**
- * What a fetch finds: `ready` to be read; `empty`; `full` of records in flight; `busy` for a moment, with the coordinator or with
- * the read of another fetch.
+ * The state that a fetch finds: `ready` to read; `empty`; `full` of in-flight records; or briefly `busy` with
+ * the coordinator or another fetch's read.
  */
 export type Readiness = 'ready' | 'empty' | 'full' | 'busy';
 
 export interface ShareOwner {
-  /** It has nothing to write. */
+  /** Called when the partition has nothing left to write. */
   idle(partition: SharePartition): void;
   closed(partition: SharePartition): void;
 }
 
 /**
- * One partition as one share group reads it, at the partition's leader.
+ * One share group's state for one partition, on the partition's leader.
  *
- * States: loading -> serving; either -> closed, when the lead is lost, the state was changed by others, or nobody uses it.
+ * States: loading -> serving. Either goes to closed when leadership is lost, the stored state was changed
+ * elsewhere, or the partition is unused.
  */
 export class SharePartition {
   readonly key: ShareKey;
   readonly replica: Partition;
-  /** Of fetches: called when there may be news. The one that has waited longest comes first. */
+  /** Callbacks of waiting fetches, oldest first. Called when the state may have changed. */
   readonly watchers = new Set<() => void>();
   isClosed = false;
-  /** Why it is closed, where opening it anew would not help. */
+  /** The reason for closing, if reopening would not help. */
   failure: Problem | undefined;
   private readonly context: ShareContext;
   private readonly owner: ShareOwner;
@@ -89,12 +90,12 @@ export class SharePartition {
     return this.sync.isIdle;
   }
 
-  /** The state may have been changed by others: nothing is delivered before the coordinator has been asked. */
+  /** Suspends delivery until the coordinator confirms the state, which may have been changed elsewhere. */
   doubt(): void {
     this.sync.doubt();
   }
 
-  /** Also sets going what is needed to become ready. */
+  /** Also starts any loading or confirmation needed to become ready. */
   readiness(): Readiness {
     const { sync, settings } = this;
     const offset = this.nextOffset(settings);
@@ -107,14 +108,17 @@ export class SharePartition {
     return this.isReading ? 'busy' : 'ready';
   }
 
-  /** Of one that is ready. Throws what `problemOfRead` knows. */
+  /** The bytes available in a ready partition. Throws the errors that `problemOfRead` handles. */
   async bytesReady(): Promise<number> {
     const { settings } = this;
     const offset = this.nextOffset(settings);
     return offset === undefined ? 0 : bytesFrom(this.log, offset, settings);
   }
 
-  /** Of one that is ready; acquires only if `isWanted` still after the read. Throws what `problemOfRead` knows. */
+  /**
+   * Reads from a ready partition, and acquires records if `isWanted` is still true. Throws the errors that
+   * `problemOfRead` handles.
+   */
   async deliver(request: AcquireRequest, limits: ReadLimits, isWanted: () => boolean): Promise<Delivery> {
     const { settings } = this;
     const { inFlight } = this.sync;
@@ -135,7 +139,7 @@ export class SharePartition {
     }
   }
 
-  /** Answers when it is durable, and so is whatever it repeats. */
+  /** Resolves when the acknowledgement is durable, including any earlier one that it repeats. */
   acknowledge(memberId: string, batches: readonly AcknowledgementBatch[]): Problem | Promise<Problem> {
     const { inFlight } = this.sync;
     if (inFlight === undefined) {
@@ -153,7 +157,7 @@ export class SharePartition {
     this.sync.flush();
   }
 
-  /** Has the fetches look again, after the requests that have come in already. */
+  /** Wakes the waiting fetches, after the requests already received. */
   wake(): void {
     if (this.isWaking || this.watchers.size === 0) return;
     this.isWaking = true;
@@ -199,7 +203,7 @@ export class SharePartition {
   private changed(): void {
     this.sync.flush();
     const deadlineMs = this.sync.inFlight?.nextDeadlineMs ?? Infinity;
-    // A timer that comes too early sets the next one.
+    // A timer that fires too early sets the next one.
     if (deadlineMs >= (this.expiry?.deadlineMs ?? Infinity)) return;
     const { timers, clock } = this.context.env;
     this.expiry?.timer.cancel();

@@ -20,7 +20,10 @@ export function partitionIdText({ topicId, partition }: SharePartitionId): strin
 /** Each fetch loads a failed share partition again, so its failures are logged at most this often. */
 const LOG_INTERVAL_MS = 10_000;
 
-/** The share partitions in this broker's memory: of partitions that it leads, for groups that have sessions with it. */
+/**
+ * The share partitions loaded on this broker: partitions that it leads, for groups that have sessions with
+ * it.
+ */
 export class SharePartitions {
   private readonly parts: SharePartitionsDependencies;
   private readonly byGroup = new Map<string, Map<string, SharePartition>>();
@@ -51,7 +54,7 @@ export class SharePartitions {
     };
     this.stopListening = parts.replicas.listen({
       becameLeader: (replica) => {
-        // It may not have heard of another leader in between.
+        // This broker may have missed another leader in between.
         for (const partition of this.byReplica.get(replica) ?? []) partition.doubt();
       },
       becameFollower: resign,
@@ -63,7 +66,7 @@ export class SharePartitions {
     });
   }
 
-  /** The one in memory, or a new one that has yet to load. */
+  /** Returns the loaded share partition, or a new one that has yet to load. */
   open(groupId: string, id: SharePartitionId): SharePartition | Problem {
     const replica = this.ledReplica(id);
     if ('errorCode' in replica) return replica;
@@ -77,14 +80,15 @@ export class SharePartitions {
   }
 
   /**
-   * A member begins to fetch from a partition. Offsets are altered and deleted while a group has no members, so this is when
-   * it has to show. SharePartitionManager (4.3) goes on with what it has in memory until all connections of the group have ended.
+   * Rechecks the state when a member starts fetching a partition. Offsets are altered or deleted only while a
+   * group is empty, so this is when such a change must be noticed. SharePartitionManager (4.3) keeps its
+   * cached state until all of the group's connections close.
    */
   joined(groupId: string, id: SharePartitionId): void {
     this.find(groupId, id)?.doubt();
   }
 
-  /** A member's session has ended: what it has acquired goes to the others. */
+  /** Releases a member's acquired records when its session ends. */
   left(groupId: string, memberId: string): void {
     for (const partition of this.byGroup.get(groupId)?.values() ?? []) {
       partition.releaseAllOf(memberId);
@@ -105,7 +109,7 @@ export class SharePartitions {
     );
   }
 
-  /** Why the cluster does not have it, as far as this broker knows. */
+  /** Returns an error if this broker's metadata does not have the partition. */
   absenceOf({ topicId, partition }: SharePartitionId): Problem | undefined {
     const topic = this.parts.metadata.image.topicById(topicId);
     if (topic === undefined) return problem(ErrorCode.UNKNOWN_TOPIC_ID);

@@ -8,26 +8,26 @@ import type { GroupSettings, ShareStart } from '../metadata/group-settings.ts';
 import { type Problem, problem } from './acknowledgements.ts';
 import { batchesOfRead, type ReadBatch } from './read-batches.ts';
 
-/** What a fetch may read of one partition. */
+/** The limits of one fetch for one partition. */
 export interface ReadLimits {
   readonly maxRecords: number;
   readonly maxBytes: number;
-  /** The answer has no records yet: it gets a batch, however large. */
+  /** The response has no records yet, so it gets at least one batch of any size. */
   readonly isFirst: boolean;
   readonly room: ReadRoom | undefined;
 }
 
-/** Read whatever the estimate says, and where answers have used up their memory. */
+/** Minimum read size, even if the estimate is lower or response memory is exhausted. */
 const MIN_READ_BYTES = 16 * 1024;
 
 /**
- * Reads a log for one share partition. Members ask for megabytes and a few hundred records: what those take is estimated from
- * the read before.
+ * Reads a log for one share partition. Members request megabytes but only a few hundred records, so the read
+ * size is estimated from the previous read.
  */
 export class ShareReader {
   private bytesPerRecord = Infinity;
   private largestBatchBytes = 0;
-  /** Where a read has found nothing although the log went on: compaction has left no batch there. */
+  /** The last read that found no batches before the log end, because compaction removed them. */
   private empty: { readonly offset: number; readonly end: number } | undefined;
 
   hasRecordsAt(log: UnifiedLog, offset: number, settings: GroupSettings): boolean {
@@ -35,7 +35,7 @@ export class ShareReader {
     return offset < end && (this.empty?.offset !== offset || this.empty.end !== end);
   }
 
-  /** Throws what {@link problemOfRead} knows. */
+  /** Throws the errors that {@link problemOfRead} handles. */
   async read(
     log: UnifiedLog,
     offset: number,
@@ -65,7 +65,7 @@ export class ShareReader {
   }
 }
 
-/** How much there is to read from the offset on, by positions; infinite when that is more than a segment's rest. */
+/** The bytes available from an offset, computed from positions. Infinite if they span segments. */
 export async function bytesFrom(log: UnifiedLog, offset: number, settings: GroupSettings): Promise<number> {
   const isolation = isolationOf(settings);
   const { fetchOffset: from } = await log.readSoon({
@@ -80,16 +80,16 @@ export async function bytesFrom(log: UnifiedLog, offset: number, settings: Group
   return isComparable ? end.positionInSegment - from.positionInSegment : Infinity;
 }
 
-/** Where a group begins that has never read the partition. */
+/** The offset at which a group starts in a partition that it has never read. */
 export async function firstOffsetOf(log: UnifiedLog, start: ShareStart, nowMs: number): Promise<number> {
   const { highWatermark } = log;
   if (start.kind !== 'by_duration') return start.kind === 'earliest' ? log.logStartOffset : highWatermark;
-  // Where no record is that young, SharePartition (4.3) fails until one comes.
+  // If no record is that recent, SharePartition (4.3) fails until one arrives.
   const found = await log.offsetForTimestamp(Math.max(0, nowMs - start.durationMs));
   return Math.min(found?.offset ?? highWatermark, highWatermark);
 }
 
-/** What a member is told of a log that cannot be read; anything else is thrown on. */
+/** Converts a read error to a protocol error. Rethrows any other error. */
 export function problemOfRead(error: unknown): Problem {
   if (error instanceof LogError) return problem(ErrorCode[error.error], error.message);
   if (error instanceof MalformedError) return problem(ErrorCode.CORRUPT_MESSAGE, error.message);

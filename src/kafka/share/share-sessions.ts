@@ -14,19 +14,21 @@ export interface ShareMember {
 }
 
 export interface SessionPartition extends SharePartitionId {
-  /** The next answer names it even without records: it is new, or had an error. */
+  /**
+   * The next response must include this partition even without records, because it is new or had an error.
+   */
   isOwed: boolean;
 }
 
-/** What one member fetches from this broker. */
+/** One member's share session on this broker. */
 export interface ShareSession extends ShareMember {
   readonly partitions: Map<string, SessionPartition>;
-  /** Of the next request. */
+  /** The epoch that the next request must have. */
   epoch: number;
-  /** How many have asked for records. */
+  /** Number of fetches so far. */
   fetches: number;
   isOpen: boolean;
-  /** Ends the fetch that waits: when the session ends, or the next fetch comes. */
+  /** Ends the waiting fetch, when the session closes or the next fetch arrives. */
   endFetch: (() => void) | undefined;
   readonly forgetConnection: () => void;
 }
@@ -38,7 +40,10 @@ export interface ShareSessionsDependencies {
   readonly onLeft: (groupId: string, memberId: string) => void;
 }
 
-/** The share sessions of one broker. A session ends when its member says so, or with the connection that opened it. */
+/**
+ * The share sessions of one broker. A session ends when its member closes it, or with the connection that
+ * opened it.
+ */
 export class ShareSessions {
   private readonly parts: ShareSessionsDependencies;
   private readonly groups = new Map<string, Map<string, ShareSession>>();
@@ -52,7 +57,7 @@ export class ShareSessions {
     return this.groups.has(groupId);
   }
 
-  /** In place of the one that the member may have, whose locks it keeps. */
+  /** Opens a session. It replaces any existing session of the member, which keeps its locks. */
   open({ groupId, memberId }: ShareMember, closeListeners: Set<() => void>): ShareSession | Problem {
     const before = this.groups.get(groupId)?.get(memberId);
     if (before !== undefined) this.remove(before);
@@ -74,7 +79,7 @@ export class ShareSessions {
     return session;
   }
 
-  /** The session that a later request belongs to, which expects the next one then. */
+  /** Finds the session of a request, validates its epoch and advances it. */
   resume({ groupId, memberId }: ShareMember, epoch: number): ShareSession | Problem {
     const session = this.groups.get(groupId)?.get(memberId);
     if (session === undefined) return problem(ErrorCode.SHARE_SESSION_NOT_FOUND);

@@ -1,21 +1,21 @@
 import { DeliveryState } from '../coordinator/share/state-batches.ts';
 
-/** Records next to each other of which the same is true. */
+/** Consecutive records with identical state. */
 export interface Span {
   first: number;
   last: number;
   state: number;
   deliveryCount: number;
-  /** Who has them acquired, and until when. */
+  /** The member that holds the lock, and when the lock expires. */
   memberId: string;
   deadlineMs: number;
-  /** The number of the change that gave them their state; they wait until that is durable. */
+  /** The number of the change that set this state. The records are not redelivered until it is durable. */
   change: number;
-  /** What was first delivered together, one object for all its parts. */
+  /** The batch in which the records were first delivered, shared by all its spans. */
   batch: { readonly size: number };
 }
 
-/** All offsets from `start` to before `end`, in spans without holes. */
+/** Contiguous spans that cover the offsets in [start, end). */
 export class Spans {
   start: number;
   readonly all: Span[] = [];
@@ -29,7 +29,7 @@ export class Spans {
     return last === undefined ? this.start : last.last + 1;
   }
 
-  /** Adds what is missing up to `last`, as never delivered. */
+  /** Extends the spans to `last` with never-delivered records. */
   extendTo(last: number): void {
     const first = this.end;
     if (last < first) return;
@@ -38,12 +38,12 @@ export class Spans {
     this.all.push({ first, last, state, deliveryCount: 0, memberId: '', deadlineMs: 0, change: 0, batch });
   }
 
-  /** The spans that have offsets from `first` to `last`; those at the ends may have others too. */
+  /** The spans that overlap `first` to `last`. The outer ones may extend beyond the range. */
   touching(first: number, last: number): Span[] {
     return first > last ? [] : this.all.slice(this.indexOf(first), this.indexOf(last) + 1);
   }
 
-  /** The spans that have exactly those offsets, as far as they are here. */
+  /** Splits spans as needed, and returns those that cover exactly the tracked part of the range. */
   isolate(first: number, last: number): Span[] {
     return first > last ? [] : this.all.slice(this.splitAt(first), this.splitAt(last + 1));
   }
@@ -55,7 +55,9 @@ export class Spans {
     this.start = offset;
   }
 
-  /** Sees to it that no span has both the offset and the one before; gives the index of the first that lies behind the cut. */
+  /**
+   * Splits so that a span boundary lies at `offset`. Returns the index of the first span after the boundary.
+   */
   private splitAt(offset: number): number {
     const index = this.indexOf(offset);
     const span = this.all[index];
@@ -65,7 +67,7 @@ export class Spans {
     return index + 1;
   }
 
-  /** Of the first span that does not end before the offset. */
+  /** Index of the first span that ends at or after the offset. */
   private indexOf(offset: number): number {
     let [low, high] = [0, this.all.length];
     while (low < high) {

@@ -21,26 +21,27 @@ export interface StateSyncDependencies {
   readonly guards: ShareGuards;
   readonly leaderEpoch: () => number;
   readonly logEndOffset: () => number;
-  /** Where the group begins if it has never read the partition. */
+  /** The offset at which the group starts if it has never read the partition. */
   readonly firstOffset: () => Promise<number>;
-  /** The coordinator has answered, or has not. */
+  /** Called after each coordinator request, whether it succeeded or not. */
   readonly onProgress: () => void;
-  /** What is in memory is of no use any more; without a problem, loading it anew will help. */
+  /** Called when the in-memory state is invalid. Without a `problem`, reloading will help. */
   readonly onLost: (problem?: Problem) => void;
 }
 
-/** For how long after the coordinator's last word the state is taken to be unchanged there. */
+/** How long after the coordinator's last response the state is assumed to be unchanged there. */
 const TRUST_MS = 1000;
 const RETRY_BACKOFF_MS = 500;
 
 /**
- * Keeps the records in flight of one share partition in step with its coordinator: loads them, writes their changes, and looks
- * whether somebody else has changed the state. One request is under way at a time, and a write takes all that has gathered.
+ * Synchronizes a share partition's in-flight records with its coordinator: loads them, writes changes, and
+ * detects changes made elsewhere. One request is in flight at a time, and each write includes all pending
+ * changes.
  *
- * A write without an answer is not taken back but repeated, for it may have been made.
+ * A write that gets no response is retried, not rolled back, because it may have been applied.
  */
 export class StateSync {
-  /** Once loaded. */
+  /** Undefined until loaded. */
   inFlight: InFlight | undefined;
   private readonly parts: StateSyncDependencies;
   private readonly stored: StoredState;
@@ -59,7 +60,7 @@ export class StateSync {
     this.stored = new StoredState(parts.keeper, parts.key);
   }
 
-  /** Whether records may be delivered by what is in memory. */
+  /** Whether the in-memory state is recent enough to deliver records from. */
   get isTrusted(): boolean {
     return !this.isDoubted && this.parts.env.clock.monotonicMs() - this.lastResponseMs <= TRUST_MS;
   }
@@ -72,23 +73,23 @@ export class StateSync {
     return !this.isWorking && this.inFlight?.isDurable !== false;
   }
 
-  /** The state may have been changed by others just now. */
+  /** Marks the state as possibly changed elsewhere. */
   doubt(): void {
     this.doubts++;
   }
 
-  /** Has the state loaded, or compared with the coordinator's. */
+  /** Starts loading the state, or comparing it with the coordinator's. */
   confirm(): void {
     this.isReadWanted = true;
     this.work();
   }
 
-  /** Has the changes so far written. */
+  /** Starts writing the pending changes. */
   flush(): void {
     if (this.inFlight?.isDurable === false) this.work();
   }
 
-  /** Resolves when the changes so far are durable, or with why nobody can tell. */
+  /** Resolves when all changes so far are durable, or with an error if the outcome is unknown. */
   durable(): Promise<Problem> | Problem {
     const { inFlight } = this;
     if (inFlight === undefined || inFlight.isDurable) return NO_PROBLEM;
@@ -106,7 +107,7 @@ export class StateSync {
   private work(): void {
     if (this.isWorking || this.isStopped) return;
     this.isWorking = true;
-    // After the requests that have come in already: one write has what all of them bring.
+    // Wait for the requests already received, so that one write covers them all.
     this.parts.env.timers.soon(() => this.takeStep());
   }
 
@@ -124,7 +125,7 @@ export class StateSync {
   private step(): Promise<StateAnswer | undefined> {
     const { inFlight } = this;
     if (inFlight === undefined) return this.load();
-    // After a write without an answer there is nothing to compare with.
+    // After a write with an unknown outcome, there is no known state to compare with.
     const mayWrite = this.isWriteOpen || this.isTrusted;
     return mayWrite && !inFlight.isDurable ? this.write(inFlight) : this.compare();
   }
@@ -162,10 +163,12 @@ export class StateSync {
     if (stored.startOffset === UNSET) {
       const startOffset = await parts.firstOffset().catch(problemOfRead);
       if (typeof startOffset !== 'number') return void parts.onLost(startOffset);
-      // SharePartition (4.3) writes it with the first acknowledgement: a leader that comes before that begins later.
+      // Write the start offset now. SharePartition (4.3) waits for the first acknowledgement, so a new leader
+      // elected before that starts later.
       answer = await stored.write({ startOffset, deliveryCompleteCount: 0, stateBatches: [] });
     } else if (stored.endOffset > parts.logEndOffset()) {
-      // SharePartition (4.3) would pass over the records that get those offsets.
+      // The state is beyond the log end. SharePartition (4.3) would skip the new records that get those
+      // offsets.
       const endOffset = parts.logEndOffset();
       parts.env.log.warn('a share group is beyond the end of a log, and goes back', {
         ...parts.key,
@@ -207,7 +210,7 @@ export class StateSync {
   }
 }
 
-/** What members are told when the coordinator refuses. */
+/** Maps a coordinator error to the error for members. */
 function problemOfRefusal({ errorCode, errorMessage }: StateAnswer): Problem {
   if (errorCode === ErrorCode.FENCED_LEADER_EPOCH)
     return problem(ErrorCode.NOT_LEADER_OR_FOLLOWER, errorMessage);

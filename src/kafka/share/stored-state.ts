@@ -9,14 +9,17 @@ import {
 } from '../coordinator/share/state-requests.ts';
 import type { Unwritten } from './in-flight.ts';
 
-/** What a leader knows to be kept of a share partition, and its way there. One call at a time. */
+/**
+ * A leader's copy of a share partition's stored state, and its client for the coordinator. One call at a
+ * time.
+ */
 export class StoredState {
   startOffset = UNSET;
   batches: readonly StateBatch[] = [];
   private readonly keeper: StateKeeper;
   private readonly key: ShareKey;
   private stateEpoch = UNSET;
-  /** In which the state was last read: a leader that has come in between has fenced it. */
+  /** The leader epoch of the last read. Any later leader fences it. */
   private leaderEpoch = UNSET;
 
   constructor(keeper: StateKeeper, key: ShareKey) {
@@ -24,12 +27,15 @@ export class StoredState {
     this.key = key;
   }
 
-  /** Behind the last offset of which something is kept. */
+  /** The offset after the last one that has stored state. */
   get endOffset(): number {
     return (this.batches.at(-1)?.lastOffset ?? this.startOffset - 1) + 1;
   }
 
-  /** Takes the state over; `isAsKnown` says whether nobody else has changed it since the last call. */
+  /**
+   * Reads and adopts the stored state. `isAsKnown` is true if it has not been changed elsewhere since the
+   * last call.
+   */
   async read(leaderEpoch: number): Promise<StateAnswer & { readonly isAsKnown: boolean }> {
     const response = await this.keeper.ask('read', this.key, { leaderEpoch });
     if (response.errorCode !== ErrorCode.NONE) return { isAsKnown: false, ...response };
@@ -65,13 +71,16 @@ export class StoredState {
     return response;
   }
 
-  /** Forgets all from the offset on, which may lie below the start offset. The state has to be read again then. */
+  /**
+   * Discards all state from `endOffset` on, which may be below the start offset. The state must then be read
+   * again.
+   */
   async rewind(endOffset: number): Promise<StateAnswer> {
     const startOffset = Math.min(this.startOffset, endOffset);
     const stateBatches = this.batches
       .filter(({ firstOffset }) => firstOffset < endOffset)
       .map((batch) => ({ ...batch, lastOffset: Math.min(batch.lastOffset, endOffset - 1) }));
-    // In the state's own epoch it would be taken for a request that comes twice.
+    // With the current state epoch, this would be treated as a duplicate request.
     const response = await this.keeper.ask('initialize', this.key, { stateEpoch: UNSET, startOffset });
     if (response.errorCode !== ErrorCode.NONE || stateBatches.length === 0) return response;
     const deliveryCompleteCount = stateBatches

@@ -10,17 +10,20 @@ import { prefixed, valueReader } from '../stored-record.ts';
 import { decodeModernRecord, encodeModernRecord } from './modern/modern-codec.ts';
 import type { CommittedOffset, GroupRecord, StoredGroup } from './state/records.ts';
 
-/** Record types, which begin every key. Apache 3.9 calls them versions of the key; 0 and 1 say the same. */
+/**
+ * The record type at the start of each key. Apache 3.9 calls it the key version. Types 0 and 1 are
+ * equivalent.
+ */
 const LEGACY_OFFSET_TYPE = 0;
 const OFFSET_TYPE = 1;
 const GROUP_TYPE = 2;
 
-/** The schemas of both keys have one version only; their types tell them apart. */
+/** Both key schemas have a single version. The record type distinguishes them. */
 const KEY_VERSION = 0;
-/** The newest values without tagged fields, as Apache 3.9 writes them. */
+/** The newest value versions without tagged fields, as Apache 3.9 writes them. */
 const OFFSET_VALUE_VERSION = 3;
 const GROUP_VALUE_VERSION = 3;
-/** The version that has an expiry of its own, for clients that ask for it. */
+/** The version with an expiry timestamp, for clients that set their own retention. */
 const EXPIRING_OFFSET_VALUE_VERSION = 1;
 
 function encodeOffset(value: CommittedOffset): Buffer {
@@ -81,17 +84,20 @@ function decodeGroup(buffer: Buffer): StoredGroup {
       groupInstanceId: member.groupInstanceId,
       clientId: member.clientId,
       clientHost: member.clientHost,
-      // Version 0 knew the session timeout only, which stood for both.
+      // Version 0 has only the session timeout, which also serves as the rebalance timeout.
       rebalanceTimeoutMs: member.rebalanceTimeout === -1 ? member.sessionTimeout : member.rebalanceTimeout,
       sessionTimeoutMs: member.sessionTimeout,
-      // The bytes must not keep the whole buffer of the load alive.
+      // Copy the bytes, so that they do not retain the whole load buffer.
       subscription: Buffer.from(member.subscription),
       assignment: Buffer.from(member.assignment),
     })),
   };
 }
 
-/** Records of `__consumer_offsets` as Apache 3.9 writes them, those of groups of epochs as 4.3 does; reads all versions. */
+/**
+ * Writes `__consumer_offsets` records like Apache 3.9, and those of consumer and share groups like 4.3. Reads
+ * all versions.
+ */
 export const groupCodec: CoordinatorCodec<GroupRecord> = {
   encode(record) {
     if (record.type === 'offset') {

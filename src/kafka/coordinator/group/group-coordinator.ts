@@ -42,15 +42,17 @@ import {
 
 export interface GroupCoordinatorOptions {
   readonly env: Pick<Env, 'clock' | 'timers' | 'random' | 'log'>;
-  /** Of loading, and of work on many groups. */
+  /** Time slicing for loading and for work on many groups. */
   readonly pace: TimeSlicer;
   readonly config: GroupConfig;
   readonly partitionLog: CoordinatorLog;
-  /** As it is now, for a topic that may be made anew; else as the configuration says. */
+  /**
+   * The current partition count, which changes if the topic is recreated. Defaults to the configured value.
+   */
   readonly offsetsTopicPartitions?: () => number;
   /** `offsets.topic.compression.codec` */
   readonly compression?: CompressionName;
-  /** The cluster as this broker knows it now. */
+  /** This broker's current cluster metadata. */
   readonly image: () => ClusterImage;
   readonly settingsOf: (groupId: string) => GroupSettings;
   readonly shareStates: ShareStates;
@@ -58,11 +60,11 @@ export interface GroupCoordinatorOptions {
 }
 
 /**
- * The broker's group coordinator: finds the partition that keeps a group, and passes requests to its shard. Every
- * answer is a value with an error code; promises reject only for bugs. Authorization is the caller's.
+ * The broker's group coordinator. Routes each request to the shard of the group's partition. Errors are
+ * returned as error codes; promises reject only on bugs. The caller handles authorization.
  */
 export class GroupCoordinator {
-  /** Consumer groups of KIP-848, and share groups. */
+  /** Handles consumer groups (KIP-848) and share groups. */
   readonly epochs: ModernGroupCoordinator;
   private readonly config: GroupConfig;
   private readonly pace: TimeSlicer;
@@ -103,12 +105,12 @@ export class GroupCoordinator {
     });
   }
 
-  /** The partition of `__consumer_offsets` that keeps the group. */
+  /** The partition of `__consumer_offsets` that stores the group. */
   partitionFor(groupId: string): number {
     return coordinatorPartition(groupId, this.offsetsTopicPartitions());
   }
 
-  /** This broker leads the partition: resolves when its groups are loaded (or could not be). */
+  /** Called when this broker becomes the partition's leader. Resolves when loading has finished or failed. */
   elect(partition: number, leaderEpoch: number): Promise<void> {
     return this.runtime.elect(partition, leaderEpoch);
   }
@@ -121,18 +123,18 @@ export class GroupCoordinator {
     this.runtime.highWatermarkAdvanced(partition, highWatermark);
   }
 
-  /** Resigns from all partitions; requests are answered COORDINATOR_NOT_AVAILABLE from now on. */
+  /** Resigns from all partitions. Later requests get COORDINATOR_NOT_AVAILABLE. */
   close(): void {
     this.running = false;
     this.runtime.close();
   }
 
-  /** The shard of a group that is served here, for checks from outside. */
+  /** The group's shard, if it is active on this broker. */
   shardOf(groupId: string): GroupShard | undefined {
     return this.runtime.activeShard(this.partitionFor(groupId));
   }
 
-  /** Those that are loaded, to be read only. */
+  /** The active shards, read-only. */
   get shards(): GroupShard[] {
     return this.runtime.activeShards();
   }
@@ -152,8 +154,8 @@ export class GroupCoordinator {
 
   sync(request: SyncRequest): Promise<SyncResult> {
     return new Promise((resolve) => {
-      // While loading, the rebalance under way is lost. Told so, clients join again, without looking for the
-      // coordinator first; the loading itself is not an error that older ones know here.
+      // Loading loses the rebalance in progress. REBALANCE_IN_PROGRESS makes clients rejoin without
+      // rediscovering the coordinator, and older clients do not expect the loading error here.
       const refuse = (error: number): void =>
         resolve(
           syncError(
@@ -166,7 +168,7 @@ export class GroupCoordinator {
     });
   }
 
-  /** An error code. While loading nobody's session ends, so that every heartbeat is fine. */
+  /** Returns an error code. Heartbeats succeed during loading, because no session can expire then. */
   heartbeat(request: HeartbeatRequest): Promise<number> {
     return new Promise((resolve) => {
       const refuse = (error: number): void =>
@@ -208,7 +210,7 @@ export class GroupCoordinator {
     });
   }
 
-  /** As {@link commitOffsets}, in a producer's transaction. */
+  /** Like {@link commitOffsets}, within a producer's transaction. */
   commitInTransaction(request: OffsetCommit, transaction: InTransaction): Promise<OffsetCommitResult> {
     return new Promise((resolve) => {
       const refuse = (error: number): void => resolve(request.offsets.map(() => error));
@@ -226,7 +228,9 @@ export class GroupCoordinator {
     });
   }
 
-  /** A transaction that has committed offsets here has ended: they take effect, or never will. An error code. */
+  /**
+   * Writes a transaction marker, which applies or discards the transaction's offsets. Returns an error code.
+   */
   endTransaction(partition: number, end: TransactionEnd): Promise<number> {
     return new Promise((resolve) => {
       const committed = (error: number): undefined => {
@@ -237,7 +241,7 @@ export class GroupCoordinator {
     });
   }
 
-  /** Committed offsets of the partitions asked for; of all that have any with `topics` null. */
+  /** Returns the committed offsets of the given partitions, or all of them if `topics` is null. */
   fetchOffsets(
     groupId: string,
     topics: readonly TopicPartitions[] | null,
@@ -260,7 +264,7 @@ export class GroupCoordinator {
     });
   }
 
-  /** One error per group, by id. A write for each, as each has a record for every offset that goes. */
+  /** Returns an error code per group id. Uses one write per group, because each offset needs a tombstone. */
   async deleteGroups(groupIds: readonly string[]): Promise<Map<string, number>> {
     const deletions: Promise<[string, number]>[] = [];
     for (const groupId of new Set(groupIds)) {
@@ -287,7 +291,9 @@ export class GroupCoordinator {
     return { error, groupId, state: '', protocolType: '', protocol: '', members: [] };
   }
 
-  /** The groups that are kept here and match both filters; an empty filter matches all. Case does not count. */
+  /**
+   * Lists this coordinator's groups that match both filters, case-insensitively. An empty filter matches all.
+   */
   list(states: readonly string[], types: readonly string[]): { error: number; groups: ListedGroup[] } {
     if (!this.running) return { error: ErrorCode.COORDINATOR_NOT_AVAILABLE, groups: [] };
     const wantedStates = new Set(states.map((state) => state.toLowerCase()));
@@ -302,8 +308,9 @@ export class GroupCoordinator {
   }
 
   /**
-   * Topics have been deleted: their offsets go from every group that is kept here, also from those that are being loaded.
-   * A consumer of a topic that is made anew would begin in the middle. Apache's `GroupMetadataManager` (3.9) leaves those.
+   * Removes the offsets of deleted topics from every group, including groups that are still loading.
+   * Otherwise a consumer of a recreated topic would start in the middle. Apache's `GroupMetadataManager`
+   * (3.9) misses the loading ones.
    */
   partitionsDeleted(deleted: readonly TopicPartitions[]): void {
     this.runtime.writeEverywhere((shard) => shard.partitionsDeleted(deleted));
@@ -311,7 +318,9 @@ export class GroupCoordinator {
     for (const shard of this.runtime.activeShards()) this.epochs.topicsDeleted(shard, names);
   }
 
-  /** Before anybody sees or sets offsets of the group, where that has not been its turn yet. */
+  /**
+   * Removes a group's offsets of deleted topics before a read or commit, if the sweep has not reached it yet.
+   */
   private forgetDeletedTopics(groupId: string): void {
     if (this.shardOf(groupId)?.removal.mustForget(groupId) !== true) return;
     this.write(
@@ -321,14 +330,14 @@ export class GroupCoordinator {
     );
   }
 
-  /** Old clients keep offsets under an empty group id; groups with members must have a name. */
+  /** Old clients store offsets under an empty group id, but groups with members need a name. */
   private check(groupId: string, rule: 'named' | 'any'): number {
     if (rule === 'named' && groupId === '') return ErrorCode.INVALID_GROUP_ID;
     if (!this.running) return ErrorCode.COORDINATOR_NOT_AVAILABLE;
     return this.runtime.refusal(this.partitionFor(groupId));
   }
 
-  /** As {@link write}, behind what is under way for the group. */
+  /** Like {@link write}, but queued behind the group's write in flight. */
   private inOrder(
     groupId: string,
     handler: (shard: GroupShard) => GroupResult,

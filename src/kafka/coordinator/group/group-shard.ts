@@ -57,7 +57,7 @@ const EXPIRY_TIMER = 'expire-offsets';
 const FORGETTING = 'forget-topics';
 const DISABLED_GROUPS = 'delete-disabled-groups';
 const TIMER_RETRY_MS = 100;
-/** What KIP-848 calls the groups of JoinGroup and SyncGroup. */
+/** KIP-848's name for groups that use JoinGroup and SyncGroup. */
 const CLASSIC_GROUP_TYPE = 'classic';
 
 export interface GroupShardOptions {
@@ -73,14 +73,16 @@ export interface GroupShardOptions {
   readonly guards: CoordinatorGuards;
 }
 
-/** The groups of one partition of `__consumer_offsets`: what the log says of them, and how they live. */
+/**
+ * The groups of one partition of `__consumer_offsets`: their stored state and their live, in-memory state.
+ */
 export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
   readonly store = new GroupStore();
   readonly offsets: Offsets;
   readonly removal: OffsetRemoval;
   readonly consumers: ConsumerGroups;
   readonly shares: ShareGroups;
-  /** Whatever may change who is in a group goes through it. */
+  /** Serializes all operations that may change a group's membership. */
   readonly gate: WriteGate;
   private readonly members: ModernMembers;
   private readonly conversions: Conversions;
@@ -93,7 +95,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
   private readonly clock: Clock;
   private readonly timers: TimerTable<GroupTimer>;
   private readonly pace: TimeSlicer;
-  /** Sweeps under way, by name. */
+  /** Names of the sweeps in progress. */
   private readonly sweeping = new Set<string>();
 
   constructor(options: GroupShardOptions, { timers, pace }: ShardContext<GroupTimer>) {
@@ -133,8 +135,8 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
     yield* this.groups.load(this.clock.nowMs());
     for (const group of this.groups.all) {
       if (group.size > this.config.maxSize) {
-        // The maximum has been lowered. A rebalance lets members commit before some are turned away. It waits for
-        // members, none of which has joined yet, so that nothing is to be written.
+        // The maximum was lowered. A rebalance lets members commit before some are rejected. No member has
+        // rejoined yet, so `prepare` returns nothing to write.
         this.rebalancer.prepare(group, `${group.size} members are over the maximum`);
       }
       for (const member of group.members) this.rebalancer.touch(group, member);
@@ -176,7 +178,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
     return result;
   }
 
-  /** What is under way for the group may be the very thing that the timer waits for, and cancels it then. */
+  /** Delays a timer while the group has a write in flight, because that write may cancel it. */
   private postpone(event: ClassicTimer | DutyTimer): undefined {
     this.timers.set(timerKeyOf(event), this.clock.monotonicMs() + TIMER_RETRY_MS, event);
     return undefined;
@@ -187,7 +189,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
     if (group?.members.has(memberId) !== true) return undefined;
     const draft = new Draft(group);
     const reason = `did not ${duty} in time`;
-    // Its time begins anew then.
+    // If the write fails, the member's timeout restarts.
     const whenWritten = (result: unknown): void => {
       if (result instanceof Refusal)
         this.log.warn('could not write that a member is gone', {
@@ -219,13 +221,13 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
     this.timers.set(EXPIRY_TIMER, deadlineMs, { type: 'expire-offsets' });
   }
 
-  /** Topics are gone: see {@link OffsetRemoval.partitionsDeleted}. */
+  /** Handles deleted topics. See {@link OffsetRemoval.partitionsDeleted}. */
   partitionsDeleted(deleted: readonly TopicPartitions[]): GroupResult {
     this.removal.partitionsDeleted(deleted);
     return this.sweep(FORGETTING, () => this.removal.forgetTopics());
   }
 
-  /** Begins a sweep, unless one of that name is under way still. */
+  /** Starts a sweep, unless one with that name is in progress. */
   private sweep(name: string, begin: () => Sweep): GroupResult {
     if (this.sweeping.has(name)) return undefined;
     this.sweeping.add(name);
@@ -239,7 +241,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
     this.timers.set(`sweep/${name}`, this.clock.monotonicMs(), { type: 'sweep', name, sweep });
   }
 
-  /** The next portion. The one behind it follows once this one is out of the way. */
+  /** Runs the next portion of a sweep. The following one starts once its write has settled. */
   private sweepOn(name: string, sweep: Sweep): GroupResult {
     const { done, value: result } = sweep.next();
     if (done === true) {
@@ -271,7 +273,10 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
     return result;
   }
 
-  /** A consumer group without members makes way for a classic one, which has its offsets. */
+  /**
+   * Handles JoinGroup for a modern group. An empty consumer group is replaced by a classic one, which keeps
+   * its offsets.
+   */
   private joinModernGroup(
     group: ModernGroup,
     request: JoinRequest,
@@ -289,7 +294,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
     });
   }
 
-  /** The consumer group in which classic members of that id are served, if any. */
+  /** The consumer group with this id, which also serves classic members. */
   private consumerGroup(groupId: string): ModernGroup | undefined {
     const group = this.groups.findModernGroup(groupId);
     return group?.kind === 'consumer' ? group : undefined;
@@ -338,7 +343,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
     const head = { error: ErrorCode.NONE, groupId };
     if (group === undefined) return { ...head, state: 'Dead', protocolType: '', protocol: '', members: [] };
     const { protocolName } = group;
-    // Metadata and assignments are told of stable groups only; before, they belong to no generation.
+    // Only stable groups report metadata and assignments. Before that, they belong to no generation.
     const stable = group.is('Stable') && protocolName !== null;
     return {
       ...head,
@@ -380,12 +385,12 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
     return this.groups.modernGroups;
   }
 
-  /** As it is committed. */
+  /** Returns the group's committed state. */
   findModernGroup(groupId: string): ModernGroup | undefined {
     return this.groups.findModernGroup(groupId);
   }
 
-  /** For checks from outside: a group as it lives, undefined when there is none. */
+  /** Returns a classic group's live state, for inspection. */
   find(groupId: string): ClassicGroup | undefined {
     return this.groups.find(groupId);
   }

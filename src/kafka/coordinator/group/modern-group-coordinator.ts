@@ -31,7 +31,7 @@ export interface ModernGroupCoordinatorDependencies {
   readonly image: () => ClusterImage;
   readonly targets: Targets;
   readonly states: ShareStates;
-  /** Why the group is not served here; NONE when it is. */
+  /** Returns the error if the group cannot be served here, otherwise NONE. */
   readonly check: (groupId: string) => number;
   readonly shardOf: (groupId: string) => GroupShard | undefined;
   readonly inOrder: (
@@ -41,7 +41,7 @@ export interface ModernGroupCoordinatorDependencies {
   ) => void;
 }
 
-/** The group coordinator's entry for consumer groups of KIP-848 and share groups. */
+/** The group coordinator's entry point for consumer groups (KIP-848) and share groups. */
 export class ModernGroupCoordinator {
   readonly shareOffsets: ShareOffsets;
   private readonly parts: ModernGroupCoordinatorDependencies;
@@ -87,7 +87,7 @@ export class ModernGroupCoordinator {
     return result;
   }
 
-  /** The group as it is committed, to be read in this turn. */
+  /** Returns the group's committed state, which must be read in this turn. */
   describe(kind: ModernGroupKind, groupId: string): { group: ModernGroup; assignor: string } | Refusal {
     const error = this.check(groupId);
     const shard = this.parts.shardOf(groupId);
@@ -97,7 +97,7 @@ export class ModernGroupCoordinator {
     return notOfKind(groupId, kind, (group ?? shard.find(groupId)) !== undefined);
   }
 
-  /** How far a share group is in these partitions, or with null in all for which it keeps state. */
+  /** Returns a share group's progress in the given partitions or, with null, in all that it has state for. */
   async summarize(
     groupId: string,
     asked: readonly SharePartitionId[] | null,
@@ -127,7 +127,10 @@ export class ModernGroupCoordinator {
       .map(([topicId, partition]) => ({ topicId, partition }));
   }
 
-  /** A broker that has just begun may lead before it is told of the topics: it would take all partitions from all members. */
+  /**
+   * A newly started broker can be coordinator before it has topic metadata, and would revoke every
+   * assignment.
+   */
   private check(groupId: string): number {
     const error = isTooLong(groupId) ? ErrorCode.INVALID_GROUP_ID : this.parts.check(groupId);
     const knowsTopics = this.parts.image().topic(groupMetadataTopic) !== undefined;

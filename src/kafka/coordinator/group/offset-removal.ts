@@ -22,17 +22,20 @@ interface TopicPartition {
 /** Partitions to be removed, as keys of {@link partitionKey}. */
 type PartitionsToRemove = Map<string, TopicPartition>;
 
-/** Partitions that exist no more, by topic. */
+/** Deleted partitions, by topic. */
 type Gone = ReadonlyMap<string, ReadonlySet<number>>;
 
-/** What is to go of one group, and whether the group goes when nothing is left of it. */
+/** The offsets to remove from one group, and whether to delete the group if none remain. */
 interface GroupRemoval {
   readonly group: ClassicGroup;
   readonly doomed: PartitionsToRemove;
   readonly bury: boolean;
 }
 
-/** What a portion of a sweep may take, and what looking at a group and an offset and removing one do. */
+/**
+ * Time budget of one sweep portion, and the estimated cost of checking a group, checking an offset and
+ * removing one.
+ */
 const PORTION_US = 2000;
 const GROUP_US = 1;
 const OFFSET_US = 0.1;
@@ -43,11 +46,11 @@ function partitionKey(topic: string, partition: number): string {
 }
 
 /**
- * How committed offsets and their groups go: OffsetDelete, DeleteGroups, deleted topics, expiry, as Kafka 3.9's
- * `GroupMetadataManager` does it.
+ * Removes committed offsets and their groups, like Kafka 3.9's `GroupMetadataManager`: on OffsetDelete,
+ * DeleteGroups, topic deletion and expiry.
  *
- * Departure: deleting a group also removes offsets that are under way. Kafka forgets them, and a restart brings them
- * back.
+ * Difference from Kafka: deleting a group also removes offset commits in flight. Kafka misses them, and they
+ * reappear after a restart.
  */
 export class OffsetRemoval {
   private readonly config: GroupConfig;
@@ -57,9 +60,9 @@ export class OffsetRemoval {
   private readonly rebalancer: Rebalancer;
   private readonly pace: TimeSlicer;
   private readonly gate: WriteGate;
-  /** Groups that may have offsets of topics that have been deleted, and those topics. */
+  /** Groups that may have offsets of deleted topics, and those topics. */
   private readonly toForget = new Map<ClassicGroup, Gone[]>();
-  /** Offsets in them whose tombstones are under way, or could not be written. */
+  /** Offsets of deleted topics whose tombstones are in flight or could not be written. */
   private readonly forgotten = new WeakSet<StoredOffset>();
 
   constructor(options: {
@@ -107,7 +110,7 @@ export class OffsetRemoval {
 
   private deleteConsumerGroup(consumers: ModernGroup, respond: (error: number) => void): GroupResult {
     if (consumers.kind !== 'consumer' || !consumers.isEmpty) {
-      // A share group has come since the coordinator looked: its state has to go first.
+      // A share group was created since the coordinator checked, and its state must be deleted first.
       respond(consumers.isEmpty ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS : ErrorCode.NON_EMPTY_GROUP);
       return undefined;
     }
@@ -127,7 +130,10 @@ export class OffsetRemoval {
     });
   }
 
-  /** Deletes single offsets: any of an empty group, those of topics nobody reads of a group of consumers. */
+  /**
+   * Deletes individual offsets: any of an empty group, or those of unsubscribed topics in a group of
+   * consumers.
+   */
   deleteOffsets(
     groupId: string,
     asked: readonly TopicPartitions[],
@@ -178,8 +184,8 @@ export class OffsetRemoval {
   }
 
   /**
-   * The topics' partitions exist no more, and neither should offsets in them. {@link OffsetRemoval.forgetTopics} removes
-   * them, and {@link OffsetRemoval.forgetTopicsOf} before anybody asks for them.
+   * Marks the offsets of deleted partitions for removal. {@link OffsetRemoval.forgetTopics} removes them in a
+   * sweep, and {@link OffsetRemoval.forgetTopicsOf} before a group's offsets are accessed.
    */
   partitionsDeleted(deleted: readonly TopicPartitions[]): void {
     const gone = new Map(deleted.map(({ topic, partitions }) => [topic, new Set(partitions)]));
@@ -194,14 +200,17 @@ export class OffsetRemoval {
     return group !== undefined && this.toForget.has(group);
   }
 
-  /** To come before offsets of the group are read or written: a topic may have been made anew. */
+  /** Must run before the group's offsets are read or written, because a topic may have been recreated. */
   forgetTopicsOf(groupId: string): GroupResult {
     const group = this.groups.find(groupId);
     const gone = group === undefined ? undefined : this.toForget.get(group);
     return group === undefined || gone === undefined ? undefined : this.removal([this.forget(group, gone)]);
   }
 
-  /** Whether what it counted is gone: nobody is to see it, for the topic may have been made anew. */
+  /**
+   * Whether an offset belongs to a deleted topic. It must stay hidden, because the topic may have been
+   * recreated.
+   */
   isForgotten(offset: StoredOffset): boolean {
     return this.forgotten.has(offset);
   }
@@ -211,7 +220,10 @@ export class OffsetRemoval {
     return this.inPortions(this.toForget, ([group, gone]) => this.forget(group, gone));
   }
 
-  /** Goes by what the group has: thousands of topics may be deleted at once, and there may be thousands of groups. */
+  /**
+   * Iterates over the group's offsets, not the deleted topics: there may be thousands of those, and of
+   * groups.
+   */
   private forget(group: ClassicGroup, gone: readonly Gone[]): GroupRemoval {
     this.toForget.delete(group);
     const doomed: PartitionsToRemove = new Map();
@@ -227,7 +239,7 @@ export class OffsetRemoval {
     return { group, doomed, bury: doomed.size > 0 };
   }
 
-  /** Removes offsets whose retention is over, and empty groups that have no offsets left. */
+  /** Removes expired offsets, and empty groups that have no offsets left. */
   *expire(): Generator<GroupResult, GroupResult> {
     // Retries what could not be written after loading.
     yield* this.deleteDisabledGroups();
@@ -272,7 +284,7 @@ export class OffsetRemoval {
     return isThere && group.isEmpty && this.gate.isOpen(groupId) && this.groups.find(groupId) === undefined;
   }
 
-  /** Tells whether members of the group read a topic. */
+  /** Returns a function that checks whether the group subscribes to a topic. */
   private readTopicsOf(group: ClassicGroup): (topic: string) => boolean {
     const consumers = this.groups.findModernGroup(group.groupId);
     if (consumers?.knowsSubscriptions === false) return () => true;
@@ -280,14 +292,16 @@ export class OffsetRemoval {
     return (topic) => topics?.has(topic) ?? (!group.is('Empty') && group.isSubscribedTo(topic));
   }
 
-  /** All groups of this moment, without those that are gone when it is their turn. */
+  /** Yields the current groups, skipping those that are deleted before they are reached. */
   private *living(): Generator<ClassicGroup, void> {
     for (const group of this.groups.all) {
       if (!group.is('Dead') && this.groups.find(group.groupId) === group) yield group;
     }
   }
 
-  /** Group by group, each whole, so that nobody sees the half of it. */
+  /**
+   * Writes removals in portions. A group is never split across portions, so no reader sees a partial removal.
+   */
   private *inPortions<E>(
     entries: Iterable<E>,
     removalOf: (entry: E) => GroupRemoval,
@@ -330,14 +344,14 @@ export class OffsetRemoval {
   }
 
   /**
-   * From when on the retention of a group's offsets counts (KIP-211); undefined when they do not expire now. Groups
-   * with members keep what those read; groups that never had any count from each commit. So does what was committed after
-   * the last member had left, by an operator who resets offsets say: Apache's coordinators (3.9) count from when the group
-   * became empty, and delete what was set a moment ago.
+   * Returns when the retention of a group's offsets starts (KIP-211), or undefined if they cannot expire now.
+   * Active groups keep the offsets of subscribed topics. Groups that never had members count from each
+   * commit. So do offsets committed after the last member left, for example by an operator's reset. Apache
+   * 3.9 counts those from when the group became empty, and deletes offsets that were just set.
    */
   private retentionStart(group: ClassicGroup): ((offset: StoredOffset) => number) | undefined {
     const consumers = this.groups.findModernGroup(group.groupId);
-    // Apache 4.3 counts from each commit: a quiet group that is stopped for some minutes loses its offsets.
+    // Apache 4.3 counts from each commit, so a quiet group that stops for a few minutes loses its offsets.
     if (consumers?.isEmpty === true)
       return (offset) => Math.max(consumers.assignedAtMs, Number(offset.commitTimestampMs));
     if (group.protocolType === null) return (offset) => Number(offset.commitTimestampMs);
@@ -365,7 +379,10 @@ export class OffsetRemoval {
     return doomed;
   }
 
-  /** All offsets of a group: committed, in open transactions, and on their way to the log. One may come twice. */
+  /**
+   * Yields every partition with an offset that is committed, in an open transaction or in flight. May yield
+   * duplicates.
+   */
   private *everyOffset(group: ClassicGroup): Generator<TopicPartition, void> {
     for (const [topic, partitions] of this.store.offsets(group.groupId)) {
       for (const partition of partitions.keys()) yield { topic, partition };
@@ -375,8 +392,8 @@ export class OffsetRemoval {
   }
 
   /**
-   * The tombstones of offsets, and of the groups that are left without any (`bury`). Such a group is Dead until the log
-   * has taken them, so that nobody joins what is about to go; it comes back when they could not be written.
+   * Builds the tombstones of offsets and, with `bury`, of groups left without any. Such a group is Dead until
+   * the write settles, so that no member joins it. It is restored if the write fails.
    */
   private removal(plan: readonly GroupRemoval[]): GroupResult {
     const records: GroupRecord[] = [];
@@ -385,7 +402,8 @@ export class OffsetRemoval {
       for (const { topic, partition } of doomed.values()) {
         records.push({ type: 'offset', group: group.groupId, topic, partition, value: null });
       }
-      // Its tombstone would stand behind the records of a group that is taking its place.
+      // During another write, the tombstone could land after the records of a group that is replacing this
+      // one.
       if (!bury || this.gate.isWriting(group.groupId) || !this.isBareWithout(group, doomed)) continue;
       buried.push({ group, before: group.stateTimestampMs });
       group.transitionTo('Dead', this.clock.nowMs());
@@ -405,7 +423,7 @@ export class OffsetRemoval {
     };
   }
 
-  /** Whether an empty group would have nothing left without these offsets. */
+  /** Whether the group has no members and would have no offsets left after removing these. */
   private isBareWithout(group: ClassicGroup, doomed: PartitionsToRemove): boolean {
     if (!group.is('Empty') || group.pendingMembers.size > 0) return false;
     for (const { topic, partition } of this.everyOffset(group)) {

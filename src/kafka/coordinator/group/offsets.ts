@@ -30,7 +30,10 @@ const NOT_COMMITTED = { offset: -1, leaderEpoch: -1, metadata: '' };
 
 const LAST_TIMESTAMP = 2n ** 63n - 1n;
 
-/** -1 where the broker's retention holds. The longest there is never ends; in Kafka 3.9 it is over at once. */
+/**
+ * Returns -1 if the broker's retention applies. The maximum retention never expires; in Kafka 3.9 it
+ * overflows and expires immediately.
+ */
 function expiryOf(nowMs: number, retentionMs: Int64): Int64 {
   if (retentionMs === -1) return -1;
   const expiry = addInt64(nowMs, retentionMs);
@@ -38,10 +41,10 @@ function expiryOf(nowMs: number, retentionMs: Int64): Int64 {
 }
 
 /**
- * Committed offsets: OffsetCommit and OffsetFetch, as Kafka 3.9's `GroupMetadataManager` does them.
+ * Handles OffsetCommit and OffsetFetch, like Kafka 3.9's `GroupMetadataManager`.
  *
- * Departure: a commit that timed out still takes effect when the log commits it. Kafka forgets it, and a restart brings
- * it back.
+ * Difference from Kafka: a commit that timed out still takes effect when the log commits it. Kafka ignores it
+ * until a restart.
  */
 export class Offsets {
   private readonly config: GroupConfig;
@@ -83,7 +86,8 @@ export class Offsets {
     };
     let group = this.groups.find(request.groupId);
     if (group === undefined) {
-      // Without a generation the group only keeps its offsets here. With one, it was a group in an earlier life.
+      // Without a generation, the client only stores offsets here. With one, it belongs to a group that no
+      // longer exists.
       if (request.generation >= 0 && this.groups.findModernGroup(request.groupId) === undefined)
         return refuse(ErrorCode.ILLEGAL_GENERATION);
       group = this.groups.obtain(request.groupId, this.clock.nowMs());
@@ -93,15 +97,16 @@ export class Offsets {
       this.groups.dropIfUnused(group);
       return refuse(error);
     }
-    // Members commit while a rebalance waits for them; their heartbeats tell them of it. Once all have joined they know.
+    // Commits are allowed while a rebalance waits for members, who learn of it by heartbeat. Once all have
+    // rejoined, they know.
     if (group.is('CompletingRebalance')) return refuse(ErrorCode.REBALANCE_IN_PROGRESS);
     if (group.is('Stable', 'PreparingRebalance')) this.rebalancer.touch(group, group.get(request.memberId));
     return this.writeOffsets(group, request, respond);
   }
 
   /**
-   * As {@link Offsets.commit}, in a producer's transaction: the offsets take effect with its commit. Who commits need be no
-   * member, unless it says that it is one.
+   * Like {@link Offsets.commit}, but the offsets take effect when the producer's transaction commits.
+   * Membership is checked only if the request claims it.
    */
   commitInTransaction(
     request: OffsetCommit,
@@ -125,7 +130,10 @@ export class Offsets {
     return generation === group.generation ? ErrorCode.NONE : ErrorCode.ILLEGAL_GENERATION;
   }
 
-  /** `who` commits for a group that has members: old producers cannot tell for whom they do. */
+  /**
+   * `who` may commit for a group that has members. `anybody` is for old producers, which send no member
+   * identity.
+   */
   private checkCommit(group: ClassicGroup, request: OffsetCommit, who: 'members' | 'anybody'): number {
     if (group.is('Dead')) return ErrorCode.COORDINATOR_NOT_AVAILABLE;
     const modernGroup = this.groups.findModernGroup(group.groupId);
@@ -186,8 +194,8 @@ export class Offsets {
   }
 
   /**
-   * Committed offsets of the partitions asked for, or of all. With `requireStable`, partitions whose offset is about to
-   * change (a transaction is open, or a commit under way) answer UNSTABLE_OFFSET_COMMIT.
+   * Returns the committed offsets of the given partitions, or of all. With `requireStable`, a partition with
+   * an open transaction or a commit in flight gets UNSTABLE_OFFSET_COMMIT.
    */
   fetch(
     groupId: string,
@@ -210,7 +218,7 @@ export class Offsets {
     };
   }
 
-  /** Where the group has committed offsets. */
+  /** The partitions for which the group has committed offsets. */
   private topicsOf(group: ClassicGroup): TopicPartitions[] {
     const topics: TopicPartitions[] = [];
     for (const [topic, offsets] of this.store.offsets(group.groupId)) {

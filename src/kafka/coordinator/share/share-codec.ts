@@ -10,14 +10,14 @@ import type { CoordinatorCodec } from '../shard.ts';
 import { prefixed, valueReader } from '../stored-record.ts';
 import type { ShareKey, StateWrite } from './state-requests.ts';
 
-/** All that is kept of a share partition. */
+/** The full stored state of a share partition. */
 export interface ShareSnapshot extends StateWrite {
   readonly snapshotEpoch: number;
   readonly createTimestamp: number;
   readonly writeTimestamp: number;
 }
 
-/** What has changed since the record before. */
+/** The changes since the previous record. */
 export type ShareUpdate = Omit<ShareSnapshot, 'stateEpoch' | 'createTimestamp' | 'writeTimestamp'>;
 
 export type ShareRecord =

@@ -19,10 +19,10 @@ import {
 
 export interface ShareCoordinatorOptions extends Omit<ShareShardOptions, 'clock'> {
   readonly env: Pick<Env, 'clock' | 'timers' | 'log'>;
-  /** Of loading. */
+  /** Time slicing for loading. */
   readonly pace: TimeSlicer;
   readonly partitionLog: CoordinatorLog;
-  /** Of `__share_group_state`, as it is now. */
+  /** The current partition count of `__share_group_state`. */
   readonly statePartitions: () => number;
   readonly loadBufferBytes: number;
 }
@@ -35,14 +35,17 @@ type RequestHandlers = {
   ) => CoordinatorResult<ShareRecord> | undefined;
 };
 
-/** About what a question takes, with its append. */
+/** Estimated microseconds to handle a request, including its append. */
 const REQUEST_US = 30;
 
-/** Keeps the state of the share partitions whose partitions of `__share_group_state` this broker leads. */
+/**
+ * Stores the state of the share partitions that map to the `__share_group_state` partitions this broker
+ * leads.
+ */
 export class ShareCoordinator implements StateKeeper {
   readonly runtime: CoordinatorRuntime<ShareRecord, ShareTimer, ShareShard>;
   private readonly statePartitions: () => number;
-  /** Of its own: acknowledgements do not wait behind what is being loaded. */
+  /** A separate time slice, so that acknowledgements do not queue behind loading. */
   private readonly pace: TimeSlicer;
 
   constructor(options: ShareCoordinatorOptions) {
@@ -84,7 +87,7 @@ export class ShareCoordinator implements StateKeeper {
     });
   }
 
-  /** Of which state is kept here. */
+  /** The ids of the topics that have state here. */
   topicIds(): Set<string> {
     return new Set(this.runtime.activeShards().flatMap((shard) => [...shard.topicIds()]));
   }

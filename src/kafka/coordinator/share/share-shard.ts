@@ -24,7 +24,7 @@ export interface ShareShardOptions {
   readonly pruneIntervalMs: number;
   readonly writeTimeoutMs: number;
   readonly hasPartition: (topicId: string, partition: number) => boolean;
-  /** Nothing below the offset is needed any more in that partition of `__share_group_state`. */
+  /** Deletes the records below `offset` from that partition of `__share_group_state`. */
   readonly prune: (partition: number, offset: number) => void;
 }
 
@@ -34,31 +34,33 @@ type Result = CoordinatorResult<ShareRecord> | undefined;
 interface Kept {
   readonly key: ShareKey;
   readonly state: ShareSnapshot;
-  /** The newest that has read the state; unlike the state's own it outlasts an initialization. */
+  /**
+   * The newest leader epoch that has read the state. Unlike the epoch in `state`, it survives initialization.
+   */
   readonly leaderEpoch: number;
   readonly updates: number;
-  /** Where its last snapshot lies. */
+  /** Log offset of the last snapshot. */
   readonly snapshotOffset: number;
 }
 
-/** Above what a leader can have in flight, and below what fits into a record. */
+/** More than a leader can have in flight, and few enough to fit in a record. */
 const MAX_STATE_BATCHES = 40_000;
 const NOT_WRITTEN_YET = -1;
 
 /**
- * The share partitions of one partition of `__share_group_state`.
+ * The share partitions stored in one partition of `__share_group_state`.
  *
- * Requests are judged by the state that the writes under way will give: those are committed in their order, or this shard ends.
- * What is told to a reader is committed.
+ * Requests are validated against the state that the writes in flight will produce, because those either
+ * commit in order or the shard is unloaded. Readers only ever receive committed state.
  */
 export class ShareShard implements CoordinatorShard<ShareRecord, ShareTimer> {
   private readonly context: ShardContext<ShareTimer>;
   private readonly options: ShareShardOptions;
   private readonly committed = new Map<string, Kept>();
-  /** The state after each write under way, oldest first. */
+  /** The state after each write in flight, oldest first. */
   private readonly pendingWrites = new Map<string, { readonly kept: Kept | undefined }[]>();
   private lastOffset = 0;
-  /** Records that later ones have made unnecessary, or will with the next snapshot. */
+  /** Number of records that are superseded, or will be by the next snapshot. */
   private redundant = 0;
 
   constructor(context: ShardContext<ShareTimer>, options: ShareShardOptions) {
@@ -76,7 +78,8 @@ export class ShareShard implements CoordinatorShard<ShareRecord, ShareTimer> {
       this.unknownPartition(key) ??
       (startOffset < UNSET ? invalid('A start offset is -1 or more.') : undefined);
     if (refusal !== undefined) return replyWith(reply, refusal);
-    // A request that comes twice must not wipe out what was delivered in between, as it does in ShareCoordinatorShard (4.3).
+    // A duplicate request must not erase the deliveries made in between, as it does in ShareCoordinatorShard
+    // (4.3).
     if (kept !== undefined && stateEpoch === knownEpoch) {
       return this.append(this.snapshotOf(key, kept.state), reply);
     }
@@ -101,7 +104,8 @@ export class ShareShard implements CoordinatorShard<ShareRecord, ShareTimer> {
     if (refusal !== undefined) return replyWith(reply, refusal);
     const { state } = kept;
     const response = { ...emptyResponse(), ...state };
-    // Also when nothing changes: a coordinator that is cut off must not assure its own broker for ever, as 4.3's does.
+    // Write even if nothing changes, so that an isolated coordinator cannot keep confirming stale state to
+    // its own broker, as 4.3's does.
     return this.append(this.change(kept, { ...state, leaderEpoch, stateBatches: [] }), reply, response);
   }
 
@@ -111,7 +115,8 @@ export class ShareShard implements CoordinatorShard<ShareRecord, ShareTimer> {
     const refusal = fenced(kept, write) ?? this.unknownPartition(key) ?? malformed(kept, write);
     if (refusal !== undefined) return replyWith(reply, refusal);
     const { snapshotEpoch, leaderEpoch } = kept.state;
-    // A write that comes late would bring back what was accepted; ShareCoordinatorShard (4.3) lets it.
+    // Never lower the start offset: a late write would redeliver accepted records, as ShareCoordinatorShard
+    // (4.3) allows.
     const startOffset = Math.max(kept.state.startOffset, write.startOffset);
     const isLate = write.startOffset !== UNSET && write.startOffset < startOffset;
     const { deliveryCompleteCount } = isLate ? kept.state : write;
@@ -138,7 +143,7 @@ export class ShareShard implements CoordinatorShard<ShareRecord, ShareTimer> {
     for (const { key } of this.committed.values()) yield key.topicId;
   }
 
-  /** Deletes the state of topics that are gone. */
+  /** Deletes the state of deleted topics. */
   forgetTopics(topicIds: ReadonlySet<string>): undefined {
     for (const [text, { key }] of this.committed) {
       if (topicIds.has(key.topicId)) this.setTimer(`forget ${text}`, 0, { kind: 'forget', key });
@@ -159,13 +164,13 @@ export class ShareShard implements CoordinatorShard<ShareRecord, ShareTimer> {
     }
   }
 
-  /** Nothing is written here in transactions. */
+  /** This topic has no transactional writes. */
   replayEndTransaction(): void {}
 
   /** Replay has set the timers. */
   *loaded(): Generator<number, void> {}
 
-  /** All who wait do so for a write, and hear of it from the runtime. */
+  /** Every pending request waits on a write, and the runtime fails those. */
   unloaded(): void {}
 
   timer(event: ShareTimer): Result {
@@ -173,7 +178,7 @@ export class ShareShard implements CoordinatorShard<ShareRecord, ShareTimer> {
       const { key, kind } = event;
       const kept = this.latest(key);
       if (kept === undefined) return undefined;
-      // What fails is due again with a later sweep.
+      // A later sweep retries any failure.
       const ignoreReply = () => {};
       return kind === 'forget'
         ? this.delete(key, {}, ignoreReply)
@@ -184,7 +189,10 @@ export class ShareShard implements CoordinatorShard<ShareRecord, ShareTimer> {
     return undefined;
   }
 
-  /** A log begins with the oldest snapshot that is needed: once most of it is redundant, all are written anew. */
+  /**
+   * The log must keep the oldest snapshot still needed. Once most records are redundant, rewrites all
+   * snapshots so that it can be pruned.
+   */
   private sweep(): void {
     if (this.redundant <= this.committed.size) return;
     this.redundant = 0;

@@ -4,7 +4,7 @@ export interface SharePartitionId {
   readonly partition: number;
 }
 
-/** What has come of a request for one of them. */
+/** The result of a request for one share partition. */
 export interface ShareStateOutcome extends SharePartitionId {
   readonly error: number;
   readonly message: string | null;
@@ -12,20 +12,20 @@ export interface ShareStateOutcome extends SharePartitionId {
 
 export interface ShareStateSummary extends ShareStateOutcome {
   readonly leaderEpoch: number;
-  /** -1 while the group has not begun. */
+  /** -1 until the group has started consuming. */
   readonly startOffset: number;
-  /** Records up to the partition's end that are neither accepted nor given up; -1 when that is not known. */
+  /** Number of records up to the partition's end that are neither accepted nor archived. -1 if unknown. */
   readonly lag: number;
 }
 
 /**
- * The durable state of share partitions, wherever in the cluster it is kept, as the coordinator of groups needs it. Calls
- * try again for a bounded time, answer every partition in the order of the question, and reject only for bugs.
+ * The group coordinator's interface to the durable share partition state, on whichever broker stores it.
+ * Calls retry for a bounded time, return one result per partition in request order, and reject only on bugs.
  */
 export interface ShareStates {
   /**
-   * Begins anew at `startOffset`, or with -1 where the group's configuration says. What a partition's leader writes under an
-   * older `stateEpoch` is refused from then on.
+   * Resets the state to `startOffset`, or with -1 to the group's configured position. Afterwards, writes from
+   * partition leaders with an older `stateEpoch` are rejected.
    */
   initialize(
     groupId: string,

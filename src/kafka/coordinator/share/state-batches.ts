@@ -1,7 +1,7 @@
-/** What has become of a record, numbered as on the wire and on disk. */
+/** A record's delivery state, numbered as on the wire and on disk. */
 export const DeliveryState = { available: 0, acquired: 1, acknowledged: 2, archived: 4 } as const;
 
-/** Records next to each other that have the same state. Locks are never kept, so none of them is acquired. */
+/** Consecutive records with the same state. Locks are never stored, so the state is never `acquired`. */
 export interface StateBatch {
   readonly firstOffset: number;
   readonly lastOffset: number;
@@ -9,7 +9,7 @@ export interface StateBatch {
   readonly deliveryCount: number;
 }
 
-/** Never to be delivered again. */
+/** Whether a state is final, so that the record is never delivered again. */
 export function isDone(deliveryState: number): boolean {
   return deliveryState === DeliveryState.acknowledged || deliveryState === DeliveryState.archived;
 }
@@ -21,8 +21,9 @@ export function isWellFormed({ firstOffset, lastOffset, deliveryState, deliveryC
 }
 
 /**
- * Lays batches in any order over `known`, an earlier result, and drops what lies below `startOffset`. Of two states of a record
- * the one with more deliveries holds, then the higher one: writes may be repeated and may overtake each other.
+ * Merges batches in any order into `known`, an earlier result, and drops offsets below `startOffset`. Where
+ * they overlap, the higher delivery count wins, then the higher state, because writes can be repeated or
+ * reordered.
  */
 export function combineBatches(
   known: readonly StateBatch[],
@@ -40,7 +41,7 @@ function inOrder(batches: readonly StateBatch[], startOffset: number): readonly 
   return overlay(inOrder(left, startOffset), inOrder(right, startOffset), startOffset);
 }
 
-/** Both ascend without overlaps, and so does the result, in which neighbours of one state are one batch. */
+/** Merges two sorted, non-overlapping lists into one, joining adjacent batches with equal state. */
 function overlay(left: readonly StateBatch[], right: readonly StateBatch[], from: number): StateBatch[] {
   const result: StateBatch[] = [];
   let [offset, l, r] = [from, 0, 0];
@@ -53,7 +54,7 @@ function overlay(left: readonly StateBatch[], right: readonly StateBatch[], from
     if (holding === undefined) return result;
     const next = Math.min(nextChange(one, offset), nextChange(other, offset));
     append(result, offset, next - 1, holding);
-    // Beyond 2^53, where no log gets, adding one changes nothing.
+    // Above 2^53, which no log reaches, adding one has no effect.
     if (next <= offset) return result;
     offset = next;
   }

@@ -8,12 +8,14 @@ export interface ShareKey {
   readonly partition: number;
 }
 
-/** By this text a share partition is given to a partition of `__share_group_state`, and asked for in FindCoordinator. */
+/**
+ * The key that maps a share partition to a partition of `__share_group_state`, also used in FindCoordinator.
+ */
 export function shareKeyText({ groupId, topicId, partition }: ShareKey): string {
   return `${groupId}:${topicId}:${partition}`;
 }
 
-/** Undefined for a text that is no key. */
+/** Returns undefined for an invalid key. */
 export function parseShareKey(text: string): ShareKey | undefined {
   const [, groupId = '', topicId = '', digits] =
     /^(.*):([\w-]{22})(?:==)?:([+-]?\d{1,10})$/s.exec(text) ?? [];
@@ -21,22 +23,22 @@ export function parseShareKey(text: string): ShareKey | undefined {
   return groupId.trim() === '' || partition !== (partition | 0) ? undefined : { groupId, topicId, partition };
 }
 
-/** In place of an epoch or a start offset: not known, or not to be compared. */
+/** An epoch or start offset that is unknown or should not be compared. */
 export const UNSET = -1;
 
 export interface StateWrite {
   readonly stateEpoch: number;
   readonly leaderEpoch: number;
   readonly startOffset: number;
-  /** Records from the start offset on that will not be delivered again. */
+  /** Number of records from the start offset on that will not be delivered again. */
   readonly deliveryCompleteCount: number;
   readonly stateBatches: readonly StateBatch[];
 }
 
-/** What can be asked about a share partition, with what each question brings. */
+/** The requests to a share coordinator, and their parameters. */
 export interface StateRequests {
   readonly initialize: { readonly stateEpoch: number; readonly startOffset: number };
-  /** From now on leaders of earlier epochs are refused. */
+  /** Also fences leaders with earlier epochs. */
   readonly read: { readonly leaderEpoch: number };
   readonly write: StateWrite;
   readonly delete: object;
@@ -45,13 +47,13 @@ export interface StateRequests {
 
 export type StateRequestKind = keyof StateRequests;
 
-/** The state is told to those who read and summarize. */
+/** Only responses to `read` and `summarize` include the state. */
 export interface StateAnswer extends StateWrite {
   readonly errorCode: number;
   readonly errorMessage: string | null;
 }
 
-/** Whoever answers for the state of share partitions. Rejects only for bugs. */
+/** A local or remote share coordinator. Rejects only on bugs. */
 export interface StateKeeper {
   ask<Q extends StateRequestKind>(
     question: Q,
@@ -81,7 +83,9 @@ const RETRIABLE_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.NOT_COORDINATOR,
 ]);
 
-/** The coordinator could not say: a write may have been made or not, and asking again may help. */
+/**
+ * Whether the coordinator was unavailable. A write may or may not have been applied, and a retry may succeed.
+ */
 export function isCoordinatorUnavailable({ errorCode }: StateAnswer): boolean {
   return RETRIABLE_ERRORS.has(errorCode);
 }

@@ -1,7 +1,7 @@
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { coordinatorWriteError } from '../write-errors.ts';
 
-/** What producers are answered when a write failed (`TransactionStateManager.appendTransactionToLog`). */
+/** Maps a write error to the error for the producer (`TransactionStateManager.appendTransactionToLog`). */
 export function transactionWriteError(error: number): number {
   switch (error) {
     case ErrorCode.REQUEST_TIMED_OUT:

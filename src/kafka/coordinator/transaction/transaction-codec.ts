@@ -13,9 +13,9 @@ import {
 } from './transaction.ts';
 
 const KEY_VERSION = 0;
-/** As Apache 3.9 writes it. */
+/** The version that Apache 3.9 writes. */
 const VALUE_VERSION = 0;
-/** Has room for what protocol 2 needs, which Apache's brokers since 3.5 pass over. */
+/** Has tagged fields for protocol 2, which Apache's brokers since 3.5 can skip. */
 const TAGGED_VERSION = 1;
 
 function encodeValue(value: Transaction): Buffer {

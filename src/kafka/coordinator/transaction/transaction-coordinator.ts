@@ -30,14 +30,14 @@ export interface TransactionConfig {
   readonly writeTimeoutMs: number;
 }
 
-/** Tells partitions of a transaction's end, on whichever broker they are led. */
+/** Writes transaction markers to partitions, on whichever brokers lead them. */
 export interface TransactionMarkers {
   /**
-   * Resolves with true when every partition has it that is still there; with false when somebody newer has taken over, or
-   * {@link TransactionMarkers.forget} was called.
+   * Resolves to true when every partition that still exists has the marker. Resolves to false if a newer
+   * coordinator or producer has taken over, or {@link TransactionMarkers.forget} was called.
    */
   write(ended: EndedTransaction & { readonly coordinatorEpoch: number }): Promise<boolean>;
-  /** This broker keeps the transactions of that partition of `__transaction_state` no more. */
+  /** Stops sending markers for a partition of `__transaction_state` that this broker no longer leads. */
   forget(statePartition: number): void;
 }
 
@@ -46,7 +46,7 @@ export interface TransactionCoordinatorOptions {
   readonly pace: TimeSlicer;
   readonly config: TransactionConfig;
   readonly partitionLog: CoordinatorLog;
-  /** Of `__transaction_state`, as it is now. */
+  /** The current partition count of `__transaction_state`. */
   readonly statePartitions: () => number;
   readonly producerIds: { next(): Promise<bigint> };
   readonly markers: TransactionMarkers;
@@ -63,7 +63,7 @@ export interface DescribedTransaction {
 export interface TransactionFilter {
   readonly states: readonly string[];
   readonly producerIds: readonly bigint[];
-  /** Only those that have been going on for longer; -1 for all. */
+  /** Only transactions that have been running for longer than this. -1 for all. */
   readonly longerThanMs: number;
 }
 
@@ -74,13 +74,16 @@ export interface ListedTransaction {
 }
 
 /**
- * The broker's transaction coordinator: finds the partition that keeps a transactional id, and passes requests to its shard.
- * Every answer is a value with an error code; promises reject only for bugs.
+ * The broker's transaction coordinator. Routes each request to the shard of the transactional id's partition.
+ * Errors are returned as error codes; promises reject only on bugs.
  */
 export class TransactionCoordinator {
   private readonly options: TransactionCoordinatorOptions;
   private readonly runtime: CoordinatorRuntime<TransactionRecord, TransactionTimer, TransactionShard>;
-  /** In which this broker leads each partition: partitions that hear of an end refuse older coordinators. */
+  /**
+   * This broker's leader epoch per partition. Sent with markers, so that their receivers can fence older
+   * coordinators.
+   */
   private readonly epochs = new Map<number, number>();
   private isRunning = true;
 
@@ -105,14 +108,15 @@ export class TransactionCoordinator {
     });
   }
 
-  /** The partition of `__transaction_state` that keeps an id. */
+  /** The partition of `__transaction_state` that stores a transactional id. */
   partitionFor(transactionalId: string): number {
     return coordinatorPartition(transactionalId, this.options.statePartitions());
   }
 
   elect(partition: number, leaderEpoch: number): Promise<void> {
     const known = this.epochs.get(partition) ?? leaderEpoch;
-    // Another broker may have led in between, after which partitions refuse the ends under way: a load tells them anew.
+    // Another broker may have led in between, so the markers in flight would be fenced. Reloading resends
+    // them.
     if (leaderEpoch > known + 1) this.resign(partition, leaderEpoch);
     this.epochs.set(partition, Math.max(leaderEpoch, known));
     return this.runtime.elect(partition, leaderEpoch);
@@ -141,12 +145,12 @@ export class TransactionCoordinator {
     this.runtime.write(
       statePartition,
       (shard) => shard.markersWritten({ transactionalId, producerId, producerEpoch }),
-      // Whoever leads the partition now tells of it anew.
+      // The partition's new leader resends the markers.
       () => undefined,
     );
   }
 
-  /** An id and epoch for a producer that has a transactional id. */
+  /** Handles InitProducerId for a transactional id. */
   async init(request: InitRequest): Promise<InitResult> {
     const { transactionalId, timeoutMs } = request;
     if (transactionalId === '') return initError(ErrorCode.INVALID_REQUEST);
@@ -157,7 +161,7 @@ export class TransactionCoordinator {
     );
   }
 
-  /** Commits or aborts; gives the id and epoch of the producer's next transaction. */
+  /** Commits or aborts. Returns the producer id and epoch for the next transaction. */
   end(request: EndRequest): Promise<InitResult> {
     return this.withProducerId(request.transactionalId, (shard, newId, respond) =>
       shard.end(request, newId, respond),
@@ -201,7 +205,7 @@ export class TransactionCoordinator {
     });
   }
 
-  /** Whether a transaction has a partition, as its leader asks before the first records. */
+  /** Checks that a transaction includes a partition, as its leader asks before the first append. */
   verify(request: TransactionRequest, topic: string, partition: number): number {
     const status = this.status(request.transactionalId);
     if (status !== ErrorCode.NONE) return status;

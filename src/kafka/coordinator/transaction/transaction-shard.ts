@@ -36,11 +36,11 @@ import {
 } from './verdicts.ts';
 
 const EXPIRY_TIMER = 'expire';
-/** Ids that are taken away at a time. */
+/** Maximum number of transactional ids expired in one write. */
 const MAX_EXPIRED_PER_WRITE = 1000;
-/** How long after a failed write it is tried again. */
+/** Delay before retrying a failed write. */
 const RETRY_MS = 100;
-/** What setting a timer takes, in microseconds. */
+/** Estimated microseconds to set a timer. */
 const LOAD_US = 2;
 
 export type TransactionTimer =
@@ -48,10 +48,10 @@ export type TransactionTimer =
   | { readonly type: 'expire' };
 export type TransactionResult = CoordinatorResult<TransactionRecord> | undefined;
 
-/** How a transaction ended, which all its partitions have to be told. */
+/** A transaction's outcome, which must be written to all its partitions as markers. */
 export interface EndedTransaction extends ProducerIdentity {
   readonly transactionalId: string;
-  /** Of `__transaction_state`. */
+  /** The partition of `__transaction_state`. */
   readonly statePartition: number;
   readonly committed: boolean;
   readonly protocol: TransactionProtocol;
@@ -66,23 +66,25 @@ export interface TransactionShardOptions {
   readonly expirationMs: number;
   /** `transaction.remove.expired.transaction.cleanup.interval.ms` */
   readonly expiryIntervalMs: number;
-  /** Has all partitions told; {@link TransactionShard.markersWritten} is to be called when they have been. */
+  /**
+   * Starts writing the markers. {@link TransactionShard.markersWritten} must be called when they are written.
+   */
   readonly tell: (ended: EndedTransaction) => void;
 }
 
 export interface InitRequest {
   readonly transactionalId: string;
   readonly timeoutMs: number;
-  /** Who the producer says it was. */
+  /** The producer id and epoch that the producer claims to have had. */
   readonly expected: ProducerIdentity | undefined;
 }
 
-/** Who the producer is from now on, unless there is an error. */
+/** The producer's new id and epoch, unless there is an error. */
 export interface InitResult extends ProducerIdentity {
   readonly error: number;
 }
 
-/** In the place of an answer: a producer id is needed that nobody has had. */
+/** Returned instead of a result when the request needs a newly allocated producer id. */
 export const NEEDS_PRODUCER_ID = Symbol('needs a producer id');
 
 export function initError(error: number): InitResult {
@@ -94,22 +96,22 @@ export interface EndRequest extends ProtocolRequest {
 }
 
 /**
- * The transactional ids of one partition of `__transaction_state`, as Kafka 3.9's `TransactionCoordinator` keeps them,
- * and that of 4.3 for producers of protocol 2.
+ * The transactional ids of one partition of `__transaction_state`. Behaves like Kafka 3.9's
+ * `TransactionCoordinator`, and like 4.3's for protocol 2 producers.
  *
- * Departures: a transaction whose time is over is aborted at once, and not by the next look at all of them. A write that
- * timed out and takes effect later has the consequences of any other.
+ * Differences from Kafka: a timed-out transaction is aborted immediately, not by a periodic scan. A write
+ * that times out but commits later has the same effects as any other.
  */
 export class TransactionShard implements CoordinatorShard<TransactionRecord, TransactionTimer> {
   private readonly options: TransactionShardOptions;
   private readonly partition: number;
   private readonly timers: TimerTable<TransactionTimer>;
   private readonly transactions = new Map<string, Transaction>();
-  /** Of whom a write is under way. */
+  /** Transactional ids with a write in flight. */
   private readonly changing = new Set<string>();
-  /** Epochs that were to fence a producer and could not be written: it is fenced here all the same. */
+  /** Fencing epochs whose write failed. The producer is still fenced in memory. */
   private readonly fences = new Map<string, number>();
-  /** Whose partitions are being told of the end, or have been. */
+  /** Transactional ids whose markers are being written, or have been. */
   private readonly endings = new Map<string, 'telling' | 'told'>();
   private isActive = false;
 
@@ -123,7 +125,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     return this.transactions;
   }
 
-  /** As it is for whoever asks now. */
+  /** The stored transaction, with any in-memory fencing epoch applied. */
   find(transactionalId: string): Transaction | undefined {
     const transaction = this.transactions.get(transactionalId);
     const producerEpoch = this.fences.get(transactionalId);
@@ -131,7 +133,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     return { ...transaction, producerEpoch, lastProducerEpoch: NO_PRODUCER_EPOCH };
   }
 
-  // --- what the log says
+  // --- replay
 
   replay({ transactionalId, value }: TransactionRecord): void {
     if (value === null) this.transactions.delete(transactionalId);
@@ -142,7 +144,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     this.watchTimeout(transactionalId, value);
   }
 
-  /** Nothing here is written in transactions. */
+  /** This topic has no transactional writes. */
   replayEndTransaction(): void {}
 
   *loaded(): Generator<number, void> {
@@ -154,7 +156,8 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
       yield LOAD_US;
     }
     this.setExpiry();
-    // In the turn from which on the partition serves: that all have been told is heard by none that still loads.
+    // Do this in the turn in which the partition becomes active, because a loading shard would miss the
+    // markers' completion.
     for (const transactionalId of decided)
       this.endIfDecided(transactionalId, this.options.guards.keepsDecisions);
   }
@@ -163,11 +166,9 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     this.isActive = false;
   }
 
-  // --- what producers ask
+  // --- producer requests
 
-  /**
-   * Gives a producer its id and epoch, in which nobody else writes any more. `newId` is there when the last try needed one.
-   */
+  /** Gives a producer its id and an exclusive epoch. `newId` is set if the previous attempt needed one. */
   init(
     request: InitRequest,
     newId: bigint | undefined,
@@ -191,7 +192,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
       // `TransactionCoordinator` (4.3) aborts here too, so the epoch bump of a fenced producer fences its successor.
       if (expected !== undefined && expected.producerEpoch !== known.producerEpoch)
         return refuse(ErrorCode.PRODUCER_FENCED);
-      // The epoch of the fence is told to nobody: asked again, the producer gets one behind it.
+      // The fencing epoch is never returned. When the producer retries, it gets a later one.
       const why = expected === undefined ? 'replaced' : 'given up';
       return this.fence({ transactionalId, why }, known, (error) =>
         respond(initError(error === ErrorCode.NONE ? ErrorCode.CONCURRENT_TRANSACTIONS : error)),
@@ -221,7 +222,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     return renewed(newTransaction(newId, renewal.timeoutMs, renewal.nowMs), renewal);
   }
 
-  /** The transaction is about to write to these partitions. */
+  /** Adds partitions that the transaction is about to write to. */
   addPartitions(
     request: ProtocolRequest,
     partitions: PartitionsByTopic,
@@ -241,7 +242,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     return this.write(transactionalId, extended(transaction, partitions, { protocol, nowMs }), respond);
   }
 
-  /** Whether the transaction may write to a partition: an error for each, for a leader that has not seen it yet. */
+  /** Checks whether the transaction may write to a partition, for a leader that has not seen it yet. */
   verify(request: TransactionRequest, topic: string, partition: number): number {
     const transaction = this.find(request.transactionalId);
     if (transaction === undefined) return ErrorCode.INVALID_PRODUCER_ID_MAPPING;
@@ -253,8 +254,8 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
   }
 
   /**
-   * Commits or aborts. The answer comes when that is certain; the partitions hear of it later. `newId` is there when the last
-   * try needed one.
+   * Commits or aborts. Responds once the decision is committed; markers are written afterwards. `newId` is
+   * set if the previous attempt needed one.
    */
   end(
     request: EndRequest,
@@ -281,9 +282,10 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
   }
 
   /**
-   * Aborts a transaction in an epoch of its own, so that its producer cannot go on with it. One of protocol 2 is told that epoch
-   * when it aborts too, and goes on in it; not one that is replaced, nor in its last epoch. `TransactionCoordinator` (4.3) tells
-   * those too, and the replaced one may begin again each time before its successor has asked again.
+   * Aborts a transaction in a new epoch, so that its producer cannot continue it. A protocol 2 producer
+   * learns that epoch when it aborts too, and continues in it, unless it was replaced or is in its last
+   * epoch. `TransactionCoordinator` (4.3) returns the epoch to those too, so a replaced producer can keep
+   * restarting before its successor retries.
    */
   private fence(
     { transactionalId, why }: { transactionalId: string; why: 'replaced' | 'given up' },
@@ -293,7 +295,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     const nowMs = this.options.clock.nowMs();
     if (transaction.protocol === 2 && why === 'given up' && !isExhausted(transaction.producerEpoch))
       return this.write(transactionalId, ending(transaction, false, { protocol: 2, nowMs }), respond);
-    // One that could not be written was told to nobody, and is used again.
+    // Reuse a fencing epoch whose write failed, since no producer has seen it.
     const isRetry = this.fences.has(transactionalId);
     const aborted = fenced(transaction, transaction.producerEpoch + (isRetry ? 0 : 1), nowMs);
     return this.write(transactionalId, aborted, (error) => {
@@ -321,7 +323,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     };
   }
 
-  // --- the end of transactions
+  // --- completing transactions
 
   private endIfDecided(transactionalId: string, mayCommit = true): void {
     const transaction = this.transactions.get(transactionalId);
@@ -335,7 +337,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     this.options.tell({ ...producer, statePartition, committed, protocol, partitions });
   }
 
-  /** All partitions have the end of this transaction. */
+  /** Called when all partitions have the transaction's marker. */
   markersWritten({ transactionalId, producerId, producerEpoch }: TransactionRequest): TransactionResult {
     const transaction = this.transactions.get(transactionalId);
     if (transaction?.producerId !== producerId || transaction.producerEpoch !== producerEpoch)
@@ -362,7 +364,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     this.timers.set(`complete/${transactionalId}`, deadlineMs, { type: 'complete', transactionalId });
   }
 
-  // --- what takes too long
+  // --- timeouts and expiry
 
   timer(event: TransactionTimer): TransactionResult {
     if (event.type === 'expire') return this.expire();
@@ -404,7 +406,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     this.timers.set(EXPIRY_TIMER, this.options.clock.monotonicMs() + inMs, { type: 'expire' });
   }
 
-  /** Takes ids away that nobody has used for long. */
+  /** Deletes transactional ids that have expired. */
   private expire(): TransactionResult {
     const latestMs = this.options.clock.nowMs() - this.options.expirationMs;
     const expired: string[] = [];

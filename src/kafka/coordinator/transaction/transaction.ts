@@ -9,45 +9,50 @@ export type PartitionsByTopic = ReadonlyMap<string, ReadonlySet<number>>;
 export const NO_PARTITIONS: PartitionsByTopic = new Map();
 export const NO_TIMESTAMP = -1;
 
-/** The last epoch that a producer gets. The one behind it is left for fencing that producer. */
+/** The last epoch given to a producer. The next one is reserved for fencing it. */
 export const LAST_EPOCH = 0x7fff - 1;
 
 /**
- * How a producer has its transactions (KIP-890). In protocol 1 it names their partitions itself and keeps its epoch. In
- * protocol 2 leaders add the partitions, and each end brings the next epoch: what comes late cannot get into the next transaction.
+ * The transaction protocol version (KIP-890). In protocol 1 the producer adds partitions itself and keeps its
+ * epoch. In protocol 2 leaders add the partitions, and every commit or abort bumps the epoch, so late records
+ * cannot join the next transaction.
  */
 export type TransactionProtocol = 1 | 2;
 
 /**
- * What the log says of a transactional id: its producer, and its present or last transaction.
+ * The stored state of a transactional id: its producer, and its current or last transaction.
  *
  *   Empty -> Ongoing -> PrepareCommit -> CompleteCommit -> Ongoing ...
  *                    -> PrepareAbort  -> CompleteAbort  -> Ongoing ...
  *
- * Protocol 2 also aborts where nothing has begun: its producer cannot know whether a leader has added a partition.
+ * Protocol 2 can also abort when no transaction has started, because its producer cannot know whether a
+ * leader has added a partition.
  */
 export interface Transaction {
   readonly producerId: bigint;
   readonly producerEpoch: number;
-  /** What the producer had before, for who repeats a request of then. The log has the id in protocol 2, and never the epoch. */
+  /**
+   * The producer's previous id and epoch, for recognizing retries. The log stores the id in protocol 2, and
+   * never the epoch.
+   */
   readonly lastProducerId: bigint;
   readonly lastProducerEpoch: number;
-  /** While an end uses up the last epoch: the id that the producer has when it is complete. */
+  /** If ending the transaction exhausts the epochs: the producer id to use once it completes. */
   readonly nextProducerId: bigint;
-  /** In which the last partition was added, or the transaction was ended. */
+  /** The protocol of the last request that added a partition or ended the transaction. */
   readonly protocol: TransactionProtocol;
   readonly timeoutMs: number;
   readonly state: TransactionState;
-  /** Those that the transaction has written to, or is about to. */
+  /** The partitions that the transaction has written to, or is about to. */
   readonly partitions: PartitionsByTopic;
-  /** When the first of them was added; -1 without a transaction. */
+  /** When the first partition was added. -1 without a transaction. */
   readonly startedMs: number;
   readonly updatedMs: number;
 }
 
 export interface TransactionRecord {
   readonly transactionalId: string;
-  /** Null takes the id away. */
+  /** Null deletes the transactional id. */
   readonly value: Transaction | null;
 }
 
@@ -56,7 +61,7 @@ export interface ProducerIdentity {
   readonly producerEpoch: number;
 }
 
-/** An id that nobody has used yet; its first epoch is the next one, 0. */
+/** The state of an unused producer id. Its first epoch will be 0. */
 export function newTransaction(producerId: bigint, timeoutMs: number, nowMs: number): Transaction {
   return {
     producerId,
@@ -77,14 +82,14 @@ export function isExhausted(producerEpoch: number): boolean {
   return producerEpoch >= LAST_EPOCH;
 }
 
-/** Its end is decided and has to reach all its partitions. */
+/** Whether the outcome is decided but the markers are not all written. */
 export function isEnding({ state }: Transaction): boolean {
   return state === 'PrepareCommit' || state === 'PrepareAbort';
 }
 
 /**
- * Whether a producer that says who it was may go on under this id: it is the present one, or the one before, whose last
- * epoch has been used up and who did not hear of its new id.
+ * Whether a producer may continue under this transactional id: it has the current producer id, or it
+ * exhausted the previous id's epochs and missed the response with the new one.
  */
 export function isSuccessor(transaction: Transaction, expected: ProducerIdentity): boolean {
   const { producerId, producerEpoch, lastProducerId } = transaction;
@@ -92,7 +97,7 @@ export function isSuccessor(transaction: Transaction, expected: ProducerIdentity
   return expected.producerId === lastProducerId && isExhausted(expected.producerEpoch);
 }
 
-/** Needs another producer id for its next epoch. */
+/** Whether the next epoch needs a new producer id. */
 export function mustRotate({ producerEpoch }: Transaction, expected: ProducerIdentity | undefined): boolean {
   return isExhausted(producerEpoch) && (expected === undefined || expected.producerEpoch === producerEpoch);
 }
@@ -103,7 +108,7 @@ interface Renewal {
   readonly nowMs: number;
 }
 
-/** The producer begins anew under another id. */
+/** Reinitializes the producer under a new producer id. */
 export function rotated(
   transaction: Transaction,
   producerId: bigint,
@@ -117,7 +122,7 @@ export function rotated(
   };
 }
 
-/** The producer begins anew in its next epoch; undefined for one that another has taken the place of. */
+/** Reinitializes the producer in its next epoch. Returns undefined if the producer has been fenced. */
 export function renewed(transaction: Transaction, renewal: Renewal): Transaction | undefined {
   const { producerId, producerEpoch, lastProducerEpoch } = transaction;
   const { timeoutMs, expected, nowMs } = renewal;
@@ -126,7 +131,7 @@ export function renewed(transaction: Transaction, renewal: Renewal): Transaction
   if (producerEpoch === NO_PRODUCER_EPOCH || expected.producerEpoch === producerEpoch) {
     return { ...empty, producerEpoch: producerEpoch + 1, lastProducerEpoch: producerEpoch };
   }
-  // It asks again, having not heard the answer.
+  // A retry after a lost response.
   if (expected.producerEpoch === lastProducerEpoch) return { ...empty, producerEpoch, lastProducerEpoch };
   return undefined;
 }
@@ -143,7 +148,7 @@ interface Step {
   readonly nowMs: number;
 }
 
-/** With more partitions; it begins with the first. */
+/** Adds partitions. The first one starts the transaction. */
 export function extended(
   transaction: Transaction,
   added: PartitionsByTopic,
@@ -154,7 +159,7 @@ export function extended(
   for (const [topic, indexes] of added)
     partitions.set(topic, new Set([...(partitions.get(topic) ?? []), ...indexes]));
   const startedMs = isOngoing ? transaction.startedMs : nowMs;
-  // Who writes has heard of its id: nobody is to be taken for it by the one before.
+  // A producer that writes knows its current id, so the previous id must no longer be accepted.
   const lastProducerId = transaction.producerId;
   return {
     ...transaction,
@@ -167,7 +172,9 @@ export function extended(
   };
 }
 
-/** Its end is decided. `nextProducerId` is for protocol 2, where the epochs are used up. */
+/**
+ * Moves to PrepareCommit or PrepareAbort. `nextProducerId` is for protocol 2 when the epochs are exhausted.
+ */
 export function ending(
   transaction: Transaction,
   isCommit: boolean,
@@ -193,7 +200,7 @@ export function ending(
   };
 }
 
-/** Aborted in an epoch that its producer is never told. */
+/** Aborts the transaction in an epoch that its producer never learns. */
 export function fenced(transaction: Transaction, producerEpoch: number, nowMs: number): Transaction {
   return {
     ...ending(transaction, false, { protocol: 1, nowMs }),
@@ -202,7 +209,7 @@ export function fenced(transaction: Transaction, producerEpoch: number, nowMs: n
   };
 }
 
-/** Who its producer is in the next transaction. */
+/** The producer id and epoch for the next transaction. */
 export function producerAfter({ producerId, producerEpoch, nextProducerId }: Transaction): ProducerIdentity {
   if (nextProducerId === NO_PRODUCER_ID) return { producerId, producerEpoch };
   return { producerId: nextProducerId, producerEpoch: 0 };

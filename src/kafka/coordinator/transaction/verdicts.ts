@@ -1,4 +1,4 @@
-/** What speaks against a producer's request, by the state of its transactional id. */
+/** Identifies the producer of a request that is validated against its transactional id's state. */
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import {
   isEnding,
@@ -16,7 +16,7 @@ export interface ProtocolRequest extends TransactionRequest {
   readonly protocol: TransactionProtocol;
 }
 
-/** NONE for the producer that has the transactional id. */
+/** Returns NONE if the producer currently owns the transactional id. */
 export function identityError(
   transaction: Transaction,
   { producerId, producerEpoch }: ProducerIdentity,
@@ -26,21 +26,24 @@ export function identityError(
   return isPresent ? ErrorCode.NONE : ErrorCode.PRODUCER_FENCED;
 }
 
-/** NONE when partitions may be added. `isChanging`: a write is under way. */
+/** Returns NONE if partitions may be added. `isChanging`: a write is in flight. */
 export function additionError(
   transaction: Transaction,
   request: ProtocolRequest,
   isChanging: boolean,
 ): number {
   const isBusy = isChanging || isEnding(transaction);
-  // After an end of protocol 2 the producer knows its next id before the log does.
+  // After a protocol 2 EndTxn, the producer knows its next id before the log does.
   if (isBusy && (request.protocol === 2 || transaction.protocol === 2))
     return ErrorCode.CONCURRENT_TRANSACTIONS;
   const error = identityError(transaction, request);
   return error === ErrorCode.NONE && isBusy ? ErrorCode.CONCURRENT_TRANSACTIONS : error;
 }
 
-/** An error; or that the end is to be written; or that it has been, for a producer that did not hear the answer. */
+/**
+ * Validates EndTxn. Returns an error code, `end` if the outcome must be written, or `repeated` for a retry
+ * after a lost response.
+ */
 export function endVerdict(
   transaction: Transaction,
   request: ProtocolRequest & { readonly isCommit: boolean },
@@ -59,8 +62,9 @@ export function endVerdict(
 }
 
 /**
- * Whether the last transaction was this producer's, and its end has brought the present epoch. `TransactionCoordinator` (4.3) goes by
- * the epochs alone, and tells a fenced producer that it has committed when its successor has, in protocol 1.
+ * Whether this producer ended the last transaction, and that produced the current epoch.
+ * `TransactionCoordinator` (4.3) compares only epochs, so it reports success to a fenced producer when its
+ * protocol 1 successor has committed.
  */
 function hasEndedFor(transaction: Transaction, { producerId, producerEpoch }: ProducerIdentity): boolean {
   const { state, protocol } = transaction;

@@ -1,6 +1,6 @@
 import type { Random } from '../../../../env/random.ts';
 
-/** Member ids: the client's own name and a random UUID (RFC 9562, version 4), as Kafka's. */
+/** Generates member ids in Kafka's format: a prefix and a random UUID (RFC 9562, version 4). */
 export function memberIds(random: Random): (prefix: string) => string {
   return (prefix) => {
     const bytes = Buffer.from(random.bytes(16));

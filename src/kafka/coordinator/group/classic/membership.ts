@@ -23,19 +23,21 @@ import { joinedResult, type Rebalancer } from './rebalancer.ts';
 
 type Respond<T> = (result: T) => void;
 
-/** Protocols by name, the first of each name: a client that repeats one must not count twice in the vote. */
+/**
+ * Keeps the first protocol of each name, so that a client that repeats one does not count twice in the vote.
+ */
 function distinct(protocols: readonly MemberProtocol[]): MemberProtocol[] {
   const names = new Set<string>();
   return protocols.filter(({ name }) => !names.has(name) && names.add(name));
 }
 
 /**
- * The requests of members to their group: JoinGroup, SyncGroup, Heartbeat, LeaveGroup, as Kafka 3.9's
- * `kafka.coordinator.group.GroupCoordinator` answers them. Every `respond` is called exactly once, now or later; it
- * must not call back into the coordinator.
+ * Handles JoinGroup, SyncGroup, Heartbeat and LeaveGroup for classic groups, like Kafka 3.9's
+ * `kafka.coordinator.group.GroupCoordinator`. Each `respond` is called exactly once, now or later, and must
+ * not call back into the coordinator.
  *
- * Departures: a request that is overtaken by a newer one of the same member is answered REBALANCE_IN_PROGRESS, where
- * Kafka forgets it; a member that leaves while its SyncGroup waits is answered too.
+ * Differences from Kafka: a request superseded by a newer one from the same member gets REBALANCE_IN_PROGRESS
+ * instead of no response, and a member that leaves also gets a response to its pending SyncGroup.
  */
 export class Membership {
   private readonly config: GroupConfig;
@@ -48,7 +50,7 @@ export class Membership {
     config: GroupConfig;
     clock: Clock;
     rebalancer: Rebalancer;
-    /** An unguessable, unique id that begins with the prefix. */
+    /** Creates a unique, unguessable id with the given prefix. */
     newMemberId: (prefix: string) => string;
     log: Log;
   }) {
@@ -68,7 +70,7 @@ export class Membership {
       return this.rebalancer.checkJoin(group);
     }
     if (group.is('Dead')) {
-      // The group is just being deleted, or has moved: the client looks for the coordinator again and retries.
+      // The group is being deleted or has moved. The client rediscovers the coordinator and retries.
       respond(joinError(memberId, ErrorCode.COORDINATOR_NOT_AVAILABLE));
       return undefined;
     }
@@ -84,8 +86,8 @@ export class Membership {
   }
 
   /**
-   * New members are let in up to `group.max.size`. While members are waited for, those that wait are counted, not the
-   * members: the group may have been larger than a maximum that was lowered, and then its last ones stay outside.
+   * Enforces `group.max.size`. During PreparingRebalance it counts the members that have rejoined, not all
+   * members, so that a group larger than a lowered maximum rejects the last ones to rejoin.
    */
   private hasCapacityFor(group: ClassicGroup, memberId: string): boolean {
     switch (group.state) {
@@ -126,8 +128,8 @@ export class Membership {
     member.isNew = true;
     if (group.is('PreparingRebalance') && group.generation === 0) group.newMemberAdded = true;
     group.add(member, respond);
-    // The client cannot send heartbeats before it knows its id. Should it be gone, and try again under another id, the
-    // group would fill up with members that are not there: so the waiting itself has a limit.
+    // The client cannot send heartbeats until it knows its id. Limit the wait, or clients that retry under
+    // new ids would fill the group with dead members.
     this.rebalancer.setSession(group.groupId, memberId, NEW_MEMBER_JOIN_TIMEOUT_MS);
     return this.rebalancer.prepareOrCheck(
       group,
@@ -139,7 +141,7 @@ export class Membership {
     const { memberId } = request;
     if (group.pendingMembers.has(memberId)) {
       if (request.groupInstanceId !== null) {
-        // Ids are only given out ahead of time to members without an instance id.
+        // Only dynamic members are given an id in advance.
         respond(joinError(memberId, ErrorCode.UNKNOWN_SERVER_ERROR));
         return undefined;
       }
@@ -156,8 +158,9 @@ export class Membership {
         return this.rejoin(group, member, request, respond);
       case 'CompletingRebalance':
       case 'Stable':
-        // A leader that joins a stable group again asks for a rebalance: what it assigns from may have changed. Anyone
-        // else with unchanged metadata has only missed the answer and gets it again.
+        // A leader that rejoins a stable group triggers a rebalance, because the metadata that it assigns
+        // from may have changed. Any other member with unchanged metadata only missed the response, so resend
+        // it.
         if ((group.is('Stable') && group.isLeader(memberId)) || !member.offersSame(request.protocols)) {
           return this.rejoin(group, member, request, respond);
         }
@@ -183,7 +186,9 @@ export class Membership {
     );
   }
 
-  /** A static member is back under its instance id, after a restart: it takes its former self's place. */
+  /**
+   * Handles a static member that rejoins after a restart: it replaces the old member with its instance id.
+   */
   private returnStatic(
     group: ClassicGroup,
     request: JoinRequest & { groupInstanceId: string },
@@ -209,7 +214,7 @@ export class Membership {
     };
     group.update(member, request, respond);
     if (group.is('CompletingRebalance')) {
-      // The leader may be assigning to the old id at this moment.
+      // The leader may be assigning partitions to the old member id right now.
       return this.rebalancer.prepare(group, `static member ${groupInstanceId} is back`);
     }
     if (!group.is('Stable')) return this.rebalancer.checkJoin(group);
@@ -221,7 +226,7 @@ export class Membership {
     return {
       records: this.rebalancer.recordsOf(group, assignments),
       committed: (error) => {
-        // Fenced again, or swept into a rebalance meanwhile: the answer comes, or came, from there.
+        // If the member was fenced again or a rebalance started meanwhile, that path sends the response.
         const unchanged = group.is('Stable') && group.generation === generation;
         if (!unchanged || member.awaitingJoin !== respond) return undefined;
         if (error !== ErrorCode.NONE) {
@@ -241,8 +246,8 @@ export class Membership {
   }
 
   /**
-   * Clients that know `skipAssignment` are told when they lead; older ones would assign once more, to no effect, and
-   * get the id of the former leader instead, whom they do not recognise.
+   * Clients that support `skipAssignment` learn whether they are the leader. Older clients would compute a
+   * useless assignment, so they get the previous leader id, which they do not recognize as their own.
    */
   private returnedResult(
     group: ClassicGroup,
@@ -292,7 +297,10 @@ export class Membership {
     return group.is('PreparingRebalance') ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;
   }
 
-  /** The leader's assignment goes to the log; once it is committed the group is stable and everyone is answered. */
+  /**
+   * Writes the leader's assignment to the log. Once it is committed, the group is Stable and all waiting
+   * members get a response.
+   */
   private storeAssignment(group: ClassicGroup, request: SyncRequest): GroupResult {
     const { generation } = group;
     const given = new Map(request.assignments.map(({ memberId, assignment }) => [memberId, assignment]));
@@ -302,7 +310,8 @@ export class Membership {
     return {
       records: this.rebalancer.recordsOf(group, assignments),
       committed: (error) => {
-        // A rebalance may have begun while the record was under way; those who waited have been sent back then.
+        // A rebalance may have started during the write. The waiting members then already have their
+        // response.
         if (!group.is('CompletingRebalance') || group.generation !== generation) return undefined;
         if (error !== ErrorCode.NONE) {
           this.rebalancer.resetAssignments(group, groupWriteError(error));
@@ -315,7 +324,7 @@ export class Membership {
     };
   }
 
-  /** An error code; 0 when the member is alive and the group needs nothing from it. */
+  /** Returns an error code, or NONE if the member is valid and no rebalance is waiting for it. */
   heartbeat(group: ClassicGroup, request: HeartbeatRequest): number {
     if (group.is('Dead')) return ErrorCode.COORDINATOR_NOT_AVAILABLE;
     const error = this.checkMember(group, request.memberId, request.groupInstanceId);
@@ -325,7 +334,7 @@ export class Membership {
     return group.is('PreparingRebalance') ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE;
   }
 
-  /** The members leave one after the other; static ones may be named by their instance id alone. */
+  /** Removes members in order. A static member may be identified by its instance id alone. */
   leave(group: ClassicGroup, leaving: readonly LeavingMember[], respond: Respond<LeaveResult>): GroupResult {
     if (group.is('Dead')) {
       respond({ error: ErrorCode.COORDINATOR_NOT_AVAILABLE, members: [] });
@@ -334,7 +343,7 @@ export class Membership {
     let result: GroupResult;
     const members = leaving.map((member) => {
       const left = this.leaveOne(group, member);
-      // At most one of them empties the group, and only that is written.
+      // At most one removal empties the group, and only that causes a write.
       result = left.result ?? result;
       return { memberId: member.memberId, groupInstanceId: member.groupInstanceId, error: left.error };
     });
@@ -364,7 +373,7 @@ export class Membership {
     };
   }
 
-  /** A static member must be the one that holds its instance id; any member must be in the group. */
+  /** Checks that the member is in the group and, if static, currently holds its instance id. */
   checkMember(group: ClassicGroup, memberId: string, groupInstanceId: string | null): number {
     if (groupInstanceId !== null) {
       const current = group.staticMemberId(groupInstanceId);

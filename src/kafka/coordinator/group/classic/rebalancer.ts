@@ -17,7 +17,10 @@ import {
 import type { GroupRecord, StoredGroup } from '../state/records.ts';
 import { type JoinResult, joinError, syncError, UNKNOWN_MEMBER_ID } from '../state/results.ts';
 
-/** Clients choose their rebalance timeout: one of 0 must not make a drawn-out rebalance spin. */
+/**
+ * Minimum delay when a rebalance is extended, so that a client's rebalance timeout of 0 cannot cause a busy
+ * loop.
+ */
 const REDO_MIN_MS = 1000;
 
 const NEVER_JOINED: StoredGroup = {
@@ -32,7 +35,7 @@ const NEVER_JOINED: StoredGroup = {
 /** Keeps the batch of a group's record small. The remaining tombstones go with its next record. */
 const MAX_LEFTOVER_TOMBSTONES = 1000;
 
-/** What a member is told when the group has a generation. */
+/** A member's JoinGroup result for the current generation. */
 export function joinedResult(group: ClassicGroup, memberId: string): JoinResult {
   return {
     error: ErrorCode.NONE,
@@ -47,15 +50,14 @@ export function joinedResult(group: ClassicGroup, memberId: string): JoinResult 
 }
 
 /**
- * Takes groups through their rebalances and keeps their timers. The steps:
- *
- * 1. `prepare`: waiting SyncGroups are sent back, the join timer is set. A group that was Empty waits for its
- *    initial delay, drawn out while members keep coming, whoever has joined; any other completes as soon as all
- *    members have joined.
- * 2. `completeJoin`: dynamic members that have not joined are dropped, the generation goes up, JoinGroups are
- *    answered, the sync timer is set. Without members the group is Empty, which is written to the log.
- * 3. The leader's SyncGroup brings the assignment ({@link Membership}). Members that have not sent SyncGroup when
- *    the sync timer is due are dropped, and the group rebalances again.
+ * Runs the rebalances of classic groups and manages their timers:
+ * 1. `prepare` fails pending SyncGroups and sets the join timer. A previously Empty group waits out its
+ * initial delay, which is extended while new members arrive. Any other group proceeds once all members have
+ * joined.
+ * 2. `completeJoin` drops dynamic members that have not joined, increments the generation, responds to the
+ * JoinGroups and sets the sync timer. A group with no members becomes Empty, which is written to the log.
+ * 3. The leader's SyncGroup delivers the assignment ({@link Membership}). Members that have not sent
+ * SyncGroup when the sync timer fires are dropped, and the group rebalances again.
  */
 export class Rebalancer {
   private readonly config: GroupConfig;
@@ -89,7 +91,7 @@ export class Rebalancer {
     return leftovers.length === 0 ? [record] : [{ ...record, value: null }, ...leftovers, record];
   }
 
-  /** The member has shown that it lives: its session starts anew. */
+  /** Restarts the member's session timer. */
   touch(group: ClassicGroup, member: GroupMember): void {
     this.setSession(group.groupId, member.memberId, member.sessionTimeoutMs);
   }
@@ -107,7 +109,7 @@ export class Rebalancer {
     this.timers.cancel(memberTimerKey('session', groupId, memberId));
   }
 
-  /** Takes back the ids that have been given out and not been used. */
+  /** Revokes member ids that were issued but not used to join. */
   forgetPending(group: ClassicGroup): void {
     for (const memberId of [...group.pendingMembers]) {
       group.remove(memberId);
@@ -115,7 +117,10 @@ export class Rebalancer {
     }
   }
 
-  /** The group has become one of another kind, which has its members now. Those that wait are told to join again. */
+  /**
+   * Empties a group that was converted to another type, which now has its members. Waiting members are asked
+   * to rejoin.
+   */
   dissolve(group: ClassicGroup): void {
     this.forgetPending(group);
     for (const member of group.members) {
@@ -128,7 +133,10 @@ export class Rebalancer {
     group.become(NEVER_JOINED);
   }
 
-  /** Starts a rebalance, unless one is waiting for members already; then completes it when nobody is missing. */
+  /**
+   * Starts a rebalance or, if one is already waiting for members, completes its join phase once all have
+   * joined.
+   */
   prepareOrCheck(group: ClassicGroup, reason: string): GroupResult {
     return group.canRebalance ? this.prepare(group, reason) : this.checkJoin(group);
   }
@@ -153,13 +161,13 @@ export class Rebalancer {
     return this.checkJoin(group);
   }
 
-  /** Ends the waiting for members when all have joined. The initial delay runs its full length nevertheless. */
+  /** Completes the join phase if all members have joined, except during the initial delay. */
   checkJoin(group: ClassicGroup): GroupResult {
     if (!group.is('PreparingRebalance') || group.inInitialDelay || !group.allJoined) return undefined;
     return this.completeJoin(group);
   }
 
-  /** The initial delay is over: once more when members have come meanwhile and there is time left. */
+  /** Called when the initial delay ends. Extends it if new members have arrived and time remains. */
   onInitialJoin(group: ClassicGroup, delayMs: number, remainingMs: number): GroupResult {
     if (group.newMemberAdded && remainingMs !== 0) {
       group.newMemberAdded = false;
@@ -170,7 +178,7 @@ export class Rebalancer {
     return this.completeJoin(group);
   }
 
-  /** Ends the waiting for members with those that have joined. */
+  /** Completes the join phase with the members that have joined. */
   completeJoin(group: ClassicGroup): GroupResult {
     this.timers.cancel(joinTimerKey(group.groupId));
     for (const member of group.members) {
@@ -178,7 +186,7 @@ export class Rebalancer {
         this.drop(group, member.memberId, 'did not rejoin in time');
     }
     if (!group.electJoinedLeader() && group.size > 0) {
-      // Only static members are left, none of which has come back. Their sessions will end, or they will join.
+      // Only static members remain, and none has rejoined. Wait until they do or their sessions expire.
       this.log.warn('no member rejoined, the rebalance is drawn out', { group: group.groupId });
       group.inInitialDelay = false;
       this.setJoin(group, REDO_MIN_MS);
@@ -211,7 +219,7 @@ export class Rebalancer {
     return {
       records: this.recordsOf(group, new Map()),
       committed: (error) => {
-        // Should the broker fail now, the generation before this one comes back to life and its sessions time out.
+        // If the broker fails now, the previous generation is reloaded and its sessions time out.
         if (error !== ErrorCode.NONE) {
           this.log.warn('could not write that the group is empty', {
             group: group.groupId,
@@ -229,7 +237,7 @@ export class Rebalancer {
     if (group.pendingSync.size === 0) this.timers.cancel(syncTimerKey(group.groupId));
   }
 
-  /** The time for SyncGroup is over: whoever has not sent it is dropped. */
+  /** Drops the members that did not send SyncGroup in time. */
   onSyncTimeout(group: ClassicGroup, generation: number): GroupResult {
     if (generation !== group.generation || !group.is('CompletingRebalance', 'Stable')) return undefined;
     if (group.pendingSync.size === 0) return undefined;
@@ -238,7 +246,7 @@ export class Rebalancer {
     return this.prepare(group, `${late.length} members sent no SyncGroup in time`);
   }
 
-  /** A member's session has ended, or the time of an id given out. */
+  /** Called when a member's session, or an issued but unused member id, expires. */
   onSessionTimeout(group: ClassicGroup, memberId: string): GroupResult {
     if (group.is('Dead')) return undefined;
     if (group.pendingMembers.has(memberId)) {
@@ -248,8 +256,8 @@ export class Rebalancer {
     }
     const member = group.find(memberId);
     if (member === undefined) return undefined;
-    // Members that wait for the coordinator need not prove that they live, but a new member may have gone for good:
-    // its client has no id yet to send heartbeats with.
+    // Members waiting on the coordinator need no heartbeats. A new member still expires, because it has no id
+    // to send heartbeats with and may be gone.
     if (!member.isNew && (member.isAwaitingJoin || member.isAwaitingSync)) return undefined;
     return this.removeMember(group, member, 'session timed out');
   }
@@ -261,7 +269,7 @@ export class Rebalancer {
     return this.prepareOrCheck(group, `member ${member.memberId}: ${reason}`);
   }
 
-  /** Forgets a member. Its client, should it still wait, starts over with a new id. */
+  /** Removes a member. If its client is still waiting, it rejoins with a new id. */
   private drop(group: ClassicGroup, memberId: string, reason: string): void {
     this.log.info('removing member', { group: group.groupId, memberId, reason });
     const member = group.find(memberId);
@@ -282,12 +290,12 @@ export class Rebalancer {
         protocolName: group.protocolName,
         assignment: member.assignment,
       });
-      // While it waited its session may have ended without effect: it starts anew now.
+      // Its session timer may have fired without effect while it waited, so restart it.
       if (responded) this.touch(group, member);
     }
   }
 
-  /** Sends every waiting SyncGroup back with an error. */
+  /** Clears all assignments and fails every pending SyncGroup with `error`. */
   resetAssignments(group: ClassicGroup, error: number): void {
     for (const member of group.members) {
       member.assignment = NO_BYTES;

@@ -2,7 +2,7 @@ import { areSamePartitions, type HeldPartitions, type Partitions } from '../stat
 import type { Draft } from './draft.ts';
 import { JOIN_EPOCH } from './requests.ts';
 
-/** What a heartbeat shows of the assignment that its member has. */
+/** What a heartbeat reports about the member's current assignment. */
 export interface MemberReport {
   readonly memberEpoch: number;
   /** Null when unchanged, and in share groups. */

@@ -36,8 +36,9 @@ export interface ClassicMembersDependencies {
 }
 
 /**
- * Members of the classic protocol in a consumer group. Each has rebalances of its own with the coordinator as their leader: its
- * generation is its epoch, Heartbeat calls it to the next step, JoinGroup takes that step, SyncGroup tells the partitions.
+ * Serves classic-protocol members of a consumer group. Each member rebalances on its own, with the
+ * coordinator acting as leader: its generation is its member epoch, Heartbeat prompts the next step,
+ * JoinGroup takes it, and SyncGroup returns the partitions.
  */
 export class ClassicMembers {
   private readonly parts: ClassicMembersDependencies;
@@ -86,7 +87,8 @@ export class ClassicMembers {
       members.expect(groupId, memberId, 'heartbeat', sessionTimeoutMs);
       return respondNow(respond, joinError(memberId, ErrorCode.MEMBER_ID_REQUIRED));
     }
-    // It was removed, and others may have read its partitions since. Apache 4.3 lets it in, and it reads on where it was.
+    // Reject a removed member that still claims partitions: others may have consumed them since. Apache 4.3
+    // admits it, and it continues from its old position.
     const isKnown =
       isNew || group.members.has(memberId) || members.isExpected(groupId, memberId, 'heartbeat');
     if (!isKnown && [...eachPartition(owned)].length > 0) return refuse(ErrorCode.UNKNOWN_MEMBER_ID);
@@ -136,7 +138,7 @@ export class ClassicMembers {
     )
       return syncError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
     const { epoch, state, assigned } = group.progressOf(memberId);
-    // One that has to give partitions up learns which from this answer.
+    // A member that must revoke partitions learns which ones from this response.
     if (epoch < group.assignmentEpoch && state !== 'unrevoked')
       return syncError(this.callToJoin(group, memberId));
     members.release(groupId, memberId, 'resync');
@@ -145,7 +147,7 @@ export class ClassicMembers {
     return { error: ErrorCode.NONE, protocolType, protocolName, assignment };
   }
 
-  /** An error code. */
+  /** Returns an error code. */
   heartbeat(group: ModernGroup, request: HeartbeatRequest): number {
     const { memberId } = request;
     const error = checkClassic(group, request);
@@ -153,11 +155,12 @@ export class ClassicMembers {
     this.parts.members.touch(group, memberId);
     const { epoch, state } = group.progressOf(memberId);
     const hasStep = state === 'unrevoked' || (state === 'unreleased' && !waitsForOthers(group, memberId));
-    // Behind the group's epoch, not the targets' as in Apache 4.3: no other member may be left to have them made.
+    // Compare with the group epoch, not the assignment epoch as Apache 4.3 does: no other member may be left
+    // to trigger the assignment.
     return epoch < group.epoch || hasStep ? this.callToJoin(group, memberId) : ErrorCode.NONE;
   }
 
-  /** Members of either protocol: operators remove static ones by this request. */
+  /** Removes members of either protocol, because operators use LeaveGroup to remove static members. */
   leave(
     group: ModernGroup,
     leaving: readonly LeavingMember[],
@@ -184,7 +187,7 @@ export class ClassicMembers {
   }
 }
 
-/** Classic members need a protocol in common, for the day when they are alone again. */
+/** Classic members need a common protocol, in case the group is later downgraded. */
 function fitsIn(group: ModernGroup, { protocolType, protocols }: JoinRequest): boolean {
   const common = commonProtocols(group);
   return protocolType === CONSUMER_PROTOCOL_TYPE && protocols.some(({ name }) => common?.has(name) ?? true);

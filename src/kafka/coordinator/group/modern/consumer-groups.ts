@@ -27,7 +27,7 @@ export interface ConsumerGroupsDependencies {
   readonly newUuid: () => string;
 }
 
-/** A static member must be the one that holds its instance id; any member must be in the group. */
+/** Checks that the member is in the group and, if static, currently holds its instance id. */
 export function checkMember(
   group: ModernGroup,
   memberId: string,
@@ -41,7 +41,7 @@ export function checkMember(
   return new Refusal(ErrorCode.FENCED_INSTANCE_ID, `Member ${holder} is instance ${instanceId} now.`);
 }
 
-/** A static member is back under another id: it goes on with the partitions and the target of its former self. */
+/** Transfers a static member's partitions and target assignment to its new member id. */
 export function takeOver(draft: Draft, formerId: string, memberId: string): void {
   const { group } = draft;
   const profile = group.members.get(formerId) ?? NO_PROFILE;
@@ -68,7 +68,7 @@ function profileOf(request: ConsumerHeartbeat, before: MemberProfile): MemberPro
   };
 }
 
-/** ConsumerGroupHeartbeat (KIP-848), as Kafka 4.3's `GroupMetadataManager` answers it. */
+/** Handles ConsumerGroupHeartbeat (KIP-848), like Kafka 4.3's `GroupMetadataManager`. */
 export class ConsumerGroups {
   private readonly parts: ConsumerGroupsDependencies;
 
@@ -99,7 +99,7 @@ export class ConsumerGroups {
       owned,
       sight: request.sight ?? 'all',
     });
-    // After an error a client does not know what has arrived, and says everything.
+    // After an error a client does not know what arrived, so it sends all fields.
     const hasAllFields =
       request.rebalanceTimeoutMs !== -1 &&
       (request.subscribedTopicNames !== null || request.subscribedTopicRegex !== null) &&
@@ -112,7 +112,7 @@ export class ConsumerGroups {
     );
   }
 
-  /** Takes members out, and answers once that is committed. */
+  /** Removes members, and responds once that is committed. */
   remove<T>(
     draft: Draft,
     memberIds: readonly string[],
@@ -132,7 +132,8 @@ export class ConsumerGroups {
     const holder = instanceId === null ? undefined : group.staticMemberId(instanceId, memberId);
     if (holder === undefined) return checkCapacity(group, memberId, this.parts.config.consumerMaxSize);
     const isAway = group.progressOf(holder).epoch === AWAY_EPOCH;
-    // The answer to its joining was lost, or it was fenced. Apache 4.3 takes it for a second one, which ends its client.
+    // Its join response was lost, or it was fenced. Apache 4.3 treats it as a duplicate instance, which is
+    // fatal for the client.
     if (holder === memberId && !isAway) return undefined;
     const isIdTaken = holder !== memberId && group.members.has(memberId);
     if (isIdTaken || (!isAway && group.members.get(holder)?.classic === null)) {
@@ -157,7 +158,7 @@ export class ConsumerGroups {
     const left = { memberId, memberEpoch, heartbeatIntervalMs: 0, assignment: null };
     if (memberEpoch !== AWAY_EPOCH) return this.remove(draft, [memberId], 'left', respond, left);
     const progress = draft.group.progressOf(memberId);
-    // Whoever takes its place may commit for them from its first epoch on.
+    // The replacement member may commit offsets for these partitions from its first epoch on.
     const assigned = heldSince(partitionsOf(listPartitions(progress.assigned)), JOIN_EPOCH);
     const value = { ...progress, epoch: AWAY_EPOCH, assigned, revoking: NO_PARTITIONS };
     draft.write({ type: 'progress', memberId, value });

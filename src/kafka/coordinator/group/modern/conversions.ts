@@ -39,11 +39,14 @@ interface Convert {
   readonly memberId: string;
   readonly profile: MemberProfile;
   readonly assigned: Partitions;
-  /** What it owned when it joined last. */
+  /** The partitions that the member owned at its last JoinGroup. */
   readonly claimed: Partitions;
 }
 
-/** The protocols that all classic members can do, in the order of the first. Undefined when there is no such member. */
+/**
+ * The protocols that all classic members support, in the first member's order. Undefined if there is no
+ * classic member.
+ */
 export function commonProtocols(group: ModernGroup): ReadonlySet<string> | undefined {
   let common: ReadonlySet<string> | undefined;
   for (const { classic } of group.members.values()) {
@@ -55,8 +58,8 @@ export function commonProtocols(group: ModernGroup): ReadonlySet<string> | undef
 }
 
 /**
- * How groups of epochs come into being, from nothing or from a classic group, and become classic again. The old group's end and
- * the new one's beginning are one write; what lives in memory follows once that is committed.
+ * Creates consumer and share groups, and converts between classic and consumer groups. A conversion deletes
+ * the old group and creates the new one in a single write. In-memory state is updated once that is committed.
  */
 export class Conversions {
   private readonly parts: ConversionDependencies;
@@ -65,7 +68,10 @@ export class Conversions {
     this.parts = parts;
   }
 
-  /** The group of that id and kind; with `mayCreate` a new one, where nothing is in its way. */
+  /**
+   * Opens a draft of the group with this id and type. With `mayCreate`, creates or upgrades the group if
+   * possible.
+   */
   open(kind: ModernGroupKind, groupId: string, mayCreate: boolean): Draft | Refusal {
     const { groups, store } = this.parts;
     const known = groups.findModernGroup(groupId);
@@ -82,8 +88,8 @@ export class Conversions {
   }
 
   /**
-   * To be called when it is certain that the draft is written. A rebalance that is about to hand out partitions is begun anew:
-   * the consumer group would not know of them.
+   * Call once the draft is certain to be written. Restarts a classic rebalance that is about to assign
+   * partitions, because the consumer group would not know of them.
    */
   commitTo(draft: Draft): void {
     const classic = this.parts.groups.find(draft.group.groupId);
@@ -91,7 +97,10 @@ export class Conversions {
       this.parts.rebalancer.prepare(classic, 'a member of the consumer protocol joins');
   }
 
-  /** Puts an empty classic group in the place of an empty consumer group. It keeps the time from which retention counts. */
+  /**
+   * Replaces an empty consumer group with an empty classic group, keeping the time from which offset
+   * retention counts.
+   */
   replaceWithClassic(group: ModernGroup): CoordinatorResult<GroupRecord> {
     const { groups, store, clock } = this.parts;
     const { groupId } = group;
@@ -127,8 +136,8 @@ export class Conversions {
       return new Refusal(ErrorCode.GROUP_ID_NOT_FOUND, message);
     }
     const epoch = Math.max(classic.generation, draft.group.epoch);
-    // During a rebalance members that keep partitions have no assignment. Apache 4.3 goes by assignments alone, and may hand
-    // out what they still read.
+    // During a rebalance, members that keep their partitions have no assignment. Apache 4.3 uses only
+    // assignments, and may reassign partitions that are still being consumed.
     const taken = new Map<string, Set<number>>();
     const owned = converts.map(() => new Map<string, Set<number>>());
     for (const source of ['assigned', 'claimed'] as const) {
@@ -158,13 +167,13 @@ export class Conversions {
     return undefined;
   }
 
-  /** Or why not. */
+  /** Converts a classic group's members, or returns the reason why that is impossible. */
   private convertsOf(classic: ClassicGroup): Convert[] | string {
     const { config, store, image } = this.parts;
     if (!config.mayUpgrade) return 'group.consumer.migration.policy forbids it';
     if (classic.protocolType !== CONSUMER_PROTOCOL_TYPE) return 'they are no consumers';
     if (classic.size > config.consumerMaxSize) return 'they are more than group.consumer.max.size';
-    // The log has the last assignments also while a rebalance has taken them away.
+    // The log still has the last assignments while a rebalance has cleared them in memory.
     const last = store.groups.get(classic.groupId)?.members ?? [];
     if (last.some(({ assignment }) => readAssignment(assignment, image())?.hasUserData))
       return 'their assignor tells them more than their partitions';
@@ -192,9 +201,10 @@ export class Conversions {
   }
 
   /**
-   * Makes the group classic again if the draft leaves classic members alone in it; gives their ids then. They rebalance at
-   * once, for none of them knows that it leads. The record still has `goneId`, as that of a classic group has a member that
-   * has left: after a failover the end of its session starts that rebalance.
+   * Converts the group to classic if the draft leaves only classic members, and returns the affected member
+   * ids. They rebalance immediately, because none knows that it is the leader. The record still includes
+   * `goneId`, as a classic group's record does after a member leaves, so that after a failover its session
+   * expiry triggers that rebalance.
    */
   downgrade(draft: Draft, goneId: string): string[] {
     const { config, groups, store, rebalancer, log } = this.parts;
@@ -204,7 +214,7 @@ export class Conversions {
     const isClassic = [...group.members.values()].every(({ classic }) => classic !== null);
     if (protocol === undefined || !isClassic || !config.mayDowngrade || group.members.size > config.maxSize)
       return [];
-    // Members that have not heard of the epoch of this draft go on committing.
+    // Use the generation that members already know, so that they can keep committing.
     const value = this.asClassic(group, protocol, goneId, Math.max(draft.base.epoch, group.assignmentEpoch));
     draft.records.splice(0, Infinity, ...draft.base.tombstones(), { type: 'group', group: groupId, value });
     draft.whenSettled = () => {

@@ -2,12 +2,12 @@ import type { ModernGroup } from '../state/modern-group.ts';
 import type { ModernGroupChange } from '../state/modern-records.ts';
 import type { GroupRecord } from '../state/records.ts';
 
-/** The records of one write while they are drawn up, and the group as it will be with them. */
+/** Collects the records of one write, and the group state that will result from them. */
 export class Draft {
   readonly records: GroupRecord[] = [];
-  /** The group without them. */
+  /** The group before these records. */
   readonly base: ModernGroup;
-  /** What is to follow in memory once they are committed, or never will be. */
+  /** In-memory updates to run once the records are committed or have failed for good. */
   whenSettled: (() => void) | undefined;
   private current: ModernGroup;
 
@@ -16,7 +16,7 @@ export class Draft {
     this.current = group;
   }
 
-  /** Another object after the first change: most heartbeats change nothing, and copy nothing. */
+  /** Copied on the first change, so that most heartbeats copy nothing. */
   get group(): ModernGroup {
     return this.current;
   }

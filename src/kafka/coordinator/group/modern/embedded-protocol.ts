@@ -17,7 +17,10 @@ import {
 } from '../state/partitions.ts';
 import { sortedNames } from '../state/profile.ts';
 
-/** What classic consumers tell each other, which the coordinator has to speak once it assigns in their leader's place. */
+/**
+ * A subscription in the embedded consumer protocol, which the coordinator must parse when it assigns for
+ * classic members.
+ */
 
 export interface Subscription {
   readonly topicNames: readonly string[];
@@ -25,13 +28,13 @@ export interface Subscription {
   readonly owned: Partitions;
 }
 
-/** Later versions only add at the end. Undefined for bytes that are something else. */
+/** Newer versions only append fields. Returns undefined for malformed bytes. */
 function read<M extends Message>(message: M, bytes: Buffer): Infer<M> | undefined {
   try {
     const reader = new ByteReader(bytes);
     const version = reader.int16();
     if (version < 0) return undefined;
-    // The codec is the message's own.
+    // The cast is safe because the codec belongs to `message`.
     return message.at(Math.min(version, message.versions.max)).read(reader) as Infer<M>;
   } catch (error) {
     if (error instanceof MalformedError) return undefined;
@@ -57,7 +60,7 @@ export function readSubscription(bytes: Buffer, image: ClusterImage): Subscripti
   return { topicNames: sortedNames(value.topics), rackId, owned: byTopicId(value.ownedPartitions, image) };
 }
 
-/** `hasUserData`: an assignor of the client's own tells its members more than their partitions. */
+/** `hasUserData`: a custom assignor sent data in addition to the partitions. */
 export function readAssignment(
   bytes: Buffer,
   image: ClusterImage,
@@ -75,7 +78,7 @@ export function writeSubscription(topics: readonly string[]): Buffer {
   return prefixed(0, ConsumerProtocolSubscription.at(0), { topics });
 }
 
-/** In the version of the member's `subscription`. */
+/** Encodes an assignment in the same version as the member's `subscription`. */
 export function writeAssignment(assigned: HeldPartitions, subscription: Buffer, image: ClusterImage): Buffer {
   const asked = subscription.length < 2 ? 0 : subscription.readInt16BE(0);
   const version = Math.min(Math.max(asked, 0), ConsumerProtocolAssignment.versions.max);

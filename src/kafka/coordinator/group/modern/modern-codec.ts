@@ -52,7 +52,7 @@ import { NO_PROFILE, sortedNames } from '../state/profile.ts';
 /** Keys and values of all these records have one version. */
 const VERSION = 0;
 
-/** By their numbers in records. */
+/** Indexed by the state's number in records. */
 const STATES: readonly MemberState[] = ['stable', 'unrevoked', 'unreleased'];
 
 type ValueOf<T> = NonNullable<Extract<ModernGroupChange, { type: T }>['value']>;
@@ -90,7 +90,7 @@ function heldToWire(held: HeldPartitions) {
   }));
 }
 
-/** Records of before 4.3 have no epochs of partitions: the member's stands in. */
+/** Records from before 4.3 have no per-partition epochs, so the member epoch is used. */
 function heldFromWire(
   listed: readonly (TopicIdPartitions & { readonly assignmentEpochs: readonly number[] | null })[],
   memberEpoch: number,
@@ -109,7 +109,7 @@ function epochsToWire({ epoch, previousEpoch, state }: MemberProgress) {
 }
 
 function epochsFromWire(value: { memberEpoch: number; previousMemberEpoch: number; state: number }) {
-  // A state of a later release: the member has to show first that it owns nothing that it should not.
+  // An unknown state is from a later release: make the member prove first that it owns no revoked partition.
   const state = STATES[value.state] ?? 'unrevoked';
   return { epoch: value.memberEpoch, previousEpoch: value.previousMemberEpoch, state };
 }
@@ -189,7 +189,7 @@ const consumerFormats: readonly Format[] = [
           ? null
           : {
               sessionTimeoutMs: classic.sessionTimeoutMs,
-              // The bytes must not keep the whole buffer of the load alive.
+              // Copy the bytes, so that they do not retain the whole load buffer.
               protocols: classic.supportedProtocols.map(({ name, metadata }) => ({
                 name,
                 metadata: Buffer.from(metadata),
@@ -216,7 +216,7 @@ const consumerFormats: readonly Format[] = [
     'consumer',
     'pattern',
     [ConsumerGroupRegularExpressionKey, ConsumerGroupRegularExpressionValue],
-    // The version counts KRaft's images, of which there are none.
+    // `version` is a KRaft metadata image version, which does not exist here.
     ({ topicNames, timestampMs }) => ({ topics: topicNames, version: 0, timestamp: timestampMs }),
     ({ topics, timestamp }) => ({ topicNames: sortedNames(topics), timestampMs: timestamp }),
   ),
@@ -290,7 +290,7 @@ const formats = [...consumerFormats, ...shareFormats];
 const byRecordType = new Map(formats.map((each) => [each.key.key, each]));
 const byPart = new Map(formats.map((each) => [`${each.kind} ${each.type}`, each]));
 
-/** As Apache 4.3 writes it to `__consumer_offsets`. */
+/** Encodes a `__consumer_offsets` record like Apache 4.3. */
 export function encodeModernRecord(record: ModernGroupRecord): { key: Buffer; value: Buffer | null } {
   const format = byPart.get(`${record.kind} ${record.type}`);
   assert(format?.key.key !== undefined, `${record.kind} groups have records of type ${record.type}`);
@@ -307,7 +307,7 @@ export function encodeModernRecord(record: ModernGroupRecord): { key: Buffer; va
   };
 }
 
-/** `key` stands behind the record's type; undefined for types of other groups. */
+/** `key` is positioned after the record type. Returns undefined for other record types. */
 export function decodeModernRecord(
   recordType: number,
   key: ByteReader,
@@ -315,7 +315,7 @@ export function decodeModernRecord(
 ): ModernGroupRecord | undefined {
   const format = byRecordType.get(recordType);
   if (format === undefined) return undefined;
-  // The table of formats pairs each type of record with its key and its value.
+  // The casts are safe because the format table pairs each record type with its key and value schema.
   const { groupId, memberId, regularExpression } = format.key.at(VERSION).read(key) as unknown as KeyFields;
   const read = (value: Buffer) => format.value.at(VERSION).read(valueReader(value, format.value).reader);
   return {

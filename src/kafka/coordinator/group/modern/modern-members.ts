@@ -23,7 +23,10 @@ import type { PatternResolver, Targets } from './targets.ts';
 
 const DUTIES: readonly Duty[] = ['heartbeat', 'revoke', 'rejoin', 'resync'];
 
-/** Clients choose their timeouts: one of 0 must not make a removal spin that cannot be written. */
+/**
+ * Minimum timeout, so that a client's timeout of 0 cannot cause a busy loop when the removal fails to be
+ * written.
+ */
 const MIN_TIMEOUT_MS = 1000;
 
 export interface ModernMembersDependencies {
@@ -49,8 +52,8 @@ export function checkCapacity(group: ModernGroup, memberId: string, maxSize: num
 }
 
 /**
- * A member has to know its epoch. The one before will do where the answer that told of the new one may have been lost: the
- * member owns nothing (`owned`) that is not its own any more.
+ * Validates a member's epoch. The previous epoch is accepted, in case the response with the new one was lost,
+ * if all of the `owned` partitions are still assigned to the member.
  */
 export function checkEpoch(
   group: ModernGroup,
@@ -71,7 +74,7 @@ export function checkEpoch(
   return new Refusal(ErrorCode.FENCED_MEMBER_EPOCH, message);
 }
 
-/** Writes what a member says of itself, if that is news. True when it wants other topics than before. */
+/** Writes the member's metadata if it changed. Returns true if its subscription changed. */
 function updateProfile(draft: Draft, memberId: string, profile: MemberProfile): boolean {
   const known = draft.group.members.get(memberId);
   if (isDeepStrictEqual(known, profile)) return false;
@@ -80,7 +83,7 @@ function updateProfile(draft: Draft, memberId: string, profile: MemberProfile): 
   return pattern !== profile.pattern || !areSameNames(topicNames, profile.topicNames);
 }
 
-/** What consumer groups and share groups do alike with their members: the steps of a heartbeat, leaving, the time for each duty. */
+/** Member handling shared by consumer groups and share groups: heartbeats, removal and timeouts. */
 export class ModernMembers {
   private readonly parts: ModernMembersDependencies;
   /** By the key of the member's heartbeat timer. */
@@ -90,7 +93,10 @@ export class ModernMembers {
     this.parts = parts;
   }
 
-  /** From what a member says, by the group's epoch and the targets, to the member's next step. */
+  /**
+   * Applies a heartbeat: updates the member's metadata, the group epoch and the targets, then reconciles the
+   * member.
+   */
   applyHeartbeat(
     draft: Draft,
     memberId: string,
@@ -139,7 +145,7 @@ export class ModernMembers {
     }
     this.parts.targets.advance(draft, true);
     const { isEmpty, assignmentEpoch } = draft.group;
-    // From now on the retention of its offsets counts.
+    // Offset retention counts from this time.
     if (isEmpty) {
       draft.write({
         type: 'target-epoch',
@@ -148,7 +154,10 @@ export class ModernMembers {
     }
   }
 
-  /** Answers with `result` once the draft is committed. `concerned`: members whose duties may change, besides those it names. */
+  /**
+   * Writes the draft and responds with `result` once it is committed. `concerned` lists further members whose
+   * timers may change.
+   */
   write<T>(draft: Draft, respond: Respond<T>, result: T, concerned: readonly string[] = []): GroupResult {
     const { groupId } = draft.group;
     const named = draft.records.flatMap((each) =>
@@ -161,11 +170,11 @@ export class ModernMembers {
         draft.whenSettled?.();
         const group = this.parts.groups.findModernGroup(groupId);
         for (const each of draft.records) {
-          // A new step has its own time.
+          // Each reconciliation step gets a fresh timeout.
           if (each.type === 'progress' && group?.progressOf(each.memberId) === each.value)
             this.release(groupId, each.memberId, 'revoke');
         }
-        // Meanwhile all were turned away, and none could do what it had to.
+        // All requests were rejected while the write was overdue, so restart every member's timeouts.
         const all = isLate ? [...(group?.members.keys() ?? [])] : [];
         for (const memberId of all) for (const duty of DUTIES) this.release(groupId, memberId, duty);
         for (const memberId of new Set([...named, ...concerned, ...all])) this.watch(groupId, memberId);
@@ -178,7 +187,7 @@ export class ModernMembers {
     });
   }
 
-  /** The member has shown that it lives. */
+  /** Restarts the member's session timer. */
   touch(group: ModernGroup, memberId: string): void {
     const profile = group.members.get(memberId);
     if (profile === undefined) return;
@@ -188,7 +197,7 @@ export class ModernMembers {
     this.expect(group.groupId, memberId, 'heartbeat', profile.classic?.sessionTimeoutMs ?? usualMs);
   }
 
-  /** Sets and cancels the member's timers by what the log says of it now. */
+  /** Sets and cancels the member's timers according to its committed state. */
   watch(groupId: string, memberId: string): void {
     const group = this.parts.groups.findModernGroup(groupId);
     const profile = group?.members.get(memberId);
@@ -202,7 +211,7 @@ export class ModernMembers {
       this.release(groupId, memberId, 'rejoin');
       this.release(groupId, memberId, 'resync');
     }
-    // A classic member's time for giving partitions up is that for joining again.
+    // For a classic member, the rejoin timeout covers revocation.
     const mustRevoke = profile.classic === null && group.progressOf(memberId).revoking.size > 0;
     if (mustRevoke) this.expectOnce(groupId, memberId, 'revoke', profile.rebalanceTimeoutMs);
     else this.release(groupId, memberId, 'revoke');
@@ -218,7 +227,7 @@ export class ModernMembers {
     );
   }
 
-  /** Unless the time for that runs already. */
+  /** Starts the timer unless it is already running. */
   expectOnce(groupId: string, memberId: string, duty: Duty, withinMs: number): void {
     if (!this.isExpected(groupId, memberId, duty)) this.expect(groupId, memberId, duty, withinMs);
   }

@@ -3,14 +3,17 @@ import type { ClusterImage } from '../../../metadata/cluster-image.ts';
 import type { ModernGroup } from '../state/modern-group.ts';
 import { type FetchingMember, type OffsetCommit, UNKNOWN_MEMBER_ID } from '../state/results.ts';
 
-/** Who may commit and fetch the offsets of a group of epochs; each gives an error code. */
+/** The error for a commit or fetch with the wrong epoch, in the terms of the member's protocol. */
 
 function staleError(group: ModernGroup, memberId: string, isTransactional: boolean): number {
   const knowsEpochs = !isTransactional && group.members.get(memberId)?.classic === null;
   return knowsEpochs ? ErrorCode.STALE_MEMBER_EPOCH : ErrorCode.ILLEGAL_GENERATION;
 }
 
-/** An older epoch will do for partitions that the member has had since then (KIP-1251). */
+/**
+ * Validates an offset commit. An older epoch is accepted for partitions that the member has owned since then
+ * (KIP-1251).
+ */
 export function checkModernCommit(
   group: ModernGroup,
   request: OffsetCommit,
@@ -20,7 +23,7 @@ export function checkModernCommit(
   const { memberId, generation, groupInstanceId, offsets } = request;
   if (group.kind === 'share') return ErrorCode.GROUP_ID_NOT_FOUND;
   if (generation < 0 && group.isEmpty) return ErrorCode.NONE;
-  // Old producers cannot tell for whom they commit.
+  // Old producers do not send the member's identity.
   if (isTransactional && generation < 0 && memberId === UNKNOWN_MEMBER_ID && groupInstanceId === null)
     return ErrorCode.NONE;
   const profile = group.members.get(memberId);
@@ -39,7 +42,7 @@ export function checkModernCommit(
     : staleError(group, memberId, isTransactional);
 }
 
-/** Anybody who does not claim to be a member, and members in their epoch. */
+/** Validates an offset fetch. Accepts non-members, and members with their current epoch. */
 export function checkModernFetch(group: ModernGroup, member: FetchingMember | undefined): number {
   if (member === undefined || (member.memberId === null && member.memberEpoch < 0)) return ErrorCode.NONE;
   const memberId = member.memberId ?? UNKNOWN_MEMBER_ID;

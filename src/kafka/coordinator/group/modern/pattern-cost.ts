@@ -1,16 +1,20 @@
 /**
- * Instructions of a compiled pattern: a list of a thousand topics has fewer. Each may cost a step for each letter of a name.
+ * Maximum size of a compiled pattern; a list of a thousand topics needs fewer. Each instruction can cost a
+ * step per character of a name.
  */
 const MAX_INSTRUCTIONS = 30_000;
 
-/** Classes and ranges of Unicode take milliseconds each to compile, and no topic has such letters. */
+/**
+ * Unicode classes and ranges take milliseconds each to compile, and topic names cannot contain such
+ * characters.
+ */
 const MAX_WIDE = 4;
 const WIDE = /[^\0-\x7f]|\\[pP]|\\x\{/gu;
 
-/** A count of repetitions, an escape, a class, or any other letter. */
+/** Matches a repetition count, an escape, a character class or any other character. */
 const TOKEN = /\{(\d+)(?:,(\d*))?\}|\\Q.*?(?:\\E|$)|\\.|\[\^?\]?(?:\[:\w+:\]|\\.|[^\]\\])*\]?|./gs;
 
-/** Why the pattern would take too long to compile, found without compiling it; undefined when it would not. */
+/** Estimates, without compiling, whether a pattern is too expensive. Returns the reason, or undefined. */
 export function excessOf(pattern: string): string | undefined {
   if ((pattern.match(WIDE)?.length ?? 0) > MAX_WIDE) return 'it has many letters that no name of a topic has';
   const outer: number[] = [];

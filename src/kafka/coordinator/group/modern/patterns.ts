@@ -5,19 +5,19 @@ import type { ClusterImage } from '../../../metadata/cluster-image.ts';
 import type { PatternMatches } from '../state/modern-records.ts';
 import { excessOf } from './pattern-cost.ts';
 
-/** Instructions of the patterns that are remembered, some 70 bytes each; the one that was used longest ago is tried anew. */
+/** Total instructions of cached patterns, about 70 bytes each. The least recently used pattern is evicted. */
 const MAX_CACHED_INSTRUCTIONS = 500_000;
-/** What a pattern counts besides its own. */
+/** Fixed overhead per cached pattern, in instructions. */
 const SEARCH_INSTRUCTIONS = 500;
 
-/** What looking at a name takes, and trying a pattern on it, at worst. */
+/** Worst-case microseconds to check a known name, and to match a pattern against a new one. */
 const CHECK_US = 0.2;
 const TRY_US = 5;
 const STEP_US = 0.02;
-/** As much is done within a heartbeat. */
+/** Maximum time spent matching within a heartbeat. */
 const MAX_INLINE_US = 3000;
 
-/** The topics of an image that match as a whole, and when the search began. */
+/** The topics of an image whose whole name matches, and when the search started. */
 export interface Found extends PatternMatches {
   readonly image: ClusterImage;
 }
@@ -42,8 +42,8 @@ function weightOf({ compiled }: Search): number {
 }
 
 /**
- * Finds the topics of regular expressions, which are RE2's as in Apache's broker: no pattern takes more than linear time. Among
- * many topics the search goes on in steps, and a later heartbeat finds its result.
+ * Resolves regex subscriptions to topics. Uses RE2, like Apache's broker, so matching takes linear time. With
+ * many topics the search continues in the background, and a later heartbeat picks up the result.
  */
 export class Patterns {
   private readonly clock: Clock;
@@ -56,13 +56,13 @@ export class Patterns {
     this.pace = pace;
   }
 
-  /** Why this is no pattern; undefined for a good one. */
+  /** Returns the reason why a pattern is invalid, or undefined. */
   mistakeIn(pattern: string): string | undefined {
     const search = this.searchOf(pattern);
     return typeof search === 'string' ? search : undefined;
   }
 
-  /** In this image; while that is being searched, in an earlier one, if any. */
+  /** Returns the matches in this image or, while that search runs, those of an earlier image, if any. */
   matches(pattern: string, image: ClusterImage): Found | undefined {
     const search = this.searchOf(pattern);
     if (typeof search === 'string') return { image, topicNames: [], timestampMs: this.clock.nowMs() };
@@ -99,7 +99,7 @@ export class Patterns {
   }
 }
 
-/** Tries only the names that the last search has not seen. */
+/** Matches only the names that the previous search has not seen. */
 function* scanTopics(search: Search, image: ClusterImage, timestampMs: number): Generator<number, void> {
   const { compiled, found } = search;
   const matched = new Set(found?.topicNames);

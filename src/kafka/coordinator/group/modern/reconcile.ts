@@ -17,15 +17,16 @@ import type { Draft } from './draft.ts';
 export interface Reconciling {
   readonly memberId: string;
   readonly image: ClusterImage;
-  /** What the member says that it reads; null when that is what it said before. */
+  /** The partitions that the member reports owning. Null if unchanged. */
   readonly owned: Partitions | null;
   readonly hasSubscriptionChanged: boolean;
   readonly guards: CoordinatorGuards;
 }
 
 /**
- * Takes a member one step towards its target. A member of a consumer group gives up first what it is not to keep, and gets the
- * target's epoch only then; it gets no partition that another one still has. So a partition has one owner at any time.
+ * Moves a member one step toward its target assignment. A consumer group member must revoke partitions before
+ * it gets the target's epoch, and gets no partition that another member still holds. So a partition never has
+ * two owners.
  */
 export function reconcile(draft: Draft, step: Reconciling): void {
   const { group } = draft;
@@ -55,7 +56,7 @@ function next(group: ModernGroup, before: MemberProgress, step: Reconciling): Me
   const target = new Map(
     [...group.targetOf(memberId)].filter(([topicId]) => subscribed.has(image.topicById(topicId)?.name ?? '')),
   );
-  // Members of share groups own nothing for themselves.
+  // Share group members own no partitions exclusively.
   const owned = group.kind === 'share' ? NO_PARTITIONS : step.owned;
   const isRevoking = ownsAnyOf(before.revoking, owned);
   if (isRevoking && !step.hasSubscriptionChanged) return before;
@@ -83,7 +84,7 @@ function next(group: ModernGroup, before: MemberProgress, step: Reconciling): Me
   }
   return {
     epoch,
-    // Stays while the epoch does: the answer that told of this one may have been lost.
+    // Keep it while the epoch is unchanged, because the response with this epoch may have been lost.
     previousEpoch: epoch === before.epoch ? before.previousEpoch : before.epoch,
     state: isWaiting ? 'unreleased' : 'stable',
     assigned,
@@ -91,7 +92,7 @@ function next(group: ModernGroup, before: MemberProgress, step: Reconciling): Me
   };
 }
 
-/** Whether others still have some of the partitions that the member is to get. */
+/** Whether other members still hold any of this member's target partitions. */
 export function waitsForOthers(group: ModernGroup, memberId: string): boolean {
   return [...group.targetOf(memberId)].some(([topicId, partitions]) => {
     const taken = group.heldByOthers(memberId, topicId);

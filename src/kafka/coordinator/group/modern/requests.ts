@@ -1,13 +1,13 @@
 import { ErrorCode } from '../../../../wire/kafka/errors.ts';
 import type { TopicIdPartitions } from '../state/partitions.ts';
 
-/** Epochs by which a member asks for something. */
+/** Special member epochs in heartbeats. */
 export const JOIN_EPOCH = 0;
 export const LEAVE_EPOCH = -1;
-/** A static member leaves for a while, and its partitions wait for it. */
+/** A static member leaves temporarily, and its partitions stay reserved. */
 export const AWAY_EPOCH = -2;
 
-/** Why a request is not served. */
+/** The error code and message of a rejected request. */
 export class Refusal {
   readonly error: number;
   readonly message: string | null;
@@ -20,7 +20,7 @@ export class Refusal {
 
 export type Respond<T> = (result: T | Refusal) => void;
 
-/** Answers, and has nothing to write. */
+/** Responds immediately, with nothing to write. */
 export function respondNow<T>(respond: (result: T) => void, result: T): undefined {
   respond(result);
   return undefined;
@@ -31,13 +31,13 @@ export function notOfKind(groupId: string, kind: string, isThere: boolean): Refu
   return new Refusal(ErrorCode.GROUP_ID_NOT_FOUND, message);
 }
 
-/** To who would have the id for a group of another kind. */
+/** The error for a group id that is used by a group of another type. */
 export function idTaken(groupId: string, kind: string): Refusal {
   const message = `Group ${groupId} is not a ${kind} group. Take another group id, or delete that group.`;
   return new Refusal(ErrorCode.GROUP_ID_NOT_FOUND, message);
 }
 
-/** Null says that it is as in the last one. */
+/** A null field is unchanged since the last heartbeat. */
 export interface ShareHeartbeat {
   readonly groupId: string;
   readonly memberId: string;
@@ -48,20 +48,20 @@ export interface ShareHeartbeat {
   readonly subscribedTopicNames: readonly string[] | null;
 }
 
-/** The topics that a member may know of. */
+/** The topics that a member is authorized to see. */
 export interface TopicVisibility {
-  /** Another one whenever it may have come to show others. */
+  /** Changes whenever the set of visible topics may have changed. */
   readonly revision: number;
   shows(topic: string): boolean;
 }
 
 export interface ConsumerHeartbeat extends ShareHeartbeat {
-  /** Without one the member may know of all. */
+  /** If absent, the member may see all topics. */
   readonly sight?: TopicVisibility | undefined;
-  /** Version 0: the coordinator gives an id to a member that joins without one. */
+  /** In version 0, the coordinator generates an id for a member that joins without one. */
   readonly mayLackMemberId: boolean;
   readonly instanceId: string | null;
-  /** -1 says that it is as before. */
+  /** -1 if unchanged. */
   readonly rebalanceTimeoutMs: number;
   readonly subscribedTopicRegex: string | null;
   readonly serverAssignor: string | null;
@@ -72,14 +72,14 @@ export interface HeartbeatResult {
   readonly memberId: string;
   readonly memberEpoch: number;
   readonly heartbeatIntervalMs: number;
-  /** Null: as the member knows it. */
+  /** Null if unchanged. */
   readonly assignment: readonly TopicIdPartitions[] | null;
 }
 
-/** What a string of a record holds. Bytes that are no UTF-8 grow when they are read. */
+/** Maximum size of a string in a record. Invalid UTF-8 grows when it is decoded. */
 const MAX_TEXT_BYTES = 0x7fff;
 
-/** A UUID in its long form. */
+/** The length of a UUID in its long form. */
 const MAX_SHARE_MEMBER_ID_LENGTH = 36;
 
 function firstViolation(
@@ -110,7 +110,7 @@ function commonRules(request: ShareHeartbeat, needsMemberId: boolean) {
 
 export function validateShareHeartbeat(request: ShareHeartbeat): Refusal | undefined {
   const { memberId, memberEpoch, subscribedTopicNames } = request;
-  // Without a word, as Apache's.
+  // No error message, like Apache.
   if (memberId === '' || memberId.length > MAX_SHARE_MEMBER_ID_LENGTH)
     return new Refusal(ErrorCode.INVALID_REQUEST);
   return firstViolation([

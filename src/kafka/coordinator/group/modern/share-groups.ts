@@ -34,13 +34,13 @@ export interface ShareGroupsDependencies {
   readonly image: () => ClusterImage;
 }
 
-/** What is to be asked of the share coordinators, now that the group's log says so. */
+/** A request to send to the share coordinators, once the group's log has recorded it. */
 export interface StateOrder {
   readonly stateEpoch: number;
   readonly partitions: Partitions;
 }
 
-/** The partitions of these topics for which the group keeps no state yet. */
+/** The partitions of these topics for which the group has no state yet. */
 export function lackingStates(
   group: ModernGroup,
   topicNames: Iterable<string>,
@@ -70,9 +70,10 @@ function only(all: Partitions, isKept: (topicId: string, partition: number) => b
 }
 
 /**
- * Share groups (KIP-932) as their coordinator sees them: members, and for which partitions state is kept. That state is made
- * and deleted elsewhere, in three steps of which the first and the last are here: the log says that it is about to happen, it
- * happens, the log says that it has. So no state is left that the log does not know of, and none is assigned that is not there.
+ * The group coordinator's side of share groups (KIP-932): their members, and the partitions that have share
+ * state. The share coordinators create and delete that state in three steps, of which the first and last
+ * happen here: log the intent, apply it, log the completion. So no state exists that the log does not know
+ * of, and no partition is assigned before its state exists.
  */
 export class ShareGroups {
   private readonly parts: ShareGroupsDependencies;
@@ -116,7 +117,7 @@ export class ShareGroups {
     return members.respondToHeartbeat(draft, memberId, report, respond);
   }
 
-  /** For what members read and has no state. */
+  /** Logs the intent to initialize the subscribed partitions that have no state. */
   beginInitializing(groupId: string, respond: Respond<StateOrder>): GroupResult {
     const draft = this.parts.conversions.open('share', groupId, false);
     if (draft instanceof Refusal) return respondNow(respond, draft);
@@ -125,7 +126,7 @@ export class ShareGroups {
     return this.order(draft, partitions, respond);
   }
 
-  /** For partitions whose start an operator sets. The group is made if there is none. */
+  /** Logs the intent to set start offsets for an operator. Creates the group if needed. */
   beginAltering(groupId: string, partitions: Partitions, respond: Respond<StateOrder>): GroupResult {
     const draft = this.openEmpty(groupId, true);
     if (draft instanceof Refusal) return respondNow(respond, draft);
@@ -145,7 +146,10 @@ export class ShareGroups {
     return this.parts.members.write(draft, respond, null);
   }
 
-  /** For these topics, or all. Answers with the partitions that may have state. */
+  /**
+   * Logs the intent to delete the state of these topics, or all. Responds with the partitions that may have
+   * state.
+   */
   beginDeleting(
     groupId: string,
     topicIds: ReadonlySet<string> | 'all',
@@ -169,7 +173,7 @@ export class ShareGroups {
     return this.parts.members.write(draft, respond, toDelete);
   }
 
-  /** The state of these topics is gone, or the topics are. */
+  /** Logs that these topics, or their state, have been deleted. */
   forgetTopics(groupId: string, topicIds: ReadonlySet<string>, respond: Respond<null>): GroupResult {
     const draft = this.parts.conversions.open('share', groupId, false);
     if (draft instanceof Refusal) return respondNow(respond, draft);
@@ -183,7 +187,7 @@ export class ShareGroups {
     return this.parts.members.write(draft, respond, null);
   }
 
-  /** Once its state is gone. */
+  /** Deletes the group. Call once its state is deleted. */
   deleteGroup(groupId: string, respond: Respond<null>): GroupResult {
     const draft = this.openEmpty(groupId, false);
     if (draft instanceof Refusal) return respondNow(respond, draft);
@@ -203,7 +207,8 @@ export class ShareGroups {
   private order(draft: Draft, partitions: Partitions, respond: Respond<StateOrder>): GroupResult {
     const { epoch, metadataHash, keptStates } = draft.group;
     const { initializing, initialized, deleting } = keptStates;
-    // An earlier order may still arrive, when members have begun: it must be refused then. Apache 4.3 uses one epoch for both.
+    // Bump the epoch, so that an earlier request that arrives after members have started is rejected. Apache
+    // 4.3 uses one epoch for both.
     const wasOrdered = (each: readonly [string, number]) =>
       hasPartition(initializing, ...each) || hasPartition(initialized, ...each) || deleting.has(each[0]);
     if ([...eachPartition(partitions)].some(wasOrdered))

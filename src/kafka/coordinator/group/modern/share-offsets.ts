@@ -6,7 +6,7 @@ import { eachPartition, type Partitions, partitionsOf } from '../state/partition
 import { Refusal, type Respond } from './requests.ts';
 import type { ShareGroups, StateOrder } from './share-groups.ts';
 
-/** Runs a step in the turn of the group's partition. */
+/** Runs a step on the shard of the group's partition. */
 export type RunStep = <T>(
   groupId: string,
   step: (groups: ShareGroups, respond: Respond<T>) => GroupResult,
@@ -14,7 +14,7 @@ export type RunStep = <T>(
 
 export type ShareStart = SharePartitionId & { readonly startOffset: number };
 
-/** Where the group's configuration says. */
+/** Start at the position that the group's configuration specifies. */
 const CONFIGURED_START = -1;
 
 function idsOf(partitions: Partitions): SharePartitionId[] {
@@ -33,12 +33,15 @@ function isGone({ error }: ShareStateOutcome): boolean {
   );
 }
 
-/** Makes, sets and deletes the state of share groups: the way between the steps of {@link ShareGroups}, one at a time for a group. */
+/**
+ * Initializes, alters and deletes share group state by calling the share coordinators between the steps of
+ * {@link ShareGroups}. Runs one operation per group at a time.
+ */
 export class ShareOffsets {
   private readonly states: ShareStates;
   private readonly run: RunStep;
   private readonly log: Log;
-  /** The last of what each group has to do, and how many of those are an operator's. */
+  /** Each group's last queued operation, and how many queued operations are operator requests. */
   private readonly queues = new Map<string, { last: Promise<unknown>; operators: number }>();
 
   constructor(parts: { states: ShareStates; run: RunStep; log: Log }) {
@@ -47,12 +50,12 @@ export class ShareOffsets {
     this.log = parts.log;
   }
 
-  /** Nobody is to join now: the group must stay empty until its state is what the operator has asked for. */
+  /** Whether an operator's change is pending. No member may join until it is applied. */
   isBeingChanged(groupId: string): boolean {
     return (this.queues.get(groupId)?.operators ?? 0) > 0;
   }
 
-  /** Has the state made that members lack. After a failure the next heartbeat asks again. */
+  /** Initializes the state that members lack. After a failure, the next heartbeat retries. */
   ensure(groupId: string): void {
     if (this.queues.has(groupId)) return;
     this.inBackground(groupId, async () => {
@@ -69,7 +72,7 @@ export class ShareOffsets {
     });
   }
 
-  /** An outcome for each start, in their order. */
+  /** Sets start offsets. Returns one outcome per entry, in order. */
   alter(groupId: string, starts: readonly ShareStart[]): Promise<readonly ShareStateOutcome[] | Refusal> {
     return this.inOrder(groupId, true, async () => {
       const order = await this.run<StateOrder>(groupId, (groups, respond) =>
@@ -79,7 +82,7 @@ export class ShareOffsets {
     });
   }
 
-  /** By topic id, for those of which the group had state: null, or what has gone wrong. */
+  /** Deletes the state of topics. Returns, for each topic id that had state, null or the failure. */
   deleteTopics(
     groupId: string,
     topicIds: ReadonlySet<string>,
@@ -95,7 +98,7 @@ export class ShareOffsets {
     });
   }
 
-  /** An error code. */
+  /** Returns an error code. */
   deleteGroup(groupId: string): Promise<number> {
     return this.inOrder(groupId, true, async () => {
       const results = await this.deleteStates(groupId, 'all');
@@ -106,7 +109,9 @@ export class ShareOffsets {
     });
   }
 
-  /** Topics have been deleted, and their state goes with them. Should this fail, their ids stay in a record, to no effect. */
+  /**
+   * Removes deleted topics from the group's metadata. If this fails, their ids harmlessly stay in a record.
+   */
   forgetTopics(groupId: string, topicIds: ReadonlySet<string>): void {
     this.inBackground(groupId, () =>
       this.run<null>(groupId, (groups, respond) => groups.forgetTopics(groupId, topicIds, respond)),

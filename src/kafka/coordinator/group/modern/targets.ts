@@ -21,39 +21,50 @@ const ASSIGNORS: ReadonlyMap<string, Assignor> = new Map([
 
 const SHARE_ASSIGNOR = 'simple';
 
-/** While members keep coming, and in groups of more than so many, targets are made no more often. */
+/**
+ * Minimum interval between target assignments while requests are queued, or in groups larger than
+ * `FEW_MEMBERS`.
+ */
 const ASSIGNMENT_INTERVAL_MS = 1000;
 const FEW_MEMBERS = 32;
 
-/** The names, as members ask for them, of those in `group.consumer.assignors` that there are. */
+/** The supported assignors in `group.consumer.assignors`, by the short names that members use. */
 export function assignorNames(configured: readonly string[]): string[] {
   return configured
     .map((name) => name.toLowerCase().replace(/^.*\.|assignor$/g, ''))
     .filter((name) => ASSIGNORS.has(name));
 }
 
-/** The member on whose heartbeat topics are looked for. One that may not know of all looks for its own pattern alone. */
+/**
+ * The member whose heartbeat resolves patterns. A member with restricted visibility resolves only its own.
+ */
 export interface PatternResolver {
   readonly pattern: string;
   readonly sight: TopicVisibility | 'all';
 }
 
-/** What a pattern has found in the sight of one member. */
+/** The topics that a pattern matched, among those visible to one member. */
 interface VisibleMatches {
   readonly image: ClusterImage;
   readonly revision: number;
   readonly topicNames: readonly string[];
 }
 
-/** A group's epoch, which goes up with every change of what it reads, and the target of each member in that epoch. */
+/**
+ * Maintains a group's epoch, which increases whenever its subscriptions or their partitions change, and each
+ * member's target assignment for that epoch.
+ */
 export class Targets {
   private readonly clock: Clock;
   private readonly image: () => ClusterImage;
   private readonly patterns: Patterns;
   private readonly assignors: readonly string[];
-  /** Groups of the store whose hash is right for an image: their heartbeats need not look again. */
+  /** Committed groups whose metadata hash is current for an image, so their heartbeats can skip the check. */
   private readonly checked = new WeakMap<ClusterImage, WeakMap<ModernGroup, object>>();
-  /** By pattern. Each stands until topics or ACLs change, so that members who see others do not take turns. */
+  /**
+   * By pattern. Valid until topics or ACLs change, so that members with different visibility do not keep
+   * overwriting each other.
+   */
   private readonly visibleMatches = new WeakMap<ModernGroup, Map<string, VisibleMatches>>();
 
   constructor(parts: {
@@ -68,7 +79,7 @@ export class Targets {
     this.assignors = parts.assignors;
   }
 
-  /** The one that most members ask for. */
+  /** The assignor that most members request. */
   assignorOf(group: ModernGroup): string {
     if (group.kind === 'share') return SHARE_ASSIGNOR;
     const votes = new Map<string, number>();
@@ -80,11 +91,11 @@ export class Targets {
     return this.assignors.find((name) => (votes.get(name) ?? 0) === maxVotes) ?? 'uniform';
   }
 
-  /** The next epoch, if members want other topics (`hasChanged`), those have other partitions, or the assignor changes. */
+  /** Bumps the group epoch if subscriptions (`hasChanged`), their partitions or the assignor changed. */
   advance(draft: Draft, hasChanged: boolean, resolver?: PatternResolver): void {
     const image = this.image();
     const checked = getOrPut(this.checked, image, () => new WeakMap());
-    // A share group has more to assign when more states are kept.
+    // A share group's assignable partitions also depend on which states are initialized.
     const isChecked = draft.group === draft.base && checked.get(draft.base) === draft.base.keptStates;
     if (!hasChanged && isChecked && !this.isDue(draft.base, image, resolver)) return;
     checked.delete(draft.base);
@@ -92,13 +103,16 @@ export class Targets {
     const isResolved = this.resolvePatterns(draft, image, resolver);
     const { group } = draft;
     const metadataHash = hashOf(assignableOf(group, image), this.assignorOf(group));
-    // A pattern's new topics may be such as others read already.
+    // A pattern can match new topics without changing the hash, if other members already subscribe to them.
     if (hasChanged || draft.records.length > written || metadataHash !== group.metadataHash) {
       draft.write({ type: 'epoch', value: { epoch: group.epoch + 1, metadataHash } });
     } else if (isResolved && group === draft.base) checked.set(group, group.keptStates);
   }
 
-  /** Makes the targets of the group's epoch, unless that is done. `isBusy`: other requests wait, which may change it again. */
+  /**
+   * Computes the target assignment for the group's epoch, if needed. `isBusy`: queued requests may change the
+   * epoch again.
+   */
   assign(draft: Draft, isBusy: boolean): void {
     const { group } = draft;
     const timestampMs = this.clock.nowMs();
@@ -129,17 +143,17 @@ export class Targets {
     draft.write({ type: 'target-epoch', value: { epoch: group.epoch, timestampMs } });
   }
 
-  /** Whether a member with a sight of its own has to look again. */
+  /** Whether a member with restricted visibility must resolve its pattern again. */
   private isDue(group: ModernGroup, image: ClusterImage, resolver: PatternResolver | undefined): boolean {
     if (resolver === undefined || resolver.sight === 'all' || resolver.pattern === '') return false;
     const last = this.visibleMatches.get(group)?.get(resolver.pattern);
     const known = group.patterns.get(resolver.pattern);
     if (last?.image !== image || last.revision !== resolver.sight.revision) return true;
-    // What was found may have failed to be written.
+    // Writing the last result may have failed.
     return known === undefined || !areSameNames(known.topicNames, last.topicNames);
   }
 
-  /** False while one of them is being looked for, or waits for a heartbeat. */
+  /** Returns false while a pattern is still being resolved or is waiting for a heartbeat. */
   private resolvePatterns(draft: Draft, image: ClusterImage, resolver: PatternResolver | undefined): boolean {
     const wanted = new Set(Array.from(draft.group.members.values(), ({ pattern }) => pattern));
     wanted.delete('');
@@ -164,7 +178,7 @@ export class Targets {
         const sighting = { image: found.image, revision: sight.revision, topicNames };
         getOrPut(this.visibleMatches, draft.base, () => new Map()).set(pattern, sighting);
       }
-      // What this broker found when it was the coordinator before is older than what the log has.
+      // A result cached from this broker's earlier term as coordinator may be older than the one in the log.
       const isNewer = found.image === image || timestampMs > (known?.timestampMs ?? -1);
       if (isNewer && (known === undefined || !areSameNames(known.topicNames, topicNames)))
         draft.write({ type: 'pattern', pattern, value: { topicNames, timestampMs } });
@@ -173,7 +187,7 @@ export class Targets {
   }
 }
 
-/** Members name topics by their ids: one that has none cannot be assigned. */
+/** Assignments identify topics by id, so a topic without one cannot be assigned. */
 function assignableOf(group: ModernGroup, image: ClusterImage): Assignable {
   const assignable = new Map<string, readonly number[]>();
   const { initialized } = group.keptStates;
@@ -188,7 +202,7 @@ function assignableOf(group: ModernGroup, image: ClusterImage): Assignable {
   return assignable;
 }
 
-/** Not Apache's function: a coordinator that finds another's hash merely begins a new epoch. */
+/** Differs from Apache's hash. A coordinator that finds the other's hash only bumps the epoch. */
 function hashOf(assignable: Assignable, assignor: string): bigint {
   if (assignable.size === 0) return 0n;
   const hash = createHash('sha256');

@@ -1,7 +1,10 @@
 import { ErrorCode } from '../../../../wire/kafka/errors.ts';
 import { coordinatorWriteError } from '../../write-errors.ts';
 
-/** What JoinGroup, SyncGroup and DeleteGroups answer when their write failed (`GroupMetadataManager.storeGroup`). */
+/**
+ * Maps a write error to the error for JoinGroup, SyncGroup and DeleteGroups
+ * (`GroupMetadataManager.storeGroup`).
+ */
 export function groupWriteError(error: number): number {
   switch (error) {
     case ErrorCode.REQUEST_TIMED_OUT:
@@ -15,7 +18,9 @@ export function groupWriteError(error: number): number {
   }
 }
 
-/** What OffsetCommit answers when its write failed (`GroupMetadataManager.maybeConvertOffsetCommitError`). */
+/**
+ * Maps a write error to the error for OffsetCommit (`GroupMetadataManager.maybeConvertOffsetCommitError`).
+ */
 export function offsetWriteError(error: number): number {
   switch (error) {
     case ErrorCode.NETWORK_EXCEPTION:
@@ -29,7 +34,10 @@ export function offsetWriteError(error: number): number {
   }
 }
 
-/** What is answered when a write of a group of epochs failed (`CoordinatorOperationExceptionHelper`, 4.3). */
+/**
+ * Maps a write error to the error for consumer and share group requests
+ * (`CoordinatorOperationExceptionHelper`, 4.3).
+ */
 export function modernWriteError(error: number): number {
   return error === ErrorCode.REQUEST_TIMED_OUT ? ErrorCode.COORDINATOR_NOT_AVAILABLE : groupWriteError(error);
 }

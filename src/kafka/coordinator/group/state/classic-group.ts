@@ -36,33 +36,33 @@ const PREVIOUS_STATES: Readonly<Record<GroupState, readonly GroupState[]>> = {
 export const CONSUMER_PROTOCOL_TYPE = 'consumer';
 
 /**
- * A group as it lives on its coordinator: members, generation, leader, and who waits for what. It makes no decisions
- * and sets no timers; {@link Membership} drives it. Offsets are kept apart, in {@link GroupStore}.
+ * The in-memory state of a classic group: members, generation, leader and pending requests. It makes no
+ * decisions and sets no timers; {@link Membership} drives it. Offsets are in {@link GroupStore}.
  */
 export class ClassicGroup {
   readonly groupId: string;
   private currentState: GroupState = 'Empty';
-  /** Wall clock time of the last transition; undefined for a group from a record that did not tell. */
+  /** Wall clock time of the last transition. Undefined if the group was loaded from a record without one. */
   stateTimestampMs: number | undefined;
   protocolType: string | null = null;
   protocolName: string | null = null;
   generation = 0;
   leaderId: string | null = null;
-  /** A member has come while the first rebalance was held back for more to come. */
+  /** A new member arrived during the initial rebalance delay. */
   newMemberAdded = false;
-  /** The rebalance is held back for its initial delay, whoever has joined. */
+  /** The rebalance is in its initial delay, even if all members have joined. */
   inInitialDelay = false;
   private readonly memberTable = new Map<string, GroupMember>();
   /** Member ids by `group.instance.id`. */
   private readonly staticMembers = new Map<string, string>();
-  /** Ids given out and not yet used for joining (KIP-394). */
+  /** Member ids that were issued but not yet used to join (KIP-394). */
   readonly pendingMembers = new Set<string>();
   /** Members that have not sent SyncGroup in this generation. */
   readonly pendingSync = new Set<string>();
-  /** How many members can do each protocol. */
+  /** How many members support each protocol. */
   private readonly protocolCounts = new Map<string, number>();
   private awaitingJoinCount = 0;
-  /** Topics of a consumer group's members; undefined when unknown. */
+  /** The topics that the members subscribe to. Undefined if unknown. */
   private topics: ReadonlySet<string> | undefined;
   /** Offset commits that have been appended and are not yet committed, by topic and partition. */
   private readonly inFlight = new Map<string, Map<number, number>>();
@@ -72,7 +72,7 @@ export class ClassicGroup {
     this.stateTimestampMs = stateTimestampMs;
   }
 
-  /** Takes the state that a generation in the log describes: Stable with its members, or Empty. Nobody may be waiting. */
+  /** Loads a stored generation: Stable with its members, or Empty. No request may be pending. */
   become(stored: StoredGroup): void {
     for (const { memberId } of this.members) this.remove(memberId);
     const timestamp = stored.currentStateTimestampMs;
@@ -96,7 +96,7 @@ export class ClassicGroup {
     this.topics = this.computeTopics();
   }
 
-  /** What the log should say of this generation, with the assignments given. */
+  /** Builds the stored form of this generation, with the given assignments. */
   toStored(assignments: ReadonlyMap<string, Buffer>): StoredGroup {
     return {
       protocolType: this.protocolType ?? '',
@@ -139,7 +139,7 @@ export class ClassicGroup {
     this.stateTimestampMs = nowMs;
   }
 
-  /** Takes back a transition to Dead, when the deletion could not be written. */
+  /** Reverts a transition to Dead after the deletion failed to be written. */
   reviveEmpty(stateTimestampMs: number | undefined): void {
     assert(this.currentState === 'Dead' && this.size === 0, `group ${this.groupId} was being deleted`);
     this.currentState = 'Empty';
@@ -188,7 +188,7 @@ export class ClassicGroup {
     return this.staticMembers.get(groupInstanceId);
   }
 
-  /** Every known member has asked to join and no id that was given out is still to be used. */
+  /** Whether every member has sent JoinGroup and no issued member id is still unused. */
   get allJoined(): boolean {
     return this.size === this.awaitingJoinCount && this.pendingMembers.size === 0;
   }
@@ -220,7 +220,7 @@ export class ClassicGroup {
     this.pendingMembers.delete(member.memberId);
   }
 
-  /** Takes a member (or an id given out) away; another member becomes leader in its place. */
+  /** Removes a member or a pending member id. If it was the leader, another member takes over. */
   remove(memberId: string): void {
     const member = this.memberTable.get(memberId);
     if (member !== undefined) {
@@ -234,7 +234,7 @@ export class ClassicGroup {
     this.pendingSync.delete(memberId);
   }
 
-  /** Takes up what a member says when it joins again. */
+  /** Updates a member from its new JoinGroup request. */
   update(
     member: GroupMember,
     news: { protocols: readonly MemberProtocol[]; rebalanceTimeoutMs: number; sessionTimeoutMs: number },
@@ -251,8 +251,8 @@ export class ClassicGroup {
   }
 
   /**
-   * Gives a static member a new id and fences its former self: whoever waits under the old id is sent away with
-   * FENCED_INSTANCE_ID. The member keeps its place in the order of members.
+   * Gives a static member a new id. Requests pending under the old id fail with FENCED_INSTANCE_ID. The
+   * member keeps its position in the member order.
    */
   replaceStaticMember(groupInstanceId: string, oldMemberId: string, newMemberId: string): GroupMember {
     const member = this.get(oldMemberId);
@@ -269,8 +269,8 @@ export class ClassicGroup {
   }
 
   /**
-   * Makes sure that a member that has joined leads. False when there is no leader at all, or when none of the
-   * members has joined.
+   * Ensures that the leader is a member that has rejoined. Returns false if there is no leader or no member
+   * has rejoined.
    */
   electJoinedLeader(): boolean {
     if (this.leaderId === null) return false;
@@ -290,7 +290,10 @@ export class ClassicGroup {
     );
   }
 
-  /** The protocol with the most votes among those that all members can do; the first to be voted for wins a tie. */
+  /**
+   * The protocol with the most votes among those that all members support. On a tie, the first one voted for
+   * wins.
+   */
   selectProtocol(): string {
     const candidates = new Set<string>();
     for (const [name, count] of this.protocolCounts) if (count === this.size) candidates.add(name);
@@ -307,7 +310,7 @@ export class ClassicGroup {
     return winner;
   }
 
-  /** Starts the next generation with the members that are there: CompletingRebalance, or Empty without any. */
+  /** Starts the next generation: CompletingRebalance, or Empty if there are no members. */
   nextGeneration(nowMs: number): void {
     this.generation++;
     this.protocolName = this.size > 0 ? this.selectProtocol() : null;
@@ -332,12 +335,12 @@ export class ClassicGroup {
     const respond = member.awaitingJoin;
     if (respond === undefined) return;
     member.awaitingJoin = undefined;
-    // A member that has left the table is no longer counted.
+    // A removed member is no longer included in the count.
     if (this.memberTable.get(member.memberId) === member) this.awaitingJoinCount--;
     respond(result);
   }
 
-  /** Answers a waiting SyncGroup; false when none waits. */
+  /** Responds to a pending SyncGroup. Returns false if there is none. */
   respondToSync(member: GroupMember, result: SyncResult): boolean {
     const respond = member.awaitingSync;
     if (respond === undefined) return false;
@@ -346,7 +349,7 @@ export class ClassicGroup {
     return true;
   }
 
-  /** Whether members read the topic; true when the coordinator cannot know. */
+  /** Whether any member subscribes to the topic. True if the subscriptions are unknown. */
   isSubscribedTo(topic: string): boolean {
     return this.topics === undefined || this.topics.has(topic);
   }
@@ -369,7 +372,7 @@ export class ClassicGroup {
     }
   }
 
-  /** Counts a commit of the partition's offset that has been handed to the log (+1) or is out of the way (-1). */
+  /** Counts an offset commit as appended (+1) or settled (-1). */
   countInFlight(topic: string, partition: number, change: 1 | -1): void {
     const partitions = getOrPut(this.inFlight, topic, () => new Map<number, number>());
     const count = (partitions.get(partition) ?? 0) + change;

@@ -1,6 +1,6 @@
 import type { ModernGroupKind } from './modern-records.ts';
 
-/** The broker settings that group coordination goes by. */
+/** The broker settings for group coordination. */
 export interface GroupConfig {
   /** `group.min.session.timeout.ms` */
   readonly minSessionTimeoutMs: number;
@@ -16,21 +16,27 @@ export interface GroupConfig {
   readonly offsetsRetentionMs: number;
   /** `offsets.retention.check.interval.ms` */
   readonly offsetsRetentionCheckIntervalMs: number;
-  /** `offsets.topic.num.partitions` of the topic as it is: from its metadata when it exists. */
+  /**
+   * The partition count of `__consumer_offsets`: from its metadata if it exists, otherwise
+   * `offsets.topic.num.partitions`.
+   */
   readonly offsetsTopicPartitions: number;
-  /** `offsets.commit.timeout.ms`: how long a write may wait for its commitment. */
+  /** `offsets.commit.timeout.ms`: how long a write may wait to be committed. */
   readonly offsetsCommitTimeoutMs: number;
   /** `offsets.load.buffer.size`: bytes read at a time when loading. */
   readonly offsetsLoadBufferBytes: number;
   /** `group.coordinator.rebalance.protocols`, besides `classic`. */
   readonly epochKinds: readonly ModernGroupKind[];
-  /** `group.consumer.assignors`, by the names that members ask for; the first is the default. */
+  /** `group.consumer.assignors`, by the short names that members use. The first is the default. */
   readonly assignors: readonly string[];
   /** `group.consumer.max.size` */
   readonly consumerMaxSize: number;
   /** `group.share.max.size` */
   readonly shareMaxSize: number;
-  /** `group.consumer.migration.policy`: whether a group with members may become a consumer group, and a classic one. */
+  /**
+   * `group.consumer.migration.policy`: whether a non-empty group may be upgraded to a consumer group, and
+   * downgraded.
+   */
   readonly mayUpgrade: boolean;
   readonly mayDowngrade: boolean;
 }
@@ -55,5 +61,5 @@ export const DEFAULT_GROUP_CONFIG: GroupConfig = Object.freeze<GroupConfig>({
   mayDowngrade: true,
 });
 
-/** How long a member that joins for the first time may wait in a rebalance before it is given up. */
+/** How long a new member may wait in a rebalance before it is removed. */
 export const NEW_MEMBER_JOIN_TIMEOUT_MS = 5 * 60 * 1000;

@@ -3,7 +3,7 @@ import type { JoinResult, MemberProtocol, SyncResult } from './results.ts';
 
 export const NO_BYTES: Buffer = Buffer.alloc(0);
 
-/** One consumer in a group, with the requests of its that wait for an answer. */
+/** One member of a classic group, and its pending requests. */
 export class GroupMember {
   memberId: string;
   /** Set for static members (KIP-345). */
@@ -15,7 +15,7 @@ export class GroupMember {
   readonly protocolType: string;
   protocols: readonly MemberProtocol[];
   assignment: Buffer = NO_BYTES;
-  /** Has not been through a whole rebalance yet, so that its client does not send heartbeats. */
+  /** The member has not completed a join yet, so its client sends no heartbeats. */
   isNew = false;
   awaitingJoin: ((result: JoinResult) => void) | undefined;
   awaitingSync: ((result: SyncResult) => void) | undefined;

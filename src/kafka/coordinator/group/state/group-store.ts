@@ -4,9 +4,9 @@ import { ModernGroup } from './modern-group.ts';
 import type { ModernGroupKind, ModernGroupRecord } from './modern-records.ts';
 import type { CommittedOffset, GroupRecord, OffsetRecord, StoredGroup } from './records.ts';
 
-/** A committed offset and the record that made it so. */
+/** A committed offset and the position of its record. */
 export interface StoredOffset extends CommittedOffset {
-  /** Base offset of the batch that held the commit: among commits in and outside of transactions the later wins. */
+  /** Base offset of the commit's batch. Between a transactional and a plain commit, the later one wins. */
   readonly recordOffset: number;
 }
 
@@ -28,10 +28,10 @@ function remove(tables: Map<string, OffsetTable>, record: OffsetRecord): void {
 }
 
 /**
- * What one partition of `__consumer_offsets` says, and nothing else: the last generation of each classic group, the
- * groups of epochs, committed offsets, and the offsets of transactions under way. {@link GroupStore.replay} and
- * {@link GroupStore.replayEndTransaction} are the only ways to change it, so that a broker that replays the log has
- * the very state of the broker that wrote it.
+ * The state stored in one partition of `__consumer_offsets`: each classic group's last generation, consumer
+ * and share groups, committed offsets, and the offsets of open transactions. Only {@link GroupStore.replay}
+ * and {@link GroupStore.replayEndTransaction} change it, so a broker that replays the log gets exactly the
+ * state of the broker that wrote it.
  */
 export class GroupStore {
   private readonly groupTable = new Map<string, StoredGroup>();
@@ -47,7 +47,9 @@ export class GroupStore {
     return this.modernTables;
   }
 
-  /** The tombstones of whatever groups of epochs the log has under an id that another group has, or is to have. */
+  /**
+   * Tombstones for any consumer or share group stored under an id that another group has taken or is taking.
+   */
   leftovers(groupId: string): ModernGroupRecord[] {
     return Object.values(this.modernTables).flatMap((table) => table.get(groupId)?.tombstones() ?? []);
   }
@@ -66,7 +68,7 @@ export class GroupStore {
     return this.offsetTables.get(group) ?? new Map();
   }
 
-  /** Committed ones. */
+  /** Counts a group's committed offsets. */
   countOffsets(group: string): number {
     let count = 0;
     for (const partitions of this.offsetTables.get(group)?.values() ?? []) count += partitions.size;

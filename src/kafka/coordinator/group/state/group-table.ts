@@ -3,26 +3,29 @@ import type { GroupStore } from './group-store.ts';
 import type { ModernGroup } from './modern-group.ts';
 import type { ModernGroupKind } from './modern-records.ts';
 
-/** What it takes to bring a group to life, and each of its members. */
+/** Estimated microseconds to load a group, and each of its members. */
 const GROUP_US = 4;
 const MEMBER_US = 4;
 
 /**
- * The groups of one partition as they live, on top of what the log says of them. A consumer group that has offsets stands here
- * twice: its members in the store, and a classic group that nobody has joined for its offsets.
+ * The live groups of one partition, on top of the stored state. A consumer group with offsets appears twice:
+ * its members are in the store, and an empty classic group holds its offsets.
  */
 export class GroupTable {
   private readonly table = new Map<string, ClassicGroup>();
   private readonly store: GroupStore;
   private readonly kinds: readonly ModernGroupKind[];
 
-  /** Groups of epochs that are not of `kinds` are passed over, as Apache 3.9 does with all. */
+  /** Modern groups whose type is not in `kinds` are ignored, as Apache 3.9 does with all of them. */
   constructor(store: GroupStore, kinds: readonly ModernGroupKind[]) {
     this.store = store;
     this.kinds = kinds;
   }
 
-  /** Where the log has a classic group of that id too, a coordinator that knew no others has given it the id. */
+  /**
+   * A stored classic group with the same id wins: it was created by a coordinator that did not know modern
+   * groups.
+   */
   findModernGroup(groupId: string): ModernGroup | undefined {
     for (const kind of this.kinds) {
       const group = this.store.modernGroups[kind].get(groupId);
@@ -44,7 +47,7 @@ export class GroupTable {
     return this.table.get(groupId);
   }
 
-  /** The group, brought into being Empty when it does not exist. */
+  /** Returns the group, creating it as Empty if it does not exist. */
   obtain(groupId: string, nowMs: number): ClassicGroup {
     const known = this.table.get(groupId);
     if (known !== undefined) return known;
@@ -53,7 +56,7 @@ export class GroupTable {
     return group;
   }
 
-  /** Makes the groups that the loaded log describes, in steps for a {@link Pace}. */
+  /** Creates the groups that the loaded log describes, in steps for a {@link TimeSlicer}. */
   *load(nowMs: number): Generator<number, void> {
     for (const [groupId, stored] of this.store.groups) {
       this.obtain(groupId, nowMs).become(stored);
@@ -65,12 +68,12 @@ export class GroupTable {
     }
   }
 
-  /** Whether the log has nothing of the group. */
+  /** Whether the log has no records of the group. */
   isUnwritten(groupId: string): boolean {
     return !this.store.groups.has(groupId) && !this.store.hasOffsets(groupId);
   }
 
-  /** Forgets a group that was made for a request and of which nothing has come. */
+  /** Drops a group that was created for a request but has no members, offsets or records. */
   dropIfUnused(group: ClassicGroup): void {
     const unused =
       group.is('Empty') &&
@@ -81,14 +84,14 @@ export class GroupTable {
     if (unused) this.forget(group);
   }
 
-  /** After a deletion: the group is gone when the log has nothing of it any more, else it is there again. */
+  /** Completes a deletion: drops the group if the log has no records of it, otherwise restores it. */
   finishDeletion(group: ClassicGroup, before: number | undefined): void {
     if (!group.is('Dead') || this.table.get(group.groupId) !== group) return;
     if (this.isUnwritten(group.groupId)) this.forget(group);
     else group.reviveEmpty(before);
   }
 
-  /** Whether a commit or a transaction under way is about to change an offset of the group. */
+  /** Whether an in-flight commit or an open transaction may change this offset. */
   isUnstable(group: ClassicGroup, topic: string, partition: number): boolean {
     return (
       group.offsetInFlight(topic, partition) || this.store.hasPendingOffset(group.groupId, topic, partition)

@@ -3,10 +3,10 @@ import type { GroupRecord } from './records.ts';
 
 export type GroupResult = CoordinatorResult<GroupRecord> | undefined;
 
-/** Work on all groups, a portion a turn; what it returns is the last one. */
+/** Work on all groups, one portion per turn. The return value is the last portion. */
 export type Sweep = Iterator<GroupResult, GroupResult>;
 
-/** What the timers of a classic group say when they are due. */
+/** The timer events of a classic group. */
 export type ClassicTimer =
   | { readonly type: 'session'; readonly groupId: string; readonly memberId: string }
   | { readonly type: 'join'; readonly groupId: string }
@@ -14,12 +14,15 @@ export type ClassicTimer =
       readonly type: 'initial-join';
       readonly groupId: string;
       readonly delayMs: number;
-      /** How much longer the delay may be drawn out for members that come late. */
+      /** How much longer the delay may be extended for late members. */
       readonly remainingMs: number;
     }
   | { readonly type: 'sync'; readonly groupId: string; readonly generation: number };
 
-/** What a member of a group of epochs has to do in time: send a heartbeat, give partitions up, JoinGroup, SyncGroup. */
+/**
+ * What a member of a modern group must do in time: send a heartbeat, revoke partitions, send JoinGroup or
+ * send SyncGroup.
+ */
 export type Duty = 'heartbeat' | 'revoke' | 'rejoin' | 'resync';
 
 export interface DutyTimer {
@@ -44,7 +47,7 @@ export function syncTimerKey(groupId: string): string {
   return `sync/${groupId}`;
 }
 
-/** The length keeps apart what the slash alone would not: both parts are free text. */
+/** Both ids can contain slashes, so the length makes the key unambiguous. */
 export function memberTimerKey(what: Duty | 'session', groupId: string, memberId: string): string {
   return `${what}/${groupId.length}/${groupId}/${memberId}`;
 }

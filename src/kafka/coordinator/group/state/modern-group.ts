@@ -12,7 +12,7 @@ import type {
 import { NO_PARTITIONS, type Partitions } from './partitions.ts';
 import { areSameNames } from './profile.ts';
 
-/** Epochs begin above it: 0 in a heartbeat asks to join. */
+/** Epochs start above 0, because 0 in a heartbeat means join. */
 const FIRST_EPOCH = 1;
 
 export const NOT_BEGUN: MemberProgress = {
@@ -36,8 +36,8 @@ function setOrDelete<V>(map: Map<string, V>, key: string, value: V | null): void
 }
 
 /**
- * A consumer group of KIP-848 or a share group, as its records say. Compaction leaves the last record of each key, so that
- * they may come in any order.
+ * The state of a consumer group (KIP-848) or share group, built from its records. Compaction keeps only the
+ * last record of each key, so they may be replayed in any order.
  */
 export class ModernGroup {
   readonly kind: ModernGroupKind;
@@ -89,7 +89,7 @@ export class ModernGroup {
     return this.profileTable.size === 0;
   }
 
-  /** The log has nothing of it. */
+  /** The log has no records of this group. */
   get isBlank(): boolean {
     const tables = [this.profileTable, this.progressTable, this.targetTable, this.patternTable];
     return (
@@ -122,7 +122,7 @@ export class ModernGroup {
     return state === 'stable' && epoch === this.assignmentEpoch;
   }
 
-  /** The id of the member that holds a `group.instance.id`; `likely` spares the search. */
+  /** The id of the member that holds a `group.instance.id`. Tries `likely` first to avoid a scan. */
   staticMemberId(instanceId: string, likely: string): string | undefined {
     if (this.profileTable.get(likely)?.instanceId === instanceId) return likely;
     for (const [memberId, profile] of this.profileTable)
@@ -130,14 +130,14 @@ export class ModernGroup {
     return undefined;
   }
 
-  /** By name and by pattern. */
+  /** The topics that a member subscribes to, by name or by pattern. */
   topicsOf({ topicNames, pattern }: MemberProfile): readonly string[] {
     const matches = this.patternTable.get(pattern)?.topicNames;
     if (matches === undefined) return topicNames;
     return topicNames.length === 0 ? matches : [...new Set([...topicNames, ...matches])].sort();
   }
 
-  /** No member has a pattern whose topics are still being looked for. */
+  /** Whether every member's pattern has been resolved. */
   get knowsSubscriptions(): boolean {
     return [...this.profileTable.values()].every(
       ({ pattern }) => pattern === '' || this.patternTable.has(pattern),
@@ -153,7 +153,7 @@ export class ModernGroup {
     return topics;
   }
 
-  /** The partitions of a topic that members other than this one have, or have not given up yet. */
+  /** The partitions of a topic that other members own or are still revoking. */
   heldByOthers(memberId: string, topicId: string): Set<number> {
     const held = new Set<number>();
     for (const [otherId, { assigned, revoking }] of this.progressTable) {
@@ -175,7 +175,10 @@ export class ModernGroup {
     else setOrDelete(this.patternTable, change.pattern, change.value);
   }
 
-  /** Most members want what the first one does: with one list for them, what follows from it is found once. */
+  /**
+   * Most members have the first member's subscription. Sharing one array lets derived values be computed
+   * once.
+   */
   private sharingNames(profile: MemberProfile | null): MemberProfile | null {
     const [first] = this.profileTable.values();
     if (profile === null || first === undefined || !areSameNames(first.topicNames, profile.topicNames))
@@ -195,7 +198,7 @@ export class ModernGroup {
     return copy;
   }
 
-  /** What takes the whole group away, in the order on which Apache's coordinator insists. */
+  /** The tombstones that delete the group, in the order that Apache's coordinator requires. */
   tombstones(): ModernGroupRecord[] {
     const ofMembers = (type: 'progress' | 'target' | 'profile', table: ReadonlyMap<string, unknown>) =>
       Array.from(table.keys(), (memberId) => ({ type, memberId, value: null }));

@@ -1,22 +1,25 @@
 import type { HeldPartitions, Partitions } from './partitions.ts';
 import type { MemberProtocol } from './results.ts';
 
-/** The groups whose members live by heartbeats and epochs: those of KIP-848 and of KIP-932. */
+/**
+ * The group types that use heartbeats and member epochs: consumer groups (KIP-848) and share groups
+ * (KIP-932).
+ */
 export type ModernGroupKind = 'consumer' | 'share';
 
-/** What a member has said of itself. Members of share groups have the first four alone. */
+/** A member's metadata, from its heartbeats. Share group members use only the first four fields. */
 export interface MemberProfile {
   readonly clientId: string;
   readonly clientHost: string;
   readonly rackId: string | null;
-  /** In ascending order, each once. */
+  /** Sorted, without duplicates. */
   readonly topicNames: readonly string[];
   /** Empty for none. */
   readonly pattern: string;
   readonly instanceId: string | null;
   readonly rebalanceTimeoutMs: number;
   readonly assignor: string | null;
-  /** Of a member that speaks the classic protocol. */
+  /** Set for a member that uses the classic protocol. */
   readonly classic: ClassicProfile | null;
 }
 
@@ -26,13 +29,13 @@ export interface ClassicProfile {
 }
 
 /**
- * - stable: has what the target of its epoch says.
- * - unrevoked: has to give partitions up before it gets the next epoch.
- * - unreleased: has the target's epoch, and waits for partitions that others still have.
+ * - stable: has the target assignment of its epoch.
+ * - unrevoked: must revoke partitions before it gets the next epoch.
+ * - unreleased: has the target's epoch, and waits for partitions that other members still hold.
  */
 export type MemberState = 'stable' | 'unrevoked' | 'unreleased';
 
-/** How far a member has come towards its target. */
+/** A member's current assignment and reconciliation state. */
 export interface MemberProgress {
   readonly epoch: number;
   readonly previousEpoch: number;
@@ -43,14 +46,14 @@ export interface MemberProgress {
 
 export interface GroupEpoch {
   readonly epoch: number;
-  /** Stands for the topics and partitions that there were to assign, and for the assignor. */
+  /** A hash of the assignable topics and partitions, and of the assignor. */
   readonly metadataHash: bigint;
 }
 
 export interface TargetEpoch {
-  /** The group's epoch for which the targets were made. */
+  /** The group epoch for which the target assignment was computed. */
   readonly epoch: number;
-  /** When that was, or when the last member left; 0 when it is not known. */
+  /** When it was computed, or when the last member left. 0 if unknown. */
   readonly timestampMs: number;
 }
 
@@ -60,19 +63,19 @@ export interface PatternMatches {
   readonly timestampMs: number;
 }
 
-/** For which partitions a share group has state at the share coordinators. */
+/** The partitions for which a share group has state at the share coordinators. */
 export interface KeptStates {
-  /** Asked for, and maybe there. */
+  /** Initialization was requested, and may have happened. */
   readonly initializing: Partitions;
-  /** There: only these are assigned. */
+  /** The state exists. Only these partitions are assigned. */
   readonly initialized: Partitions;
-  /** Topics whose state is to go, and may be gone. */
+  /** Topics whose state is being deleted, and may already be gone. */
   readonly deleting: ReadonlySet<string>;
-  /** By topic id. */
+  /** Topic names by id. */
   readonly names: ReadonlyMap<string, string>;
 }
 
-/** One part of a group; a null value takes it away. */
+/** A change to one part of a group. A null value deletes the part. */
 export type ModernGroupChange =
   | { readonly type: 'epoch'; readonly value: GroupEpoch | null }
   | { readonly type: 'target-epoch'; readonly value: TargetEpoch | null }

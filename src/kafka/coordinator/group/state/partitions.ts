@@ -1,9 +1,9 @@
 import { getOrPut } from '../../../../base/get-or-put.ts';
 
-/** Partitions by topic id. No topic is there without any. */
+/** Partitions by topic id. Never contains an empty set. */
 export type Partitions = ReadonlyMap<string, ReadonlySet<number>>;
 
-/** As {@link Partitions}, each with the epoch in which its member got it (KIP-1251). */
+/** Like {@link Partitions}, with the epoch in which the member got each partition (KIP-1251). */
 export type HeldPartitions = ReadonlyMap<string, ReadonlyMap<number, number>>;
 
 /** Partitions as requests and records list them. */
@@ -53,7 +53,7 @@ export function hasPartition(all: Partitions | HeldPartitions, topicId: string, 
   return all.get(topicId)?.has(partition) === true;
 }
 
-/** All of them together, each topic once and its partitions in ascending order. */
+/** Merges the arguments into a list with one entry per topic and sorted partitions. */
 export function listPartitions(...parts: readonly (Partitions | HeldPartitions)[]): TopicIdPartitions[] {
   const all = new Map<string, Set<number>>();
   for (const part of parts) {

@@ -1,6 +1,6 @@
 import type { MemberProfile } from './modern-records.ts';
 
-/** Of a member that has not said anything yet. */
+/** The default metadata of a member that has not sent any. */
 export const NO_PROFILE: MemberProfile = {
   clientId: '',
   clientHost: '',

@@ -4,7 +4,7 @@ import type { ModernGroupRecord } from './modern-records.ts';
 /** A committed position of one group in one partition. */
 export interface CommittedOffset {
   readonly offset: Int64;
-  /** Leader epoch of the last consumed record; -1 when the client did not tell. */
+  /** Leader epoch of the last consumed record. -1 if the client sent none. */
   readonly leaderEpoch: number;
   readonly metadata: string;
   readonly commitTimestampMs: Int64;
@@ -12,7 +12,7 @@ export interface CommittedOffset {
   readonly expireTimestampMs: Int64;
 }
 
-/** One member of a group, as the log keeps it. */
+/** A group member as stored in the log. */
 export interface StoredMember {
   readonly memberId: string;
   readonly groupInstanceId: string | null;
@@ -25,7 +25,7 @@ export interface StoredMember {
   readonly assignment: Buffer;
 }
 
-/** A generation of a group, as the log keeps it: stable when it has members, empty otherwise. */
+/** A group generation as stored in the log: Stable if it has members, otherwise Empty. */
 export interface StoredGroup {
   /** Empty text when no member has ever joined. */
   readonly protocolType: string;
@@ -42,16 +42,16 @@ export interface OffsetRecord {
   readonly group: string;
   readonly topic: string;
   readonly partition: number;
-  /** Null takes the offset away. */
+  /** Null deletes the offset. */
   readonly value: CommittedOffset | null;
 }
 
 interface GroupMetadataRecord {
   readonly type: 'group';
   readonly group: string;
-  /** Null takes the group away. */
+  /** Null deletes the group. */
   readonly value: StoredGroup | null;
 }
 
-/** What `__consumer_offsets` holds. */
+/** A record of `__consumer_offsets`. */
 export type GroupRecord = OffsetRecord | GroupMetadataRecord | ModernGroupRecord;

@@ -1,10 +1,10 @@
 import type { Int64 } from '../../../../base/int64.ts';
 
-/** Member id of a client that has none yet, and generation outside of any group. */
+/** The member id of a client that has none yet, and the generation of a non-member. */
 export const UNKNOWN_MEMBER_ID = '';
 export const UNKNOWN_GENERATION = -1;
 
-/** A way to share out the work that a member offers, in its order of preference. */
+/** An assignment protocol that a member supports. Members list them in order of preference. */
 export interface MemberProtocol {
   readonly name: string;
   readonly metadata: Buffer;
@@ -16,7 +16,7 @@ export interface JoinRequest {
   readonly groupInstanceId: string | null;
   /** JoinGroup 4+ without instance id: the client learns its id first and joins with it (KIP-394). */
   readonly requireKnownMemberId: boolean;
-  /** JoinGroup 9+: a returning static leader is told that it leads, and not to assign (KIP-814). */
+  /** JoinGroup 9+: a returning static leader can be asked to skip the assignment (KIP-814). */
   readonly supportsSkippingAssignment: boolean;
   readonly clientId: string;
   readonly clientHost: string;
@@ -63,7 +63,7 @@ export interface SyncRequest {
   readonly memberId: string;
   readonly groupInstanceId: string | null;
   readonly generation: number;
-  /** Null when the client does not tell (SyncGroup before 5). */
+  /** Null if the client does not send it (SyncGroup before version 5). */
   readonly protocolType: string | null;
   readonly protocolName: string | null;
   /** The leader's assignment; empty from all others. */
@@ -125,7 +125,7 @@ export interface OffsetCommit {
   readonly knowsEpochs?: boolean;
 }
 
-/** Who says to fetch offsets as a member (OffsetFetch 9+). */
+/** The member identity in an OffsetFetch request (version 9+). */
 export interface FetchingMember {
   readonly memberId: string | null;
   readonly memberEpoch: number;

@@ -2,9 +2,9 @@ import { ByteReader } from '../../../../base/byte-reader.ts';
 import { MalformedError } from '../../../../base/malformed-error.ts';
 
 /**
- * The topics in a consumer's subscription (metadata of protocol type `consumer`). Only the fields of version 0 are
- * read, which begin every version, so that the coordinator does not depend on what assignors add. Undefined when the
- * bytes are something else.
+ * Parses the topics in a subscription of protocol type `consumer`. Reads only the version 0 fields, which
+ * start every version, so the coordinator does not depend on what assignors add. Returns undefined for
+ * malformed bytes.
  */
 export function subscribedTopics(metadata: Buffer): Set<string> | undefined {
   const reader = new ByteReader(metadata);

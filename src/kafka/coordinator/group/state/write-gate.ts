@@ -12,14 +12,14 @@ interface Waiting {
 }
 
 interface Line {
-  /** late: the write has been answered with a time-out, and may still be committed. */
+  /** `late`: the write has timed out but may still be committed. */
   state: 'free' | 'writing' | 'late';
   readonly waiting: Waiting[];
 }
 
 /**
- * Lets a group have one write under way. The records of groups of epochs follow from their state, and that changes by replay
- * alone: so whoever comes meanwhile waits, and decides on what is committed.
+ * Allows one write in flight per group. A modern group's records are derived from its state, which changes
+ * only on replay, so later requests must wait and then act on committed state.
  */
 export class WriteGate {
   private readonly lines = new Map<string, Line>();
@@ -43,7 +43,7 @@ export class WriteGate {
     return (this.lines.get(groupId)?.waiting.length ?? 0) > 0;
   }
 
-  /** Runs the operation now, or when it is its turn. */
+  /** Runs the operation now, or queues it behind the write in flight. */
   admit(groupId: string, operation: () => GroupResult, refuse: (error: number) => void): GroupResult {
     const line = this.lines.get(groupId);
     if (line === undefined) return operation();
@@ -52,7 +52,7 @@ export class WriteGate {
     return undefined;
   }
 
-  /** Keeps others out until the write is out of the way. */
+  /** Blocks the group's other operations until the write settles. */
   hold(groupId: string, write: CoordinatorResult<GroupRecord>): CoordinatorResult<GroupRecord> {
     if (write.records.length === 0) return write;
     const line = getOrPut(this.lines, groupId, (): Line => ({ state: 'free', waiting: [] }));
@@ -84,7 +84,7 @@ export class WriteGate {
     return next?.operation();
   }
 
-  /** The partition is led here no more. */
+  /** Fails all queued operations, because this broker no longer leads the partition. */
   close(): void {
     for (const { waiting } of this.lines.values()) {
       for (const { refuse } of waiting.splice(0)) refuse(ErrorCode.NOT_COORDINATOR);

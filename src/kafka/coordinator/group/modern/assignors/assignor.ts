@@ -3,16 +3,19 @@ import type { Partitions } from '../../state/partitions.ts';
 export interface Candidate {
   readonly memberId: string;
   readonly instanceId: string | null;
-  /** Ids of the topics that it wants and that there are. Members that want the same have the same object. */
+  /**
+   * Ids of the existing topics that the member subscribes to. Members with equal subscriptions share one
+   * object.
+   */
   readonly topics: ReadonlySet<string>;
-  /** Its last target. */
+  /** The member's previous target assignment. */
   readonly previous: Partitions;
 }
 
-/** What there is to assign, by topic id, in ascending order. */
+/** The partitions to assign, by topic id, in ascending order. */
 export type Assignable = ReadonlyMap<string, readonly number[]>;
 
-/** Gives the targets of the members, in their order. There is one member at least. */
+/** Returns the members' target assignments, in order. There is at least one member. */
 export type Assignor = (members: readonly Candidate[], assignable: Assignable) => Partitions[];
 
 export function wantSame(members: readonly Candidate[]): boolean {

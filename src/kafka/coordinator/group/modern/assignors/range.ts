@@ -5,7 +5,9 @@ function compare(left: string, right: string): number {
   return left < right ? -1 : Number(left > right);
 }
 
-/** Static members first: they keep their ranges over restarts, and while others come and go behind them. */
+/**
+ * Sorts static members first, so that they keep their ranges across restarts and as dynamic members change.
+ */
 function inRangeOrder(left: Candidate, right: Candidate): number {
   if (left.instanceId !== null && right.instanceId !== null)
     return compare(left.instanceId, right.instanceId);
@@ -13,7 +15,10 @@ function inRangeOrder(left: Candidate, right: Candidate): number {
   return left.instanceId === null ? 1 : -1;
 }
 
-/** Cuts each topic into ranges, so that a member has the same partitions of topics that have as many: what joins need. */
+/**
+ * Splits each topic into ranges, so that a member gets the same partitions of equally sized topics, as joins
+ * require.
+ */
 export const rangeAssignor: Assignor = (members, assignable) => {
   const entries = members.map((member) => ({ member, target: new Map<string, Set<number>>() }));
   const readers = new Map<string, typeof entries>();

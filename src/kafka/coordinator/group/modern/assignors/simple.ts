@@ -14,8 +14,9 @@ interface PartitionSlot {
 }
 
 /**
- * For share groups: every partition has a reader and every member a partition. Where members are more, partitions are read by
- * several, each by as many. Members keep what they had as far as that allows.
+ * The share group assignor: every partition gets a member, and every member a partition. With more members
+ * than partitions, each partition is shared by the same number of members. Keeps previous assignments where
+ * possible.
  */
 export const simpleAssignor: Assignor = (members, assignable) => {
   const seats = members.map(({ topics, previous }) => ({ topics, previous, target: new Map() }));
@@ -58,7 +59,7 @@ function spread(seats: readonly MemberSlot[], assignable: Assignable): void {
       if (place !== undefined && place.readers < readersEach && isBelowQuota(seat, quota)) give(seat, place);
     }
   }
-  // What is open, from the end: partitions that nobody reads are given out first.
+  // Open slots, taken from the end, so that unassigned partitions are handed out first.
   const open: PartitionSlot[] = [];
   for (let readers = readersEach - 1; readers >= 0; readers--) {
     for (const place of places.toReversed()) if (place.readers <= readers) open.push(place);

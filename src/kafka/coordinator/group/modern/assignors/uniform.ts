@@ -9,10 +9,13 @@ interface MemberSlot {
   readonly places: PartitionSlot[];
 }
 
-/** Each round mends what the last one has opened up; a handful is what chains of subscriptions take. */
+/**
+ * Each round fixes imbalances that the previous one exposed. Chains of overlapping subscriptions need only a
+ * few.
+ */
 const MAX_ROUNDS = 16;
 
-/** As many partitions for each member as its subscription allows, and as few as possible moved. */
+/** Balances partitions as evenly as the subscriptions allow, moving as few as possible. */
 export const uniformAssignor: Assignor = (members, assignable) => {
   const { seats, free } = keepPrevious(members, assignable);
   if (wantSame(members)) shareByQuota(seats, free);
@@ -24,7 +27,7 @@ export const uniformAssignor: Assignor = (members, assignable) => {
   });
 };
 
-/** Members with what they had and may still have, and what nobody has. */
+/** Returns the members with their still-valid previous partitions, and the unassigned partitions. */
 function keepPrevious(
   members: readonly Candidate[],
   assignable: Assignable,
@@ -39,7 +42,7 @@ function keepPrevious(
   return { seats, free: [...eachPartition(left)] };
 }
 
-/** For members that all want the same. One more than the others is for those who have it already. */
+/** Balances members with identical subscriptions. Extra partitions go to members that already have them. */
 function shareByQuota(seats: readonly MemberSlot[], unowned: readonly PartitionSlot[]): void {
   const total = seats.reduce((sum, { places }) => sum + places.length, unowned.length);
   const minCount = Math.floor(total / seats.length);
@@ -62,11 +65,11 @@ function shareByQuota(seats: readonly MemberSlot[], unowned: readonly PartitionS
   for (const seat of seats) fill(seat, minCount + 1);
 }
 
-/** The readers of one topic, the one with the fewest partitions found without looking at all of them each time. */
+/** The subscribers of one topic. Finds the least loaded one without scanning all of them each time. */
 class Readers {
   private readonly seats: readonly MemberSlot[];
   private next = 0;
-  /** No reader has fewer, as long as none loses any. */
+  /** A lower bound on every subscriber's partition count, valid while none loses a partition. */
   private minCount: number;
 
   constructor(seats: readonly MemberSlot[]) {
@@ -96,7 +99,7 @@ function shareByLoad(seats: readonly MemberSlot[], free: readonly PartitionSlot[
     return (topicId: string) =>
       getOrPut(readers, topicId, () => new Readers(subscribed.get(topicId) ?? [])).lightest();
   };
-  // Topics with few readers first: the others have more ways to even things out.
+  // Assign topics with few subscribers first, because the others leave more freedom to balance.
   const choices = ([topicId]: PartitionSlot) => subscribed.get(topicId)?.length ?? 0;
   const lightest = lightestFinder();
   for (const place of free.toSorted((left, right) => choices(left) - choices(right))) {
@@ -105,7 +108,10 @@ function shareByLoad(seats: readonly MemberSlot[], free: readonly PartitionSlot[
   for (let round = 0; round < MAX_ROUNDS && level(seats, lightestFinder()); round++);
 }
 
-/** Takes from the fullest members, a partition at a time, what a reader with two fewer can have. False when nothing has moved. */
+/**
+ * Moves partitions, one at a time, from the most loaded members to subscribers with at least two fewer.
+ * Returns false if nothing moved.
+ */
 function level(seats: readonly MemberSlot[], lightest: (topicId: string) => MemberSlot): boolean {
   let hasMoved = false;
   const waiting = seats.toSorted((left, right) => left.places.length - right.places.length);
