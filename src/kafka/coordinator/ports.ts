@@ -14,8 +14,9 @@ export interface LoadedChunk {
 }
 
 /**
- * A coordinator's interface to the log of its internal topic. The implementation must also call {@link
- * CoordinatorRuntime.highWatermarkAdvanced} when a high watermark moves, and may do so inside `append`.
+ * A coordinator's interface to the log of its internal topic. The implementation must also call
+ * {@link CoordinatorRuntime.highWatermarkAdvanced} when a high watermark moves, and may do so inside
+ * `append`.
  */
 export interface CoordinatorLog {
   /**

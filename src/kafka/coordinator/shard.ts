@@ -14,8 +14,8 @@ export interface InTransaction {
   readonly producerId: bigint;
   readonly producerEpoch: number;
   /**
-   * The token showing that the transaction coordinator has verified this partition. See {@link
-   * CoordinatorLog.append}.
+   * The token showing that the transaction coordinator has verified this partition. See
+   * {@link CoordinatorLog.append}.
    */
   readonly verification: symbol | undefined;
 }
@@ -70,8 +70,8 @@ export interface CoordinatorShard<R, T> {
   /** A transaction that wrote to this partition has ended. */
   replayEndTransaction(producerId: bigint, committed: boolean): void;
   /**
-   * Called when the log is fully replayed, to set timers and prepare to serve. Runs in steps for {@link
-   * TimeSlicer.run}.
+   * Called when the log is fully replayed, to set timers and prepare to serve. Runs in steps for
+   * {@link TimeSlicer.run}.
    */
   loaded(): Generator<number, void>;
   /**

@@ -2,9 +2,9 @@ import type { Random } from '../../../env/random.ts';
 import type { TopicPartition } from '../../../wire/kafka/topic-partition.ts';
 
 /**
- * The kind of a log's directory, by name. `topic-3` is the partition's current log. `topic-3.<32 hex
- * digits>-delete` awaits deletion, `-future` is a copy being made from another log directory, and `-stray`
- * belongs to no partition in the cluster.
+ * The kind of a log's directory, by name. `topic-3` is the partition's current log.
+ * `topic-3.<32 hex digits>-delete` awaits deletion, `-future` is a copy being made from another log
+ * directory, and `-stray` belongs to no partition in the cluster.
  */
 export type DirectoryKind = 'current' | 'delete' | 'future' | 'stray';
 

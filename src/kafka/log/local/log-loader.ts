@@ -52,8 +52,8 @@ export interface DroppedFiles {
  * 1. Removes temporary files left by a crash, and completes finished swaps of the cleaner or a split.
  * 2. Opens the segments and rebuilds missing or corrupt indexes.
  * 3. After an unclean shutdown, validates every batch from the recovery point on, truncates at the first
- * corrupt one and drops all later segments. Also drops trailing empty segments that do not start where the
- * records end.
+ *    corrupt one and drops all later segments. Also drops trailing empty segments that do not start where the
+ *    records end.
  * 4. Brings leader epochs and producer state in line with the log end.
  */
 export class LogLoader {

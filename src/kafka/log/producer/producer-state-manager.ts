@@ -240,8 +240,8 @@ export class ProducerStateManager {
   }
 
   /**
-   * Returns a separate state, loaded from the last snapshot at or before an offset, for replay and {@link
-   * adopt}. It must not take snapshots, because it shares this state's files.
+   * Returns a separate state, loaded from the last snapshot at or before an offset, for replay and
+   * {@link adopt}. It must not take snapshots, because it shares this state's files.
    */
   earlier(logStartOffset: number, offset: number): ProducerStateManager {
     const { clock, log, expirationMs, snapshots } = this;

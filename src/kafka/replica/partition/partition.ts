@@ -353,8 +353,8 @@ export class Partition {
 
   /**
    * Appends replicated batches and adopts the leader's high watermark and log start. The high watermark never
-   * decreases: records committed under an earlier leader stay committed. Throws like {@link
-   * appendReplicated}.
+   * decreases: records committed under an earlier leader stay committed. Throws like
+   * {@link appendReplicated}.
    */
   appendFetched(
     records: Buffer,

@@ -52,12 +52,12 @@ export function joinedResult(group: ClassicGroup, memberId: string): JoinResult 
 /**
  * Runs the rebalances of classic groups and manages their timers:
  * 1. `prepare` fails pending SyncGroups and sets the join timer. A previously Empty group waits out its
- * initial delay, which is extended while new members arrive. Any other group proceeds once all members have
- * joined.
+ *    initial delay, which is extended while new members arrive. Any other group proceeds once all members
+ *    have joined.
  * 2. `completeJoin` drops dynamic members that have not joined, increments the generation, responds to the
- * JoinGroups and sets the sync timer. A group with no members becomes Empty, which is written to the log.
+ *    JoinGroups and sets the sync timer. A group with no members becomes Empty, which is written to the log.
  * 3. The leader's SyncGroup delivers the assignment ({@link Membership}). Members that have not sent
- * SyncGroup when the sync timer fires are dropped, and the group rebalances again.
+ *    SyncGroup when the sync timer fires are dropped, and the group rebalances again.
  */
 export class Rebalancer {
   private readonly config: GroupConfig;
