@@ -1,4 +1,4 @@
-/** What `srvr` tells of a server of ZooKeeper. */
+/** The parsed output of `srvr`. */
 export interface ServerFacts {
   readonly version: string;
   /** `standalone`, `leader`, `follower`, `observer` or `read-only`. */
@@ -8,7 +8,7 @@ export interface ServerFacts {
   readonly connections: number;
 }
 
-/** Undefined for an answer of another kind: a server that serves nobody says so in a sentence. */
+/** Returns undefined for other output, such as the message of a server that is not serving. */
 export function parseServer(response: string): ServerFacts | undefined {
   const value = (name: string) => new RegExp(`^${name}: (.*)$`, 'm').exec(response)?.[1];
   const mode = value('Mode');
@@ -22,7 +22,7 @@ export function parseServer(response: string): ServerFacts | undefined {
   };
 }
 
-/** `mntr`: a name and a value on each line; empty where the word is not allowed. */
+/** Parses `mntr` output, one name and value per line. Empty if the command is not whitelisted. */
 export function parseMonitor(response: string | undefined): Map<string, string> {
   const facts = new Map<string, string>();
   for (const line of (response ?? '').split('\n')) {

@@ -3,10 +3,13 @@ import { TlsError } from '../../env/tls.ts';
 import { openConnection, type ZooKeeperSecurity } from './core/security.ts';
 
 const LIMIT_MS = 5000;
-/** How a port with TLS begins its answer to what is none. */
+/** The first bytes that a TLS port sends in response to plaintext. */
 const TLS_ALERT = '\x15\x03';
 
-/** Asks a ZooKeeper server a four-letter word; undefined when nobody answers. `refused` hears why TLS has failed. */
+/**
+ * Sends a four-letter word to a server. Returns undefined if there is no response. `refused` receives TLS
+ * errors.
+ */
 export async function fourLetterWord(
   env: Env,
   host: string | undefined,

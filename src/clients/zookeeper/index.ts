@@ -1,4 +1,4 @@
-/** `streamkeeper/zookeeper-client`: the client of a ZooKeeper ensemble and the recipes built upon it. */
+/** `streamkeeper/zookeeper-client`: the ZooKeeper client and its recipes. */
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import type { ZooKeeperClientOptions } from './core/client-options.ts';
 import type { ZooKeeperSecurity } from './core/security.ts';
@@ -62,8 +62,9 @@ export { keepSessions } from './sessions.ts';
 export { deleteSubtree, listSubtree, visitSubtree } from './subtree.ts';
 
 /**
- * For the option `security`: reads what the properties of Java's client name, such as `zookeeper.client.secure`,
- * `zookeeper.ssl.trustStore.location` and `java.security.auth.login.config`. One serves any number of clients.
+ * Builds the `security` option from Java client properties such as `zookeeper.client.secure`,
+ * `zookeeper.ssl.trustStore.location` and `java.security.auth.login.config`. Any number of clients can share
+ * the result.
  */
 export async function zooKeeperSecurity(
   properties: Readonly<Record<string, string>>,
@@ -72,12 +73,15 @@ export async function zooKeeperSecurity(
   return loadZooKeeperSecurity(createNodeEnv({ logLevel: 'warn' }), new Map(Object.entries(properties)));
 }
 
-/** A client of this process with a session; see {@link ZooKeeperClient.connect}, which takes another environment. */
+/** Connects a client. To use a different environment, call {@link ZooKeeperClient.connect}. */
 export function connectZooKeeper(options: ZooKeeperClientOptions): Promise<ZooKeeperClient> {
   return ZooKeeperClient.connect(createNodeEnv({ logLevel: 'warn' }), options);
 }
 
-/** Runs `work` in one session after the other, until `options.signal`; see {@link keepSessions}, which takes another environment. */
+/**
+ * Runs `work` in each new session until `options.signal` is aborted. To use a different environment, call
+ * {@link keepSessions}.
+ */
 export function withSessions(options: SessionsOptions, work: SessionWork): Promise<void> {
   return keepSessions(createNodeEnv({ logLevel: 'warn' }), options, work);
 }

@@ -14,25 +14,25 @@ import { visitSubtree } from './subtree.ts';
 
 export type { StatsTrack } from '../../wire/zookeeper/quota.ts';
 
-/** Limits that a quota is to get; one left out keeps what it is. Soft ones are only logged, hard ones enforced. */
+/** Limits to set; omitted ones are unchanged. Soft limits are only logged, and hard limits are enforced. */
 export type QuotaLimits = Partial<StatsTrack>;
 
 export interface Quota {
   readonly limits: StatsTrack;
   readonly usage: StatsTrack;
-  /** The text of the two nodes. */
+  /** Raw contents of the limits and stats nodes. */
   readonly limitsText: string;
   readonly usageText: string;
 }
 
-/** A quota that cannot be: its node is missing, or one above or below it has a quota. */
+/** A quota cannot be set because the node is missing, or an ancestor or descendant has a quota. */
 export class QuotaConflictError extends Error {
   override name = 'QuotaConflictError';
 }
 
 const NO_LIMITS: StatsTrack = { count: -1, bytes: -1, countHardLimit: -1, byteHardLimit: -1 };
 
-/** Sets limits on the nodes and bytes at and below `path`. Rejects with {@link QuotaConflictError}. */
+/** Limits the node count and bytes of the subtree at `path`. Rejects with {@link QuotaConflictError}. */
 export async function setQuota(client: ZooKeeperClient, path: string, limits: QuotaLimits): Promise<Quota> {
   if ((await client.exists(path)) === null) throw new QuotaConflictError(`${path} does not exist.`);
   await checkBelow(client, path);
@@ -64,7 +64,7 @@ export async function getQuota(client: ZooKeeperClient, path: string): Promise<Q
   };
 }
 
-/** Takes away the named limits, or the whole quota when none is named. False when there was no quota. */
+/** Removes the named limits, or the whole quota if none is named. Returns false if there was no quota. */
 export async function deleteQuota(
   client: ZooKeeperClient,
   path: string,

@@ -1,4 +1,7 @@
-/** Security by the names of Java's client (`ZKClientConfig`, `ZooKeeperSaslClient` 3.9), and by those of Kafka for it. */
+/**
+ * Security properties, named as in the Java client (`ZKClientConfig`, `ZooKeeperSaslClient` 3.9) or as in
+ * Kafka.
+ */
 
 import { ConfigError } from '../../base/config-keys/config-error.ts';
 import type { Env } from '../../env/env.ts';
@@ -25,7 +28,7 @@ const ENABLE = `${PREFIX}client.enable`;
 const ALGORITHM = `${PREFIX}endpoint.identification.algorithm`;
 const SECTION = 'zookeeper.sasl.clientconfig';
 
-/** Kafka's settings, and the properties of Java's client that hold where they are not given. */
+/** Maps each Kafka setting to the Java client property that it falls back to. */
 export const KAFKA_TLS_KEYS: Readonly<Record<string, string>> = {
   'zookeeper.clientCnxnSocket': 'zookeeper.clientCnxnSocket',
   [`${PREFIX}cipher.suites`]: `${PREFIX}ciphersuites`,
@@ -44,7 +47,10 @@ export const KAFKA_TLS_KEYS: Readonly<Record<string, string>> = {
 };
 
 export interface LoadedSecurity extends ZooKeeperSecurity {
-  /** Whether servers learn who this is, by a login or a certificate: only then can nodes be kept for their creator. */
+  /**
+   * Whether the client authenticates, by SASL or a certificate. Only then can ACLs restrict nodes to their
+   * creator.
+   */
   readonly isIdentified: boolean;
 }
 
@@ -53,12 +59,15 @@ interface LoadedTls {
   readonly hasKey: boolean;
 }
 
-/** Whether {@link loadZooKeeperSecurity} looks after a property. */
+/** Whether {@link loadZooKeeperSecurity} handles a property. */
 export function isSecurityProperty(name: string): boolean {
   return /^zookeeper\.(ssl\.|sasl\.client|client\.secure$|clientCnxnSocket$|fips-mode$)/.test(name);
 }
 
-/** Reads the stores and the JAAS file that properties name, in either spelling. Rejects with a `ConfigError`. */
+/**
+ * Loads the stores and the JAAS file named by the properties, in either spelling. Rejects with a
+ * `ConfigError`.
+ */
 export async function loadZooKeeperSecurity(env: Env, properties: Properties): Promise<LoadedSecurity> {
   const user = userOf(env, properties);
   const isTls = flagOf(properties, ENABLE) ?? flagOf(properties, 'zookeeper.client.secure') ?? false;
@@ -70,7 +79,7 @@ export async function loadZooKeeperSecurity(env: Env, properties: Properties): P
   };
 }
 
-/** Java reads every other word as false, which would turn a slip of the pen into a connection without protection. */
+/** Java treats any other value as false, so a typo would silently disable security. */
 function flagOf(properties: Properties, name: string): boolean | undefined {
   const word = properties.get(name)?.trim().toLowerCase();
   if (word === undefined || word === '') return undefined;
@@ -78,7 +87,10 @@ function flagOf(properties: Properties, name: string): boolean | undefined {
   throw new ConfigError(`${name} is ${properties.get(name)}: set it to true or false`, name);
 }
 
-/** By Kafka's name. The files of passwords have none in Kafka: theirs is made alike. */
+/**
+ * Looks up a property by its Kafka name. Kafka has no names for password files, so those follow the same
+ * pattern.
+ */
 function propertyOf(properties: Properties, name: string): string | undefined {
   return properties.get(name) ?? properties.get(KAFKA_TLS_KEYS[name] ?? name.replace('store.', 'Store.'));
 }
@@ -97,7 +109,7 @@ function userOf(env: Env, properties: Properties): UserAndPassword | undefined {
 }
 
 async function readHandshake(env: Env, properties: Properties): Promise<LoadedTls> {
-  // Errors are to name a setting as it is written.
+  // Errors should name a setting in the spelling that the user chose.
   const isOfKafka = Object.entries(KAFKA_TLS_KEYS).some(([key, own]) => key !== own && properties.has(key));
   const configured = await zooKeeperTlsSettings(env, (name) => propertyOf(properties, name), {
     side: 'client',
@@ -113,7 +125,7 @@ async function readHandshake(env: Env, properties: Properties): Promise<LoadedTl
   );
   const algorithm = properties.get(ALGORITHM)?.trim().toUpperCase();
   if (algorithm !== undefined && algorithm !== '' && algorithm !== 'HTTPS') {
-    // Kafka turns the check off for every other word.
+    // Kafka silently disables the check for any other value.
     throw new ConfigError(
       `${ALGORITHM} is ${properties.get(ALGORITHM)}: set it to HTTPS, or to nothing`,
       ALGORITHM,
@@ -138,7 +150,10 @@ async function readHandshake(env: Env, properties: Properties): Promise<LoadedTl
   }
 }
 
-/** Java's client reads its stores for every connection, and so outlives its certificate. Here when they have changed. */
+/**
+ * The Java client reads its stores for every connection, so it picks up renewed certificates. This client
+ * rereads them when the files change.
+ */
 async function renewingHandshake(env: Env, properties: Properties): Promise<LoadedTls> {
   const paths = [
     propertyOf(properties, `${PREFIX}keystore.location`),
@@ -146,7 +161,7 @@ async function renewingHandshake(env: Env, properties: Properties): Promise<Load
       jvmTrustStore((name) => properties.get(name))?.location.value,
   ].flatMap((path) => path || []);
   const stampOf = async (): Promise<string> =>
-    // What keeps a file from being looked at is told by the reading.
+    // A stat error is reported later, when the file is read.
     JSON.stringify(await Promise.allSettled(paths.map((path) => statAsync(env.disk, path))));
   let stamp = await stampOf();
   let current = await readHandshake(env, properties);

@@ -11,28 +11,29 @@ import { RecipeError } from './recipes/recipe-error.ts';
 
 export interface SessionsOptions
   extends Omit<ZooKeeperClientOptions, 'session' | 'readOnly' | 'connectTimeoutMs'> {
-  /** Ends it all. */
+  /** Stops the loop and closes the current session. */
   signal?: AbortSignal;
-  /** The pause between two sessions; it doubles while they are short-lived. Default 100 ms. */
+  /** Backoff between sessions, which doubles while sessions are short-lived. Default 100 ms. */
   retryBackoffMs?: number;
-  /** The longest pause. Default 10 s. */
+  /** Maximum backoff. Default 10 s. */
   retryBackoffMaxMs?: number;
 }
 
-/** What is to be done in each session. `signal` is aborted when the session may be lost, and at the end. */
+/** The work to run in each session. `signal` is aborted when the session may be lost, and on shutdown. */
 export type SessionWork = (client: ZooKeeperClient, signal: AbortSignal) => unknown;
 
 const WARN_INTERVAL_MS = 30_000;
 const MAX_TIMER_MS = 0x7fff_ffff;
 
 /**
- * Keeps a session, and runs `work` in each new one, never twice at a time:
+ * Maintains a session and runs `work` in each new one, never concurrently:
  *
- *     connecting --a server with a quorum--> working --signal of the options--> ending --work has settled--> closed
- *     working --the session may be lost--> client closed --work has settled--> old session ended for sure --pause--> connecting
+ *     connecting --server with a quorum--> working --options.signal--> ending --work settled--> closed
+ *     working --session may be lost--> client closed --work settled--> old session closed
+ *     old session closed --backoff--> connecting
  *
- * Resolves after the signal of the options, once the session is closed. Rejects with what `work` throws for any other
- * reason than the loss of its session or connection, and with AUTHFAILED.
+ * Resolves after `options.signal` is aborted and the session is closed. Rejects with AUTHFAILED, and with any
+ * error from `work` that is not caused by losing the session or connection.
  */
 export async function keepSessions(env: Env, options: SessionsOptions, work: SessionWork): Promise<void> {
   const { signal, retryBackoffMs = 100, retryBackoffMaxMs = 10_000, ...ofClient } = options;
@@ -51,7 +52,7 @@ export async function keepSessions(env: Env, options: SessionsOptions, work: Ses
       env.log.warn('the ZooKeeper session is given up, and another is begun', { why });
       if (env.clock.monotonicMs() - startMs > retryBackoffMaxMs) backoffMs = retryBackoffMs;
       if (client.state !== 'expired') await ensureSessionClosed(env, { ...ofClient, session }, signal);
-      // Clients that have lost their sessions together do not come back together.
+      // Jitter keeps clients that lost their sessions together from reconnecting together.
       const waitMs = Math.min(backoffMs, retryBackoffMaxMs) * (0.8 + 0.2 * env.random.float());
       await pause(env.timers, Math.ceil(waitMs), signal);
     }
@@ -60,7 +61,7 @@ export async function keepSessions(env: Env, options: SessionsOptions, work: Ses
   }
 }
 
-/** However long it takes. */
+/** Connects to a server with a quorum, without a timeout. */
 async function connected(
   env: Env,
   options: ZooKeeperClientOptions,
@@ -83,7 +84,7 @@ async function connected(
   }
 }
 
-/** Resolves with the reason of its end, when `work` has settled and the client is closed. */
+/** Resolves with the reason why the session ended, once `work` has settled and the client is closed. */
 async function workIn(
   client: ZooKeeperClient,
   outer: AbortSignal | undefined,
@@ -93,7 +94,7 @@ async function workIn(
   const aborted = new Promise((resolve) => abort.signal.addEventListener('abort', resolve));
   const trust = new SessionTrust(client, (why) => {
     abort.abort(new ZooKeeperError('SESSIONEXPIRED', '', { text: why }));
-    // What waits for an answer or a connection fails now, whether or not it looks at the signal.
+    // Fails all operations that wait for a response or a connection, even if they ignore the signal.
     void client.close();
   });
   const signal = checkedSignal(abort, () => trust.checkClock());
@@ -118,20 +119,22 @@ async function workIn(
 function isCausedBySessionLoss(error: unknown, signal: AbortSignal): boolean {
   if (isRetriable(error) || endsSession(error)) return true;
   if (error instanceof RecipeError && error.code === 'LOST') return true;
-  // Node's own functions wrap the reason.
+  // Node's APIs wrap the abort reason in `cause`.
   return (
     signal.aborted && (error === signal.reason || (error instanceof Error && error.cause === signal.reason))
   );
 }
 
-/** A session that was given up may live on, and its ephemeral nodes would be in the way of the next one's. */
+/**
+ * An abandoned session may still be alive, and its ephemeral nodes would conflict with the next session's.
+ */
 async function ensureSessionClosed(
   env: Env,
   options: ZooKeeperClientOptions,
   signal: AbortSignal | undefined,
 ): Promise<void> {
   try {
-    // `close` does not tell whether a server has heard it.
+    // `close` does not report whether a server received it, so repeat until the session has expired.
     for (;;) await (await connected(env, { ...options, onEvent: () => undefined }, signal)).close();
   } catch (error) {
     if (!isZooKeeperError(error, 'SESSIONEXPIRED')) throw error;

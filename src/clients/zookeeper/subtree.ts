@@ -1,7 +1,7 @@
 import type { ZooKeeperClient } from './core/zookeeper-client.ts';
 import { isZooKeeperError } from './core/zookeeper-error.ts';
 
-/** Requests that a walk or a removal has under way at a time. */
+/** Maximum number of requests in flight while listing or deleting a subtree. */
 const PIPELINE = 10;
 
 function childPath(parent: string, name: string): string {
@@ -9,8 +9,9 @@ function childPath(parent: string, name: string): string {
 }
 
 /**
- * Calls `visit` for a node and all below it: a node, then all its children in order, then what is below each of
- * them (ZKUtil.visitSubTreeDFS). A node that goes meanwhile is passed over; rejects with NONODE for the first one.
+ * Calls `visit` for a node, then for its children in order, then for each child's descendants
+ * (ZKUtil.visitSubTreeDFS). Nodes deleted meanwhile are skipped. Rejects with NONODE if the top node is
+ * missing.
  */
 export async function visitSubtree(
   client: ZooKeeperClient,
@@ -34,7 +35,7 @@ export async function visitSubtree(
   await below(path);
 }
 
-/** A node and all below it, parents before their children (ZKUtil.listSubTreeBFS). */
+/** Lists a subtree, parents before children (ZKUtil.listSubTreeBFS). */
 export async function listSubtree(client: ZooKeeperClient, path: string): Promise<string[]> {
   const tree = [path];
   for (let next = 0; next < tree.length; ) {
@@ -49,8 +50,8 @@ export async function listSubtree(client: ZooKeeperClient, path: string): Promis
 }
 
 /**
- * Deletes a node and all below it, leaves first, in transactions of `batchSize` deletions (0: one by one). False
- * when one of them was refused, what was deleted until then being gone (ZKUtil.deleteRecursive).
+ * Deletes a subtree, leaves first, in transactions of `batchSize` deletions (0: one at a time). Returns false
+ * if a transaction fails; earlier deletions are not undone (ZKUtil.deleteRecursive).
  */
 export async function deleteSubtree(
   client: ZooKeeperClient,

@@ -3,12 +3,15 @@ import type { ACL } from '../../../wire/zookeeper/data.ts';
 import type { Auth } from './session.ts';
 import { ZooKeeperError } from './zookeeper-error.ts';
 
-/** What the data of a node may be given as; text is stored as UTF-8. */
+/** Accepted types for node data. Strings are stored as UTF-8. */
 export type DataInput = Uint8Array | string | null;
 
 const INT32 = { least: -(2 ** 31), most: 2 ** 31 - 1 };
 
-/** Programs without types give anything at all: what is neither bytes nor text would be stored as something else. */
+/**
+ * Untyped callers can pass any value. Anything but bytes or a string is rejected, or it would be stored
+ * incorrectly.
+ */
 function refuse(path: string, text: string): never {
   throw new ZooKeeperError('BADARGUMENTS', path, { text });
 }
@@ -36,7 +39,7 @@ export function checkInt32(path: string, name: string, value: number): number {
   return refuse(path, `${name} is ${typeof value === 'number' ? value : shown(value)}: give a whole number`);
 }
 
-/** The value that a name stands for; unknown names are no defaults. */
+/** Looks up a named value. An unknown name throws instead of falling back to a default. */
 export function choose<T>(path: string, what: string, values: Readonly<Record<string, T>>, name: string): T {
   const value = Object.hasOwn(values, name) ? values[name] : undefined;
   return value ?? refuse(path, `there is no ${what} ${String(name)}: ${Object.keys(values).join(', ')}`);
@@ -53,7 +56,7 @@ export function toAcl(path: string, acl: readonly ACL[]): ACL[] {
   });
 }
 
-/** Encodes a request before it counts as sent: what does not encode is refused, and harms no other. */
+/** Encodes a request before it is queued, so that an encoding error fails only that request. */
 export function encoded(path: string, write: (writer: ByteWriter) => void): (writer: ByteWriter) => void {
   const body = new ByteWriter();
   try {

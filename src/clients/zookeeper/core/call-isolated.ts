@@ -1,8 +1,8 @@
 import type { Env } from '../../../env/env.ts';
 
 /**
- * Calls what a user has given. An error of it is thrown in a turn of its own, for the process to hear of as of any
- * that nobody catches; the caller goes on: the next watch is told, the next answer read.
+ * Calls a user callback. If it throws, the error is rethrown in a later turn as an uncaught exception, and
+ * the caller continues with the next watch or response.
  */
 export function callIsolated(env: Env, call: () => void): void {
   try {

@@ -8,25 +8,28 @@ import type { Auth, SessionEvent } from './session.ts';
 export interface ZooKeeperClientOptions {
   /** `host:port,host:port/chroot`. */
   connectString: string;
-  /** Asked of the server, which may change it. Default 30 s. */
+  /** Requested session timeout; the server may adjust it. Default 30 s. */
   sessionTimeoutMs?: number;
-  /** How long `connect` tries before it gives up. Default: the session timeout. */
+  /** Timeout of `connect`. Default: the session timeout. */
   connectTimeoutMs?: number;
-  /** Whether a server without a quorum, which only reads, will do. Default false. */
+  /** Allows connecting to a read-only server (one without a quorum). Default false. */
   readOnly?: boolean;
-  /** Identities to begin with. */
+  /** Credentials to add when the session starts. */
   auth?: readonly Auth[];
-  /** TLS: `true` believes the authorities of the system. */
+  /** Enables TLS. `true` trusts the system's CAs. */
   ssl?: boolean | SslOptions;
-  /** Logs in by SASL DIGEST-MD5, on every connection before anything else is sent. */
+  /** Authenticates every connection with SASL DIGEST-MD5 before any other request is sent. */
   sasl?: { username: string; password: string };
-  /** What `zooKeeperSecurity` has read from stores and a JAAS file. `ssl` and `sasl` win over it. */
+  /**
+   * Settings that `zooKeeperSecurity` loaded from key stores and a JAAS file. `ssl` and `sasl` take
+   * precedence.
+   */
   security?: ZooKeeperSecurity;
-  /** Attaches to a session that exists already. */
+  /** Attaches to an existing session. */
   session?: { id: bigint; password: Buffer };
-  /** The largest answer that is accepted. Default 64 MiB. */
+  /** Maximum response size. Default 64 MiB. */
   maxFrameBytes?: number;
-  /** Hears of every change of the session's state, the first `connected` included. */
+  /** Called on every session state change, including the first `connected`. */
   onEvent?: (event: SessionEvent) => void;
 }
 
@@ -44,7 +47,7 @@ export const CLIENT_OPTIONS: OptionNames<ZooKeeperClientOptions> = {
   onEvent: true,
 };
 
-/** Throws a `TlsError` or a `ConfigError` for what cannot be used. */
+/** Throws a `TlsError` or a `ConfigError` for invalid settings. */
 export function securityOf(
   env: Env,
   { ssl, sasl, security }: Pick<ZooKeeperClientOptions, 'ssl' | 'sasl' | 'security'>,

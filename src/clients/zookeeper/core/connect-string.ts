@@ -1,4 +1,4 @@
-/** A connect string that cannot be understood. Names it and the part. */
+/** An invalid connect string. The message quotes the string and the invalid part. */
 export class ConnectStringError extends Error {
   override name = 'ConnectStringError';
 }
@@ -11,7 +11,7 @@ export interface ServerAddress {
 export interface ConnectString {
   /** In the order given. */
   servers: ServerAddress[];
-  /** Path that all paths of the client are below; empty for none. */
+  /** Prefix of all paths that the client uses; empty if there is none. */
   chroot: string;
 }
 
@@ -28,8 +28,8 @@ function parseServer(text: string, whole: string): ServerAddress {
 }
 
 /**
- * Parses `host:port,host:port/chroot` (org.apache.zookeeper.client.ConnectStringParser). The port is 2181 when
- * left out; IPv6 addresses stand in brackets.
+ * Parses `host:port,host:port/chroot` (org.apache.zookeeper.client.ConnectStringParser). The port defaults to
+ * 2181. IPv6 addresses must be in brackets.
  */
 export function parseConnectString(text: string): ConnectString {
   if (typeof text !== 'string') {

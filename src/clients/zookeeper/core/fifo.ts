@@ -1,4 +1,4 @@
-/** Values that leave in the order they came in, both in constant time. */
+/** A FIFO queue with constant-time push and shift. */
 export class Fifo<T> {
   private values: (T | undefined)[] = [];
   private head = 0;
@@ -21,7 +21,7 @@ export class Fifo<T> {
       this.values[this.head] = undefined;
       this.head += 1;
     }
-    // Moves what is left once in a while, so that the part in front does not grow.
+    // Compacts occasionally so that the consumed prefix does not keep growing.
     if (this.head > 1024 && this.head * 2 > this.values.length) {
       this.values = this.values.slice(this.head);
       this.head = 0;
@@ -29,7 +29,7 @@ export class Fifo<T> {
     return value;
   }
 
-  /** Takes all values out. */
+  /** Removes and returns all values. */
   drain(): T[] {
     const values = this.values.slice(this.head) as T[];
     this.values = [];

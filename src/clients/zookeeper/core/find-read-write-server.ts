@@ -7,7 +7,7 @@ const FIRST_PAUSE_MS = 100;
 const MAX_PAUSE_MS = 60_000;
 const RESPONSE_TIMEOUT_MS = 1000;
 
-/** Asks a server by `isro` whether it takes writes; no answer counts as no. */
+/** Sends `isro` to check whether a server accepts writes. No response counts as false. */
 async function takesWrites(env: Env, server: ServerAddress, security: ZooKeeperSecurity): Promise<boolean> {
   const connection = await openConnection(env, server, RESPONSE_TIMEOUT_MS, security);
   return new Promise((resolve) => {
@@ -27,10 +27,7 @@ async function takesWrites(env: Env, server: ServerAddress, security: ZooKeeperS
   });
 }
 
-/**
- * Looks for a server that takes writes, one server after another with growing pauses, until it has found one or
- * is cancelled.
- */
+/** Polls the servers in turn, with backoff, until one accepts writes or the search is canceled. */
 export function findReadWriteServer(
   env: Env,
   servers: readonly ServerAddress[],
@@ -44,7 +41,7 @@ export function findReadWriteServer(
     const server = servers[attempt % servers.length];
     if (server === undefined) return;
     attempt += 1;
-    // A server that cannot be reached takes no writes either.
+    // An unreachable server counts as not accepting writes.
     takesWrites(env, server, security)
       .catch(() => false)
       .then((does) => {

@@ -2,19 +2,19 @@ import { MalformedError } from '../../../base/malformed-error.ts';
 
 const LENGTH_BYTES = 4;
 
-/** Cuts a byte stream into frames: four bytes of length, then as many bytes. */
+/** Splits a byte stream into frames, each with a 4-byte length prefix. */
 export class FrameReader {
   private readonly maxBytes: number;
   private chunks: Buffer[] = [];
   private waitingBytes = 0;
-  /** Length of the frame under way; undefined while its length is not there yet. */
+  /** Length of the current frame; undefined until its length prefix has arrived. */
   private frameBytes: number | undefined;
 
   constructor(maxBytes: number) {
     this.maxBytes = maxBytes;
   }
 
-  /** Takes bytes and returns the frames that are complete now. Throws MalformedError on an absurd length. */
+  /** Adds bytes and returns the frames that are now complete. Throws MalformedError for an invalid length. */
   push(bytes: Buffer): Buffer[] {
     this.chunks.push(bytes);
     this.waitingBytes += bytes.length;
@@ -35,7 +35,7 @@ export class FrameReader {
     }
   }
 
-  /** Takes `count` bytes that are known to be there. */
+  /** Removes `count` bytes, which must already be buffered. */
   private take(count: number): Buffer {
     let joined = this.chunks[0] ?? Buffer.alloc(0);
     if (joined.length < count) joined = Buffer.concat(this.chunks);

@@ -12,22 +12,22 @@ export type CreateModeName = keyof typeof CreateMode;
 export interface CreateOptions {
   /** Default `persistent`. */
   mode?: CreateModeName;
-  /** Default: anyone may do anything. */
+  /** Default: all permissions for everyone. */
   acl?: readonly ACL[];
-  /** Life of a node without children and changes, for the two modes with a TTL. */
+  /** For the two TTL modes: the node is deleted after this long without changes, if it has no children. */
   ttlMs?: number;
 }
 
 export const CREATE_OPTIONS: OptionNames<CreateOptions> = { mode: true, acl: true, ttlMs: true };
 
-/** One operation of a multi. A version left out matches any. */
+/** One operation of a multi. An omitted version matches any version. */
 export type MultiOperation =
   | ({ op: 'create'; path: string; data?: DataInput } & CreateOptions)
   | { op: 'delete'; path: string; version?: number }
   | { op: 'setData'; path: string; data: DataInput; version?: number }
   | { op: 'check'; path: string; version?: number };
 
-/** What came of one operation of a multi. */
+/** The result of one operation of a multi. */
 export type MultiOperationResult =
   | { op: 'create'; path: string; stat?: Stat }
   | { op: 'delete' }
@@ -36,18 +36,18 @@ export type MultiOperationResult =
 
 export type MultiReadOperation = { op: 'getData'; path: string } | { op: 'getChildren'; path: string };
 
-/** What came of one operation of a multiRead; one that fails does not keep the others from succeeding. */
+/** The result of one operation of a multiRead. A failed operation does not affect the others. */
 export type MultiReadResult =
   | { op: 'getData'; data: Buffer | null; stat: Stat }
   | { op: 'getChildren'; children: string[] }
   | { op: 'error'; error: ZooKeeperError };
 
-/** A vector of names as the wire has it, which allows for nulls. */
+/** Converts a vector of names from the wire format, which allows nulls. */
 export function namesOf(vector: readonly (string | null)[] | null): string[] {
   return (vector ?? []).map((name) => name ?? '');
 }
 
-/** Access for anyone to everything (`ZooDefs.Ids.OPEN_ACL_UNSAFE`). */
+/** All permissions for everyone (`ZooDefs.Ids.OPEN_ACL_UNSAFE`). */
 export const OPEN_ACL: readonly ACL[] = [{ perms: 31, id: { scheme: 'world', id: 'anyone' } }];
 
 const SEQUENTIAL: ReadonlySet<CreateModeName> = new Set([
@@ -56,7 +56,10 @@ const SEQUENTIAL: ReadonlySet<CreateModeName> = new Set([
   'persistentSequentialWithTTL',
 ]);
 
-/** The create request for a mode. `withStat` asks for the answer with the node's stat, where there is a choice. */
+/**
+ * Builds the create request for a mode. `withStat` selects the variant that returns the stat, if the mode has
+ * both.
+ */
 export function createOp(
   chroot: Chroot,
   path: string,
@@ -108,7 +111,7 @@ export function toMultiReadOp(chroot: Chroot, operation: MultiReadOperation): Mu
     : { type: OpCode.getChildren, request };
 }
 
-/** The results of a multi; throws the error of the first operation that was refused. */
+/** Converts the results of a multi. Throws the error of the first failed operation. */
 export function fromMultiResults(
   chroot: Chroot,
   operations: readonly MultiOperation[],

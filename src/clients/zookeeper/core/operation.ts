@@ -1,14 +1,14 @@
 import type { ByteReader } from '../../../base/byte-reader.ts';
 import type { ByteWriter } from '../../../base/byte-writer.ts';
 
-/** One operation: what is sent, and what its answer means. */
+/** One operation: how to encode its request and decode its response. */
 export interface Operation<T> {
   type: number;
   write?: (writer: ByteWriter) => void;
-  /** Reads the answer; a ZooKeeperError that it throws is the outcome. */
+  /** Decodes the response. If it throws a ZooKeeperError, the operation rejects with that error. */
   read: (body: ByteReader) => T;
-  /** The outcome when there is no such node, where that is no failure. */
+  /** The result for NONODE, if the operation does not treat that as a failure. */
   absent?: { value: T };
-  /** Runs with the answer, before any event that follows it; `errorCode` 0 for success. */
+  /** Called when the response arrives, before any later event. `errorCode` is 0 on success. */
   onReply?: (errorCode: number) => void;
 }

@@ -15,7 +15,7 @@ function problemOf(path: string): string | undefined {
   return refused === undefined ? undefined : `character ${refused.charCodeAt(0)} is not allowed`;
 }
 
-/** Throws BADARGUMENTS for what is no path (org.apache.zookeeper.common.PathUtils). */
+/** Throws BADARGUMENTS for an invalid path (org.apache.zookeeper.common.PathUtils). */
 export function checkPath(path: string): void {
   if (typeof path !== 'string') {
     throw new ZooKeeperError('BADARGUMENTS', '', { text: `a path is text, not a ${typeof path}` });
@@ -24,14 +24,14 @@ export function checkPath(path: string): void {
   if (problem !== undefined) throw new ZooKeeperError('BADARGUMENTS', path, { text: `bad path: ${problem}` });
 }
 
-/** As {@link checkPath} for a path that the server puts a number behind, so that it may end with a slash. */
+/** Like {@link checkPath}, but allows a trailing slash, because the server appends a sequence number. */
 export function checkSequentialPath(path: string): void {
   checkPath(typeof path === 'string' ? `${path}0` : path);
 }
 
-/** Paths as the client's user sees them, below the chroot, and as the server does. */
+/** Converts between client paths, which are relative to the chroot, and server paths. */
 export class Chroot {
-  /** Empty, or a path without a slash at its end. */
+  /** Empty, or a path without a trailing slash. */
   readonly prefix: string;
 
   constructor(prefix: string) {
@@ -43,7 +43,7 @@ export class Chroot {
     return path === '/' && this.prefix !== '' ? this.prefix : this.prefix + path;
   }
 
-  /** A path outside of the chroot stays as it is. */
+  /** A path outside the chroot is returned unchanged. */
   toClient(path: string): string {
     if (this.prefix === '') return path;
     if (path === this.prefix) return '/';

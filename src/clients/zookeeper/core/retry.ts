@@ -6,15 +6,15 @@ import { isZooKeeperError, ZooKeeperError } from './zookeeper-error.ts';
 
 const ID_BYTES = 16;
 
-/** Whether an operation may succeed when it is tried again in the same session. */
+/** Whether a failed operation may succeed if it is retried in the same session. */
 export function isRetriable(error: unknown): error is ZooKeeperError {
   return error instanceof ZooKeeperError && error.retriable;
 }
 
 /**
- * Repeats an operation that failed with a `retriable` error, each time the client is connected again: for reads, and
- * for writes that may as well happen twice. Rejects with any other error, SESSIONEXPIRED when the session has ended
- * and the signal's reason when it is aborted.
+ * Retries an operation after each `retriable` error, once the client has reconnected. Use it for reads and
+ * idempotent writes. Rejects with any other error, with SESSIONEXPIRED if the session has ended, and with the
+ * signal's reason if the signal is aborted.
  */
 export async function withRetries<T>(
   client: ZooKeeperClient,
@@ -33,8 +33,8 @@ export async function withRetries<T>(
 }
 
 /**
- * Resolves when the session is attached to a server with a quorum: one that only reads takes no writes, and what it
- * shows may be long over. Rejects as {@link ZooKeeperClient.connected}.
+ * Resolves when the client is connected to a server that has a quorum. A read-only server rejects writes and
+ * may return stale data. Rejects like {@link ZooKeeperClient.connected}.
  */
 export async function withQuorum(client: ZooKeeperClient, signal?: AbortSignal): Promise<void> {
   for (;;) {
@@ -52,7 +52,7 @@ export async function withQuorum(client: ZooKeeperClient, signal?: AbortSignal):
   }
 }
 
-/** Repeats a write that may as well happen twice: as {@link withRetries}, and until there is a quorum. */
+/** Retries an idempotent write like {@link withRetries}, and also waits for a quorum. */
 export async function writeWithRetries<T>(client: ZooKeeperClient, write: () => Promise<T>): Promise<T> {
   for (;;) {
     try {
@@ -74,16 +74,16 @@ export function childOf(parent: string, name: string): string {
   return parent === '/' ? `/${name}` : `${parent}/${name}`;
 }
 
-/** Random hexadecimal digits, by which a client recognises what it has made. */
+/** A random hexadecimal id that lets a client recognize the nodes it created. */
 export function randomId(client: ZooKeeperClient): string {
   return client.env.random.bytes(ID_BYTES).toString('hex');
 }
 
 /**
- * Creates a node under a name with an id in front (`_c_<id>-name`, as Curator's protected mode), so that it is found
- * again when the answer was lost with the connection: exactly one node comes of a call that resolves, unless somebody
- * deletes it before it is found: then it is created anew. A call that rejects with SESSIONEXPIRED leaves open whether
- * a persistent node was created; an ephemeral one is gone then.
+ * Creates a node whose name has a unique prefix (`_c_<id>-name`, like Curator's protected mode), so that it
+ * can be found if the response is lost with the connection. A call that resolves creates exactly one node; if
+ * another client deletes that node before it is found, it is recreated. After a SESSIONEXPIRED rejection, a
+ * persistent node may or may not exist, and an ephemeral node is gone.
  */
 export async function createProtected(
   client: ZooKeeperClient,
@@ -105,7 +105,7 @@ export async function createProtected(
   }
 }
 
-/** A new server may be behind the one that created the node: it catches up first. */
+/** Syncs first, because the new server may lag behind the one that created the node. */
 async function findCreated(
   client: ZooKeeperClient,
   parent: string,
@@ -119,7 +119,7 @@ async function findCreated(
   return stat === null ? undefined : { path, stat };
 }
 
-/** Deletes a node for sure while the session lives; one that is not there counts as deleted. */
+/** Deletes a node, retrying for as long as the session is alive. A missing node counts as deleted. */
 export async function deleteForSure(client: ZooKeeperClient, path: string): Promise<void> {
   try {
     await writeWithRetries(client, () => client.delete(path));
@@ -128,7 +128,7 @@ export async function deleteForSure(client: ZooKeeperClient, path: string): Prom
   }
 }
 
-/** Creates a node without data; one that is there already will do. */
+/** Creates a node without data unless it already exists. */
 export async function createIfAbsent(
   client: ZooKeeperClient,
   path: string,
@@ -142,15 +142,15 @@ export async function createIfAbsent(
 }
 
 /**
- * Makes sure that a node is there, and all above it, the chroot included. It is a container, which the server
- * deletes some time after its last child has gone; those above it are persistent.
+ * Creates a node and its missing ancestors, including the chroot. The ancestors are persistent. The node is a
+ * container, which the server deletes some time after its last child is deleted.
  */
 export async function ensureContainer(client: ZooKeeperClient, path: string): Promise<void> {
   const ensure = async (at: string, mode: 'container' | 'persistent'): Promise<void> => {
     try {
       await createIfAbsent(client, at, mode);
     } catch (error) {
-      // Above the root is the chroot's parent, which is not this client's to make.
+      // The parent of the chroot is outside this client's namespace, so it is not created.
       if (!isZooKeeperError(error, 'NONODE') || at === '/') throw error;
       await ensure(parentOf(at), 'persistent');
       await ensure(at, mode);
@@ -159,7 +159,7 @@ export async function ensureContainer(client: ZooKeeperClient, path: string): Pr
   await ensure(path, path === '/' ? 'persistent' : 'container');
 }
 
-/** Runs an operation below a container, which is made when it is not there (any more). */
+/** Runs an operation under a container, and creates the container if it is missing. */
 export async function inContainer<T>(
   client: ZooKeeperClient,
   container: string,
@@ -175,7 +175,7 @@ export async function inContainer<T>(
   }
 }
 
-/** Names of the children of a container, which is made when it is not there (any more). */
+/** Lists the children of a container, and creates the container if it is missing. */
 export function childrenIn(
   client: ZooKeeperClient,
   container: string,

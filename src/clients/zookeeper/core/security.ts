@@ -10,16 +10,16 @@ import { clientTlsContext } from '../../../security/tls/client-context.ts';
 import { confirmedNameOf } from '../../../security/tls/reverse-lookup.ts';
 import type { ServerAddress } from './connect-string.ts';
 
-/** Gives the connection to use in the place of this one; rejects with a `TlsError`. */
+/** Performs the TLS handshake and returns the connection to use from then on. Rejects with a `TlsError`. */
 export type Handshake = (
   connection: Connection,
   to: Pick<TlsConnectOptions, 'host' | 'timeoutMs' | 'reconnect'>,
 ) => Promise<Connection>;
 
-/** How connections are secured. Functions alone, so that whoever prints one prints no secret. */
+/** How connections are secured. Holds only functions, so that printing it reveals no secret. */
 export interface ZooKeeperSecurity {
   readonly shakeHands?: Handshake | undefined;
-  /** Begins the login of one connection. */
+  /** Starts SASL authentication for one connection. */
   readonly logIn?: (() => SaslClient) | undefined;
 }
 
@@ -29,9 +29,9 @@ export function handshakeOf(env: Env, settings: TlsSettings, verifies: 'host' | 
 }
 
 /**
- * As ZKTrustManager: the certificate names the configured host or its IP address. For a configured IP address, ZooKeeper 3.8.4
- * in Kafka 3.9 also accepts the name from a reverse DNS lookup (CVE-2026-24281). Here, as in 3.9.5, that needs `looksUpNames`;
- * a loopback address is `localhost` without a lookup.
+ * As in ZKTrustManager, the certificate must name the configured host or its IP address. For a configured IP
+ * address, ZooKeeper 3.8.4 in Kafka 3.9 also accepts the name from a reverse DNS lookup (CVE-2026-24281).
+ * Here, as in 3.9.5, that requires `looksUpNames`; a loopback address counts as `localhost` without a lookup.
  */
 export function hostOrAddressHandshake(env: Env, settings: TlsSettings, looksUpNames: boolean): Handshake {
   const context = clientTlsContext(env, settings);
@@ -54,7 +54,7 @@ export function loginOf(env: Env, { username, password }: UserAndPassword): ZooK
   return () => login.start();
 }
 
-/** A connection that has not been started, behind its handshake where there is one. */
+/** Connects and completes the TLS handshake, if any. The returned connection has not been started. */
 export async function openConnection(
   env: Pick<Env, 'net'>,
   { host, port }: ServerAddress,

@@ -25,48 +25,49 @@ import type { ZooKeeperSecurity } from './security.ts';
 
 const NOTIFICATION = SpecialXid.notification;
 
-/** A connection that has not come as far as a session, for a reason that its user may be able to remove. */
+/** Why a connection failed before it had a session, in cases that the user may be able to fix. */
 export interface HandshakeFailure {
   readonly text: string;
-  /** Whether another try at this server will end the same way. */
+  /** Whether a retry with this server will fail in the same way. */
   readonly isLasting: boolean;
 }
 
-/** What one connection to one server tells the session. */
+/** Events that a connection reports to its session. */
 export interface SessionConnectionHandler {
-  /** The server's answer to the connect request; the first thing that comes. */
+  /** The server has responded to the connect request. Always the first event. */
   connectResponse(response: ConnectResponse): void;
-  /** Requests may be sent: after that answer and the login. */
+  /** The connect response has arrived and authentication is complete, so requests may be sent. */
   established(response: ConnectResponse): void;
-  /** The login has failed; the last event. */
+  /** Authentication failed. No events follow. */
   refused(reason: string): void;
   nextXid(): number;
-  /** A reply or a notification; `body` stands after the header. */
+  /** A reply or a notification arrived. `body` is positioned after the header. */
   reply(header: ReplyHeader, body: ByteReader): void;
-  /** The connection is gone; the last event. */
+  /** The connection is closed. No events follow. */
   lost(reason: string, trouble: HandshakeFailure | undefined): void;
 }
 
 interface Login {
   readonly steps: SaslClient;
   readonly response: ConnectResponse;
-  /** Of the message that waits for its answer. */
+  /** Xid of the SASL request in flight. */
   readonly xid: number;
 }
 
-/** How long a connection may be silent. */
+/** Idle timeouts of a connection. */
 export interface IdleLimits {
-  /** A ping is sent when nothing else was for this long. */
+  /** A ping is sent after this long without sending anything. */
   pingMs: number;
-  /** The connection is given up when nothing came for this long. */
+  /** The connection is closed after this long without receiving anything. */
   silenceMs: number;
 }
 
 /**
- * One connection of a session to one server: connects, shakes hands, frames, pings, notices silence.
+ * One connection of a session to one server. Handles the handshake, framing, pings and the read timeout.
  *
- *     connecting --connected, by TLS if so asked--> greeting --answer--> logging in, if so asked --> established
- *     any state  --failure, silence, drop()--> lost
+ *     connecting --connected, with TLS if configured--> connect request sent
+ *     connect request sent --response, then SASL if configured--> established
+ *     any state  --failure, read timeout, drop()--> lost
  */
 export class SessionConnection {
   readonly server: ServerAddress;
@@ -77,11 +78,11 @@ export class SessionConnection {
   private readonly security: ZooKeeperSecurity;
   private isInHandshake = false;
   private hasConnectResponse = false;
-  /** While a login is under way. */
+  /** Set while SASL authentication is in progress. */
   private login: Login | undefined;
-  /** Frames that have come and were not handled yet. */
+  /** Frames that were received but not yet handled. */
   private backlog: Buffer[] = [];
-  /** Whether the backlog waits for a turn of its own. */
+  /** Whether the backlog is scheduled for a later turn. */
   private isDeferred = false;
   private hasReceived = false;
   private isOver = false;
@@ -90,7 +91,7 @@ export class SessionConnection {
   private leaps: Timer | undefined;
   private lastSentMs = 0;
   private lastReceivedMs = 0;
-  /** When each request was sent that has no answer yet. */
+  /** Send time of each request in flight. */
   private readonly inFlightSentMs = new Fifo<number>();
   private confirmedMs = 0;
 
@@ -128,14 +129,14 @@ export class SessionConnection {
   }
 
   /**
-   * When a request was sent that is answered by now, a recent one: the server had heard of this end by then. What
-   * comes late, or unasked, is no younger for that.
+   * Send time of a recent request that has a response: the server saw this client at or after that time.
+   * Delayed responses and notifications do not prove anything more recent.
    */
   get confirmedAtMs(): number {
     return this.confirmedMs;
   }
 
-  /** Sets the limits of silence, once the session's timeout is agreed. */
+  /** Starts the ping and read timeouts once the session timeout is negotiated. */
   startIdleTimer(limits: IdleLimits): void {
     this.limits = limits;
     this.timer.cancel();
@@ -143,17 +144,17 @@ export class SessionConnection {
     this.tick();
   }
 
-  /** Sends a request; `writeBody` writes what follows the header. */
+  /** Sends a request. `writeBody` writes the bytes after the header. */
   send(header: RequestHeader, writeBody?: (writer: ByteWriter) => void): void {
     const writer = new ByteWriter();
-    // The length, known once everything is written.
+    // Placeholder for the length, which is filled in at the end.
     writer.int32(0);
     RequestHeader.write(writer, header);
     writeBody?.(writer);
     this.sendFrame(writer);
   }
 
-  /** Ends the connection without an event. */
+  /** Closes the connection without reporting an event. */
   drop(): void {
     this.isOver = true;
     this.timer.cancel();
@@ -161,7 +162,7 @@ export class SessionConnection {
     this.connection?.destroy();
   }
 
-  /** Sends what begins with room for its length. */
+  /** Sends a frame that starts with a placeholder for its length. */
   private sendFrame(writer: ByteWriter): void {
     const chunks = writer.chunks();
     chunks[0]?.writeInt32BE(writer.length - 4, 0);
@@ -239,8 +240,8 @@ export class SessionConnection {
   }
 
   /**
-   * Handles the frames that have come. A notification behind a reply waits for a turn of its own, so that who
-   * awaits the reply goes on before the watch that the same reply has set is called.
+   * Handles received frames. A notification that follows a reply is deferred to a later turn, so that code
+   * awaiting the reply runs before the watch that the same request set.
    */
   private takeFrames(): void {
     const frames = this.backlog;
@@ -313,7 +314,7 @@ export class SessionConnection {
   private receiveLogin({ steps, response, xid }: Login, reader: ByteReader): void {
     const header = ReplyHeader.read(reader);
     if (header.xid !== xid) throw new MalformedError(`reply to request ${header.xid} during the login`);
-    // A login is no sign of life to the server: it does not count for `confirmedAtMs`.
+    // SASL requests do not refresh the session on the server, so they do not advance `confirmedAtMs`.
     this.inFlightSentMs.shift();
     if (header.err !== ErrorCode.OK) {
       this.refuse('it does not take this user name and password');
@@ -329,7 +330,10 @@ export class SessionConnection {
     this.handler.refused(`no login by SASL at ${this.name}: ${why}`);
   }
 
-  /** Every request gets one answer: that of the n-th answer was sent no earlier than the n-th request. */
+  /**
+   * Every request gets one response, so the request of the n-th response was sent no earlier than the n-th
+   * request.
+   */
   private countResponse(): void {
     this.confirmedMs = this.inFlightSentMs.shift() ?? this.confirmedMs;
   }
@@ -338,7 +342,7 @@ export class SessionConnection {
     this.send({ xid: SpecialXid.ping, type: OpCode.ping });
   }
 
-  /** Pings or gives up when it is time, and sets the time to look again. */
+  /** Sends a ping or closes the connection if either is due, and schedules the next check. */
   private tick(): void {
     const limits = this.limits;
     if (limits === undefined || this.isOver) return;
@@ -350,7 +354,7 @@ export class SessionConnection {
     }
     if (nowMs - this.lastSentMs >= limits.pingMs) this.ping();
     const nextMs = Math.min(this.lastSentMs + limits.pingMs, this.lastReceivedMs + limits.silenceMs) - nowMs;
-    // A little late rather than early: an early look would do nothing and come again at once.
+    // Round up: an early check would do nothing and be rescheduled immediately.
     this.timer = this.env.timers.after(Math.max(1, Math.ceil(nextMs)), () => this.tick());
   }
 

@@ -1,13 +1,13 @@
 import type { SessionEvent, SessionState } from './session.ts';
 
-/** Counts since the client was made. */
+/** Counters since the client was created. */
 export interface ZooKeeperClientMetrics {
-  /** Its session has ended, in whichever way. */
+  /** Whether the session has ended, for any reason. */
   readonly isClosed: boolean;
   readonly isConnected: boolean;
-  /** Operations that were asked for; a multi is one. */
+  /** Number of operations requested. A multi counts as one. */
   readonly requests: number;
-  /** How often a server has accepted the session, and how often the connection to one was lost. */
+  /** Number of times a server accepted the session, and number of lost connections. */
   readonly connects: number;
   readonly disconnects: number;
 }

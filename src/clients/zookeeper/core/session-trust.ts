@@ -2,19 +2,19 @@ import type { Timer } from '../../../env/timers.ts';
 import type { SessionEvent } from './session.ts';
 import type { ZooKeeperClient } from './zookeeper-client.ts';
 
-/** Share of the session timeout for which a client without a quorum goes on to count on its session. */
+/** Fraction of the session timeout for which a client without a quorum still relies on its session. */
 const TRUST_SHARE = 1 / 3;
 
 /**
- * Tells, once, when a session cannot be counted on any more: it has ended, no server with a quorum was found for a
- * third of its timeout, or nothing was answered for all of it. A server that only reads says nothing of the session,
- * which may expire at those that it is cut off from.
+ * Reports once when a session can no longer be relied on: it has ended, no server with a quorum was found for
+ * a third of its timeout, or no response arrived for the whole timeout. A read-only server proves nothing,
+ * because the session may expire on the servers that it is partitioned from.
  */
 export class SessionTrust {
   private readonly client: ZooKeeperClient;
   private readonly onLost: (why: string) => void;
   private readonly stopListening: () => void;
-  /** Runs while there is no server with a quorum. */
+  /** Runs while the client is not connected to a server with a quorum. */
   private lossTimer: Timer | undefined;
   private isStopped = false;
 
@@ -25,7 +25,7 @@ export class SessionTrust {
     if (client.state !== 'connected') this.startLossTimer();
   }
 
-  /** For a program that has stood still, whose timers have not had their turn yet. */
+  /** Checks the clock directly, because timers have not fired yet just after a process pause. */
   checkClock(): void {
     const overMs = this.client.env.clock.monotonicMs() - this.client.sessionAliveUntilMs;
     if (overMs >= 0) this.lose('nothing was heard of the session for its whole timeout: it may have expired');
@@ -46,7 +46,7 @@ export class SessionTrust {
     } else this.lose(`the session has ended: ${event}`);
   }
 
-  /** From here on it is lost, unless a server with a quorum is found in time. */
+  /** The session is reported as lost unless a server with a quorum is found in time. */
   private startLossTimer(): void {
     if (this.lossTimer !== undefined) return;
     const { env, sessionAliveUntilMs, sessionTimeoutMs } = this.client;

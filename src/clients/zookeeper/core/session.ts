@@ -32,7 +32,7 @@ export type SessionState =
   | 'authFailed'
   | 'closed';
 
-/** A change of state, as the session's owner hears of it. */
+/** A session state change, as reported to listeners. */
 export type SessionEvent =
   | 'connected'
   | 'connectedReadOnly'
@@ -41,13 +41,13 @@ export type SessionEvent =
   | 'authFailed'
   | 'closed';
 
-/** One request on its way. */
+/** A request that is queued or in flight. */
 export interface SessionRequest {
   type: number;
-  /** For errors; below the chroot. */
+  /** Used in errors; relative to the chroot. */
   path: string;
   write?(writer: ByteWriter): void;
-  /** The answer, in the order of requests; runs before any event that comes after it. */
+  /** Called with the response, in request order and before any later event. */
   reply(header: ReplyHeader, body: ByteReader): void;
   fail(error: ZooKeeperError): void;
 }
@@ -60,21 +60,21 @@ export interface Auth {
 export interface SessionOptions {
   servers: readonly ServerAddress[];
   chroot: Chroot;
-  /** Asked for; the server decides. */
+  /** The requested timeout; the server decides the actual one. */
   sessionTimeoutMs: number;
   readOnly: boolean;
   maxFrameBytes: number;
   auth: readonly Auth[];
   security: ZooKeeperSecurity;
-  /** A session that exists already. */
+  /** An existing session to attach to. */
   session?: { id: bigint; password: Buffer } | undefined;
   onEvent(event: SessionEvent): void;
-  /** Every server has ended its last handshake in a way that will not change by itself. The search goes on. */
+  /** Called when the last handshake with every server has failed permanently. The client keeps retrying. */
   onRefusedByAll(): void;
 }
 
 const PASSWORD_BYTES = 16;
-/** After a round through all servers without success, wait up to this long before the next one. */
+/** Maximum backoff after all servers have been tried without success. */
 const ROUND_PAUSE_MS = 1000;
 const LAST_XID = 0x7fff_ffff;
 
@@ -84,29 +84,29 @@ const EVENT_TYPES: ReadonlyMap<number, WatchEventType> = new Map(
     .map(([name, type]) => [type, name as WatchEventType]),
 );
 
-/** An authentication, given to every server anew; `waiter` until a server has answered it. */
+/** Credentials that are resent on every connection. `waiter` is set until a server has responded. */
 interface AuthEntry extends Auth {
   waiter?: { resolve(): void; reject(error: ZooKeeperError): void } | undefined;
 }
 
 /**
- * A client's session (org.apache.zookeeper.ClientCnxn).
+ * A client's session (org.apache.zookeeper.ClientCnxn). Events are in parentheses.
  *
- *     connecting --server accepts, and the login succeeds--> connected or connectedReadOnly  (event connected, connectedReadOnly)
- *     connected  --connection lost--> connecting, at the next server  (event disconnected)
- *     connectedReadOnly --a server that takes writes is found--> connecting, there  (event disconnected)
- *     connecting --connection fails--> connecting, at the next server
- *     connecting --server does not know the session--> expired        (event expired)
- *     any but expired --authentication refused--> authFailed          (event authFailed)
- *     any        --close()--> closed                                  (event closed)
+ *     connecting --accepted and authenticated--> connected or connectedReadOnly (same name)
+ *     connected  --connection lost--> connecting, to the next server (disconnected)
+ *     connectedReadOnly --read-write server found--> connecting, to that server (disconnected)
+ *     connecting --connection fails--> connecting, to the next server
+ *     connecting --server does not know the session--> expired (expired)
+ *     any but expired --authentication rejected--> authFailed (authFailed)
+ *     any        --close()--> closed (closed)
  *
- * Requests of the last three states fail. A lost or failed connection fails all requests that were sent or
- * waiting with CONNECTIONLOSS; those made while connecting wait for the outcome of the attempt.
+ * Requests fail in the last three states. When a connection is lost or fails, all queued and in-flight
+ * requests fail with CONNECTIONLOSS. Requests made while connecting wait for the result of the attempt.
  */
 export class Session {
   readonly watches = new Watches();
   private readonly env: Env;
-  // What holds a secret is out of the reach of `util.inspect`.
+  // Fields that hold secrets are `#private`, which hides them from `util.inspect`.
   readonly #options: SessionOptions;
   private current: SessionState = 'connecting';
   #connection: SessionConnection | undefined;
@@ -117,20 +117,20 @@ export class Session {
   private timeoutMs: number;
   private lastZxid = 0;
   private xid = 0;
-  /** Waiting for a connection. */
+  /** Requests that wait for a connection. */
   private readonly waiting = new Fifo<SessionRequest>();
-  /** Sent, and not answered yet. */
+  /** Requests in flight. */
   private readonly sent = new Fifo<{ xid: number; request: SessionRequest }>();
   readonly #auth: AuthEntry[];
-  /** Sent on this connection, and not answered yet. */
+  /** Auth packets in flight on this connection. */
   readonly #sentAuth = new Fifo<AuthEntry>();
-  /** The search for a server that takes writes, while the one connected to does not. */
+  /** The search for a read-write server, which runs while connected to a read-only one. */
   private search: Timer | undefined;
-  /** Once a server that takes writes has accepted the session, its id is worth keeping. */
+  /** The session id is reused only after a read-write server has accepted the session. */
   private wasReadWrite: boolean;
-  /** See {@link aliveUntilMs}; of the last connection to a server that takes writes. */
+  /** {@link aliveUntilMs} as of the last connection to a read-write server. */
   private wasAliveUntilMs = 0;
-  /** How the last attempt at each server has ended, since there was a session. */
+  /** Why the last attempt failed for each server. Cleared by a connect response. */
   private readonly handshakeFailures = new Map<ServerAddress, HandshakeFailure>();
   private refusal: string | undefined;
 
@@ -158,15 +158,12 @@ export class Session {
     return Buffer.from(this.#password);
   }
 
-  /** Agreed with the server; before that, what was asked for. */
+  /** The negotiated timeout, or the requested one before the first connection. */
   get negotiatedTimeoutMs(): number {
     return this.timeoutMs;
   }
 
-  /**
-   * By the monotonic clock: until when the session lives on, whatever has happened since it was last heard of. Servers
-   * that only read know nothing of it.
-   */
+  /** Monotonic time before which the session cannot expire. Read-only servers do not extend it. */
   get aliveUntilMs(): number {
     if (this.current !== 'connected' || this.#connection === undefined) return this.wasAliveUntilMs;
     return this.#connection.confirmedAtMs + this.timeoutMs;
@@ -181,14 +178,14 @@ export class Session {
     return this.current === 'connected' || this.current === 'connectedReadOnly';
   }
 
-  /** Why there is no connection, where more is known than that no server answers. */
+  /** Why the client is not connected, if more is known than that no server responds. */
   get trouble(): string | undefined {
     return (
       this.refusal ?? ([...this.handshakeFailures.values()].map(({ text }) => text).join('; ') || undefined)
     );
   }
 
-  /** How requests fail in the state at hand. */
+  /** The error that requests fail with in the current state. */
   lossAt(path: string): ZooKeeperError {
     if (this.current === 'expired' || this.current === 'closed')
       return new ZooKeeperError('SESSIONEXPIRED', path);
@@ -217,7 +214,7 @@ export class Session {
     });
   }
 
-  /** Ends the session on the server when there is one, then the client. */
+  /** Closes the session on the server, if connected, and then the client. */
   close(): Promise<void> {
     return new Promise((resolve) => {
       if (!this.isConnected) {
@@ -323,7 +320,7 @@ export class Session {
     const { chroot } = this.#options;
     for (const request of this.watches.resetRequests(this.lastZxid, (path) => chroot.toServer(path))) {
       const isOld = request.persistentWatches.length + request.persistentRecursiveWatches.length === 0;
-      // Servers before 3.6 know the older operation alone.
+      // Servers before 3.6 support only setWatches.
       const type = isOld ? OpCode.setWatches : OpCode.setWatches2;
       connection.send({ xid: SpecialXid.setWatches, type }, (writer) =>
         isOld ? SetWatches.write(writer, request) : SetWatches2.write(writer, request),
@@ -372,7 +369,7 @@ export class Session {
 
   private notify(event: WatcherEvent, zxid: number): void {
     const type = EVENT_TYPES.get(event.type);
-    // Anything else is about the state of the connection, which this end knows itself.
+    // Other event types describe the connection state, which the client tracks itself.
     if (type === undefined) return;
     const path = this.#options.chroot.toClient(event.path ?? '');
     for (const watch of this.watches.fire({ type, path }))
@@ -389,7 +386,7 @@ export class Session {
     this.search?.cancel();
     this.#sentAuth.drain();
     this.failRequests();
-    // A close under way ends with the connection.
+    // A close in progress completes when the connection is lost.
     if (this.state !== 'connecting') return;
     if (wasConnected) this.#options.onEvent('disconnected');
     if (this.state !== 'connecting') return;
@@ -418,7 +415,7 @@ export class Session {
     for (const request of requests) request.fail(this.lossAt(request.path));
   }
 
-  /** Goes to a state without a way out. */
+  /** Enters a terminal state. */
   private finish(state: 'expired' | 'authFailed' | 'closed', event: SessionEvent): void {
     if (this.current === 'closed' || this.current === state) return;
     this.current = state;
@@ -432,7 +429,7 @@ export class Session {
   }
 }
 
-/** So that the clients of an ensemble spread over its servers. */
+/** Spreads clients over the servers of the ensemble. */
 function shuffled(servers: readonly ServerAddress[], env: Env): ServerAddress[] {
   const order = servers.map((server) => ({ server, rank: env.random.float() }));
   return order.sort((a, b) => a.rank - b.rank).map(({ server }) => server);

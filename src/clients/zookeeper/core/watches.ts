@@ -8,26 +8,26 @@ export type WatchEventType =
   | 'dataWatchRemoved'
   | 'childWatchRemoved'
   | 'persistentWatchRemoved'
-  /** The session has expired or was closed, and the watch with it. */
+  /** The session has expired or was closed, which removes the watch. */
   | 'sessionEnded';
 
 export interface WatchEvent {
   type: WatchEventType;
-  /** The node it is about, below the chroot. */
+  /** Path of the affected node, relative to the chroot. */
   path: string;
-  /** The transaction that brought it about; absent for what the client itself reports. */
+  /** The transaction that caused the event; absent for events that the client generates. */
   zxid?: number;
 }
 
 export type Watch = (event: WatchEvent) => void;
 
-/** Tables of watches. A one-shot watch is in one of the first three, as what it was left by. */
+/** The watch tables. A one-shot watch is in one of the first three, depending on the request that set it. */
 const KINDS = ['data', 'exist', 'child', 'persistent', 'recursive'] as const;
 export type WatchKind = (typeof KINDS)[number];
 
 export type WatcherTypeName = keyof typeof WatcherType;
 
-/** The kinds that a type of watch stands for when watches are taken away. */
+/** The tables that each watcher type covers in removeWatches. */
 export const KINDS_OF_TYPE: Readonly<Record<WatcherTypeName, readonly WatchKind[]>> = {
   children: ['child'],
   data: ['data', 'exist'],
@@ -36,7 +36,7 @@ export const KINDS_OF_TYPE: Readonly<Record<WatcherTypeName, readonly WatchKind[
   persistentRecursive: ['recursive'],
 };
 
-/** What a watch of a kind is called with when it is taken away. */
+/** The event that each kind of watch receives when it is removed. */
 export const EVENT_OF_KIND = {
   data: 'dataWatchRemoved',
   exist: 'dataWatchRemoved',
@@ -45,7 +45,7 @@ export const EVENT_OF_KIND = {
   recursive: 'persistentWatchRemoved',
 } as const;
 
-/** Roughly what one setWatches request may take; the server refuses packets above its jute.maxbuffer. */
+/** Approximate size limit of one setWatches request. The server rejects packets above its jute.maxbuffer. */
 const BATCH_BYTES = 128 * 1024;
 
 const ONE_SHOT_FIRED: Readonly<Partial<Record<WatchEventType, readonly WatchKind[]>>> = {
@@ -55,7 +55,7 @@ const ONE_SHOT_FIRED: Readonly<Partial<Record<WatchEventType, readonly WatchKind
   nodeDeleted: ['data', 'exist', 'child'],
 };
 
-/** What sets watches again on a new connection: a SetWatches2 request. */
+/** A SetWatches2 request, which restores watches on a new connection. */
 export interface WatchReset {
   relativeZxid: number;
   dataWatches: string[];
@@ -65,13 +65,13 @@ export interface WatchReset {
   persistentRecursiveWatches: string[];
 }
 
-/** The path and all above it, up to the root. */
+/** Yields the path and all its ancestors. */
 function* withParents(path: string): Generator<string> {
   for (let at = path; at !== '/'; at = at.slice(0, Math.max(1, at.lastIndexOf('/')))) yield at;
   yield '/';
 }
 
-/** The watches of a session, so that events find their callbacks and a new connection can set them again. */
+/** The watches of a session. Routes events to callbacks and restores the watches after a reconnect. */
 export class Watches {
   private readonly tables: Readonly<Record<WatchKind, Map<string, Set<Watch>>>> = {
     data: new Map(),
@@ -87,7 +87,7 @@ export class Watches {
     else watches.add(watch);
   }
 
-  /** Whether the watch, or any when none is given, is there in one of `kinds`. */
+  /** Whether `watch`, or any watch if it is omitted, is registered in one of `kinds`. */
   has(kinds: readonly WatchKind[], path: string, watch?: Watch): boolean {
     return kinds.some((kind) => {
       const watches = this.tables[kind].get(path);
@@ -95,12 +95,15 @@ export class Watches {
     });
   }
 
-  /** Whether somebody else than `watch` has a watch of these kinds there. */
+  /** Whether a callback other than `watch` is registered for the path in one of `kinds`. */
   hasOthers(kinds: readonly WatchKind[], path: string, watch: Watch): boolean {
     return kinds.some((kind) => [...(this.tables[kind].get(path) ?? [])].some((each) => each !== watch));
   }
 
-  /** Takes the watch, or all when none is given, out of `kinds`; returns what was taken, by kind. */
+  /**
+   * Removes `watch`, or all watches if it is omitted, from `kinds`. Returns the removed watches with their
+   * kinds.
+   */
   remove(kinds: readonly WatchKind[], path: string, watch?: Watch): [WatchKind, Watch][] {
     const removed: [WatchKind, Watch][] = [];
     for (const kind of kinds) {
@@ -115,14 +118,14 @@ export class Watches {
     return removed;
   }
 
-  /** The callbacks that an event is for, each once; one-shot watches are gone afterwards. */
+  /** Returns the distinct callbacks for an event, and removes the one-shot watches among them. */
   fire(event: WatchEvent): Set<Watch> {
     const fired = new Set<Watch>();
     for (const kind of ONE_SHOT_FIRED[event.type] ?? []) {
       for (const [, watch] of this.remove([kind], event.path)) fired.add(watch);
     }
     for (const watch of this.tables.persistent.get(event.path) ?? []) fired.add(watch);
-    // Recursive watches get the changes of children as events of the children themselves.
+    // Recursive watches see child changes as events on the children themselves.
     if (event.type !== 'nodeChildrenChanged') {
       for (const path of withParents(event.path)) {
         for (const watch of this.tables.recursive.get(path) ?? []) fired.add(watch);
@@ -145,7 +148,10 @@ export class Watches {
     );
   }
 
-  /** Requests that set all watches again, with the server's paths; several when there are many. */
+  /**
+   * Yields the requests that restore all watches, using server paths. Large sets are split into several
+   * requests.
+   */
   *resetRequests(relativeZxid: number, toServer: (path: string) => string): Generator<WatchReset> {
     const emptyRequest = (): WatchReset => ({
       relativeZxid,

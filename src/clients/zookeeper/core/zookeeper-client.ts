@@ -44,22 +44,21 @@ export interface NodeData {
 
 const nothing = (): void => undefined;
 
-/** The operations of a client, without what begins and ends its session. */
+/** The operations of a client, without the methods that manage its session. */
 export type ZooKeeperOperations = Omit<
   ZooKeeperClient,
   'close' | 'addSessionListener' | 'withSignal' | typeof Symbol.asyncDispose
 >;
 
 /**
- * A client of a ZooKeeper ensemble: one session over one connection at a time.
+ * A ZooKeeper client: one session over one connection at a time.
  *
- * Requests leave in the order they are made, without waiting for each other, and are answered in that order.
- * They fail with a {@link ZooKeeperError}. A lost connection fails the requests under way with CONNECTIONLOSS;
- * the client then looks for another server and takes its session and watches there. Once the session has
- * expired, every request fails with SESSIONEXPIRED: make a new client.
+ * Requests are pipelined and complete in order. They fail with a {@link ZooKeeperError}. A lost connection
+ * fails the requests in flight with CONNECTIONLOSS; the client then moves its session and watches to another
+ * server. After the session expires, every request fails with SESSIONEXPIRED: create a new client.
  *
- * Watches are callbacks, called in the order of changes: before the answer to any request that shows the change.
- * One-shot watches (of `exists`, `getData`, `getChildren`) are called once.
+ * Watches are callbacks. They are called in the order of the changes, before any response that reflects the
+ * change. One-shot watches (`exists`, `getData`, `getChildren`) are called once.
  */
 export class ZooKeeperClient {
   private readonly session: Session;
@@ -68,9 +67,9 @@ export class ZooKeeperClient {
   private readonly connectedWaiters = new Set<{ resolve(): void; reject(error: Error): void }>();
   private readonly onEvent: (event: SessionEvent) => void;
   private readonly sessionListeners = new Set<(event: SessionEvent) => void>();
-  /** Ends the operations of a view, see {@link withSignal}. */
+  /** Aborts the operations of a view created by {@link withSignal}. */
   private readonly signal: AbortSignal | undefined = undefined;
-  /** The environment that the client runs in: clock, timers and randomness of what is built upon it. */
+  /** The client's environment. Recipes take their clock, timers and randomness from it. */
   readonly env: Env;
 
   private constructor(env: Env, options: ZooKeeperClientOptions, onRefusedByAll = nothing) {
@@ -94,17 +93,17 @@ export class ZooKeeperClient {
   }
 
   /**
-   * A client that is on its way to a session: its requests wait for the first attempt to connect and fail with it,
-   * later ones with the next. Throws {@link ConnectStringError}.
+   * Returns a client that is still connecting. Requests wait for the current connection attempt and fail if
+   * it fails. Throws {@link ConnectStringError}.
    */
   static open(env: Env, options: ZooKeeperClientOptions): ZooKeeperClient {
     return new ZooKeeperClient(env, options);
   }
 
   /**
-   * Opens a session. Rejects with CONNECTIONLOSS when no server accepts it in time, or every one refuses the TLS
-   * handshake; AUTHFAILED for a wrong login, SESSIONEXPIRED when the session to attach to is gone,
-   * {@link ConnectStringError} for a bad connect string.
+   * Opens a session. Rejects with CONNECTIONLOSS if no server accepts it in time or all reject the TLS
+   * handshake, AUTHFAILED for wrong credentials, SESSIONEXPIRED if the session to attach to has expired, and
+   * {@link ConnectStringError} for an invalid connect string.
    */
   static async connect(env: Env, options: ZooKeeperClientOptions): Promise<ZooKeeperClient> {
     let isOpening = true;
@@ -141,30 +140,30 @@ export class ZooKeeperClient {
     return this.session.passwordCopy;
   }
 
-  /** The session timeout that the server agreed to. */
+  /** The negotiated session timeout. */
   get sessionTimeoutMs(): number {
     return this.session.negotiatedTimeoutMs;
   }
 
   /**
-   * Until when no server lets the session expire, by the monotonic clock of {@link env}: the session timeout after the
-   * last request that a server with a quorum has answered.
+   * The time, on the monotonic clock of {@link env}, before which the session cannot expire: one session
+   * timeout after the last request that a server with a quorum responded to.
    */
   get sessionAliveUntilMs(): number {
     return this.session.aliveUntilMs;
   }
 
-  /** Why there is no connection, where more is known than that no server is reached: a failed handshake or login. */
+  /** Why the client is not connected, if a TLS handshake or authentication failed. */
   get trouble(): string | undefined {
     return this.session.trouble;
   }
 
-  /** The latest zxid that an answer carried. */
+  /** The latest zxid seen in a response. */
   get lastZxid(): number {
     return this.session.zxid;
   }
 
-  /** Resolves when the session is attached to a server; rejects when it has ended. */
+  /** Resolves when the client is connected. Rejects if the session has ended. */
   connected(): Promise<void> {
     if (this.session.isConnected) return Promise.resolve();
     const attached = new Promise<void>((resolve, reject) => {
@@ -176,14 +175,14 @@ export class ZooKeeperClient {
   }
 
   /**
-   * The same client, whose operations reject with the signal's reason once it is aborted. One that was sent by then
-   * may happen all the same, as after a lost connection; one that is made later is not sent.
+   * Returns a view of this client whose operations reject with the signal's reason once it is aborted. A
+   * request already sent may still take effect, as after a lost connection. Later requests are not sent.
    */
   withSignal(signal: AbortSignal): ZooKeeperOperations {
     return Object.create(this, { signal: { value: signal } }) as ZooKeeperClient;
   }
 
-  /** Calls `listener` on every change of the session's state, after `onEvent`; returns what ends that. */
+  /** Calls `listener` on every session state change, after `onEvent`. Returns a function that removes it. */
   addSessionListener(listener: (event: SessionEvent) => void): () => void {
     this.sessionListeners.add(listener);
     return () => {
@@ -191,7 +190,7 @@ export class ZooKeeperClient {
     };
   }
 
-  /** Ends the session, and with it its ephemeral nodes and watches. */
+  /** Closes the session, which removes its ephemeral nodes and watches. */
   close(): Promise<void> {
     return this.session.close();
   }
@@ -200,7 +199,7 @@ export class ZooKeeperClient {
     return this.close();
   }
 
-  /** Creates a node; resolves to its path, which a sequential mode has put a number behind. */
+  /** Creates a node and resolves to its path, which includes the sequence number in sequential modes. */
   create(path: string, data: DataInput = null, options: CreateOptions = {}): Promise<string> {
     return this.call(path, () => {
       warnOfUnknown(this.env.log, 'create', options, CREATE_OPTIONS);
@@ -211,7 +210,7 @@ export class ZooKeeperClient {
     });
   }
 
-  /** As {@link create}, with the node's stat. */
+  /** Like {@link create}, but also returns the node's stat. */
   create2(
     path: string,
     data: DataInput = null,
@@ -239,7 +238,7 @@ export class ZooKeeperClient {
     });
   }
 
-  /** Null when there is no node; `watch` then waits for its creation. */
+  /** Resolves to null if the node does not exist; `watch` then fires when it is created. */
   exists(path: string, watch?: Watch): Promise<Stat | null> {
     return this.call<Stat | null>(path, () => {
       const request = { path: this.serverPath(path), watch: watch !== undefined };
@@ -284,7 +283,7 @@ export class ZooKeeperClient {
     });
   }
 
-  /** Names of the children, in no order. */
+  /** Names of the children, unordered. */
   getChildren(path: string, watch?: Watch): Promise<string[]> {
     return this.call(path, () => {
       const request = { path: this.serverPath(path), watch: watch !== undefined };
@@ -297,7 +296,7 @@ export class ZooKeeperClient {
     });
   }
 
-  /** As {@link getChildren}, with the node's stat. */
+  /** Like {@link getChildren}, but also returns the node's stat. */
   getChildren2(path: string, watch?: Watch): Promise<{ children: string[]; stat: Stat }> {
     const read = (body: ByteReader) => {
       const { children, stat } = protocol.GetChildren2Response.read(body);
@@ -306,7 +305,7 @@ export class ZooKeeperClient {
     return this.readChildren(path, read, watch);
   }
 
-  /** @internal As {@link getChildren2}, for who reads the answer itself. */
+  /** @internal Like {@link getChildren2}, for callers that decode the response themselves. */
   readChildren<T>(path: string, read: (body: ByteReader) => T, watch?: Watch): Promise<T> {
     return this.call(path, () => {
       const request = { path: this.serverPath(path), watch: watch !== undefined };
@@ -358,7 +357,9 @@ export class ZooKeeperClient {
     });
   }
 
-  /** All or nothing. Rejects with the error of the first operation that cannot be done, its `opIndex` set. */
+  /**
+   * Runs the operations atomically. Rejects with the error of the first one that fails, with `opIndex` set.
+   */
   multi(operations: readonly MultiOperation[]): Promise<MultiOperationResult[]> {
     return this.call('', () => {
       const ops = operations.map((operation) => toMultiOp(this.chroot, operation));
@@ -370,7 +371,7 @@ export class ZooKeeperClient {
     });
   }
 
-  /** Several reads of one state of the tree; each may fail by itself. */
+  /** Runs several reads against the same state of the tree. Each can fail independently. */
   multiRead(operations: readonly MultiReadOperation[]): Promise<MultiReadResult[]> {
     return this.call('', () => {
       const ops = operations.map((operation) => toMultiReadOp(this.chroot, operation));
@@ -417,12 +418,12 @@ export class ZooKeeperClient {
     }));
   }
 
-  /** Adds an identity, here and on every server that the session moves to. AUTHFAILED ends the client. */
+  /** Adds credentials, which are resent after every reconnect. AUTHFAILED closes the client. */
   async addAuth(scheme: string, auth: Buffer | string): Promise<void> {
     await this.session.addAuth(toAuth({ scheme, auth }));
   }
 
-  /** Sets a watch that stays: on one node and its children, or on all below it. */
+  /** Sets a persistent watch, either on a node and its list of children or on its whole subtree. */
   addWatch(path: string, mode: keyof typeof AddWatchMode, watch: Watch): Promise<void> {
     return this.call(path, () => {
       const request = { path: this.serverPath(path), mode: choose(path, 'mode', AddWatchMode, mode) };
@@ -436,9 +437,9 @@ export class ZooKeeperClient {
   }
 
   /**
-   * Takes watches away: the given one, or all of that type on the node. They are called a last time, with an
-   * event that says so. Rejects with NOWATCHER when there is none. `local` gives them up also when there is no
-   * connection to tell a server by.
+   * Removes the given watch, or all watches of that type on the node. Each is called one last time with a
+   * removal event. Rejects with NOWATCHER if there is none. With `local`, the watches are removed even if the
+   * client is disconnected.
    */
   removeWatches(
     path: string,
@@ -456,7 +457,7 @@ export class ZooKeeperClient {
     const operation = this.call(path, () => {
       const request = { path: this.serverPath(path), type: WatcherType[type] };
       if (!watches.has(kinds, path, watch)) throw new ZooKeeperError('NOWATCHER', path);
-      // The server knows one watch for all callbacks of a client: it goes with the last of them.
+      // The server keeps one watch for all callbacks of a client, so it is removed with the last callback.
       const isShared = watch !== undefined && watches.hasOthers(kinds, path, watch);
       return {
         type: isShared ? OpCode.checkWatches : OpCode.removeWatches,
@@ -474,7 +475,7 @@ export class ZooKeeperClient {
     });
   }
 
-  /** The ensemble's configuration, which lies outside of any chroot. */
+  /** Reads the ensemble's configuration. The chroot does not apply. */
   getConfig(watch?: Watch): Promise<NodeData> {
     const request = { path: CONFIG_PATH, watch: watch !== undefined };
     return this.call(CONFIG_PATH, () => ({
@@ -485,7 +486,7 @@ export class ZooKeeperClient {
     }));
   }
 
-  /** Changes the members of the ensemble; `fromVersion` -1 for any. Resolves to the new configuration. */
+  /** Changes the ensemble's members and resolves to the new configuration. `fromVersion` -1 matches any. */
   reconfig(change: {
     joining?: string;
     leaving?: string;
@@ -525,8 +526,8 @@ export class ZooKeeperClient {
   }
 
   /**
-   * Sends what `make` gives; what it throws is the outcome. All operations settle by this one promise, so that
-   * those who await them go on in the order of the answers.
+   * Sends the operation that `make` returns, or rejects if it throws. Every operation settles through this
+   * one promise, so that callers resume in response order.
    */
   private call<T>(path: string, make: () => Operation<T>): Promise<T> {
     if (this.signal === undefined) return this.send(path, make);
@@ -561,7 +562,7 @@ export class ZooKeeperClient {
       callIsolated(this.env, () => listener(event));
   }
 
-  /** Tells those who wait for a connection what came of it. */
+  /** Settles the pending `connected()` calls. */
   private settleConnected(outcome: SessionState): void {
     const waiters = [...this.connectedWaiters];
     this.connectedWaiters.clear();
@@ -578,7 +579,7 @@ function writerOf(op: ReturnType<typeof createOp>): (writer: ByteWriter) => void
   return (writer) => protocol.CreateRequest.write(writer, op.request);
 }
 
-/** Settles with a value or a ZooKeeperError; anything else that is thrown goes on. */
+/** Resolves with the value or rejects with a ZooKeeperError. Other errors propagate. */
 function settle<T>(
   read: () => T,
   resolve: (value: T) => void,

@@ -1,6 +1,6 @@
 import { ErrorCode, type ErrorName, errorInfo } from '../../../wire/zookeeper/errors.ts';
 
-/** Failures of the way to a server, or of its patience: the same request may succeed later. */
+/** Connection failures and timeouts: the same request may succeed later. */
 const RETRIABLE: ReadonlySet<ErrorName> = new Set([
   'CONNECTIONLOSS',
   'OPERATIONTIMEOUT',
@@ -9,18 +9,18 @@ const RETRIABLE: ReadonlySet<ErrorName> = new Set([
 ]);
 
 /**
- * An operation that ZooKeeper, or the way to it, refused. `CONNECTIONLOSS` leaves open whether a write happened;
- * after `SESSIONEXPIRED` the client is of no more use.
+ * A failed ZooKeeper operation. After `CONNECTIONLOSS`, a write may or may not have been applied. After
+ * `SESSIONEXPIRED`, the client can no longer be used.
  */
 export class ZooKeeperError extends Error {
   override name = 'ZooKeeperError';
   /** Name of the error in `KeeperException.Code`. */
   readonly code: ErrorName;
-  /** The same as a number. */
+  /** The numeric error code. */
   readonly errorCode: number;
-  /** Path that the operation was for; empty when it was for none. */
+  /** Path of the operation; empty if it has none. */
   readonly path: string;
-  /** Position of the first refused operation of a multi. */
+  /** Index of the first failed operation of a multi. */
   readonly opIndex: number | undefined;
 
   constructor(code: ErrorName, path: string, details: { opIndex?: number; text?: string } = {}) {
@@ -33,14 +33,14 @@ export class ZooKeeperError extends Error {
   }
 
   /**
-   * Whether the same request may succeed later in this session. A write that failed so may have happened all the
-   * same: see `withRetries` and `createProtected`.
+   * Whether the same request may succeed later in this session. A write that failed this way may still have
+   * been applied: see `withRetries` and `createProtected`.
    */
   get retriable(): boolean {
     return RETRIABLE.has(this.code);
   }
 
-  /** The error with that number; one that this client does not know is a SYSTEMERROR. */
+  /** Creates the error for a numeric code. An unknown code becomes SYSTEMERROR. */
   static of(errorCode: number, path: string, opIndex?: number): ZooKeeperError {
     const code = errorInfo(errorCode)?.name;
     return new ZooKeeperError(code ?? 'SYSTEMERROR', path, {
@@ -50,12 +50,12 @@ export class ZooKeeperError extends Error {
   }
 }
 
-/** Whether an error came from ZooKeeper with that code. */
+/** Whether `error` is a ZooKeeperError with that code. */
 export function isZooKeeperError(error: unknown, code: ErrorName): error is ZooKeeperError {
   return error instanceof ZooKeeperError && error.code === code;
 }
 
-/** Whether only a new session helps. That of a login which was refused at a reconnection may be taken again. */
+/** Whether recovery needs a new session. Credentials rejected on a reconnect may be accepted in a new one. */
 export function endsSession(error: unknown): boolean {
   return isZooKeeperError(error, 'SESSIONEXPIRED') || isZooKeeperError(error, 'AUTHFAILED');
 }

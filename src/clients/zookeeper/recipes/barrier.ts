@@ -2,7 +2,7 @@ import { createIfAbsent, deleteForSure, inContainer, parentOf, withRetries } fro
 import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
 import { untilChanged } from './contender.ts';
 
-/** A barrier that somebody sets and removes; it outlives sessions. Who waits goes on when it is not there. */
+/** A barrier that any client can set or remove. It outlives sessions, and blocks waiters while it is set. */
 export class Barrier {
   private readonly client: ZooKeeperClient;
   private readonly path: string;
@@ -12,18 +12,18 @@ export class Barrier {
     this.path = path;
   }
 
-  /** Sets it, unless it is set. */
+  /** Sets the barrier if it is not already set. */
   set(): Promise<void> {
     const { client, path } = this;
     return inContainer(client, parentOf(path), () => createIfAbsent(client, path, 'persistent'));
   }
 
-  /** Removes it, if it is set. */
+  /** Removes the barrier if it is set. */
   remove(): Promise<void> {
     return deleteForSure(this.client, this.path);
   }
 
-  /** Resolves when it is not set; one that was set before the call is seen, whatever server one is connected to. */
+  /** Resolves when the barrier is not set. A barrier set before the call is seen on any server. */
   async wait({ signal }: { signal?: AbortSignal } = {}): Promise<void> {
     const { client, path } = this;
     await withRetries(client, () => client.sync(path), signal);

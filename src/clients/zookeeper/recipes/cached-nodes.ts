@@ -13,24 +13,24 @@ export interface CachedNode {
 
 export interface CacheChange {
   type: 'added' | 'changed' | 'removed';
-  /** As it is now; of a removed node, as it was last. */
+  /** The current state, or the last known state of a removed node. */
   node: CachedNode;
 }
 
 export interface CacheOptions {
-  /** Called for every change that the cache takes in, the first nodes included. What it throws is logged. */
+  /** Called for every change to the cache, including the initial load. Exceptions are logged. */
   onChange?: (change: CacheChange) => void;
 }
 
-/** How much of what is below a node is cached. */
+/** How much of the subtree is cached. */
 export type CacheDepth = 'node' | 'children' | 'tree';
 
 /**
- * A copy of a node, with its children or all below it, kept up by a persistent watch.
+ * A cache of a node, its children or its subtree, kept up to date by a persistent watch.
  *
- * An event says which path to read anew; paths are read one after another. What happened while there was no
- * connection is not told by persistent watches: everything is read anew on the next one, behind the request that
- * sets the watch again, so that nothing falls in between. States that were over before they were read are skipped.
+ * Each event marks a path as stale, and stale paths are read one at a time. Persistent watches do not report
+ * changes made while disconnected, so everything is reread after a reconnect. These reads follow the request
+ * that restores the watch, so no change is missed. Intermediate states may be skipped.
  */
 export class CachedNodes {
   private readonly client: ZooKeeperClient;
@@ -38,7 +38,7 @@ export class CachedNodes {
   private readonly depth: CacheDepth;
   private readonly onChange: (change: CacheChange) => void;
   private readonly nodes = new Map<string, CachedNode>();
-  /** Paths to read anew, and whether their children are to be listed as well. */
+  /** Paths to reread, and whether to list their children too. */
   private readonly stale = new Map<string, boolean>();
   private readonly ended = new AbortController();
   private reading: Promise<void> | undefined;
@@ -57,7 +57,7 @@ export class CachedNodes {
     });
   }
 
-  /** Resolves when the nodes that are there have been read. The node itself need not be there. */
+  /** Resolves after the initial load. The root node need not exist. */
   static async open(
     client: ZooKeeperClient,
     root: string,
@@ -78,7 +78,7 @@ export class CachedNodes {
     return cache;
   }
 
-  /** Aborted when the session has ended, or the nodes cannot be read: the copy is not kept up any more. */
+  /** Aborted when the cache stops updating, because the session ended or a read failed. */
   get lost(): AbortSignal {
     return this.ended.signal;
   }
@@ -92,14 +92,14 @@ export class CachedNodes {
     return [...this.nodes.values()].sort((a, b) => (a.path < b.path ? -1 : 1));
   }
 
-  /** Ends the watch; the copy stays as it is. */
+  /** Removes the watch. The cached data remains readable. */
   async close(): Promise<void> {
     this.end('the cache was closed');
     const type = this.watchMode;
     try {
       await this.client.removeWatches(this.root, type, this.watch, { local: true });
     } catch (error) {
-      // Gone with the session, or it was never set.
+      // The watch ended with the session, or was never set.
       if (!isZooKeeperError(error, 'SESSIONEXPIRED') && !isZooKeeperError(error, 'NOWATCHER')) throw error;
     }
   }
@@ -167,7 +167,7 @@ export class CachedNodes {
     this.notify({ type, node });
   }
 
-  /** Takes a node out, what is below it first. */
+  /** Removes a node from the cache, descendants first. */
   private remove(path: string): void {
     const below = childOf(path, '');
     const gone = this.all().filter((node) => node.path === path || node.path.startsWith(below));
@@ -177,7 +177,7 @@ export class CachedNodes {
     }
   }
 
-  /** A mistake of who listens must not end the copy for all. */
+  /** An exception in the listener must not stop the cache. */
   private notify(change: CacheChange): void {
     try {
       this.onChange(change);

@@ -2,7 +2,7 @@ import { childOf } from '../core/retry.ts';
 import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
 import { type CachedNode, CachedNodes, type CacheOptions } from './cached-nodes.ts';
 
-/** A copy of the children of a node with their data, kept up; changes of the node itself are told as well. */
+/** A live cache of a node's children and their data. Changes to the node itself are reported too. */
 export class ChildrenCache {
   private readonly nodes: CachedNodes;
   private readonly path: string;
@@ -12,7 +12,7 @@ export class ChildrenCache {
     this.path = path;
   }
 
-  /** Resolves when what is there has been read. */
+  /** Resolves after the initial load. */
   static async open(
     client: ZooKeeperClient,
     path: string,
@@ -21,7 +21,7 @@ export class ChildrenCache {
     return new ChildrenCache(await CachedNodes.open(client, path, 'children', options), path);
   }
 
-  /** Aborted when it is not kept up any more: the session has ended, or it was closed. */
+  /** Aborted when the cache stops updating, because the session ended or the cache was closed. */
   get lost(): AbortSignal {
     return this.nodes.lost;
   }

@@ -14,16 +14,16 @@ import { Holding } from './holding.ts';
 import { RecipeError } from './recipe-error.ts';
 
 export interface ContendOptions {
-  /** Ends the wait: the call rejects with the signal's reason, and the place in the queue is given up. */
+  /** Cancels the wait: the call rejects with the signal's reason and leaves the queue. */
   signal?: AbortSignal;
-  /** For others to see on the node, such as the holder's name. */
+  /** Stored on the node for other clients to read, for example the holder's name. */
   data?: Buffer | null;
 }
 
-/** One node among those that wait at a container, as its name tells. */
+/** A contender's node in a container, parsed from its name. */
 export interface Place {
   name: string;
-  /** What it wants: `_c_<id>-<label>-<sequence>`. */
+  /** The kind of claim, from `_c_<id>-<label>-<sequence>`. */
   label: string;
   sequence: number;
 }
@@ -35,17 +35,17 @@ function parsePlace(name: string): Place | undefined {
   return label === undefined ? undefined : { name, label, sequence: Number(digits) };
 }
 
-/** The places among names of children, in the order in which they were made; other names are none. */
+/** Parses child names into places, in creation order. Other names are ignored. */
 export function placesAmong(names: readonly string[]): Place[] {
   return names.flatMap((name) => parsePlace(name) ?? []).sort((a, b) => a.sequence - b.sequence);
 }
 
-/** Whom a place waits for that shares with nobody: the one in front of it alone, so that a release wakes one. */
+/** An exclusive contender waits only for its predecessor, so that a release wakes one waiter. */
 export function placeInFront(places: readonly Place[], mine: number): Place | undefined {
   return places[mine - 1];
 }
 
-/** The sequential node of a path that `createProtected` gave. */
+/** Parses a path returned by `createProtected` for a sequential node. */
 export function placeOf(path: string): Place {
   const name = path.slice(path.lastIndexOf('/') + 1);
   const place = parsePlace(name);
@@ -53,7 +53,7 @@ export function placeOf(path: string): Place {
   return place;
 }
 
-/** Waits until a node is gone or has changed; does not wait for one that is not there. */
+/** Waits until a node changes or is deleted. Returns immediately if it does not exist. */
 export async function untilChanged(
   client: ZooKeeperClient,
   path: string,
@@ -78,7 +78,7 @@ export function watchOnce(): { fired: Promise<void>; watch: () => void } {
   return { fired, watch };
 }
 
-/** Makes a sequential ephemeral node under the container; its reply may be lost, the node is not. */
+/** Creates an ephemeral sequential node in the container. The node is found even if the response is lost. */
 export function takePlace(
   client: ZooKeeperClient,
   container: string,
@@ -92,7 +92,7 @@ export function takePlace(
   return unlessAborted(creating, signal, ({ path }) => leavePlace(client, path));
 }
 
-/** Deletes a place in the background. What keeps it from that is the session's end, which deletes it as well. */
+/** Deletes a place in the background. This fails only if the session ends, which deletes the node too. */
 export function leavePlace(client: ZooKeeperClient, path: string): void {
   deleteForSure(client, path).catch((error: unknown) => {
     client.env.log.debug('a node goes with its session', { path, error: String(error) });
@@ -102,11 +102,11 @@ export function leavePlace(client: ZooKeeperClient, path: string): void {
 /** What a contender asks for. */
 export interface Claim {
   readonly label: string;
-  /** Whom a place waits for, given all places in their order: undefined for nobody, `any` for any change among them. */
+  /** Given all places in order, returns the one to wait for: undefined for none, `any` for any change. */
   blockerOf(places: readonly Place[], mine: number): Place | 'any' | undefined;
 }
 
-/** Queues at a container and waits until it is its turn. */
+/** Joins the queue in a container and waits until the claim is granted. */
 export async function contend(
   client: ZooKeeperClient,
   queue: Claim & { container: string },
@@ -129,7 +129,7 @@ export async function contend(
       const blocker = blockerAmong(names);
       if (blocker === undefined) {
         if (client.state === 'connected') return new Holding(client, { path, czxid: stat.czxid });
-        // Whoever told so may have had no quorum: others may have gone on without it.
+        // The list may come from a server without a quorum, so it may be stale.
         await withQuorum(client, signal);
         continue;
       }

@@ -6,14 +6,14 @@ import { RecipeError } from './recipe-error.ts';
 const INTEGER = /^-?\d+$/;
 
 /**
- * An integer that many change. Each change happens exactly once when it resolves: beside the number, a node of the
- * session's own notes in the same transaction which of its changes was the last, so that a lost answer is found out.
+ * A shared integer counter. Each change that resolves is applied exactly once: the same transaction records
+ * the change's id in an ephemeral node, which is checked if the response is lost.
  */
 export class Counter {
   private readonly client: ZooKeeperClient;
   private readonly path: string;
   private readonly notePath: string;
-  /** Changes of one instance go one after another, as the note has room for one. */
+  /** Changes through one instance are serialized, because its node records only one id. */
   private lastChange: Promise<unknown> = Promise.resolve();
 
   constructor(client: ZooKeeperClient, path: string) {
@@ -22,14 +22,15 @@ export class Counter {
     this.notePath = `${path}/_c_${randomId(client)}`;
   }
 
-  /** The number; 0 before the first change. May be a little behind. */
+  /** The current value, which may be slightly stale; 0 before the first change. */
   async get(): Promise<number> {
     return (await this.read()).value;
   }
 
   /**
-   * Adds to the number; resolves to what it is then. SESSIONEXPIRED leaves open whether it was added; FOREIGN_DATA
-   * when what lies there is no integer, BADARGUMENTS when the sum would be none that is exact.
+   * Adds `delta` and resolves to the new value. After SESSIONEXPIRED, the change may or may not have been
+   * applied. Rejects with FOREIGN_DATA if the node holds no integer, and BADARGUMENTS if the sum is not a
+   * safe integer.
    */
   add(delta: number): Promise<number> {
     const change = this.lastChange.then(() => this.addOnce(delta));

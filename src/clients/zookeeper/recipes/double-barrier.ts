@@ -6,19 +6,19 @@ import { type ContendOptions, leavePlace, placeOf, placesAmong, takePlace, watch
 import { Holding } from './holding.ts';
 import { RecipeError } from './recipe-error.ts';
 
-/** Before the sequence numbers of all places. */
+/** Lower than every sequence number. */
 const NOBODY = -1;
 
-/** The last places of the rounds that have begun, in order, as far back as there are places of them. */
+/** The last sequence number of each started round that still has nodes, in order. */
 function parseRounds(data: Buffer | null): number[] {
   const text = data?.toString() ?? '';
   return text === '' ? [] : text.split(' ').map(Number);
 }
 
 /**
- * Lets `parties` begin a round together and end it together. The data of its node tells up to which places those
- * who wait have been let in, round by round: so rounds may follow each other at once, one that is late finds its
- * own, and a place left over from one does not count in the next.
+ * Lets `parties` clients start and finish a round together. The node's data records the last sequence number
+ * admitted to each round. Rounds can therefore follow each other immediately, a slow client finds its own
+ * round, and a node left over from one round does not count in the next.
  */
 export class DoubleBarrier {
   private readonly client: ZooKeeperClient;
@@ -35,7 +35,7 @@ export class DoubleBarrier {
     this.parties = parties;
   }
 
-  /** Resolves when so many have entered; the round then is theirs. */
+  /** Resolves when `parties` clients have entered, which starts their round. */
   async enter(options: ContendOptions = {}): Promise<BarrierRound> {
     const { client, path: container } = this;
     const { signal } = options;
@@ -73,7 +73,10 @@ export class DoubleBarrier {
     }
   }
 
-  /** One of those who see that there are enough; the others' writes come too late, and lost answers are looked up. */
+  /**
+   * The first client to see enough parties starts the round, and the others get BADVERSION. After a lost
+   * response, the caller rereads the node.
+   */
   private async letIn(rounds: readonly number[], version: number): Promise<void> {
     try {
       await this.client.setData(this.path, Buffer.from(rounds.join(' ')), version);
@@ -86,13 +89,13 @@ export class DoubleBarrier {
 
 interface Round {
   container: string;
-  /** The last place of the round. */
+  /** The last sequence number in the round. */
   letIn: number;
-  /** `czxid` of the container: in another one, places are counted anew. */
+  /** `czxid` of the container. Sequence numbers restart if it is recreated. */
   madeBy: number;
 }
 
-/** A round of a double barrier that has begun. */
+/** A started round of a double barrier. */
 export class BarrierRound {
   private readonly client: ZooKeeperClient;
   private readonly round: Round;
@@ -104,17 +107,17 @@ export class BarrierRound {
     this.holding = holding;
   }
 
-  /** The same for all of the round, and greater than those before it at this place. */
+  /** Identifies the round: the same for all its parties, and greater than for earlier rounds at this path. */
   get number(): number {
     return this.round.letIn;
   }
 
-  /** Aborted when the others do not see this one any more. */
+  /** Aborted when this party is no longer visible to the others. */
   get lost(): AbortSignal {
     return this.holding.lost;
   }
 
-  /** Leaves; resolves when all of the round have left or lost their sessions. */
+  /** Leaves the round. Resolves when all its parties have left or lost their sessions. */
   async leave({ signal }: { signal?: AbortSignal } = {}): Promise<void> {
     const { client } = this;
     const { container, letIn, madeBy } = this.round;
@@ -127,7 +130,7 @@ export class BarrierRound {
         if (stat.czxid !== madeBy) return;
         if (!placesAmong(children).some(({ sequence }) => sequence <= letIn)) return;
       } catch (error) {
-        // Containers go with the last one in them.
+        // A container is deleted after its last child.
         if (isZooKeeperError(error, 'NONODE')) return;
         throw error;
       }

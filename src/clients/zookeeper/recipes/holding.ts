@@ -6,22 +6,23 @@ import { isZooKeeperError } from '../core/zookeeper-error.ts';
 import { RecipeError } from './recipe-error.ts';
 
 /**
- * Something that a session holds by an ephemeral node: a lock, a place in a group, a partition.
+ * Something that a session owns through an ephemeral node: a lock, a group membership or a partition.
  *
- *     held --session ended, node deleted by somebody--> lost
- *     held --no server with a quorum for a third of the session timeout--> lost: others may be given it soon
- *     held --nothing answered for the session timeout, by the clock--> lost
+ *     held --session ended, or node deleted by another client--> lost
+ *     held --no server with a quorum for a third of the session timeout--> lost
+ *     held --no response for the session timeout, by the clock--> lost
  *     held --release()--> released
- *     lost --release()--> released: the node is deleted if it is there after all
+ *     lost --release()--> released: the node is deleted if it still exists
  *
- * The signal is a courtesy: a holder that is slow, or whose clock is, may act after its successor has begun. What must not be touched by two has to compare fencing numbers, and refuse one smaller than it has seen.
+ * The `lost` signal is advisory: a holder that is slow, or has a slow clock, may act after its successor has
+ * started. A resource that needs strict exclusion must reject a fencing number lower than one it has seen.
  */
 export class Holding {
   readonly path: string;
-  /** The transaction that made the node (`czxid`): a later holder's is greater. */
+  /** The node's `czxid`. Later holders have greater numbers. */
   readonly fencingNumber: number;
   private readonly client: ZooKeeperClient;
-  /** Aborted, with a {@link RecipeError} LOST as the reason, when it is lost before it is released. */
+  /** Aborted with a {@link RecipeError} LOST if ownership is lost before it is released. */
   readonly lost: AbortSignal;
   private readonly abort = new AbortController();
   private isLost = false;
@@ -38,8 +39,8 @@ export class Holding {
   }
 
   /**
-   * Gives it up. Resolves when the node is gone; after the session's end it is, or goes with the session. `by` is
-   * an operation that deletes the node along with other things.
+   * Releases ownership. Resolves when the node is deleted, or when the session has ended, which also deletes
+   * it. `by` is an operation that deletes the node together with other changes.
    */
   release(by: () => Promise<void> = () => this.deleteNode()): Promise<void> {
     if (this.released === undefined) {
@@ -61,7 +62,7 @@ export class Holding {
     }
   }
 
-  /** Watches the node, until it is gone. */
+  /** Watches the node until it is deleted. */
   private async guard(): Promise<void> {
     const watch = (): void => {
       if (!this.isLost && this.released === undefined) void this.guard();

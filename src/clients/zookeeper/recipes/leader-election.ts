@@ -7,14 +7,14 @@ import type { Holding } from './holding.ts';
 export const LEADERSHIP: Claim = { label: 'candidate', blockerOf: placeInFront };
 
 export interface CandidateOptions {
-  /** For others to see, such as the candidate's address. */
+  /** Stored on the node for other clients to read, for example the candidate's address. */
   data?: Buffer;
   signal?: AbortSignal;
 }
 
 /**
- * Election of one leader among candidates; each follows the one in front of it. Leadership is a {@link Holding}: it
- * ends with `release` or when it is lost, and the fencing number tells an old leader's orders from a new one's.
+ * Elects one leader; each candidate watches its predecessor. Leadership is a {@link Holding} and lasts until
+ * it is released or lost. The fencing number distinguishes an old leader's commands from a new leader's.
  */
 export class LeaderElection {
   private readonly client: ZooKeeperClient;
@@ -25,12 +25,12 @@ export class LeaderElection {
     this.path = path;
   }
 
-  /** Stands for election; resolves when elected. */
+  /** Joins the election and resolves when elected. */
   lead(options: CandidateOptions = {}): Promise<Holding> {
     return contend(this.client, { container: this.path, ...LEADERSHIP }, options);
   }
 
-  /** What the leader has put on its node, and its fencing number; null without a leader. */
+  /** The leader's data and fencing number; null if there is no leader. */
   async leader(): Promise<{ data: Buffer | null; fencingNumber: number } | null> {
     for (;;) {
       try {
@@ -43,7 +43,7 @@ export class LeaderElection {
         return { data, fencingNumber: stat.czxid };
       } catch (error) {
         if (!isZooKeeperError(error, 'NONODE')) throw error;
-        // No election was ever held, or the leader has gone between the two reads.
+        // Either no election was ever held, or the leader left between the two reads.
         if (error.path === this.path) return null;
       }
     }

@@ -17,18 +17,18 @@ import { isZooKeeperError } from '../core/zookeeper-error.ts';
 import { watchOnce } from './contender.ts';
 import { RecipeError } from './recipe-error.ts';
 
-/** How often a lease is renewed in its duration. */
+/** Number of renewals per lease duration. */
 const RENEWALS = 3;
 
 export interface LeaseOptions {
-  /** Whose it is: an owner gets its own lease anew at once, in another session too. */
+  /** Identifies the owner. An owner reacquires its own lease immediately, even from another session. */
   owner: string;
-  /** How long others wait without having seen a renewal. */
+  /** How long other clients wait after the last renewal they saw. */
   durationMs: number;
 }
 
 interface Terms extends LeaseOptions {
-  /** Tells one acquisition from another. */
+  /** Unique for each acquisition. */
   token: string;
 }
 
@@ -46,9 +46,9 @@ function parseTerms(data: Buffer | null, path: string): Terms | undefined {
 }
 
 /**
- * Something that one owner has for a time, and for longer as it renews it. Unlike a lock it does not hang on a
- * session: it outlives the end of one for as long as it was last renewed for. Each end measures durations by its
- * own monotonic clock, so that clocks need to go at the same speed and no more.
+ * A renewable, time-limited claim by one owner. Unlike a lock, it is not tied to a session: it stays valid
+ * until the last renewal runs out. Each client measures durations with its own monotonic clock, so clocks
+ * need only run at the same rate.
  */
 export class Lease {
   private readonly client: ZooKeeperClient;
@@ -61,7 +61,10 @@ export class Lease {
     this.options = options;
   }
 
-  /** Waits until it is free, has run out, or is this owner's. It is then renewed until it is released or lost. */
+  /**
+   * Waits until the lease is free, has expired or belongs to this owner. It is then renewed until released or
+   * lost.
+   */
   async acquire({ signal }: { signal?: AbortSignal } = {}): Promise<HeldLease> {
     const { client, path } = this;
     await inContainer(client, parentOf(path), () => createIfAbsent(client, path, 'persistent'));
@@ -78,7 +81,7 @@ export class Lease {
     }
   }
 
-  /** Whether it changes before it has run out. */
+  /** Whether the lease node changes before the lease expires. */
   private async isRenewed(
     change: Promise<void>,
     durationMs: number,
@@ -106,8 +109,8 @@ export class Lease {
 const encode = (terms: Terms): Buffer => Buffer.from(JSON.stringify(terms));
 
 /**
- * Writes over a version. Undefined when it is another one; after a lost answer, the token tells whether the write
- * was done.
+ * A conditional write; returns undefined on a version mismatch. After a lost response, the token shows
+ * whether the write was applied.
  */
 async function writeTerms(
   client: ZooKeeperClient,
@@ -132,23 +135,26 @@ async function writeTerms(
   }
 }
 
-/** A lease that one has. */
+/** An acquired lease. */
 export class HeldLease {
   readonly path: string;
-  /** The transaction by which it was taken; a later owner's is greater. */
+  /** Zxid of the acquiring transaction. Later owners have greater numbers. */
   readonly fencingNumber: number;
-  /** Aborted when it has run out, or is another's: measured from before the last renewal was sent. */
+  /**
+   * Aborted when the lease expires or is taken over. Expiry is measured from before the last renewal was
+   * sent.
+   */
   readonly lost: AbortSignal;
   private readonly client: ZooKeeperClient;
   private readonly terms: Terms;
   private readonly abort = new AbortController();
   private isLost = false;
   private version: number;
-  /** By the monotonic clock. */
+  /** Monotonic time. */
   private endsAtMs: number;
   private end: Timer;
   private renewal: Timer;
-  /** Writes go one after another, each over the version of the one before. */
+  /** Writes are serialized, because each needs the version from the previous one. */
   private lastWrite: Promise<unknown> = Promise.resolve();
   private released: Promise<void> | undefined;
 
@@ -175,7 +181,7 @@ export class HeldLease {
     );
   }
 
-  /** Frees it for others at once, if it is still this one. */
+  /** Frees the lease immediately, unless it has been taken over. */
   release(): Promise<void> {
     this.released ??= this.free();
     return this.released;
@@ -211,9 +217,9 @@ export class HeldLease {
       this.endsAtMs = sinceMs + terms.durationMs;
       this.end = this.endInTime();
     } catch (error) {
-      // There may be a quorum again by the next time.
+      // The quorum may be back by the next renewal.
       if (isZooKeeperError(error, 'NOTREADONLY')) return;
-      // It is one's own until it runs out, and may be acquired anew by then.
+      // The lease stays valid until it expires, and can be reacquired before then.
       client.env.log.warn('a lease cannot be renewed', { path, error: String(error) });
       this.renewal.cancel();
     }

@@ -5,8 +5,8 @@ import type { Holding } from './holding.ts';
 export const LOCK: Claim = { label: 'lock', blockerOf: placeInFront };
 
 /**
- * A mutual exclusion lock, fair: whoever asks first gets it first. Not reentrant: each `acquire` is a contender of
- * its own.
+ * A fair mutual exclusion lock, granted in request order. Not reentrant: each `acquire` is a separate
+ * contender.
  *
  *     await using held = await new Lock(client, '/locks/orders').acquire();
  */
@@ -19,7 +19,10 @@ export class Lock {
     this.path = path;
   }
 
-  /** Waits for the lock. Rejects with SESSIONEXPIRED when the session ends first, LOST when its node is deleted. */
+  /**
+   * Waits for the lock. Rejects with SESSIONEXPIRED if the session ends, and LOST if the waiter's node is
+   * deleted.
+   */
   acquire(options: ContendOptions = {}): Promise<Holding> {
     return contend(this.client, { container: this.path, ...LOCK }, options);
   }

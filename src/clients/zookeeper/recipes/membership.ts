@@ -6,7 +6,7 @@ import { watchOnce } from './contender.ts';
 import { Holding } from './holding.ts';
 import { RecipeError } from './recipe-error.ts';
 
-/** Who is there: members by id, for as long as their sessions live. */
+/** Group membership: each member is listed by id for as long as its session is alive. */
 export class Membership {
   private readonly client: ZooKeeperClient;
   private readonly path: string;
@@ -17,8 +17,8 @@ export class Membership {
   }
 
   /**
-   * Joins under an id of one's own. Rejects with TAKEN while another has the id, which may be one's own former
-   * session that has not expired yet.
+   * Joins under `id`. Rejects with TAKEN while the id is in use, possibly by the caller's own unexpired
+   * earlier session.
    */
   async join(id: string, data: Buffer | null = null): Promise<Holding> {
     const { client } = this;
@@ -45,12 +45,12 @@ export class Membership {
     }
   }
 
-  /** The ids of those who are there, sorted. */
+  /** The ids of the current members, sorted. */
   async members(): Promise<string[]> {
     return (await childrenIn(this.client, this.path)).sort();
   }
 
-  /** The members, now and after every change, until the loop is left or the signal aborted. */
+  /** Yields the members now and after every change, until the loop exits or the signal is aborted. */
   async *changes({ signal }: { signal?: AbortSignal } = {}): AsyncGenerator<string[], void> {
     let last: string | undefined;
     for (;;) {

@@ -1,7 +1,7 @@
 import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
 import { type CachedNode, CachedNodes, type CacheOptions } from './cached-nodes.ts';
 
-/** A copy of one node, kept up. */
+/** A live cache of one node. */
 export class NodeCache {
   private readonly nodes: CachedNodes;
   private readonly path: string;
@@ -11,12 +11,12 @@ export class NodeCache {
     this.path = path;
   }
 
-  /** Resolves when what is there has been read. */
+  /** Resolves after the initial load. */
   static async open(client: ZooKeeperClient, path: string, options: CacheOptions = {}): Promise<NodeCache> {
     return new NodeCache(await CachedNodes.open(client, path, 'node', options), path);
   }
 
-  /** Aborted when it is not kept up any more: the session has ended, or it was closed. */
+  /** Aborted when the cache stops updating, because the session ended or the cache was closed. */
   get lost(): AbortSignal {
     return this.nodes.lost;
   }

@@ -4,20 +4,20 @@ import { type TakenItem, WorkItems } from './work-items.ts';
 
 const LAST_PRIORITY = 0x7fff_ffff;
 
-/** A {@link Queue} whose items have priorities: the smallest number first, among equals the first put. */
+/** A {@link Queue} with priorities: lowest number first, and insertion order within a priority. */
 export class PriorityQueue {
   private readonly items: WorkItems;
   private readonly path: string;
 
   constructor(client: ZooKeeperClient, path: string) {
     this.path = path;
-    // Sorting is stable, and the places come in the order of their putting.
+    // The sort is stable, and the input is in insertion order.
     this.items = new WorkItems(client, path, (places) =>
       places.sort((a, b) => Number(a.label) - Number(b.label)),
     );
   }
 
-  /** As {@link Queue.put}; `priority` is an integer from 0 (the most urgent) to 2^31 - 1. */
+  /** Like {@link Queue.put}. `priority` is an integer from 0 (most urgent) to 2^31 - 1. */
   put(data: Buffer | null, priority: number): Promise<void> {
     if (!Number.isInteger(priority) || priority < 0 || priority > LAST_PRIORITY) {
       const text = `priority ${priority}: give an integer from 0 to ${LAST_PRIORITY}`;
@@ -26,12 +26,12 @@ export class PriorityQueue {
     return this.items.put(String(priority), data);
   }
 
-  /** Waits for an item that nobody has taken; the most urgent one there is. */
+  /** Waits for an unclaimed item and takes the most urgent one. */
   take(options: { signal?: AbortSignal } = {}): Promise<TakenItem> {
     return this.items.take(options.signal);
   }
 
-  /** How many items are in, taken or not. */
+  /** Number of items, including claimed ones. */
   count(): Promise<number> {
     return this.items.count();
   }

@@ -2,9 +2,10 @@ import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
 import { type TakenItem, WorkItems } from './work-items.ts';
 
 /**
- * A queue of work: first in, first taken. An item is taken by one at a time and stays until `complete`; when its
- * taker loses the session, it is taken anew. So each item is worked on at least once, and `complete` resolves for one
- * taker at most; a taker that is slow to hear of its loss may still be at work beside the next: see `fencingNumber`.
+ * A FIFO work queue. One worker at a time claims an item, which stays queued until `complete` and becomes
+ * available again if that worker loses its session. Each item is processed at least once, and `complete`
+ * resolves for at most one worker. A worker that is slow to notice its loss can overlap with the next: see
+ * `fencingNumber`.
  */
 export class Queue {
   private readonly items: WorkItems;
@@ -13,17 +14,19 @@ export class Queue {
     this.items = new WorkItems(client, path, (places) => places);
   }
 
-  /** Puts an item, exactly once when it resolves; SESSIONEXPIRED leaves open whether it is in. */
+  /**
+   * Adds an item, exactly once if the call resolves. After SESSIONEXPIRED, it may or may not have been added.
+   */
   put(data: Buffer | null): Promise<void> {
     return this.items.put('item', data);
   }
 
-  /** Waits for an item that nobody has taken. */
+  /** Waits for an unclaimed item and claims it. */
   take(options: { signal?: AbortSignal } = {}): Promise<TakenItem> {
     return this.items.take(options.signal);
   }
 
-  /** How many items are in, taken or not. */
+  /** Number of items, including claimed ones. */
   count(): Promise<number> {
     return this.items.count();
   }

@@ -9,8 +9,7 @@ export const READ: Claim = {
 };
 
 /**
- * A lock that many readers share and one writer has for itself, fair: a reader waits for the writers that came
- * before it, a writer for everybody.
+ * A fair read-write lock. A reader waits for earlier writers, and a writer waits for all earlier contenders.
  */
 export class ReadWriteLock {
   private readonly client: ZooKeeperClient;
@@ -21,12 +20,12 @@ export class ReadWriteLock {
     this.path = path;
   }
 
-  /** As {@link Lock.acquire}; other readers may have it as well. */
+  /** Like {@link Lock.acquire}, but shared with other readers. */
   acquireRead(options: ContendOptions = {}): Promise<Holding> {
     return contend(this.client, { container: this.path, ...READ }, options);
   }
 
-  /** As {@link Lock.acquire}. Its fencing number is greater than that of every reader before it. */
+  /** Like {@link Lock.acquire}. The fencing number is greater than that of every earlier reader. */
   acquireWrite(options: ContendOptions = {}): Promise<Holding> {
     return contend(this.client, { container: this.path, ...WRITE }, options);
   }

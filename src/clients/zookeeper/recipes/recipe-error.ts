@@ -1,12 +1,12 @@
 export type RecipeErrorCode =
-  /** What was held or waited for is gone: its session has ended, or somebody has deleted its node. */
+  /** The claim or place in the queue was lost: the session ended, or another client deleted the node. */
   | 'LOST'
-  /** Somebody else has it. */
+  /** Another client holds the id or resource. */
   | 'TAKEN'
-  /** What is stored there is not what the recipe puts there. */
+  /** The node holds data that the recipe did not write. */
   | 'FOREIGN_DATA';
 
-/** A recipe could not do what it was asked for. What ZooKeeper refuses comes as a ZooKeeperError. */
+/** A recipe failure. Errors from ZooKeeper itself are thrown as ZooKeeperError. */
 export class RecipeError extends Error {
   override name = 'RecipeError';
   readonly code: RecipeErrorCode;

@@ -4,11 +4,11 @@ import { type Claim, type ContendOptions, contend } from './contender.ts';
 import type { Holding } from './holding.ts';
 
 export function permitOf(permits: number): Claim {
-  // Whichever holder goes first makes room: there is no single one to wait for.
+  // Any holder can free a permit, so there is no single node to watch.
   return { label: 'permit', blockerOf: (_, mine) => (mine < permits ? undefined : 'any') };
 }
 
-/** Up to `permits` holders at a time, fair. All that use one path have to agree on the number. */
+/** A fair semaphore with up to `permits` holders. All clients of a path must use the same number. */
 export class Semaphore {
   private readonly client: ZooKeeperClient;
   private readonly path: string;
@@ -24,7 +24,7 @@ export class Semaphore {
     this.permits = permits;
   }
 
-  /** Waits for a permit, as {@link Lock.acquire}. */
+  /** Waits for a permit, like {@link Lock.acquire}. */
   acquire(options: ContendOptions = {}): Promise<Holding> {
     return contend(this.client, { container: this.path, ...permitOf(this.permits) }, options);
   }

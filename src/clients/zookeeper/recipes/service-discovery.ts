@@ -5,16 +5,16 @@ import { ChildrenCache } from './children-cache.ts';
 import type { Holding } from './holding.ts';
 import { Membership } from './membership.ts';
 
-/** Where an instance of a service is. */
+/** The address of a service instance. */
 export interface ServiceInstance {
   id: string;
   address: string;
   port: number;
-  /** Whatever callers need to know besides; JSON. */
+  /** Extra information for callers; must be serializable as JSON. */
   payload?: unknown;
 }
 
-/** Services by name, each with the instances that are up: registered for as long as their sessions live. */
+/** A registry of services by name. Each instance stays registered while its session is alive. */
 export class ServiceDiscovery {
   private readonly client: ZooKeeperClient;
   private readonly path: string;
@@ -30,7 +30,7 @@ export class ServiceDiscovery {
     return group.join(instance.id, Buffer.from(JSON.stringify(instance)));
   }
 
-  /** The instances of a service, kept up; `onChange` is called after each change. */
+  /** Returns a live view of a service's instances. `onChange` is called after each change. */
   async discover(service: string, options: { onChange?: () => void } = {}): Promise<ServiceProvider> {
     const path = childOf(this.path, service);
     await ensureContainer(this.client, path);
@@ -38,7 +38,7 @@ export class ServiceDiscovery {
   }
 }
 
-/** Reads an instance; undefined for data that is none. */
+/** Parses an instance; returns undefined for other data. */
 function parseInstance(data: Buffer | null): ServiceInstance | undefined {
   try {
     const { id, address, port, payload } = parseJson(String(data)) as Partial<ServiceInstance>;
@@ -61,17 +61,17 @@ export class ServiceProvider {
     this.cache = cache;
   }
 
-  /** Aborted when the instances are not kept up any more. */
+  /** Aborted when the list of instances stops updating. */
   get lost(): AbortSignal {
     return this.cache.lost;
   }
 
-  /** Sorted by id. Nodes that hold no instance are passed over. */
+  /** Sorted by id. Nodes with other data are skipped. */
   instances(): ServiceInstance[] {
     return this.cache.children().flatMap(({ data }) => parseInstance(data) ?? []);
   }
 
-  /** One of them, in turn or at random; undefined when there is none. */
+  /** Picks an instance round-robin or at random; undefined if there is none. */
   pick(strategy: 'roundRobin' | 'random' = 'roundRobin'): ServiceInstance | undefined {
     const instances = this.instances();
     if (instances.length === 0) return undefined;

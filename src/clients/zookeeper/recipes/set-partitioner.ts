@@ -7,20 +7,26 @@ import { Membership } from './membership.ts';
 import { RecipeError } from './recipe-error.ts';
 
 export interface SetPartitionerOptions {
-  /** What is divided: the same for all members. Each is a name of a node. */
+  /** The items to distribute, which must be the same for all members. Each must be a valid node name. */
   items: readonly string[];
   /** This member's own id. */
   member: string;
-  /** An item is this member's; nobody else has it until it is revoked or lost (`holding.lost`). */
+  /**
+   * Called when this member gets an item. It owns the item exclusively until it is revoked or lost
+   * (`holding.lost`).
+   */
   assigned(item: string, holding: Holding): void;
-  /** An item is to be given up: it goes to others when the promise has resolved. Called after a loss as well. */
+  /**
+   * Called before an item is released, and also after a loss. Other members get the item once the promise
+   * resolves.
+   */
   revoked(item: string): void | Promise<void>;
 }
 
 /**
- * Divides a set of items among members, evenly, anew whenever members come and go. Two nodes tell whose an item is:
- * who is a member says whose it ought to be, an ephemeral node of the item whose it is. A member gives up first what
- * ought to be another's, and takes what ought to be its own once the former owner's node is gone.
+ * Distributes items evenly among members, and rebalances when members join or leave. The member list
+ * determines the target assignment, and one ephemeral node per item records the actual owner. A member first
+ * releases the items it should not have, then takes each of its own once the previous owner's node is gone.
  */
 export class SetPartitioner {
   private readonly client: ZooKeeperClient;
@@ -28,7 +34,7 @@ export class SetPartitioner {
   private readonly members: string;
   private readonly owners: string;
   private readonly held = new Map<string, Holding>();
-  /** Has it look anew. */
+  /** Triggers another rebalance check. */
   private wake: () => void = () => undefined;
 
   constructor(client: ZooKeeperClient, path: string, options: SetPartitionerOptions) {
@@ -39,9 +45,9 @@ export class SetPartitioner {
   }
 
   /**
-   * Takes part until the signal is aborted; then gives all up and resolves. Rejects with SESSIONEXPIRED or LOST when
-   * the session ends, LOST when the member's own node is deleted, TAKEN when its id is another's; all is given up
-   * by then, too.
+   * Participates until the signal is aborted, then releases all items and resolves. Rejects with
+   * SESSIONEXPIRED or LOST if the session ends, LOST if the member's node is deleted, and TAKEN if its id is
+   * in use. All items are released in those cases too.
    */
   async run(signal: AbortSignal): Promise<void> {
     const { client, members, options } = this;
@@ -61,7 +67,7 @@ export class SetPartitioner {
     if (membership.lost.aborted && !signal.aborted) throw membership.lost.reason;
   }
 
-  /** Brings what it has in line with what it ought to have; resolves when that may have changed. */
+  /** Moves toward the target assignment, and resolves when that may have changed. */
   private async settleOnce(signal: AbortSignal): Promise<void> {
     const { fired, watch } = watchOnce();
     this.wake = watch;
@@ -91,12 +97,12 @@ export class SetPartitioner {
       this.held.set(item, holding);
       this.options.assigned(item, holding);
     } catch (error) {
-      // Its owner's going will be seen: the watch was set before.
+      // The watch is already set, so the current owner's release will be noticed.
       if (!(error instanceof RecipeError) || error.code !== 'TAKEN') throw error;
     }
   }
 
-  /** An error of `revoked` keeps no item from the others. */
+  /** Releases all items even if `revoked` throws for one. */
   private async giveUpAll(): Promise<void> {
     const [item] = this.held.keys();
     if (item === undefined) return;

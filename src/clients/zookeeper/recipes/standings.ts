@@ -8,7 +8,10 @@ const CLAIMS = { lock: LOCK, read: READ, write: WRITE, leadership: LEADERSHIP, p
 type Want = keyof typeof CLAIMS;
 const WANTS = new Map(Object.entries(CLAIMS).map(([wants, { label }]) => [label, wants as Want]));
 
-/** Curator has a UUID in front, kazoo 32 digits; both order by the number alone, as we do. */
+/**
+ * Curator prefixes names with a UUID and kazoo with 32 digits. Like our recipes, both order by sequence
+ * number only.
+ */
 const FOREIGN_NAME = /^(?:_c_[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}-|[0-9a-f]{32})(\D+)(\d{10})$/;
 const FOREIGN_CLAIMS = new Map<string, Claim>([
   ['lock-', LOCK],
@@ -26,25 +29,30 @@ const KAZOO_DIGITS = 32;
 export interface Standing {
   readonly name: string;
   readonly wants: Want;
-  /** Null for permits behind the first: how many there are is not stored. */
+  /** Null for permits after the first, because the number of permits is not stored. */
   readonly holds: boolean | null;
 }
 
-/** By three bytes of a name, for who has very many: a contender's ends in a digit, and has `_` first or behind kazoo's digits. */
+/**
+ * A fast filter for large listings: a contender's name ends in a digit, and has `_` at the start or after
+ * kazoo's prefix.
+ */
 export function mayContend(bytes: Buffer, start: number, length: number): boolean {
   const last = bytes[start + length - 1] ?? 0;
   if (last < 0x30 || last > 0x39) return false;
   return bytes[start] === UNDERSCORE || (length > KAZOO_DIGITS && bytes[start + KAZOO_DIGITS] === UNDERSCORE);
 }
 
-/** Who holds and who waits, for an onlooker: the first `most` contenders among the names of a node's children. */
+/**
+ * For monitoring: lists the first `max` contenders among a node's children, and whether each holds or waits.
+ */
 export function standingsAmong(names: readonly string[], max: number): { total: number; first: Standing[] } {
   const places = [
     ...placesAmong(names).filter(({ label }) => WANTS.has(label)),
     ...names.flatMap(foreignPlace),
   ];
   const front = places.sort((a, b) => a.sequence - b.sequence).slice(0, max);
-  // kazoo has one name for a lock and for the writer of one that is shared.
+  // kazoo uses the same name for an exclusive lock and for the writer of a read-write lock.
   const asWriters = front.map((place) =>
     place.label === LOCK.label ? { ...place, label: WRITE.label } : place,
   );

@@ -1,7 +1,7 @@
 import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
 import { type CachedNode, CachedNodes, type CacheOptions } from './cached-nodes.ts';
 
-/** A copy of a node and all below it, kept up. */
+/** A live cache of a subtree. */
 export class TreeCache {
   private readonly nodes: CachedNodes;
 
@@ -9,12 +9,12 @@ export class TreeCache {
     this.nodes = nodes;
   }
 
-  /** Resolves when what is there has been read. */
+  /** Resolves after the initial load. */
   static async open(client: ZooKeeperClient, path: string, options: CacheOptions = {}): Promise<TreeCache> {
     return new TreeCache(await CachedNodes.open(client, path, 'tree', options));
   }
 
-  /** Aborted when it is not kept up any more: the session has ended, or it was closed. */
+  /** Aborted when the cache stops updating, because the session ended or the cache was closed. */
   get lost(): AbortSignal {
     return this.nodes.lost;
   }
@@ -23,7 +23,7 @@ export class TreeCache {
     return this.nodes.get(path);
   }
 
-  /** The node and all below it, sorted by path. */
+  /** All nodes of the subtree, sorted by path. */
   all(): CachedNode[] {
     return this.nodes.all();
   }

@@ -6,7 +6,7 @@ import { leavePlace, type Place, placesAmong, watchOnce } from './contender.ts';
 import { Holding } from './holding.ts';
 import { RecipeError } from './recipe-error.ts';
 
-/** One item, claimed by whoever took it. */
+/** A queue item claimed by this worker. */
 export class TakenItem {
   readonly data: Buffer | null;
   private readonly client: ZooKeeperClient;
@@ -21,25 +21,25 @@ export class TakenItem {
     this.claim = claim;
   }
 
-  /** Aborted when the claim is lost: the item is for others to take. */
+  /** Aborted when the claim is lost and other workers can take the item. */
   get lost(): AbortSignal {
     return this.claim.lost;
   }
 
-  /** As of a lock; whoever takes the item after this one has a greater number. */
+  /** Like a lock's fencing number: the next worker to take the item gets a greater one. */
   get fencingNumber(): number {
     return this.claim.fencingNumber;
   }
 
   /**
-   * Takes the item out for good. Resolves for one claim on an item at most. Rejects with LOST when the claim was
-   * lost before: the item stays, for the next to take. SESSIONEXPIRED leaves open whether it is out. After any
-   * rejection the claim is given up.
+   * Removes the item from the queue. Resolves for at most one claim per item. Rejects with LOST if the claim
+   * was already lost; the item then stays queued. After SESSIONEXPIRED, it may or may not have been removed.
+   * Any rejection releases the claim.
    */
   complete(): Promise<void> {
     this.isCompleting = true;
     if (!this.lost.aborted) return this.claim.release(() => this.takeOut());
-    // Its session may live on after all, and nobody could take the item for as long as it does.
+    // The session may still be alive, and its claim would block the item until it ends.
     this.deleteClaimInBackground();
     return Promise.reject(this.lost.reason);
   }
@@ -61,7 +61,7 @@ export class TakenItem {
     for (;;) {
       try {
         if (mayBeDone && !(await isThere(client, claim))) {
-          // While the session lives, its claim goes by its own multi alone, and the item with it.
+          // In a live session, only this multi deletes the claim, and it deletes the item too.
           if ((await client.exists(itemPath)) === null) return;
           throw lost();
         }
@@ -83,20 +83,20 @@ export class TakenItem {
     });
   }
 
-  /** Gives the item back, to be taken again, unless `complete` was called. */
+  /** Returns the item to the queue, unless `complete` was called. */
   async [Symbol.asyncDispose](): Promise<void> {
     if (!this.isCompleting) await releaseClaim(this.client, this.claim);
   }
 }
 
-/** Whether the node of a claim is there and not another's of the same name, by the latest state. */
+/** Syncs, then checks that the claim's node exists and has not been recreated by another worker. */
 async function isThere(client: ZooKeeperClient, claim: Holding): Promise<boolean> {
   await client.sync(claim.path);
   const stat = await client.exists(claim.path);
   return stat?.czxid === claim.fencingNumber;
 }
 
-/** Deletes the claim's node, and never the one of whoever has claimed the item since. */
+/** Deletes the claim's node, but never a later claim on the same item. */
 async function deleteClaim(client: ZooKeeperClient, claim: Holding): Promise<void> {
   try {
     await withRetries(client, async () => {
@@ -112,8 +112,8 @@ function releaseClaim(client: ZooKeeperClient, claim: Holding): Promise<void> {
 }
 
 /**
- * Items at a path, put by anyone and taken by anyone: `items` has them in the order of their putting, `claims` who
- * has taken which, by ephemeral nodes of the same names, and `puts` has an ephemeral node for each putting under way.
+ * The nodes behind a queue. `items` holds the items in insertion order, `claims` an ephemeral node with the
+ * same name for each claimed item, and `puts` an ephemeral node for each put in progress.
  */
 export class WorkItems {
   private readonly client: ZooKeeperClient;
@@ -131,8 +131,8 @@ export class WorkItems {
   }
 
   /**
-   * The node that is made together with the item tells, when the answer was lost, that it is in: by the item itself
-   * it could not be told, for that may have been taken and completed since.
+   * A marker node created in the same transaction shows whether the put succeeded after a lost response. The
+   * item itself cannot show that, because it may already have been completed.
    */
   async put(label: string, data: Buffer | null): Promise<void> {
     const { client, items, puts } = this;
@@ -157,7 +157,7 @@ export class WorkItems {
     leavePlace(client, note);
   }
 
-  /** How many there are, taken or not. */
+  /** Number of items, including claimed ones. */
   async count(): Promise<number> {
     const names = await childrenIn(this.client, this.items);
     return placesAmong(names).length;
@@ -178,7 +178,7 @@ export class WorkItems {
     }
   }
 
-  /** Undefined when somebody else has it, or it is gone. */
+  /** Returns undefined if the item is claimed by another worker or has been deleted. */
   private async claim(name: string): Promise<TakenItem | undefined> {
     const { client } = this;
     const item = childOf(this.items, name);
@@ -215,7 +215,7 @@ export class WorkItems {
     }
   }
 
-  /** The claim, when the id on it is this one: also that of a create whose answer was lost. */
+  /** Returns the claim if its node holds this id. This also covers a create whose response was lost. */
   private async ownClaim(path: string, id: string): Promise<Holding | undefined> {
     const { client } = this;
     try {
