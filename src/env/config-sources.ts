@@ -1,6 +1,6 @@
-/** What config providers read. */
+/** The files and environment variables that config providers read. */
 export interface ConfigSources {
-  /** The content of a regular file. Throws if there is none, or if it cannot be read. */
+  /** Returns the content of a regular file. Throws if it is missing or unreadable. */
   readFile(path: string): Buffer;
   /** The value of an environment variable. */
   variable(name: string): string | undefined;

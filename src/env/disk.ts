@@ -1,9 +1,12 @@
-/** How a file is opened: `read` must exist; `write` is read and write and creates; `create` must not exist. */
+/**
+ * `read` needs an existing file. `write` opens for reading and writing, and creates the file if needed.
+ * `create` fails if the file exists.
+ */
 export type OpenMode = 'read' | 'write' | 'create';
 
 /**
- * An open file, addressed by position. Writes go to the page cache and are lost with the machine until `sync`
- * has come back; the simulated disk takes that literally.
+ * An open file with positional I/O. Writes go to the page cache and can be lost in a power failure until
+ * `sync` resolves. The simulated disk models that loss.
  */
 export interface DiskFile {
   readonly path: string;
@@ -11,28 +14,34 @@ export interface DiskFile {
   /** Writes all chunks at `position` in one vectored call; throws on a full disk. */
   write(chunks: readonly Uint8Array[], position: number): void;
   /**
-   * As `write`, off the main thread where that is quicker, or the disk slow; undefined when it is done already. Until it
-   * is, the chunks must not change. What comes of several that are under way at the same place, or of one and a
-   * `truncate`, nobody can tell.
+   * Like `write`, but off the main thread if that is faster or the disk is slow. Returns undefined if it
+   * completed synchronously. The chunks must not change until it completes. The result of overlapping writes,
+   * or of a concurrent `truncate`, is undefined.
    */
   writeAsync?(chunks: readonly Uint8Array[], position: number): Promise<void> | undefined;
   /**
-   * A write and its sync as one call of another thread, for a file of which all else is synced. Undefined, with nothing
-   * written, where `writeAsync` and `sync` do as well.
+   * Writes and syncs in one call off the main thread; all earlier writes must be synced. Returns undefined,
+   * without writing, if it has no advantage over `writeAsync` and `sync`.
    */
   writeDurably?(bytes: Uint8Array, position: number): Promise<void> | undefined;
-  /** Fills `target` from `position` as far as the file goes; returns the bytes read. */
+  /** Reads from `position` until `target` is full or the file ends. Returns the number of bytes read. */
   read(target: Uint8Array, position: number): number;
-  /** As `read`, off the main thread: for long reads that may have to wait for the disk. */
+  /** Like `read`, but off the main thread. Use it for long reads that may block on the disk. */
   readAsync(target: Uint8Array, position: number): Promise<number>;
-  /** Fills all of `target` if that takes no wait for the device; false tells nothing else, and may leave anything in it. */
+  /**
+   * Fills all of `target` if that is possible without blocking. If it returns false, the content of `target`
+   * is undefined.
+   */
   readCached?(target: Uint8Array, position: number): boolean;
   truncate(length: number): void;
-  /** As `truncate`, off the main thread: the more is cut off, the longer it takes. Undefined when it is done already. */
+  /**
+   * Like `truncate`, but off the main thread, because large truncations are slow. Undefined if it completed
+   * synchronously.
+   */
   truncateAsync?(length: number): Promise<void> | undefined;
   /** fdatasync off the main thread. Covers every write made before the call. */
   sync(): Promise<void>;
-  /** fdatasync that blocks; for start-up and shutdown. */
+  /** Blocking fdatasync, for startup and shutdown. */
   syncNow(): void;
   /** Always frees the descriptor, but can throw: a failed device or NFS reports errors here. */
   close(): void;
@@ -45,59 +54,63 @@ export interface DiskStat {
 }
 
 /**
- * Files and directories. Calls are synchronous unless they wait for the device; failures carry Node's error
- * codes (`ENOENT`, `EACCES`, `ENOSPC`, ...) in `code`.
+ * The file system. Calls are synchronous unless they wait for the device. Errors carry Node's codes
+ * (`ENOENT`, `EACCES`, `ENOSPC`, ...) in `code`.
  */
 export interface Disk {
   open(path: string, mode: OpenMode, permissions?: number): DiskFile;
   /**
-   * As `open`, off the main thread; `update` is read and write and must exist. Like all calls that end in `Async` it looks the
-   * path up at some time before it resolves: a rename meanwhile may come first.
+   * Like `open`, but off the main thread. `update` opens an existing file for reading and writing. As with
+   * all `Async` calls, the path is looked up at some time before the promise resolves, so a later rename may
+   * take effect first.
    */
   openAsync?(path: string, mode: 'read' | 'update' | 'create'): Promise<DiskFile>;
   readFile(path: string): Buffer;
-  /** Undefined when nothing is there. */
+  /** Returns undefined if the path does not exist. */
   stat(path: string): DiskStat | undefined;
   statAsync?(path: string): Promise<DiskStat | undefined>;
   /** Names in a directory, sorted. */
   list(path: string): string[];
   listAsync?(path: string): Promise<string[]>;
-  /** Creates a directory and its parents; silent when it exists. */
+  /** Creates a directory and its parents. Does nothing if it exists. */
   makeDirectory(path: string, permissions?: number): void;
   /** Atomic; replaces a file at `to`. Durable only after `syncDirectory` of the parent. */
   rename(from: string, to: string): void;
   renameAsync?(from: string, to: string): Promise<void>;
   setModified(path: string, modifiedMs: number): void;
-  /** Of a file or directory that is there; absent where a disk knows no owners. */
+  /** Sets the permissions of an existing file or directory. Absent on disks without file ownership. */
   setPermissions?(path: string, permissions: number): void;
-  /** Removes a file; silent when it is gone already. */
+  /** Removes a file. Does nothing if it is missing. */
   remove(path: string): void;
-  /** As `remove`, off the main thread: the larger a file, the longer its removal takes. */
+  /** Like `remove`, but off the main thread, because removing a large file is slow. */
   removeAsync?(path: string): Promise<void>;
-  /** Removes a directory with all that is in it; silent when it is gone already. */
+  /** Removes a directory recursively. Does nothing if it is missing. */
   removeDirectory(path: string): void;
-  /** As `removeDirectory`, off the main thread. */
+  /** Like `removeDirectory`, but off the main thread. */
   removeDirectoryAsync?(path: string): Promise<void>;
   /** Makes creations, renames and removals in a directory durable. */
   syncDirectory(path: string): void;
-  /** As `syncDirectory`, off the main thread. Covers every change made before the call. */
+  /** Like `syncDirectory`, but off the main thread. Covers every change made before the call. */
   syncDirectoryAsync?(path: string): Promise<void>;
   /**
-   * Takes a directory for this process alone by its `.lock` file, until released (or the process ends).
-   * Undefined when a living process has it, this one included. `onLost` is told when another process has taken it over,
-   * as happens to one that stood still: from then on nothing in there may be changed.
+   * Locks a directory exclusively through its `.lock` file, until release or process exit. Returns undefined
+   * if a live process, including this one, holds the lock. `onLost` is called if another process takes the
+   * lock over, which can happen during a long pause; the directory must not be modified after that.
    */
   lock(path: string, onLost?: () => void): DiskLock | undefined;
-  /** From now on `writeAsync` leaves the main thread always, on the device that holds `path`, however quick that is. */
+  /**
+   * Makes `writeAsync` always run off the main thread on the device that holds `path`, however fast it is.
+   */
   distrust?(path: string): void;
-  /** Bytes of the volume that holds `path`. */
+  /** Total and usable size of the volume that holds `path`. */
   volume(path: string): { totalBytes: number; usableBytes: number };
 }
 
 export interface DiskLock {
   /**
-   * Tells this directory, on this run of the machine, from all others, copies of it included: who has the lock and
-   * finds the same identity written down by an earlier holder knows that this one is gone. Without one nobody can know.
+   * Uniquely identifies this directory during this boot; a copy has a different identity. If a lock holder
+   * finds the same identity recorded by an earlier holder, that holder has exited. Without an identity, this
+   * cannot be known.
    */
   readonly identity?: string;
   /** Always releases the lock, but throws when the disk has failed. */

@@ -6,7 +6,7 @@ import type { Random } from './random.ts';
 import type { Timers } from './timers.ts';
 import type { Tls } from './tls.ts';
 
-/** The only door to the outside world, handed down from the composition root. */
+/** All access to the outside world. The composition root passes it down to the cores. */
 export interface Env {
   readonly clock: Clock;
   readonly timers: Timers;

@@ -1,9 +1,9 @@
 export type LogLevel = 'trace' | 'debug' | 'info' | 'warn' | 'error';
 
-/** Details of a log line: small, flat, and never a secret. */
+/** Structured fields of a log line. Keep them small and flat, and never include secrets. */
 export type LogFields = Readonly<Record<string, unknown>>;
 
-/** Structured log lines, one call a line: text first, details after. */
+/** A structured logger. Each call writes one line: a message and optional fields. */
 export interface Log {
   trace(text: string, fields?: LogFields): void;
   debug(text: string, fields?: LogFields): void;
@@ -13,11 +13,11 @@ export interface Log {
   /** A log whose lines all carry `fields`. */
   child(fields: LogFields): Log;
   isEnabled(level: LogLevel): boolean;
-  /** The same log writing lines of every level, for a server whose levels change while it runs. */
+  /** Returns the same log without level filtering, for servers whose log levels change at runtime. */
   unfiltered?(): Log;
 }
 
-/** `env` for a part whose lines an operator switches by the name `logger`. */
+/** Returns `env` with a named logger, whose level an operator can set by that name. */
 export function withLogger<E extends { readonly log: Log }>(env: E, logger: string): E {
   return { ...env, log: env.log.child({ logger }) };
 }

@@ -2,37 +2,42 @@ import type { DiskFile } from './disk.ts';
 
 export type TlsVersion = 'TLSv1' | 'TLSv1.1' | 'TLSv1.2' | 'TLSv1.3';
 
-/** What a handshake has settled. */
+/** The negotiated parameters of a TLS connection. */
 export interface TlsSession {
   readonly version: TlsVersion;
-  /** By the name of IANA. */
+  /** The IANA name of the cipher suite. */
   readonly cipher: string;
-  /** Of the other side, DER, its own first. Empty where it has shown none, or none was asked for. */
+  /** The peer's chain in DER, leaf first. Empty if the peer presented none or none was requested. */
   readonly certificates: readonly Buffer[];
 }
 
-/** What a connection tells its owner. Set once by {@link Connection.start}, before any event is delivered. */
+/**
+ * Receives the events of a connection. Set once by {@link Connection.start}, before any event is delivered.
+ */
 export interface ConnectionHandler {
   /** Bytes arrived. The buffer belongs to the receiver, unless it {@link ConnectionHandler.copies}. */
   data(bytes: Buffer): void;
-  /** The receiver copies what it keeps: the memory that `data` is given may be used anew after the call. */
+  /**
+   * Set if the handler copies any bytes that it keeps, so the buffer passed to `data` may be reused after the
+   * call.
+   */
   readonly copies?: true;
   /**
-   * The system has taken everything that was handed to `write`. Comes once after a `write` that returned false, in a
-   * turn of its own, however quickly it was taken; not after `end` or `destroy`, where `close` is all that follows.
+   * The OS has accepted all written bytes. Called once after a `write` that returned false, always in a later
+   * turn. Not called after `end` or `destroy`, when only `close` follows.
    */
   drain?(): void;
-  /** The connection is gone, for whatever reason; the last event. `error` is absent after an orderly end. */
+  /** The connection has closed. Always the last event. `error` is absent after a graceful close. */
   close(error?: Error): void;
 }
 
-/** Takes bytes from a file without their passing through this process. */
+/** Supports zero-copy transfer from a file. */
 export interface FileSink {
   /**
-   * Off the main thread, hands the system as much of a stretch of a file as it has room for at once, and resolves to how much
-   * that was: 0 after any failure too, of which a read or a `write` will tell. Undefined where it cannot be done, as while
-   * bytes are queued. Nothing may be written until it has resolved. The system goes on referring to the file: what is
-   * overwritten there before the other side has read it may arrive changed.
+   * Sends as much of a file range as the socket buffer accepts, off the main thread, and resolves to the byte
+   * count. Resolves to 0 after a failure, which a later read or `write` reports. Returns undefined if it is
+   * unavailable, for example while bytes are queued. Do not write until it resolves. The OS keeps referring
+   * to the file, so bytes overwritten before the peer reads them may arrive changed.
    */
   sendFile?(file: DiskFile, position: number, length: number): Promise<number> | undefined;
 }
@@ -43,46 +48,51 @@ export interface Connection extends FileSink {
   readonly remotePort: number;
   readonly localHost: string;
   readonly localPort: number;
-  /** Absent where the bytes travel as they are. */
+  /** Absent for plaintext connections. */
   readonly tls?: TlsSession | undefined;
-  /** Attaches the handler and lets data flow. */
+  /** Attaches the handler and starts reading. */
   start(handler: ConnectionHandler): void;
   /**
-   * Queues chunks in order; the chunks of one turn leave as one vectored write. The memory must not change
-   * until it has been sent. Returns false when more than a socket buffer is waiting, and until `drain` has told that
-   * nothing is: a caller that stops is always told to go on. Also false, and the bytes are dropped, when the connection
-   * has ended or broken: then `close` comes, or has come. With `waits` it returns false however little it is, for who wants
-   * to hear of its end. `isLast` says that this turn will write nothing more here, so that the chunks may leave within the call.
+   * Queues chunks in order. The chunks of one turn are sent as one vectored write, and must not change until
+   * sent.
+   *
+   * Returns false from when more than a socket buffer is pending until `drain`, which is guaranteed to
+   * follow. Also returns false, and drops the bytes, if the connection has ended or failed; `close` is then
+   * called instead. `waits` forces false, so that `drain` reports completion. `isLast` promises no further
+   * write in this turn, which allows sending immediately.
    */
   write(chunks: readonly Buffer[], waits?: boolean, isLast?: boolean): boolean;
-  /** Bytes queued and not yet taken by the system. */
+  /** Bytes queued and not yet accepted by the OS. */
   readonly pendingBytes: number;
-  /** Whether the process stays for this connection, as it does at first; absent where processes do not end by themselves. */
+  /**
+   * Sets whether this connection keeps the process alive, as it does by default. Absent if processes never
+   * exit on idle.
+   */
   holdProcess?(isHeld: boolean): void;
-  /** Stops (and lets go on) the flow of `data` events, so that a slow receiver holds its sender back. */
+  /** Stops `data` events until `resume`, so that a slow receiver applies backpressure. */
   pause(): void;
   resume(): void;
   /**
-   * Sends what is queued, then closes: when the other side does so, which may still send something, or soon after. A
-   * connection that was paused is read again, for its end to be heard.
+   * Sends the queued bytes, then closes when the peer does, or after a short delay. The peer may still send
+   * data. A paused connection is resumed so that the peer's close is noticed.
    */
   end(): void;
-  /** Closes at once, dropping what is queued. */
+  /** Closes immediately and drops queued bytes. */
   destroy(): void;
 }
 
 export interface Listener {
   readonly host: string;
-  /** The port in fact bound: never 0. */
+  /** The port actually bound; never 0. */
   readonly port: number;
-  /** Stops accepting; resolves when the port is free again. Accepted connections live on. */
+  /** Stops accepting, and resolves when the port is free. Accepted connections stay open. */
   close(): Promise<void>;
 }
 
 export interface ConnectOptions {
   host: string;
   port: number;
-  /** Gives up after this long. */
+  /** Connection timeout. */
   timeoutMs?: number;
   /** Local address to connect from. */
   localHost?: string;
@@ -98,10 +108,10 @@ export interface Net {
   connect(options: ConnectOptions): Promise<Connection>;
   /** Addresses of a host name, for ensembles and advertised listeners. */
   resolve(host: string): Promise<string[]>;
-  /** The name that the system has for an address; undefined where it has none. */
+  /** Reverse DNS lookup; undefined if the address has no name. */
   reverse?(address: string): Promise<string | undefined>;
-  /** The name that this machine gives itself. */
+  /** This machine's host name. */
   hostname(): string;
-  /** The name by which others know this machine, as far as the system can tell; else that of `hostname`. */
+  /** This machine's canonical host name, or the result of `hostname` if the lookup fails. */
   canonicalHostname?(): Promise<string>;
 }

@@ -1,6 +1,6 @@
 /**
- * Calls of a disk that leave the main thread. Users may hand in a disk of their own that has the plain calls alone: it does
- * the work in the turn.
+ * Disk calls that run off the main thread. For a user-supplied disk without async methods, they run
+ * synchronously.
  */
 import type { Disk, DiskFile, DiskStat } from './disk.ts';
 
@@ -24,7 +24,7 @@ export function openAsync(disk: Disk, path: string, mode: 'read' | 'update' | 'c
   return disk.openAsync?.(path, mode) ?? inTurn(() => disk.open(path, mode === 'update' ? 'write' : mode));
 }
 
-/** As `Disk.open` for writing: the file may be there or not. */
+/** Like `Disk.open` in `write` mode: creates the file if it is missing. */
 export function openOrCreateAsync(disk: Disk, path: string): Promise<DiskFile> {
   return openAsync(disk, path, 'create').catch((error: unknown) => {
     if ((error as { code?: unknown } | null)?.code !== 'EEXIST') throw error;

@@ -1,22 +1,27 @@
-/** What the operating system knows of this process and its machine, for those who look after it. */
+/** Information from the operating system about this process and its machine, for monitoring. */
 export interface ProcessFacts {
   usage(): ProcessUsage;
   /** Names and values such as `os.name`. */
   environment(): readonly (readonly [name: string, value: string])[];
-  /** For how long the event loop has had nothing to do, in all. */
+  /** Total idle time of the event loop. */
   idleSeconds?(): number;
-  /** What has gone past the page cache, in all; undefined where the system does not count bytes. */
+  /**
+   * Total bytes read from and written to devices, excluding page cache hits. Undefined if the OS does not
+   * count bytes.
+   */
   diskBytes?(): { readonly read: number; readonly written: number } | undefined;
   watchEventLoop?(): EventLoopWatch;
 }
 
 export interface EventLoopWatch {
-  /** What has been seen since the last call. */
+  /** Returns the delays measured since the last call. */
   take(): Promise<EventLoopDelays>;
   stop(): void;
 }
 
-/** In seconds. `now` is the wait for the next turn; the others are of how late a timer has been. */
+/**
+ * In seconds. `now` is the current wait for the next turn; the other values describe how late timers fired.
+ */
 export type EventLoopDelays = Readonly<
   Record<'now' | 'min' | 'max' | 'mean' | 'stddev' | 'p50' | 'p90' | 'p99', number>
 >;
@@ -27,7 +32,7 @@ export interface ProcessUsage {
   readonly residentBytes: number;
   readonly heapUsedBytes: number;
   readonly heapTotalBytes: number;
-  /** Absent where the system does not tell. */
+  /** Absent if the OS does not report it. */
   readonly openFiles?: number;
   readonly maxFiles?: number;
 }

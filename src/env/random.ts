@@ -4,6 +4,6 @@ export interface Random {
   float(): number;
   /** An integer in [0, bound). */
   below(bound: number): number;
-  /** Unpredictable bytes, fit for passwords and ids. */
+  /** Cryptographically secure bytes, suitable for passwords and ids. */
   bytes(length: number): Buffer;
 }

@@ -1,25 +1,24 @@
-/** A timer under way. Cancelling twice, or after it has fired, does nothing. */
+/** A pending timer. Canceling it twice, or after it has fired, does nothing. */
 export interface Timer {
   cancel(): void;
 }
 
 export interface TimerOptions {
-  /** The process may end before: it is not there for this timer. Default false. */
+  /** The timer does not keep the process alive. Default false. */
   readonly inBackground?: true;
 }
 
 /**
- * The clock of a test can leap over hours, in which nobody has had a turn. What would have gone on all the while is made up for
- * in stages, each of which comes to rest before the next, and the first three before any timer that has become due:
- *
- * - `waited`: the program is not to blame for having done nothing.
- * - `signs`: who must be heard regularly gives a sign of life.
- * - `relays`: who hears of signs of life through others asks for them.
- * - `checks`: time has arrived where it was sent, and who looks for what has expired every now and then looks now.
+ * A test clock can jump hours ahead without running any code. Periodic work then catches up in stages. Each
+ * stage settles before the next, and the first three run before any timer that has become due:
+ * - `waited`: the skipped time is not counted as inactivity of the program.
+ * - `signs`: components that must send heartbeats send one.
+ * - `relays`: components that receive heartbeats indirectly request them.
+ * - `checks`: the clock has reached its target, and periodic expiry checks run.
  */
 export type LeapStage = 'waited' | 'signs' | 'relays' | 'checks';
 
-/** Deferred work. Callbacks run in a turn of their own, never inside the call that set them. */
+/** Schedules callbacks. Each runs in its own turn, never inside the call that scheduled it. */
 export interface Timers {
   /** Runs `action` once, `delayMs` (>= 0) from now. */
   after(delayMs: number, action: () => void, options?: TimerOptions): Timer;
@@ -27,11 +26,11 @@ export interface Timers {
   every(intervalMs: number, action: () => void, options?: TimerOptions): Timer;
   /** Runs `action` at the end of the current turn of the event loop, after the I/O events already waiting. */
   soon(action: () => void): void;
-  /** Runs `action` at that stage of every leap, until cancelled. Absent where time does not leap. */
+  /** Runs `action` at that stage of every clock jump, until canceled. Absent if the clock cannot jump. */
   onLeap?(stage: LeapStage, action: () => void): Timer;
 }
 
-/** The same timers, all of them in the background. */
+/** Wraps timers so that none keeps the process alive. */
 export function inBackground(timers: Timers): Timers {
   const options = { inBackground: true } as const;
   return {
@@ -41,7 +40,7 @@ export function inBackground(timers: Timers): Timers {
   };
 }
 
-/** Several that are cancelled as one. */
+/** Combines timers so that they are canceled together. */
 export function together(...timers: readonly (Timer | undefined)[]): Timer {
   return {
     cancel: () => {

@@ -1,6 +1,6 @@
 import type { Connection, TlsVersion } from './net.ts';
 
-/** Who one is: a private key that is not encrypted, and its certificate followed by those that sign it. All PEM. */
+/** An unencrypted private key and its certificate chain, leaf first, all in PEM. */
 export interface TlsIdentity {
   readonly key: string;
   readonly chain: readonly string[];
@@ -8,36 +8,43 @@ export interface TlsIdentity {
 
 export interface TlsSettings {
   readonly identity?: TlsIdentity | undefined;
-  /** Certificates (PEM) that are believed, be they roots or not, as in a trust store of Java. Absent: those of the system. Empty: none. */
+  /**
+   * Trusted certificates (PEM), roots or not, as in a Java trust store. If absent, the system's CAs are used.
+   * If empty, nothing is trusted.
+   */
   readonly trusted?: readonly string[] | undefined;
   /** Where `trusted` comes from, such as a setting and its file. Errors about a peer's certificate name it. */
   readonly trustStore?: string | undefined;
-  /** Without any: 1.2 and 1.3. Older ones are passed over, as by JDK 17. */
+  /** Default: 1.2 and 1.3. Older versions are ignored, as in JDK 17. */
   readonly versions?: readonly TlsVersion[] | undefined;
-  /** By the names of IANA, which are Java's, the most wanted first. Without any: those of the system. */
+  /** IANA (Java) cipher suite names, in order of preference. Default: the system's. */
   readonly ciphers?: readonly string[] | undefined;
   /**
-   * Options of Node's `tls.connect`, for clients whose users write those. They win over the settings above, and the server's
-   * certificate is judged by Node's rules and by them (`rejectUnauthorized`, `checkServerIdentity`), whatever `verifies` says.
+   * Options for Node's `tls.connect`, for clients that accept them from users. They override the settings
+   * above. The server's certificate is then verified by Node's rules and these options (`rejectUnauthorized`,
+   * `checkServerIdentity`), regardless of `verifies`.
    */
   readonly nodeOptions?: object | undefined;
 }
 
 export interface TlsAcceptOptions {
-  /** A certificate that is shown has to be good, also where it is only wanted. */
+  /** A certificate that the client presents must be valid, even with `want`. */
   readonly clientAuth: 'none' | 'want' | 'need';
-  /** For the whole handshake, from now on. */
+  /** Timeout for the whole handshake, starting at this call. */
   readonly timeoutMs: number;
-  /** Who begins with anything but a handshake gets a connection without TLS, with none of its bytes missing. */
+  /** A client that does not start with a TLS handshake gets a plaintext connection, with no bytes lost. */
   readonly allowsPlain?: boolean | undefined;
-  /** Awaited between the first byte of a handshake and the work on it, so that a server can spread that over its turns. */
+  /**
+   * Awaited after the first byte and before the handshake work, so that a server can spread handshakes over
+   * turns.
+   */
   readonly turn?: (() => Promise<void>) | undefined;
 }
 
 export interface TlsConnectOptions {
-  /** The name or address by which the server was asked for; a name is told to it (SNI). */
+  /** The host name or address used to connect. A name is sent as SNI. */
   readonly host: string;
-  /** What of the server's certificate has to hold: that it is believed and names `host`, that it is believed, or nothing. */
+  /** What to verify in the server's certificate: its chain and `host`, only its chain, or nothing. */
   readonly verifies: 'host' | 'chain' | 'nothing';
   /** Another address of the server, an IP address or a name, that the certificate may name instead of `host`. */
   readonly address?: string | undefined;
@@ -53,31 +60,35 @@ export interface TlsProbe {
 }
 
 /**
- * Settings made ready for many handshakes. Each takes a connection that has not been started and gives the one to use in its
- * place, or rejects with a {@link TlsError}, having closed it. Destroying the first gives up a handshake under way.
+ * Settings prepared for many handshakes. Each method takes an unstarted connection and returns its
+ * replacement, or closes it and rejects with a {@link TlsError}. Destroying the original connection aborts
+ * the handshake.
  */
 export interface TlsContext {
   accept(connection: Connection, options: TlsAcceptOptions): Promise<Connection>;
   connect(connection: Connection, options: TlsConnectOptions): Promise<Connection>;
-  /** As `connect`, and reads the server's certificate request. The connection is slower than one of `connect`. */
+  /** Like `connect`, but also reads the server's certificate request. The resulting connection is slower. */
   probe?(connection: Connection, options: TlsConnectOptions): Promise<TlsProbe>;
 }
 
 export interface Tls {
-  /** Throws a {@link TlsError} of kind `settings` for what cannot be used. */
+  /** Throws a {@link TlsError} of kind `settings` for invalid settings. */
   context(settings: TlsSettings): TlsContext;
 }
 
 /**
- * - `settings`: a key, certificate, version or cipher of this side cannot be used
- * - `certificate`: this side does not take the other's certificate, or misses it
- * - `refused`: the other side has said no, by an alert
- * - `mismatch`: no version or cipher is common, or the other side speaks no TLS
- * - `closed`, `timeout`: nothing is known but that; another try may succeed
+ * - `settings`: a local key, certificate, version or cipher cannot be used
+ * - `certificate`: the peer's certificate is missing or rejected
+ * - `refused`: the peer rejected the handshake with an alert
+ * - `mismatch`: there is no common version or cipher, or the peer does not use TLS
+ * - `closed`, `timeout`: the cause is unknown, and a retry may succeed
  */
 export type TlsErrorKind = 'settings' | 'certificate' | 'refused' | 'mismatch' | 'closed' | 'timeout';
 
-/** Also what `close` is told where the other side's no comes after the handshake, as it does to a client of TLS 1.3. */
+/**
+ * Also passed to `close` if the peer's rejection arrives after the handshake, as it does for a TLS 1.3
+ * client.
+ */
 export class TlsError extends Error {
   override name = 'TlsError';
   readonly kind: TlsErrorKind;
@@ -88,7 +99,7 @@ export class TlsError extends Error {
   }
 }
 
-/** Environments of users may have no TLS. */
+/** Throws if the environment has no TLS, which is possible for user-supplied ones. */
 export function tlsContext(env: { readonly tls?: Tls }, settings: TlsSettings): TlsContext {
   if (env.tls === undefined) {
     throw new TlsError('settings', 'this environment has no TLS: give it the `tls` of createNodeEnv()');

@@ -21,7 +21,7 @@ export interface CertificateFields {
   /** An OID; for RSASSA-PSS, that of its hash. */
   readonly signatureAlgorithm: string;
   readonly extensions: readonly { readonly id: string; readonly isCritical: boolean }[];
-  /** How many CAs may follow below this one. */
+  /** Maximum number of CAs below this one in a chain. */
   readonly maxPathLength: number | undefined;
   /** The first eight bits. */
   readonly keyUsage: number | undefined;

@@ -49,7 +49,7 @@ const KNOWN_CRITICAL = [
   EXTENSION.extendedKeyUsage,
 ];
 
-/** What both Java and OpenSSL reject. */
+/** Checks the rules that both Java and OpenSSL enforce. */
 export function brokenRule(entry: PathEntry, role: Role, nowMs: number): string | undefined {
   return (
     (entry.below.length > 0 ? faultOfIssuer(entry) : undefined) ??
@@ -59,7 +59,7 @@ export function brokenRule(entry: PathEntry, role: Role, nowMs: number): string 
   );
 }
 
-/** What {@link brokenRule} does not evaluate, and what therefore only OpenSSL can accept. */
+/** Reports features that {@link brokenRule} does not evaluate, which only OpenSSL can therefore accept. */
 export function unevaluatedRule({ certificate, fields, isAnchor, below }: PathEntry): string | undefined {
   const unsupported = (what: string): string =>
     `has ${what}, which cannot be checked for this chain: reissue it without`;
@@ -74,7 +74,7 @@ export function unevaluatedRule({ certificate, fields, isAnchor, below }: PathEn
   if (keySizeOf(certificate) === undefined && !certificate.publicKey.asymmetricKeyType?.startsWith('ed')) {
     return 'has an unsupported type of key: reissue it with an RSA or EC key';
   }
-  // Which of the other usages would do depends on the cipher suite.
+  // Whether another key usage is sufficient depends on the cipher suite.
   return below.length === 0 && lacks(fields.keyUsage, KEY_USAGE.digitalSignature)
     ? 'lacks the key usage digitalSignature: reissue it with that usage'
     : undefined;

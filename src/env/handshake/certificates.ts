@@ -13,13 +13,13 @@ type Chain = readonly [X509Certificate, ...X509Certificate[]];
 export const MAX_CHAIN_LENGTH = 10;
 const MAX_NAME_CHARS = 200;
 
-/** Strangers choose these texts, and they end up in logs. */
+/** Sanitizes text that comes from unauthenticated peers and ends up in logs. */
 export function printable(text: string): string {
   const shown = text.replace(/\p{C}/gu, '?');
   return shown.length > MAX_NAME_CHARS ? `${shown.slice(0, MAX_NAME_CHARS)}...` : shown;
 }
 
-/** Node has a line for each part, the most general first, and nothing at all for an empty name. */
+/** Node returns one line per name component, most general first, and undefined for an empty name. */
 function oneLine(name: string | undefined): string {
   return `"${printable((name ?? '').split('\n').reverse().join(','))}"`;
 }
@@ -48,7 +48,10 @@ export function faultOfChain(
   return validate(role, chain, pathToTrust(chain, trusted, nowMs), (entry) => brokenRule(entry, role, nowMs));
 }
 
-/** As {@link faultOfChain}, for a chain that OpenSSL has not accepted: whatever cannot be evaluated is a fault too. */
+/**
+ * Like {@link faultOfChain}, for a chain that OpenSSL has not accepted: features that cannot be evaluated
+ * fail too.
+ */
 export function faultOfUnverifiedChain(
   role: Role,
   chain: Chain,
@@ -86,7 +89,7 @@ function validate(
   return undefined;
 }
 
-/** From something trusted down to the first of `chain`, each signed by the one before it. */
+/** Builds the path from a trusted certificate down to the leaf, each signed by the previous one. */
 function pathToTrust(
   [own, ...shown]: Chain,
   trusted: readonly X509Certificate[],
@@ -95,7 +98,7 @@ function pathToTrust(
   const path = [own];
   for (let top = own; !trusted.some(({ raw }) => raw.equals(top.raw)); ) {
     const anchors = trusted.filter((anchor) => top.checkIssued(anchor) && top.verify(anchor.publicKey));
-    // An authority that was renewed is there twice.
+    // A renewed CA can be in the trust store twice.
     const signer =
       anchors.find((anchor) => faultOfDates(anchor, nowMs) === undefined) ??
       anchors[0] ??
@@ -104,6 +107,6 @@ function pathToTrust(
     path.unshift(signer);
     top = signer;
   }
-  // From above, so that nothing is computed with a key that a stranger has chosen for being slow.
+  // Verify from the top down, so that an untrusted peer cannot make us use a deliberately slow key.
   return path.every((signer, at) => path[at + 1]?.verify(signer.publicKey) ?? true) ? path : undefined;
 }

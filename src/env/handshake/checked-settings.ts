@@ -3,13 +3,13 @@ import { TlsError, type TlsIdentity, type TlsSettings } from '../tls.ts';
 import { nameOf } from './certificates.ts';
 import { type Cipher, knownCiphers, type ServedVersion } from './ciphers.ts';
 
-/** Settings that have been read and found usable. */
+/** Parsed and validated TLS settings. */
 export interface CheckedSettings {
   /** Empty without an identity. */
   readonly chain: readonly X509Certificate[];
   readonly trusted: readonly X509Certificate[] | undefined;
   readonly trustStore: string | undefined;
-  /** Those for which there is a cipher, the newest first. */
+  /** Allowed versions that have a usable cipher, newest first. */
   readonly versions: readonly ServedVersion[];
   readonly ciphers: readonly Cipher[] | undefined;
 }
@@ -69,7 +69,7 @@ function readKey(pem: string): KeyObject {
   }
 }
 
-/** A text may hold several. */
+/** Each text may contain several certificates. */
 function readCertificates(texts: readonly string[], what: string): X509Certificate[] {
   return texts.flatMap((text) => {
     const blocks = text.match(/-----BEGIN [A-Z0-9 ]*CERTIFICATE-----[^-]*(?:-----END [A-Z0-9 ]*-----)?/g);

@@ -1,17 +1,17 @@
 export type ServedVersion = 'TLSv1.2' | 'TLSv1.3';
 
 export interface Cipher {
-  /** That of IANA. */
+  /** The IANA name. */
   readonly name: string;
   readonly openSslName: string;
   readonly version: ServedVersion;
-  /** The kind of key that the server needs for it; any will do in TLS 1.3. */
+  /** The server key type that the cipher requires. TLS 1.3 works with any. */
   readonly key?: 'ec' | 'rsa';
 }
 
 const OF_1_3 = ['TLS_AES_256_GCM_SHA384', 'TLS_AES_128_GCM_SHA256', 'TLS_CHACHA20_POLY1305_SHA256'];
 
-/** The name of a cipher of TLS 1.2 says how keys are agreed on, and then how records are protected. */
+/** A TLS 1.2 cipher name consists of the key exchange followed by the record protection. */
 const EXCHANGES = [
   { name: 'ECDHE_ECDSA', openSsl: 'ECDHE-ECDSA-', key: 'ec' },
   { name: 'ECDHE_RSA', openSsl: 'ECDHE-RSA-', key: 'rsa' },
@@ -30,7 +30,7 @@ const PROTECTIONS = [
   { name: 'AES_128_CBC_SHA', openSsl: 'AES128-SHA', goesWith: /./ },
 ];
 
-/** The ciphers that both JDK 17 and OpenSSL 3 have switched on, the best first. */
+/** The ciphers enabled in both JDK 17 and OpenSSL 3, strongest first. */
 export function knownCiphers(): Cipher[] {
   const modern = OF_1_3.map((name): Cipher => ({ name, openSslName: name, version: 'TLSv1.3' }));
   const older = PROTECTIONS.flatMap((protection) =>

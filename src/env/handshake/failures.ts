@@ -2,7 +2,7 @@ import { TlsError } from '../tls.ts';
 import type { Role } from './certificates.ts';
 import { ALERT } from './records.ts';
 
-// Each function says why a handshake with the `peer` has failed, and what helps.
+// Each function builds the error for one handshake failure, with its remedy.
 
 const ALERTS_ON_CERTIFICATES = new Map([
   [42, 'bad_certificate'],
@@ -25,7 +25,7 @@ export function noCertificate(peer: Role): TlsError {
   );
 }
 
-/** Adds the trust store by which a peer's certificate was rejected. */
+/** Adds the name of the trust store to the error for a rejected certificate. */
 export function withTrustStore(
   fault: TlsError | undefined,
   trustStore: string | undefined,
@@ -47,7 +47,7 @@ export function nothingCommon(peer: Role, what: 'version' | 'cipher'): TlsError 
   return new TlsError('mismatch', `no ${what} of TLS is common with the ${peer}: ${remedy}`);
 }
 
-/** `isFirst`: the alert is all that the peer has sent, so it has not seen a certificate yet. */
+/** `isFirst` means that the alert is the peer's first message, so the peer has not seen a certificate yet. */
 export function alerted(peer: Role, alert: number, isFirst: boolean): TlsError {
   if (alert === ALERT.protocolVersion) return nothingCommon(peer, 'version');
   const isFailure = alert === ALERT.handshakeFailure;

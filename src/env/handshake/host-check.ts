@@ -5,7 +5,7 @@ import { badCertificate, printable } from './certificates.ts';
 const IPV4 = /^(?:(?:25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)(?:\.(?!$)|$)){4}$/;
 const LABEL = /^(?!-)[a-z\d-]{1,63}(?<!-)$/i;
 
-/** Without the brackets and zone of an address, and the last dot of a name. */
+/** Strips the brackets and zone of an address, and the trailing dot of a name. */
 function bare(host: string): string {
   return host.replace(/^\[(.*)\]$/, '$1').replace(/%.*$|\.$/, '');
 }
@@ -14,15 +14,19 @@ export function isAddress(host: string): boolean {
   return IPV4.test(host) || (/^[\da-f:.]+$/i.test(host) && URL.canParse(`tcp://[${host}]`));
 }
 
-/** What a server is told of how it was asked for (SNI): names alone, and none with a `_`, for which the JDK ends the handshake. */
+/**
+ * The SNI value for a host. Addresses are not sent, nor are names with `_`, for which the JDK aborts the
+ * handshake.
+ */
 export function serverNameOf(host: string): string | undefined {
   const name = bare(host);
   return !isAddress(name) && name.split('.').every((label) => LABEL.test(label)) ? name : undefined;
 }
 
 /**
- * As HostnameChecker of JDK 17: an address has to be among the alternative names; a name too, and only where there is no
- * name among them the common name counts. With `address`, a certificate that names that one is accepted too.
+ * Follows HostnameChecker of JDK 17: the host must be among the subject alternative names. The common name is
+ * used only for a host name, and only if there are no DNS alternative names. A certificate that names
+ * `address` is accepted too.
  */
 export function faultOfHost(
   certificate: X509Certificate,
@@ -50,14 +54,17 @@ export function faultOfHost(
   );
 }
 
-/** Not by `toLegacyObject()`: called before `node:tls` is loaded, it leaves that module without `createSecureContext` in Node 20. */
+/**
+ * Avoids `toLegacyObject()`: in Node 20, calling it before `node:tls` is loaded leaves that module without
+ * `createSecureContext`.
+ */
 function commonNames(certificate: X509Certificate): string[] {
   const subject: string | undefined = certificate.subject;
   // Node escapes line breaks and plus signs in values. No host name has a character that is escaped.
   return (subject ?? '').split(/\n| \+ /).flatMap((part) => (part.startsWith('CN=') ? [part.slice(3)] : []));
 }
 
-/** A star stands for any part of one label, but not in the last. */
+/** A wildcard matches any part of one label, but is not allowed in the last label. */
 function matches(template: string, host: string): boolean {
   const wanted = template.split('.');
   const labels = host.split('.');

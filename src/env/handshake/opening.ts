@@ -5,13 +5,13 @@ import type { Role } from './certificates.ts';
 import { closedEarly, speaksNoTls, timedOut } from './failures.ts';
 import { ALERT, plainAlert, RECORD } from './records.ts';
 
-/** A connection that can be looked into before it is started. */
+/** A connection whose first byte can be inspected before it is started. */
 export interface Peekable extends Connection {
-  /** The first byte that comes, which stays to be read. Undefined when the connection closes without any. */
+  /** Peeks at the first byte without consuming it. Undefined if the connection closes first. */
   firstByte(): Promise<number | undefined>;
 }
 
-/** What `handshake` comes to, or a timeout, for which the connection is destroyed. */
+/** Resolves like `handshake`, or destroys the connection and rejects on timeout. */
 export function inTime<T>(
   timers: Timers,
   connection: Connection,
@@ -29,8 +29,9 @@ export function inTime<T>(
 }
 
 /**
- * Spends nothing on a client before its first byte, which tells a handshake from all else: as the start of a length it would
- * announce 352 MiB. Nothing more is waited for, since a four-letter word is shorter than the head of a record.
+ * Does no work for a client until its first byte, which identifies a TLS handshake: as part of a length
+ * prefix it would mean 352 MiB. Only one byte is awaited, because a four-letter word is shorter than a TLS
+ * record header.
  */
 export async function acceptByFirstByte(
   connection: Peekable,
@@ -41,7 +42,7 @@ export async function acceptByFirstByte(
   if (first === undefined) throw closedEarly('client', true);
   if (first === RECORD.handshake) return turn === undefined ? handshake() : turn().then(handshake);
   if (allowsPlain === true) return connection;
-  // The answer of the JDK, by which clients such as librdkafka know what they have met.
+  // Respond as the JDK does, so that clients such as librdkafka recognize a TLS port.
   connection.start({ data: () => undefined, copies: true, close: () => undefined });
   connection.write([plainAlert(ALERT.internalError)]);
   connection.end();

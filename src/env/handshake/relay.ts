@@ -3,14 +3,14 @@ import type { Connection, ConnectionHandler, TlsSession } from '../net.ts';
 import type { Timers } from '../timers.ts';
 import type { Peekable } from './opening.ts';
 
-/** Reads the beginning of a stream before its owner does. */
+/** Consumes the start of a stream before the connection's handler does. */
 export interface Prelude {
-  /** Returns what is left for the owner once it has read all that it wants; until then undefined. */
+  /** Returns undefined while it needs more bytes, and then the remaining bytes for the handler. */
   data(bytes: Buffer): Buffer | undefined;
   close(error?: Error): void;
 }
 
-/** Stands for a connection that had to be started before its owner is there, and keeps for the owner what comes meanwhile. */
+/** Wraps a connection that had to be started before its handler exists, and buffers events until `start`. */
 export class Relay implements Peekable {
   readonly remoteHost: string;
   readonly remotePort: number;
@@ -55,7 +55,7 @@ export class Relay implements Peekable {
     return this.inner.pendingBytes;
   }
 
-  /** Before `start`: what has come and what comes goes to `prelude` first. */
+  /** Passes buffered and future bytes to `prelude` first. Call it before `start`. */
   readBy(prelude: Prelude): void {
     this.prelude = prelude;
     this.inner.resume();
@@ -105,7 +105,7 @@ export class Relay implements Peekable {
     this.resume();
   }
 
-  /** `error` is what the owner is told. */
+  /** `error` is passed to the handler's `close`. */
   destroy(error?: Error): void {
     this.error ??= error;
     this.isEnding = true;
@@ -129,7 +129,7 @@ export class Relay implements Peekable {
     }
   }
 
-  /** Tells the owner what it has not heard yet. */
+  /** Delivers buffered events to the handler. */
   private catchUp(): void {
     const { handler } = this;
     if (handler === undefined || this.state === 'told') return;

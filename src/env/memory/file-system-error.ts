@@ -1,4 +1,4 @@
-/** A failed call of a disk or network kept in memory, with the code that Node gives the same failure. */
+/** An error from an in-memory disk or network, with the code that Node uses for the same failure. */
 export class FileSystemError extends Error {
   override name = 'FileSystemError';
   readonly code: string;

@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import type { DiskStat } from '../disk.ts';
 import { FileSystemError } from './file-system-error.ts';
 
-/** What a tree needs to know of its files. */
+/** The file attributes that the tree needs. */
 export interface TreeFile {
   readonly size: number;
   modifiedMs: number;
@@ -35,12 +35,15 @@ function findIgnoringCase(names: Iterable<string>, name: string): string {
   return name;
 }
 
-/** Absolute, and without a name that is empty or begins with a dot: nothing to normalize. */
+/**
+ * Matches paths that need no normalization: absolute, with no empty component and none that starts with a
+ * dot.
+ */
 const PLAIN_PATH = /^(?:\/[^/.][^/]*)+$/;
 
 function split(path: string): string[] {
   if (PLAIN_PATH.test(path)) {
-    // By hand: `split` leaves compiled code at each call, which takes longer than the rest of a look-up.
+    // A manual loop: `split` calls into the runtime, which takes longer than the rest of the lookup.
     const names: string[] = [];
     let from = 1;
     for (let to = path.indexOf('/', from); to > 0; to = path.indexOf('/', from)) {
@@ -56,21 +59,21 @@ function split(path: string): string[] {
     .filter((name) => name !== '');
 }
 
-/** The directory that holds `path`, in a form that is equal for equal directories. */
+/** The canonical path of the parent directory. */
 export function parentOf(path: string): string {
   return `/${split(path).slice(0, -1).join('/')}`;
 }
 
-/** One form for all spellings of a path; relative ones start at the root. */
+/** Normalizes a path. Relative paths are resolved against the root. */
 export function canonical(path: string): string {
   return PLAIN_PATH.test(path) ? path : `/${split(path).join('/')}`;
 }
 
-/** Names and directories of a file system in memory. */
+/** The directory structure of an in-memory file system. */
 export class FileTree<F extends TreeFile> {
   private readonly root: Directory<F> = { entries: new Map() };
 
-  /** The file at `path`; undefined when nothing is there. */
+  /** The file at `path`; undefined if it does not exist. */
   file(path: string): F | undefined {
     const node = this.node(path);
     if (isDirectory(node)) throw new FileSystemError('EISDIR', `${path} is a directory`);
@@ -116,7 +119,7 @@ export class FileTree<F extends TreeFile> {
     }
   }
 
-  /** A tree of its own with the same files in it, or with what `copyOf` makes of them. */
+  /** Copies the tree. Files are shared unless `copyOf` copies them. */
   clone(copyOf = (file: F) => file): FileTree<F> {
     const copy = new FileTree<F>();
     copyEntries(this.root, copy.root, copyOf);
@@ -163,14 +166,14 @@ export class FileTree<F extends TreeFile> {
     target.entries.set(targetName, moved);
   }
 
-  /** Removes a file; silent when it is gone already. */
+  /** Removes a file. Does nothing if it is missing. */
   remove(path: string): void {
     if (this.file(path) === undefined) return;
     const [directory, name] = this.place(path);
     directory.entries.delete(name);
   }
 
-  /** Removes a directory with all in it; silent when it is gone already. */
+  /** Removes a directory recursively. Does nothing if it is missing. */
   removeDirectory(path: string): void {
     if (this.node(path) === undefined) return;
     const [directory, name] = this.place(path);
@@ -190,7 +193,7 @@ export class FileTree<F extends TreeFile> {
     return node;
   }
 
-  /** The directory that holds (or is to hold) `path`, and the last name. */
+  /** Returns the parent directory of `path` and its last component. */
   private place(path: string): [Directory<F>, string] {
     const names = split(path);
     const name = names.pop();

@@ -7,7 +7,7 @@ import { PagedBytes } from './paged-bytes.ts';
 
 const DEFAULT_CAPACITY_BYTES = 2 ** 40;
 
-/** Content with the time of its last change. */
+/** File content with its modification time. */
 class MemoryFile extends PagedBytes {
   modifiedMs: number;
 
@@ -21,7 +21,7 @@ class MemoryFile extends PagedBytes {
   }
 }
 
-/** Files in memory, gone with the process: for tests and for servers whose data need not outlive them. */
+/** An in-memory disk, for tests and for servers whose data need not outlive the process. */
 export class MemoryDisk implements Disk {
   private tree = new FileTree<MemoryFile>();
   private readonly locked = new Set<string>();
@@ -33,7 +33,7 @@ export class MemoryDisk implements Disk {
     this.capacityBytes = capacityBytes;
   }
 
-  /** Another disk with the same content and no locks. They share their memory as far as neither writes. */
+  /** Returns a copy-on-write copy of this disk, without its locks. */
   copy(clock: Clock): MemoryDisk {
     const copy = new MemoryDisk(clock, this.capacityBytes);
     copy.tree = this.tree.clone((file) => file.clone());

@@ -4,12 +4,12 @@ const PAGE_BYTES = 64 * 1024;
 const SMALLEST_PAGE_BYTES = 512;
 
 /**
- * The content of a file in memory: pages that exist only where something was written, and only as far. What was
- * never written reads as zeros and takes no memory, so preallocated files are cheap.
+ * Sparse in-memory file content. Pages are allocated only as far as they are written. Unwritten ranges read
+ * as zeros and use no memory, so preallocated files are cheap.
  */
 export class PagedBytes {
   private pages: (Buffer | undefined)[] = [];
-  /** Pages that a copy has too: they are replaced, not written to. */
+  /** Pages shared with a copy. They are copied before a write. */
   private shared: Set<Buffer | undefined> | undefined;
   private length = 0;
   private allocated = 0;
@@ -18,7 +18,7 @@ export class PagedBytes {
     return this.length;
   }
 
-  /** Memory taken. */
+  /** Bytes of memory in use. */
   get allocatedBytes(): number {
     return this.allocated;
   }
@@ -54,7 +54,7 @@ export class PagedBytes {
     return wanted;
   }
 
-  /** Cuts, or extends with zeros. */
+  /** Truncates, or extends with zeros. */
   truncate(length: number): void {
     assert(Number.isSafeInteger(length) && length >= 0, `file length ${length} is out of range`);
     if (length < this.length) {
@@ -79,7 +79,7 @@ export class PagedBytes {
     return copy;
   }
 
-  /** The page at `index`, at least `bytes` long, to write to. */
+  /** Returns the page at `index`, writable and at least `bytes` long. */
   private page(index: number, bytes: number): Buffer {
     const page = this.pages[index];
     const isShared = this.shared?.delete(page) === true;

@@ -1,6 +1,6 @@
 import { createRequire } from 'node:module';
 
-/** Of koffi, which calls functions of the C library: for the few things that Node has no call for. */
+/** The parts of koffi, an FFI library, used for the few system calls that Node lacks. */
 interface Koffi {
   load(path: null): { func(declaration: string): CFunction };
   address(memory: ArrayBufferLike): bigint;
@@ -10,27 +10,27 @@ interface Koffi {
 
 export interface CFunction {
   (...args: readonly unknown[]): unknown;
-  /** Makes the call in a thread of Node's pool. */
+  /** Runs the call in Node's thread pool. */
   async(...args: [...unknown[], (error: Error | null, result: unknown) => void]): void;
 }
 
 export interface CLibrary {
-  /** A function by its declaration in C. */
+  /** Binds a function by its C declaration. */
   func(declaration: string): CFunction;
-  /** As `func`, for one that older libraries lack. */
+  /** Like `func`, but returns undefined if the library is too old to have the function. */
   optionalFunc(declaration: string): CFunction | undefined;
-  /** Where the bytes lie, for as long as they are referred to. */
+  /** The memory address of the bytes, valid while they are referenced. */
   addressOf(bytes: Uint8Array): bigint;
-  /** Why the last call has failed. */
+  /** The error code of the last failed call. */
   errno(): number;
-  /** The numbers of errors by their names. */
+  /** Error codes by name. */
   readonly errors: Readonly<Record<string, number>>;
 }
 
 /**
- * The C library; undefined where the package has no binary for the machine. The packages with the binaries, one for each
- * kind of machine, are optional dependencies themselves: `koffi`, which has them as its own, would compile at its
- * installation where there is none. So whoever calls this has another way, too.
+ * Loads the C library. Returns undefined if no binary exists for this platform, so every caller needs a
+ * fallback. The per-platform binary packages are direct optional dependencies, because `koffi` itself would
+ * compile at install time on other platforms.
  */
 export function loadCLibrary(): CLibrary | undefined {
   try {
@@ -47,7 +47,7 @@ export function loadCLibrary(): CLibrary | undefined {
           return undefined;
         }
       },
-      // By its buffer: the collector moves a small array until that has been asked for.
+      // Access `buffer`: until then, the garbage collector can move a small typed array.
       addressOf: ({ buffer, byteOffset }) => koffi.address(buffer) + BigInt(byteOffset),
       errno: () => koffi.errno(),
       errors: koffi.os.errno,

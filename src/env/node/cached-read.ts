@@ -1,16 +1,16 @@
 import { loadCLibrary } from './c-library.ts';
 
-/** Has the kernel refuse a read for which it would wait for the device. */
+/** Makes the kernel fail a read that would block on the device. */
 const RWF_NOWAIT = 8;
 
-/** Gives the bytes that were read, and less than 0 for any refusal. */
+/** Returns the number of bytes read, or a negative number on any failure. */
 type Read = (descriptor: number, target: Uint8Array, position: number) => number;
 
 let read: Read | undefined;
 
 /**
- * Fills `target` if the page cache has all of it, in a tenth of the time that asking another thread takes. False where it has
- * not, where the system cannot tell (all but Linux), and upon errors, which the read that follows reports.
+ * Fills `target` if it is entirely in the page cache, in a tenth of the time of a thread pool read. Returns
+ * false if it is not, on systems other than Linux, and on errors, which the subsequent normal read reports.
  */
 export function readCached(descriptor: number, target: Uint8Array, position: number): boolean {
   read ??= loadRead();
@@ -21,7 +21,7 @@ function loadRead(): Read {
   const library = process.platform === 'linux' ? loadCLibrary() : undefined;
   const call = library?.optionalFunc('long preadv2(int, void *, int, int64_t, int)');
   if (library === undefined || call === undefined) return () => -1;
-  // One `struct iovec`; the library is there for machines of 64 bits alone.
+  // One `struct iovec`. The library is available only on 64-bit platforms.
   const vector = new BigUint64Array(2);
   return (descriptor, target, position) => {
     vector[0] = library.addressOf(target);

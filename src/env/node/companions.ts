@@ -1,28 +1,29 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 
-/** Tells a program of ours that it is one. */
+/** The environment variable that marks a process as a companion. */
 const MARK = 'STREAMKEEPER_COMPANION';
 const END = 'end';
-/** What a companion may take for its end when nobody is left who could ask for one. */
+/** How long a companion may take to shut down after its parent has exited. */
 const ORPHAN_TIMEOUT_MS = 3000;
 
-/** A program of ours in a process of its own that ends with this one, however this one ends. */
+/** One of our programs, running in a child process that exits whenever this process does. */
 export interface Companion {
   readonly pid: number;
-  /** The first line that it prints; undefined when it ends without one. */
+  /** The first line that it prints; undefined if it exits without printing one. */
   readonly firstLine: Promise<string | undefined>;
-  /** Resolves when it has ended, with how: `SIGKILL`, `exit code 1`. */
+  /** Resolves when the process exits, with the cause, such as `SIGKILL` or `exit code 1`. */
   readonly ended: Promise<string>;
-  /** Asks it to end in good order. */
+  /** Requests a graceful shutdown. */
   end(): void;
 }
 
-/** Starts a program of ours beside this one. What it has to say on standard error goes to that of this one. */
+/** Starts a companion process, which shares this process's standard error. */
 export function startCompanion(script: string, args: readonly string[]): Companion {
   const child = spawn(process.execPath, [script, ...args], {
     env: { ...process.env, [MARK]: '1' },
-    // In a group of its own: Ctrl-C is for this process, which ends the others in their order.
+    // Use a separate process group, so that Ctrl-C reaches only this process, which stops the others in
+    // order.
     detached: true,
     stdio: ['ignore', 'pipe', 'inherit', 'ipc'],
   });
@@ -47,8 +48,8 @@ export function startCompanion(script: string, args: readonly string[]): Compani
 }
 
 /**
- * In a companion: closes it when whoever has started it says so, or is gone. Then what it would wait for may be gone too,
- * and it does not wait for long. Nothing in any other program.
+ * In a companion, calls `close` when the parent requests it or exits. If the parent has exited, the shutdown
+ * has a timeout, because the servers that it waits for may be gone too. Does nothing in other processes.
  */
 export function closeAsCompanion(close: () => Promise<void>): void {
   if (process.env[MARK] === undefined || process.send === undefined) return;

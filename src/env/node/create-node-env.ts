@@ -15,7 +15,7 @@ export interface NodeEnvOptions {
   logDestination?: string;
 }
 
-/** The real environment: this process on this machine. For composition roots alone. */
+/** Creates the real environment, backed by Node's APIs. Only composition roots call this. */
 export function createNodeEnv(options: NodeEnvOptions = {}): Env {
   const log = createNodeLog({
     ...(options.logLevel === undefined ? {} : { level: options.logLevel }),

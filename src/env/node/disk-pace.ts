@@ -1,20 +1,20 @@
-/** The page cache takes so much faster than another thread could be told of it. */
+/** Up to this size, writing to the page cache is faster than handing the write to another thread. */
 const QUICK_BYTES = 128 * 1024;
-/** Who waits so long for the disk may be waiting for much longer. */
+/** A disk call pending for this long suggests a stall. */
 const WAITING_MS = 50;
-/** So long no write takes that was merely interrupted by other programs. */
+/** A write that takes this long was slowed by the disk, not just by CPU scheduling. */
 const SLOW_MS = 100;
 const REMEMBERED_MS = 30_000;
 
 /**
- * Whether small writes to a device may be made on the main thread. The page cache takes one in microseconds, and handing
- * it to another thread costs more; but behind a device that has stalled it may take seconds. So they go to another thread
- * while anybody has been waiting for the device for some time, and for a while after a write that was slow. A stall that
- * comes without such a sign is waited for once, unless the device is distrusted.
+ * Decides whether small writes to a device may run on the main thread. A page cache write takes microseconds,
+ * less than a thread handoff, but can block for seconds if the device has stalled. Writes therefore move to
+ * another thread while any call has been pending for some time, and for a while after a slow write. A stall
+ * without such a warning blocks the main thread once, unless the device is distrusted.
  */
 export class DiskPace {
   private readonly now: () => number;
-  /** When each of the calls began that another thread makes, the oldest first. */
+  /** Start times of the off-thread calls in flight, oldest first. */
   private readonly inFlight = new Set<{ readonly beganMs: number }>();
   private slowUntilMs = 0;
 
@@ -35,19 +35,22 @@ export class DiskPace {
     return this.slowUntilMs === Number.POSITIVE_INFINITY;
   }
 
-  /** No write is quick any more. */
+  /** Moves all later writes off the main thread. */
   distrust(): void {
     this.slowUntilMs = Number.POSITIVE_INFINITY;
   }
 
-  /** Another thread makes a call that may wait for the device; the function returned ends it. */
+  /**
+   * Records the start of an off-thread call that may block on the device. Call the returned function when it
+   * ends.
+   */
   begin(): () => void {
     const call = { beganMs: this.now() };
     this.inFlight.add(call);
     return () => this.inFlight.delete(call);
   }
 
-  /** Makes a write on the main thread. */
+  /** Runs and times a write on the main thread. */
   write(action: () => void): void {
     const beganMs = this.now();
     action();

@@ -1,7 +1,7 @@
 import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
 import type { EventLoopWatch } from '../process-facts.ts';
 
-/** Node's usual 10 ms wake the process often enough to cost it almost a hundredth of a core. */
+/** Node's default of 10 ms wakes the process often enough to cost almost 1% of a core. */
 const RESOLUTION_MS = 100;
 
 export function watchEventLoop(): EventLoopWatch {
@@ -29,7 +29,7 @@ export function watchEventLoop(): EventLoopWatch {
   };
 }
 
-/** In seconds. The histogram has the times between ticks, of which only the excess is delay. */
+/** In seconds. The histogram records intervals between ticks, so the resolution is subtracted. */
 function delaysIn(histogram: IntervalHistogram) {
   const delay = (betweenNs: number) => Math.max(0, betweenNs / 1e9 - RESOLUTION_MS / 1000);
   return {

@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import type { Connection, ConnectionHandler } from '../net.ts';
 import { LINGER_MS, SocketConnection } from './socket-connection.ts';
 
-/** A connection upon a stream that a user has made: a tunnel, a proxy, TLS of their own. */
+/** A connection over a user-supplied stream, such as a tunnel, a proxy or a custom TLS socket. */
 class ForeignConnection extends SocketConnection {
   constructor(socket: Socket, to: { readonly host: string; readonly port: number }) {
     const { localAddress: localHost = '', localPort = 0 } = socket;
@@ -10,7 +10,7 @@ class ForeignConnection extends SocketConnection {
     socket.on('error', (error) => {
       this.error = error;
     });
-    // Streams that are no sockets stay half open, and a socket only tells of the time limit that its maker has set.
+    // Close explicitly: streams other than sockets stay half open, and a socket timeout only emits an event.
     socket.on('end', () => socket.destroy());
     socket.on('timeout', () => socket.destroy(timedOut()));
   }
@@ -30,14 +30,17 @@ class ForeignConnection extends SocketConnection {
 
 const timedOut = (): Error => Object.assign(new Error('Connection timeout'), { code: 'ETIMEDOUT' });
 
-/** `open` gives a duplex stream, and calls back when it is connected. Rejects with what it throws or the stream tells. */
+/**
+ * `open` returns a duplex stream and calls back once it is connected. Rejects if `open` throws or the stream
+ * fails.
+ */
 export function connectForeignSocket(
   open: (onConnect: () => void) => object,
   to: { readonly host: string; readonly port: number; readonly timeoutMs?: number },
 ): Promise<Connection> {
   return new Promise((resolve, reject) => {
     let isSettled = true;
-    // The call may come before `open` has returned.
+    // The callback may run before `open` returns.
     const socket = open(() => queueMicrotask(connected)) as Socket;
     if (typeof socket?.on !== 'function' || typeof socket.destroy !== 'function') {
       throw new TypeError(

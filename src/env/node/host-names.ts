@@ -1,6 +1,6 @@
 import { lookup } from 'node:dns/promises';
 
-/** Whether a name of a host, or an address, leads somewhere. */
+/** Whether a host name or address resolves. */
 export async function isKnownHost(host: string): Promise<boolean> {
   try {
     await lookup(host);

@@ -1,35 +1,35 @@
 import * as net from 'node:net';
 
-/** As much as one read takes. Left to itself a socket allocates 64 KiB for every read, however little comes. */
+/** Maximum size of one read. By default, a socket allocates 64 KiB for every read, however small. */
 const READ_BYTES = 256 * 1024;
 
-/** One for all sockets: what was read is with its owner before anything else is read. */
+/** Shared by all sockets: each read is delivered before the next one starts. */
 const shared = Buffer.allocUnsafeSlow(READ_BYTES);
 
-/** Where the bytes of one socket come in. They are kept until somebody takes them, and the socket waits. */
+/** Receives the bytes of one socket. Until a consumer is attached, it buffers them and pauses the socket. */
 export class Inlet {
   private readonly early: Buffer[] = [];
   private take: ((bytes: Buffer) => void) | undefined;
-  /** Hears of bytes that nobody takes yet. */
+  /** Called when bytes arrive before a consumer is attached. */
   onWaiting: (() => void) | undefined;
-  /** For the socket to be made; it emits no `data` then. */
+  /** The `onread` option for the socket, which then emits no `data` events. */
   readonly onread: net.OnReadOpts = {
     buffer: shared,
-    // Node hands `shared` back; Bun 1.3 reads into memory of its own.
+    // Node passes `shared` back, but Bun 1.3 reads into its own buffer.
     callback: (count, memory) => this.receive((memory as Buffer).subarray(0, count)),
   };
 
-  /** What came before, in order. */
+  /** The buffered bytes, in order. */
   get waiting(): readonly Buffer[] {
     return this.early;
   }
 
-  /** Takes away what came before. */
+  /** Removes and returns the buffered bytes. */
   removeWaiting(): Buffer {
     return Buffer.concat(this.early.splice(0));
   }
 
-  /** From now on bytes go to `take`; their memory is used anew after the call. */
+  /** Passes all later bytes to `take`. The buffer is reused after each call. */
   open(take: (bytes: Buffer) => void): void {
     this.take = take;
   }
@@ -46,8 +46,9 @@ export class Inlet {
   }
 
   /**
-   * A paused socket that reads into here, in place of one that a server accepted and paused, which must not be used
-   * any further. Only sockets that a program opens itself can be told where to read, so the system's handle moves.
+   * Replaces an accepted, paused socket with a paused socket that reads into this inlet. Node supports
+   * `onread` only on sockets that the program creates, so the OS handle is moved. The old socket must not be
+   * used afterward.
    */
   adopt(accepted: net.Socket): net.Socket {
     const handle: unknown = Reflect.get(accepted, '_handle');

@@ -1,6 +1,9 @@
 import { loadCLibrary } from './c-library.ts';
 
-/** `F_OFD_SETLK`, `F_WRLCK` and where `struct flock` has its type: whence, start and length stay 0, the whole file. */
+/**
+ * Values of `F_OFD_SETLK` and `F_WRLCK`, and the offset of the type in `struct flock`. Whence, start and
+ * length stay 0, which locks the whole file.
+ */
 interface Flavour {
   readonly command: number;
   readonly exclusive: number;
@@ -11,7 +14,7 @@ const FLAVOURS: Readonly<Partial<Record<NodeJS.Platform, Flavour>>> = {
   linux: { command: 37, exclusive: 1, typeOffset: 0 },
   darwin: { command: 90, exclusive: 3, typeOffset: 20 },
 };
-/** Those on which the layout of `struct flock` is the one above. */
+/** Architectures on which `struct flock` has the layout above. */
 const ARCHITECTURES = new Set(['x64', 'arm64', 'riscv64', 'loong64']);
 const FLOCK_BYTES = 32;
 
@@ -20,9 +23,9 @@ type Fcntl = (descriptor: number) => 'taken' | 'busy' | 'unavailable';
 let fcntl: Fcntl | undefined;
 
 /**
- * Locks a whole file until its descriptor is closed or the process ends, however it ends. It is the lock that Java's
- * `FileChannel.tryLock` takes, so Apache's servers see it, and every process under the same kernel, in whichever
- * container. Unavailable where the package has no binary for the machine, or the file system knows no locks.
+ * Locks a whole file until its descriptor is closed or the process exits. The lock conflicts with Java's
+ * `FileChannel.tryLock`, so Apache's servers respect it, as does every process on the same kernel, in any
+ * container. Unavailable if there is no binary for the platform or the file system has no locks.
  */
 export function tryKernelLock(descriptor: number): 'taken' | 'busy' | 'unavailable' {
   fcntl ??= loadFcntl();

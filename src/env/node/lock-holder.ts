@@ -1,14 +1,14 @@
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { hostname } from 'node:os';
 
-/** Who holds a lock, as the lock file says. */
+/** The lock holder recorded in a lock file. */
 export interface Holder {
   pid: number;
-  /** When the process began, as the system writes it: an id is used again in time. Empty where the system does not tell. */
+  /** The process start time in the OS's format, needed because pids are reused. Empty if unavailable. */
   start: string;
-  /** Within which processes are told apart by their ids; empty in what earlier releases wrote. */
+  /** The boot and pid namespace in which the pid is unique. Empty in files from earlier releases. */
   scope: string;
-  /** Whether the kernel keeps the lock too. */
+  /** Whether the holder also has a kernel lock. */
   isKept: boolean;
 }
 
@@ -16,7 +16,7 @@ export function isCode(error: unknown, ...codes: string[]): boolean {
   return error instanceof Error && 'code' in error && codes.includes(String(error.code));
 }
 
-/** Undefined where there is no such file, or none that may be read. */
+/** Returns undefined if the file is missing or not readable by this user. */
 export function readText(path: string): string | undefined {
   try {
     return readFileSync(path, 'latin1');
@@ -26,16 +26,16 @@ export function readText(path: string): string | undefined {
   }
 }
 
-/** What Linux's /proc tells of a process, from its state on; empty elsewhere. */
+/** The fields of /proc/PID/stat, starting at the state. Empty on systems other than Linux. */
 function factsOf(pid: number): string[] {
   const stat = readText(`/proc/${pid}/stat`);
-  // The second field is the program's name in brackets and may hold blanks: count after its end.
+  // The second field is the program name in parentheses and may contain spaces, so split after it.
   return stat?.slice(stat.lastIndexOf(')') + 2).split(' ') ?? [];
 }
 
 /**
- * This run of the system that keeps the locks: on Linux the boot, which no other machine and no other container's
- * kernel shares; elsewhere the name of the host.
+ * Identifies the running kernel: the boot id on Linux, which differs between machines and kernels, and the
+ * host name elsewhere.
  */
 export function systemRun(): string {
   return readText('/proc/sys/kernel/random/boot_id')?.trim() ?? hostname();
@@ -65,8 +65,8 @@ export function thisProcess(isKept: boolean): Holder {
 }
 
 /**
- * Whether a process is one that only waits for its parent to hear of its end, with no thread left that might still
- * write. Where the parent never asks (the first process of many containers), it waits for ever.
+ * Whether a process is a zombie with no thread left that could still write. It stays a zombie forever if its
+ * parent never reaps it, like PID 1 in many containers.
  */
 function hasEnded(pid: number): boolean {
   if (factsOf(pid)[0] !== 'Z') return false;
@@ -79,12 +79,12 @@ function hasEnded(pid: number): boolean {
   }
 }
 
-/** Among the processes that this one can see. */
+/** Whether the holder is among the live processes visible to this one. */
 export function isAlive(holder: Holder): boolean {
   try {
     process.kill(holder.pid, 0);
   } catch (error) {
-    // EPERM: it is there and belongs to somebody else.
+    // EPERM means that the process exists but belongs to another user.
     if (!isCode(error, 'EPERM')) return false;
   }
   if (hasEnded(holder.pid)) return false;
@@ -94,12 +94,12 @@ export function isAlive(holder: Holder): boolean {
 
 const KEPT = 'kernel';
 
-/** The lines that name a holder. Earlier releases read the first two. */
+/** Formats a holder for the lock file. Earlier releases read the first two lines. */
 export function formatHolder({ pid, start, scope, isKept }: Holder): string {
   return `${pid}\n${start}\n${scope}\n${isKept ? KEPT : ''}\n`;
 }
 
-/** Undefined for a lock file that names nobody: released, or written by Apache's servers. */
+/** Returns undefined if the file names no holder: it was released, or written by Apache's servers. */
 export function parseHolder(text: string): Holder | undefined {
   const [pid = '', start = '', scope = '', kept = ''] = text.split('\n');
   return /^[1-9]\d{0,9}$/.test(pid) ? { pid: Number(pid), start, scope, isKept: kept === KEPT } : undefined;

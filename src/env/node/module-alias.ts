@@ -3,15 +3,16 @@ import { fileURLToPath } from 'node:url';
 
 type Resolve = (specifier: string, context: object) => object;
 
-/** What the types of Node 20 do not have. */
+/** APIs that are missing from the Node 20 type definitions. */
 interface ModuleInternals {
   registerHooks?(hooks: { resolve(specifier: string, context: object, next: Resolve): object }): void;
   _resolveFilename(request: string, ...rest: unknown[]): string;
 }
 
-/** From now on, whoever imports or requires `name` in this thread gets the module at `url`. */
+/** Makes later imports and requires of `name` in this thread resolve to `url`. */
 export function aliasModule(name: string, url: string): void {
-  // Hooks of `register` do not see `require`, and those of `registerHooks` not `require.resolve` in every version.
+  // `register` hooks do not intercept `require`, and in some versions `registerHooks` misses
+  // `require.resolve`.
   const internals = Module as unknown as ModuleInternals;
   const resolveFilename = internals._resolveFilename;
   internals._resolveFilename = function (request, ...rest) {
@@ -24,7 +25,7 @@ export function aliasModule(name: string, url: string): void {
     });
     return;
   }
-  // Before Node 22.15 hooks are a module that runs in a thread of its own.
+  // Before Node 22.15, hooks must be a module, which runs in a separate thread.
   const hooks = `export const resolve = (specifier, context, next) =>
     next(specifier === ${JSON.stringify(name)} ? ${JSON.stringify(url)} : specifier, context);`;
   Module.register(`data:text/javascript,${encodeURIComponent(hooks)}`);

@@ -10,7 +10,9 @@ import { atEndOfTurn, SocketConnection } from './socket-connection.ts';
 export class NodeConnection extends SocketConnection {
   private readonly inlet: Inlet;
 
-  /** `socket` is connected, and reads into `inlet`. After `end` the other side has `lingerMs` to close, too. */
+  /**
+   * `socket` must be connected and read into `inlet`. After `end`, the peer has `lingerMs` to close its side.
+   */
   constructor(socket: Socket, inlet: Inlet, lingerMs: number) {
     const addresses = {
       remoteHost: plainAddress(socket.remoteAddress),
@@ -27,7 +29,7 @@ export class NodeConnection extends SocketConnection {
     });
   }
 
-  /** Who has wrapped a connection, or replaced its calls, wants to see the bytes. */
+  /** A wrapped or patched connection must see all bytes, so shortcuts cannot bypass it. */
   static isUnwrapped(connection: Connection): connection is NodeConnection {
     const { write, start } = NodeConnection.prototype;
     return connection instanceof NodeConnection && connection.write === write && connection.start === start;
@@ -35,7 +37,7 @@ export class NodeConnection extends SocketConnection {
 
   sendFile(file: DiskFile, position: number, length: number): Promise<number> | undefined {
     if (this.ending || this.socket.destroyed || this.pendingBytes > 0) return undefined;
-    // Who has wrapped the connection or the file wants to see the bytes.
+    // A patched connection or file must see all bytes, so it cannot use sendfile.
     const isPlain =
       this.write === NodeConnection.prototype.write && file instanceof NodeDiskFile && file.isPlain;
     return isPlain ? sendFile(this.socket, file, position, length) : undefined;
@@ -46,7 +48,7 @@ export class NodeConnection extends SocketConnection {
     else this.socket.unref();
   }
 
-  /** Before `start`: the first byte that comes, which stays to be read. Undefined when the connection closes without any. */
+  /** Peeks at the first byte before `start`. Undefined if the connection closes first. */
   firstByte(): Promise<number | undefined> {
     return new Promise((resolve) => {
       const settle = (): void => {
@@ -60,7 +62,10 @@ export class NodeConnection extends SocketConnection {
     });
   }
 
-  /** In place of `start`: the socket, with what has come put back, for TLS to take over its handle. `destroy` still closes it. */
+  /**
+   * Used instead of `start`: returns the socket, with buffered bytes pushed back, for TLS to take over.
+   * `destroy` still closes it.
+   */
   surrender(): Socket {
     this.flushQueue();
     this.socket.pause();
@@ -87,12 +92,12 @@ export class NodeConnection extends SocketConnection {
     const total = this.queuedBytes;
     this.queue = [];
     this.queuedBytes = 0;
-    // A socket has no 'drain' for what the system takes at once, however much that is. The callback of a write comes always.
+    // A socket emits no 'drain' if the OS accepts a write immediately, but the write callback always runs.
     this.send(chunks, total, this.owesDrain ? this.taken : undefined);
   }
 }
 
-/** IPv4 addresses that arrive on a dual-stack socket, in their usual form. */
+/** Converts IPv4-mapped addresses from a dual-stack socket to plain IPv4. */
 function plainAddress(address: string | undefined): string {
   return address?.replace(/^::ffff:(?=\d+\.)/, '') ?? '';
 }

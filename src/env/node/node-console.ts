@@ -1,4 +1,7 @@
-/** Lines on standard output and, from warnings on, standard error: for libraries that log where their users look. */
+/**
+ * Console logging for client libraries: warnings and errors go to standard error, the rest to standard
+ * output.
+ */
 export const nodeConsole = {
   error: (line: string): void => console.error(line),
   warn: (line: string): void => console.warn(line),
@@ -6,7 +9,7 @@ export const nodeConsole = {
   debug: (line: string): void => console.log(line),
 };
 
-/** For libraries that users set up through the environment of the process. */
+/** For client libraries that users configure through environment variables. */
 export function environmentVariable(name: string): string | undefined {
   return process.env[name];
 }

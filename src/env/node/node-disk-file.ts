@@ -5,12 +5,14 @@ import { readCached } from './cached-read.ts';
 import type { DiskPace } from './disk-pace.ts';
 import type { ThreadShare } from './thread-shares.ts';
 
-/** A file descriptor; closing waits for the asynchronous calls under way, so that none meets a reused number. */
+/**
+ * A file descriptor. Closing waits for asynchronous calls in flight, so that none uses a reused descriptor.
+ */
 export class NodeDiskFile implements DiskFile {
   readonly path: string;
   private readonly descriptor: number;
   private length: number;
-  /** A second descriptor, whose writes are synced. */
+  /** A second descriptor, opened with `O_DSYNC`. */
   private durable: number | 'unasked' | 'none' = 'unasked';
   private inFlight = 0;
   private closed = false;
@@ -27,7 +29,7 @@ export class NodeDiskFile implements DiskFile {
     this.pace = paceOf(dev);
   }
 
-  /** False where somebody has put calls of their own in the place of those that a short cut would pass by. */
+  /** False if a method that a fast path would bypass has been replaced. */
   get isPlain(): boolean {
     const plain = NodeDiskFile.prototype;
     const readsPlainly = this.read === plain.read && this.readAsync === plain.readAsync;
@@ -77,8 +79,8 @@ export class NodeDiskFile implements DiskFile {
   }
 
   /**
-   * Spares one change of threads where the write would leave the main thread anyway. Linux alone: elsewhere `O_DSYNC` may promise
-   * less than a sync does.
+   * Saves one thread handoff if the write would leave the main thread anyway. Linux only: elsewhere,
+   * `O_DSYNC` may guarantee less than a sync.
    */
   writeDurably(bytes: Uint8Array, position: number): Promise<void> | undefined {
     this.checkOpen();
@@ -99,7 +101,10 @@ export class NodeDiskFile implements DiskFile {
     }
   }
 
-  /** By the descriptor, for the name may be another file's by now. Where that fails the plain calls go on to do the work. */
+  /**
+   * Reopens by descriptor, because the path may now refer to another file. If that fails, normal writes are
+   * used.
+   */
   private openDurable(): void {
     this.durable = 'none';
     void this.inThread<void>((descriptor, settle) =>
@@ -206,7 +211,7 @@ export class NodeDiskFile implements DiskFile {
     }
   }
 
-  /** Has `start` make a call on the descriptor in another thread, when its directory has one to spare. */
+  /** Runs `start`, an off-thread call on the descriptor, once the directory's thread share has capacity. */
   inThread<T>(
     start: (descriptor: number, settle: (error: Error | null, value: T) => void) => void,
     kind?: 'sync',
@@ -237,7 +242,10 @@ export class NodeDiskFile implements DiskFile {
   }
 }
 
-/** Says which file an error is about, as Node does for calls that take a path and not for those that take a descriptor. */
+/**
+ * Adds the path to an error. Node does this for calls that take a path, but not for those that take a
+ * descriptor.
+ */
 function nameFile<E>(error: E, path: string): E {
   if (error instanceof Error && 'code' in error && !('path' in error)) {
     error.message += ` '${path}'`;
@@ -246,7 +254,7 @@ function nameFile<E>(error: E, path: string): E {
   return error;
 }
 
-/** What is left of `chunks` after a write that took `count` bytes of them. */
+/** Returns the rest of `chunks` after a partial write of `count` bytes. */
 function skipBytes(chunks: readonly Uint8Array[], count: number): readonly Uint8Array[] {
   let skip = count;
   let index = 0;

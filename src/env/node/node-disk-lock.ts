@@ -15,25 +15,30 @@ import {
 
 export interface LockRules {
   readonly kernelLock: (descriptor: number) => 'taken' | 'busy' | 'unavailable';
-  /** How often a holder says that it is alive. */
+  /** Interval at which the holder renews the lock. */
   readonly renewalMs: number;
-  /** A lock whose holder may be alive out of sight is looked at so many times, so far apart. */
+  /** Number and interval of the polls for a lock whose holder may be alive but not visible. */
   readonly looks: number;
   readonly lookMs: number;
 }
 
-/** All servers on a directory have to agree on them: a lock is taken over after 15 s without a renewal. */
+/**
+ * All servers that share a directory must use the same values: a lock is taken over after 15 s without a
+ * renewal.
+ */
 export const LOCK_RULES: LockRules = { kernelLock: tryKernelLock, renewalMs: 1000, looks: 60, lookMs: 250 };
 
-/** A holder that was late by so many renewals looks who has the lock before it does anything else. */
+/** A holder that is this many renewals late verifies synchronously that it still owns the lock. */
 const LATE_RENEWALS = 5;
-/** Likewise while a renewal waits for a disk of this machine: still well before anybody may take the lock over. */
+/**
+ * The same limit while a renewal is blocked on a local disk. It is still well before a takeover is allowed.
+ */
 const STALLED_RENEWALS = 10;
 const RENEWALS_LENGTH = 11;
 
 /**
- * File systems of one machine, by `statfs`: what else can reach the files is under the same kernel, and sees its locks.
- * Others (NFS, SMB, FUSE, the shared folders of virtual machines) may keep locks to the machine that has taken them.
+ * `statfs` types of local file systems, where all users of a file share a kernel and see its locks. On others
+ * (NFS, SMB, FUSE, shared folders of virtual machines), locks may be visible only to one machine.
  */
 const LOCAL_FILE_SYSTEMS = new Set([
   0xef53, // ext2, ext3, ext4
@@ -48,22 +53,22 @@ const LOCAL_FILE_SYSTEMS = new Set([
 
 /** macOS and the BSDs have no fixed numbers for file system types, so only the type of the root counts as local there. */
 export function isOnLocalFileSystem(path: string, platform: NodeJS.Platform): boolean {
-  // Windows reports no type. It has no kernel lock here either, so a lock of another machine is always watched.
+  // Windows reports no type. It also has no kernel lock here, so another machine's lock is always polled.
   if (platform === 'win32') return true;
   const { type } = fs.statfsSync(path);
   return platform === 'linux' ? LOCAL_FILE_SYSTEMS.has(type) : type === fs.statfsSync('/').type;
 }
 
-/** What this process holds, by file. */
+/** The locks that this process holds, by file identity. */
 const held = new Map<string, HeldLock>();
 
 /**
- * Takes `directory/.lock`, as Apache's brokers do: the kernel keeps the lock and gives it back however the process
- * ends. The file names the holder besides, who renews it every second. Where the kernel cannot tell for certain, and
- * the holder has not certainly ended, whoever wants the lock watches long enough to know that nobody renews it. The
- * file is never removed: a lock on a removed file locks nobody out.
+ * Locks `directory/.lock` like Apache's brokers, with a kernel lock that is released however the process
+ * exits. The file also names the holder, which renews it every second. If the kernel lock is inconclusive and
+ * the holder may be alive, this call polls the file until it is clear that renewals have stopped. The file is
+ * never removed, because a lock on a removed file excludes no process.
  *
- * `onLost` is told when somebody has taken the lock over, which can happen to a process that stood still.
+ * `onLost` is called if another process takes over the lock, which can happen during a long pause.
  */
 export function lockDirectory(
   directory: string,
@@ -98,7 +103,7 @@ function take(
   const found = readText(path) ?? '';
   const holder = parseHolder(found);
   if (holder !== undefined && !isHolderGone(holder, isKept, isLocal)) {
-    // Earlier releases do not renew theirs.
+    // Earlier releases do not renew their locks.
     if (holder.scope === '') return undefined;
     log?.warn('waiting for a directory lock to expire: its owner may run on another machine', {
       path,
@@ -117,28 +122,30 @@ function take(
     renewalMs: rules.renewalMs,
     onLost,
   });
-  // Of two that came at the same time, the later one has overwritten the other's name.
+  // If two processes raced for the lock, the later one has overwritten the other's entry.
   if (!isKept || !isLocal) pause(rules.lookMs);
   if (!lock.isOurs()) return undefined;
   lock.begin();
   return lock;
 }
 
-/** Whether it is certain that a holder is gone; otherwise it has to be watched. */
+/** Whether the holder has certainly exited. Otherwise the file must be polled. */
 function isHolderGone(holder: Holder, isKept: boolean, isLocal: boolean): boolean {
-  // Earlier releases neither renewed the lock nor had the kernel keep it.
+  // Earlier releases neither renewed the lock nor took a kernel lock.
   if (holder.scope === '') return !isAlive(holder);
   if (holder.isKept && isKept && (isLocal || holder.scope.startsWith(systemRun()))) return true;
   return holder.scope === thisProcess(isKept).scope && !isAlive(holder);
 }
 
-/** Blocks, as everything has to wait for the lock; what this process holds already is renewed meanwhile. */
+/**
+ * Blocks the thread, since nothing can proceed without the lock. Locks already held are renewed meanwhile.
+ */
 function pause(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
   for (const lock of held.values()) lock.renewNow();
 }
 
-/** Counts looks, not time: this process may stand still itself. */
+/** Counts polls rather than elapsed time, because this process may itself be paused. */
 function staysUnchanged(path: string, found: string, { looks, lookMs }: LockRules): boolean {
   for (let poll = 0; poll < looks; poll += 1) {
     pause(lookMs);
@@ -150,7 +157,7 @@ function staysUnchanged(path: string, found: string, { looks, lookMs }: LockRule
 interface HeldFile {
   readonly identity: string;
   readonly path: string;
-  /** The kernel's lock lasts as long as it is open. */
+  /** The kernel lock lasts while this descriptor is open. */
   readonly descriptor: number;
   /** The lines of the file that name this process. */
   readonly signature: string;
@@ -196,11 +203,11 @@ class HeldLock implements DiskLock {
     try {
       this.renewOrLose(readText(this.file.path), this.file.descriptor);
     } catch {
-      // The disk does not answer: it is looked at again in a second.
+      // The disk is not responding. Retry at the next renewal.
     }
   }
 
-  /** False when it is over already. */
+  /** Returns false if the lock was already released or lost. */
   private end(): boolean {
     clearInterval(this.timer);
     return held.get(this.identity) === this && held.delete(this.identity);
@@ -213,26 +220,29 @@ class HeldLock implements DiskLock {
     else if (!this.isRenewing) void this.renew();
   }
 
-  /** Reads off the event loop. Closing is what makes a file of another machine's disk be written. */
+  /** Reads off the event loop. On a network file system, closing the file flushes the write. */
   private async renew(): Promise<void> {
     this.isRenewing = true;
     let file: fs.promises.FileHandle | undefined;
     try {
       file = await fs.promises.open(this.file.path, 'r+');
-      // The write has to be in the turn that finds the lock still ours. A stalled disk is met by this change before it, in another
-      // thread; only the file's owner may make it.
+      // The write must happen in the turn that verifies ownership. Setting the times first lets a disk stall
+      // block another thread instead. Only the file's owner may set them, so errors are ignored.
       if (this.file.isLocal) await file.utimes(new Date(), new Date()).catch(() => undefined);
       const text = await file.readFile('latin1');
       if (held.get(this.identity) === this) this.renewOrLose(text, file.fd);
     } catch {
-      // Removed, or as above.
+      // The file was removed, or the disk is not responding.
     } finally {
       await file?.close().catch(() => undefined);
       this.isRenewing = false;
     }
   }
 
-  /** Somebody else's name in the file means that the lock is lost; no file, that nobody has taken it yet. */
+  /**
+   * Another holder in the file means that the lock is lost. A missing file means that it has not been taken
+   * over.
+   */
   private renewOrLose(text: string | undefined, descriptor: number): void {
     if (text !== undefined && !text.startsWith(this.file.signature)) {
       this.end();
@@ -247,7 +257,7 @@ class HeldLock implements DiskLock {
     this.write(descriptor);
   }
 
-  /** Always of one length and in one call, so that nobody reads half of it. */
+  /** Writes a fixed length in one call, so that readers never see a partial update. */
   private write(descriptor: number): void {
     const renewals = `${this.renewals}\n`.padStart(RENEWALS_LENGTH, '0');
     fs.writeSync(descriptor, this.file.signature + renewals, 0, 'latin1');

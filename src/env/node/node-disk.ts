@@ -90,7 +90,8 @@ export class NodeDisk implements Disk {
   }
 
   makeDirectory(path: string, permissions = 0o755): void {
-    // Not by mkdir's own recursion, which never ends where the kernel denies a directory that it shows (/proc).
+    // Avoids recursive mkdir, which loops forever if the kernel returns ENOENT under an existing directory
+    // (/proc).
     try {
       fs.mkdirSync(path, permissions);
     } catch (error) {
@@ -111,7 +112,7 @@ export class NodeDisk implements Disk {
   }
 
   setPermissions(path: string, permissions: number): void {
-    // Only who owns a file may set them, be it to what they are.
+    // Only the owner may call chmod, even if nothing would change.
     if ((fs.statSync(path).mode & 0o777) !== permissions) fs.chmodSync(path, permissions);
   }
 
@@ -144,7 +145,7 @@ export class NodeDisk implements Disk {
   }
 
   syncDirectory(path: string): void {
-    // Windows opens no directories; its file systems order these changes themselves.
+    // Windows cannot open directories. Its file systems order these changes themselves.
     if (process.platform === 'win32') return;
     const descriptor = fs.openSync(path, fs.constants.O_RDONLY);
     try {
@@ -156,7 +157,8 @@ export class NodeDisk implements Disk {
 
   async syncDirectoryAsync(path: string): Promise<void> {
     if (process.platform === 'win32') return;
-    // Not by a `FileHandle`: the calls on descriptors are those that every other wait for the disk goes through.
+    // Uses a descriptor rather than a `FileHandle`, so that it goes through the same calls as every other
+    // disk wait.
     const descriptor = await this.openOffThread(path, fs.constants.O_RDONLY);
     try {
       const end = this.paceOf(fs.fstatSync(descriptor).dev).begin();
@@ -168,7 +170,7 @@ export class NodeDisk implements Disk {
   }
 
   lock(path: string, onLost: () => void = () => {}): DiskLock | undefined {
-    // What a server locks is a data directory, which may have a disk of its own.
+    // A locked directory is a data directory and may be on its own disk, so it gets its own thread share.
     this.threads.add(path);
     return lockDirectory(path, onLost, LOCK_RULES, this.log);
   }
@@ -183,7 +185,7 @@ export class NodeDisk implements Disk {
   }
 }
 
-/** One call at a time: `fs.rm` would ask for a thread for every file at once. */
+/** Removes one entry at a time, because `fs.rm` would queue a thread pool call for every file at once. */
 async function removeTree(path: string, known?: fs.Dirent): Promise<void> {
   try {
     if (!(known ?? (await fs.promises.lstat(path))).isDirectory()) return await fs.promises.unlink(path);
@@ -204,7 +206,7 @@ function isCode(error: unknown, code: string): boolean {
   return error instanceof Error && 'code' in error && error.code === code;
 }
 
-/** Below a file there is nothing, which the system calls an error of its own. */
+/** Treats ENOTDIR, a path below a regular file, as not found. */
 function statOrNothing(path: string): fs.Stats | undefined {
   try {
     return fs.statSync(path, { throwIfNoEntry: false });

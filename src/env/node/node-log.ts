@@ -40,7 +40,7 @@ class PinoLog implements Log {
   }
 
   child(fields: LogFields): Log {
-    // Of the root: pino's children of children write a field that both have twice.
+    // Derive from the root, because pino's nested children write an overridden field twice.
     return new PinoLog(this.root, { ...this.fields, ...fields });
   }
 
@@ -53,11 +53,11 @@ class PinoLog implements Log {
   }
 }
 
-/** One JSON object a line, without colour codes; an Error under `error` is written with its stack. */
+/** Writes one JSON object per line, without color codes. An Error in the `error` field includes its stack. */
 export function createNodeLog(options: NodeLogOptions = {}): Log {
-  // Written at once: the lines before a crash are the ones that matter.
+  // Write synchronously, so that the lines before a crash are not lost.
   const stream = destination({ dest: options.destination ?? 2, sync: true, mkdir: true });
-  // A server outlives whoever read its log, and a full disk: there is nowhere left to tell it.
+  // The server must survive a closed pipe or a full disk, and there is nowhere left to report the error.
   stream.on('error', () => undefined);
   const settings = {
     level: options.level ?? 'info',

@@ -22,7 +22,7 @@ function codeOf(error: Error): string {
   return 'code' in error && typeof error.code === 'string' ? error.code : 'EIO';
 }
 
-/** TCP of this machine, Nagle's delay off. */
+/** Real TCP, with Nagle's algorithm disabled. */
 export class NodeNet implements Net {
   private readonly lingerMs: number;
 
@@ -46,7 +46,8 @@ export class NodeNet implements Net {
       });
       server.listen(host === undefined ? where : { ...where, host }, () => {
         server.removeAllListeners('error');
-        // What can still fail is accepting one connection (out of descriptors): the others go on.
+        // Later errors affect a single accept (for example, out of file descriptors), so the server keeps
+        // listening.
         server.on('error', () => undefined);
         resolve(new NodeListener(server));
       });
@@ -105,12 +106,12 @@ export class NodeNet implements Net {
       const { address } = await lookup(hostname(), { order: 'ipv4first' });
       return (await lookupService(address, 0)).hostname;
     } catch {
-      // Many machines have no entry for themselves, in which case their name is all there is.
+      // Many machines have no DNS entry for themselves, so fall back to the host name.
       return hostname();
     }
   }
 
-  /** The address of a name: its IPv4 one where it has both, as with Java, for clients try that first. */
+  /** Resolves a name, preferring IPv4 as Java does, because clients try IPv4 first. */
   private async bindAddress(host: string, port: number): Promise<string> {
     if (net.isIP(host) !== 0) return host;
     try {

@@ -5,10 +5,11 @@ import { watchEventLoop } from './event-loop-watch.ts';
 
 const MEBIBYTE = 1024 * 1024;
 
-/** What Linux tells in /proc; nothing elsewhere. */
+/** File descriptor counts from /proc. Empty on systems other than Linux. */
 function files(): Pick<ProcessUsage, 'openFiles' | 'maxFiles'> {
   try {
-    // From Linux 6.2 on the size is their number, which spares a list of tens of thousands.
+    // Since Linux 6.2, the directory size is the descriptor count, which avoids listing tens of thousands of
+    // entries.
     const openFiles = statSync('/proc/self/fd').size || readdirSync('/proc/self/fd').length;
     const limit = /^Max open files\s+(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1];
     return { openFiles, ...(limit === undefined ? {} : { maxFiles: Number(limit) }) };
@@ -22,12 +23,12 @@ function user(): { name: string; home: string } {
     const { username, homedir } = os.userInfo();
     return { name: username, home: homedir };
   } catch {
-    // A user id without an entry in the system's list, as in many containers.
+    // The user id has no passwd entry, as in many containers.
     return { name: String(process.getuid?.() ?? '<NA>'), home: os.homedir() };
   }
 }
 
-/** This process. */
+/** Information about the current process. */
 export const nodeProcessFacts: ProcessFacts = {
   usage() {
     const { user: userMicros, system } = process.cpuUsage();
@@ -44,7 +45,7 @@ export const nodeProcessFacts: ProcessFacts = {
   idleSeconds: () => performance.nodeTiming.idleTime / 1000,
   diskBytes() {
     if (process.platform !== 'linux') return undefined;
-    // Linux counts blocks of 512 bytes here, other systems operations.
+    // Linux counts 512-byte blocks here; other systems count operations.
     const { fsRead, fsWrite } = process.resourceUsage();
     return { read: fsRead * 512, written: fsWrite * 512 };
   },

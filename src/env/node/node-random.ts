@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { assert } from '../../base/assert.ts';
 import type { Random } from '../random.ts';
 
-/** The runtime's generator for choices, the system's for secrets. */
+/** Uses `Math.random` for ordinary choices and the system's secure generator for bytes. */
 export const nodeRandom: Random = {
   float: () => Math.random(),
   below: (bound) => {

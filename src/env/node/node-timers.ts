@@ -1,12 +1,14 @@
 import { assert } from '../../base/assert.ts';
 import type { Timer, TimerOptions, Timers } from '../timers.ts';
 
-/** The longest delay that the runtime counts right; a longer one it would take for 1 ms. */
+/** The longest delay that Node supports. It treats longer ones as 1 ms. */
 const MAX_DELAY_MS = 0x7fff_ffff;
-/** The runtime counts whole milliseconds, so its timers come up to so much early. Those that a test has faked come far earlier. */
+/**
+ * Node counts whole milliseconds, so timers can fire up to this early. Fake timers in tests fire far earlier.
+ */
 const MAX_EARLY_MS = 2;
 
-/** The functions of the runtime. */
+/** The runtime's timer functions. */
 type Runtime = Pick<
   typeof globalThis,
   'setTimeout' | 'clearTimeout' | 'setInterval' | 'clearInterval' | 'setImmediate'
@@ -29,7 +31,7 @@ function after(
   };
   const dueMs = runtime.performance.now() + delayMs;
   let earlyMs = Math.min(delayMs, MAX_EARLY_MS);
-  // Who finds by the clock that it is not time yet would wait for another timer, which nobody has set.
+  // Do not fire early: a callback that checks the clock would find nothing due and never be called again.
   const fire = (): void => {
     const leftMs = dueMs - runtime.performance.now();
     if (leftMs > 0 && leftMs < earlyMs) {
@@ -48,7 +50,7 @@ function every(runtime: Runtime, intervalMs: number, action: () => void, options
     if (options.inBackground === true) handle.unref();
     return { cancel: () => runtime.clearInterval(handle) };
   }
-  // Intervals that mean "never" (2^63-1 in a configuration) are longer than the runtime can count.
+  // Intervals that mean "never" (2^63-1 in a configuration) exceed the runtime's limit.
   let timer: Timer;
   const arm = (): void => {
     const next = (): void => {

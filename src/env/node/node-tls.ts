@@ -13,11 +13,11 @@ import { nodeTimers } from './node-timers.ts';
 import { probeHandshake } from './tls-certificate-request.ts';
 import { faultOfTrust, type Side, shakeHands, unusable } from './tls-handshake.ts';
 
-/** TLS by the OpenSSL that is in Node. */
+/** TLS using Node's OpenSSL. */
 export const nodeTls: Tls = { context: (settings) => new NodeTlsContext(settings) };
 
 class NodeTlsContext implements TlsContext {
-  /** Not imported: loading it would slow the start of every program that has no use for it. */
+  /** Loaded on demand, because importing it would slow the startup of programs that do not use TLS. */
   private readonly tls = createRequire(import.meta.url)('node:tls') as typeof NodeTls;
   private readonly settings: CheckedSettings;
   private readonly nodeOptions: NodeTls.ConnectionOptions | undefined;
@@ -25,7 +25,7 @@ class NodeTlsContext implements TlsContext {
 
   constructor(settings: TlsSettings) {
     this.settings = checkSettings(settings);
-    // Node lets an option that is undefined replace its default, and throws at some.
+    // In Node, an undefined option overrides its default, and some throw.
     this.nodeOptions =
       settings.nodeOptions &&
       Object.fromEntries(Object.entries(settings.nodeOptions).filter(([, value]) => value !== undefined));
@@ -61,7 +61,8 @@ class NodeTlsContext implements TlsContext {
     const { secureContext } = this;
     const asks = clientAuth !== 'none';
     const needs = asks && clientAuth !== 'want';
-    // `rejectUnauthorized` would only have OpenSSL refuse a client without a certificate, by another alert than the JDK's.
+    // `rejectUnauthorized` would only make OpenSSL reject a client without a certificate, with a different
+    // alert than the JDK.
     const options = { isServer: true, secureContext, requestCert: asks, rejectUnauthorized: false };
     // Node's options may have other CAs or revocation lists, which only OpenSSL evaluates.
     const trust = this.nodeOptions === undefined ? this.settings : {};
@@ -100,18 +101,19 @@ class NodeTlsContext implements TlsContext {
 
 function contextOptions(given: TlsSettings, checked: CheckedSettings): NodeTls.SecureContextOptions {
   const { chain, trusted, versions, ciphers } = checked;
-  // Node refuses these beside a `secureProtocol` of its own options.
+  // Node rejects version limits if its options also set `secureProtocol`.
   const namesVersions =
     given.nodeOptions === undefined || given.versions !== undefined || ciphers !== undefined;
   return {
     ...(given.identity && { key: given.identity.key, cert: chain.join('') }),
-    // Their names also go to clients that are asked for a certificate, for them to choose by.
+    // The CA names are also sent in certificate requests, so that clients can choose a certificate.
     ...(trusted && { ca: trusted.map(String), allowPartialTrustChain: true }),
     ...(ciphers && { ciphers: ciphers.map(({ openSslName }) => openSslName).join(':') }),
     ...(namesVersions && { minVersion: versions.at(-1), maxVersion: versions[0] }),
     honorCipherOrder: true,
     dhparam: 'auto',
-    // Without tickets no session is resumed, for Node keeps none: every connection shows its certificate anew.
+    // Node has no session cache, so disabling tickets prevents resumption: every connection presents its
+    // certificate.
     secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
     sessionIdContext: 'streamkeeper',
   };

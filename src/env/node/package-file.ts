@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { join, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** Where something lies that the build has put below `dist`, be this code run from a bundle or as it was compiled. */
+/** The path of a build output under `dist`, whether this code runs bundled or unbundled. */
 export function builtPath(name: string): string {
   const own = fileURLToPath(import.meta.url);
   return join(own.slice(0, own.lastIndexOf(`${sep}dist${sep}`)), 'dist', name);

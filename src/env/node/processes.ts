@@ -13,19 +13,21 @@ import {
 import { dirname } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 
-/** A program of ours that runs in the background. */
+/** One of our programs, running in the background. */
 export interface DetachedProcess {
   readonly pid: number;
-  /** Whether it has said that it serves (see {@link announceReady}), has ended, or is still on its way. */
+  /**
+   * Waits until the process is ready (see {@link announceReady}) or exits. Resolves to `starting` on timeout.
+   */
   settled(limitMs: number): Promise<'ready' | 'ended' | 'starting'>;
-  /** The last line that is in its output file since its start; undefined when there is none. */
+  /** The last line written to the output file since the process started; undefined if there is none. */
   lastLine(): string | undefined;
 }
 
 /**
- * Starts a program of ours in the background. Its output is appended to a file, as only that leaves what an earlier one
- * has said before its end, and what a running one says when a second is started beside it; and a file that is cut while
- * it is written (`logrotate` with `copytruncate`) begins anew instead of growing a hole.
+ * Starts one of our programs in the background, appending its output to a file. Appending preserves the
+ * output of an earlier or concurrent process, and a file truncated by `logrotate` with `copytruncate`
+ * restarts at offset 0 instead of becoming sparse.
  */
 export function startDetached(script: string, args: readonly string[], outputFile: string): DetachedProcess {
   mkdirSync(dirname(outputFile), { recursive: true });
@@ -67,7 +69,7 @@ function settled(child: ChildProcess, limitMs: number): Promise<'ready' | 'ended
   });
 }
 
-/** Tells whoever started this program by {@link startDetached} that it serves; nobody may be there to hear it. */
+/** Notifies the caller of {@link startDetached}, if there is one, that this process is ready. */
 export function announceReady(): void {
   if (process.send === undefined || !process.connected) return;
   process.send('ready', () => {
@@ -77,13 +79,15 @@ export function announceReady(): void {
 
 export interface RunningProcess {
   readonly pid: number;
-  /** The command line with blanks between the words. */
+  /** The command line, with arguments separated by spaces. */
   readonly command: string;
-  /** The directory it runs in, which paths in its command line may be relative to; undefined where that cannot be seen. */
+  /**
+   * The working directory, for resolving relative paths in the command line. Undefined if it is not visible.
+   */
   readonly directory: string | undefined;
 }
 
-/** The processes of this machine that this user can see: from /proc where there is one, else from `ps`. */
+/** Lists the processes visible to this user, from /proc if it exists and otherwise from `ps`. */
 export function listProcesses(): RunningProcess[] {
   if (existsSync('/proc/self/cmdline')) {
     return readdirSync('/proc').flatMap((name) => {
@@ -92,7 +96,7 @@ export function listProcesses(): RunningProcess[] {
         const command = readFileSync(`/proc/${name}/cmdline`, 'utf8').replaceAll('\0', ' ').trim();
         return [{ pid: Number(name), command, directory: directoryOf(name) }];
       } catch {
-        return []; // It ended between the listing and the look.
+        return []; // The process exited after the listing.
       }
     });
   }
@@ -111,7 +115,7 @@ function directoryOf(pid: string): string | undefined {
   try {
     return readlinkSync(`/proc/${pid}/cwd`);
   } catch {
-    return undefined; // Another user's, or it has ended.
+    return undefined; // The process belongs to another user or has exited.
   }
 }
 
@@ -125,7 +129,7 @@ export function environmentOf(pid: number): Map<string, string> | undefined {
   }
 }
 
-/** Whether a process with this pid is there. */
+/** Whether a process with this pid exists. */
 export function isRunning(pid: number): boolean {
   try {
     process.kill(pid, 0);
@@ -135,7 +139,7 @@ export function isRunning(pid: number): boolean {
   }
 }
 
-/** Asks a process to end, by `SIGTERM` or the signal given; false when there is none. */
+/** Sends `SIGTERM` or the given signal. Returns false if the process does not exist. */
 export function terminate(pid: number, signal: string | number = 'SIGTERM'): boolean {
   try {
     process.kill(pid, signal);
@@ -147,8 +151,8 @@ export function terminate(pid: number, signal: string | number = 'SIGTERM'): boo
 }
 
 /**
- * Runs `close` once on the first SIGINT or SIGTERM and then ends the process with 0, or with 1 when closing
- * fails. A second signal ends it at once.
+ * Runs `close` on the first SIGINT or SIGTERM, then exits with 0, or with 1 if closing fails. A second signal
+ * exits immediately.
  */
 export function closeOnSignal(close: () => Promise<void>, onError: (error: unknown) => void): void {
   let closing = false;
@@ -168,28 +172,29 @@ export function closeOnSignal(close: () => Promise<void>, onError: (error: unkno
 }
 
 /**
- * Full collections that find no tick alive make the engine forget the shape of ticks, and `process.nextTick` then takes
- * five times as long for the rest of the process' life. Every answer leaves by a tick.
+ * Keeps one tick object alive. If a full GC finds none, V8 drops their hidden class, and `process.nextTick`
+ * becomes five times slower for the rest of the process. Every response is sent from a tick.
  */
 const keptTicks: object[] = [];
 
 /**
- * For a process that is a server and nothing else: lets the heap grow to a multiple before the next full
- * collection. A server's heap is small and its buffers, which the engine counts too, come and go by the hundred
- * megabytes: by the engine's own measure it would collect everything every 25 MB of network traffic.
+ * For dedicated server processes: lets the heap grow further between full GCs. A server's heap is small, but
+ * V8 also counts its short-lived buffers, and by default would run a full GC for every 25 MB of network
+ * traffic.
  */
 export function tuneEngineForServer(): void {
   setFlagsFromString('--heap-growing-percent=300');
-  // Node 20 has no compiler between the quickest and the best one, which would come after some 10,000 requests.
+  // Node 20 has no mid-tier compiler, and the optimizing one would otherwise start only after about 10,000
+  // requests.
   if (process.versions.v8.startsWith('11.')) setFlagsFromString('--interrupt-budget=16000');
   process.nextTick(() => keptTicks.push(executionAsyncResource()));
 }
 
 /**
- * For a process that is a broker and nothing else: lets the young generation stay as small as it starts
- * (`--min-semi-space-size`), instead of growing to 48 MB. What a broker makes for a request is gone with its answer, so
- * collections find hardly anything alive, however small the space; three brokers under a load of three replicas took
- * 147 MB each instead of 184, at the same throughput.
+ * For dedicated broker processes: keeps the young generation at its initial size (`--min-semi-space-size`)
+ * instead of letting it grow to 48 MB. A request's objects die with its response, so collections stay cheap
+ * in a small space. With three brokers and three replicas, each used 147 MB instead of 184 MB at the same
+ * throughput.
  */
 export function keepYoungGenerationSmall(): void {
   setFlagsFromString('--semi-space-growth-factor=1');

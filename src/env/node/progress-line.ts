@@ -1,7 +1,7 @@
 const EVERY_MS = 100;
 const ERASE_LINE = '\r\x1b[K';
 
-/** One line on standard error that is written anew as work goes on; nothing where that is no terminal. */
+/** A progress line on standard error that is updated in place. Prints nothing unless that is a terminal. */
 export class ProgressLine {
   private shownAtMs: number | undefined;
 

@@ -14,7 +14,7 @@ const PAGES_IN_MIB = 16;
 const STACK_BYTES = 256 * 1024;
 const MAX_ERROR_CHARS = 300;
 
-// The engine's own limit does not count all that it allocates; beyond this memory there is nothing.
+// QuickJS's own memory limit misses some allocations, so the WebAssembly memory is the hard limit.
 const wasmMemory = new WebAssembly.Memory({ initial: 16 * PAGES_IN_MIB, maximum: 128 * PAGES_IN_MIB });
 const engine = await newQuickJSWASMModuleFromVariant(
   newVariant(variant as unknown as QuickJSSyncVariant, { wasmMemory }),
@@ -39,7 +39,7 @@ function responseTo(request: SandboxRequest): SandboxResponse {
     return { output: execute(request) };
   } catch (error) {
     const text = error instanceof Error ? error.message : String(error);
-    // Without memory for an error the engine throws null.
+    // QuickJS throws null if it has no memory left for an error object.
     return {
       error: text.slice(0, MAX_ERROR_CHARS),
       isOfMemory: /out of memory|too long|^(?:null)?$/.test(text),

@@ -16,8 +16,9 @@ export class SandboxError extends Error {
 }
 
 /**
- * Runs a user's JavaScript function from text to text. `node:vm` is no boundary, so it runs in another engine, QuickJS in WebAssembly,
- * which is given no function of ours; and in a thread, which can be ended whatever it does. One request at a time.
+ * Runs a user's string-to-string JavaScript function, one request at a time. `node:vm` is not a security
+ * boundary, so the code runs in QuickJS compiled to WebAssembly, with no host functions, in a worker thread
+ * that can always be terminated.
  */
 export class Sandbox {
   private readonly worker: Worker;
@@ -25,21 +26,21 @@ export class Sandbox {
   private waiting: { resolve(response: SandboxResponse): void; reject(error: unknown): void } | undefined;
   private ended: { readonly reason: unknown } | undefined;
 
-  /** It ends with `signal`. */
+  /** The sandbox is terminated when `signal` is aborted. */
   constructor(signal: AbortSignal) {
-    // What the engine prints when it gives up is not for the output of a server.
+    // Keeps the engine's abort messages out of the server's output.
     const apart = { env: {}, execArgv: [], stdout: true, stderr: true };
     this.worker = new Worker(builtPath('bundle/sandbox-worker.js'), apart);
     this.worker.on('message', (response: SandboxResponse) => this.waiting?.resolve(response));
     this.worker.on('error', (error) => this.end(error));
     this.ready = this.response();
-    // Whoever loads a program hears of it.
+    // `load` reports the error.
     this.ready.catch(() => undefined);
     if (signal.aborted) this.end(signal.reason);
     else signal.addEventListener('abort', () => this.end(signal.reason), { once: true });
   }
 
-  /** `program` is an expression that gives the function. Rejects with a {@link SandboxError}. */
+  /** `program` is an expression that evaluates to the function. Rejects with a {@link SandboxError}. */
   async load(program: string, limitMs: number): Promise<void> {
     await this.ready;
     await this.ask({ program }, limitMs);
@@ -52,7 +53,7 @@ export class Sandbox {
 
   private async ask(request: SandboxRequest, limitMs: number): Promise<string> {
     if (this.ended !== undefined) throw this.ended.reason;
-    // An answer that has come while this thread was busy is taken first.
+    // Before timing out, handle a response that arrived while this thread was busy.
     const late = () =>
       setImmediate(() => hasResponse || this.end(new SandboxError('time', `over ${limitMs} ms`)));
     const timer = setTimeout(late, limitMs);

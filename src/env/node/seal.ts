@@ -9,31 +9,34 @@ import type { Clock } from '../clock.ts';
 export type Reach = 'timer' | 'clock' | 'randomness' | 'I/O';
 
 /**
- * How closely code is watched. With `plain` errors have no stacks: servers make many in passing. `imports` also sees
- * functions that were imported by name from `node:crypto`, at some milliseconds a run. `origins` knows where each timer and
- * request comes from, and leaves promises slower in this process.
+ * How closely code is monitored. `plain` omits error stacks, because servers create many errors. `imports`
+ * also catches functions imported by name from `node:crypto`, and costs a few milliseconds per run. `origins`
+ * traces where each timer and request comes from, and permanently slows promises in this process.
  */
 export type Scrutiny = 'plain' | 'imports' | 'origins';
 
 export interface SealDependencies {
   readonly scrutiny: Scrutiny;
-  /** What `Date` and `performance.now` tell. */
+  /** The clock behind `Date` and `performance.now`. */
   readonly clock: Clock;
-  /** What `Math.random` gives. */
+  /** Replaces `Math.random`. */
   random(): number;
-  /** Hears what is written to the console. */
+  /** Receives console output. */
   print(text: string): void;
-  /** Code has reached outside. What is returned is thrown at it, where it can still be kept from doing so. */
+  /**
+   * Called when code accesses a real resource. The returned error is thrown if the access can still be
+   * prevented.
+   */
   breach(reach: Reach, what: string): Error;
   unhandled(error: unknown): void;
 }
 
-/** As it was when this was loaded: a test may fake it later. */
+/** Captured at load time, because a test may fake it later. */
 const { setImmediate } = timers;
 
 type Change = readonly [owner: object, key: string, value: unknown];
 
-/** By the names that `getActiveResourcesInfo` and hooks give them. */
+/** Matched against the names from `getActiveResourcesInfo` and async hooks. */
 const RESOURCES: readonly (readonly [RegExp, Reach, string])[] = [
   [/^Timeout$/, 'timer', 'a timer of Node'],
   [/^(?:FSReq|FileHandle)/i, 'I/O', 'a file or a late import'],
@@ -44,8 +47,9 @@ const RESOURCES: readonly (readonly [RegExp, Reach, string])[] = [
 const resourceOf = (name: string) => RESOURCES.find(([pattern]) => pattern.test(name));
 
 /**
- * Keeps code under simulation from the real clock, timers, randomness and I/O. A simulation runs in rounds, within each of
- * which nothing else has a turn: the globals are replaced for exactly these, and other code of the process never sees that.
+ * Isolates simulated code from the real clock, timers, randomness and I/O. A simulation runs in rounds during
+ * which no other code runs. Globals are replaced only for those rounds, so the rest of the process is
+ * unaffected.
  */
 export class Seal {
   private readonly dependencies: SealDependencies;
@@ -57,7 +61,7 @@ export class Seal {
     this.changes = [...this.substitutes(), ...this.refusals(), ...speed];
   }
 
-  /** Node runs all reactions, and tells of rejections that nobody handled, between two immediates. */
+  /** Node runs all promise reactions, and reports unhandled rejections, between two immediates. */
   nextRound(resume: () => void): void {
     let open = (): void => {};
     setImmediate(() => {
@@ -92,7 +96,7 @@ export class Seal {
       const hook = createHook({ init: (_, name) => (name === 'PROMISE' ? undefined : see(name)) }).enable();
       return () => hook.disable();
     }
-    // Nothing real can end within a round: what it has begun is still there at its end.
+    // No real operation can complete within a round, so any that was started is still active at its end.
     const before = process.getActiveResourcesInfo();
     return () => {
       for (const name of process.getActiveResourcesInfo()) {
@@ -113,7 +117,7 @@ export class Seal {
     };
   }
 
-  /** What belongs to no process can be the simulation's without more ado. */
+  /** Globals that are not tied to a simulated process can simply be replaced by the simulation's versions. */
   private substitutes(): Change[] {
     const { clock, random, print } = this.dependencies;
     const date = new Proxy(Date, {
@@ -156,7 +160,7 @@ export class Seal {
   }
 }
 
-/** Gives what undoes it. */
+/** Returns a function that undoes the change. */
 function apply([owner, key, value]: Change): () => void {
   const before = Object.getOwnPropertyDescriptor(owner, key);
   const enumerable = before?.enumerable ?? false;

@@ -4,7 +4,7 @@ import { isMainThread } from 'node:worker_threads';
 import { type CFunction, loadCLibrary } from './c-library.ts';
 import type { NodeDiskFile } from './node-disk-file.ts';
 
-/** As `dup`, for a descriptor that child processes do not inherit. */
+/** Like `dup`, but child processes do not inherit the descriptor. */
 const F_DUPFD_CLOEXEC = 1030;
 
 interface Calls {
@@ -14,7 +14,7 @@ interface Calls {
 
 let calls: Calls | null | undefined;
 
-/** `Connection.sendFile` by Linux's `sendfile`; undefined elsewhere. */
+/** Implements `Connection.sendFile` with Linux's `sendfile`. Returns undefined on other systems. */
 export function sendFile(
   socket: Socket,
   file: NodeDiskFile,
@@ -26,13 +26,15 @@ export function sendFile(
   const { fcntl, sendfile } = calls;
   return file.inThread<number>((source, settle) => {
     const own = (Reflect.get(socket, '_handle') as { readonly fd?: number } | null)?.fd ?? -1;
-    // The socket may be closed before the other thread makes the call, and its number be given to another client.
+    // Duplicate the descriptor: the socket may close before the call runs, and its number be reused for
+    // another client.
     const target = Number(fcntl(own, F_DUPFD_CLOEXEC, 0));
     if (target < 0) {
       settle(null, 0);
       return;
     }
-    // A plain array is copied into the call's own memory. A typed one would be written to after it may have been collected.
+    // A plain array is copied into the call's memory. A typed array could be written to after it was garbage
+    // collected.
     sendfile.async(target, source, [position], length, (error, count) => {
       closeSync(target);
       settle(error, Math.max(0, Number(count)));
@@ -41,10 +43,10 @@ export function sendFile(
 }
 
 function loadCalls(): Calls | null {
-  // A worker that is ended closes the descriptors that Node has opened for it, and would leave ours, with the client waiting.
+  // Main thread only: a terminated worker would leak our duplicated descriptor and leave the client waiting.
   const library = process.platform === 'linux' && isMainThread ? loadCLibrary() : undefined;
   if (library === undefined) return null;
-  // The library is there for machines of 64 bits alone, whose offsets are as wide.
+  // The library is available only on 64-bit platforms, where offsets are 64 bits.
   return {
     fcntl: library.func('int fcntl(int, int, int)'),
     sendfile: library.func('long sendfile(int, int, int64_t *, size_t)'),

@@ -3,25 +3,30 @@ import { nextTick } from 'node:process';
 import { assert } from '../../base/assert.ts';
 import type { Connection, ConnectionHandler } from '../net.ts';
 
-/** `write` asks its caller to stop when more than this is waiting. */
+/** `write` returns false when more than this is pending. */
 const FULL_BYTES = 256 * 1024;
-/** A turn's chunks up to this much are cheaper to copy together than to hand over one by one. */
+/** Up to this size, concatenating a turn's chunks is cheaper than writing them separately. */
 const JOIN_BYTES = 16 * 1024;
-/** Long enough for an answer to be read, short for a descriptor that nobody needs. */
+/** Long enough for the peer to read a response, and short enough not to waste a descriptor. */
 export const LINGER_MS = 2000;
 
-/** Its reactions cost a fraction of `queueMicrotask`, which makes an asynchronous resource for each call. */
+/**
+ * Reactions to this promise are much cheaper than `queueMicrotask`, which creates an async resource per call.
+ */
 const settled = Promise.resolve();
 
-/** Runs `action` after the callback under way and all promise reactions that it sets off, before any other event. */
+/**
+ * Runs `action` after the current callback and all promise reactions that it triggers, before any other
+ * event.
+ */
 export function atEndOfTurn(action: () => void): void {
-  // Ticks run before promise reactions, a tick set by a reaction after all of them.
+  // A tick normally runs before promise reactions, but one scheduled by a reaction runs after all of them.
   void settled.then(() => nextTick(action));
 }
 
 type Addresses = Pick<Connection, 'remoteHost' | 'remotePort' | 'localHost' | 'localPort'>;
 
-/** The promises of a connection, kept upon a socket of Node, be it plain or of TLS. */
+/** Implements the Connection contract on a Node socket, plaintext or TLS. */
 export abstract class SocketConnection implements Connection {
   readonly remoteHost: string;
   readonly remotePort: number;
@@ -39,7 +44,7 @@ export abstract class SocketConnection implements Connection {
   private readonly lingerMs: number;
   private handler: ConnectionHandler | undefined;
 
-  /** After `end` the other side has `lingerMs` to close, too. */
+  /** After `end`, the peer has `lingerMs` to close its side. */
   constructor(socket: Socket, addresses: Addresses, lingerMs: number) {
     this.socket = socket;
     this.lingerMs = lingerMs;
@@ -53,10 +58,10 @@ export abstract class SocketConnection implements Connection {
     });
   }
 
-  /** From now on what comes is for `handler`. */
+  /** Starts delivering received bytes to `handler`. */
   protected abstract deliverTo(handler: ConnectionHandler): void;
 
-  /** Sees to it that the queue is sent; at once and all of it when the connection is `ending`. */
+  /** Starts sending the queue. If the connection is `ending`, it must send everything immediately. */
   protected abstract flushQueue(): void;
 
   get pendingBytes(): number {
@@ -99,7 +104,7 @@ export abstract class SocketConnection implements Connection {
     if (this.ending) return;
     this.ending = true;
     this.flushQueue();
-    // The end of the other side is only heard by reading up to it.
+    // The peer's close is noticed only by reading up to it.
     this.resume();
     this.socket.end(() => destroyAfter(this.socket, this.lingerMs));
   }
@@ -111,7 +116,7 @@ export abstract class SocketConnection implements Connection {
     this.socket.destroy();
   }
 
-  /** One write of the socket for `total` bytes. */
+  /** Writes `total` bytes to the socket in one call. */
   protected send(chunks: readonly Buffer[], total: number, taken: (() => void) | undefined): void {
     if (this.socket.destroyed || this.socket.writableEnded) return;
     const only = chunks[0];
@@ -127,7 +132,7 @@ export abstract class SocketConnection implements Connection {
     }
   }
 
-  /** Keeps the promise of a `write` that returned false, once nothing waits any more. */
+  /** Calls `drain` after a `write` that returned false, once nothing is pending. */
   private emitDrain(): void {
     if (!this.owesDrain || this.pendingBytes > 0 || this.handler === undefined) return;
     if (this.ending || this.socket.destroyed) return;
@@ -136,7 +141,7 @@ export abstract class SocketConnection implements Connection {
   }
 }
 
-/** Unless it has closed by then. */
+/** Destroys the socket after a delay, unless it has closed by then. */
 export function destroyAfter(socket: Socket, delayMs: number): void {
   const timer = setTimeout(() => socket.destroy(), delayMs);
   timer.unref();

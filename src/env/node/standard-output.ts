@@ -3,7 +3,7 @@ import { type CLibrary, loadCLibrary } from './c-library.ts';
 
 const POLL_INTERVAL_MS = 250;
 const STANDARD_OUTPUT = 1;
-/** `POLLERR | POLLHUP`, which `poll` tells unasked. */
+/** `POLLERR | POLLHUP`, which `poll` always reports. */
 const CLOSED = 0x08 | 0x10;
 const POLLFD_BYTES = 8;
 const REVENTS_AT = 6;
@@ -12,8 +12,8 @@ const closed = new AbortController();
 let isWatched = false;
 
 /**
- * Has the program go on when nobody reads what it prints any more, as after `| head -1`: what it does may be more than
- * its words. What else goes wrong with the streams, such as a full disk, is handed to `failed`.
+ * Keeps the program running when its output is closed, as after `| head -1`, because it may have other work
+ * to finish. Other stream errors, such as a full disk, are passed to `failed`.
  */
 export function allowClosedOutput(failed: (error: Error) => void): void {
   for (const stream of [process.stdout, process.stderr]) {
@@ -25,8 +25,8 @@ export function allowClosedOutput(failed: (error: Error) => void): void {
 }
 
 /**
- * Aborted when nobody reads standard output any more: for programs that do nothing but print. It is noticed while
- * nothing is written, too, where the C library can be called; elsewhere by the next write.
+ * Aborted when the reader closes standard output, for programs that only print. This is detected by polling
+ * if the C library is available, and otherwise on the next write.
  */
 export function outputClosed(): AbortSignal {
   if (!isWatched) watch();
@@ -34,12 +34,12 @@ export function outputClosed(): AbortSignal {
   return closed.signal;
 }
 
-/** Ends the process in silence when nobody reads what it prints: for programs that only show what is there. */
+/** Exits silently when the reader closes standard output. For read-only commands. */
 export function endWhenUnread(): void {
   outputClosed().addEventListener('abort', () => process.exit(0), { once: true });
 }
 
-/** Prints, and resolves when there is a turn for what else may have come, such as the end of the reader. */
+/** Prints and resolves in a later turn, so that events such as a closed pipe can be handled. */
 export function printed(text: string): Promise<void> {
   return new Promise((resolve) => process.stdout.write(text, () => resolve()));
 }

@@ -2,16 +2,18 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { createInterface, type Interface } from 'node:readline';
 
 export interface TerminalOptions {
-  /** Where lines are remembered from one run to the next. */
+  /** The file that stores the command history between runs. */
   historyFile: string | undefined;
-  /** Words that the last one of a line can become; resolves to none when that cannot be known. */
+  /** Returns completions for the last word of a line, or none if they cannot be determined. */
   complete(word: string): Promise<string[]>;
 }
 
-/** Lines that somebody types, or that are piped in. */
+/** A source of typed or piped input lines. */
 export interface Terminal {
   readonly isInteractive: boolean;
-  /** The next line; undefined at the end of the input. The prompt is for people alone. */
+  /**
+   * Returns the next line, or undefined at the end of input. The prompt is shown only in interactive mode.
+   */
   readLine(prompt: string): Promise<string | undefined>;
   /** Runs `print` so that its output does not end up in the line being typed. */
   interrupt(print: () => void): void;
@@ -65,7 +67,7 @@ class NodeTerminal implements Terminal {
       this.isClosed = true;
       this.settle(undefined);
     });
-    // Ctrl-C gives up the line, as in a shell; Ctrl-D ends.
+    // As in a shell, Ctrl-C discards the line and Ctrl-D exits.
     lines.on('SIGINT', () => {
       process.stdout.write('\n');
       lines.write(null, { ctrl: true, name: 'e' });
@@ -105,7 +107,7 @@ class NodeTerminal implements Terminal {
   }
 }
 
-/** A history that cannot be kept is no reason to end the shell. */
+/** A failure to save the history must not end the shell. */
 function saveHistory(path: string, history: readonly string[]): void {
   try {
     writeFileSync(path, `${[...history].reverse().join('\n')}\n`, { mode: 0o600 });

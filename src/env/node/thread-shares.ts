@@ -2,7 +2,7 @@ import { resolve, sep } from 'node:path';
 import { ConcurrencyLimiter } from '../../base/concurrency-limiter.ts';
 import { getOrPut } from '../../base/get-or-put.ts';
 
-/** Of libuv's pool, unless `UV_THREADPOOL_SIZE` says otherwise, as the launchers of the servers have it do. */
+/** Default size of libuv's thread pool. The server launchers override it with `UV_THREADPOOL_SIZE`. */
 const USUAL_THREADS = 4;
 
 /**
@@ -10,7 +10,7 @@ const USUAL_THREADS = 4;
  * only the page cache, such as appends.
  */
 export class ThreadShare extends ConcurrencyLimiter {
-  /** An fsync takes one of these first, and then a thread. */
+  /** An fsync acquires one of these slots before it acquires a thread. */
   readonly syncs: ConcurrencyLimiter;
 
   constructor(threads: number) {
@@ -20,8 +20,8 @@ export class ThreadShare extends ConcurrencyLimiter {
 }
 
 /**
- * One pool of threads makes the calls of a process to all disks, and a call to one that has stalled keeps its thread. So each
- * data directory has a share of them: what it asks for beyond that waits here, and not in front of the calls of the others.
+ * All disks share one thread pool, and a call to a stalled disk blocks its thread. Each data directory
+ * therefore gets a limited share. Its excess calls wait here, where they do not delay other directories.
  */
 export class ThreadShares {
   private readonly share: number;
@@ -29,7 +29,8 @@ export class ThreadShares {
   private readonly elsewhere: ThreadShare;
 
   constructor(threads = Number(process.env.UV_THREADPOOL_SIZE) || USUAL_THREADS) {
-    // One is left for the others, and one for the renewal of the stalled directory's lock, which does not wait in line.
+    // Reserve one thread for other directories, and one for the stalled directory's lock renewal, which
+    // bypasses the share.
     this.share = Math.max(1, Math.min(USUAL_THREADS, threads - 2));
     this.elsewhere = new ThreadShare(this.share);
   }
@@ -38,7 +39,7 @@ export class ThreadShares {
     getOrPut(this.directories, resolve(directory) + sep, () => new ThreadShare(this.share));
   }
 
-  /** That of the innermost directory that a path is, or lies in. */
+  /** Returns the share of the innermost registered directory that contains `path`. */
   of(path: string): ThreadShare {
     const whole = resolve(path) + sep;
     let innermost = '';

@@ -3,11 +3,11 @@ import { Duplex } from 'node:stream';
 import type { Connection } from '../net.ts';
 import { NodeConnection } from './node-connection.ts';
 
-/** What a socket of TLS sends its records over. */
+/** The transport under a TLS socket. */
 export interface Carrier {
   readonly stream: Duplex;
   readonly bytesRead: number;
-  /** Sends `record` and the end of the stream. Nothing that the socket of TLS has made or will make leaves after this call. */
+  /** Sends `record` and ends the stream. No output of the TLS socket is sent after this call. */
   endWith(record: Buffer): void;
 }
 
@@ -17,7 +17,7 @@ export function carrierOf(connection: Connection): Carrier {
     : new ConnectionStream(connection);
 }
 
-/** Node encrypts and decrypts on the system's handle, and no record passes through JavaScript. */
+/** Node encrypts and decrypts directly on the OS handle, so no record passes through JavaScript. */
 function ownHandle(socket: Socket): Carrier {
   return {
     stream: socket,
@@ -26,14 +26,14 @@ function ownHandle(socket: Socket): Carrier {
     },
     endWith(record) {
       socket.write(record);
-      // `end` may put off the shutdown, and Node sends what it has as soon as this turn is over.
+      // `end` may defer the shutdown, and Node would send its pending output at the end of this turn.
       if (socket.writableLength === 0) socket._final(() => undefined);
       else socket.destroy();
     },
   };
 }
 
-/** Any connection as a stream. */
+/** Adapts any Connection to a Duplex stream. */
 class ConnectionStream extends Duplex implements Carrier {
   readonly stream = this;
   bytesRead = 0;
@@ -42,7 +42,7 @@ class ConnectionStream extends Duplex implements Carrier {
   private isOver = false;
 
   constructor(connection: Connection) {
-    // The socket of TLS goes down with this stream, and may have bytes that are not read yet.
+    // Destroying this stream also destroys the TLS socket, which may still have unread bytes.
     super({ autoDestroy: false });
     this.connection = connection;
     connection.start({
@@ -71,7 +71,7 @@ class ConnectionStream extends Duplex implements Carrier {
   }
 
   override _writev(writes: { chunk: Buffer }[], done: () => void): void {
-    // Copies: the memory is OpenSSL's, which is freed with the socket, while the connection may still be sending.
+    // Copy the records: OpenSSL frees its memory with the socket, while the connection may still be sending.
     const records = Buffer.concat(writes.map(({ chunk }) => chunk));
     if (this.isOver || records.length === 0 || this.connection.write([records], true)) done();
     else this.written = done;
@@ -82,7 +82,7 @@ class ConnectionStream extends Duplex implements Carrier {
     done();
   }
 
-  /** An alert may be on its way still. */
+  /** Close gracefully, because an alert may still be pending. */
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
     this.connection.end();
     done(error);

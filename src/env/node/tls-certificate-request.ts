@@ -43,7 +43,10 @@ export async function probeHandshake(plain: Connection, side: Side): Promise<Tls
   return { connection, authorities: request === undefined ? [] : authoritiesIn(request, isTls13) };
 }
 
-/** The complete entries of a list in which each has a type of `typeBytes` and then a length of `lengthBytes`. */
+/**
+ * Parses the complete entries of a list in which each entry starts with a type of `typeBytes` and a length of
+ * `lengthBytes`.
+ */
 function entries(list: Buffer, typeBytes: number, lengthBytes: number): { head: Buffer; body: Buffer }[] {
   const found: { head: Buffer; body: Buffer }[] = [];
   for (let at = 0; at + typeBytes + lengthBytes <= list.length; ) {
@@ -56,7 +59,7 @@ function entries(list: Buffer, typeBytes: number, lengthBytes: number): { head: 
   return found;
 }
 
-/** Without `keys` the plaintext messages, as of TLS 1.2; with them the encrypted ones of TLS 1.3. */
+/** Returns the plaintext messages of TLS 1.2, or with `keys`, the decrypted messages of TLS 1.3. */
 function handshakeMessages(stream: Buffer, keys: TrafficKeys | undefined): Buffer {
   const fragments: Buffer[] = [];
   for (const { head, body } of entries(stream, 3, 2)) {
@@ -72,7 +75,7 @@ function handshakeMessages(stream: Buffer, keys: TrafficKeys | undefined): Buffe
   return Buffer.concat(fragments);
 }
 
-/** Undefined for a record under other keys, as those after the handshake are. */
+/** Returns undefined for a record encrypted with other keys, such as those after the handshake. */
 function decrypt(keys: TrafficKeys, sequence: number, head: Buffer, body: Buffer): Buffer | undefined {
   const nonce = Buffer.from(keys.nonce);
   nonce.writeInt32BE(nonce.readInt32BE(nonce.length - 4) ^ sequence, nonce.length - 4);
@@ -98,7 +101,7 @@ function certificateRequestIn(messages: Buffer): Buffer | undefined {
 
 /** RFC 8446, 4.3.2, and RFC 5246, 7.4.4. */
 function authoritiesIn(request: Buffer, isTls13: boolean): Buffer[] {
-  // After the context of TLS 1.3 come its extensions; after the certificate types of TLS 1.2, algorithms and CAs.
+  // In TLS 1.3, extensions follow the context. In TLS 1.2, algorithms and CAs follow the certificate types.
   const [first, second] = entries(request.subarray(1 + (request[0] ?? 0)), 0, 2);
   const list = isTls13
     ? entries(first?.body ?? Buffer.alloc(0), 2, 2)

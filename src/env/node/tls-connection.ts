@@ -5,14 +5,14 @@ import { atEndOfTurn, LINGER_MS, SocketConnection } from './socket-connection.ts
 import { onTlsError, translate } from './tls-errors.ts';
 
 /**
- * As much as is encrypted at a time. Node encrypts all that it is given within the call, into memory of its own: an answer of
- * 50 MiB would hold up everybody else, and be there twice until a slow reader has taken it.
+ * Maximum bytes encrypted at a time. Node encrypts a write synchronously into a new buffer, so a 50 MiB
+ * response would block all other connections and be held twice until a slow client has read it.
  */
 const SLICE_BYTES = 256 * 1024;
-/** The most that a record holds. */
+/** Maximum payload of a TLS record. */
 const RECORD_BYTES = 16 * 1024;
 
-/** A connection whose handshake is done. */
+/** A TLS connection after its handshake. */
 export class TlsConnection extends SocketConnection {
   readonly tls: TlsSession;
   private readonly plain: Connection;
@@ -47,11 +47,11 @@ export class TlsConnection extends SocketConnection {
 
   protected deliverTo(handler: ConnectionHandler): void {
     this.take = handler.copies ? (bytes) => handler.data(bytes) : (bytes) => handler.data(Buffer.from(bytes));
-    // What had to wait, in memory of its own.
+    // Bytes that were buffered in the stream are already copies.
     this.socket.on('data', (bytes: Buffer) => {
       if (!this.socket.destroyed) handler.data(bytes);
     });
-    // Node ends this side when the other has ended, and what still waits for its turn would be lost.
+    // Node ends this side when the peer ends, which would drop the bytes still queued here.
     this.socket.prependListener('end', () => this.end());
   }
 
@@ -61,12 +61,15 @@ export class TlsConnection extends SocketConnection {
     const chunks = total === this.queuedBytes ? this.queue.splice(0) : removeFirst(this.queue, total);
     this.queuedBytes -= total;
     this.isSending = true;
-    // An empty write would have Node read, perhaps into the memory that the owner is looking at.
+    // An empty write would make Node read, possibly into the buffer that the handler is using.
     if (total === 0) atEndOfTurn(this.sent);
     else this.send(chunks, total, this.sent);
   }
 
-  /** Records that were read together go on coming after `pause`, and wait in the stream. Returns false to stop reading. */
+  /**
+   * Records that were read together keep arriving after `pause`, and are buffered in the stream. Returns
+   * false to stop reading.
+   */
   private receive(bytes: Buffer): boolean {
     const { socket, take } = this;
     if (socket.destroyed) return false;
@@ -78,8 +81,9 @@ export class TlsConnection extends SocketConnection {
 }
 
 /**
- * Has records read into one piece of memory, which saves a sixth of the time that a new one for each takes. Node ignores `onread`
- * for TLS over a socket that exists, so what it would set is set here. Where that is not found, the socket stays a stream.
+ * Reads all records into one reused buffer, which is a sixth faster than allocating one per record. Node
+ * ignores `onread` for TLS over an existing socket, so this sets the internal fields directly. If they are
+ * missing, the socket stays a normal stream.
  */
 function readInPlace(socket: TLSSocket, receive: (bytes: Buffer) => boolean): void {
   const keys = Object.getOwnPropertySymbols(socket);
@@ -94,7 +98,7 @@ function readInPlace(socket: TLSSocket, receive: (bytes: Buffer) => boolean): vo
   handle.useUserBuffer(memory);
 }
 
-/** Takes `count` bytes off the front of a queue that has more. */
+/** Removes `count` bytes from the front of a longer queue. */
 function removeFirst(queue: Buffer[], count: number): Buffer[] {
   let left = count;
   let whole = 0;

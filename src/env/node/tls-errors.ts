@@ -3,12 +3,12 @@ import type { Role } from '../handshake/certificates.ts';
 import { alerted, nothingCommon, speaksNoTls } from '../handshake/failures.ts';
 import { TlsError } from '../tls.ts';
 
-/** A socket that no `tls.Server` has made tells of bad records by an event of its own, and stays open. */
+/** A socket not created by a `tls.Server` reports bad records with `_tlsError` and stays open. */
 export function onTlsError(socket: TLSSocket, listener: (error: Error) => void): void {
   socket.on('error', listener).on('_tlsError', listener);
 }
 
-/** OpenSSL's reason, without its numbers and the place in its sources. */
+/** OpenSSL's reason text, without error codes and source location. */
 export function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   if ('reason' in error && typeof error.reason === 'string') return error.reason;
@@ -20,7 +20,7 @@ export function isOfSignature(error: Error): boolean {
   return 'library' in error && !error.message.includes(':SSL routines:');
 }
 
-/** Undefined for what is no error of TLS, but of the connection below. `isFirst` is that of {@link alerted}. */
+/** Returns undefined for errors of the underlying connection. See {@link alerted} for `isFirst`. */
 export function translate(error: Error, peer: Role, isFirst: boolean): TlsError | undefined {
   const alert = /SSL alert number (\d+)/.exec(error.message)?.[1];
   if (alert !== undefined) return alerted(peer, Number(alert), isFirst);

@@ -29,17 +29,20 @@ const STRICTER_THAN_JAVA = [
   /(digest algorithm|key) too weak/, // SHA-1, and RSA keys of 1024 bits at security level 2.
 ];
 
-/** What differs between the two sides of a handshake. */
+/** The behavior that differs between the client and server sides of a handshake. */
 export interface Side {
   readonly peer: Role;
   /** Whether the peer is asked for a certificate. */
   readonly asks: boolean;
   open(stream: Carrier['stream']): TLSSocket;
-  /** What speaks against a peer that has proved to own the first of `certificates`, if there is any. */
+  /**
+   * Returns the reason to reject a peer, if any. The peer has proved that it owns the first of
+   * `certificates`.
+   */
   faultOf(socket: TLSSocket, certificates: readonly Buffer[]): TlsError | undefined;
 }
 
-/** The socket is in nobody's hands until its peer has been judged, so no byte of one that is refused reaches anybody. */
+/** The socket is returned only after the peer is verified, so no byte from a rejected peer is delivered. */
 export function shakeHands(connection: Connection, side: Side): Promise<Connection> {
   const { peer } = side;
   return new Promise((resolve, reject) => {
@@ -145,7 +148,7 @@ function remedyForWeakness(reason: string): string | undefined {
 }
 
 function failureOf(socket: TLSSocket, peer: Role, bytesRead: number, cause: Error | undefined): TlsError {
-  // Where Node itself judges, by options of its own.
+  // Node verified the certificate itself, using the user's options.
   if (cause !== undefined && socket.authorizationError) {
     return new TlsError('certificate', `the ${peer}'s certificate is not taken: ${cause.message}`, { cause });
   }
@@ -159,7 +162,7 @@ function rejectPeer(socket: TLSSocket, carrier: Carrier, alert: Buffer | undefin
     return;
   }
   carrier.endWith(alert);
-  // To close with bytes unread would reset the connection, and the alert might be lost with it.
+  // Closing with unread bytes would reset the connection and might discard the alert.
   socket.on('end', () => socket.destroy()).resume();
   destroyAfter(socket, LINGER_MS);
 }
@@ -169,7 +172,7 @@ function verifyPeer(side: Side, socket: TLSSocket): { certificates: Buffer[]; fa
     const certificates = side.asks ? certificatesOf(socket) : [];
     return { certificates, fault: side.faultOf(socket, certificates) };
   } catch (cause) {
-    // Strangers make these bytes, and Node throws at some that OpenSSL has read.
+    // These bytes come from an untrusted peer, and Node throws on some certificates that OpenSSL accepts.
     const message = `the ${side.peer}'s certificate cannot be read (${reasonOf(cause)}): have it made anew`;
     return { certificates: [], fault: new TlsError('certificate', message, { cause }) };
   }
@@ -221,7 +224,7 @@ function faultOfVerdict(
   if (trusted.length > 0 && STRICTER_THAN_JAVA.some((pattern) => pattern.test(reason))) {
     return faultOfUnverifiedChain(peer, [own, ...signers], trusted, Date.now());
   }
-  // The system's certificates cannot be looked into: where OpenSSL has found its way to one, that is the last.
+  // The system's CAs cannot be listed. If OpenSSL built a path to one, it is the last certificate.
   const isAnchored =
     trusted.length === 0 && !/issuer|self.signed|first certificate/.test(verdict?.message ?? 'issuer');
   const anchors = isAnchored ? [signers.at(-1) ?? own] : trusted;

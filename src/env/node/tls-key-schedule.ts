@@ -1,4 +1,4 @@
-/** The record protection of TLS 1.3 (RFC 8446, 5.2 and 7.3), for what Node has no API for. */
+/** TLS 1.3 record protection (RFC 8446, 5.2 and 7.3), for operations that Node has no API for. */
 import { createHmac } from 'node:crypto';
 
 export const TAG_BYTES = 16;
@@ -36,7 +36,7 @@ export function secretIn(line: Buffer, label: string): Buffer | undefined {
   return name === label && secret !== undefined ? Buffer.from(secret, 'hex') : undefined;
 }
 
-/** HKDF-Expand-Label without a context, for no more bytes than one hash has. */
+/** HKDF-Expand-Label with an empty context, for at most one hash length of output. */
 function expandLabel(hash: string, secret: Buffer, label: string, length: number): Buffer {
   const name = Buffer.from(`tls13 ${label}`);
   const info = Buffer.concat([Buffer.of(0, length, name.length), name, Buffer.of(0)]);

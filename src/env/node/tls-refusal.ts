@@ -4,12 +4,14 @@ import { FATAL, plainAlert, RECORD } from '../handshake/records.ts';
 import { secretIn, TAG_BYTES, trafficKeys } from './tls-key-schedule.ts';
 
 /**
- * The alert by which a server turns down a client's certificate. Node has no call for it: it finishes the handshake with
- * anybody, and a client that is then merely cut off tries again for ever, where an alert tells it that it was refused.
+ * Builds the alert with which a server rejects a client certificate. Node has no API for this and always
+ * completes the handshake. A client that is just disconnected retries forever, while an alert shows that it
+ * was rejected.
  *
- * When Node says `secure`, OpenSSL's answer to the client's last message has not left yet, and this record leaves in its place.
- * In TLS 1.2 that answer would have switched encryption on, so the alert is plain. In TLS 1.3 it is the first record under the
- * server's traffic secret, whose nonce is used once as long as nothing of OpenSSL's follows.
+ * When Node emits `secure`, OpenSSL's response to the client's last message has not been sent yet, and this
+ * record replaces it. In TLS 1.2, that response would have enabled encryption, so the alert is plaintext. In
+ * TLS 1.3, the alert is the first record under the server's traffic secret, and its nonce is unique as long
+ * as no OpenSSL output follows.
  */
 export class Refusal {
   private readonly socket: TLSSocket;
@@ -18,16 +20,16 @@ export class Refusal {
     this.secret ??= secretIn(line, 'SERVER_TRAFFIC_SECRET_0');
   };
 
-  /** Before the handshake of `socket` begins. */
+  /** Must be created before the handshake of `socket` starts. */
   constructor(socket: TLSSocket) {
     this.socket = socket;
     socket.on('keylog', this.onKeylog);
   }
 
-  /** Undefined where it cannot be made. */
+  /** Returns undefined if the record cannot be built. */
   record(alert: number): Buffer | undefined {
     if (this.socket.getProtocol() !== 'TLSv1.3') return plainAlert(alert);
-    // Before there are secrets Node may know no cipher, whatever its types say.
+    // Before the secrets exist, Node may return no cipher, despite its type definitions.
     if (this.secret === undefined) return undefined;
     const keys = trafficKeys(this.socket.getCipher().standardName, this.secret);
     if (keys === undefined) return undefined;

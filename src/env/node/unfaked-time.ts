@@ -3,12 +3,14 @@ import { clearInterval, clearTimeout, setImmediate, setInterval, setTimeout } fr
 import type { Env } from '../env.ts';
 import { timersUpon } from './node-timers.ts';
 
-/** Runners may fake the clock before the first file is loaded. */
+/** Test runners may fake the clock before the first file is loaded. */
 const nowMs = String(Date.now).includes('[native code]')
   ? Date.now
   : () => Math.floor(performance.timeOrigin + performance.now());
 
-/** Clocks and timers that go on when a test fakes the global ones: servers that stood still would answer nobody. */
+/**
+ * A clock and timers that keep running when a test fakes the global ones, so that servers keep responding.
+ */
 export const unfakedTime: Pick<Env, 'clock' | 'timers'> = {
   clock: { nowMs, monotonicMs: () => performance.now() },
   timers: timersUpon({ setTimeout, clearTimeout, setInterval, clearInterval, setImmediate, performance }),

@@ -1,13 +1,13 @@
 import { Heap } from '../../base/heap.ts';
 import type { Timer } from '../timers.ts';
 
-/** Shown in the trace; a function where the text costs more than the event. */
+/** Shown in the trace. Use a function if building the text is expensive. */
 export type EventLabel = string | (() => string);
 
-/** Where in a round of the event loop something has its turn: due timers, what came from outside, and `soon`. */
+/** The event loop phase of an event: due timers, I/O, or `soon` callbacks. */
 export type Phase = 'timers' | 'poll' | 'check';
 
-/** Whom events are for: decides what becomes of one that is due. */
+/** The process that an event belongs to. It decides what happens when the event is due. */
 export interface EventOwner {
   readonly host: { readonly name: string };
   take(event: SimEvent): void;
@@ -16,11 +16,11 @@ export interface EventOwner {
 /** A unit of work at a virtual time. */
 export class SimEvent implements Timer {
   readonly atMs: number;
-  /** Order among events of one time: as they were set. */
+  /** Orders events with the same time, in scheduling order. */
   readonly sequence: number;
   readonly label: EventLabel;
   readonly action: () => void;
-  /** Whose work it is; undefined for what is no process: the network, the test. */
+  /** The owning process; undefined for events of the network or the test. */
   readonly owner: EventOwner | undefined;
   readonly phase: Phase;
   cancelled = false;
@@ -50,7 +50,7 @@ function isBefore(a: SimEvent, b: SimEvent): boolean {
   return a.atMs < b.atMs || (a.atMs === b.atMs && a.sequence < b.sequence);
 }
 
-/** Events, earliest first. Cancelled ones are dropped when they come to the top. */
+/** Events, earliest first. Canceled events are dropped when they reach the top. */
 export class EventQueue {
   private readonly heap = new Heap(isBefore);
   private sequence = 0;
@@ -68,7 +68,7 @@ export class EventQueue {
     return event;
   }
 
-  /** The earliest event that still stands, left in place. */
+  /** Returns the earliest event that is not canceled, without removing it. */
   peek(): SimEvent | undefined {
     for (;;) {
       const top = this.heap.peek();

@@ -1,6 +1,8 @@
 import type { Simulation } from './simulation.ts';
 
-/** Draws what the operating systems of a run's machines do about connections and turns, within what real ones do. */
+/**
+ * Randomizes the TCP and event loop behavior of a run's hosts, within the range of real operating systems.
+ */
 export function drawSystems(sim: Simulation): void {
   const random = sim.random.branch('operating systems');
   const { tcp, hosts } = sim.network;

@@ -33,7 +33,7 @@ export class SimConnection implements Connection, NetworkEnd {
   private readonly flushAtEnd = (): void => this.flush();
   private queue: Buffer[] = [];
   private queuedBytes = 0;
-  /** Bytes sent and not yet given to the other end's handler. */
+  /** Bytes sent but not yet delivered to the peer's handler. */
   private undelivered = 0;
   private readonly windowBytes: number;
   private readonly fullBytes: number;
@@ -73,13 +73,13 @@ export class SimConnection implements Connection, NetworkEnd {
     return this.queuedBytes + Math.max(0, this.undelivered - this.windowBytes);
   }
 
-  /** Ties this end to the other one: packets may be sent there from now on. */
+  /** Links this end to its peer, so that packets can be sent. */
   join(other: SimConnection): void {
     this.other = other;
     this.pipe = this.network.open(this, other);
   }
 
-  /** Tells the connecting side that it got through. */
+  /** Notifies the connecting side that the connection is established. */
   acknowledgeOpen(): void {
     this.send({ kind: 'open' });
   }
@@ -104,7 +104,7 @@ export class SimConnection implements Connection, NetworkEnd {
     return !this.owesDrain;
   }
 
-  /** Reads when the disk comes to it, and takes what the window has room for then. */
+  /** Reads after a disk delay, then sends as much as fits in the window. */
   sendFile(file: DiskFile, position: number, length: number): Promise<number> | undefined {
     if (this.ended || this.closed || this.pendingBytes > 0) return undefined;
     const bytes = Buffer.alloc(Math.min(length, this.windowBytes));
@@ -172,11 +172,11 @@ export class SimConnection implements Connection, NetworkEnd {
 
   receive(packet: Packet): void {
     if (this.closed) {
-      // Nobody is here any more: the sender learns it as TCP tells it.
+      // This end is closed, so it responds to data with a reset, as TCP does.
       if (packet.kind === 'data') this.send({ kind: 'reset', code: 'ECONNRESET' });
       return;
     }
-    // What has come before can still be read.
+    // Data that arrived before a reset can still be read.
     const isRead = this.inbox.length === 0 && !this.process.isSuspended;
     if (packet.kind === 'reset' && isRead) {
       this.fail(packet.code);
@@ -188,7 +188,7 @@ export class SimConnection implements Connection, NetworkEnd {
     else this.emptyInbox();
   }
 
-  /** The other end's handler has got `bytes` bytes. */
+  /** Called when `bytes` bytes have been delivered to the peer's handler. */
   delivered(bytes: number): void {
     this.undelivered -= bytes;
     this.emitDrain();
@@ -210,7 +210,7 @@ export class SimConnection implements Connection, NetworkEnd {
     this.queuedBytes = 0;
     this.undelivered += bytes.length;
     for (const fragment of this.network.fragment(bytes)) this.send({ kind: 'data', bytes: fragment });
-    // The system may have taken all of it at once, however much that was.
+    // The OS may have accepted everything immediately, whatever the size.
     this.emitDrain();
   }
 
@@ -218,7 +218,7 @@ export class SimConnection implements Connection, NetworkEnd {
     if (this.pipe !== undefined) this.network.send(this.pipe, packet);
   }
 
-  /** Gives one waiting packet a turn, then the next. */
+  /** Delivers waiting packets, one per turn. */
   private emptyInbox(): void {
     if (this.emptying || this.inbox.length === 0) return;
     this.emptying = true;
@@ -235,7 +235,7 @@ export class SimConnection implements Connection, NetworkEnd {
       const { handler } = this;
       this.other?.delivered(packet.bytes.length);
       this.process.enter(() => handler.data(packet.bytes));
-      // Whoever keeps them all the same finds that out here.
+      // Zero the buffer to expose handlers that claim to copy but keep a reference.
       if (handler.copies) packet.bytes.fill(0);
     } else if (packet?.kind === 'reset') {
       this.fail(packet.code);

@@ -6,12 +6,12 @@ import type { SimDisk } from './sim-disk.ts';
 import { SimFile } from './sim-file.ts';
 import type { SimProcess } from './sim-process.ts';
 
-/** Whether a process lets the disk have small writes from its main thread. */
+/** Whether a process still makes small writes on its main thread. */
 interface Trust {
   isLost: boolean;
 }
 
-/** What one process of the host sees of its disk; useless once the process is gone. */
+/** One process's view of its host's disk. Unusable after the process ends. */
 export class SimDiskView implements Disk {
   private readonly disk: SimDisk;
   private readonly process: SimProcess;
@@ -163,7 +163,7 @@ export class SimDiskView implements Disk {
   async syncDirectoryAsync(path: string): Promise<void> {
     const finish = this.beginSync(path);
     await this.disk.inTime(this.process, `sync ${path}`, 'sync', () => {
-      // A directory that was renamed meanwhile is not found.
+      // Fails if the directory was renamed meanwhile.
       this.tree.list(this.resolve(path));
       finish();
     });
@@ -198,7 +198,7 @@ export class SimDiskView implements Disk {
     return this.disk.inTime(this.process, label, 'write', call);
   }
 
-  /** The function returned makes durable what is there now. */
+  /** Returns a function that makes the directory's current state durable. */
   private beginSync(given: string): () => void {
     const path = this.resolve(given);
     this.needDescriptor(path);
@@ -226,7 +226,10 @@ export class SimDiskView implements Disk {
       throw new FileSystemError('EMFILE', `too many open files: ${path}`);
   }
 
-  /** A name is about to change, unless the process ends here or may not do it. */
+  /**
+   * Called before a directory entry changes. Throws if the process crashes here or the change is not
+   * permitted.
+   */
   private beginChange(path: string): void {
     this.process.check();
     this.disk.count();
@@ -281,7 +284,7 @@ class SimDiskFile implements DiskFile {
     return undefined;
   }
 
-  /** Every other time or so, as the real one does only on Linux. */
+  /** Supported for about half of the calls, because the real disk supports it only on Linux. */
   writeDurably(bytes: Uint8Array, position: number): Promise<void> | undefined {
     this.checkOpen();
     if (!this.trust.isLost || position % 2 === 0) return undefined;
@@ -292,7 +295,7 @@ class SimDiskFile implements DiskFile {
   private async writeOffThread(chunks: readonly Uint8Array[], position: number): Promise<void> {
     const write = (part: readonly Uint8Array[]) =>
       this.disk.inTime(this.process, `write ${this.path}`, 'write', () => this.put(part, position));
-    // Who is killed meanwhile leaves a part of it, or all of it without having heard so.
+    // A process killed meanwhile leaves a partial write, or a complete one that it never saw finish.
     const share = this.disk.drawPartWritten();
     if (share !== undefined) {
       const bytes = Buffer.concat(chunks);

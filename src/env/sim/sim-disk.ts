@@ -12,47 +12,48 @@ type NameChange =
 
 /** Faults and speed of a simulated disk; tests set them at any time. */
 export interface DiskFaults {
-  /** How long `sync` and `readAsync` take, drawn between the two. */
+  /** Range of the random duration of `sync` and `readAsync`. */
   minSyncMs: number;
   maxSyncMs: number;
-  /** How many of the writes that may go to another thread do. */
+  /** Probability that `writeAsync` runs off the main thread. */
   asideProbability: number;
   /**
-   * A stall gives no sign before it holds writes, new files and renames too: who makes one on the main thread stands still.
-   * Otherwise writes go to another thread from its beginning.
+   * If set, a stall starts without warning and also blocks writes, file creations and renames, which pauses a
+   * process that makes them on the main thread. Otherwise, writes move to another thread as soon as the stall
+   * starts.
    */
   stallsSuddenly: boolean;
-  /** How many of the reads that must not wait find their bytes in the page cache. */
+  /** Probability that `readCached` finds its bytes in the page cache. */
   cachedProbability: number;
-  /** Writes beyond this fail with ENOSPC, after taking what still fits. */
+  /** Writes beyond this capacity fail with ENOSPC, after writing the part that fits. */
   capacityBytes: number;
   /** While set, every write and sync fails with EIO. */
   broken: boolean;
-  /** Directories, as mounted disks: while one is in here, every write and sync below it fails with EIO. */
+  /** Directories treated as broken mounts: every write and sync below them fails with EIO. */
   readonly brokenDirectories: Set<string>;
   /** Mount points of devices that are gone: every call at or below one fails with EIO, including close and unlock. */
   readonly failedDevices: Set<string>;
-  /** No file can be opened, for the process has too many open: EMFILE. */
+  /** While set, opening a file fails with EMFILE. */
   outOfDescriptors: boolean;
   /**
-   * Directories in which nothing can be changed. EACCES leaves the files writable that are there, EROFS (read-only
-   * from now on, as a file system becomes after an error) does not.
+   * Directories whose entries cannot be changed. With EACCES, existing files stay writable. With EROFS (as
+   * when a file system is remounted read-only after an error), they do not.
    */
   readonly unwritable: Map<string, 'EACCES' | 'EROFS'>;
 }
 
-/** Whoever has locked a directory keeps it for as long as it lives. */
+/** A process keeps its directory lock for as long as it is alive. */
 interface LockHolder {
   readonly isAlive: boolean;
 }
 
-/** Whoever has asked for something hears of it in a turn of its own, while it lives. */
+/** A process that uses the disk. It gets each result in a separate turn, if it is still alive. */
 interface DiskUser extends LockHolder {
   suspend(): () => void;
   after(delayMs: number, label: string, action: () => void): unknown;
 }
 
-/** What ends a process from within one of its calls to the disk. */
+/** A crash scheduled to happen inside a disk call. */
 interface PlannedCrash {
   callsLeft: number;
   readonly strike: () => void;
@@ -70,9 +71,9 @@ function applyTo(tree: FileTree<SimFile>, change: NameChange): void {
 }
 
 /**
- * The disk of a simulated host. It outlives the host's processes; a power loss takes from it what was not
- * synced. Creations, renames and removals keep their order, as in a journaling file system: syncing a directory
- * makes its changes durable and all that came before them; a power loss keeps a random number of the rest.
+ * The disk of a simulated host. It outlives the host's processes, and a power loss discards unsynced data.
+ * Creations, renames and removals stay ordered, as in a journaling file system: syncing a directory makes its
+ * changes and all earlier ones durable, and a power loss keeps a random prefix of the rest.
  */
 export class SimDisk {
   readonly faults: DiskFaults = {
@@ -88,7 +89,7 @@ export class SimDisk {
     outOfDescriptors: false,
     unwritable: new Map(),
   };
-  /** Names keep their case and are found in any case: the default on macOS and Windows. */
+  /** Names preserve case but match case-insensitively, the default on macOS and Windows. */
   isCaseInsensitive = false;
   /**
    * As Node on Windows: an open file cannot be replaced, and a directory that contains one cannot be renamed or deleted. The
@@ -120,12 +121,12 @@ export class SimDisk {
     atNextFile();
   }
 
-  /** The function returned makes durable what has changed in a directory until now, with all that came before it. */
+  /** Returns a function that makes the directory's changes so far durable, along with all earlier changes. */
   beginDirectorySync(path: string): () => void {
     const directory = canonical(path);
     const last = this.journal.findLast((change) => touches(change, directory));
     return () => {
-      // Another sync may have had it meanwhile.
+      // Another sync may already have covered these changes.
       const count = last === undefined ? 0 : this.journal.indexOf(last) + 1;
       for (const change of this.journal.splice(0, count)) applyTo(this.durableTree, change);
     };
@@ -141,8 +142,8 @@ export class SimDisk {
   }
 
   /**
-   * Calls `strike`, which is to end the process, within the call that changes something after so many others: the
-   * call does nothing then, and whatever the code tries to do from there on fails. Returns what calls it off.
+   * After `calls` more modifying calls, runs `strike` inside the next one. `strike` must end the process, so
+   * that this call has no effect and later calls fail. Returns a function that cancels the crash.
    */
   fallWithin(calls: number, strike: () => void): () => void {
     const plannedCrash = { callsLeft: calls, strike };
@@ -152,7 +153,7 @@ export class SimDisk {
     };
   }
 
-  /** A call that changes something begins. */
+  /** Called at the start of every modifying call. */
   count(): void {
     if (this.plannedCrash === undefined || this.plannedCrash.callsLeft-- > 0) return;
     const { strike } = this.plannedCrash;
@@ -160,7 +161,7 @@ export class SimDisk {
     strike();
   }
 
-  /** Flushes do not come back until the function returned is called; then they do, in any order. */
+  /** Blocks flushes until the returned function is called. They then complete in any order. */
   stall(): () => void {
     let isOver = false;
     this.stalls++;
@@ -173,7 +174,7 @@ export class SimDisk {
     };
   }
 
-  /** As {@link stall}, from the next file on that is made here, before its name is durable. */
+  /** Like {@link stall}, but starts when the next file is created, before its name is durable. */
   stallAtNextFile(): () => void {
     let end: (() => void) | undefined;
     const begin = (): void => {
@@ -187,14 +188,14 @@ export class SimDisk {
   }
 
   /**
-   * A process waits for a flush within a call. Time cannot pass there: it has what it waits for, and stands still before it
-   * can tell anybody.
+   * Models a blocking flush during a stall. Virtual time cannot pass inside a call, so the call completes and
+   * the process is paused before it can send anything.
    */
   blockIfStalled(process: DiskUser): void {
     if (this.isStalled) this.afterStall(process.suspend());
   }
 
-  /** A process changes something within a call. */
+  /** Called when a process makes a synchronous change. */
   changesInTurn(process: DiskUser): void {
     if (this.faults.stallsSuddenly) this.blockIfStalled(process);
   }
@@ -203,14 +204,14 @@ export class SimDisk {
     return this.stalls > 0;
   }
 
-  /** Calls `goOn` when the stall is over. */
+  /** Calls `resume` when the stall ends. */
   afterStall(resume: () => void): void {
     this.stalled.push(resume);
   }
 
   /**
-   * Remembers the files of a directory; the function returned puts them back as they are now, as the configuration
-   * of a container is when it starts anew. What has come since goes, or stays beside them. For a host that is down.
+   * Saves a directory's files and returns a function that restores them, as a restarted container resets its
+   * configuration. Files created since then are removed or kept. Restore only while the host is down.
    */
   remember(directory: string): (since?: 'goes' | 'stays') => void {
     const files = [...this.tree.files(directory)].map(([path, file]) => {
@@ -233,7 +234,10 @@ export class SimDisk {
     };
   }
 
-  /** Has what another disk shows in the place of its own files, all of it durable. Before a process has used it. */
+  /**
+   * Replaces this disk's files with a fully synced copy of another disk. Call it before any process uses this
+   * disk.
+   */
   copyFrom(other: SimDisk): void {
     this.tree = other.tree.clone((file) => file.syncedCopy());
     this.durableTree = this.tree.clone();
@@ -244,29 +248,32 @@ export class SimDisk {
     return this.random.between(this.faults.minSyncMs, this.faults.maxSyncMs);
   }
 
-  /** The page cache takes most writes at once, and some only when the device has taken others. */
+  /** The page cache accepts most writes immediately, but some wait for the device. */
   private writeDelayMs(): number {
     const { maxSyncMs } = this.faults;
     return this.random.chance(0.9) ? this.random.between(0.01, 0.1) : this.random.between(0.1, maxSyncMs);
   }
 
-  /** Whether a write is made off the main thread. Of a process that distrusts the disk some are not, as with other disks. */
+  /**
+   * Whether a write runs off the main thread. As with other Disk implementations, some do not, even if the
+   * disk is distrusted.
+   */
   writesAside(isDistrusted: boolean): boolean {
     const isWarned = this.isStalled && (isDistrusted || !this.faults.stallsSuddenly);
     return isWarned || this.random.chance(this.faults.asideProbability);
   }
 
-  /** Whether the page cache has what a read wants. */
+  /** Whether a read hits the page cache. */
   hasCached(): boolean {
     return this.random.chance(this.faults.cachedProbability);
   }
 
-  /** How much of a write is done some time before the rest; undefined for one that is done in one piece. */
+  /** The fraction of a write that completes before the rest; undefined if it completes at once. */
   drawPartWritten(): number | undefined {
     return this.random.chance(0.1) ? this.random.between(0, 1) : undefined;
   }
 
-  /** Does something for a process when the disk comes to it: after what was asked later, perhaps. */
+  /** Runs `action` for a process after a random disk delay, so calls can complete out of order. */
   inTime<T>(process: DiskUser, label: string, kind: 'write' | 'sync', action: () => T): Promise<T> {
     return new Promise((resolve, reject) => {
       const begin = (): void => {
@@ -304,7 +311,7 @@ export class SimDisk {
     return false;
   }
 
-  /** Why nothing can be changed in the directory of a path, or not even in its files; undefined when all can. */
+  /** The error for changing a path in an unwritable directory; undefined if it is writable. */
   refusal(path: string): 'EACCES' | 'EROFS' | undefined {
     for (const [directory, code] of this.faults.unwritable) {
       if (canonical(path).startsWith(`${canonical(directory)}/`)) return code;

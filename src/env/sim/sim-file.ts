@@ -3,12 +3,12 @@ import type { SimRandom } from './sim-random.ts';
 
 type Change = { kind: 'write'; position: number; bytes: Buffer } | { kind: 'truncate'; length: number };
 
-/** What a power loss does to the changes of a file that were not synced. */
+/** Which unsynced changes a power loss discards. */
 const LOSSES = ['all', 'tail', 'scattered', 'none'] as const;
 
 /**
- * The content of a file twice: as the page cache shows it, and as the device has it. Changes reach the device by
- * `sync`; after a power loss it holds what was synced and any part of the rest.
+ * Two copies of a file's content: the page cache's and the device's. `sync` copies changes to the device.
+ * After a power loss, the file has all synced changes and any part of the rest.
  */
 export class SimFile {
   modifiedMs: number;
@@ -31,7 +31,7 @@ export class SimFile {
     return this.cached.allocatedBytes;
   }
 
-  /** Marks what a sync that begins now has to cover. */
+  /** The number of changes that a sync starting now must cover. */
   get changeCount(): number {
     return this.syncedCount + this.unsynced.length;
   }
@@ -68,7 +68,7 @@ export class SimFile {
     return copy;
   }
 
-  /** The machine lost its power: the cache is gone, the device has some of what was not synced. */
+  /** Simulates a power loss: the cache is discarded, and the device keeps some of the unsynced changes. */
   losePower(random: SimRandom): void {
     const pending = this.unsynced;
     this.unsynced = [];
@@ -82,7 +82,7 @@ export class SimFile {
         this.device.write(torn.bytes.subarray(0, random.below(torn.bytes.length + 1)), torn.position);
       }
     } else if (loss !== 'all') {
-      // The system writes dirty pages back in no particular order: later ones may be there without earlier ones.
+      // The OS writes dirty pages back in any order, so later ones may survive without earlier ones.
       for (const change of pending) {
         if (loss === 'none' || random.chance(0.5)) this.apply(change);
       }

@@ -5,7 +5,7 @@ import type { Prelude, Relay } from '../handshake/relay.ts';
 import type { Connection, TlsSession } from '../net.ts';
 import type { TlsError } from '../tls.ts';
 
-/** What one side says in a pretended handshake. A client offers, a server names its choice alone. */
+/** One message of a simulated handshake. A client lists its options, and a server sends only its choice. */
 export interface Flight {
   readonly versions?: readonly string[];
   readonly ciphers?: readonly string[];
@@ -14,7 +14,7 @@ export interface Flight {
   readonly asksForCertificate?: boolean;
 }
 
-/** Why a side ends the handshake, and the alert that tells the other. */
+/** Why one side aborts the handshake, and the alert that it sends. */
 export interface Objection {
   readonly error: TlsError;
   readonly alert?: number;
@@ -22,11 +22,14 @@ export interface Objection {
 
 type Step = (flight: Flight) => Objection | undefined;
 
-/** Type and version as in a record of TLS, then the length of the JSON that follows. */
+/** Type and version as in a TLS record, then the length of the JSON body. */
 const HEAD_BYTES = 7;
 const MAX_FLIGHT_BYTES = 256 * 1024;
 
-/** One side of a pretended handshake: flights and alerts in, flights and alerts out, until the stream is its owner's. */
+/**
+ * One side of a simulated handshake. It exchanges flights and alerts, then hands the stream to the
+ * connection's handler.
+ */
 export class SimHandshake implements Prelude {
   readonly outcome: Promise<Connection>;
   private readonly relay: Relay;
@@ -54,7 +57,10 @@ export class SimHandshake implements Prelude {
     this.relay.write([head, body]);
   }
 
-  /** The next flight goes to `step`. When a step expects none, what follows is the owner's. */
+  /**
+   * Passes the next flight to `step`. If a step expects no further flight, the remaining bytes go to the
+   * handler.
+   */
   expect(step: Step): void {
     this.next = step;
   }
@@ -93,7 +99,7 @@ export class SimHandshake implements Prelude {
     this.reject(closedEarly(this.peer, this.isSilent, error));
   }
 
-  /** Undefined where none is complete, or something else has come, which ends the handshake. */
+  /** Returns undefined if no complete flight has arrived. Any other data fails the handshake. */
   private takeFlight(): Flight | undefined {
     const { unread, peer } = this;
     if (unread.length < HEAD_BYTES) return undefined;

@@ -9,7 +9,7 @@ import type { SimNetwork } from './sim-network.ts';
 import { type ProcessWorld, SimProcess } from './sim-process.ts';
 import { simTls } from './sim-tls.ts';
 
-/** What hosts need of the simulation that they are part of. */
+/** The parts of the simulation that hosts use. */
 export interface HostWorld extends ProcessWorld, LogKeeper {
   readonly network: SimNetwork;
 }
@@ -32,7 +32,7 @@ export class SimHost extends SimMachine {
     this.processEnv = envOf(this.process, world);
   }
 
-  /** The environment of the process that runs now. */
+  /** The environment of the current process. */
   get env(): Env {
     assert(this.process.isAlive, `host ${this.name} is down: restart it before using its env`);
     return this.processEnv;
@@ -42,7 +42,7 @@ export class SimHost extends SimMachine {
     return this.process.isAlive;
   }
 
-  /** Ends the process at once, as `kill -9` does: what it has written stays. */
+  /** Ends the process immediately, like `kill -9`. Data that it wrote is kept. */
   kill(): void {
     if (!this.process.isAlive) return;
     this.process.end();
@@ -50,14 +50,14 @@ export class SimHost extends SimMachine {
   }
 
   /**
-   * Stops the process, as SIGSTOP does, until the function returned is called (SIGCONT): its events and timers wait,
-   * its system goes on taking connections and bytes.
+   * Pauses the process like SIGSTOP until the returned function is called. Its events and timers wait, while
+   * its OS keeps accepting connections and bytes.
    */
   suspend(): () => void {
     return this.process.suspend();
   }
 
-  /** Takes the power away: the process ends and the disk forgets or tears what was not synced. */
+  /** Simulates a power loss: the process ends, and unsynced writes are lost or torn. */
   crash(): void {
     if (this.process.isAlive) this.world.network.losePower(this.process);
     this.hasPower = false;
@@ -65,7 +65,7 @@ export class SimHost extends SimMachine {
     this.disk.losePower();
   }
 
-  /** Starts a new process; the program has to be run again with the env returned. */
+  /** Starts a new process. The caller must run the program again with the returned env. */
   restart(): Env {
     assert(!this.process.isAlive, `host ${this.name} is up: crash or kill it before a restart`);
     this.process = new SimProcess(this.world, this);

@@ -9,14 +9,14 @@ export interface SimLogLine {
   fields: LogFields;
 }
 
-/** Keeps the lines of all hosts. */
+/** Collects the log lines of all hosts. */
 export interface LogKeeper {
   /** Virtual time. */
   readonly nowMs: number;
   addLogLine(line: SimLogLine): void;
 }
 
-/** Lines get the virtual time and the host. */
+/** Creates a log that stamps each line with the virtual time and the host. */
 export function createSimLog(keeper: LogKeeper, host: string, bound: LogFields = {}): Log {
   const at =
     (level: LogLevel) =>

@@ -1,13 +1,13 @@
 import type { SimDisk } from './sim-disk.ts';
 
-/** A simulated machine without what runs on it: what its processes and the network find there. */
+/** The state of a simulated machine that its processes and the network share. */
 export class SimMachine {
   readonly name: string;
   readonly address: string;
   readonly disk: SimDisk;
-  /** What the wall clock of this host is ahead of the true time; may change at any time. */
+  /** How far this host's wall clock is ahead of the true time. May change at any time. */
   clockSkewMs = 0;
-  /** How long a turn of the event loop may take at most, between `timers.soon` and what it runs; drawn each time. */
+  /** Upper bound of the random delay between `timers.soon` and its callback. */
   maxTurnMs = 0;
   /** False from a crash to the next start. */
   hasPower = true;

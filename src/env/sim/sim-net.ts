@@ -7,7 +7,7 @@ import type { SimListener, SimNetwork } from './sim-network.ts';
 import type { SimProcess } from './sim-process.ts';
 
 const DEFAULT_CONNECT_TIMEOUT_MS = 60_000;
-/** How long a connection attempt waits before it knocks again. */
+/** Delay before a connection attempt resends its SYN. */
 const SYN_RETRY_MS = 1000;
 const LOOPBACK_ADDRESS = '127.0.0.1';
 
@@ -90,7 +90,7 @@ function isLoopback(host: string): boolean {
   return host === 'localhost' || host === '::1' || host.startsWith('127.');
 }
 
-/** One call of `connect`: knocks until the other side answers or time is up. */
+/** One call of `connect`. Resends its SYN until the peer responds or the timeout expires. */
 class ConnectAttempt {
   private readonly network: SimNetwork;
   private readonly process: SimProcess;
@@ -177,10 +177,10 @@ class ConnectAttempt {
     });
     client.join(server);
     server.join(client);
-    // By the system; the program gets it in its next turn.
+    // The OS accepts the connection now, and the program receives it in its next turn.
     server.acknowledgeOpen();
     listener.process.after(0, `accept ${server.label}`, () => {
-      // Without a descriptor for it, the runtime closes what it accepts.
+      // The runtime closes an accepted connection if it is out of file descriptors.
       if (this.network.listenersOf(target).includes(listener) && !target.disk.faults.outOfDescriptors)
         listener.accept(server);
       else server.destroy();
@@ -202,7 +202,7 @@ class ConnectAttempt {
   }
 }
 
-/** The client's end, which its owner gets when the server's answer is there. */
+/** The client's end of a connection, returned to the caller when the server's response arrives. */
 class OpeningConnection extends SimConnection {
   opened: () => void = () => undefined;
   failed: (code: string) => void = () => undefined;

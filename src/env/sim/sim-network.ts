@@ -6,31 +6,31 @@ import type { SimRandom } from './sim-random.ts';
 
 /** How a network path behaves, in one direction. */
 export interface LinkConditions {
-  /** One-way delay, drawn between the two for each packet; order is kept within a connection. */
+  /** Range of the random one-way delay of each packet. Order is preserved within a connection. */
   minDelayMs: number;
   maxDelayMs: number;
-  /** Chance of each packet to break its connection, at both ends: TCP loses no bytes silently. */
+  /** Probability that a packet resets its connection at both ends. TCP never loses bytes silently. */
   resetProbability: number;
-  /** Chance of a turn's bytes to arrive in several pieces. */
+  /** Probability that the bytes of one turn arrive in several fragments. */
   fragmentProbability: number;
-  /** While set, nothing gets through; what was sent waits for the path to come back. */
+  /** While set, nothing is delivered. Sent packets wait until the path is unblocked. */
   blocked: boolean;
 }
 
-/** What the systems of the hosts do about connections; tests set it at any time. */
+/** TCP behavior of all hosts. Tests can change it at any time. */
 export interface TcpConditions {
-  /** A sender whose bytes meet a blocked path this long sees its connection fail with ETIMEDOUT. */
+  /** A connection fails with ETIMEDOUT if its bytes wait on a blocked path for this long. */
   retransmitTimeoutMs: number;
   /**
-   * A system tries again after pauses that double: bytes that a blocked path held back arrive up to as long after it
-   * has opened as it was blocked, and at most this late. New connections overtake them meanwhile. 0 sends them at once.
+   * Maximum retransmission backoff. After a path is unblocked, held bytes are delayed by up to the time it
+   * was blocked, capped at this value, so new connections can overtake them. 0 resends immediately.
    */
   maxBackOffMs: number;
-  /** Bytes that the systems of both ends take over at once; what is beyond waits at the sender. */
+  /** Combined socket buffer size of both ends. Further bytes wait at the sender. */
   windowBytes: number;
-  /** `write` asks its caller to stop when more than this is waiting. */
+  /** `write` returns false when more than this is pending. */
   fullBytes: number;
-  /** A machine without power says nothing: the other ends of its connections learn it when it is up again, or never. */
+  /** If set, a machine that loses power sends no resets. Its peers find out when it restarts, or never. */
   silentPowerLoss: boolean;
 }
 
@@ -59,11 +59,11 @@ export interface NetworkEnd {
   receive(packet: Packet): void;
   /** Breaks this end with an error. */
   fail(code: string): void;
-  /** Breaks both ends, and what is on its way between them is lost. */
+  /** Resets both ends and drops the packets in flight. */
   cut(): void;
-  /** The process behind this end is gone; its system ends the connection for it. */
+  /** The process has ended, so its OS closes the connection. */
   abandon(code: string | undefined): void;
-  /** The machine of this end has lost its power: nobody learns of it. */
+  /** The machine has lost power, and the peer is not notified. */
   vanish(): void;
 }
 
@@ -80,12 +80,12 @@ export interface Pipe {
   to: NetworkEnd;
   /** No packet may arrive before the ones sent earlier. */
   lastArrivalMs: number;
-  /** Packets that have not arrived, in the order of sending: whatever arrives is the first of them. */
+  /** Packets in flight, in send order. The first one always arrives next. */
   underway: Packet[];
-  /** How many of them have met a blocked path. */
+  /** Number of those packets that are held by a blocked path. */
   parked: number;
   parkedSinceMs: number;
-  /** The path is open, and the sender's system has not tried again yet. */
+  /** The path is open again, but the sender has not retransmitted yet. */
   isBackingOff: boolean;
 }
 
@@ -93,16 +93,15 @@ export interface NetworkDependencies {
   random: SimRandom;
   nowMs(): number;
   schedule(delayMs: number, label: EventLabel, action: () => void): ReturnType<EventQueue['push']>;
-  /** Takes a packet into the digest of the run. */
+  /** Mixes a packet into the run's trace digest. */
   mark(value: number): void;
 }
 
 /**
- * The simulated network: every ordered pair of hosts has conditions of its own, so that a partition may be
- * one-way.
+ * The simulated network. Every ordered pair of hosts has its own conditions, so a partition can be one-way.
  */
 export class SimNetwork {
-  /** Conditions of all paths between hosts that have none of their own. */
+  /** Default conditions for paths between hosts. */
   readonly conditions: LinkConditions = {
     minDelayMs: 0.1,
     maxDelayMs: 1,
@@ -119,12 +118,12 @@ export class SimNetwork {
   };
   readonly hosts = new Map<string, SimMachine>();
   private readonly listeners = new Set<SimListener>();
-  /** The port that a host gave out last by itself. */
+  /** The last ephemeral port that each host assigned. */
   private readonly lastPorts = new Map<SimMachine, number>();
   private readonly links = new Map<string, Map<string, LinkConditions>>();
   /** Both ends of all connections that are not closed. */
   private readonly ends = new Set<NetworkEnd>();
-  /** Pipes with packets that met a blocked path. */
+  /** Pipes with packets held by a blocked path. */
   private readonly waitingPipes = new Set<Pipe>();
   private readonly dependencies: NetworkDependencies;
   private readonly backOffs: SimRandom;
@@ -140,38 +139,41 @@ export class SimNetwork {
     return this.links.get(from)?.get(to) ?? this.conditions;
   }
 
-  /** Changes the path from one host to another, in this direction alone. */
+  /** Changes the path from one host to another, in that direction only. */
   setLink(from: string, to: string, changes: Partial<LinkConditions>): void {
     const ofSource = this.links.get(from) ?? new Map<string, LinkConditions>();
     this.links.set(from, ofSource.set(to, { ...this.link(from, to), ...changes }));
     if (changes.blocked === false) this.retransmit();
   }
 
-  /** Lets nothing through from any of `from` to any of `to`; the way back stays open. */
+  /** Blocks all traffic from the `from` hosts to the `to` hosts. The reverse direction stays open. */
   blockOneWay(from: readonly string[], to: readonly string[]): void {
     for (const source of from) {
       for (const target of to) if (source !== target) this.setLink(source, target, { blocked: true });
     }
   }
 
-  /** Cuts the two groups off from each other. */
+  /** Blocks traffic between the two groups in both directions. */
   partition(left: readonly string[], right: readonly string[]): void {
     this.blockOneWay(left, right);
     this.blockOneWay(right, left);
   }
 
-  /** Cuts a host off from all others. */
+  /** Partitions a host from all others. */
   isolate(name: string): void {
     this.partition([name], [...this.hosts.keys()]);
   }
 
-  /** Opens every path again; other conditions stay. */
+  /** Unblocks every path. Other conditions are unchanged. */
   heal(): void {
     for (const ofSource of this.links.values()) for (const link of ofSource.values()) link.blocked = false;
     this.retransmit();
   }
 
-  /** Breaks all connections between the two groups: what is on its way is lost, answers to what was done as well. */
+  /**
+   * Resets all connections between the two groups. Packets in flight are lost, including responses to
+   * completed requests.
+   */
   breakConnections(left: readonly string[], right: readonly string[]): void {
     for (const end of [...this.ends]) {
       const [near, far] = [end.process.host.name, end.remoteName];
@@ -201,7 +203,7 @@ export class SimNetwork {
     return [...this.listeners].filter(({ process }) => process.host === host);
   }
 
-  /** A port that nobody listens on, for `port: 0` and the near end of connections. */
+  /** Returns an unused port, for `port: 0` and for the local end of connections. */
   freePort(host: SimMachine): number {
     const taken = this.listenersOf(host).map(({ port }) => port);
     let port = this.lastPorts.get(host) ?? 49_151;
@@ -223,7 +225,7 @@ export class SimNetwork {
     return [bytes.subarray(0, cut), bytes.subarray(cut)];
   }
 
-  /** The way from an end that is open from now on to the other end of its connection. */
+  /** Registers an open end and returns the pipe to its peer. */
   open(from: NetworkEnd, to: NetworkEnd): Pipe {
     this.ends.add(from);
     return { from, to, lastArrivalMs: 0, underway: [], parked: 0, parkedSinceMs: 0, isBackingOff: false };
@@ -237,7 +239,7 @@ export class SimNetwork {
       return;
     }
     pipe.underway.push(packet);
-    // Behind packets that wait for the path, it waits as well.
+    // A packet waits behind earlier ones that are held by a blocked path.
     if (pipe.parked > 0) pipe.parked++;
     else this.transmit(pipe, packet);
   }
@@ -246,28 +248,28 @@ export class SimNetwork {
   dropProcess(process: SimProcess): void {
     for (const listener of this.listenersOf(process.host)) this.listeners.delete(listener);
     const ends = [...this.ends].filter((end) => end.process === process);
-    // The system of a killed process ends its connections in an orderly way or resets them.
+    // The OS either closes a killed process's connections gracefully or resets them.
     for (const end of ends) end.abandon(this.dependencies.random.chance(0.5) ? 'ECONNRESET' : undefined);
   }
 
-  /** A machine has lost its power, and with it what its system had to send again. */
+  /** A machine has lost power, along with the packets that it had to retransmit. */
   losePower(process: SimProcess): void {
     if (!this.tcp.silentPowerLoss) return;
     for (const end of [...this.ends]) if (end.process === process) end.vanish();
     for (const pipe of [...this.waitingPipes]) if (pipe.from.process.host === process.host) this.lose(pipe);
   }
 
-  /** A machine is up again: its system answers for connections that it knows nothing of. */
+  /** A machine has restarted, and resets the connections that it no longer knows. */
   powerIsBack(): void {
     this.retransmit();
   }
 
-  /** The end is closed; what it has sent still arrives. */
+  /** Unregisters a closed end. Packets that it sent still arrive. */
   forget(end: NetworkEnd): void {
     this.ends.delete(end);
   }
 
-  /** What is on its way arrives no more. */
+  /** Drops the packets in flight. */
   lose(pipe: Pipe): void {
     pipe.underway = [];
     pipe.parked = 0;
@@ -286,7 +288,7 @@ export class SimNetwork {
     });
   }
 
-  /** Nobody at the other side confirms what arrives. */
+  /** Whether packets go unacknowledged, because the path is blocked or the receiver has no power. */
   private isCut({ from, to }: Pipe): boolean {
     return (
       this.link(from.process.host.name, to.process.host.name).blocked ||
@@ -296,7 +298,7 @@ export class SimNetwork {
 
   private deliver(pipe: Pipe): void {
     const packet = pipe.underway.shift();
-    // None is left when the sender has given up.
+    // The queue is empty if the sender has timed out.
     if (packet !== undefined) pipe.to.receive(packet);
   }
 
@@ -318,7 +320,7 @@ export class SimNetwork {
     );
   }
 
-  /** Sends again what had met paths that are open now, each system when its pause is over. */
+  /** Retransmits held packets on paths that are open again, each after its sender's backoff. */
   private retransmit(): void {
     for (const pipe of [...this.waitingPipes]) {
       if (pipe.isBackingOff || this.isCut(pipe)) continue;
@@ -348,7 +350,7 @@ export class SimNetwork {
   }
 }
 
-/** Tells most packets apart, at the cost of a few bytes of each. */
+/** A cheap hash that samples a few bytes and distinguishes most packets. */
 function fingerprint(bytes: Buffer): number {
   const { length } = bytes;
   let hash = length;

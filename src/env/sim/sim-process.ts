@@ -4,23 +4,23 @@ import type { EventLabel, EventOwner, Phase, SimEvent } from './event-queue.ts';
 import type { SimMachine } from './sim-machine.ts';
 import type { SimRandom } from './sim-random.ts';
 
-/** Raised when code of a process that was killed or crashed goes on and calls its environment. */
+/** Thrown when code of a killed or crashed process calls its environment. */
 export class ProcessGoneError extends Error {
   override name = 'ProcessGoneError';
 }
 
-/** What processes need of the simulation that they are part of. */
+/** The parts of the simulation that processes use. */
 export interface ProcessWorld {
   /** Wall clock at the start, milliseconds since the epoch. */
   readonly epochMs: number;
   /** Virtual milliseconds since the start. */
   readonly nowMs: number;
   readonly random: SimRandom;
-  /** In which order a process finds what has waited for it. */
+  /** Randomizes the order of pending events when a process resumes. */
   readonly wakeUps: SimRandom;
-  /** How long turns take. */
+  /** Randomizes the duration of turns. */
   readonly turns: SimRandom;
-  /** Whose process the last event was for; undefined when it was for none, or for nobody knows whom. */
+  /** The host of the last event; undefined if it had none or the host is unknown. */
   lastHost: SimMachine | undefined;
   schedule(
     delayMs: number,
@@ -36,10 +36,10 @@ export interface ProcessWorld {
 const NO_TIMER: Timer = { cancel: () => undefined };
 
 /**
- * One run of the programs of a host, from start (or restart) to a crash or a kill. Its timers and connections
- * end with it; calls that come from it afterwards fail or have no effect.
+ * One process on a host, from its start to a crash or kill. Its timers and connections end with it, and its
+ * later calls fail or have no effect.
  *
- *     running --suspend()--> standing still --end of all suspensions--> running: what has waited comes at once
+ *     running --suspend()--> paused --all suspensions end--> running: pending events run immediately
  *     any     --end()-->     gone
  */
 export class SimProcess implements EventOwner {
@@ -49,15 +49,15 @@ export class SimProcess implements EventOwner {
   private readonly world: ProcessWorld;
   private alive = true;
   private suspensions = 0;
-  /** What came while the process stood still. */
+  /** Events that became due while the process was paused. */
   private waiting: Record<Phase, SimEvent[]> = { timers: [], poll: [], check: [] };
-  /** When the last `soon` has its turn: none overtakes another. */
+  /** Due time of the last `soon` callback, which keeps these callbacks in order. */
   private lastSoonMs = 0;
 
   constructor(world: ProcessWorld, host: SimMachine) {
     this.world = world;
     this.host = host;
-    // Every process counts monotonic time from an origin of its own, so that nobody compares two of them.
+    // Each process has its own monotonic origin, which exposes code that compares times across processes.
     const origin = world.random.below(1_000_000_000);
     this.clock = {
       nowMs: () => Math.floor(world.epochMs + world.nowMs + host.clockSkewMs),
@@ -79,7 +79,7 @@ export class SimProcess implements EventOwner {
     if (!this.alive) throw new ProcessGoneError(`a process of host ${this.host.name} is gone`);
   }
 
-  /** Runs code of this process. It may end the process, and what it throws from then on is of no account. */
+  /** Runs code of this process. If the process ends meanwhile, errors thrown afterward are ignored. */
   enter(action: () => void): void {
     if (!this.alive) return;
     this.world.lastHost = this.host;
@@ -90,13 +90,16 @@ export class SimProcess implements EventOwner {
     }
   }
 
-  /** Runs `action` in a turn of its own after `delayMs`, if the process is still there. */
+  /** Runs `action` in its own turn after `delayMs`, if the process is still alive. */
   after(delayMs: number, label: string, action: () => void, phase: Phase = 'poll'): Timer {
     if (!this.alive) return NO_TIMER;
     return this.world.schedule(delayMs, label, action, this, phase);
   }
 
-  /** Runs `action` at the end of this turn, unless the process stands still or is gone by then. */
+  /**
+   * Runs `action` at the end of this turn. It is deferred if the process is paused, and dropped if it has
+   * ended.
+   */
   atEndOfTurn(label: string, action: () => void): void {
     this.world.atEndOfTurn(() => {
       if (this.suspensions > 0) this.after(0, label, action);
@@ -105,8 +108,8 @@ export class SimProcess implements EventOwner {
   }
 
   /**
-   * Stops the process, as SIGSTOP does, until the function returned is called. Its system goes on: it takes
-   * connections and bytes for it.
+   * Pauses the process like SIGSTOP until the returned function is called. Its OS keeps accepting connections
+   * and bytes.
    */
   suspend(): () => void {
     let isOver = false;
@@ -133,8 +136,8 @@ export class SimProcess implements EventOwner {
   }
 
   /**
-   * A process that stood still was most often waiting for its sockets: it hears them first, then runs its timers,
-   * all that are due. When it was stopped in between, the timers are first.
+   * A process is usually paused while waiting for I/O, so it handles socket events first and then all due
+   * timers. If it was paused elsewhere, the timers run first.
    */
   private wakeUp(): void {
     const { timers, poll, check } = this.waiting;
@@ -147,7 +150,7 @@ export class SimProcess implements EventOwner {
       return;
     }
     again([...poll, ...check]);
-    // In a round of their own, behind what the events before them ask to be done soon.
+    // Timers run in a separate round, after the `soon` callbacks of the earlier events.
     this.after(0, 'due timers', () => again(timers));
   }
 

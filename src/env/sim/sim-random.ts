@@ -9,7 +9,7 @@ export class SimRandom implements Random {
   constructor(seed: number) {
     assert(Number.isSafeInteger(seed), `seed ${seed} must be an integer`);
     this.seed = seed;
-    // Spread the seed over the state (splitmix32), so that neighbouring seeds do not begin alike.
+    // Spread the seed over the state (splitmix32), so that adjacent seeds give unrelated sequences.
     let mix = (seed ^ Math.floor(seed / 2 ** 32)) >>> 0;
     for (let index = 0; index < 4; index += 1) {
       mix = (mix + 0x9e37_79b9) >>> 0;
@@ -21,7 +21,7 @@ export class SimRandom implements Random {
 
   /** 32 random bits. */
   private next(): number {
-    // One by one: taking the array apart would make an iterator for each draw.
+    // Read by index: destructuring would allocate an iterator on every call.
     const a = this.state[0] ?? 0;
     const b = this.state[1] ?? 0;
     const c = this.state[2] ?? 0;
@@ -62,12 +62,15 @@ export class SimRandom implements Random {
     return low + this.float() * (high - low);
   }
 
-  /** A generator of its own, so that what one part draws does not shift what another part gets. */
+  /** Creates an independent generator, so that one component's draws do not affect another's. */
   fork(): SimRandom {
     return new SimRandom(this.next());
   }
 
-  /** As `fork`, by name and without a draw: what is added later does not shift what was there before. */
+  /**
+   * Like `fork`, but derived from a name without a draw, so adding a branch does not change existing
+   * sequences.
+   */
   branch(name: string): SimRandom {
     let hash = 0x811c_9dc5 ^ this.seed;
     for (const letter of Buffer.from(name)) hash = Math.imul(hash ^ letter, 0x0100_0193);

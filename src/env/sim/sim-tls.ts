@@ -33,7 +33,7 @@ interface Time {
 
 type Pem = string | Buffer;
 
-/** Those of Node's options that mean something here. */
+/** The Node TLS options that the simulation supports. */
 interface NodeOptions {
   readonly ca?: Pem | readonly Pem[];
   readonly cert?: Pem;
@@ -46,12 +46,13 @@ interface NodeOptions {
 const SIMULATED_OPTIONS = ['ca', 'cert', 'key', 'passphrase', 'servername', 'rejectUnauthorized'];
 
 /**
- * TLS without encryption: the two sides tell each other what a handshake would, and judge it. The system trusts nobody.
+ * Simulated TLS without encryption. The two sides exchange and validate the handshake parameters. There are
+ * no system CAs.
  *
- *     client: versions, ciphers    -->
- *                                  <--  server: its choice, its certificates; or an alert
- *     client: its certificates     -->                       a client of TLS 1.3 is done
- *                                  <--  server: yes, or an alert
+ *     client: versions, ciphers -->
+ *         <-- server: its choice and certificates, or an alert
+ *     client: its certificates  -->    (a TLS 1.3 client is done here)
+ *         <-- server: acceptance, or an alert
  */
 export function simTls(time: Time): Tls {
   return { context: (settings) => new SimTlsContext(time, settings) };
@@ -170,7 +171,7 @@ function sessionOf({ version, name }: Cipher, chain: readonly X509Certificate[])
   return { version, cipher: name, certificates: chain.map(({ raw }) => raw) };
 }
 
-/** Undefined where one of them is none. */
+/** Returns undefined if any certificate is invalid. */
 function certificatesOf({ chain = [] }: Flight): X509Certificate[] | undefined {
   try {
     return chain.map((text) => new X509Certificate(Buffer.from(text, 'base64')));

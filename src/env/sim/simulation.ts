@@ -8,31 +8,31 @@ import { SimRandom } from './sim-random.ts';
 
 const DEFAULT_WITHIN_MS = 10 * 60_000;
 const KEPT_LOG_LINES = 10_000;
-/** Events between two rounds of the runtime's own loop. */
+/** Number of simulated events per round of the real event loop. */
 const EVENTS_PER_ROUND = 1000;
-/** More events than this at one instant are a loop that time cannot end. */
+/** More events than this at one virtual instant indicate an infinite loop. */
 const MAX_EVENTS_AT_ONCE = 1_000_000;
 
-/** As they were when this was loaded: a test may fake them later. */
+/** Captured at load time, because a test may fake them later. */
 const runtime = { immediate: setImmediate, tick: process.nextTick };
 
 export interface SimulationOptions {
-  /** All that happens follows from it. */
+  /** Determines everything that happens in the run. */
   seed: number;
   /** Wall clock at the start, milliseconds since the epoch. */
   epochMs?: number;
   /** Keeps the text of every event in {@link Simulation.trace}. */
   keepTrace?: boolean;
-  /** Gives the runtime's own loop its turn, and calls `goOn` then. Until the next call nothing runs but the simulation. */
+  /** Yields to the real event loop, then calls `goOn`. Only the simulation runs until the next call. */
   nextRound?: (goOn: () => void) => void;
 }
 
 export interface RunOptions {
-  /** Virtual time after which waiting is given up. Default ten minutes. */
+  /** Timeout in virtual time. Default ten minutes. */
   withinMs?: number;
 }
 
-/** A simulation did not get where its test wanted it, or code under it failed. Names the seed. */
+/** A simulation timed out, or code running in it failed. The message includes the seed. */
 export class SimulationError extends Error {
   override name = 'SimulationError';
 }
@@ -61,27 +61,27 @@ interface Waiter {
 export class Simulation implements HostWorld {
   readonly seed: number;
   readonly epochMs: number;
-  /** Draws for the test and for the hosts. */
+  /** The generator for the test and the hosts. */
   readonly random: SimRandom;
-  /** In which order a process finds what has waited for it. */
+  /** Randomizes the order of pending events when a process resumes. */
   readonly wakeUps: SimRandom;
-  /** How long turns take. */
+  /** Randomizes the duration of turns. */
   readonly turns: SimRandom;
   readonly network: SimNetwork;
   private readonly hosts = new Map<string, SimHost>();
   /** The latest lines that hosts logged. */
   readonly logLines: SimLogLine[] = [];
-  /** One line an event, when `keepTrace` is set. */
+  /** One line per event, if `keepTrace` is set. */
   readonly trace: string[] = [];
   private readonly keepTrace: boolean;
   private readonly nextRound: (goOn: () => void) => void;
   private readonly queue = new EventQueue();
   private readonly waiters: Waiter[] = [];
-  /** Whose process the last event was for; undefined when it was for none, or for nobody knows whom. */
+  /** The host of the last event; undefined if it had none or the host is unknown. */
   lastHost: SimMachine | undefined;
-  /** Things that have happened, of which a turn's writes are one for each connection. */
+  /** Number of events so far. The writes of a turn count as one event per connection. */
   events = 0;
-  /** What the programs have left for the end of the turn: it leaves before anything else happens. */
+  /** Actions deferred to the end of the turn. They run before the next event. */
   private endOfTurn: (() => void)[] = [];
   private running = false;
   private virtualMs = 0;
@@ -114,7 +114,7 @@ export class Simulation implements HostWorld {
     return this.digest >>> 0;
   }
 
-  /** The host of that name, made (and up) at first use. */
+  /** Returns the host with that name, creating and starting it on first use. */
   host(name: string): SimHost {
     const known = this.hosts.get(name);
     if (known !== undefined) return known;
@@ -148,7 +148,7 @@ export class Simulation implements HostWorld {
     if (this.keepTrace) this.trace.push(`${this.virtualMs} log ${line.host} ${line.level} ${line.text}`);
   }
 
-  /** Runs `main` and everything it sets off until its promise settles. */
+  /** Runs `main`, and the events that it triggers, until its promise settles. */
   async run<T>(main: () => Promise<T> | T, options: RunOptions = {}): Promise<T> {
     const outcome: { settled: boolean } = { settled: false };
     const result = Promise.resolve().then(main);
@@ -201,15 +201,15 @@ export class Simulation implements HostWorld {
   }
 
   private async loop(): Promise<void> {
-    // A tick comes when promise reactions of the last event have all run. Now and then the runtime gets its turn, also at
-    // the beginning: a tick that is asked for outside of a reaction comes before those that wait.
+    // A tick runs after all promise reactions of the last event. Yield to the real event loop periodically
+    // and at the start, because a tick scheduled outside a reaction would run before the pending reactions.
     for (let hops = 0; this.waiters.length > 0; hops++) {
       await new Promise<void>((resolve) => {
         if (hops % EVENTS_PER_ROUND === 0) this.nextRound(resolve);
         else runtime.tick(resolve);
       });
       this.endTurn();
-      // Whoever waited goes on before the next event.
+      // Let settled waiters continue before the next event.
       if (this.settle((waiter) => waiter.isDone(), 'done')) continue;
       let firstDeadlineMs = Number.POSITIVE_INFINITY;
       for (const { deadlineMs } of this.waiters) firstDeadlineMs = Math.min(firstDeadlineMs, deadlineMs);
@@ -233,7 +233,7 @@ export class Simulation implements HostWorld {
     for (const action of actions) action();
   }
 
-  /** Ends the wait of those that match; true when there were any. */
+  /** Settles the matching waiters. Returns true if there were any. */
   private settle(which: (waiter: Waiter) => boolean, outcome: 'done' | 'late'): boolean {
     let isAny = false;
     for (let index = 0; index < this.waiters.length; index++) {
@@ -263,7 +263,7 @@ export class Simulation implements HostWorld {
     }
   }
 
-  /** Takes a number of something that happened into the digest: whatever two runs may differ in. */
+  /** Mixes a value into the trace digest. Use it for anything that could differ between two runs. */
   mark(value: number): void {
     this.digest = Math.imul(this.digest ^ value, 0x0100_0193);
   }

@@ -8,29 +8,29 @@ const RESTART_AFTER_MS = 500;
 export interface SupervisedOptions<S> {
   sim: Simulation;
   host: SimHost;
-  /** Runs the program. `life` counts its runs from 1. */
+  /** Runs the program. `life` numbers its runs from 1. */
   start(env: Env, life: number): Promise<S>;
-  /** The program serves. */
+  /** Called when the program is ready. */
   serving(server: S, life: number): void;
-  /** The process is gone. */
+  /** Called when the process has ended. */
   down?(life: number): void;
-  /** Resolves when the program has given up by itself; it is then started anew. */
+  /** Resolves if the program fails by itself; it is then restarted. */
   failure?(server: S): Promise<unknown>;
 }
 
 /**
- * A server program on a host, started again whenever it ends, as an init system does.
+ * A server program on a host that is restarted when it fails, as under an init system.
  *
- *     down --bringUp--> starting --ready--> serving
- *     starting --rejected--> down, and up again after a while
- *     serving --failed--> down, and up again after a while
- *     any --kill, losePower--> down, until bringUp
+ *     down     --bringUp--> starting --ready--> serving
+ *     starting --rejected--> down, restarted after a delay
+ *     serving  --failed--> down, restarted after a delay
+ *     any      --kill, losePower--> down, until bringUp
  */
 export class SupervisedServer<S> {
   readonly host: SimHost;
   life = 0;
   server: S | undefined;
-  /** Why the program could not start or go on the last time that happened. */
+  /** The last startup or runtime failure. */
   lastError: unknown;
   failures = 0;
   private readonly options: SupervisedOptions<S>;
@@ -48,19 +48,19 @@ export class SupervisedServer<S> {
     return this.server !== undefined;
   }
 
-  /** Starts the program unless it runs. */
+  /** Starts the program unless it is running. */
   bringUp(): void {
     if (this.life > 0 && this.host.isUp) return;
     const env = this.host.isUp ? this.host.env : this.host.restart();
     this.life++;
     const { life } = this;
     this.run(env, life).catch((error: unknown) => {
-      // What the program of a dead process still says is of no account.
+      // Ignore errors from a process that has already ended.
       if (life === this.life && this.host.isUp) this.failed(error);
     });
   }
 
-  /** As `kill -9`. */
+  /** Like `kill -9`. */
   kill(): void {
     this.host.kill();
     this.wentDown();
@@ -100,7 +100,7 @@ export class SupervisedServer<S> {
   }
 }
 
-/** Raised by what still ran in a process when that was ended. */
+/** Whether an error was thrown by code that kept running after its process ended. */
 export function isDeath(error: unknown): boolean {
   if (error instanceof ProcessGoneError) return true;
   return error instanceof Error && error.cause !== undefined && isDeath(error.cause);
