@@ -5,7 +5,7 @@ import { QuorumConfigError, type QuorumVerifier } from './quorum-verifier.ts';
 import { SyncedLearnerTracker } from './synced-learner-tracker.ts';
 import { type Candidate, isAhead, NOTHING, type Notification, sameVote, type Vote } from './vote.ts';
 
-/** What the election wants to know of its server; read anew each time, for it changes. */
+/** The server state that the election needs. It changes, so it is read on every use. */
 export interface ElectionPeer {
   readonly id: number;
   readonly role: PeerRole;
@@ -13,41 +13,41 @@ export interface ElectionPeer {
   readonly currentEpoch: number;
   /** The last committed configuration. */
   readonly config: QuorumVerifier;
-  /** The last proposed one, which is the committed one again once it has been decided. */
+  /** The last proposed configuration. Equal to the committed one when no reconfiguration is pending. */
   readonly lastSeenConfig: QuorumVerifier;
 }
 
 /**
- * `notification`: nothing has been heard for a while, so speak again. `finalize`: nothing better has been heard
- * after a quorum agreed.
+ * `notification` resends the vote after a period without messages. `finalize` ends the election if no better
+ * vote arrives after a quorum has agreed.
  */
 export type ElectionTimer = 'notification' | 'finalize';
 
-/** What the election does to the world around it. All calls return at once; none calls back. */
+/** The election's side effects. All calls return immediately and never call back. */
 export interface ElectionPorts {
-  /** Replaces what waits to be sent to that server, if anything does. Never called with the own id. */
+  /** Replaces any notification still queued for that server. Never called with this server's id. */
   send(to: number, notification: Notification): void;
-  /** Whether some server has taken all that was sent to it. */
+  /** Whether at least one server has no notification left in its send queue. */
   hasDelivered(): boolean;
-  /** Tries again to reach every server that something waits for. */
+  /** Reconnects to every server that has a queued notification. */
   connectAll(): void;
-  /** Replaces a timer of that name. */
+  /** Replaces any timer with the same name. */
   setTimer(name: ElectionTimer, delayMs: number): void;
   cancelTimer(name: ElectionTimer): void;
   /**
-   * Takes a newer committed configuration heard of while looking (QuorumPeer.processReconfig). True when it has
-   * been taken and its servers differ from those before: the round begins anew then.
+   * Adopts a newer committed configuration received while looking (QuorumPeer.processReconfig). Returns true
+   * if it was adopted and changes the servers, which starts a new round.
    */
   adoptConfig(config: QuorumVerifier): boolean;
-  /** The election is over. */
+  /** Called when the election ends. */
   decided(decision: Decision): void;
 }
 
 export interface Decision {
   readonly vote: Vote;
-  /** What to do from now on. */
+  /** The state that this server enters. */
   readonly state: 'FOLLOWING' | 'LEADING' | 'OBSERVING';
-  /** Who agreed. */
+  /** The servers that agreed. */
   readonly voters: SyncedLearnerTracker;
 }
 
@@ -61,41 +61,42 @@ export interface ElectionOptions {
   readonly maxNotificationMs?: number;
 }
 
-/** How long to listen on after a quorum agreed (FastLeaderElection.finalizeWait). */
+/** How long to wait for a better vote after a quorum has agreed (FastLeaderElection.finalizeWait). */
 export const FINALIZE_WAIT_MS = 200;
 const MAX_NOTIFICATION_MS = 60_000;
 const CURRENT_VERSION = 2;
-/** How often a server without a vote gives a voter the same answer to the same question. */
+/** How often a non-voting server sends a voter the same reply to the same notification. */
 const MAX_IDENTICAL_REPLIES = 3;
-/** The zxid of a server that has no data it could vouch for. */
+/** The zxid of a server without a usable database. */
 const NO_ZXID = -1;
 
 type Phase = 'stopped' | 'gathering' | 'finalizing' | 'settled';
 
 /**
- * Fast leader election (FastLeaderElection of 3.9.5) without sockets, clocks or threads: every server proposes
- * itself, takes over the proposal that is ahead by (epoch, zxid, id), and ends when a quorum proposes the same.
+ * Fast leader election (FastLeaderElection of 3.9.5) as a pure state machine. Every server proposes itself,
+ * adopts any proposal with a higher (epoch, zxid, id), and stops when a quorum proposes the same leader.
  *
- *     stopped    --startLooking--> gathering      round + 1, propose itself, tell the voters
- *     gathering  --LOOKING, later round--> gathering     join that round, forget votes, tell the voters
- *     gathering  --LOOKING, same round, ahead--> gathering     take over the proposal, tell the voters
- *     gathering  --LOOKING, earlier round--> gathering   answer with the own proposal
- *     gathering  --own or other's vote makes a quorum--> finalizing
- *     gathering  --FOLLOWING or LEADING, quorum behind a leader that says it leads--> settled
- *     gathering  --nothing heard--> gathering     tell the voters again, or connect; wait twice as long
- *     finalizing --as while gathering--> gathering, finalizing or settled; wait again
- *     finalizing --nothing heard--> settled       LEADING, FOLLOWING or OBSERVING
- *     settled    --LOOKING from a voter--> settled     answer with the vote
- *     any        --LOOKING from a server that does not vote--> same    answer, and again with the outcome
+ *     stopped, settled --startLooking--> gathering: next round, propose itself, notify voters
+ *     gathering  --LOOKING, later round--> gathering: join that round, clear votes, notify voters
+ *     gathering  --LOOKING, same round, higher--> gathering: adopt the proposal, notify voters
+ *     gathering  --LOOKING, earlier round--> gathering: reply with the current proposal
+ *     gathering  --any vote completes a quorum--> finalizing
+ *     gathering  --FOLLOWING or LEADING, a quorum follows a confirmed leader--> settled
+ *     gathering  --timeout--> gathering: notify voters again or reconnect; double the timeout
+ *     finalizing --as in gathering--> gathering, finalizing or settled; restart the timer
+ *     finalizing --timeout--> settled: LEADING, FOLLOWING or OBSERVING
+ *     settled    --LOOKING from a voter--> settled: reply with the vote
+ *     any        --LOOKING from a non-voter--> unchanged: reply now, and again with the result
  *     gathering, finalizing --newer configuration with other servers--> gathering, in a new round
- *     settled    --startLooking--> gathering
  *     any        --stop--> stopped
  *
- * Departures from 3.9.5 that no peer can tell from messages coming sooner or later: the own vote counts at once
- * instead of passing through the queue of received ones; while it waits after a quorum, Apache passes over all that
- * is not ahead, later rounds and working leaders included; who asks a looking server without having a vote is
- * answered with the present proposal, not with the outcome of the election before, and again at the end; and a
- * server without a vote does not answer voters for ever, which would answer it, and so on as fast as the net can.
+ * Differences from 3.9.5, which peers cannot distinguish from message timing:
+ * - This server's own vote counts immediately instead of passing through the receive queue.
+ * - While finalizing, Apache ignores every vote that is not higher, including later rounds and active
+ *   leaders.
+ * - While looking, a non-voter gets the current proposal instead of the previous result, and the result
+ *   later.
+ * - A non-voter limits its replies to voters, which would otherwise cause an endless exchange.
  */
 export class FastLeaderElection {
   private readonly peer: ElectionPeer;
@@ -105,19 +106,19 @@ export class FastLeaderElection {
   private readonly maxNotificationMs: number;
   private phase: Phase = 'stopped';
   private round = 0;
-  /** Votes of servers for themselves; see {@link takeCandidacy}. */
+  /** Each server's vote for itself; see {@link takeCandidacy}. */
   private readonly candidacies = new Map<number, Candidate>();
   private proposal: Candidate = { leader: NOTHING, zxid: NOTHING, peerEpoch: NOTHING };
   private settledVote: Vote | undefined;
   /** Votes of this round, by voter. */
   private received = new Map<number, Vote>();
-  /** Votes of servers that have a leader, of whichever round. */
+  /** Votes from servers that already have a leader, from any round. */
   private outOfElection = new Map<number, Vote>();
   private voters: SyncedLearnerTracker | undefined;
-  /** Servers without a vote that have asked while there was no leader. */
+  /** Non-voters that sent a notification while there was no leader. */
   private readonly waitingNonVoters = new Set<number>();
   private notificationMs: number;
-  /** The last question of each voter with the answer to it, and how often they were exchanged. */
+  /** Each voter's last notification with our reply, and how often that exchange has repeated. */
   private readonly exchanges = new Map<number, { readonly exchange: string; readonly times: number }>();
 
   constructor(options: ElectionOptions) {
@@ -129,7 +130,7 @@ export class FastLeaderElection {
     this.notificationMs = this.minNotificationMs;
   }
 
-  /** The round of elections that this server is, or was last, part of. */
+  /** The current or most recent election round. */
   get logicalClock(): number {
     return this.round;
   }
@@ -138,13 +139,13 @@ export class FastLeaderElection {
     return this.phase === 'gathering' || this.phase === 'finalizing';
   }
 
-  /** What this server says when asked: its proposal while it looks, its leader afterwards. */
+  /** The vote sent in replies: the proposal while looking, and the elected leader afterward. */
   get vote(): Vote {
     if (this.settledVote !== undefined) return this.settledVote;
     return { ...this.proposal, electionEpoch: this.round, state: 'LOOKING', version: CURRENT_VERSION };
   }
 
-  /** Begins a round, whatever went before. */
+  /** Starts a new round from any state. */
   startLooking(): void {
     this.settledVote = undefined;
     this.received = new Map();
@@ -158,8 +159,8 @@ export class FastLeaderElection {
   }
 
   /**
-   * What a voter has, by its vote for itself when it began to look for a leader; undefined when it has not voted since
-   * this was asked the last time.
+   * Returns and clears a voter's initial vote for itself, which describes its history. Undefined if it has
+   * not voted since the last call.
    */
   takeCandidacy(id: number): Candidate | undefined {
     const candidacy = this.candidacies.get(id);
@@ -167,7 +168,7 @@ export class FastLeaderElection {
     return candidacy;
   }
 
-  /** Ends whatever is under way; nothing is sent or decided any more until `startLooking`. */
+  /** Stops the election. Nothing is sent or decided until `startLooking`. */
   stop(): void {
     this.phase = 'stopped';
     this.ports.cancelTimer('notification');
@@ -175,16 +176,16 @@ export class FastLeaderElection {
   }
 
   /**
-   * The leader works in this epoch now (QuorumPeer.updateElectionVote): later askers hear of it, so that all who
-   * follow the leader name the same epoch.
+   * Records the leader's new epoch in the vote (QuorumPeer.updateElectionVote), so that all followers report
+   * the same epoch to servers that join later.
    */
   confirmEpoch(peerEpoch: number): void {
     if (this.settledVote !== undefined) this.settledVote = { ...this.settledVote, peerEpoch };
   }
 
   /**
-   * Takes a leader without an election: a reconfiguration has named one, or has changed only the role of this
-   * server (QuorumPeer.updateVote and updateServerState).
+   * Accepts a leader without an election, after a reconfiguration has named one or changed only this server's
+   * role (QuorumPeer.updateVote and updateServerState).
    */
   settleOn(vote: Pick<Vote, 'leader' | 'zxid' | 'electionEpoch' | 'peerEpoch'>): Decision['state'] {
     const state = this.stateUnder(vote.leader);
@@ -198,7 +199,7 @@ export class FastLeaderElection {
     if (name === 'notification' && this.phase === 'gathering') this.resendNotifications();
   }
 
-  /** A notification has come from another server. */
+  /** Handles a notification from another server. */
   receive(from: number, notification: Notification): void {
     if (this.phase === 'stopped') return;
     if (notification.state === 'LOOKING' && notification.leader === from && this.isVoter(from)) {
@@ -218,8 +219,9 @@ export class FastLeaderElection {
   }
 
   /**
-   * Whether to answer a voter. One that does not count this server as a voter answers every word of it, and that
-   * would go on for ever; one that does, by a configuration that this server does not have yet, needs the answer.
+   * Whether to reply to a voter. If the voter sees this server as a non-voter, it replies to every message,
+   * which would loop forever. If it sees a voter, under a configuration that this server lacks, it needs the
+   * reply.
    */
   private shouldReply(from: number, notification: Notification): boolean {
     if (this.isVoter(this.peer.id)) return true;
@@ -239,15 +241,15 @@ export class FastLeaderElection {
   }
 
   /**
-   * A server without a vote asks. One that looks in a later round would take an answer from this one for that of a
-   * server that lags, answer it, be answered, and so on: it has to wait for the outcome.
+   * A non-voter in a later round would treat our reply as outdated and reply to it, in an endless loop. It
+   * has to wait for the result instead.
    */
   private replyToNonVoter(from: number, notification: Notification): void {
     if (this.isLooking) this.waitingNonVoters.add(from);
     if (!this.isLooking || notification.electionEpoch <= this.round) this.reply(from, this.round);
   }
 
-  /** A configuration newer than the own one arrives with the votes of those who know it. */
+  /** Notifications carry the sender's configuration, which may be newer than ours. */
   private adoptsNewerConfig(from: number, text: string | undefined): boolean {
     if (text === undefined || text === this.peer.config.toText()) return false;
     try {
@@ -277,13 +279,13 @@ export class FastLeaderElection {
     this.restartTimer();
   }
 
-  /** Something has been heard: what is waited for in silence is waited for anew. */
+  /** Restarts the current phase's timer after a message. */
   private restartTimer(): void {
     if (this.phase === 'gathering') this.ports.setTimer('notification', this.notificationMs);
     if (this.phase === 'finalizing') this.ports.setTimer('finalize', FINALIZE_WAIT_MS);
   }
 
-  /** A vote of a server that looks as well. */
+  /** Handles a vote from a server that is also looking. */
   private handleLookingVote(from: number, notification: Notification): void {
     const own = this.ownCandidate();
     if (own.zxid === NO_ZXID || notification.zxid === NO_ZXID) return;
@@ -301,24 +303,24 @@ export class FastLeaderElection {
     this.considerRound();
   }
 
-  /** A vote of a server that follows or leads. */
+  /** Handles a vote from a server that is following or leading. */
   private handleSettledVote(from: number, notification: Notification): void {
     const vote = voteOf(notification);
     if (vote.electionEpoch === this.round) {
       this.received.set(from, { ...vote, version: 0 });
       if (this.decideIfLed(this.received, vote)) return;
     }
-    // A majority behind the leader has to be seen before joining an ensemble that works already. The votes of this
-    // round count there as well (ZOOKEEPER-1732).
+    // Before joining an established ensemble, verify that a majority follows the leader. Votes of this round
+    // count too (ZOOKEEPER-1732).
     this.outOfElection.set(from, vote);
     if (this.decideIfLed(this.outOfElection, vote)) return;
-    // The sender may have been one of those who made the quorum.
+    // The sender may have been part of the quorum.
     if (this.phase === 'finalizing') this.considerRound();
   }
 
   private decideIfLed(votes: ReadonlyMap<number, Vote>, vote: Vote): boolean {
-    // A leader at work sees to its quorums itself. Apache's server also wants one of the configuration that was proposed
-    // last, and never finds back when that was dropped meanwhile and cannot have one without it.
+    // An active leader checks its own quorums. Apache also requires a quorum of the last proposed
+    // configuration, and never rejoins if that proposal was dropped and has no quorum without this server.
     const isOther = vote.leader !== this.peer.id;
     const voters = this.votersFor(votes, vote, isOther ? [this.peer.config] : undefined);
     if (!voters.hasAllQuorums() || !this.leaderConfirms(votes, vote)) return false;
@@ -327,7 +329,10 @@ export class FastLeaderElection {
     return true;
   }
 
-  /** Ends the round when a quorum proposes what this server proposes, unless something better comes at once. */
+  /**
+   * Starts finalizing if a quorum agrees with this server's proposal. A better vote can still change the
+   * result.
+   */
   private considerRound(): void {
     const voters = this.votersFor(this.received, this.vote);
     if (voters.hasAllQuorums()) {
@@ -352,15 +357,15 @@ export class FastLeaderElection {
     return voters;
   }
 
-  /** Where a quorum is needed. */
+  /** The configurations that each need a quorum. */
   private get configs(): readonly QuorumVerifier[] {
     const { config, lastSeenConfig } = this.peer;
     return lastSeenConfig.version > config.version ? [config, lastSeenConfig] : [config];
   }
 
   /**
-   * Keeps servers from electing one that has died again and again: a leader has to say itself that it leads. Who
-   * is named the leader by the others leads, if they speak of this round.
+   * Prevents reelecting a crashed leader: the leader itself must report LEADING. If the others name this
+   * server, their votes must be from this round.
    */
   private leaderConfirms(votes: ReadonlyMap<number, Vote>, vote: Vote): boolean {
     if (vote.leader === this.peer.id) return vote.electionEpoch === this.round;
@@ -419,7 +424,7 @@ export class FastLeaderElection {
     return { leader, zxid: lastLoggedZxid, peerEpoch: currentEpoch };
   }
 
-  /** Whether to vote for the candidate instead (totalOrderPredicate). */
+  /** Whether `candidate` beats the other proposal (totalOrderPredicate). */
   private isPreferred(candidate: Candidate, instead: Candidate = this.proposal): boolean {
     return this.weightOf(candidate.leader) > 0 && isAhead(candidate, instead);
   }

@@ -17,7 +17,7 @@ export interface PeerSpec {
   /** At least one. */
   readonly addresses: readonly PeerAddress[];
   readonly role: PeerRole;
-  /** After the semicolon: where the server listens for clients. */
+  /** The client address, which follows the semicolon. */
   readonly client: { readonly host: string; readonly port: number } | undefined;
 }
 
@@ -28,7 +28,7 @@ export const MAX_SERVER_ID = 255;
 /** The N of `server.N`; undefined for other keys. Throws BadValue. */
 export function serverIdOf(key: string): number | undefined {
   if (!key.startsWith('server.')) return undefined;
-  // Properties of the ensemble's Kerberos principal begin alike.
+  // The Kerberos principal settings share the prefix.
   if (key === 'server.principal' || key === 'server.realm') return undefined;
   const id = key.slice('server.'.length);
   if (!isServerId(id)) {
@@ -46,7 +46,7 @@ export function parsePeer(id: number, value: string): PeerSpec {
   const [servers = '', client, ...more] = value.replace(/;+\s*$/, '').split(';');
   if (more.length > 0) throw new BadValue(`has more than one semicolon: ${FORM}`);
   const parsed = servers.split('|').map(parseAddress);
-  // The role may stand at any of the addresses; Apache writes it after the last one.
+  // The role may follow any of the addresses; Apache writes it after the last one.
   const roles = new Set(parsed.flatMap((part) => (part.role === undefined ? [] : [part.role])));
   if (roles.size > 1) throw new BadValue(`gives its addresses different roles: ${FORM}`);
   const [role = 'participant'] = roles;
@@ -64,8 +64,8 @@ export function formatPeer(peer: PeerSpec): string {
 }
 
 /**
- * An address that two servers both have, as `host:port`; undefined when there is none. Addresses of the machine
- * itself and of every interface may be the same on several machines (QuorumServer.checkAddressDuplicate).
+ * Returns a `host:port` that both servers use, if any. Loopback and wildcard addresses are ignored, because
+ * different machines can share them (QuorumServer.checkAddressDuplicate).
  */
 export function addressClash(a: PeerSpec, b: PeerSpec): string | undefined {
   const others = new Set(ownAddresses(b));
@@ -82,7 +82,7 @@ function ownAddresses(peer: PeerSpec): string[] {
     .map(addressOf);
 }
 
-/** Where learners find the server when it leads, in a form that can be compared. */
+/** The server's quorum addresses, in a comparable form. */
 function quorumAddresses(peer: PeerSpec): string {
   const addresses = peer.addresses.map(({ host, quorumPort: port }) => addressOf({ host, port }));
   return addresses.sort().join('|');
@@ -94,7 +94,7 @@ export function keepsQuorumAddress(now: PeerSpec | undefined, before: PeerSpec |
   return quorumAddresses(now) === quorumAddresses(before);
 }
 
-/** `host:port` of every election address, as it stands in the first message of an election connection. */
+/** The election addresses, as sent in the first message of an election connection. */
 export function electionAddressesOf(peer: PeerSpec): { host: string; port: number }[] {
   return peer.addresses.map(({ host, electionPort }) => ({ host, port: electionPort }));
 }
@@ -124,7 +124,7 @@ function parseClient(client: string): { host: string; port: number } {
   return { host: first, port: portOf(second) };
 }
 
-/** No host has these, and some would change the meaning of the lines that it is written in. */
+/** These characters are invalid in host names, and some would change the meaning of a configuration line. */
 function checkHost(host: string): void {
   if (!/^[^\s\\|;=,#!"'[\]]+$/.test(host))
     throw new BadValue(`has "${host}" where a host should be: ${FORM}`);

@@ -9,7 +9,7 @@ export class QuorumLines {
   private readonly groups = new Map<number, readonly number[]>();
   private readonly weights = new Map<number, number>();
 
-  /** Takes `server.N`, `group.N` and `weight.N`; false for other keys. Throws BadValue. */
+  /** Accepts `server.N`, `group.N` and `weight.N`, and returns false for other keys. Throws BadValue. */
   add(key: string, value: string): boolean {
     const id = serverIdOf(key);
     if (id !== undefined) {
@@ -35,8 +35,8 @@ export class QuorumLines {
 }
 
 /**
- * Reads a configuration in the format of `/zookeeper/config`, of dynamic files and of notifications. `name` is
- * where it comes from, for errors. Throws QuorumConfigError.
+ * Parses the configuration format of `/zookeeper/config`, dynamic files and notifications. `name` identifies
+ * the source in errors. Throws QuorumConfigError.
  */
 export function parseQuorumConfig(text: string, name: string): QuorumVerifier {
   const lines = new QuorumLines();

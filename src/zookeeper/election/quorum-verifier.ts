@@ -1,25 +1,25 @@
 import { formatPeer, type PeerSpec } from './peer-spec.ts';
 
-/** A membership that makes no sense as a whole: a server in two groups, a group of unknown servers, ... */
+/** An inconsistent membership, such as a server in two groups or a group with unknown servers. */
 export class QuorumConfigError extends Error {
   override name = 'QuorumConfigError';
 }
 
-/** The servers of an ensemble, and which sets of them decide. Immutable. */
+/** The servers of an ensemble, and which sets of them form a quorum. Immutable. */
 export interface QuorumVerifier {
-  /** The zxid of the reconfiguration that made it; 0 for the one from zoo.cfg. */
+  /** The zxid of the reconfiguration that created it; 0 for the configuration from zoo.cfg. */
   readonly version: number;
   readonly members: ReadonlyMap<number, PeerSpec>;
-  /** Those that vote. */
+  /** The voting members. */
   readonly participants: ReadonlyMap<number, PeerSpec>;
   readonly observers: ReadonlyMap<number, PeerSpec>;
   /** Whether groups and weights decide instead of majorities. */
   readonly isHierarchical: boolean;
-  /** What a server's vote counts; 0 for one that can never lead. */
+  /** The weight of a server's vote. A server with weight 0 can never lead. */
   weightOf(id: number): number;
-  /** Whether these servers may decide; ids of servers that have no vote count nothing. */
+  /** Whether these servers form a quorum. Non-voters are ignored. */
   containsQuorum(ids: ReadonlySet<number>): boolean;
-  /** As in `/zookeeper/config` and in notifications: lines, the last one `version=` in hexadecimal. */
+  /** The text format of `/zookeeper/config` and notifications. The last line is `version=` in hexadecimal. */
   toText(): string;
   withVersion(version: number): QuorumVerifier;
 }
@@ -28,18 +28,21 @@ export interface QuorumVerifier {
 export interface QuorumMembership {
   readonly version: number;
   readonly peers: Iterable<PeerSpec>;
-  /** Ids of servers by id of their group. */
+  /** Server ids by group id. */
   readonly groups?: ReadonlyMap<number, readonly number[]>;
   readonly weights?: ReadonlyMap<number, number>;
 }
 
-/** Groups or weights make hierarchical quorums, else majorities decide. Throws QuorumConfigError. */
+/**
+ * Uses hierarchical quorums if there are groups or weights, and majorities otherwise. Throws
+ * QuorumConfigError.
+ */
 export function quorumVerifierOf(membership: QuorumMembership): QuorumVerifier {
   const isHierarchical = (membership.groups?.size ?? 0) > 0 || (membership.weights?.size ?? 0) > 0;
   return isHierarchical ? new HierarchicalQuorums(membership) : new MajorityQuorums(membership);
 }
 
-/** Whether two configurations are the same one, or the same in content (QuorumVerifier.equals). */
+/** Whether two configurations have the same version or the same content (QuorumVerifier.equals). */
 export function sameConfig(a: QuorumVerifier, b: QuorumVerifier): boolean {
   return a.version === b.version || sameMembership(a, b);
 }
@@ -83,7 +86,10 @@ class MajorityQuorums implements QuorumVerifier {
   }
 }
 
-/** More than half of the weight in more than half of the groups that have any (QuorumHierarchical). */
+/**
+ * A quorum is more than half of the weight in more than half of the groups with nonzero weight
+ * (QuorumHierarchical).
+ */
 class HierarchicalQuorums implements QuorumVerifier {
   readonly isHierarchical = true;
   readonly version: number;
@@ -116,7 +122,7 @@ class HierarchicalQuorums implements QuorumVerifier {
     this.groupsThatCount = [...this.groupWeights.values()].filter((weight) => weight > 0).length;
   }
 
-  /** A participant without a line of its own weighs 1. */
+  /** A participant without a `weight.N` line has weight 1. */
   private completeWeights(given: ReadonlyMap<number, number>): ReadonlyMap<number, number> {
     const weights = new Map(given);
     for (const id of this.participants.keys()) {
@@ -188,12 +194,12 @@ function versionLine(version: number): string {
   return `version=${version.toString(16)}`;
 }
 
-/** What a java.util.HashMap holds before it grows. */
+/** The default load factor of java.util.HashMap. */
 const LOAD_FACTOR = 0.75;
 
 /**
- * Ids in the order in which a java.util.HashMap lists them, which is the order of lines that Apache writes:
- * ascending as long as they are smaller than the table, which has 16 places or more.
+ * Sorts ids in java.util.HashMap iteration order, in which Apache writes its lines. That is ascending order
+ * while the ids are below the table size, which is at least 16.
  */
 function inJavaOrderOf(ids: Iterable<number>): number[] {
   const unique = [...new Set(ids)];

@@ -1,8 +1,8 @@
 import type { QuorumVerifier } from './quorum-verifier.ts';
 
 /**
- * Who has agreed to something, counted in one configuration or, while a reconfiguration is under way, in the old
- * and the new one, both of which have to agree (SyncedLearnerTracker).
+ * Tracks acknowledgments in one configuration or, during a reconfiguration, in both the old and the new one,
+ * which each need a quorum (SyncedLearnerTracker).
  */
 export class SyncedLearnerTracker {
   private readonly counts: readonly { readonly config: QuorumVerifier; readonly ids: Set<number> }[];
@@ -22,7 +22,7 @@ export class SyncedLearnerTracker {
     return counted;
   }
 
-  /** Takes an agreement back: the server has gone. */
+  /** Withdraws a server's acknowledgment. */
   remove(id: number): void {
     for (const { ids } of this.counts) ids.delete(id);
   }
@@ -42,7 +42,7 @@ export class SyncedLearnerTracker {
     return this.counts.at(-1)?.config;
   }
 
-  /** Who has agreed among the voters of the newest configuration, in the order of agreement. */
+  /** The voters of the newest configuration that have acknowledged, in acknowledgment order. */
   get newestAgreed(): readonly number[] {
     return [...(this.counts.at(-1)?.ids ?? [])];
   }

@@ -1,35 +1,35 @@
 import { LONG_MIN_VALUE } from '../../wire/zookeeper/election.ts';
 
-/** What a server is doing (QuorumPeer.ServerState). */
+/** A server's election state (QuorumPeer.ServerState). */
 export type PeerState = 'LOOKING' | 'FOLLOWING' | 'LEADING' | 'OBSERVING';
 
 /** In the order of their codes on the wire. */
 export const PEER_STATES: readonly PeerState[] = ['LOOKING', 'FOLLOWING', 'LEADING', 'OBSERVING'];
 
-/** What servers without a vote put in place of leader, zxid and epoch. */
+/** The placeholder that non-voters send for leader, zxid and epoch. */
 export const NOTHING = LONG_MIN_VALUE;
 
-/** Whom a server proposes to lead, and why. */
+/** A proposed leader, with the values that rank it. */
 export interface Candidate {
   readonly leader: number;
   /** The last transaction in the candidate's log. */
   readonly zxid: number;
-  /** The epoch that the candidate last worked in. */
+  /** The candidate's current epoch. */
   readonly peerEpoch: number;
 }
 
 export interface Vote extends Candidate {
-  /** The round of elections, a logical clock. */
+  /** The election round, a logical clock. */
   readonly electionEpoch: number;
-  /** What the server that votes is doing. */
+  /** The voting server's state. */
   readonly state: PeerState;
-  /** Of the notification's format; 0 for votes that are counted within a round. */
+  /** The notification format version; 0 for votes counted within a round. */
   readonly version: number;
 }
 
-/** A vote as it travels between servers. */
+/** A vote as sent between servers. */
 export interface Notification extends Vote {
-  /** The sender's configuration, as QuorumVerifier.toText gives it; undefined in versions below 2. */
+  /** The sender's configuration, from QuorumVerifier.toText. Undefined in format versions below 2. */
   readonly config: string | undefined;
 }
 
@@ -46,7 +46,7 @@ export function sameVote(a: Vote, b: Vote): boolean {
   return a.version > 0 !== b.version > 0 || a.peerEpoch === b.peerEpoch;
 }
 
-/** Whether a candidate goes before another: by epoch, then by zxid, then by server id. */
+/** Whether `a` ranks higher than `b`: by epoch, then zxid, then server id. */
 export function isAhead(a: Candidate, b: Candidate): boolean {
   if (a.peerEpoch !== b.peerEpoch) return a.peerEpoch > b.peerEpoch;
   if (a.zxid !== b.zxid) return a.zxid > b.zxid;

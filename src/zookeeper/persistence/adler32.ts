@@ -1,6 +1,6 @@
 const MODULUS = 65_521;
 const BLOCK_BYTES = 64;
-/** From here on it pays to make a view for reading words. */
+/** From this length, reading words through a DataView is faster. */
 const LONG_BYTES = 512;
 
 /** Adler-32 (RFC 1950) of `bytes`; `start` continues a checksum. Unsigned. */
@@ -30,7 +30,8 @@ function ofBlocks(view: DataView, length: number, start: number): number {
       even = (even + (word & 0xff_00ff)) | 0;
       odd = (odd + ((word >>> 8) & 0xff_00ff)) | 0;
     }
-    // A byte counts four times for each word behind its own, and four times to once by its place in that.
+    // Each byte counts four times for every later word, plus four to one times depending on its position in
+    // its word.
     const inWords = 4 * (even & 0xffff) + 3 * (odd & 0xffff) + 2 * (even >>> 16) + (odd >>> 16);
     high = (high + BLOCK_BYTES * low + 4 * ((before & 0xffff) + (before >>> 16)) + inWords) % MODULUS;
     low = (low + ((even + odd) & 0xffff) + ((even + odd) >>> 16)) % MODULUS;

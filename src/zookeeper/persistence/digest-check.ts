@@ -5,7 +5,7 @@ import { epochOf } from '../../wire/zookeeper/zxid.ts';
 
 /** Version of the tree digest that can be compared (DigestCalculator). */
 const DIGEST_VERSION = 2;
-/** Mismatches logged one by one; after a first one nearly every transaction mismatches. */
+/** Limit on logged mismatches. After the first one, nearly every transaction mismatches. */
 const MAX_LOGGED = 10;
 
 const IN_REPLAY = 'the digest of the tree is not what it was when the transaction was first applied';
@@ -23,34 +23,36 @@ interface Mismatch {
 }
 
 /**
- * Compares the tree's digest with those of transactions, in the log while it is replayed, and as they are committed. A
- * mismatch is reported and counted, but not fatal, as in Apache.
+ * Compares the tree digest with the digests of transactions, during replay and on commit. As in Apache, a
+ * mismatch is logged and counted but not fatal.
  *
- * Over a fuzzy snapshot the digests can only agree from the transaction on that its own digest belongs to
- * (DataTree.compareDigest). A tree that a leader has sent is fuzzy too, and how far it is ahead nobody has written down: what
- * does not agree at first counts only when nothing behind it does.
+ * After a fuzzy snapshot, digests can match only from the transaction that the snapshot's digest belongs to
+ * (DataTree.compareDigest). A tree received from a leader is fuzzy too, with an unknown end, so early
+ * mismatches count only if no later digest matches.
  */
 export class DigestCheck {
-  /** Transactions after which the tree had another digest than where they were first applied. */
+  /** Number of transactions after which the digest differed from the one recorded in the transaction. */
   mismatches = 0;
   private readonly tree: DigestedTree;
   private readonly log: Log;
   private readonly meaning: string;
-  /** Digest of the snapshot that the replay has not reached yet. */
+  /** The snapshot's digest, until the replay reaches its zxid. */
   private awaited: ZxidDigest | undefined;
-  /** How much has not agreed since a snapshot was loaded, and the first of it; undefined once something has. */
+  /**
+   * Count and first few of the mismatches since a snapshot was loaded. Undefined once a digest has matched.
+   */
   private early: { count: number; readonly first: Mismatch[] } | undefined;
-  /** The snapshot does not say of which transaction it has the last change. */
+  /** The snapshot does not record the last transaction that it includes. */
   private isEndUnknown = false;
 
-  /** `meaning` is what a mismatch tells, with the remedy, for the log. */
+  /** `meaning` is the log message for a mismatch, including the remedy. */
   constructor(tree: DigestedTree, log: Log, meaning = IN_REPLAY) {
     this.tree = tree;
     this.log = log;
     this.meaning = meaning;
   }
 
-  /** Begins with a loaded snapshot. A digest of an earlier transaction says nothing about it. */
+  /** Starts from a loaded snapshot. A digest from before the snapshot's zxid is ignored. */
   afterSnapshot(snapshotZxid: number, digest: ZxidDigest | undefined): void {
     if (!this.tree.hasDigest) return;
     this.early = { count: 0, first: [] };
@@ -80,7 +82,7 @@ export class DigestCheck {
     const { early = { count: 0, first: [] }, awaited } = this;
     this.early = undefined;
     const [first] = early.first;
-    // A tree is ahead by transactions of the leader that has sent it, never by those of the next one.
+    // A received tree can include later transactions of the leader that sent it, but none of the next leader.
     const isAhead = this.isEndUnknown && first !== undefined && epochOf(first.zxid) === epochOf(lastZxid);
     if (awaited !== undefined || isAhead) {
       this.log.warn('the log ends before the last transaction that the snapshot may have something of', {
@@ -97,7 +99,7 @@ export class DigestCheck {
     if (this.awaited === undefined || zxid < this.awaited.zxid) return;
     const { zxid: awaitedZxid, digestVersion, digest: expected } = this.awaited;
     this.awaited = undefined;
-    // The first zxid of an epoch is no transaction. What follows has a digest of its own.
+    // The first zxid of an epoch is not a transaction. The next transaction has its own digest.
     if (zxid !== awaitedZxid) return;
     const { digest: actual } = this.tree;
     if (digestVersion === DIGEST_VERSION && expected !== actual) this.report({ zxid, expected, actual });

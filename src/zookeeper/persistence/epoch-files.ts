@@ -2,7 +2,7 @@ import type { Disk } from '../../env/disk.ts';
 import { replaceFile, replaceFileAsync } from '../../storage/replace-file.ts';
 import { PersistenceError } from './persistence-error.ts';
 
-/** The files in which a server of an ensemble keeps what it has promised and what it has joined. */
+/** The files in which an ensemble member stores its accepted epoch and its current epoch. */
 export type EpochName = 'acceptedEpoch' | 'currentEpoch';
 
 const MAX_EPOCH = 0x7fff_ffff;
@@ -23,8 +23,8 @@ export function readEpoch(disk: Disk, directory: string, name: EpochName): numbe
 }
 
 /**
- * Durable when it resolves: the promise must not be forgotten. `checkHeld` throws when the directory is another server's by
- * now, which may have promised more.
+ * Resolves once the epoch is durable. `checkHeld` throws if another server, which may have accepted a later
+ * epoch, has taken over the directory.
  */
 export function writeEpoch(
   disk: Disk,
@@ -39,7 +39,7 @@ export function writeEpoch(
   });
 }
 
-/** As {@link writeEpoch}, for the start of a server. */
+/** Synchronous version of {@link writeEpoch}, for startup. */
 export function writeEpochNow(disk: Disk, directory: string, name: EpochName, epoch: number): void {
   replaceFile(disk, `${directory}/${name}`, Buffer.from(String(epoch)));
 }

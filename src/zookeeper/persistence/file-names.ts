@@ -2,7 +2,7 @@ import type { Disk } from '../../env/disk.ts';
 import { epochOf } from '../../wire/zookeeper/zxid.ts';
 import { PersistenceError } from './persistence-error.ts';
 
-/** How a snapshot is compressed, by the end of its name; `none` has no such end. */
+/** Snapshot compression, named by the file extension. `none` has no extension. */
 export type SnapshotCompression = 'none' | 'gz' | 'snappy';
 
 export interface LogFile {
@@ -13,16 +13,16 @@ export interface LogFile {
 
 export interface SnapshotFile {
   readonly path: string;
-  /** The last transaction that the snapshot surely contains. */
+  /** The last transaction that the snapshot is guaranteed to contain. */
   readonly zxid: number;
   readonly compression: SnapshotCompression;
 }
 
 const LOG_NAME = /^log\.([0-9a-f]{1,15}|[0-7][0-9a-f]{15})$/i;
 const SNAPSHOT_NAME = /^snapshot\.([0-9a-f]{1,15}|[0-7][0-9a-f]{15})(?:\.(gz|snappy))?$/i;
-/** Snapshots under way have a name that neither we nor Apache take for a snapshot. */
+/** Prefix of snapshots being written, so that neither this server nor Apache's loads them. */
 const UNFINISHED_PREFIX = 'unfinished.';
-/** A snapshot that is whole, and is about to take the place of all other snapshots and logs. */
+/** Prefix of a complete snapshot that is about to replace all other snapshots and logs. */
 const REPLACEMENT_PREFIX = 'replacement.';
 
 export function logName(zxid: number): string {
@@ -41,12 +41,14 @@ export function replacementName(name: string): string {
   return REPLACEMENT_PREFIX + name;
 }
 
-/** The name that a replacement gets in the end; undefined for other files. */
+/** The final name of a replacement snapshot; undefined for other files. */
 export function replacedName(name: string): string | undefined {
   return name.startsWith(REPLACEMENT_PREFIX) ? name.slice(REPLACEMENT_PREFIX.length) : undefined;
 }
 
-/** Throws PersistenceError for what this server cannot count: to pass over it would be to begin without the data. */
+/**
+ * Throws PersistenceError for a zxid beyond the safe integer range. Skipping the file would lose its data.
+ */
 function zxidOf(digits: string, path: string): number {
   const zxid = Number.parseInt(digits, 16);
   if (Number.isSafeInteger(zxid)) return zxid;
@@ -80,7 +82,7 @@ export function listSnapshots(disk: Disk, directory: string): SnapshotFile[] {
   return snapshots.sort((a, b) => b.zxid - a.zxid);
 }
 
-/** Snapshots that a process has begun and not finished. */
+/** Snapshots that were started but not finished. */
 export function listUnfinished(disk: Disk, directory: string): string[] {
   return disk
     .list(directory)
@@ -89,8 +91,8 @@ export function listUnfinished(disk: Disk, directory: string): string[] {
 }
 
 /**
- * The logs that may hold transactions from `zxid` on: those that begin there or later, and the last one that
- * begins before.
+ * The logs that may hold transactions from `zxid` on: the last one that starts at or before it, and all later
+ * ones.
  */
 export function logsFrom(logs: readonly LogFile[], zxid: number): LogFile[] {
   const later = logs.findIndex((log) => log.zxid > zxid);

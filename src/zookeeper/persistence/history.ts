@@ -5,18 +5,18 @@ import { type LoggedTxn, scanTxns } from './txn-log-scan.ts';
 export interface HistoryOptions {
   snapDirectory: string;
   logDirectory: string;
-  /** Bounds one transaction. */
+  /** Maximum size of one transaction. */
   maxRecordBytes: number;
-  /** More than this is not worth reading. */
+  /** A longer history is not read. */
   maxBytes: number;
-  /** See `historyFromSnapshotOn` among the guards. */
+  /** See the safety check `historyFromSnapshotOn`. */
   isFromSnapshotOn: boolean;
 }
 
 /**
- * Logged transactions, from one at or before `zxid` on up to `last`: what another server lacks, as one history. Nothing where the
- * logs do not reach back that far, or have a hole. A server that got a tree from its leader has not logged what is in
- * it, and Apache's keeps its older logs beside it. The snapshot of such a tree tells, for its transaction is in no log.
+ * Reads the transactions that a learner is missing, from one at or before `zxid` up to `last`. Returns none
+ * if the logs do not go back that far or have a gap. A SNAP sync leaves a gap, and Apache's server keeps the
+ * older logs; such a gap is detected by a snapshot whose transaction is in no log.
  */
 export async function loggedHistory(
   env: Pick<Env, 'disk' | 'log'>,
@@ -27,7 +27,7 @@ export async function loggedHistory(
   const { snapDirectory, logDirectory, maxRecordBytes, maxBytes, isFromSnapshotOn } = options;
   const first = logsFrom(listLogs(env.disk, logDirectory), zxid)[0];
   if (first === undefined || first.zxid > zxid) return [];
-  // One transaction may have two snapshots, of different compression.
+  // One zxid may have two snapshots with different compression.
   const snapshots = [...new Set(listSnapshots(env.disk, snapDirectory).map((snapshot) => snapshot.zxid))];
   const oldest = snapshots.at(-1);
   if (isFromSnapshotOn && (oldest === undefined || oldest > zxid)) return [];
@@ -41,15 +41,15 @@ export async function loggedHistory(
         if (txn.zxid > next) return [];
         toMeet.pop();
       }
-      // Of those that the other server has, one tells that the history is the same.
+      // Keep only the last transaction that the learner has: it proves that the histories match.
       if (txn.zxid <= zxid) txns = [];
       else bytes += txn.payload.length;
       if (bytes > maxBytes) return [];
       txns.push({ ...txn, payload: Buffer.from(txn.payload) });
-      // What comes behind it may be half written.
+      // Later records may be partially written.
       if (txn.zxid >= last) return toMeet.length > 0 ? [] : txns;
     }
   }
-  // A snapshot behind the end of the logs has what they lack.
+  // A snapshot after the end of the logs contains transactions that they lack.
   return toMeet.length > 0 ? [] : txns;
 }

@@ -7,8 +7,8 @@ const REMEDY =
   'ensemble have the data';
 
 /**
- * Sees to it that a replay passes over no transaction. Every server gives zxids without a gap within an epoch; what is missing
- * was in a log that is gone, or in a snapshot that is damaged. FileTxnSnapLog of 3.9.5 goes on without it, and says nothing.
+ * Detects transactions missing from a replay. Zxids are consecutive within an epoch, so a gap means a deleted
+ * log or a damaged snapshot. FileTxnSnapLog of 3.9.5 silently continues after a gap.
  */
 export class HoleCheck {
   private last: number | undefined;
@@ -16,9 +16,9 @@ export class HoleCheck {
   private readonly damaged: number[];
 
   /**
-   * `last` is the transaction that the replay begins behind, undefined for wherever the logs begin. The transactions of
-   * `damaged` snapshots have to be in the logs: if not, a server had got its leader's tree there. That of a new epoch, without a
-   * number in it, never is.
+   * The replay starts after `last`, or at the start of the logs if that is undefined. The zxid of each
+   * `damaged` snapshot must appear in the logs; otherwise that snapshot came from a leader and its data is
+   * lost. The first zxid of an epoch (counter 0) is exempt, because it is never logged.
    */
   constructor(last: number | undefined, damaged: readonly number[]) {
     this.last = last;
@@ -28,7 +28,7 @@ export class HoleCheck {
   /** Throws PersistenceError. */
   pass(zxid: number, path: string): void {
     const { last, damaged } = this;
-    // Apache's server logs a request that it cannot read with the zxid of the one before it.
+    // Apache's server logs an unparsable request with the zxid of the previous transaction.
     if (last !== undefined && zxid > last && !follows(last, zxid)) {
       throw new PersistenceError(
         `${path} goes on with transaction ${hex(zxid)} after ${hex(last)}: what was between is in no log. ${REMEDY}`,
@@ -41,7 +41,7 @@ export class HoleCheck {
     this.last = Math.max(zxid, last ?? zxid);
   }
 
-  /** The logs end here. Throws PersistenceError. */
+  /** Call at the end of the logs. Throws PersistenceError. */
   end(): void {
     const due = this.damaged.at(-1);
     if (due !== undefined) throw lost(due);

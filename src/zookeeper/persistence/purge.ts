@@ -3,12 +3,13 @@ import { removeAsync } from '../../env/off-thread.ts';
 import { listLogs, listSnapshots, logsFrom, type SnapshotFile } from './file-names.ts';
 import { looksComplete } from './snapshot-reader.ts';
 
-/** Fewer snapshots than these are never kept: one or two may turn out damaged. */
+/** Minimum number of snapshots to keep, in case one or two are damaged. */
 export const MIN_SNAPSHOTS_KEPT = 3;
 
 /**
- * Removes what is older than the newest `retainCount` whole snapshots, and the logs that none of these needs
- * (PurgeTxnLog). Returns the paths removed. `checkHeld` throws when the directories are another server's by now.
+ * Removes snapshots older than the newest `retainCount` complete ones, and the logs that those do not need
+ * (PurgeTxnLog). Returns the removed paths. `checkHeld` throws if another server has taken over the
+ * directories.
  */
 export async function purge(
   env: Pick<Env, 'disk' | 'log'>,
@@ -28,7 +29,7 @@ export async function purge(
   }
   if (oldest === undefined) return [];
   const logs = listLogs(disk, directories.logDirectory);
-  // The log that begins before the oldest snapshot may go on beyond it.
+  // The log that starts before the oldest snapshot may extend past it.
   const neededLogs = new Set(logsFrom(logs, oldest.zxid));
   const removable = [
     ...snapshots.filter((snapshot) => snapshot.zxid < oldest.zxid),

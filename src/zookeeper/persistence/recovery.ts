@@ -20,9 +20,9 @@ export interface RecoveryOptions {
   logDirectory: string;
   /** zookeeper.snapshot.trust.empty: replay logs from the beginning when there is no snapshot at all. */
   trustEmptySnapshot: boolean;
-  /** Bounds one string, buffer or transaction read from disk. */
+  /** Maximum size of one string, buffer or transaction read from disk. */
   maxBytes: number;
-  /** Sees every transaction replayed, in order: a leader keeps the latest for its learners. */
+  /** Called for every replayed transaction, in order. A leader keeps the latest ones for its learners. */
   onTxn?: ((entry: TxnEntry, payload: Buffer) => void) | undefined;
 }
 
@@ -38,17 +38,17 @@ export interface Recovered {
   /** Transactions after which the tree had an unexpected digest. */
   readonly digestMismatches: number;
   readonly tookMs: number;
-  /** Shares of `tookMs`: reading the snapshot, and replaying the logs. */
+  /** Parts of `tookMs` spent reading the snapshot and replaying the logs. */
   readonly snapshotMs: number;
   readonly replayMs: number;
 }
 
-/** Transactions replayed in one turn: some milliseconds. */
+/** Transactions replayed per turn, which takes a few milliseconds. */
 const TURN_TXNS = 1000;
 
 /**
- * Loads the newest whole snapshot into `tree` and replays the logs from there on. A damaged snapshot makes way
- * for an older one; a damaged log does not: throws PersistenceError.
+ * Loads the newest complete snapshot into `tree` and replays the logs after it. A damaged snapshot is skipped
+ * in favor of an older one. A damaged log throws PersistenceError.
  */
 export async function recover(
   env: Pick<Env, 'disk' | 'log' | 'clock' | 'timers'>,
@@ -148,7 +148,7 @@ function checkNoneIsNeeded(snapshots: readonly SnapshotFile[], options: Recovery
   );
 }
 
-/** Without a snapshot nobody knows whether the first log is still there. */
+/** Without a snapshot, there is no way to know whether the first log still exists. */
 function checkLogsWithoutSnapshot(env: Pick<Env, 'disk' | 'log'>, options: RecoveryOptions): void {
   if (listLogs(env.disk, options.logDirectory).length === 0) return;
   if (!options.trustEmptySnapshot) {
@@ -210,7 +210,7 @@ function decode(logged: LoggedTxn): TxnEntry {
   }
 }
 
-/** Copies node data, for a view would keep a whole window of the log in memory with it. */
+/** Copies node data, because a view would keep the log's whole read buffer in memory. */
 function withOwnData(entry: TxnEntry): TxnEntry {
   const { body } = entry;
   for (const part of body.type === OpCode.multi ? body.txns : [body]) {
@@ -226,8 +226,8 @@ function followSession({ header, body }: TxnEntry, sessions: Map<bigint, number>
 }
 
 /**
- * What a killed process has written and not synced may be in the page cache only. It counts as logged from here on,
- * so it must not be lost by a later power loss.
+ * Unsynced writes of a killed process may exist only in the page cache. They count as logged from now on, so
+ * they must survive a later power loss.
  */
 async function makeDurable(
   env: Pick<Env, 'disk'>,
@@ -248,8 +248,8 @@ async function makeDurable(
 }
 
 /**
- * Ephemerals whose session is gone can only come from a snapshot taken while the session was closed. What has a TTL in the
- * place of a session stays: Apache's server removes such nodes where it is started without `extendedTypesEnabled`.
+ * Ephemerals without a session can come only from a snapshot taken while that session was closing. TTL nodes
+ * are kept; Apache's server deletes them if it starts without `extendedTypesEnabled`.
  */
 function dropDeadEphemerals(
   env: Pick<Env, 'log'>,

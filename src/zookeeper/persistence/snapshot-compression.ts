@@ -5,14 +5,14 @@ import { MalformedError } from '../../base/malformed-error.ts';
 import type { SnapshotCompression } from './file-names.ts';
 
 /**
- * Streams as Java's GZIPOutputStream and xerial's SnappyOutputStream make them, a chunk at a time and without
- * waiting, so that a snapshot in the simulation takes its turns in a fixed order.
+ * Produces the formats of Java's GZIPOutputStream and xerial's SnappyOutputStream. It works synchronously,
+ * one chunk at a time, so that simulated snapshots are deterministic.
  */
 export interface Compressor {
-  /** What precedes the first chunk. */
+  /** The stream header. */
   start(): Buffer;
   chunk(bytes: Buffer): Buffer;
-  /** What follows the last chunk. */
+  /** The stream trailer. */
   finish(): Buffer;
 }
 
@@ -61,7 +61,7 @@ const SNAPPY_MAGIC = Buffer.from('82534e4150505900', 'hex');
 /** Magic, then the version and the oldest compatible version, both 1. */
 const SNAPPY_HEADER = Buffer.concat([SNAPPY_MAGIC, Buffer.from([0, 0, 0, 1, 0, 0, 0, 1])]);
 const SNAPPY_BLOCK_BYTES = 32 * 1024;
-/** What one compressed block may claim; xerial's largest block size is 512 MiB, ZooKeeper uses 32 KiB. */
+/** Maximum accepted block size. Xerial allows up to 512 MiB, and ZooKeeper uses 32 KiB. */
 const MAX_SNAPPY_BLOCK_BYTES = 16 * 1024 * 1024;
 
 function snappyCompressor(): Compressor {

@@ -7,7 +7,7 @@ const SEAL_BYTES = 13;
 const LAST_ZXID_BYTES = 8;
 const DIGEST_BYTES = 20;
 
-/** What reads a snapshot to its end for the end alone. */
+/** A target that discards the nodes, for reading only a snapshot's trailer. */
 const NOTHING: SnapshotTarget = {
   beginRestore: () => undefined,
   restoreAcl: () => undefined,
@@ -16,8 +16,8 @@ const NOTHING: SnapshotTarget = {
 };
 
 /**
- * The last transaction of which a snapshot may have something: the tree went on changing while it was written. Releases
- * before 3.9 tell it by the digest, those before 3.6 not at all: undefined then, and for a damaged file.
+ * The last transaction that a fuzzy snapshot may include. Releases before 3.9 record it only in the digest.
+ * Undefined for files from before 3.6 and for damaged files.
  */
 export async function snapshotEnd(
   disk: Disk,
@@ -28,11 +28,14 @@ export async function snapshotEnd(
     snapshot.compression === 'none'
       ? await endInTail(disk, snapshot.path)
       : await endInStream(disk, snapshot, maxBytes);
-  // Apache's server has a digest from before the snapshot when nothing was written since.
+  // If nothing was written recently, Apache's server stores a digest older than the snapshot.
   return end === undefined || end < snapshot.zxid ? undefined : end;
 }
 
-/** Both last sections begin with the zxid. Which one it is, checksums tell: that of a seal goes on from the one before. */
+/**
+ * Both possible final sections start with the zxid. The checksum identifies the section, because each seal
+ * continues from the previous one.
+ */
 async function endInTail(disk: Disk, path: string): Promise<number | undefined> {
   const tail = Buffer.alloc(SEAL_BYTES + DIGEST_BYTES + SEAL_BYTES);
   const file = disk.open(path, 'read');

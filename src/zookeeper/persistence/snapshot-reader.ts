@@ -18,18 +18,21 @@ import { adler32 } from './adler32.ts';
 import type { SnapshotFile } from './file-names.ts';
 import { decompress } from './snapshot-compression.ts';
 
-/** What a snapshot is loaded into; the data tree is one. */
+/** The destination of a snapshot load, such as the data tree. */
 export interface SnapshotTarget {
   beginRestore(): void;
   restoreAcl(id: number, acl: readonly ACL[]): void;
   /** False when the parent of the node is missing. */
   restoreNode(path: string, data: Buffer | null, aclId: number, stat: StatPersisted): boolean;
-  /** May take whole nodes that follow the one at `path` out of the reader, whose bytes hold for the call alone. */
+  /**
+   * May consume complete nodes that follow `path` directly from the reader. Its bytes are valid only during
+   * the call.
+   */
   restoreSiblings?(path: string, reader: ByteReader): void;
   endRestore(): void;
 }
 
-/** What a snapshot holds beside the tree. */
+/** The contents of a snapshot other than the tree. */
 export interface SnapshotRest {
   /** Timeouts in milliseconds by session id. */
   readonly sessions: Map<bigint, number>;
@@ -39,9 +42,12 @@ export interface SnapshotRest {
   readonly lastProcessedZxid: number | undefined;
 }
 
-/** Each piece of a file is decoded in a turn of its own. */
+/** Each chunk is decoded in a separate turn. */
 const CHUNK_BYTES = 256 * 1024;
-/** No limit makes what is on disk unreadable below this: jute.maxbuffer may have been larger when it was written. */
+/**
+ * Values up to this size are always readable, because jute.maxbuffer may have been larger when they were
+ * written.
+ */
 const MAX_VALUE_BYTES = 256 * 1024 * 1024;
 const LENGTH_BYTES = 4;
 const SESSION_BYTES = 12;
@@ -51,8 +57,8 @@ const SEAL_BYTES = 13;
 const MIN_SNAPSHOT_BYTES = 10;
 
 /**
- * Cheap test whether a snapshot may be whole: an uncompressed one ends with its seal (`SnapStream`). Damage
- * elsewhere shows when it is read.
+ * Cheap completeness check: an uncompressed snapshot must end with its seal (`SnapStream`). Other damage is
+ * found when it is read.
  */
 export async function looksComplete(disk: Disk, snapshot: SnapshotFile): Promise<boolean> {
   const size = disk.stat(snapshot.path)?.size ?? 0;
@@ -68,7 +74,7 @@ export async function looksComplete(disk: Disk, snapshot: SnapshotFile): Promise
   }
 }
 
-/** Bytes that make no snapshot, as opposed to a disk that fails: the codec's, or zlib's complaint. */
+/** Whether an error means corrupt data (from the decoder or zlib) rather than a disk failure. */
 export function isDamage(error: unknown): boolean {
   if (error instanceof MalformedError) return true;
   const code = error instanceof Error && 'code' in error ? String(error.code) : '';
@@ -76,8 +82,8 @@ export function isDamage(error: unknown): boolean {
 }
 
 /**
- * Loads a snapshot file, in pieces. One string or buffer in it may be longer than `maxBytes` up to a point. Throws MalformedError or an
- * error of the decompressor where the file is damaged; the target is then good for nothing but another load.
+ * Loads a snapshot file in chunks. The size limit for one value is `maxBytes`, but at least 256 MiB. Throws
+ * MalformedError or a decompressor error if the file is damaged; the target must then be reloaded.
  */
 export async function readSnapshot(
   disk: Disk,
@@ -102,8 +108,8 @@ export async function readSnapshot(
 }
 
 /**
- * Loads the tree that a leader sends after SNAP. Resolves with the sessions and the bytes behind the tree; throws
- * MalformedError, also where the stream ends too early. The target is then good for nothing but another load.
+ * Loads the tree that a leader sends after SNAP. Resolves with the sessions and the bytes that follow the
+ * tree. Throws MalformedError, also for a truncated stream; the target must then be reloaded.
  */
 export async function readTreeStream(
   chunks: AsyncIterable<Buffer>,
@@ -153,7 +159,7 @@ async function readSessions(input: SnapshotInput): Promise<Map<bigint, number>> 
   return sessions;
 }
 
-/** Waits only where the bytes in memory end: a tree has more nodes than there should be turns. */
+/** Awaits only when the buffered bytes run out, because one await per node would be too slow. */
 async function readNodes(input: SnapshotInput, target: SnapshotTarget): Promise<void> {
   for (;;) {
     if (input.lacks(4)) await input.need(4);
@@ -166,7 +172,7 @@ async function readNodes(input: SnapshotInput, target: SnapshotTarget): Promise<
     const nodeBytes = 4 + input.peekLength() + NODE_TAIL_BYTES;
     if (input.lacks(nodeBytes)) await input.need(nodeBytes);
     const { data, acl, stat } = DataNode.read(input.reader);
-    // A copy: the next chunk takes the place of this one.
+    // Copy the data, because the buffer is reused for the next chunk.
     const own = data === null ? null : Buffer.from(data);
     if (!target.restoreNode(path, own, acl, stat))
       throw new MalformedError(`the parent of ${path} is missing`);
@@ -174,7 +180,10 @@ async function readNodes(input: SnapshotInput, target: SnapshotTarget): Promise<
   }
 }
 
-/** The sections after the first seal: files written before 3.6 and 3.9 lack the first and the second. */
+/**
+ * Reads the sections after the first seal. Files from before 3.6 lack the digest, and before 3.9 the last
+ * zxid.
+ */
 async function readTail(input: SnapshotInput): Promise<Omit<SnapshotRest, 'sessions'>> {
   let digest: ZxidDigest | undefined;
   let lastProcessedZxid: number | undefined;
@@ -206,7 +215,10 @@ async function readDigest(input: SnapshotInput): Promise<ZxidDigest> {
   return { zxid, digestVersion, digest: BigInt.asIntN(64, BigInt(`0x${text}`)) };
 }
 
-/** Reads one chunk ahead. A chunk holds until the next is asked for, unless it goes to a decompressor, which may keep it. */
+/**
+ * Reads one chunk ahead. A chunk is valid until the next is requested, except for a decompressor, which may
+ * keep it.
+ */
 async function* fileChunks(disk: Disk, { path, compression }: SnapshotFile): AsyncGenerator<Buffer> {
   const file = disk.open(path, 'read');
   const read = async (into: Buffer, position: number) => ({
@@ -222,7 +234,7 @@ async function* fileChunks(disk: Disk, { path, compression }: SnapshotFile): Asy
       if (length === 0) return;
       position += length;
       ahead = read(spare ?? Buffer.allocUnsafe(CHUNK_BYTES), position);
-      // Its failure counts when the chunk is asked for.
+      // A read error is thrown when that chunk is requested.
       settled = ahead.catch(() => undefined);
       yield into.subarray(0, length);
       if (compression === 'none') spare = into;
@@ -233,14 +245,14 @@ async function* fileChunks(disk: Disk, { path, compression }: SnapshotFile): Asy
   }
 }
 
-/** A stream of chunks as one reader over what is in memory, with the checksum of what has been read. */
+/** Presents a stream of chunks as one reader, and keeps a checksum of the bytes consumed. */
 class SnapshotInput {
   reader = new ByteReader(Buffer.alloc(0));
   private readonly source: AsyncIterator<Buffer>;
   private readonly maxBytes: number;
   private ended = false;
   private checksum = 1;
-  /** Where in the reader's buffer the bytes begin that are not in the checksum yet. */
+  /** Offset in the reader's buffer of the first byte not yet in the checksum. */
   private unsummed = 0;
 
   constructor(source: AsyncIterable<Buffer>, maxBytes: number) {
@@ -252,12 +264,12 @@ class SnapshotInput {
     return this.reader.remaining < bytes;
   }
 
-  /** Has at least `bytes` in the reader. */
+  /** Ensures that the reader has at least `bytes` available. */
   async need(bytes: number): Promise<void> {
     if (this.lacks(bytes)) await this.fetch(bytes);
   }
 
-  /** Bytes of the string or buffer that begins here, checked against the limit; 0 for null. */
+  /** Length of the next string or buffer, checked against the limit; 0 for null. */
   peekLength(): number {
     const length = this.reader.buffer.readInt32BE(this.reader.offset);
     if (length < -1 || length > this.maxBytes) {
@@ -273,7 +285,7 @@ class SnapshotInput {
     return count;
   }
 
-  /** Reads a small record of unknown length: more is fetched until it is whole. */
+  /** Reads a small record of unknown length, fetching more bytes until it is complete. */
   async record<T>(read: (reader: ByteReader) => T): Promise<T> {
     for (;;) {
       const start = this.reader.offset;
@@ -289,7 +301,7 @@ class SnapshotInput {
     }
   }
 
-  /** Bytes left in the stream, exact below one seal and two sections. */
+  /** Bytes left in the stream. Exact when no more than the trailing sections remain. */
   async remaining(): Promise<number> {
     if (!this.ended && this.reader.remaining < CHUNK_BYTES) await this.fetch(CHUNK_BYTES, true);
     return this.reader.remaining;
@@ -316,7 +328,7 @@ class SnapshotInput {
   private async fetch(bytes: number, untilEnd = false): Promise<void> {
     this.sum();
     const { offset, end } = this.reader;
-    // One buffer for all chunks: the process would keep the memory that hundreds of them take until they are collected.
+    // Reuse one buffer: hundreds of uncollected chunks would permanently grow the process's memory.
     let buffer = this.reader.buffer.copyWithin(0, offset, end);
     let length = end - offset;
     while (length < bytes && !this.ended) {

@@ -29,30 +29,33 @@ import { replacementName, type SnapshotCompression, snapshotName, unfinishedName
 import { PersistenceError } from './persistence-error.ts';
 import { type Compressor, compressor } from './snapshot-compression.ts';
 
-/** What a snapshot is made of; the data tree is one. */
+/** The source of a snapshot, such as the data tree. */
 export interface SnapshotSource {
   readonly lastProcessedZxid: number;
   readonly hasDigest: boolean;
   readonly digest: bigint;
   snapshotAcls(): Iterable<readonly [id: number, acl: readonly ACL[]]>;
-  /** Parents first, the root as the empty path; may be asked for the next node in a later turn. Any may go to the sink instead. */
+  /**
+   * Yields parents first, with the root as the empty path. Iteration may span turns. Nodes may be written to
+   * the sink instead of being yielded.
+   */
   snapshotNodes(
     sink: LeafSink,
   ): Iterable<readonly [path: string, node: { data: Buffer | null; acl: number; stat: StatPersisted }]>;
 }
 
-/** How a tree is written out while others change it. */
+/** Controls how fast a live tree is serialized. */
 export interface TreePace {
-  /** How much is encoded in one turn before others get theirs. */
+  /** Bytes encoded per turn. */
   readonly chunkBytes: number;
-  /** Between two turns; 0 for no longer than the others take. */
+  /** Delay between chunks; 0 only yields to the event loop. */
   readonly pauseMs: number;
 }
 
 /** One to two milliseconds of work at a time. */
 export const TREE_PACE: TreePace = { chunkBytes: 128 * 1024, pauseMs: 0 };
 
-/** Lets others have their turns before the next chunk. */
+/** Yields to the event loop before the next chunk. */
 export function nextChunk(timers: Timers, { pauseMs }: TreePace, resume: () => void): void {
   if (pauseMs > 0) timers.after(pauseMs, resume);
   else timers.soon(resume);
@@ -62,11 +65,14 @@ export interface SnapshotOptions {
   directory: string;
   compression: SnapshotCompression;
   pace: TreePace;
-  /** Whether it gets the name of one that is to replace all other files. */
+  /** Whether to name it as a replacement for all other snapshots and logs. */
   isReplacement?: boolean;
-  /** Called with the last transaction that it may have something of; it counts once that has resolved. */
+  /**
+   * Called with the last transaction that the snapshot may include. The snapshot becomes valid after this
+   * resolves.
+   */
   whenWritten?: (end: number) => Promise<void>;
-  /** Throws when the directory is another server's by now: its files are left alone. */
+  /** Throws if another server has taken over the directory, so that its files are not touched. */
   checkHeld?: () => void;
 }
 
@@ -81,10 +87,10 @@ export interface SnapshotInfo {
 const DIGEST_VERSION = 2;
 
 /**
- * Writes a fuzzy snapshot: the tree goes on changing while its nodes are written, and replaying the log from
- * the zxid in the file's name completes it. The file gets its name when it is whole and synced; a failure
- * leaves nothing behind and throws PersistenceError. `sessions` (id, timeout in milliseconds) and the ACLs are
- * taken in the turn of the call.
+ * Writes a fuzzy snapshot: the tree keeps changing meanwhile, and replaying the log from the zxid in the file
+ * name makes it consistent. The file gets its final name once it is complete and synced. A failure removes it
+ * and throws PersistenceError. `sessions` (id, timeout in milliseconds) and the ACLs are captured
+ * synchronously.
  */
 export function writeSnapshot(
   env: Pick<Env, 'disk' | 'timers'>,
@@ -95,7 +101,7 @@ export function writeSnapshot(
   return new SnapshotWriter(env, options, source, takeHead(source, sessions)).run();
 }
 
-/** What precedes the nodes, as it was at one moment. */
+/** The sessions and ACLs that precede the nodes, captured at one instant. */
 interface TreeHead {
   readonly sessions: readonly (readonly [id: bigint, timeoutMs: number])[];
   readonly acls: readonly (readonly [id: number, acl: readonly ACL[]])[];
@@ -108,15 +114,12 @@ function takeHead(
   return { sessions: [...sessions], acls: [...source.snapshotAcls()] };
 }
 
-/** With room for the node that ends the chunk, which would double the buffer otherwise. */
+/** Leaves extra capacity for the chunk's last node, which would otherwise double the buffer. */
 function chunkWriter(chunkBytes: number): ByteWriter {
   return new ByteWriter(chunkBytes + 2048);
 }
 
-/**
- * Encodes a tree behind what is in `first`, in chunks. Returns the number of nodes and the last chunk, which there may
- * be more to add to.
- */
+/** Encodes a tree in chunks, appending to `first`. Returns the node count and the unfinished last chunk. */
 function* encodeTree(
   source: SnapshotSource,
   { sessions, acls }: TreeHead,
@@ -156,8 +159,8 @@ function* encodeTree(
 }
 
 /**
- * The tree as a leader sends it to a learner, in chunks: what a snapshot holds before its first seal, then a signature.
- * Sessions and ACLs are taken when the first chunk is asked for; the tree may change between two chunks, as with
+ * Yields the tree as a leader sends it to a learner: a snapshot's content up to the first seal, then a
+ * signature. Sessions and ACLs are captured with the first chunk. The tree may change between chunks, as in
  * {@link writeSnapshot}.
  */
 export function* treeStream(
@@ -181,7 +184,7 @@ class SnapshotWriter {
   private readonly zxid: number;
   private readonly compressor: Compressor;
   private readonly pace: TreePace;
-  /** The tree came from a leader, who changed it while it was sent. */
+  /** The tree came from a leader, which kept changing it during the transfer. */
   private readonly isAhead: boolean;
   private readonly whenWritten: SnapshotOptions['whenWritten'];
   private readonly checkHeld: SnapshotOptions['checkHeld'];
@@ -225,7 +228,7 @@ class SnapshotWriter {
     }
   }
 
-  /** Gives the number of nodes. */
+  /** Returns the number of nodes. */
   private async writeFile(): Promise<number> {
     const file = await openOrCreateAsync(this.env.disk, this.unfinishedPath);
     try {
@@ -241,7 +244,7 @@ class SnapshotWriter {
     }
   }
 
-  /** Gives the last transaction in the tree when the last node was written. */
+  /** Returns the tree's last zxid at the time the last node was written. */
   private async writeBody(file: DiskFile): Promise<{ end: number; nodes: number }> {
     const { source, head, pace } = this;
     const first = chunkWriter(pace.chunkBytes);
@@ -252,13 +255,13 @@ class SnapshotWriter {
       await this.write(file, step.value);
       await this.nextTurn();
     }
-    // All of this moment: no further change can get into this file.
+    // Capture these values together: no later change can get into this file.
     const { lastProcessedZxid: end, digest, hasDigest } = source;
     const { nodes, last } = step.value;
     ustring.write(last, END_OF_NODES);
     await this.seal(file, last);
     if (hasDigest) {
-      // To which transaction the digest of a tree from a leader belongs, nobody here knows.
+      // For a tree received from a leader, the zxid that matches the digest is unknown.
       const known = this.isAhead ? { zxid: 0, digest: 0n } : { zxid: end, digest };
       const section = new ByteWriter();
       ZxidDigest.write(section, { ...known, digestVersion: DIGEST_VERSION });
@@ -306,7 +309,8 @@ class SnapshotWriter {
       this.checkHeld?.();
       this.env.disk.remove(this.unfinishedPath);
     } catch {
-      // The disk that failed the write fails the clean-up too, or the file is another server's: each start removes it.
+      // The disk failed the cleanup too, or another server owns the directory. The next startup removes the
+      // file.
     }
     return failure;
   }

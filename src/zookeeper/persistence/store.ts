@@ -38,9 +38,9 @@ import { TxnLog } from './txn-log.ts';
 import { type LoggedTxn, scanTxns } from './txn-log-scan.ts';
 
 export interface StoreOptions {
-  /** Snapshots and epoch files are in `version-2` below it. */
+  /** Snapshots and epoch files are in its `version-2` subdirectory. */
   dataDir: string;
-  /** Logs are in `version-2` below it; the data directory when undefined. */
+  /** Logs are in its `version-2` subdirectory. Defaults to `dataDir`. */
   dataLogDir?: string | undefined;
   preAllocSizeBytes: number;
   forceSync: boolean;
@@ -48,15 +48,15 @@ export interface StoreOptions {
   syncWarningThresholdMs: number;
   snapshotCompression: SnapshotCompression;
   trustEmptySnapshot: boolean;
-  /** zookeeper.datadir.autocreate: makes missing directories. */
+  /** zookeeper.datadir.autocreate: creates missing directories. */
   autoCreateDirectories: boolean;
-  /** zookeeper.db.autocreate: takes an empty directory for an empty database. */
+  /** zookeeper.db.autocreate: treats an empty directory as an empty database. */
   autoCreateDatabase: boolean;
-  /** Bounds one string, buffer or transaction read from disk (`storedLimitBytes`). */
+  /** Maximum size of one string, buffer or transaction read from disk (`storedLimitBytes`). */
   maxStoredBytes: number;
   /** TREE_PACE by default. */
   pace?: TreePace | undefined;
-  /** Rules that keep acknowledged writes; all hold by default. */
+  /** Safety checks that protect acknowledged writes. All are enabled by default. */
   guards?: StoreGuards | undefined;
 }
 
@@ -91,11 +91,14 @@ export class Store {
   private readonly locks: DiskLock[] = [];
   private openLog: TxnLog | undefined;
   private snapshotInProgress = false;
-  /** What removes files. */
+  /** Serializes operations that remove files. */
   private readonly removals = new Sequence();
   private lostTo: PersistenceError | undefined;
   private resolveLost: (reason: PersistenceError) => void = () => {};
-  /** Resolves when another process has taken a directory over, as it may when this one stood still: the server must end. */
+  /**
+   * Resolves if another process takes over a directory, which can happen during a long pause. The server must
+   * then stop.
+   */
   readonly lost = new Promise<PersistenceError>((resolve) => {
     this.resolveLost = resolve;
   });
@@ -107,7 +110,7 @@ export class Store {
     this.logDirectory = `${options.dataLogDir ?? options.dataDir}/version-2`;
   }
 
-  /** Makes and locks the directories. Throws PersistenceError. */
+  /** Creates and locks the directories. Throws PersistenceError. */
   static open(env: StoreEnv, options: StoreOptions): Store {
     const store = new Store(env, options);
     try {
@@ -150,28 +153,29 @@ export class Store {
     );
   }
 
-  /** How the tree is written out, to disk and to learners. */
+  /** How fast the tree is serialized, to disk and to learners. */
   get pace(): TreePace {
     return this.options.pace ?? TREE_PACE;
   }
 
-  /** The log, to be appended to once `recover` is done. */
+  /** The transaction log. Available after `recover`. */
   get log(): TxnLog {
     assert(this.openLog !== undefined, 'recover comes before logging');
     return this.openLog;
   }
 
-  /** Whether a snapshot is being written: only one is at a time. */
+  /** Whether a snapshot is being written. Only one runs at a time. */
   get isSnapshotting(): boolean {
     return this.snapshotInProgress;
   }
 
   /**
-   * Writes a fuzzy snapshot of a tree that goes on changing. Roll the log in the same turn, so that old logs can
-   * be purged. Rejects with PersistenceError; the server can go on.
+   * Writes a fuzzy snapshot. Roll the log in the same turn, so that old logs can be purged. Rejects with
+   * PersistenceError, which is not fatal.
    *
-   * A learner applies what others have on disk while it is on its way to the log here. With `isAheadOfLog` the snapshot counts
-   * once the log has all that it may have something of: a loss of power must not leave it with more than the log tells.
+   * A learner can apply a committed transaction before its own log has it. With `isAheadOfLog`, the snapshot
+   * becomes valid only once the log covers it, so that a power loss cannot leave the snapshot ahead of the
+   * log.
    */
   async takeSnapshot(
     tree: SnapshotSource,
@@ -183,7 +187,7 @@ export class Store {
     this.snapshotInProgress = true;
     try {
       return await this.writeSnapshot(tree, sessions, {
-        // The first zxid of an epoch is no transaction.
+        // The first zxid of an epoch is not a transaction.
         whenWritten: async (end) =>
           isAheadOfLog && counterOf(end) !== 0 ? this.log.reaches(end) : undefined,
       });
@@ -215,8 +219,8 @@ export class Store {
   }
 
   /**
-   * What a server whose last transaction is `zxid` lacks, from one at or before that on up to `last`; nothing when the logs
-   * do not have all of it, or when it is more than `maxBytes`.
+   * Reads the transactions for a learner at `zxid`, from one at or before that up to `last`. Returns none if
+   * the logs are incomplete or the total exceeds `maxBytes`.
    */
   readHistory(zxid: number, last: number, maxBytes: number): Promise<LoggedTxn[]> {
     const { snapDirectory, logDirectory, options } = this;
@@ -236,7 +240,7 @@ export class Store {
     return newest === undefined ? 0 : (this.env.disk.stat(newest.path)?.size ?? 0);
   }
 
-  /** Loads anew what is on disk, after `tree` has been damaged in memory. */
+  /** Reloads `tree` from disk after its in-memory state has become invalid. */
   reload(tree: DataTree, onTxn?: (entry: TxnEntry, payload: Buffer) => void): Promise<Recovered> {
     return this.removals.run(async () => {
       await this.openLog?.close();
@@ -247,8 +251,8 @@ export class Store {
   }
 
   /**
-   * Removes everything after `zxid`, also snapshots that contain more, and loads what is left. Throws
-   * PersistenceError when nothing on disk goes back that far; then nothing has been changed.
+   * Removes everything after `zxid`, including snapshots that go beyond it, and reloads. Throws
+   * PersistenceError, with nothing changed, if the files do not go back that far.
    */
   truncateAfter(
     zxid: number,
@@ -277,7 +281,7 @@ export class Store {
     await this.openLog?.close();
     this.openLog = undefined;
     this.checkHeld();
-    // The snapshots first: a log that was cut off must not be replayed over what it had led to.
+    // Remove snapshots first, so that a truncated log is never replayed over a later snapshot.
     for (const { path } of later) await this.removeHeld(path);
     await syncDirectoryAsync(disk, this.snapDirectory);
     const maxRecordBytes = this.options.maxStoredBytes;
@@ -293,7 +297,7 @@ export class Store {
     return undefined;
   }
 
-  /** Throws CannotTruncateError where the logs do not have all that leads from one transaction to another. */
+  /** Throws CannotTruncateError unless the logs contain every transaction between `from` and `to`. */
   private async checkLogged(from: number, to: number): Promise<void> {
     if (from === to) return;
     checkReachesBack(this.env.disk, this.logDirectory, to);
@@ -309,14 +313,15 @@ export class Store {
     );
   }
 
-  /** Throws PersistenceError for a hole between them. */
+  /** Throws PersistenceError for a gap. */
   private async hasAllLogged(from: number, to: number): Promise<boolean> {
     const { env, logDirectory, options } = this;
     const holes = new HoleCheck(from, []);
     for await (const txns of scanTxns(env, logDirectory, from + 1, options.maxStoredBytes)) {
       for (const { zxid, path } of txns) {
         holes.pass(zxid, path);
-        // The first zxid of an epoch is no transaction: whatever follows it tells that all before are there.
+        // The first zxid of an epoch is not a transaction, so any later one proves that the range is
+        // complete.
         if (zxid >= to) return zxid === to || counterOf(to) === 0;
       }
     }
@@ -324,8 +329,8 @@ export class Store {
   }
 
   /**
-   * Snapshots that may have something of what comes after `zxid`. The latest that began before may have ended later;
-   * those before it were complete when it began.
+   * Snapshots that may include changes after `zxid`. The last one that started earlier may have finished
+   * later; older ones were complete before it started.
    */
   private async snapshotsBeyond(zxid: number, snapshots: readonly SnapshotFile[]): Promise<SnapshotFile[]> {
     const { env, options } = this;
@@ -338,9 +343,9 @@ export class Store {
   }
 
   /**
-   * Saves a tree that came from elsewhere in place of everything on disk. The older files would leave a hole before
-   * what is logged from now on, so a later recovery must not fall back to them; but until the tree is whole on disk,
-   * they are all that this server has. Where a crash comes between, the next start goes on.
+   * Replaces all files with a snapshot of `tree`. Recovery must not fall back to the old files, which would
+   * leave a gap, but they are the only data until the new snapshot is durable. After a crash, the next
+   * startup completes the replacement.
    */
   replaceBy(
     tree: SnapshotSource,
@@ -359,8 +364,8 @@ export class Store {
   }
 
   /**
-   * Puts a replacement in the place of all other files. The snapshots go first: another server that finds only a part
-   * done refuses logs without them, where it would take logs that lack their end, or nothing at all, for the whole.
+   * Replaces all other files with the replacement snapshot. Snapshots are removed first: a server that finds
+   * this half done refuses logs without a snapshot, but would accept incomplete logs or an empty directory.
    */
   private async finishReplacement(): Promise<void> {
     const { snapDirectory, logDirectory } = this;
@@ -395,19 +400,19 @@ export class Store {
     return readEpoch(this.env.disk, this.snapDirectory, name);
   }
 
-  /** One after the other. */
+  /** Calls must not overlap. */
   async writeEpoch(name: EpochName, epoch: number): Promise<void> {
     this.checkHeld();
     await writeEpoch(this.env.disk, this.snapDirectory, name, epoch, () => this.checkHeld());
   }
 
-  /** For the start of a server. */
+  /** Synchronous version, for startup. */
   writeEpochNow(name: EpochName, epoch: number): void {
     this.checkHeld();
     writeEpochNow(this.env.disk, this.snapDirectory, name, epoch);
   }
 
-  /** Makes what was appended durable and lets go of the directory. */
+  /** Makes appended transactions durable and unlocks the directories. */
   async close(): Promise<void> {
     try {
       await this.removals.settled();
@@ -430,7 +435,7 @@ export class Store {
       }
       this.locks.push(lock);
     }
-    // Nothing is touched before all of them are this server's.
+    // Modify nothing until all directories are locked.
     for (const directory of directories) {
       for (const path of listUnfinished(disk, directory)) disk.remove(path);
     }
@@ -463,7 +468,7 @@ export class Store {
     }
   }
 
-  /** ZOOKEEPER-2967: dataDir and dataLogDir exchanged would look like an empty database. */
+  /** ZOOKEEPER-2967: swapping dataDir and dataLogDir would look like an empty database. */
   private checkNotMixedUp(): void {
     const { disk } = this.env;
     if (listSnapshots(disk, this.logDirectory).length > 0) {
@@ -478,7 +483,7 @@ export class Store {
     }
   }
 
-  /** The first snapshot tells later starts that no snapshot is missing. */
+  /** The initial snapshot shows later startups that no snapshot is missing. */
   private async beginDatabase(tree: DataTree): Promise<void> {
     const { disk } = this.env;
     const marker = `${this.options.dataLogDir ?? this.options.dataDir}/initialize`;
@@ -501,7 +506,9 @@ export class Store {
     this.resolveLost(this.lostTo);
   }
 
-  /** Throws PersistenceError once another process has taken a directory over: nothing in there may be changed then. */
+  /**
+   * Throws PersistenceError if another process has taken over a directory, which must then not be modified.
+   */
   checkHeld(): void {
     if (this.lostTo !== undefined) throw this.lostTo;
   }

@@ -6,10 +6,9 @@ import { CannotTruncateError } from './persistence-error.ts';
 import { scanTxns } from './txn-log-scan.ts';
 
 /**
- * Removes every transaction after `zxid` from the logs, for good: what a leader's TRUNC asks for. Files that only
- * hold later ones go away, newest first, so that a crash in between leaves no gap. With
- * `isComplete` a snapshot has all there is up to `zxid`, so no log has to reach back. Throws PersistenceError, and what
- * `checkHeld` throws when the directory is another server's by now.
+ * Durably removes every transaction after `zxid` from the logs, for a leader's TRUNC. Later files are deleted
+ * newest first, so that a crash leaves no gap. `isComplete` means that a snapshot covers everything up to
+ * `zxid`, so the logs need not go back that far. Throws PersistenceError, or the error of `checkHeld`.
  */
 export async function truncateLog(
   env: Pick<Env, 'disk' | 'log'>,
@@ -48,7 +47,7 @@ export async function truncateLog(
   }
 }
 
-/** Where the last transaction up to `zxid` ends in a log; undefined when there is none in it. */
+/** The end offset of the last transaction at or before `zxid` in a log; undefined if there is none. */
 async function endOf(
   env: Pick<Env, 'disk' | 'log'>,
   directory: string,
@@ -66,7 +65,7 @@ async function endOf(
   return end;
 }
 
-/** Whether some log has `zxid` or what is before it. Throws CannotTruncateError. */
+/** Throws CannotTruncateError unless some log starts at or before `zxid`. */
 export function checkReachesBack(disk: Disk, directory: string, zxid: number): void {
   const [first] = logsFrom(listLogs(disk, directory), zxid);
   if (first !== undefined && first.zxid <= zxid) return;

@@ -5,8 +5,8 @@ import { adler32 } from './adler32.ts';
 import { PersistenceError } from './persistence-error.ts';
 
 /**
- * A transaction log in Apache's format (FileTxnLog): a FileHeader, then records of int64 Adler-32, int32 length,
- * that many bytes and the byte 0x42. The file is allocated ahead, so a length of 0 ends the log.
+ * A transaction log in Apache's format (FileTxnLog): a FileHeader, then records of int64 Adler-32, int32
+ * length, the payload and the byte 0x42. The file is preallocated, so a length of 0 ends the log.
  */
 
 export const LOG_HEADER_BYTES = 16;
@@ -21,7 +21,7 @@ export function logHeader(): Buffer {
   return FileHeader.encode({ magic: FileMagic.log, version: FILE_VERSION, dbid: 0n });
 }
 
-/** Frames a transaction at `at` in `target`; returns where the next one goes. */
+/** Writes a framed transaction at `at` in `target` and returns the end offset. */
 export function writeRecord(target: Buffer, at: number, payload: Uint8Array): number {
   target.writeUInt32BE(0, at);
   target.writeUInt32BE(adler32(payload), at + 4);
@@ -39,13 +39,15 @@ export interface LogRecord {
   readonly endOffset: number;
 }
 
-/** Why a log has no further record: it was written no further, or its last record only in part. */
+/** How a log ends: after a complete record, or with a partially written one. */
 export type LogEnd = 'clean' | 'torn';
 
-/** Reads one log file from front to back, a piece at a time: `load` waits for the disk, `records` does not. */
+/**
+ * Reads one log file sequentially, in chunks. `load` reads from disk, and `records` parses what is loaded.
+ */
 export class TxnLogFile {
   readonly path: string;
-  /** Set once there is nothing more. */
+  /** Set when the end of the log is reached. */
   end: LogEnd | undefined;
   private readonly file: DiskFile;
   private readonly maxRecordBytes: number;
@@ -53,12 +55,13 @@ export class TxnLogFile {
   /** Position in the file of the window's first byte. */
   private windowOffset = 0;
   private at = 0;
-  /** So many bytes have to be in the window for the next record, or its header, to be whole. */
+  /** Bytes that the window must hold for the next record, or its header, to be complete. */
   private wanted = RECORD_HEADER_BYTES;
 
   /**
-   * A record longer than `maxRecordBytes` counts only when it is there to its end mark: jute.maxbuffer may have been larger
-   * when it was written, and the length may be damaged. Apache's server refuses what goes beyond, even its own.
+   * A record longer than `maxRecordBytes` is accepted only if its end mark is present: jute.maxbuffer may
+   * have been larger when it was written, or the length may be corrupt. Apache's server rejects all such
+   * records, even its own.
    */
   constructor(disk: Disk, path: string, maxRecordBytes: number) {
     this.path = path;
@@ -67,8 +70,8 @@ export class TxnLogFile {
   }
 
   /**
-   * Reads the file's header, which comes before the first `load`. False when there is none yet: the file is
-   * shorter than a header, or its first write ended before the magic was whole.
+   * Reads the file header; call it before `load`. Returns false if the header was never fully written: the
+   * file is too short, or the magic is incomplete.
    */
   async readHeader(): Promise<boolean> {
     assert(this.windowOffset + this.at === 0, 'the header comes first');
@@ -86,7 +89,7 @@ export class TxnLogFile {
     return true;
   }
 
-  /** Reads on, so that there may be further `records`; false at the end of the log. Throws PersistenceError. */
+  /** Loads more bytes for `records`. Returns false at the end of the log. Throws PersistenceError. */
   async load(): Promise<boolean> {
     if (this.end !== undefined) return false;
     const { wanted } = this;
@@ -97,7 +100,7 @@ export class TxnLogFile {
     return false;
   }
 
-  /** The whole records in what has been read. Throws PersistenceError at the one where the log is damaged. */
+  /** Yields the complete records loaded so far. Throws PersistenceError at a damaged one. */
   *records(): Generator<LogRecord> {
     for (let record = this.next(); record !== undefined; record = this.next()) yield record;
   }
@@ -152,11 +155,11 @@ export class TxnLogFile {
     return this.window.length - this.at < bytes;
   }
 
-  /** Has `bytes` from the current position on in the window; false when the file ends before. */
+  /** Loads `bytes` from the current position into the window. Returns false if the file ends first. */
   private async fill(bytes: number): Promise<boolean> {
     const rest = this.rest();
     if (rest.length >= bytes) return true;
-    // A new window each time: records handed out keep views of the old one.
+    // Allocate a new window each time, because returned records are views of the old one.
     const window = Buffer.allocUnsafe(Math.max(bytes, WINDOW_BYTES));
     window.set(rest);
     const position = this.windowOffset + this.window.length;
@@ -167,7 +170,7 @@ export class TxnLogFile {
     return this.window.length >= bytes;
   }
 
-  /** Whether a record of that length, which would be the next one, is there to its end. */
+  /** Whether the next record, given its length, has its end mark. */
   private async endsWithMark(length: number): Promise<boolean> {
     const mark = Buffer.alloc(1);
     const read = await this.file.readAsync(mark, this.position + RECORD_HEADER_BYTES + length);
@@ -190,7 +193,10 @@ export class TxnLogFile {
   }
 }
 
-/** A part of a header or none of it, then zeros. With a record right behind it the header was written, and is damaged. */
+/**
+ * Whether the bytes are a partial header followed by zeros. If a record follows, the header is damaged
+ * instead.
+ */
 function isUnwritten(begin: Buffer): boolean {
   const written = begin.findLastIndex((byte) => byte !== 0) + 1;
   return begin.subarray(0, written).equals(logHeader().subarray(0, written));
@@ -201,9 +207,9 @@ function isZero(byte: number): boolean {
 }
 
 /**
- * Whether a whole page of the record reads as zeros: its write did not reach the disk before the machine went
- * down, though that of a later page did. Such a record was never acknowledged, nor was anything after it.
- * Apache refuses to start here (FileTxnLog of 3.9.5: CRC check failed).
+ * Whether a whole page of the record is zeros, which means that a power loss kept a later page but not this
+ * one. Neither this record nor any later one was acknowledged. Apache refuses to start in this case
+ * (FileTxnLog of 3.9.5: CRC check failed).
  */
 function hasUnwrittenPage(payload: Buffer, offset: number): boolean {
   for (let page = (PAGE_BYTES - (offset % PAGE_BYTES)) % PAGE_BYTES; ; page += PAGE_BYTES) {

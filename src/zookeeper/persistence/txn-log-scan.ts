@@ -5,13 +5,13 @@ import { type LogFile, listLogs, logsFrom } from './file-names.ts';
 import { PersistenceError } from './persistence-error.ts';
 import { TxnLogFile } from './txn-log-file.ts';
 
-/** In a TxnHeader, behind session and cxid. */
+/** Offset of the zxid in a TxnHeader, after the session id and cxid. */
 const ZXID_AT = 12;
 
 /** One logged transaction, not decoded yet. */
 export interface LoggedTxn {
   readonly zxid: number;
-  /** Header, record and digest: what `decodeTxnEntry` takes. */
+  /** Header, record and digest: the input of `decodeTxnEntry`. */
   readonly payload: Buffer;
   readonly path: string;
   /** Where its record begins and ends in the file. */
@@ -20,8 +20,8 @@ export interface LoggedTxn {
 }
 
 /**
- * All logged transactions from `zxid` on, in order, over all log files of the directory, as many at a time as one piece
- * of a file has. A record that was written in part ends its file. Throws PersistenceError where a log is damaged.
+ * Yields all logged transactions from `zxid` on, in order, one file chunk at a time. A partially written
+ * record ends its file. Throws PersistenceError if a log is damaged.
  */
 export async function* scanTxns(
   env: Pick<Env, 'disk' | 'log'>,
@@ -54,7 +54,7 @@ function* txnsOf(file: TxnLogFile, from: number): Generator<LoggedTxn> {
   }
 }
 
-/** Undefined for a log that a crash cut off before its header was on disk: nothing in it was acknowledged. */
+/** Returns undefined if a crash left the log without a header. Nothing in such a log was acknowledged. */
 async function openLog(
   env: Pick<Env, 'disk' | 'log'>,
   log: LogFile,
@@ -90,8 +90,8 @@ async function openWithHeader(
 }
 
 /**
- * Removes the newest log when it was left without a header. What comes next may be logged under any name (a new
- * leader's epoch begins elsewhere); behind a newer log the empty one would look like lost transactions.
+ * Removes the newest log if it has no header. The next log may get a different name, for example in a new
+ * epoch, and the empty one would then look like lost transactions.
  */
 export async function removeEmptyLog(
   env: Pick<Env, 'disk' | 'log'>,

@@ -12,26 +12,29 @@ import { LOG_HEADER_BYTES, logHeader, RECORD_OVERHEAD_BYTES, writeRecord } from 
 export interface TxnLogOptions {
   /** Where the log files are. */
   directory: string;
-  /** zookeeper.preAllocSize: log files grow by this much at a time; 0 for as they are written. */
+  /** zookeeper.preAllocSize: the step by which log files grow. 0 disables preallocation. */
   preAllocSizeBytes: number;
   /** zookeeper.forceSync: without it, `sync` does not wait for the disk. */
   forceSync: boolean;
-  /** zookeeper.txnLogSizeLimitInKb: a log file that has grown beyond is rolled. Undefined for no limit. */
+  /** zookeeper.txnLogSizeLimitInKb: a larger log file is rolled. Undefined for no limit. */
   sizeLimitBytes?: number | undefined;
   /** fsync.warningthresholdms: slower syncs are logged. */
   syncWarningThresholdMs: number;
 }
 
-/** Files are extended when less than this is left in them (FilePadding). */
+/** A file is extended when less than this remains (FilePadding). */
 const PADDING_MARGIN_BYTES = 4096;
 
 /**
- * Within the allocated size, so many bytes behind the last record are written as zeros, where Apache leaves a hole. A
- * sync of records in a hole has the file system commit their new blocks as well, which takes several times as long
- * as the data alone, and all files of the disk wait for each other in that.
+ * This many preallocated bytes after the last record are zero-filled, where Apache leaves the file sparse.
+ * Syncing a write to a sparse range also commits the block allocation, which is several times slower and
+ * blocks other files on the disk.
  */
 const ZEROS_AHEAD_BYTES = 1024 * 1024;
-/** Linux keeps what one call writes as one piece of its cache, and goes through all of that piece for each record and sync. */
+/**
+ * Zeros are written in small chunks, because Linux caches each write as one unit and processes the whole unit
+ * for every record and sync.
+ */
 const ZEROS = Buffer.alloc(64 * 1024);
 
 /** How often, and for how long, a new log file is retried while no file descriptor is free. */
@@ -39,15 +42,15 @@ const DESCRIPTOR_RETRY_MS = 100;
 const DESCRIPTOR_TIMEOUT_MS = 60_000;
 const DESCRIPTOR_REMEDY = 'Raise the limit of open files (ulimit -n) above the number of connections';
 
-/** One log file: the records that wait for being written, and the file once it exists. */
+/** One log file: its pending records, and the file handle once it exists. */
 interface OpenLog {
   readonly path: string;
   file: DiskFile | undefined;
   /** Bytes of records written, with the header. */
   position: number;
-  /** Bytes of the file, allocated ahead. */
+  /** Preallocated file size. */
   fileBytes: number;
-  /** Up to here the file has blocks. */
+  /** Offset up to which disk blocks are allocated. */
   blockBytes: number;
   waiting: Buffer[];
   waitingBytes: number;
@@ -64,13 +67,13 @@ interface Waiter {
 }
 
 /**
- * Appends transactions to log files, with group commit: everything appended before a sync is written by one call
- * and shares that sync.
+ * Appends transactions to log files with group commit: all records appended before a sync share one write and
+ * that sync.
  *
- *     idle --append--> idle (records wait) --sync--> flushing
- *     flushing --synced, nobody waits--> idle
- *     flushing --synced, someone waits--> flushing (the next batch)
- *     flushing --write or sync fails--> failed, for good: what a failed sync left on disk is unknown
+ *     idle     --append--> idle (records pending) --sync--> flushing
+ *     flushing --synced, no waiters--> idle
+ *     flushing --synced, more waiters--> flushing (the next batch)
+ *     flushing --write or sync fails--> failed permanently: the state on disk is unknown
  */
 export class TxnLog {
   private readonly env: Pick<Env, 'disk' | 'clock' | 'log' | 'timers'>;
@@ -83,7 +86,7 @@ export class TxnLog {
   private isClosing = false;
   private failure: PersistenceError | undefined;
   private lastAppended: number;
-  /** Wait for transactions that have not been appended yet. */
+  /** Set while no appends are expected, so that waits for later transactions fail. */
   private expectsNoAppends = false;
   private awaited: { readonly zxid: number; readonly waiter: Waiter }[] = [];
   private syncBeganMs = 0;
@@ -112,8 +115,8 @@ export class TxnLog {
   }
 
   /**
-   * Queues a transaction; zxids must rise. `payload` is its encoding (`encodeTxnEntry`) where the caller has it;
-   * that memory must not change until the transaction is durable.
+   * Queues a transaction. Zxids must increase. `payload` is its encoding (`encodeTxnEntry`), if the caller
+   * has it, and must not change until the transaction is durable.
    */
   append(entry: TxnEntry, payload: Buffer = encodeTxnEntry(entry)): void {
     if (this.failure !== undefined) throw this.failure;
@@ -135,7 +138,10 @@ export class TxnLog {
     if (this.awaited.length > 0) this.wake((awaited) => awaited <= zxid);
   }
 
-  /** Resolves when a transaction is durable that is on its way here, or rejects when it does not come. */
+  /**
+   * Resolves when the transaction is durable, even if it is appended later. Rejects if it will not be
+   * appended.
+   */
   async reaches(zxid: number): Promise<void> {
     if (zxid > this.lastAppended) {
       if (this.expectsNoAppends) throw notLogged(zxid);
@@ -146,7 +152,7 @@ export class TxnLog {
     await this.sync();
   }
 
-  /** Nothing is on its way here, until the next transaction comes. */
+  /** Declares that no appends are expected, and rejects pending waits. The next append resets this. */
   awaitNothing(): void {
     this.expectsNoAppends = true;
     for (const { zxid, waiter } of this.awaited.splice(0)) waiter.reject(notLogged(zxid));
@@ -159,8 +165,8 @@ export class TxnLog {
   }
 
   /**
-   * Writes what waits and resolves when everything appended so far is durable; calls during a sync share the next
-   * one. Rejects with a PersistenceError, and from then on always.
+   * Writes pending records and resolves when everything appended so far is durable. Calls made during a sync
+   * share the next one. After a failure, every call rejects with a PersistenceError.
    */
   sync(): Promise<void> {
     if (this.failure !== undefined) return Promise.reject(this.failure);
@@ -170,14 +176,14 @@ export class TxnLog {
     });
   }
 
-  /** Lets the next transaction begin a new file. */
+  /** Makes the next transaction start a new file. */
   roll(): void {
     if (this.current === undefined) return;
     this.rolled.push(this.current);
     this.current = undefined;
   }
 
-  /** Commits what is left and closes the files. */
+  /** Syncs pending records and closes the files. */
   async close(): Promise<void> {
     this.awaitNothing();
     this.isClosing = true;
@@ -190,13 +196,13 @@ export class TxnLog {
     }
   }
 
-  /** Writes nothing more: everything from now on fails with `reason`. */
+  /** Stops writing. All pending and later calls fail with `reason`. */
   abort(reason: PersistenceError): void {
     this.failure ??= reason;
     for (const waiter of this.waiters.splice(0)) waiter.reject(this.failure);
   }
 
-  /** One log after the other: a later transaction must never be on disk without the earlier ones. */
+  /** Flushes the logs in order, so that a transaction is never durable before earlier ones. */
   private async flush(): Promise<void> {
     this.flushing = true;
     while (this.waiters.length > 0) {
@@ -211,7 +217,7 @@ export class TxnLog {
           if (this.options.forceSync) this.synced(file);
         }
         this.closeRolled();
-        // What went to a directory that is another server's by now does not count.
+        // Do not acknowledge writes to a directory that another server has taken over.
         this.checkHeld();
       } catch (error) {
         this.fail(error, waiters);
@@ -224,7 +230,7 @@ export class TxnLog {
     this.flushing = false;
   }
 
-  /** Records alone, as most groups are, may take one call. */
+  /** A batch with a single write, the usual case, can be written and synced in one call. */
   private writeDurably(file: DiskFile, [only, ...more]: readonly Write[]): Promise<void> | undefined {
     if (!this.options.forceSync || only === undefined || more.length > 0) return undefined;
     this.checkHeld();
@@ -232,7 +238,7 @@ export class TxnLog {
     return file.writeDurably?.(only.bytes, only.position);
   }
 
-  /** Goes on within the call for as long as the writes are done at once. */
+  /** Continues synchronously for as long as the writes complete synchronously. */
   private writeAndSync(file: DiskFile, writes: Write[]): Promise<void> | undefined {
     for (let next = writes.shift(); next !== undefined; next = writes.shift()) {
       this.checkHeld();
@@ -248,7 +254,7 @@ export class TxnLog {
     if (this.failure !== undefined) throw this.failure;
   }
 
-  /** What has to be written, in order, for the records that wait; the log counts it as written. */
+  /** Returns the ordered writes for the pending records, and advances the log's position. */
   private takeWrites(log: OpenLog): Write[] {
     const isNew = log.position === 0;
     const batch = Buffer.allocUnsafe(log.waitingBytes + (isNew ? LOG_HEADER_BYTES : 0));
@@ -271,7 +277,7 @@ export class TxnLog {
       for (let position = end; position < log.blockBytes; position += ZEROS.length)
         writes.push({ bytes: ZEROS.subarray(0, log.blockBytes - position), position });
     }
-    // One chunk, so that a crash can only tear it where pages end.
+    // A single write, so that a crash can tear it only at page boundaries.
     writes.push({ bytes: batch, position: log.position });
     log.position = end;
     log.fileBytes = Math.max(padded, end);
@@ -279,14 +285,14 @@ export class TxnLog {
   }
 
   /**
-   * The file has its name for good before anything is in it. A file of that name can only be a log that a crash left
-   * without any whole record.
+   * Makes the file name durable before anything is written. An existing file with that name can only be a log
+   * that a crash left without a complete record.
    */
   private async createFile(log: OpenLog): Promise<DiskFile> {
     const { disk } = this.env;
     this.env.log.info('creating a transaction log', { path: log.path });
     const file = await this.withDescriptor(() => openOrCreateAsync(disk, log.path));
-    // The log may have been closed meanwhile, without this file.
+    // The log may have been closed meanwhile, which would leak this file.
     if (this.failure !== undefined) file.close();
     this.checkHeld();
     log.file = file;

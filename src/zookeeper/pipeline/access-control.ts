@@ -2,7 +2,7 @@ import type { ACL, ClientInfo, Id } from '../../wire/zookeeper/data.ts';
 import { type AuthClient, type Scheme, type SchemeOptions, schemesOf } from './auth-schemes.ts';
 
 export interface AccessControlOptions extends SchemeOptions {
-  /** zookeeper.skipACL: everybody may do everything. */
+  /** zookeeper.skipACL: disables all ACL checks. */
   skipAcl: boolean;
 }
 
@@ -12,7 +12,7 @@ export const DEFAULT_ACCESS: AccessControlOptions = {
   digestAlgorithm: 'sha1',
 };
 
-/** Who may do what: `world`, `auth`, the schemes that are configured, and the superusers. */
+/** Evaluates ACLs for `world`, `auth`, the configured schemes and superusers. */
 export class AccessControl {
   private readonly options: AccessControlOptions;
   private readonly schemes: ReadonlyMap<string, Scheme>;
@@ -26,7 +26,7 @@ export class AccessControl {
     return this.schemes.has(scheme);
   }
 
-  /** The identities that a client proves with an auth packet; undefined when it is refused. */
+  /** The identities that an auth packet proves; undefined if authentication fails. */
   authenticate(scheme: string, auth: Buffer, client: AuthClient): Id[] | undefined {
     return this.schemes.get(scheme)?.authenticate(auth, client);
   }
@@ -43,15 +43,15 @@ export class AccessControl {
   }
 
   /**
-   * The ACL to store for the one that a client asks for: without duplicates, `auth` entries replaced by the
-   * client's identities. Undefined when it is empty or has an entry that no one can ever match.
+   * Converts a requested ACL to the stored one: removes duplicates and replaces `auth` entries with the
+   * client's identities. Returns undefined if it is empty or has an invalid entry.
    */
   resolve(acl: readonly ACL[] | null, identities: readonly Id[]): ACL[] | undefined {
     const resolved: ACL[] = [];
     for (const entry of withoutDuplicates(acl ?? [])) {
       const { scheme, id } = entry.id;
       if (scheme === null) return undefined;
-      // kazoo sends no id with this scheme, which has none.
+      // The id is unused for this scheme, and kazoo sends none.
       if (scheme === 'auth') {
         const own = identities.filter((identity) => this.schemes.get(identity.scheme ?? '')?.isAuthenticated);
         if (own.length === 0) return undefined;
@@ -68,7 +68,7 @@ export class AccessControl {
     return resolved.length === 0 ? undefined : resolved;
   }
 
-  /** What whoAmI answers: user names without anything secret. */
+  /** The response to whoAmI: user names without secrets. */
   clientInfos(identities: readonly Id[]): ClientInfo[] {
     return identities.map(({ scheme: authScheme, id }) => {
       const scheme = this.schemes.get(authScheme ?? '');
@@ -98,7 +98,7 @@ function withoutDuplicates(acl: readonly ACL[]): readonly ACL[] {
   });
 }
 
-/** An ACL as those may see it who may not change it: the hashes in digest entries are hidden. */
+/** Hides the hashes in digest entries, for clients without ADMIN permission. */
 export function maskedAcl(acl: readonly ACL[]): ACL[] {
   return acl.map(({ perms, id }) => {
     if (id.scheme !== 'digest') return { perms, id };

@@ -6,26 +6,26 @@ import { isX500Name } from './x500-name.ts';
 export type SchemeName = 'digest' | 'ensemble' | 'ip' | 'key' | 'sasl' | 'x509';
 
 export interface SchemeOptions {
-  /** `user:base64` of who may do everything (zookeeper.DigestAuthenticationProvider.superDigest). */
+  /** The superuser's `user:base64` digest (zookeeper.DigestAuthenticationProvider.superDigest). */
   readonly superDigest: string | undefined;
   /** Node's name of the hash of digest ids (zookeeper.DigestAuthenticationProvider.digestAlg). */
   readonly digestAlgorithm: string;
   /** DigestAuthenticationProvider.enabled; true by default. */
   readonly digestAuthEnabled?: boolean | undefined;
-  /** authProvider.N: the schemes beside `ip` and `digest`. */
+  /** authProvider.N: schemes in addition to `ip` and `digest`. */
   readonly authSchemes?: readonly SchemeName[] | undefined;
-  /** The subject of the certificate that may do everything. */
+  /** The certificate subject of the superuser. */
   readonly x509SuperUser?: string | undefined;
-  /** letAnySaslUserDoX: the id in an ACL that stands for all who have logged in by SASL. */
+  /** letAnySaslUserDoX: the ACL id that matches every SASL-authenticated user. */
   readonly anySaslUserId?: string | undefined;
-  /** ensembleAuthName: what clients may call this ensemble. */
+  /** ensembleAuthName: the names that clients may use for this ensemble. */
   readonly ensembleNames?: readonly string[] | undefined;
 }
 
-/** What is known of a client beside what it says. */
+/** What the server knows about a client, apart from its auth packet. */
 export interface AuthClient {
   readonly remoteHost: string;
-  /** Of a certificate that is believed. */
+  /** Subject of the client's verified certificate. */
   readonly subject?: string | undefined;
   /** The data of the node `/key`. */
   key?(): Buffer | null | undefined;
@@ -35,11 +35,11 @@ export interface AuthClient {
 export interface Scheme {
   /** Whether `auth` ACL entries stand for identities of this scheme. */
   readonly isAuthenticated: boolean;
-  /** The identities that an auth packet proves; undefined when it is refused. */
+  /** The identities that an auth packet proves; undefined if authentication fails. */
   authenticate(auth: Buffer, client: AuthClient): Id[] | undefined;
   isValidId(id: string): boolean;
   matches(identity: string, aclId: string): boolean;
-  /** Where it is not the identity itself. */
+  /** Extracts the user name, if it differs from the identity. */
   userName?(identity: string): string;
 }
 
@@ -83,7 +83,7 @@ const SCHEMES: Readonly<Record<SchemeName, (options: SchemeOptions) => Scheme>> 
       return network !== undefined && address !== undefined && networkContains(network, address);
     },
   }),
-  // Apache's example of a provider: any multiple of the number in `/key` is taken.
+  // Apache's example provider, which accepts any multiple of the number in `/key`.
   key: () => ({
     isAuthenticated: true,
     authenticate(auth, client) {
@@ -97,7 +97,7 @@ const SCHEMES: Readonly<Record<SchemeName, (options: SchemeOptions) => Scheme>> 
   }),
   sasl: ({ anySaslUserId }) => ({
     isAuthenticated: true,
-    // It has an operation of its own.
+    // SASL uses its own operation instead of auth packets.
     authenticate: () => undefined,
     isValidId: (id) => !id.includes('@') || /^[^/@]*(?:\/[^/@]*)?@[^/@]*$/.test(id),
     matches: (identity, aclId) => identity === 'super' || identity === aclId || aclId === anySaslUserId,

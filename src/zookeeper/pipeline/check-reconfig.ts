@@ -8,11 +8,11 @@ import { QuorumConfigError, type QuorumVerifier, quorumVerifierOf } from '../ele
 import { CONFIG_PATH } from '../tree/path.ts';
 import type { Checked, WriteContext } from './check-write.ts';
 
-/** The ensemble, as the leader that checks a reconfiguration knows it. */
+/** The leader's view of the ensemble, used to validate a reconfiguration. */
 export interface EnsembleView {
   /** The last committed configuration. */
   readonly config: QuorumVerifier;
-  /** The last proposed one. */
+  /** The last proposed configuration. */
   readonly lastSeenConfig: QuorumVerifier;
   /** Whether one participant alone would be a standalone server. */
   readonly standaloneEnabled: boolean;
@@ -20,7 +20,7 @@ export interface EnsembleView {
   isQuorumSynced(config: QuorumVerifier): boolean;
 }
 
-/** A configuration that cannot be: the error is the client's answer. */
+/** An invalid configuration. `code` is returned to the client. */
 class Refusal extends Error {
   override name = 'Refusal';
   readonly code: ErrorCode;
@@ -46,7 +46,8 @@ export function checkReconfig(
     return ErrorCode.BADVERSION;
   const node = context.changes.get(CONFIG_PATH);
   const isAllowed = node === undefined || context.access.permits(node.acl, Perms.WRITE, context.identities);
-  // A rule of ours alone: whoever may not reconfigure hears that first, as from Apache, which takes such ids.
+  // Only this server limits server ids. An unauthorized client still gets NOAUTH first, as it would from
+  // Apache.
   if (namesOf(request).some((id) => /^\d+$/.test(id) && !isServerId(id))) {
     return isAllowed ? ErrorCode.BADARGUMENTS : ErrorCode.NOAUTH;
   }
@@ -69,7 +70,7 @@ export function checkReconfig(
   return { type: OpCode.reconfig, txn: { path: CONFIG_PATH, data, version: -1 } };
 }
 
-/** The ids of the servers that are to join, or to be all there are. */
+/** The server ids in the joining servers or the new member list. */
 function namesOf({ joiningServers, newMembers }: ReconfigRequest): string[] {
   const text = newMembers ?? joiningServers ?? '';
   return [...text.matchAll(/\bserver\.([^=:\s]+)/g)].map(([, id = '']) => id);
@@ -83,7 +84,7 @@ function nextConfig(
   if (request.newMembers === null) return incremented(request, last);
   const next = parseQuorumConfig(request.newMembers.replaceAll(',', '\n'), 'new members');
   const { participants, observers } = next;
-  // What Apache's parser of configurations throws here becomes a request that cannot be read.
+  // Apache's configuration parser throws in these cases, which clients see as MARSHALLINGERROR.
   const isImpossible =
     participants.size === 0
       ? observers.size > 0 || !standaloneEnabled
@@ -92,7 +93,10 @@ function nextConfig(
   return next;
 }
 
-/** Servers that leave, then servers that join or change. For majorities alone: new servers have no group. */
+/**
+ * Applies an incremental reconfiguration: removals, then additions and changes. Only for majority quorums,
+ * because new servers have no group.
+ */
 function incremented(request: ReconfigRequest, last: QuorumVerifier): QuorumVerifier {
   if (last.isHierarchical) throw new Refusal(ErrorCode.BADARGUMENTS);
   const peers = new Map(last.members);
@@ -122,7 +126,7 @@ function joiner(text: string): PeerSpec {
   return peer;
 }
 
-/** As StringUtils.split: blanks around parts and empty parts do not count. */
+/** Like StringUtils.split: trims each part and drops empty ones. */
 function listed(text: string | null, separator = ','): string[] {
   return (text ?? '')
     .split(separator)

@@ -18,19 +18,19 @@ import type { AccessControl } from './access-control.ts';
 import type { NodeState, OutstandingChanges } from './outstanding-changes.ts';
 import { type QuotaExcess, quotaExcesses } from './quota-check.ts';
 
-/** What the checks of one write need to know. */
+/** The state needed to validate one write. */
 export interface WriteContext {
   readonly tree: DataTree;
   readonly changes: OutstandingChanges;
   readonly access: AccessControl;
   readonly enforceQuota: boolean;
-  /** Hears of every limit that a write would go beyond. */
+  /** Called for every quota limit that a write would exceed. */
   readonly quotaExceeded: (excess: QuotaExcess) => void;
   readonly zxid: number;
   readonly timeMs: number;
   readonly sessionId: bigint;
   readonly identities: readonly Id[];
-  /** Whether the session may write at all; `isEphemeral` writes need one that every server knows. */
+  /** Whether the session may write. `isEphemeral` writes need a global session. */
   checkSession(isEphemeral: boolean): ErrorCode;
 }
 
@@ -70,7 +70,7 @@ export function checkCreate(context: WriteContext, op: CreateOp): Checked {
   if (mode === undefined) return ErrorCode.BADARGUMENTS;
   if (mode.isTtl && !context.tree.extendedTypes) return ErrorCode.UNIMPLEMENTED;
   const ttl = op.type === OpCode.createTTL ? op.request.ttl : undefined;
-  // A TTL comes with the modes and the operation that have one, and with no others.
+  // A TTL is required for the TTL modes and createTTL, and invalid otherwise.
   if (mode.isTtl !== (ttl !== undefined) || (ttl !== undefined && !isValidTtl(ttl)))
     return ErrorCode.BADARGUMENTS;
   const sessionError = context.checkSession(mode.isEphemeral);
@@ -93,8 +93,8 @@ export function checkCreate(context: WriteContext, op: CreateOp): Checked {
 }
 
 /**
- * A create within a multi, as MultiOperationRecord understands it: there the flags decide which operation it
- * is. Undefined for flags that the operation cannot have, which make the whole multi malformed.
+ * Normalizes a create in a multi like MultiOperationRecord, where the flags determine the operation. Returns
+ * undefined for invalid flags, which make the whole multi malformed.
  */
 export function createOfMulti(op: CreateOp): CreateOp | undefined {
   const { request } = op;
@@ -123,7 +123,7 @@ function createTxn(context: WriteContext, parent: NodeState, node: NewNode): Txn
     childCount: parent.childCount + 1,
   });
   const { type } = node.op;
-  // The owner as the tree will derive it from the transaction, whatever the flags said.
+  // Compute the owner as the tree will from the transaction, regardless of the flags.
   const isOwned = node.isEphemeral && (type === OpCode.create || type === OpCode.create2);
   const ephemeralOwner =
     ttl !== undefined
@@ -145,7 +145,7 @@ function createTxn(context: WriteContext, parent: NodeState, node: NewNode): Txn
   return { type, txn: { path, data, acl, ephemeral: isOwned, parentCVersion } };
 }
 
-/** As Java's `%010d`. */
+/** Formats like Java's `%010d`. */
 function sequenceNumber(cversion: number): string {
   if (cversion >= 0) return String(cversion).padStart(SEQUENCE_DIGITS, '0');
   return `-${String(-cversion).padStart(SEQUENCE_DIGITS - 1, '0')}`;
@@ -187,7 +187,7 @@ export function checkDeleteContainer(context: WriteContext, path: string | null)
   return { type: OpCode.deleteContainer, txn: { path } };
 }
 
-/** The changes that the deletion of a node makes, to it and to its parent. */
+/** Records the changes that a deletion makes to a node and its parent. */
 function removeNode(context: WriteContext, parent: NodeState, node: NodeState): void {
   const { zxid } = context;
   context.changes.update(zxid, parent, {
@@ -244,7 +244,7 @@ export function checkVersion(context: WriteContext, request: CheckVersionRequest
   return { type: OpCode.check, txn: { path, version: (node.stat.version + 1) | 0 } };
 }
 
-/** Whether no hard limit refuses so many more nodes and bytes; soft ones are told only. */
+/** Whether the added nodes and bytes stay within the hard limits. Soft limits are only logged. */
 function isWithinQuota(context: WriteContext, path: string, nodes: number, bytes: number): boolean {
   if (!context.enforceQuota) return true;
   const excesses = quotaExcesses(context.tree, path, nodes, bytes);
@@ -252,12 +252,12 @@ function isWithinQuota(context: WriteContext, path: string, nodes: number, bytes
   return !excesses.some(({ isHard }) => isHard);
 }
 
-/** -1 stands for any version. */
+/** -1 matches any version. */
 function versionFits(current: number, expected: number): boolean {
   return expected === -1 || expected === current;
 }
 
-/** The data of a request is a view of what the socket delivered: the tree keeps its own. */
+/** Request data is a view of the receive buffer, so the tree needs its own copy. */
 function copyOf(data: Buffer | null): Buffer | null {
   return data === null ? null : Buffer.from(data);
 }

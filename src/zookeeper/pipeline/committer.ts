@@ -9,24 +9,24 @@ import { replyToRefused, replyToWrite } from './write-replies.ts';
 
 export interface CommitterOptions extends ReadContext {
   monotonicMs(): number;
-  /** A session's beginning (with its timeout) or end (undefined) has been applied. */
+  /** Called when a session's creation (with its timeout) or close (undefined) has been applied. */
   sessionChanged(sessionId: bigint, timeoutMs: number | undefined): void;
-  /** A transaction is in the tree: outstanding changes up to it may go. */
+  /** Called when a transaction has been applied, so that outstanding changes up to it can be dropped. */
   applied(zxid: number): void;
-  /** A request has been answered. */
+  /** Called when a request has been responded to. */
   finished(request: Request): void;
 }
 
 /**
- * The last stage, on every server: applies committed transactions in order and answers the requests of the
- * server's own clients (CommitProcessor and FinalRequestProcessor of ZooKeeper 3.9).
+ * The last pipeline stage on every server. Applies committed transactions in order and responds to this
+ * server's clients (CommitProcessor and FinalRequestProcessor of ZooKeeper 3.9).
  *
- * Order: the requests of one session are answered in the order in which they came. A read waits for the writes
- * that its session has under way and for nobody else's; it then sees the applied tree.
+ * Responses within a session keep the request order. A read waits only for its own session's writes in
+ * flight, and then sees the applied tree.
  */
 export class Committer {
   private readonly options: CommitterOptions;
-  /** Requests that wait, by session: the first of each list is pending, and only such sessions are here. */
+  /** Queued requests by session. The first request in each list is waiting for a commit or a sync. */
   private readonly waiting = new Map<bigint, Request[]>();
   private waitingCount = 0;
   private waitingWrites = 0;
@@ -41,8 +41,7 @@ export class Committer {
   }
 
   /**
-   * A request that has been sent on its way: a write is answered when it comes back by {@link commit}, a sync by
-   * {@link synced}.
+   * Queues a submitted request. A write completes through {@link commit}, and a sync through {@link synced}.
    */
   awaitCommit(request: Request): void {
     request.isPending = true;
@@ -53,7 +52,10 @@ export class Committer {
     if (request.type !== OpCode.sync) this.waitingWrites++;
   }
 
-  /** A read, or a request that was refused before it was proposed: answered at once if it need not wait. */
+  /**
+   * Handles a read or a request rejected before proposal. Responds immediately unless earlier requests are
+   * waiting.
+   */
   execute(request: Request): void {
     const queue = this.waiting.size === 0 ? undefined : this.waiting.get(request.sessionId);
     if (queue === undefined) {
@@ -70,7 +72,10 @@ export class Committer {
     this.options.metrics.sessionQueue.add(queue.length);
   }
 
-  /** Applies the next committed transaction; answers its request, if it came from here, and the reads behind it. */
+  /**
+   * Applies the next committed transaction. If its request is local, responds to it and to the reads queued
+   * after it.
+   */
   commit(entry: TxnEntry): void {
     const { header, body } = entry;
     const { tree, metrics } = this.options;
@@ -120,14 +125,14 @@ export class Committer {
       writtenBytes.add(body.txn.path ?? '', body.txn.data?.length ?? 0);
   }
 
-  /** A sync may be answered: everything that was committed before it has been applied. */
+  /** Completes a sync: everything committed before it has been applied. */
   synced(request: Request): void {
     request.isPending = false;
     const queue = this.waiting.get(request.sessionId);
     if (queue !== undefined) this.respondToReady(request.sessionId, queue);
   }
 
-  /** Gives how many were answered. */
+  /** Returns the number of responses sent. */
   private respondToReady(sessionId: bigint, queue: Request[]): number {
     let responded = 0;
     for (let next = queue[0]; next !== undefined && next.isPending !== true; next = queue[0]) {
@@ -146,8 +151,8 @@ export class Committer {
     const { client } = request;
     if (client !== undefined) {
       if (result.type === OpCode.createSession) client.sessionCreated(request);
-      // That is about the connection, not the request: the client goes on at the server that has its session. It would take
-      // the next answer for the one that is left out.
+      // The session has moved to another server, so close the connection. Skipping only this response would
+      // make the client mismatch the next one.
       else if (hasMoved(result)) client.finish();
       else client.respond(request, this.options.tree.lastProcessedZxid, replyToWrite(body, result));
       if (result.type === OpCode.closeSession) client.closeAfterReplies();
@@ -162,7 +167,7 @@ export class Committer {
       if (refusal === ErrorCode.SESSIONMOVED) {
         client.finish();
       } else if (request.type === OpCode.closeSession && refusal === undefined) {
-        // Of a session that this server alone knows: no transaction is needed.
+        // Closing a local session needs no transaction.
         client.respond(request, this.options.tree.lastProcessedZxid, { error: ErrorCode.OK });
         client.closeAfterReplies();
       } else {
@@ -177,17 +182,17 @@ export class Committer {
 }
 
 /**
- * Whether a transaction is what a waiting request has become. Where another server prepared it, session and number
- * tell: a session's requests that went by way of other servers do not wait here.
+ * Whether a transaction belongs to a waiting request. If another server prepared it, session id and cxid
+ * identify it, because requests sent through other servers are not queued here.
  */
 function isFor(request: Request, { header }: TxnEntry): boolean {
   if (request.entry !== undefined) return request.entry.header.zxid === header.zxid;
-  // A session may be made known to the ensemble while a request of it waits.
+  // A local session may be upgraded while one of its requests is waiting.
   if (header.type === OpCode.createSession && request.type !== OpCode.createSession) return false;
   return request.isPending === true && isWrite(request.type) && request.cxid === header.cxid;
 }
 
-/** Whether a write was refused because its session is attached elsewhere by now; of a multi one part says so. */
+/** Whether a write failed with SESSIONMOVED. In a multi, one of the results has that error. */
 function hasMoved({ error, results = [] }: TxnResult): boolean {
   return error === ErrorCode.SESSIONMOVED || results.some((part) => part.error === ErrorCode.SESSIONMOVED);
 }

@@ -2,9 +2,9 @@ import type { Clock } from '../../env/clock.ts';
 import type { EncodedTxn } from '../../wire/zookeeper/txn-entry.ts';
 import type { PipelineMetrics } from './pipeline-metrics.ts';
 
-/** The transaction log, as the pipeline needs it. */
+/** The transaction log interface that the pipeline uses. */
 export interface TxnLog {
-  /** Adds a transaction behind all others. It need not be durable before {@link sync}. */
+  /** Appends a transaction. It need not be durable before {@link sync}. */
   append(txn: EncodedTxn): void;
   /** Makes everything appended before the call durable. */
   sync(): Promise<void>;
@@ -12,31 +12,31 @@ export interface TxnLog {
 
 export interface GroupCommitOptions {
   log: TxnLog;
-  /** Calls `action` when the turn under way has sent what it has to say. */
+  /** Calls `action` after the current turn has flushed its output. */
   afterTurn(action: () => void): void;
   clock: Clock;
   metrics: PipelineMetrics;
-  /** Transactions are durable: all that shared a sync, in order. */
+  /** Called with the transactions of one sync, in order, once they are durable. */
   durable(group: readonly EncodedTxn[]): void;
-  /** The log cannot be written any more: nothing proposed from here on will become durable. */
+  /** Called when the log has failed. No later proposal will become durable. */
   failed(error: unknown): void;
 }
 
 /**
- * Writes transactions to the log such that all that wait share one sync (SyncRequestProcessor of 3.9): those
- * of one turn go together, and those that come while a sync is under way form the next group.
+ * Batches transactions so that they share one sync (SyncRequestProcessor of 3.9). The transactions of one
+ * turn form a group, and those that arrive during a sync form the next.
  */
 export class GroupCommit {
   private readonly options: GroupCommitOptions;
   private waiting: EncodedTxn[] = [];
-  /** When each of those came, in monotonic milliseconds. */
+  /** Monotonic arrival time of each waiting transaction. */
   private waitingSinceMs: number[] = [];
   private isBusy = false;
   private isStopped = false;
   private hasFailed = false;
-  /** Wait for everything to be durable. */
+  /** Callbacks that wait until everything is durable. */
   private durableWaiters: (() => void)[] = [];
-  /** Wait for the log to have done what it can. */
+  /** Callbacks that wait until the log is idle or has failed. */
   private endWaiters: (() => void)[] = [];
 
   constructor(options: GroupCommitOptions) {
@@ -55,7 +55,7 @@ export class GroupCommit {
     this.options.afterTurn(() => this.writeGroup());
   }
 
-  /** Takes nothing more, and resolves when everything taken so far is durable, or has failed. */
+  /** Stops accepting transactions, and resolves when the accepted ones are durable or have failed. */
   stop(): Promise<void> {
     this.isStopped = true;
     if (!this.isBusy) return Promise.resolve();
@@ -64,7 +64,10 @@ export class GroupCommit {
     });
   }
 
-  /** Calls `action` when everything taken so far is durable, at once if it is; never after a failure. */
+  /**
+   * Calls `action` when all accepted transactions are durable, immediately if they are. Never calls it after
+   * a failure.
+   */
   whenDurable(action: () => void): void {
     if (this.hasFailed) return;
     if (this.isBusy) this.durableWaiters.push(action);
@@ -97,7 +100,7 @@ export class GroupCommit {
   }
 
   private groupIsDurable(group: readonly EncodedTxn[]): void {
-    // Busy until the end: what is proposed meanwhile belongs to the next group.
+    // Stay busy during the callback, so that new proposals join the next group.
     this.options.durable(group);
     if (this.waiting.length > 0) {
       this.writeGroup();

@@ -48,7 +48,7 @@ function segments(text: string): number[] | undefined {
   return values;
 }
 
-/** An address or a network, `a.b.c.d[/bits]`, taken apart. */
+/** A parsed address or network, `a.b.c.d[/bits]`. */
 export interface IpNetwork {
   address: Uint8Array;
   bits: number;

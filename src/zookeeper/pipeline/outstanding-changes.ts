@@ -25,9 +25,9 @@ interface Change {
 const COMPACT_AT = 1024;
 
 /**
- * What transactions that are proposed and not yet applied will have done to the tree: new requests are checked
- * against it, so that they need not wait for each other (ChangeRecord of ZooKeeper 3.9). '/' is the root's only
- * name here, so that a change of its data and one of its children meet.
+ * The effects of transactions that are proposed but not yet applied (ChangeRecord of ZooKeeper 3.9). New
+ * requests are validated against them, so that writes can be pipelined. The root is always keyed as '/', so
+ * that changes to its data and to its children share one entry.
  */
 export class OutstandingChanges {
   private readonly tree: DataTree;
@@ -35,7 +35,7 @@ export class OutstandingChanges {
   private changes: Change[] = [];
   private head = 0;
   private digestDelta = 0;
-  /** While a multi is being prepared: what the paths that it changes were before. */
+  /** The previous entries of the paths changed by the multi being prepared. */
   private undo: Map<string, Change | undefined> | undefined;
 
   constructor(tree: DataTree) {
@@ -49,7 +49,7 @@ export class OutstandingChanges {
   get(path: string): NodeState | undefined {
     const change = this.newest.get(path);
     if (change !== undefined) return change.state;
-    // Only '/' names the root: the empty path passes no check of a write.
+    // Only '/' names the root, because the empty path is invalid for writes.
     const node = path === '' ? undefined : this.tree.get(path);
     if (node === undefined) return undefined;
     const { stat, childCount, data } = node;
@@ -69,12 +69,12 @@ export class OutstandingChanges {
     return this.digestDelta === 0 ? digest : BigInt.asIntN(64, digest + BigInt(this.digestDelta));
   }
 
-  /** A node that does not exist yet comes into being. */
+  /** Records the creation of a node. */
   create(zxid: number, state: Omit<NodeState, 'digest'>): void {
     this.put(zxid, state, 0);
   }
 
-  /** A node changes; `before` is what {@link get} gave. */
+  /** Records a change to a node. `before` is the result of {@link get}. */
   update(zxid: number, before: NodeState, change: Partial<Omit<NodeState, 'path' | 'digest'>>): void {
     this.put(zxid, { ...before, ...change }, before.digest);
   }
@@ -99,7 +99,7 @@ export class OutstandingChanges {
     this.digestDelta += change.digestDelta;
   }
 
-  /** From here on changes can be taken back by {@link rollback}, until {@link keep}. Never nested. */
+  /** Starts recording changes for {@link rollback}, until {@link keep}. Must not be nested. */
   begin(): void {
     this.undo = new Map();
   }
@@ -108,7 +108,7 @@ export class OutstandingChanges {
     this.undo = undefined;
   }
 
-  /** Takes back all changes since {@link begin}, which are those of `zxid`. */
+  /** Undoes all changes since {@link begin}, which belong to `zxid`. */
   rollback(zxid: number): void {
     for (let last = this.changes.at(-1); last?.zxid === zxid && this.size > 0; last = this.changes.at(-1)) {
       this.changes.pop();
@@ -121,7 +121,10 @@ export class OutstandingChanges {
     this.undo = undefined;
   }
 
-  /** Takes back the changes of `zxid`, which are the latest, without {@link begin}: looks for what was before them. */
+  /**
+   * Undoes the changes of `zxid`, which must be the latest, by searching for the earlier entries. Needs no
+   * {@link begin}.
+   */
   revoke(zxid: number): void {
     this.undo = new Map();
     for (let i = this.changes.length - 1; i >= this.head && this.changes[i]?.zxid === zxid; i--) {
@@ -136,7 +139,7 @@ export class OutstandingChanges {
     this.rollback(zxid);
   }
 
-  /** Everything up to `zxid` is in the tree now. */
+  /** Drops the changes up to `zxid`, which are now in the tree. */
   applied(zxid: number): void {
     for (let first = this.changes[this.head]; first !== undefined && first.zxid <= zxid; ) {
       if (this.newest.get(first.path) === first) this.newest.delete(first.path);

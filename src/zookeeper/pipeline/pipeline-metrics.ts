@@ -6,7 +6,10 @@ const MAX_NAMESPACE_LENGTH = 255;
 /** No child of the root has this name. */
 const OTHER_NAMESPACES = '/';
 
-/** Bytes by the first name in their paths. Clients choose those, so all beyond a limit count as one; Apache has none. */
+/**
+ * Bytes by top-level path component. Clients choose the names, so those beyond a limit share one entry.
+ * Apache has no limit.
+ */
 class NamespaceBytes {
   readonly byNamespace = new Map<string, Summary>();
 
@@ -25,44 +28,54 @@ class NamespaceBytes {
   }
 }
 
-/** What requests spend on the stages of the pipeline (ServerMetrics of 3.9), in milliseconds. */
+/** Metrics of the request pipeline's stages (ServerMetrics of 3.9). Times are in milliseconds. */
 export class PipelineMetrics {
-  /** Writes that came to be prepared, and how long after their arrival. */
+  /** Number of writes prepared, and the time from arrival to preparation. */
   prepRequests = 0;
   readonly prepQueueMs = new Summary({ detailed: true });
-  /** The making of a transaction, and of one that ends a session. */
+  /** Time to prepare any transaction, and to prepare a closeSession. */
   readonly prepMs = new Summary();
   readonly closeSessionPrepMs = new Summary({ detailed: true });
-  /** Changes of nodes that were prepared, and those of them that have reached the tree. */
+  /** Number of node changes prepared, and number applied to the tree. */
   changesQueued = 0;
   changesRemoved = 0;
-  /** Transactions given to the log. */
+  /** Number of transactions submitted to the log. */
   syncRequests = 0;
-  /** How many wait for the log, seen whenever one comes. */
+  /** Length of the log queue, sampled on each append. */
   readonly syncQueueSize = new Summary();
-  /** A transaction's wait until it is written; the writing and syncing of a group; both. */
+  /** Time a transaction is queued, time to write and sync a group, and their sum. */
   readonly syncQueueMs = new Summary({ detailed: true });
   readonly syncFlushMs = new Summary({ detailed: true });
   readonly syncQueueAndFlushMs = new Summary({ detailed: true });
-  /** The appending of a group, without its sync. */
+  /** Time to append a group, excluding the sync. */
   readonly syncProcessMs = new Summary();
-  /** From the arrival of a write to its commit, and of a read until it goes; 0 where it waits for nothing. */
+  /**
+   * Time from a write's arrival to its commit, and from a read's arrival to its execution (0 if it did not
+   * wait).
+   */
   readonly writeCommitMs = new Summary({ detailed: true });
   readonly readCommitMs = new Summary({ detailed: true });
-  /** Writes and reads of this server's clients that wait for a commit, seen at each commit. */
+  /** Number of local writes and reads waiting for a commit, sampled at each commit. */
   readonly writesWaiting = new Summary();
   readonly readsWaiting = new Summary();
-  /** Applying a transaction with all answers that this allows; without the reads behind it; answering a read. */
+  /**
+   * Time to apply a transaction including the reads it unblocks, the same without those reads, and time per
+   * read.
+   */
   readonly commitMs = new Summary();
   readonly writeFinalMs = new Summary({ detailed: true });
   readonly readFinalMs = new Summary({ detailed: true });
-  /** Requests of a session that wait, seen whenever one comes behind others, and sessions that have such. */
+  /**
+   * Length of a session's queue, sampled when a request is queued, and the number of sessions with a queue.
+   */
   readonly sessionQueue = new Summary();
   readonly pendingSessions = new Summary();
-  /** Of the commit of a client's write: the reads that had waited for it, and 1 if its session has no more that waits. */
+  /** Per committed local write: the number of reads unblocked, and 1 if the session's queue is now empty. */
   readonly readsAfterWrite = new Summary();
   readonly sessionsDrained = new Summary();
-  /** The age of transactions, by the clock of who made them, when they are applied while this server serves. */
+  /**
+   * Time from a transaction's creation, by the leader's clock, until this server applies it while serving.
+   */
   readonly propagationMs = new Summary({ detailed: true });
   readonly readBytes = new NamespaceBytes();
   readonly writtenBytes = new NamespaceBytes();

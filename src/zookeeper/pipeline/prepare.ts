@@ -47,11 +47,11 @@ export interface PreparerOptions {
   sessions: SessionTracker;
   access: AccessControl;
   zxids: ZxidSource;
-  /** The longest transaction that every server reads. */
+  /** Maximum transaction size that every server can read. */
   maxTxnBytes: number;
   /** zookeeper.enforceQuota */
   enforceQuota: boolean;
-  /** Hears of every limit that a write would go beyond. */
+  /** Called for every quota limit that a write would exceed. */
   quotaExceeded?: (excess: QuotaExcess) => void;
   /** reconfigEnabled */
   reconfigEnabled: boolean;
@@ -59,27 +59,27 @@ export interface PreparerOptions {
   ensemble: EnsembleView | undefined;
 }
 
-/** The moment of a request, in both clocks. */
+/** The time of a request on both clocks. */
 export interface Now {
   wallMs: number;
   monotonicMs: number;
 }
 
-/** The timeout of a session whose end has begun: no client can have asked for it. */
+/** The timeout that marks a session as closing. No client can negotiate this value. */
 export const ENDING_TIMEOUT_MS = 0;
 
-/** What stands in front of the path of a deletion in a multi: a type and two lengths. */
+/** Overhead of one delete in a multi: a type and two lengths. */
 const SUB_TXN_BYTES = 12;
 
 /**
- * The first stage, on the server that orders writes: turns a request into an idempotent transaction with a zxid,
- * checked against the tree and everything proposed before (PrepRequestProcessor of ZooKeeper 3.9). A write
- * that is refused becomes an error transaction, so that it has its place in the order as well.
+ * The first pipeline stage, on the leader or standalone server (PrepRequestProcessor of ZooKeeper 3.9).
+ * Validates a request against the tree and all earlier proposals, and turns it into an idempotent transaction
+ * with a zxid. A rejected write becomes an error transaction, so that it keeps its place in the order.
  */
 export class Preparer {
   readonly changes: OutstandingChanges;
   private readonly options: PreparerOptions;
-  /** Sessions of which it is in the log that they end. */
+  /** Sessions whose closing marker has been proposed. */
   private readonly ending = new Set<bigint>();
 
   constructor(options: PreparerOptions) {
@@ -87,7 +87,10 @@ export class Preparer {
     this.changes = new OutstandingChanges(options.tree);
   }
 
-  /** Gives what is to be proposed, also in `request.entry`; for a request that cannot even be read `request.refusal`. */
+  /**
+   * Returns the transaction to propose and sets `request.entry`. Sets `request.refusal` instead if the
+   * request is malformed.
+   */
   prepare(request: Request, now: Now): EncodedTxn | undefined {
     try {
       const op = readWrite(request);
@@ -103,8 +106,8 @@ export class Preparer {
   }
 
   /**
-   * Refuses what is longer than other servers take, or this one from its own log: a request may grow, by what `auth` in its
-   * ACLs stands for. Departs from 3.9, where one leader after the other falls over such a transaction.
+   * Rejects a transaction too large for other servers or for log replay. A request can grow when `auth` ACL
+   * entries are expanded. In 3.9, such a transaction crashes one leader after another.
    */
   private encode(request: Request, context: WriteContext, checked: Checked): EncodedTxn {
     const txn = encodedTxn(this.entryOf(request, context, checked));
@@ -114,9 +117,9 @@ export class Preparer {
   }
 
   /**
-   * A transaction to go ahead of the end of a session that has more ephemerals than one may name: it deletes some of them.
-   * Undefined when the session may be closed. The first one says that there is no way back: if this server falls meanwhile,
-   * the next one must not give a client its session again with a part of its nodes.
+   * If a closing session has too many ephemerals for one transaction, returns a transaction that deletes some
+   * of them. Returns undefined once the session can be closed. The first transaction marks the session as
+   * closing, so that after a failover the client cannot resume it with some nodes missing.
    */
   prepareRemoval(request: Request, wallMs: number): EncodedTxn | undefined {
     const { sessions, zxids, maxTxnBytes } = this.options;
@@ -130,17 +133,17 @@ export class Preparer {
       if (bytes > maxTxnBytes / 2) break;
     }
     if (bytes <= maxTxnBytes / 2) return undefined;
-    // The last one may be all too long, and is left for the next transaction unless it is alone.
+    // The last path may exceed the limit, so leave it for the next transaction unless it is the only one.
     if (paths.length > 1) paths.pop();
     sessions.setClosing(sessionId);
     if (!this.ending.has(sessionId)) {
       this.ending.add(sessionId);
-      // Without the number of the request, so that nobody takes it for the answer to that.
+      // Use cxid 0, so that this transaction is not taken as the response to the request.
       const mark = { ...request, cxid: 0 };
       const begun: Checked = { type: OpCode.createSession, txn: { timeOut: ENDING_TIMEOUT_MS } };
       return encodedTxn(this.entryOf(mark, this.contextOf(mark, zxids.next(), wallMs), begun));
     }
-    // Of no session, for the same reason.
+    // Use no session, for the same reason.
     const own = { ...request, sessionId: 0n, cxid: 0 };
     const context = this.contextOf(own, zxids.next(), wallMs);
     this.removeAll(context, paths);
@@ -148,7 +151,7 @@ export class Preparer {
     return encodedTxn(this.entryOf(own, context, { type: OpCode.multi, txns }));
   }
 
-  /** Nodes without children. Each parent changes once, for there may be hundreds of thousands. */
+  /** Removes leaf nodes. Each parent is updated once, because there may be hundreds of thousands of nodes. */
   private removeAll({ zxid }: WriteContext, paths: readonly string[]): void {
     const { changes } = this;
     const removed = new Map<string, number>();
@@ -167,7 +170,7 @@ export class Preparer {
     }
   }
 
-  /** A transaction that only reports an error: the answer to a request of another server that cannot be read. */
+  /** Creates an error transaction, the response to an invalid request forwarded by a learner. */
   refuse(request: Request, error: ErrorCode, wallMs: number): EncodedTxn {
     const context = this.contextOf(request, this.options.zxids.next(), wallMs);
     return encodedTxn(this.entryOf(request, context, error));
@@ -235,7 +238,7 @@ export class Preparer {
     }
   }
 
-  /** All operations or none: the first that fails takes back what those before it would have done. */
+  /** A multi is atomic: the first failure rolls back the earlier operations. */
   private checkMulti(requested: readonly MultiOp[], context: WriteContext): Checked {
     const ops = requested.map(writeOfMulti);
     if (!ops.every((op) => op !== undefined)) return ErrorCode.MARSHALLINGERROR;
@@ -257,8 +260,8 @@ export class Preparer {
   }
 
   /**
-   * Departs from 3.9, which asks for no owner here: a request to close that was on its way by way of a server that the
-   * session has left would end the session in the middle of its work at another one.
+   * Unlike 3.9, checks the session's owner. Otherwise a delayed close request from the client's previous
+   * server would end a session that is active on another one.
    */
   private closeSession(context: WriteContext, owner: unknown): Checked {
     const { sessions } = this.options;
@@ -273,7 +276,9 @@ export class Preparer {
 
 type MultiWrite = Exclude<MultiOp, { type: typeof OpCode.getChildren | typeof OpCode.getData }>;
 
-/** Undefined for what makes a multi malformed as a whole: reads, null paths, impossible flags. */
+/**
+ * Returns undefined for operations that make the whole multi malformed: reads, null paths and invalid flags.
+ */
 function writeOfMulti(op: MultiOp): MultiWrite | undefined {
   if (op.request.path === null) return undefined;
   switch (op.type) {
@@ -305,7 +310,7 @@ function checkMultiOp(op: MultiWrite, context: WriteContext): Checked {
   }
 }
 
-/** Whether the body of a write is what its type asks for: whoever orders writes can prepare it. */
+/** Whether a write's body can be parsed, so that the leader can prepare it. */
 export function isReadableWrite(request: Request): boolean {
   if (!isWrite(request.type)) return false;
   try {
@@ -317,7 +322,7 @@ export function isReadableWrite(request: Request): boolean {
   }
 }
 
-/** Which operations of a request, the only one or those of a multi, would make a node that ends with its session. */
+/** For each operation of a request or multi, whether it creates an ephemeral node. */
 export function ephemeralParts(request: Request): readonly boolean[] {
   if (!isReadableWrite(request)) return [];
   const op = readWrite(request);

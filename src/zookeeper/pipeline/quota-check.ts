@@ -1,22 +1,22 @@
 import { limitPath, parseStatsTrack, usagePath } from '../../wire/zookeeper/quota.ts';
 import type { DataTree } from '../tree/data-tree.ts';
 
-/** A limit that a write would go beyond. */
+/** A quota limit that a write would exceed. */
 export interface QuotaExcess {
   /** The path with the quota. */
   readonly path: string;
   readonly what: 'count' | 'bytes';
-  /** A hard limit refuses the write, a soft one is only told. */
+  /** A hard limit rejects the write. A soft limit is only logged. */
   readonly isHard: boolean;
   readonly limit: number;
-  /** With the write. */
+  /** Usage including the write. */
   readonly usage: number;
 }
 
 /**
- * The limits that so many more nodes and bytes at `path` would go beyond, of the quota that covers it
- * (ZooKeeperServer.checkQuota). Where there is a hard limit, the soft one of the same kind does not count. Usage is
- * that of the applied tree: as in 3.9, writes that are under way together can overshoot.
+ * Returns the limits that adding `nodes` and `bytes` at `path` would exceed (ZooKeeperServer.checkQuota). A
+ * hard limit overrides the soft limit of the same kind. Usage comes from the applied tree, so as in 3.9,
+ * concurrent writes can overshoot.
  */
 export function quotaExcesses(tree: DataTree, path: string, nodes: number, bytes: number): QuotaExcess[] {
   const limited = tree.quotaCovering(path);

@@ -12,7 +12,7 @@ import { type AccessControl, maskedAcl } from './access-control.ts';
 import type { PipelineMetrics } from './pipeline-metrics.ts';
 import type { Reply, Request, RequestClient } from './request.ts';
 
-/** What reads need: the applied tree, its watches, and who may read. */
+/** The state that reads need: the applied tree, its watches and access control. */
 export interface ReadContext {
   readonly tree: DataTree;
   readonly watches: Watches<RequestClient>;
@@ -20,10 +20,10 @@ export interface ReadContext {
   readonly metrics: PipelineMetrics;
 }
 
-/** What Apache adds to the bytes of every read for the stat. */
+/** The size that Apache adds for the stat in its read metrics. */
 const STAT_BYTES = 68;
 
-/** The body of a multi's answer, as a record. */
+/** The body of a multi response, as a record type. */
 export const MultiResponse: Pick<FieldType<readonly MultiResult[]>, 'write'> & FieldType<unknown> = {
   name: 'MultiResponse',
   minBytes: 0,
@@ -40,7 +40,7 @@ const BAD_ARGUMENTS: Reply = { error: ErrorCode.BADARGUMENTS };
 const MALFORMED: Reply = { error: ErrorCode.MARSHALLINGERROR };
 const NO_WATCHER: Reply = { error: ErrorCode.NOWATCHER };
 
-/** Answers a read from the applied tree and sets the watch it asks for (FinalRequestProcessor of 3.9). */
+/** Executes a read against the applied tree and sets the requested watch (FinalRequestProcessor of 3.9). */
 export function executeRead(context: ReadContext, request: Request): Reply {
   try {
     return dispatch(context, request, new ByteReader(request.body));
@@ -50,7 +50,7 @@ export function executeRead(context: ReadContext, request: Request): Reply {
   }
 }
 
-/** What the paths of a malformed request come to: Apache's server fails on them in the same way. */
+/** Treats a null path as a malformed request, as Apache's server does. */
 function required(path: string | null): string {
   if (path === null) throw new MalformedError('a path is null');
   return path;
@@ -91,7 +91,7 @@ function dispatch(context: ReadContext, request: Request, reader: ByteReader): R
 
 function watchOperation(context: ReadContext, request: Request, reader: ByteReader): Reply {
   const { client } = request;
-  // Nobody to tell: watches belong to connections.
+  // Watches belong to connections, and this request has none.
   if (client === undefined) return OK;
   const { watches, tree } = context;
   switch (request.type) {
@@ -130,7 +130,7 @@ function isWatcherType(type: number): boolean {
   return type >= WatcherType.children && type <= WatcherType.persistentRecursive;
 }
 
-/** The node, or why the client does not get it. */
+/** Returns the node, or the error reply if it is missing or not readable. */
 function readable(context: ReadContext, request: Request, path: string): DataNode | Reply {
   const node = context.tree.get(path);
   if (node === undefined) return NONODE;
@@ -191,7 +191,7 @@ function readChildren({ metrics }: ReadContext, path: string, node: DataNode) {
   return children;
 }
 
-/** For READ or ADMIN; the hashes in digest entries only for ADMIN. */
+/** Requires READ or ADMIN. Digest hashes are shown only with ADMIN. */
 function getAcl(context: ReadContext, request: Request, body: protocol.GetACLRequest): Reply {
   const node = context.tree.get(required(body.path));
   if (node === undefined) return NONODE;
@@ -220,7 +220,7 @@ function getEphemerals(context: ReadContext, request: Request, body: protocol.Ge
   return reply(protocol.GetEphemeralsResponse, { ephemerals });
 }
 
-/** Every part has its own result: one that fails does not hinder the others. */
+/** Each operation has its own result, and a failure does not affect the others. */
 function multiRead(context: ReadContext, request: Request, reader: ByteReader): Reply {
   const results = readMultiRequest(reader).map((op): MultiResult => {
     let result: Reply;

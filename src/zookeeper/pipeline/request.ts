@@ -4,27 +4,27 @@ import { OpCode } from '../../wire/zookeeper/op-codes.ts';
 import type { TxnEntry } from '../../wire/zookeeper/txn-entry.ts';
 import type { Watcher } from '../watch/watches.ts';
 
-/** The answer to one request: an error code and, where there is one, a record. */
+/** The response to one request: an error code and an optional record. */
 export interface Reply {
   error: number;
   record?: { type: FieldType<unknown>; value: unknown };
 }
 
-/** The connection that a request came by, as the pipeline sees it. */
+/** The pipeline's view of the connection that a request arrived on. */
 export interface RequestClient extends Watcher {
-  /** Answers a request. Replies come in the order in which the session's requests came. */
+  /** Sends a response. Responses keep the order of the session's requests. */
   respond(request: Request, zxid: number, reply: Reply): void;
-  /** The session is in the log: the client may know. */
+  /** The session's creation is committed, so the connect response can be sent. */
   sessionCreated(request: Request): void;
-  /** The session is closed: what this turn still answers is the last. */
+  /** Closes the connection after this turn's responses, because the session is closed. */
   closeAfterReplies(): void;
-  /** The session has moved: nothing is answered from now on, not what waits already either. */
+  /** The session has moved. No further request gets a response, including those already queued. */
   finish(): void;
 }
 
 /**
- * One request on its way through the stages. `body` is the record behind the request header; what keeps a
- * part of it beyond the request's life copies it.
+ * A request in the pipeline. `body` is the record after the request header; copy any part that must outlive
+ * the request.
  */
 export interface Request {
   readonly sessionId: bigint;
@@ -37,15 +37,15 @@ export interface Request {
   readonly identities: readonly Id[];
   /** The server that the client is connected to. */
   readonly owner: unknown;
-  /** Monotonic, in milliseconds. */
+  /** Monotonic arrival time in milliseconds. */
   readonly receivedMs: number;
-  /** What the request proposes, once prepared: a transaction, possibly one that only reports an error. */
+  /** The prepared transaction, which may be an error transaction. */
   entry?: TxnEntry;
-  /** While the ensemble has to agree before the request can be answered. */
+  /** Set while the response waits for the ensemble. */
   isPending?: boolean;
   /** Why the request was refused before anything was proposed. */
   refusal?: number;
-  /** Which operation of a multi was the reason; without it the request was refused as a whole. */
+  /** Index of the multi operation that caused the refusal. Absent if the whole request was refused. */
   refusedPart?: number;
 }
 

@@ -10,10 +10,10 @@ import type { TxnResult } from '../tree/apply-txn.ts';
 import { MultiResponse } from './read-operations.ts';
 import type { Reply, Request } from './request.ts';
 
-/** The answer to a write, from its transaction and what that did when it was applied. */
+/** Builds the response to a write from its transaction and the result of applying it. */
 export function replyToWrite(body: TxnBody, result: TxnResult): Reply {
   const { type, error } = result;
-  // A multi answers with its parts, whether it failed or not.
+  // A multi returns its per-operation results, even if it failed.
   if (type === OpCode.multi) return withRecord(MultiResponse, (result.results ?? []).map(multiResult));
   if (error !== ErrorCode.OK) return { error };
   if (body.type === OpCode.reconfig) {
@@ -35,7 +35,10 @@ export function replyToWrite(body: TxnBody, result: TxnResult): Reply {
   }
 }
 
-/** The answer to a write that nothing came of. A multi tells by its parts which of them was the reason. */
+/**
+ * Builds the response to a write that was rejected before proposal. For a multi, the results show which
+ * operation failed.
+ */
 export function replyToRefused({ type, body, refusedPart }: Request, error: number): Reply {
   if (type !== OpCode.multi || refusedPart === undefined) return { error };
   const results = readMultiRequest(new ByteReader(body)).map((_, part): MultiResult => {

@@ -3,7 +3,10 @@ import { epochOf, makeZxid } from '../../wire/zookeeper/zxid.ts';
 
 export { counterOf, epochOf, makeZxid } from '../../wire/zookeeper/zxid.ts';
 
-/** Gives out zxids in order. A leader sets its epoch first; a standalone server goes on where its log ends. */
+/**
+ * Assigns zxids in order. A leader starts a new epoch, and a standalone server continues from the end of its
+ * log.
+ */
 export class ZxidSource {
   private latest: number;
 
@@ -11,7 +14,7 @@ export class ZxidSource {
     this.latest = last;
   }
 
-  /** The last zxid given out. */
+  /** The last zxid assigned. */
   get last(): number {
     return this.latest;
   }

@@ -7,17 +7,16 @@ export interface SessionExpiryOptions {
   timers: Timers;
   tracker: SessionTracker;
   tickMs: number;
-  /** The time of these is up; each is told once. */
+  /** Called once for each expired session. */
   expired(sessionIds: readonly bigint[]): void;
 }
 
 /**
- * Looks whose time is up. Departs from 3.9 (SessionTrackerImpl), where a server that has stood still ends the sessions
- * of clients that have pinged all the time: their pings wait in its sockets, or at followers, which tell of them when
- * they are asked. Here it listens for a tick first.
+ * Checks for expired sessions. After a process pause, 3.9 (SessionTrackerImpl) expires healthy sessions whose
+ * pings are still in socket buffers or at followers. This class first waits a grace period of one tick.
  *
- *     watching  --most of a tick has passed without a look--> listening
- *     listening --a tick without that--> watching
+ *     checking     --no check for most of a tick--> grace period
+ *     grace period --a tick without another pause--> checking
  */
 export class SessionExpiry {
   private readonly options: SessionExpiryOptions;
@@ -35,12 +34,12 @@ export class SessionExpiry {
     const { clock, timers, tracker, tickMs } = this.options;
     const nowMs = clock.monotonicMs();
     this.lastCheckMs = nowMs;
-    // A leap is no standstill: all who live have been heard before the next look.
+    // A test clock jump is not a pause: all live clients send a heartbeat before the next check.
     this.leaps ??= timers.onLeap?.('signs', () => {
       this.lastCheckMs = clock.monotonicMs();
     });
     const waitMs = Math.max(tracker.msToNextExpiry(nowMs), this.graceUntilMs - nowMs);
-    // Often enough to notice when nobody was here.
+    // Check often enough to detect a pause.
     this.timer = timers.after(Math.max(1, Math.ceil(Math.min(waitMs, tickMs / 2))), () => this.check());
   }
 
@@ -58,7 +57,7 @@ export class SessionExpiry {
       this.start();
       return;
     }
-    // What has come by now is read first.
+    // Process pending network input first.
     timers.soon(() => {
       if (this.isStopped) return;
       this.expire();

@@ -1,6 +1,6 @@
 import { createHmac } from 'node:crypto';
 
-/** Mixed into session ids (ZooKeeperServer.superSecret): not a secret at all, and the same everywhere. */
+/** Mixed into session ids (ZooKeeperServer.superSecret). It is a public constant, not a secret. */
 const SALT = 0xb3415c00n;
 
 const PASSWORD_BYTES = 16;
@@ -11,9 +11,9 @@ const INCREMENT = 0xbn;
 const STATE_BITS = 48;
 
 /**
- * The password of a session. Every Apache server computes the same from the session id alone
- * (`new java.util.Random(id ^ superSecret).nextBytes(16)`), which is how a client can go on with its session
- * on another server; so must we. It protects against mistakes, not against attackers, unless the servers share a `secret`.
+ * The password of a session. Apache's servers derive it from the session id alone (`new java.util.Random(id ^
+ * superSecret).nextBytes(16)`), so that a client can move between servers, and this server must match them.
+ * It protects against mistakes but not attackers, unless the servers share a `secret`.
  */
 export function sessionPassword(sessionId: bigint, secret?: string): Buffer {
   if (secret !== undefined)

@@ -1,14 +1,14 @@
 import { ErrorCode } from '../../wire/zookeeper/errors.ts';
 
-/** A session in the eyes of the server that decides about it. */
+/** A session, as tracked by the server that expires it. */
 export interface Session {
   readonly id: bigint;
   readonly timeoutMs: number;
-  /** Set once the closing transaction is on its way: from then on the session can do nothing any more. */
+  /** Set once its close is being proposed. All later requests of the session are rejected. */
   isClosing: boolean;
   /** The server that the session's client is connected to; undefined until it is known. */
   owner: unknown;
-  /** The bucket that the session expires with: a multiple of the tick, in the clock of `nowMs`. */
+  /** The session's expiry bucket: a multiple of the tick, on the clock of `nowMs`. */
   expiresAtMs: number;
 }
 
@@ -16,9 +16,9 @@ export interface SessionTrackerOptions {
   tickMs: number;
   /** Monotonic, in milliseconds. */
   nowMs: number;
-  /** The first session id to give out. */
+  /** The first session id to assign. */
   firstSessionId: bigint;
-  /** What {@link SessionTracker.check} says of sessions that are not here; UNKNOWNSESSION by default. */
+  /** The result of {@link SessionTracker.check} for untracked sessions. Default UNKNOWNSESSION. */
   unknownSession?: ((id: bigint) => ErrorCode) | undefined;
 }
 
@@ -35,9 +35,8 @@ export function firstSessionId(serverId: number, wallClockMs: number): bigint {
 }
 
 /**
- * The sessions of a server and when they expire (SessionTrackerImpl, ExpiryQueue). Time is cut into ticks:
- * a session expires with its bucket, at most one tick late and never early. Transitions of a session:
- * tracked -> (touched)* -> closing -> removed.
+ * Tracks sessions and their expiry (SessionTrackerImpl, ExpiryQueue). Sessions are bucketed by tick, so they
+ * expire at most one tick late and never early. Lifecycle: tracked -> (touched)* -> closing -> removed.
  */
 export class SessionTracker {
   private readonly sessions = new Map<bigint, Session>();
@@ -71,7 +70,7 @@ export class SessionTracker {
     return [...this.buckets].sort(([a], [b]) => a - b);
   }
 
-  /** A new session under an id that no session has. */
+  /** Creates a session with an unused id. */
   create(timeoutMs: number, nowMs: number): bigint {
     while (this.sessions.has(this.nextId)) this.nextId++;
     const id = this.nextId++;
@@ -79,7 +78,7 @@ export class SessionTracker {
     return id;
   }
 
-  /** Begins to watch over a session, or touches it when it is known. */
+  /** Starts tracking a session, or touches it if it is already tracked. */
   track(id: bigint, timeoutMs: number, nowMs: number): void {
     const known = this.sessions.get(id);
     const session = known ?? { id, timeoutMs, isClosing: false, owner: undefined, expiresAtMs: Number.NaN };
@@ -87,7 +86,7 @@ export class SessionTracker {
     this.schedule(session, nowMs + timeoutMs);
   }
 
-  /** A sign of life: the session lives for `timeoutMs` from now. False when it is unknown or closing. */
+  /** Extends the session to `timeoutMs` from now. Returns false if it is unknown or closing. */
   touch(id: bigint, timeoutMs: number, nowMs: number): boolean {
     const session = this.sessions.get(id);
     if (session === undefined || session.isClosing) return false;
@@ -95,7 +94,7 @@ export class SessionTracker {
     return true;
   }
 
-  /** Whether requests of the session that come by way of `owner` may go ahead. The first owner is believed. */
+  /** Whether the session may send requests through `owner`. A session without an owner is assigned to it. */
   check(id: bigint, owner: unknown): ErrorCode {
     const session = this.sessions.get(id);
     if (session === undefined) return this.unknownSession?.(id) ?? ErrorCode.UNKNOWNSESSION;
@@ -104,7 +103,7 @@ export class SessionTracker {
     return session.owner === owner ? ErrorCode.OK : ErrorCode.SESSIONMOVED;
   }
 
-  /** As {@link check}, where an unknown session is an expired one. */
+  /** Like {@link check}, but treats an unknown session as expired. */
   checkGlobal(id: bigint, owner: unknown): ErrorCode {
     return this.sessions.has(id) ? this.check(id, owner) : ErrorCode.SESSIONEXPIRED;
   }
@@ -131,17 +130,17 @@ export class SessionTracker {
     return Math.max(0, this.nextExpiryMs - nowMs);
   }
 
-  /** The sessions whose time is up, now marked as closing: each is reported once. */
+  /** Returns the expired sessions and marks them as closing. Each is returned once. */
   expire(nowMs: number): bigint[] {
     const expired: bigint[] = [];
     if (nowMs < this.nextExpiryMs) return expired;
     this.nextExpiryMs = this.bucketOf(nowMs);
-    // By the buckets, not by the ticks: years of those may have passed.
+    // Iterate over buckets rather than ticks, because the clock may have jumped by years.
     for (const [expiresAtMs, bucket] of this.expiryBuckets()) {
       if (expiresAtMs > nowMs) break;
       this.buckets.delete(expiresAtMs);
       for (const session of bucket) {
-        // Its end is under way, and may take its time without a quorum: another one would change nothing.
+        // Its close is already in progress and may be waiting for a quorum, so do not close it again.
         if (session.isClosing) continue;
         session.isClosing = true;
         expired.push(session.id);

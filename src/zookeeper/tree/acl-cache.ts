@@ -3,15 +3,15 @@ import type { ACL } from '../../wire/zookeeper/data.ts';
 import { Perms } from '../../wire/zookeeper/op-codes.ts';
 import { OPEN_ACL_ID } from '../../wire/zookeeper/snapshot.ts';
 
-/** What `world:anyone` may do on nodes without an ACL of their own (ZooDefs.Ids.OPEN_ACL_UNSAFE). */
+/** The default ACL: all permissions for `world:anyone` (ZooDefs.Ids.OPEN_ACL_UNSAFE). */
 export const OPEN_ACL: readonly ACL[] = [{ perms: Perms.ALL, id: { scheme: 'world', id: 'anyone' } }];
 
 /** ZooDefs.Ids.READ_ACL_UNSAFE: the ACL of the configuration node. */
 export const READ_ACL: readonly ACL[] = [{ perms: Perms.READ, id: { scheme: 'world', id: 'anyone' } }];
 
 /**
- * Stands for a number that a fuzzy snapshot uses without defining it: the transaction that defines it comes
- * with the replay. Until then nobody may do anything.
+ * Placeholder for an ACL id that a fuzzy snapshot uses but does not define. It denies all access until the
+ * replay sets the node's ACL.
  */
 const UNKNOWN_ACL_ID = -2;
 const UNKNOWN_ACL: readonly ACL[] = [{ perms: 0, id: { scheme: 'world', id: 'anyone' } }];
@@ -22,19 +22,19 @@ interface Entry {
   users: number;
 }
 
-/** Gives every distinct ACL a number, so that nodes share one copy; numbers are counted by their users. */
+/** Assigns each distinct ACL a reference-counted id, so that nodes share one copy. */
 export class AclCache {
   private readonly byId = new Map<number, Entry>();
   private readonly idByKey = new Map<string, number>();
   private lastId = 0;
-  /** Most nodes get the ACL of the one before, and comparing is cheaper than making a key. */
+  /** Most nodes get the same ACL as the previous one, and comparing is cheaper than building a key. */
   private lastTaken = OPEN_ACL_ID;
 
   get size(): number {
     return this.byId.size;
   }
 
-  /** The number of an ACL, for one more user of it. Null stands for the open ACL. */
+  /** Returns an ACL's id and adds a reference. Null means the open ACL. */
   take(acl: readonly ACL[] | null): number {
     if (acl === null) return OPEN_ACL_ID;
     const last = this.byId.get(this.lastTaken);
@@ -56,7 +56,7 @@ export class AclCache {
     return id === OPEN_ACL_ID || this.byId.has(id);
   }
 
-  /** The number of a node being restored, for one more user of it. */
+  /** Adds a reference for a restored node and returns the id to store. */
   takeRestored(id: number): number {
     if (id === OPEN_ACL_ID) return id;
     const entry = this.byId.get(id);
@@ -65,7 +65,7 @@ export class AclCache {
     return id;
   }
 
-  /** One user fewer; an ACL without users is forgotten. */
+  /** Drops a reference. An unreferenced ACL is removed. */
   release(id: number): void {
     const entry = this.byId.get(id);
     if (entry === undefined) return;
@@ -78,7 +78,7 @@ export class AclCache {
     return this.byId.get(id)?.acl ?? UNKNOWN_ACL;
   }
 
-  /** Everything in use, as a snapshot lists it. */
+  /** All ACLs in use, for a snapshot. */
   *entries(): Iterable<[id: number, acl: readonly ACL[]]> {
     for (const [id, entry] of this.byId) yield [id, entry.acl];
   }
@@ -89,7 +89,7 @@ export class AclCache {
     this.lastId = 0;
   }
 
-  /** Defines a number found in a snapshot. */
+  /** Registers an ACL id read from a snapshot. */
   restore(id: number, acl: readonly ACL[]): void {
     const key = keyOf(acl);
     this.byId.set(id, { acl, key, users: 0 });
@@ -97,7 +97,7 @@ export class AclCache {
     this.lastId = Math.max(this.lastId, id);
   }
 
-  /** Forgets what no restored node uses. */
+  /** Removes the ACLs that no restored node uses. */
   purgeUnused(): void {
     for (const [id, entry] of this.byId) {
       if (entry.users <= 0) this.forget(id, entry);

@@ -7,21 +7,21 @@ import type { DataTree } from './data-tree.ts';
 import { CONTAINER_OWNER, ttlOwner } from './ephemeral-type.ts';
 import type { DataNode } from './packed/data-node.ts';
 
-/** What a transaction did: the material of the response. */
+/** The result of applying a transaction, from which the response is built. */
 export interface TxnResult {
   type: TxnBody['type'];
-  /** An {@link ErrorCode}, or what an error transaction carries. */
+  /** An {@link ErrorCode}, or the code in an error transaction. */
   error: number;
   path?: string;
-  /** After the transaction, as the client that asked for it sees it. */
+  /** The node's stat after the transaction, as returned to the client. */
   stat?: Stat;
   /** One result per operation of a multi. */
   results?: TxnResult[];
 }
 
 /**
- * Applies a committed transaction to the tree and moves its lastProcessedZxid on. Applying one a second time
- * changes nothing that matters: it is how the log is replayed over a fuzzy snapshot.
+ * Applies a committed transaction and advances the tree's lastProcessedZxid. It is idempotent, so the log can
+ * be replayed over a fuzzy snapshot.
  */
 export function applyTxn(tree: DataTree, entry: TxnEntry): TxnResult {
   const { header, body } = entry;
@@ -32,7 +32,7 @@ export function applyTxn(tree: DataTree, entry: TxnEntry): TxnResult {
   return result;
 }
 
-/** A multi with an error inside was refused as a whole: it changes nothing and only reports. */
+/** A multi that contains an error failed as a whole, so it changes nothing. */
 function applyMulti(tree: DataTree, header: TxnHeader, txns: readonly SubTxn[]): TxnResult {
   const failedAt = txns.findIndex((txn) => txn.type === OpCode.error);
   const results = txns.map((txn, i): TxnResult => {
@@ -97,7 +97,7 @@ function applyCreate(
   const created = tree.createNode({ path, data, acl, ephemeralOwner, parentCVersion, zxid, timeMs });
   if (typeof created === 'number') return { type, error: created, path };
   const result: TxnResult = { type, error: ErrorCode.OK, path };
-  // The answer to a plain create has no stat: leave out the work.
+  // The response to a plain create has no stat, so skip computing it.
   if (type !== OpCode.create) result.stat = tree.statOf(created satisfies DataNode);
   return result;
 }

@@ -22,8 +22,8 @@ import { QuotaPaths } from './quota-paths.ts';
 import { nodeDigest, TreeDigest } from './tree-digest.ts';
 
 /**
- * Is told what changed, in the turn of the change. The ACL says who may know: for a deleted node the one it
- * had. Every creation and deletion is also a change of the parent's children.
+ * Notified synchronously of changes. The ACL determines who may see the event; for a deleted node, it is its
+ * last ACL. Every creation and deletion also changes the parent's children.
  */
 export interface TreeListener {
   nodeCreated(change: NodeChange): void;
@@ -40,8 +40,7 @@ export interface NodeChange {
 }
 
 /**
- * Sees every transaction right after the tree has applied it, those of a replay included: for checks of whole
- * servers from outside.
+ * Called after every applied transaction, including during replay. Used by tests that check whole servers.
  */
 export type TxnObserver = (tree: DataTree, entry: TxnEntry) => void;
 
@@ -51,9 +50,11 @@ export interface DataTreeOptions {
   extendedTypes?: boolean;
   /** zookeeper.digest.enabled: whether to keep the tree digest. */
   digest?: boolean;
-  /** See `replayDeletesSubtrees` among the guards; true by default. */
+  /** See the safety check `replayDeletesSubtrees`. Default true. */
   deletesSubtrees?: boolean;
-  /** For the key by which names are hashed. Without it clients can choose names that are slow to find. */
+  /**
+   * Source of the key for hashing names. Without it, clients could choose colliding names to slow lookups.
+   */
   random?: Random;
 }
 
@@ -62,7 +63,7 @@ export interface CreateNode {
   data: Buffer | null;
   acl: readonly ACL[] | null;
   ephemeralOwner: bigint;
-  /** The cversion that the parent gets; -1 counts from what it has (logs from before 3.4). */
+  /** The parent's new cversion. -1 increments the current one (logs from before 3.4). */
   parentCVersion: number;
   zxid: number;
   timeMs: number;
@@ -73,9 +74,9 @@ const BELOW_QUOTA = `${QUOTA_PATH}/`;
 const NO_PATHS: ReadonlySet<string> = new Set();
 
 /**
- * The tree of znodes in memory, and the rules by which transactions change it (DataTree of ZooKeeper 3.9).
- * Changes are idempotent, so that the log may be replayed over a snapshot that already has some of them:
- * they give an error code instead of failing. A node that the tree hands out holds until its next change, and nobody else may alter it.
+ * The in-memory znode tree and the operations that transactions apply to it (DataTree of ZooKeeper 3.9).
+ * Operations are idempotent and return error codes instead of throwing, so the log can be replayed over a
+ * fuzzy snapshot. A returned node is valid until its next change and must not be modified.
  */
 export class DataTree {
   /** Zxid of the last transaction applied. */
@@ -93,7 +94,7 @@ export class DataTree {
   readonly observer: TxnObserver | undefined;
   private listener: TreeListener | undefined;
   private dataBytes = 0;
-  /** Of a tree that is being restored. */
+  /** Quota paths found during a restore. */
   private restoredQuotas: string[] = [];
 
   constructor(options: DataTreeOptions = {}) {
@@ -117,7 +118,7 @@ export class DataTree {
     this.dataBytes += path.length;
   }
 
-  /** At most one listener; set after loading, for nobody watches a replay. */
+  /** Sets the single listener. Call it after loading, because a replay triggers no watches. */
   listen(listener: TreeListener): void {
     this.listener = listener;
   }
@@ -141,7 +142,7 @@ export class DataTree {
     return ephemeralKind(stat.ephemeralOwner, this.extendedTypes);
   }
 
-  /** Apache counts the root twice, and so do its users' thresholds. */
+  /** Counts the root twice, like Apache, so that existing alert thresholds still apply. */
   get nodeCount(): number {
     return this.nodes.size + 1;
   }
@@ -201,14 +202,17 @@ export class DataTree {
     return this.quotas.values();
   }
 
-  /** Every node below `path`, at any depth. */
+  /** Number of nodes below `path`, at any depth. */
   descendantCount(path: string): number {
     return path === '/' ? this.nodes.size - 1 : this.nodes.countBelow(path);
   }
 
   // Changing
 
-  /** NONODE without a parent; NODEEXISTS gives the node that is there the new ACL, as a replay needs it. */
+  /**
+   * Returns NONODE if the parent is missing. On NODEEXISTS, the existing node gets the new ACL, as replay
+   * requires.
+   */
   createNode(create: CreateNode): DataNode | ErrorCode {
     const { path, zxid } = create;
     const parentKey = parentPath(path);
@@ -238,9 +242,9 @@ export class DataTree {
   }
 
   /**
-   * NONODE where there is nothing; the parent's pzxid moves on all the same, as a replay needs it. Only a replay finds
-   * children here: they belong to a later node of this name and come again with it. If they stayed, they would be there
-   * already when they come, and nobody's children (DataTree of 3.9.5 leaves them).
+   * Returns NONODE for a missing node but still advances the parent's pzxid, as replay requires. Only a
+   * replay can find children here. They belong to a later node with this name and are recreated with it, so
+   * they are deleted. DataTree of 3.9.5 leaves them as orphans.
    */
   deleteNode(path: string, zxid: number): ErrorCode {
     const parentKey = parentPath(path);
@@ -317,8 +321,8 @@ export class DataTree {
   }
 
   /**
-   * A replay must not go back. The count goes on behind its largest number with the smallest; DataTree of 3.9.5 stays where
-   * it is then, and gives the same name to one sequential node after the other.
+   * Never lowers the cversion during replay. The counter wraps around at the int32 limit; DataTree of 3.9.5
+   * gets stuck there and gives every sequential node the same name.
    */
   private raiseCversion(path: string, node: DataNode, cversion: number, zxid: number): void {
     const wanted = cversion === -1 ? (node.stat.cversion + 1) | 0 : cversion;
@@ -374,7 +378,7 @@ export class DataTree {
     this.countUsage(path, 1, node.data === null ? 0 : node.data.length);
   }
 
-  /** Usage nodes are kept by every server for itself: no transaction, no version, no watch. */
+  /** Each server updates usage nodes locally, without a transaction, version change or watch event. */
   private countUsage(path: string, nodes: number, bytes: number): void {
     const limited = this.quotas.covering(path);
     if (limited === undefined) return;
@@ -405,21 +409,21 @@ export class DataTree {
 
   // Snapshots
 
-  /** The ACLs in use, by the number that nodes carry in `acl`. A snapshot lists them before the nodes. */
+  /** The ACLs in use, by the id in each node's `acl`. A snapshot lists them before the nodes. */
   snapshotAcls(): Iterable<[id: number, acl: readonly ACL[]]> {
     return this.acls.entries();
   }
 
   /**
-   * Every node, parents before children, the root as the empty path. The tree may change between two steps:
-   * what comes out is then a fuzzy snapshot, which the log from its first zxid on completes. Copy or encode a
-   * node before taking the next step. With a sink, most leaves go there instead, each in its place in the order.
+   * Yields every node, parents first, with the root as the empty path. If the tree changes during iteration,
+   * the result is a fuzzy snapshot that log replay completes. Copy or encode each node before requesting the
+   * next. With a sink, most leaves are written there instead, in order.
    */
   snapshotNodes(sink?: LeafSink): Iterable<[path: string, node: DataNode]> {
     return this.nodes.walk('/', sink);
   }
 
-  /** Makes the tree what it is in a new database. */
+  /** Resets the tree to that of a new database. */
   reset(): void {
     this.beginRestore();
     this.addSystemNodes();
@@ -443,7 +447,10 @@ export class DataTree {
     this.acls.restore(id, acl);
   }
 
-  /** Adds a node; parents come first, the root as the empty path. False when its parent is missing: the tree is of no use then. */
+  /**
+   * Adds a node. Parents must come first, with the root as the empty path. Returns false if the parent is
+   * missing, which leaves the tree unusable.
+   */
   restoreNode(path: string, data: Buffer | null, aclId: number, stat: StatPersisted): boolean {
     const key = path === '' ? '/' : path;
     const node = new DataNode(data, this.acls.takeRestored(aclId), stat);
@@ -457,9 +464,9 @@ export class DataTree {
     return true;
   }
 
-  /** After `restoreNode` of `path`: takes any number of the siblings that follow straight from the bytes of the snapshot. */
+  /** After `restoreNode` of `path`, loads the following siblings directly from the snapshot's bytes. */
   restoreSiblings(path: string, reader: ByteReader): void {
-    // Quotas are there, and nodes without a digest.
+    // System nodes hold quotas and have no digest, so they take the normal path.
     if (path.startsWith(BELOW_SYSTEM)) return;
     const accounts = {
       acls: this.acls,
@@ -470,7 +477,7 @@ export class DataTree {
     this.dataBytes += accounts.dataBytes;
   }
 
-  /** Finds the quotas again, counts their usage, and forgets ACLs that no node uses. */
+  /** Rebuilds the quotas and their usage, and removes unused ACLs. */
   endRestore(): void {
     assert(this.nodes.get('/') !== undefined, 'a restored tree has a root');
     for (const limited of this.restoredQuotas.splice(0)) {

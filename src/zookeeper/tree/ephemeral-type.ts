@@ -1,4 +1,4 @@
-/** How a node's ephemeralOwner makes it live (EphemeralType of ZooKeeper 3.9). */
+/** The node type encoded in ephemeralOwner (EphemeralType of ZooKeeper 3.9). */
 export type EphemeralKind = 'persistent' | 'ephemeral' | 'container' | 'ttl';
 
 /** The owner that marks a container: Long.MIN_VALUE. */
@@ -7,7 +7,7 @@ export const CONTAINER_OWNER = -(1n << 63n);
 /** Largest TTL, in milliseconds: 40 bits, about 34 years. */
 export const MAX_TTL_MS = 2 ** 40 - 1;
 
-/** With extended types, server ids stop here: session ids of id 255 would look like TTL markers. */
+/** Maximum server id with extended types. Session ids of server 255 would look like TTL markers. */
 export const MAX_EXTENDED_SERVER_ID = 0xfe;
 
 const TTL_MARK = 0xff00_0000_0000_0000n;
@@ -26,12 +26,12 @@ export function isValidTtl(ttlMs: number): boolean {
   return ttlMs > 0 && ttlMs <= MAX_TTL_MS;
 }
 
-/** What an owner field of release 3.5.3 with a TTL begins with; later ones read it by `emulate353TTLNodes` alone. */
+/** The TTL marker of release 3.5.3. Later releases recognize it only with `emulate353TTLNodes`. */
 const TTL_MARK_353 = 0x8000_0000_0000_0000n;
 
 /**
- * Whether an owner is a TTL rather than a session, with TTL nodes switched on or not. In doubt it is: ids of the servers 128
- * and 255 look alike in the first hours after a boot.
+ * Whether an owner is a TTL rather than a session, even if TTL nodes are disabled. Ambiguous values count as
+ * TTLs: session ids of servers 128 and 255 look the same in the first hours after a boot.
  */
 export function isTtlOwner(owner: bigint): boolean {
   const mark = BigInt.asUintN(64, owner) & ~0xff_ffff_ffffn;
@@ -39,8 +39,9 @@ export function isTtlOwner(owner: bigint): boolean {
 }
 
 /**
- * Without extended types (zookeeper.extendedTypesEnabled) every owner but 0 and the container's is a session. With them
- * as well, when it has feature bits that no release knows: EphemeralType of 3.9.5 throws, and the server cannot start.
+ * Without zookeeper.extendedTypesEnabled, every owner except 0 and the container marker is a session. Owners
+ * with unknown feature bits are sessions too; for those, EphemeralType of 3.9.5 throws and the server cannot
+ * start.
  */
 export function ephemeralKind(owner: bigint, extendedTypes: boolean): EphemeralKind {
   if (owner === 0n) return 'persistent';

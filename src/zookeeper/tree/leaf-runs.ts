@@ -9,8 +9,8 @@ import { Span } from './packed/span.ts';
 import { encodedDigest, type TreeDigest } from './tree-digest.ts';
 
 /**
- * Most of a large snapshot is runs of siblings. These go between its bytes and the packed form without becoming objects. A run
- * ends before any node that is out of the ordinary, which takes the general way.
+ * Most of a large snapshot consists of runs of siblings, which are converted directly between snapshot bytes
+ * and the packed form without creating objects. A run ends at any unusual node, which takes the general path.
  */
 
 const SLASH = 0x2f;
@@ -21,7 +21,7 @@ const name = new Span();
 const body = new Span();
 let input = new Span();
 
-/** What the nodes of a run count towards. */
+/** The totals that the nodes of a run are added to. */
 export interface RunAccounts {
   readonly acls: AclCache;
   readonly digest: TreeDigest | undefined;
@@ -50,7 +50,7 @@ export function readRun(reader: ByteReader, prefix: string, children: Children, 
   }
 }
 
-/** Sets `path` and `body`; false unless the next node is small and all there. */
+/** Sets `path` and `body`. Returns false unless the next node is small and fully buffered. */
 function frameNode({ offset, end }: ByteReader): boolean {
   if (offset + 4 > end) return false;
   const pathBytes = input.view.getInt32(offset);
@@ -61,7 +61,7 @@ function frameNode({ offset, end }: ByteReader): boolean {
   return body.moveInto(input, path.end, 4 + Math.max(dataBytes, 0) + Tail.bytes).end <= end;
 }
 
-/** Sets `name`; false unless `path` is right below `above` and ends in ASCII. */
+/** Sets `name`. Returns false unless `path` is a direct child of `above` with an ASCII name. */
 function frameName(above: Span): boolean {
   const { buffer, at, end } = name.moveInto(path, path.at + above.length + 1, path.length - above.length - 1);
   if (end <= at || buffer[at - 1] !== SLASH || !above.isAt(path, path.at)) return false;
@@ -69,7 +69,10 @@ function frameName(above: Span): boolean {
   return true;
 }
 
-/** Advances the cursor over the packed children that the sink has room for. Gives the first that is not written, or NONE. */
+/**
+ * Writes packed children to the sink while they fit, advancing the cursor. Returns the first child not
+ * written, or NONE.
+ */
 export function writeRun(sink: LeafSink, prefix: string, children: Children, cursor: Cursor): number {
   const roomBytes = Math.min(sink.roomBytes(), output.length);
   let above: Span | undefined;

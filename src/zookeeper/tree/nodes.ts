@@ -7,13 +7,15 @@ import { NONE } from './packed/slabs.ts';
 import { lastSlash } from './path.ts';
 
 /**
- * The nodes of a tree by their paths. Most are leaves, which are kept packed and under their names alone: what `get` gives of
- * them is a copy, and a change to it counts once it is `put` back.
+ * A tree's nodes by path. Leaves, the majority, are stored packed and keyed by name only. `get` returns a
+ * copy of a leaf, so changes must be written back with `put`.
  */
 export class Nodes {
-  /** The children of those that have or had any, by what their paths begin with: the empty string below the root. */
+  /**
+   * The children of every node that has or had any, keyed by parent path. The root's key is the empty string.
+   */
   private readonly families = new Map<string, Children>();
-  /** Nobody's children, by path: the root, and what was below a node that is deleted. */
+  /** Nodes without a parent, by path: the root, and the children of deleted nodes. */
   private readonly loose = new Map<string, DataNode>();
   private readonly hashKey: Buffer;
   private store: ChildStore;
@@ -33,12 +35,12 @@ export class Nodes {
     return this.siblingsOf(path, slash)?.get(path.slice(slash + 1)) ?? this.looseAt(path);
   }
 
-  /** The node above a path, whether or not anything is there. It is no copy. */
+  /** The parent of a path, which itself need not exist. The result is not a copy. */
   parentOf(path: string): DataNode | undefined {
     return this.familyFor(path, lastSlash(path))?.parent;
   }
 
-  /** A node without children, in the place of any that is there. False when its parent is missing. */
+  /** Adds a childless node, replacing any existing one. Returns false if its parent is missing. */
   add(path: string, node: DataNode): boolean {
     if (path === '/') {
       this.delete(path);
@@ -57,7 +59,7 @@ export class Nodes {
     return true;
   }
 
-  /** Adds those of the next nodes of a snapshot that are ordinary siblings of `path`. */
+  /** Adds the next nodes of a snapshot while they are ordinary siblings of `path`. */
   addRun(path: string, reader: ByteReader, accounts: RunAccounts): void {
     const slash = lastSlash(path);
     const siblings = this.siblingsOf(path, slash);
@@ -67,7 +69,7 @@ export class Nodes {
     this.count += siblings.size - before;
   }
 
-  /** The node that is there has changed. */
+  /** Writes back a modified node. */
   put(path: string, node: DataNode): void {
     const slash = lastSlash(path);
     if (!this.siblingsOf(path, slash)?.replace(path.slice(slash + 1), node)) this.loose.set(path, node);
@@ -94,7 +96,7 @@ export class Nodes {
     this.count = 0;
   }
 
-  /** At any depth. */
+  /** Counts the descendants at any depth. */
   countBelow(path: string): number {
     const start = `${path}/`;
     let count = 0;
@@ -106,8 +108,9 @@ export class Nodes {
   }
 
   /**
-   * A node and all below it, parents first, the root as the empty path. Each is as it is when its step is taken; children that
-   * come after the step of their parent are left out. Leaves that go to the sink are no steps.
+   * Yields a subtree, parents first, with the root as the empty path. Each node has its state at the time it
+   * is yielded. Children added after their parent was yielded are skipped. Leaves written to the sink are not
+   * yielded.
    */
   *walk(top: string, sink?: LeafSink): Iterable<[path: string, node: DataNode]> {
     const open: { prefix: string; children: Children; cursor: Cursor }[] = [];
@@ -128,7 +131,7 @@ export class Nodes {
     }
   }
 
-  /** Nearly always the root is alone there, and no other path need be hashed. */
+  /** Usually only the root has no parent, so other paths need no lookup. */
   private looseAt(path: string): DataNode | undefined {
     return path === '/' || this.loose.size > 1 || !this.loose.has('/') ? this.loose.get(path) : undefined;
   }
@@ -137,7 +140,7 @@ export class Nodes {
     return slash === -1 ? undefined : this.families.get(path.slice(0, slash));
   }
 
-  /** As `siblingsOf`, but a leaf above the path becomes a parent. */
+  /** Like `siblingsOf`, but converts a leaf into a parent if needed. */
   private familyFor(path: string, slash: number): Children | undefined {
     const known = this.siblingsOf(path, slash);
     if (known !== undefined || slash === -1) return known;

@@ -4,14 +4,14 @@ import { QUOTA_PATH } from '../../wire/zookeeper/quota.ts';
 export const CONFIG_PATH = '/zookeeper/config';
 export const SYSTEM_PATH = '/zookeeper';
 
-/** The nodes that every tree has and that nobody may delete. */
+/** Whether a path is a built-in node, which cannot be deleted. */
 export function isSpecialPath(path: string): boolean {
   return path === '/' || path === SYSTEM_PATH || path === QUOTA_PATH || path === CONFIG_PATH;
 }
 
 const SLASH = 0x2f;
 
-/** As `lastIndexOf`, whose call into the runtime takes longer than a loop over a name. */
+/** Like `lastIndexOf`, but faster for short names because it avoids a call into the runtime. */
 export function lastSlash(path: string): number {
   let at = path.length - 1;
   while (at >= 0 && path.charCodeAt(at) !== SLASH) at--;
@@ -29,7 +29,7 @@ export function childName(path: string): string {
   return path.slice(lastSlash(path) + 1);
 }
 
-/** The first component of a path: what per-namespace counters are kept by. */
+/** The first component of a path, which is the key of per-namespace metrics. */
 export function topNamespace(path: string): string | undefined {
   const start = path.indexOf('/') + 1;
   const end = path.indexOf('/', start);
@@ -38,7 +38,10 @@ export function topNamespace(path: string): string | undefined {
 
 const DOT = 0x2e;
 
-/** Code units that no path may hold (PathUtils.validatePath): controls, surrogates, private use, specials. */
+/**
+ * Code units that are invalid in paths (PathUtils.validatePath): controls, surrogates, private use and
+ * specials.
+ */
 function isForbidden(unit: number): boolean {
   return (
     (unit > 0 && unit <= 0x1f) ||

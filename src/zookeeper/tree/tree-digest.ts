@@ -11,13 +11,13 @@ export const DIGEST_VERSION = 2;
 const UNCOUNTED_PREFIX = '/zookeeper/';
 const TWO_POW_32 = 0x1_0000_0000;
 
-/** Takes path, small data and stat, one after the other. */
+/** Scratch space for the path, small data and the stat, in turn. */
 const scratch = new Span(Buffer.alloc(1024));
 const SMALL_DATA_BYTES = 256;
 
 /**
  * A node's share of the tree digest: CRC-32 over path, data and stat (DigestCalculator). Nodes below
- * /zookeeper count nothing, for servers change them on their own.
+ * /zookeeper are excluded, because each server changes them locally.
  */
 export function nodeDigest(path: string, data: Buffer | null, stat: StatPersisted): number {
   if (path.startsWith(UNCOUNTED_PREFIX)) return 0;
@@ -33,13 +33,13 @@ export function nodeDigest(path: string, data: Buffer | null, stat: StatPersiste
   return withStat(scratch, 0, sum) >>> 0;
 }
 
-/** The bits of {@link nodeDigest}, signed, from what a snapshot has of a node that counts. */
+/** Computes {@link nodeDigest}, as a signed integer, from the snapshot bytes of a node outside /zookeeper. */
 export function encodedDigest(path: Span, body: Span): number {
   const tail = body.end - Tail.bytes;
   return withStat(body, tail, crc32(body, body.at + 4, tail, crc32(path, path.at, path.end, 0)));
 }
 
-/** The digest has pzxid behind the other zxids, a snapshot has it last. */
+/** The digest has pzxid after the other zxids, while a snapshot has it last. */
 function withStat(bytes: Span, tail: number, start: number): number {
   const toMzxid = crc32(bytes, tail + Tail.czxid, tail + Tail.ctime, start);
   const toPzxid = crc32(bytes, tail + Tail.pzxid, tail + Tail.bytes, toMzxid);

@@ -1,8 +1,8 @@
-/** Kinds of watches, as bits: one watcher can hold several on one path. */
+/** Watch modes as bit flags. A watcher can hold several on one path. */
 export const WatchMode = { standard: 1, persistent: 2, persistentRecursive: 4 } as const;
 export type WatchMode = (typeof WatchMode)[keyof typeof WatchMode];
 
-/** The path itself and, from the bottom up, everything above it. */
+/** Yields the path and its ancestors, deepest first. */
 function* pathAndParents(path: string): Iterable<string> {
   for (let at = path; ; at = at.slice(0, at.lastIndexOf('/')) || '/') {
     yield at;
@@ -11,16 +11,16 @@ function* pathAndParents(path: string): Iterable<string> {
 }
 
 /**
- * Who watches which path (WatchManager of ZooKeeper 3.9). A standard watch goes with the first event, a
- * persistent one stays, and a recursive one also hears of everything below its path. `W` is compared by
- * identity. Watchers are told in the order in which they began to watch.
+ * Maps paths to watchers (WatchManager of ZooKeeper 3.9). A standard watch fires once, a persistent one
+ * stays, and a recursive one also covers all descendants. `W` is compared by identity. Watchers are notified
+ * in registration order.
  */
 export class WatchTable<W extends object> {
   private readonly watchersByPath = new Map<string, Set<W>>();
   private readonly modesByWatcher = new Map<W, Map<string, number>>();
   private recursiveCount = 0;
 
-  /** Pairs of a path and a watcher. */
+  /** Number of (path, watcher) pairs. */
   get size(): number {
     let size = 0;
     for (const watchers of this.watchersByPath.values()) size += watchers.size;
@@ -58,7 +58,10 @@ export class WatchTable<W extends object> {
     return mode === undefined ? modes !== 0 : (modes & mode) !== 0;
   }
 
-  /** Takes one watch away, or without a mode all that the watcher has on the path. False when there is none. */
+  /**
+   * Removes one watch, or without a mode, all of the watcher's watches on the path. Returns false if there is
+   * none.
+   */
   remove(path: string, watcher: W, mode?: WatchMode): boolean {
     const modes = this.modesByWatcher.get(watcher);
     const before = modes?.get(path) ?? 0;
@@ -75,7 +78,7 @@ export class WatchTable<W extends object> {
     return true;
   }
 
-  /** Takes all watches of a watcher away. */
+  /** Removes all watches of a watcher. */
   removeWatcher(watcher: W): void {
     const modes = this.modesByWatcher.get(watcher);
     if (modes === undefined) return;
@@ -87,8 +90,8 @@ export class WatchTable<W extends object> {
   }
 
   /**
-   * Who has to hear of an event on the path; standard watches on it are used up. Undefined when nobody does,
-   * which is the usual case.
+   * Returns the watchers to notify of an event, and removes the standard watches on the path. Undefined if
+   * there are none, the usual case.
    */
   trigger(path: string): Set<W> | undefined {
     if (this.watchersByPath.size === 0) return undefined;

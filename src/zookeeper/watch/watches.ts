@@ -5,10 +5,10 @@ import type { SetWatches2 } from '../../wire/zookeeper/protocol.ts';
 import type { DataTree, NodeChange, TreeListener } from '../tree/data-tree.ts';
 import { WatchMode, WatchTable } from './watch-table.ts';
 
-/** The zxid of events that no transaction caused: those that catch a client up after a reconnect. */
+/** The zxid of catch-up events after a reconnect, which have no transaction. */
 export const NO_ZXID = -1;
 
-/** One event for one watcher. `acl` is that of the node; who may not read it is not told. */
+/** One event for one watcher. `acl` is the node's ACL; watchers without read permission are not notified. */
 export interface WatchEvent {
   type: EventType;
   path: string;
@@ -24,13 +24,13 @@ type WatchLists = Pick<SetWatches2, 'dataWatches' | 'existWatches' | 'childWatch
   Partial<Pick<SetWatches2, 'persistentWatches' | 'persistentRecursiveWatches'>>;
 
 /**
- * All watches of one server: data watches (getData, exists) and child watches (getChildren). Persistent ones
- * are in both tables, recursive ones in the first alone, so that they hear of each change once.
+ * All watches of one server: data watches (getData, exists) and child watches (getChildren). Persistent
+ * watches are in both tables. Recursive ones are only in the first, so that they fire once per change.
  */
 export class Watches<W extends Watcher> implements TreeListener {
   readonly data = new WatchTable<W>();
   readonly children = new WatchTable<W>();
-  /** Hears of how many watchers an event went to; only of events that somebody watched. */
+  /** Called with the number of watchers notified, for events that have any. */
   onFired: ((type: EventType, watchers: number) => void) | undefined;
 
   get size(): number {
@@ -45,7 +45,7 @@ export class Watches<W extends Watcher> implements TreeListener {
     this.children.add(path, watcher, WatchMode.standard);
   }
 
-  /** `mode` is an AddWatchMode. False when it is none. */
+  /** `mode` is an AddWatchMode. Returns false for an unknown mode. */
   add(path: string, watcher: W, mode: number): boolean {
     switch (mode) {
       case AddWatchMode.persistent:
@@ -77,7 +77,7 @@ export class Watches<W extends Watcher> implements TreeListener {
     }
   }
 
-  /** Takes such watches away; false when there are none. */
+  /** Removes the watches of that type. Returns false if there are none. */
   remove(path: string, watcher: W, type: number): boolean {
     switch (type) {
       case WatcherType.children:
@@ -104,8 +104,8 @@ export class Watches<W extends Watcher> implements TreeListener {
   }
 
   /**
-   * Sets the watches of a client that has come back, having seen everything up to `relativeZxid`. A one-shot
-   * watch whose event was missed fires at once instead of being set.
+   * Restores the watches of a reconnected client that has seen everything up to `relativeZxid`. A one-shot
+   * watch whose event was missed fires immediately instead.
    */
   restore(tree: DataTree, watcher: W, relativeZxid: number, lists: WatchLists): void {
     const fire = (type: EventType, path: string) =>
@@ -138,7 +138,7 @@ export class Watches<W extends Watcher> implements TreeListener {
     this.notify(this.children.trigger(parentPath), { type, path: parentPath, zxid, acl: parentAcl });
   }
 
-  /** Who watches both the data and the children of a node hears of its deletion once. */
+  /** A watcher with both a data and a child watch on the node is notified once. */
   nodeDeleted({ path, acl, parentPath, parentAcl, zxid }: NodeChange): void {
     const event: WatchEvent = { type: EventType.nodeDeleted, path, zxid, acl };
     const notified = this.data.trigger(path);

@@ -1,7 +1,7 @@
 import { follows } from '../../wire/zookeeper/zxid.ts';
 import { ZAB_GUARDS, type ZabGuards } from './safety-checks.ts';
 
-/** A transaction as it stands in the log and in proposals. */
+/** An encoded transaction, as stored in the log and sent in proposals. */
 export interface HistoryTxn {
   readonly zxid: number;
   readonly payload: Buffer;
@@ -11,8 +11,8 @@ export interface HistoryTxn {
 const DEFAULT_LIMIT = 500;
 
 /**
- * The latest committed transactions, from which learners that lag a little are brought up to date. Never has a
- * hole: what does not follow the last one makes it begin anew (ZOOKEEPER-4925).
+ * The most recent committed transactions, used to catch up learners that lag slightly. It never has a gap: a
+ * transaction that does not follow the last one clears it (ZOOKEEPER-4925).
  */
 export class CommittedLog {
   private readonly limit: number;
@@ -29,11 +29,11 @@ export class CommittedLog {
     const last = this.txns.at(-1);
     if (last !== undefined && this.guards.noHoles && !follows(last.zxid, txn.zxid)) this.txns = [];
     this.txns.push(txn);
-    // Cut in pieces, for a shift per transaction would move the whole list.
+    // Trim in batches, because a shift per transaction would move the whole array.
     if (this.holds === 0 && this.txns.length >= this.limit * 2) this.txns = this.txns.slice(-this.limit);
   }
 
-  /** Forgets none of them until the function returned is called, once. */
+  /** Prevents trimming until the returned function is called, exactly once. */
   hold(): () => void {
     this.holds++;
     return () => {
@@ -41,7 +41,7 @@ export class CommittedLog {
     };
   }
 
-  /** The history has changed otherwise: a snapshot was loaded, or the end cut off. */
+  /** Called after a snapshot is loaded or the log is truncated. */
   clear(): void {
     this.txns = [];
   }

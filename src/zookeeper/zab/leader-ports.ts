@@ -5,46 +5,49 @@ import type { LearnerHandler } from './learner-handler.ts';
 import type { ForwardedRequest } from './packets.ts';
 import type { History } from './synchronisation.ts';
 
-/** The peer that leads; read anew each time. */
+/** The state of the leading server. It changes, so it is read on every use. */
 export interface LeaderPeer {
   readonly id: number;
   readonly acceptedEpoch: number;
   readonly currentEpoch: number;
   /** The last committed configuration. */
   readonly config: QuorumVerifier;
-  /** The last proposed one; that of `config` when none is under way. */
+  /** The last proposed configuration. Equal to `config` when no reconfiguration is pending. */
   readonly lastSeenConfig: QuorumVerifier;
 }
 
-/** What a leader does to its server. All calls return at once; `done` comes when the disk has it, perhaps at once. */
+/**
+ * The leader's side effects. All calls return immediately. `done` is called once the write is durable,
+ * possibly synchronously.
+ */
 export interface LeaderPorts {
   readonly history: History;
   /** See {@link LearnerMaster.readLogged}. */
   readLogged(zxid: number, use: (txns: readonly HistoryTxn[]) => void): void;
   monotonicMs(): number;
-  /** Writes the epoch down for good: no leader of an earlier one, or of this one, will be followed. */
+  /** Persists the accepted epoch. This server will follow no leader of this or an earlier epoch. */
   acceptEpoch(epoch: number, done: () => void): void;
-  /** Writes down that this server's history is that of the epoch. All of it is durable already. */
+  /** Persists the current epoch. The server's history is already durable. */
   enterEpoch(epoch: number, done: () => void): void;
-  /** Calls `done` when this server cannot forget the last proposed configuration any more. */
+  /** Calls `done` when the last proposed configuration is durable. */
   whenConfigRemembered(done: () => void): void;
-  /** A quorum has the leader's history: the server may serve, with zxids of this epoch. */
+  /** A quorum is in sync with the leader, so the server can start serving in this epoch. */
   serve(epoch: number): void;
-  /** Logs a proposal; {@link Leader.logged} tells when it is durable. */
+  /** Logs a proposal. {@link Leader.logged} is called when it is durable. */
   append(txn: EncodedTxn): void;
-  /** A configuration is being proposed: it is `lastSeenConfig` from now on, if reconfiguration is on. */
+  /** Records a proposed configuration as `lastSeenConfig`, if reconfiguration is enabled. */
   proposeConfig(config: QuorumVerifier): void;
-  /** The last proposed configuration is committed, as of `zxid`, and `leader` leads from now on. */
+  /** Commits the last proposed configuration as of `zxid`, with `leader` as the new leader. */
   activateConfig(config: QuorumVerifier, leader: number, zxid: number): void;
-  /** Applies a committed transaction and answers its request, if that came from here. */
+  /** Applies a committed transaction and responds to its request, if that is local. */
   commit(txn: EncodedTxn): void;
   touch(sessionId: bigint, timeoutMs: number): void;
-  /** Whether a session lives, which from now on belongs to that learner. */
+  /** Returns whether the session is alive, and makes the learner its owner. */
   revalidate(learner: LearnerHandler, sessionId: bigint, timeoutMs: number): boolean;
-  /** A learner's client wants a write or a sync. */
+  /** Handles a write or sync forwarded by a learner. */
   forwarded(learner: LearnerHandler, request: ForwardedRequest): void;
-  /** The epoch of a server's history, by its vote for itself before it came; undefined when that is not known. */
+  /** A server's current epoch, from its vote for itself in the election. Undefined if unknown. */
   takeVotedEpoch(id: number): number | undefined;
-  /** The leader has given up: its server stops serving and elects anew. */
+  /** The leader has stepped down. The server stops serving and starts a new election. */
   ended(reason: string): void;
 }

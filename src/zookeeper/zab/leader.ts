@@ -29,9 +29,9 @@ export interface LeaderOptions {
   log: Log;
   metrics: ZabMetrics;
   tickMs: number;
-  /** Ticks that learners have to connect and to get the leader's history. */
+  /** Ticks allowed for learners to connect and sync. */
   initLimit: number;
-  /** Ticks that learners may be silent. */
+  /** Ticks allowed without a message from a learner. */
   syncLimit: number;
 }
 
@@ -45,20 +45,20 @@ interface Proposal {
 type LeaderPhase = 'discovery' | 'election' | 'synchronisation' | 'broadcast' | 'ended';
 
 const LAST_COUNTER = 0xffff_ffff;
-/** Zxids of later ones are no safe integers. */
+/** Zxids of later epochs are not safe integers. */
 const LAST_EPOCH = 0x1f_ffff;
 
 /**
- * The leader of an epoch (Leader of 3.9, ZAB 1.0), without sockets or files:
+ * The leader of an epoch (Leader of 3.9, ZAB 1.0) as a pure state machine:
  *
- *     discovery     --a quorum told its accepted epochs--> election: a later epoch is accepted and proposed
- *     election      --a quorum accepted it--> synchronisation: the epoch is entered, learners get the history
- *     synchronisation --a quorum has it (ACK of NEWLEADER)--> broadcast: the server serves
- *     discovery, election, synchronisation --initLimit ticks without the next--> ended
- *     election      --a learner has a later history--> election, without that learner
- *     broadcast     --a tick without a quorum of learners that answer--> ended
- *     broadcast     --a member has accepted a later epoch, without a later history--> ended, for an epoch behind that
- *     broadcast     --the epoch's last zxid is given out--> ended, for a new epoch
+ *     discovery --a quorum sent its accepted epochs--> election: accept and propose a later epoch
+ *     election  --a quorum accepted it--> synchronisation: enter the epoch, sync the learners
+ *     synchronisation --a quorum acknowledged NEWLEADER--> broadcast: start serving
+ *     discovery, election, synchronisation --no progress for initLimit ticks--> ended
+ *     election  --a learner has a later history--> election, without that learner
+ *     broadcast --a tick without a quorum of synced learners--> ended
+ *     broadcast --a member has a later accepted epoch but no later history--> ended, to exceed that epoch
+ *     broadcast --the epoch's zxids are exhausted--> ended, to start a new epoch
  */
 export class Leader implements LearnerMaster {
   readonly log: Log;
@@ -71,22 +71,22 @@ export class Leader implements LearnerMaster {
   private phaseSinceMs: number;
   private readonly handlers = new Set<LearnerHandler>();
   private readonly startedMs: number;
-  /** Once it is written down. */
+  /** Set once the epoch is persisted. */
   private chosenEpoch: number | undefined;
   private isEnteringEpoch = false;
   private highestAcceptedEpoch: number;
   private readonly connected: SyncedLearnerTracker;
   private readonly epochAcks: SyncedLearnerTracker;
   private newLeaderAcks: SyncedLearnerTracker | undefined;
-  /** What this server had when it began to lead. */
+  /** This server's state when it became leader. */
   private readonly summary: { readonly currentEpoch: number; readonly lastZxid: number };
-  /** In order; from the head on not committed yet. */
+  /** Uncommitted proposals, in zxid order. */
   private readonly proposals = new Map<number, Proposal>();
   private lastProposedZxid = 0;
   private lastCommittedZxid = 0;
   private readonly syncs: SyncRounds;
   private halfTicks = 0;
-  /** False once a reconfiguration has named another leader: it is that one's to commit what comes next. */
+  /** False once a reconfiguration has named another leader, which must commit all later proposals. */
   private mayCommit = true;
   readonly proposalBytes = { last: -1, min: -1, max: -1 };
 
@@ -117,13 +117,13 @@ export class Leader implements LearnerMaster {
     });
   }
 
-  /** Begins to lead: this server itself is the first to be heard of. */
+  /** Starts leading, and counts this server toward the quorum. */
   start(): void {
     this.connected.add(this.peer.id);
     this.considerEpoch();
   }
 
-  /** Gives up, for a reason from outside or because of {@link LeaderPorts.ended}. */
+  /** Steps down, for an external or internal reason, and calls {@link LeaderPorts.ended}. */
   end(reason: string): void {
     if (this.phase === 'ended') return;
     this.phase = 'ended';
@@ -142,7 +142,7 @@ export class Leader implements LearnerMaster {
     return handler;
   }
 
-  // As its learners see it
+  // LearnerMaster
 
   get configVersion(): number {
     return this.peer.config.version;
@@ -202,7 +202,7 @@ export class Leader implements LearnerMaster {
     }
     const historyEpoch = this.ports.takeVotedEpoch(handler.id);
     if (this.phase === 'broadcast' && this.excludes(handler, acceptedEpoch, historyEpoch)) {
-      // Whoever leads next, this server for example, hears of that epoch from a quorum and goes beyond it.
+      // The next leader, possibly this server, learns this epoch from a quorum and chooses a higher one.
       const reason = `server ${handler.id} has accepted epoch ${acceptedEpoch}, and can follow in later ones alone`;
       this.ports.acceptEpoch(acceptedEpoch, () => this.end(reason));
       return;
@@ -211,9 +211,9 @@ export class Leader implements LearnerMaster {
   }
 
   /**
-   * Whether a member can never follow in this epoch, because it has accepted a later one whose leader came to nothing.
-   * Apache's leader leaves it outside until there is an election for another reason. A server with a later history is
-   * left outside here as well: it would win that election, and may have the data of another ensemble.
+   * Whether a member can never follow this epoch, because it accepted a later one from a leader that failed.
+   * Apache's leader excludes such a member until the next election. A server with a later history stays
+   * excluded here too: it would win the new election, and may hold another ensemble's data.
    */
   private excludes(
     { id, isObserver }: LearnerHandler,
@@ -228,9 +228,9 @@ export class Leader implements LearnerMaster {
   }
 
   /**
-   * A learner that has come back ends its old connection, which may look open still. Two servers with one id would
-   * be counted as one and have different histories: what a quorum with the one has acknowledged would be lost with
-   * the other. Throws ProtocolError for the second of them.
+   * Closes the stale connection of a learner that has reconnected. Throws ProtocolError for a second server
+   * with the same id: the two would count as one voter with different histories, which could lose
+   * acknowledged writes.
    */
   private replace(old: LearnerHandler, handler: LearnerHandler): void {
     const isSame = old.link.remoteHost === handler.link.remoteHost;
@@ -305,8 +305,9 @@ export class Leader implements LearnerMaster {
   }
 
   /**
-   * The configuration of zoo.cfg has version 0 on every server, also on one that is yet to join and knows a part of
-   * it. The established one goes before those: it gets the zxid of NEWLEADER as its version (ZOOKEEPER-1783).
+   * The configuration from zoo.cfg has version 0 on every server, including joiners with a partial member
+   * list. The established one must take precedence, so it gets the NEWLEADER zxid as its version
+   * (ZOOKEEPER-1783).
    */
   private nameFirstConfig(zxid: number): void {
     const { config, lastSeenConfig } = this.peer;
@@ -351,7 +352,7 @@ export class Leader implements LearnerMaster {
 
   // Broadcast
 
-  /** Sends a transaction to all followers and the own log. It is committed when a quorum has it on disk. */
+  /** Sends a transaction to all followers and the local log. It is committed once a quorum has it on disk. */
   propose(txn: EncodedTxn): void {
     if (this.phase !== 'broadcast') return;
     const { zxid } = txn.entry.header;
@@ -380,7 +381,7 @@ export class Leader implements LearnerMaster {
     proposalBytes.max = Math.max(proposalBytes.max, bytes);
   }
 
-  /** A proposal is on this server's disk. */
+  /** Called when a proposal is durable on this server. */
   logged(zxid: number): void {
     const proposal = this.proposals.get(zxid);
     if (proposal !== undefined) this.metrics.age(this.metrics.ackCreationMs, proposal.txn.entry.header);
@@ -398,14 +399,15 @@ export class Leader implements LearnerMaster {
   }
 
   /**
-   * Departs from 3.9, where they go on to count (Leader.processAck): a learner that reconnects cuts off what is not
-   * committed, and a quorum with what it had written before would lose it with this server.
+   * Discards a learner's acknowledgments after `zxid`. In 3.9 they still count (Leader.processAck), but a
+   * reconnecting learner truncates uncommitted proposals, so a committed write could be lost with this
+   * server.
    */
   takeBackAcks(id: number, zxid: number): void {
     for (const proposal of this.proposals.values()) if (proposal.zxid > zxid) proposal.acks.remove(id);
   }
 
-  /** In order, whatever the order of acknowledgements. */
+  /** Commits in zxid order, regardless of the order of acknowledgments. */
   private commitReady(): void {
     for (const [zxid, proposal] of this.proposals) {
       if (this.phase !== 'broadcast' || !this.mayCommit || !proposal.acks.hasAllQuorums()) return;
@@ -435,7 +437,10 @@ export class Leader implements LearnerMaster {
     }
   }
 
-  /** A quorum of the old and of the new configuration agreed: the new one takes effect. Gives who leads in it. */
+  /**
+   * Activates the new configuration once quorums of the old and the new one have agreed. Returns the id of
+   * its leader.
+   */
   private activate(agreed: SyncedLearnerTracker, zxid: number): number {
     const config = agreed.newestConfig;
     assert(config !== undefined, 'votes are counted in a configuration');
@@ -448,8 +453,8 @@ export class Leader implements LearnerMaster {
   }
 
   /**
-   * This server, if it votes in the new configuration at the same address; else a voter of it that agreed and that
-   * has acknowledged as many of the later proposals as possible (Leader.getDesignatedLeader).
+   * Chooses this server if it is a voter at the same address in the new configuration. Otherwise chooses a
+   * new voter that agreed and has acknowledged the most later proposals (Leader.getDesignatedLeader).
    */
   private designatedLeader(config: QuorumVerifier, agreed: SyncedLearnerTracker, zxid: number): number {
     const { id, config: before } = this.peer;
@@ -465,8 +470,8 @@ export class Leader implements LearnerMaster {
   }
 
   /**
-   * Whether the servers that follow and have the history, this one included, are a quorum of a configuration. Observers
-   * are none: they are not asked about proposals, so that one which depends on them would never be committed.
+   * Whether this server and its synced followers form a quorum of `config`. Observers do not count: they
+   * receive no proposals, so a reconfiguration that depends on them would never commit.
    */
   isQuorumSynced(config: QuorumVerifier): boolean {
     const synced = this.learners.filter((each) => each.isSynced && !each.isObserver).map(({ id }) => id);
@@ -481,12 +486,18 @@ export class Leader implements LearnerMaster {
     return this.proposals.values();
   }
 
-  /** Logged and not committed: part of this server's history, whoever leads next will decide. */
+  /**
+   * Logged but uncommitted transactions. They are part of this server's history, and the next leader decides
+   * their fate.
+   */
   outstandingTxns(): EncodedTxn[] {
     return [...this.proposals.values()].map(({ txn }) => txn);
   }
 
-  /** Calls `done` when everything proposed so far is committed, and this server certainly led when it was asked. */
+  /**
+   * Calls `done` when all proposals so far are committed and a quorum has confirmed this leader since the
+   * call.
+   */
   sync(done: () => void): void {
     this.syncs.add(done);
   }
@@ -497,7 +508,10 @@ export class Leader implements LearnerMaster {
 
   // Learners
 
-  /** Departs from 3.9, where a quorum has initLimit for this, however large the tree is. */
+  /**
+   * Extends the deadline while a sync makes progress. In 3.9, initLimit applies regardless of the tree's
+   * size.
+   */
   syncProgressed(): void {
     if (this.phase === 'synchronisation') this.phaseSinceMs = this.monotonicMs();
   }
@@ -518,12 +532,12 @@ export class Leader implements LearnerMaster {
     this.handlers.delete(handler);
   }
 
-  /** To be called twice a tick. */
+  /** Must be called twice per tick. */
   halfTick(): void {
     if (this.phase === 'ended') return;
     for (const handler of [...this.handlers]) handler.checkTimeout();
     if (this.phase !== 'broadcast') {
-      // Learners that have the history wait for others, perhaps longer than they would for a silent leader.
+      // Ping synced learners so that they do not time out while waiting for the others.
       for (const handler of this.handlers) handler.ping(makeZxid(this.chosenEpoch ?? 0, 0));
       if (this.monotonicMs() - this.phaseSinceMs > this.initTimeoutMs) {
         this.end(
@@ -540,7 +554,7 @@ export class Leader implements LearnerMaster {
     this.ping();
   }
 
-  /** Learners answer with the sessions that they have heard of. */
+  /** Pings all learners, which reply with their active sessions. */
   ping(): void {
     if (this.phase !== 'broadcast') return;
     for (const handler of this.handlers) handler.ping(this.lastProposedZxid);

@@ -24,22 +24,19 @@ import type { ZabMetrics } from './zab-metrics.ts';
 /** The connection to a learner. */
 export interface LearnerLink {
   readonly remote: string;
-  /** The part of `remote` that stays when the learner connects anew. */
+  /** The host part of `remote`, which stays the same across reconnects. */
   readonly remoteHost: string;
-  /** Sends at the end of the turn, behind everything sent before and behind a tree under way. */
+  /** Sends at the end of the turn, after all earlier packets and any stream in progress. */
   send(bytes: Buffer): void;
-  /**
-   * Sends a long row of bytes piece by piece, in the course of several turns; `taken` hears of each piece that the network
-   * takes.
-   */
+  /** Streams chunks over several turns. `taken` is called for each chunk that the network accepts. */
   sendStream(chunks: Iterator<Buffer>, taken: () => void): void;
-  /** Sends SNAP with the present zxid, the tree, and the signature behind it, as a row. */
+  /** Streams SNAP with the current zxid, then the tree and its signature. */
   sendTree(taken: () => void): void;
-  /** Closes at once. */
+  /** Closes immediately. */
   close(): void;
 }
 
-/** What has come from a learner since the last reset. */
+/** Traffic received from a learner since the last reset. */
 export interface LearnerTraffic {
   packets: number;
   requests: number;
@@ -47,7 +44,7 @@ export interface LearnerTraffic {
   lastZxid: number;
 }
 
-/** What a handler asks of its leader. */
+/** The leader's interface to its learner handlers. */
 export interface LearnerMaster {
   readonly log: Log;
   readonly history: History;
@@ -56,7 +53,7 @@ export interface LearnerMaster {
   readonly configVersion: number;
   /** The newest configuration that the leader has seen, as text. */
   readonly newestConfig: string;
-  /** Undefined until a quorum has told its accepted epochs. */
+  /** Undefined until a quorum has sent its accepted epochs. */
   readonly epoch: number | undefined;
   readonly isElectionFinished: boolean;
   readonly isServing: boolean;
@@ -64,49 +61,52 @@ export interface LearnerMaster {
   readonly syncTimeoutMs: number;
   monotonicMs(): number;
   learnerJoined(handler: LearnerHandler, acceptedEpoch: number): void;
-  /** `currentEpoch` is undefined where the learner had accepted the epoch before. Throws ProtocolError. */
+  /** `currentEpoch` is undefined if the learner had already accepted the epoch. Throws ProtocolError. */
   epochAcked(handler: LearnerHandler, currentEpoch: number | undefined, lastZxid: number): void;
   newLeaderAcked(handler: LearnerHandler): void;
-  /** Reads what {@link planSync} wants of the log. `use` is called in a later turn, and never where that is of no use. */
+  /**
+   * Reads the logged transactions for {@link planSync}. `use` is called in a later turn, unless it is no
+   * longer needed.
+   */
   readLogged(zxid: number, use: (txns: readonly HistoryTxn[]) => void): void;
   /** The proposals that are not committed yet, oldest first. */
   outstanding(): Iterable<{ readonly zxid: number; readonly packet: Buffer }>;
   acked(id: number, zxid: number): void;
-  /** A learner is about to log anew what comes after `zxid`: what it had acknowledged of that counts no more. */
+  /** Discards a learner's acknowledgments after `zxid`, because it is about to log those proposals again. */
   takeBackAcks(id: number, zxid: number): void;
-  /** A learner takes what it is being sent of the history. */
+  /** Called while a learner's sync makes progress. */
   syncProgressed(): void;
   touch(sessionId: bigint, timeoutMs: number): void;
-  /** Whether the session lives. */
+  /** Returns whether the session is alive. */
   revalidate(handler: LearnerHandler, sessionId: bigint, timeoutMs: number): boolean;
   forwarded(handler: LearnerHandler, request: ForwardedRequest): void;
   left(handler: LearnerHandler): void;
   pingAcked(): void;
 }
 
-/** A peer that does not keep to the protocol, or that cannot be served: its connection is closed. */
+/** A peer violated the protocol or cannot be served. Its connection is closed. */
 export class ProtocolError extends Error {
   override name = 'ProtocolError';
 }
 
 /**
- * One learner, as its leader sees it (LearnerHandler of 3.9):
+ * The leader's state for one learner (LearnerHandler of 3.9):
  *
- *     connected  --FOLLOWERINFO, OBSERVERINFO--> discovery
- *     discovery  --a quorum has told its epochs: LEADERINFO--> election
- *     election   --ACKEPOCH--> waiting      for a quorum of them
- *     waiting    --quorum, and it lacks what only the log has--> planning
- *     waiting    --quorum: DIFF, TRUNC or SNAP, NEWLEADER, what is outstanding--> syncing
- *     planning   --the log has been read: as above--> syncing
- *     syncing    --ACK of NEWLEADER--> synced
- *     synced     --the leader serves: UPTODATE--> serving
- *     serving    --ACK, PING, REVALIDATE, REQUEST--> serving
- *     any        --silence, another packet, a proposal that stays unanswered--> closed
+ *     connected --FOLLOWERINFO, OBSERVERINFO--> discovery
+ *     discovery --a quorum sent its epochs: send LEADERINFO--> election
+ *     election  --ACKEPOCH--> waiting (for a quorum of ACKEPOCHs)
+ *     waiting   --quorum, and the log must be read from disk--> planning
+ *     waiting   --quorum: send DIFF, TRUNC or SNAP, NEWLEADER, outstanding proposals--> syncing
+ *     planning  --log read: send the same--> syncing
+ *     syncing   --ACK of NEWLEADER--> synced
+ *     synced    --the leader is serving: send UPTODATE--> serving
+ *     serving   --ACK, PING, REVALIDATE, REQUEST--> serving
+ *     any       --timeout, unexpected packet, unacknowledged proposal--> closed
  *
- * From `syncing` on it is sent all proposals and commits.
+ * From `syncing` on, the learner receives all proposals and commits.
  */
 export class LearnerHandler {
-  /** -1 until the learner has said who it is. */
+  /** -1 until the learner has identified itself. */
   id = -1;
   isObserver = false;
   configVersion = 0;
@@ -125,9 +125,9 @@ export class LearnerHandler {
     | 'closed' = 'connected';
   private lastZxid = 0;
   private lastReceivedMs: number;
-  /** When it had acknowledged NEWLEADER. */
+  /** When the learner acknowledged NEWLEADER. */
   private syncedMs = 0;
-  /** Proposals sent and not acknowledged, with the time of sending; from `unackedHead` on. */
+  /** Unacknowledged proposals with their send times, starting at index `unackedHead`. */
   private unacked: { readonly zxid: number; readonly sentMs: number }[] = [];
   private unackedHead = 0;
   private pingCount = 0;
@@ -150,12 +150,12 @@ export class LearnerHandler {
     return this.state === 'synced' || this.state === 'serving';
   }
 
-  /** Whether the learner has been told that it may serve. */
+  /** Whether the learner has been sent UPTODATE. */
   get isServing(): boolean {
     return this.state === 'serving';
   }
 
-  /** Pings that will be answered, or have been. */
+  /** Number of pings sent that the learner will reply to. */
   get pingsSent(): number {
     return this.pingCount;
   }
@@ -256,7 +256,7 @@ export class LearnerHandler {
     }
   }
 
-  /** The leader has come on: whoever waits for that is served. */
+  /** Advances this learner after the leader's phase has changed. */
   proceed(): void {
     const { epoch, isElectionFinished, isServing } = this.master;
     if (this.state === 'discovery' && epoch !== undefined) {
@@ -290,7 +290,7 @@ export class LearnerHandler {
       txns: plan.type === 'SNAP' ? 0 : plan.txns.length,
     });
     this.syncEnded = master.metrics.syncBegins(plan.type);
-    // It can say nothing before it has everything, which may take longer than initLimit.
+    // The learner sends nothing until it has everything, which may take longer than initLimit.
     const taken = (): void => {
       this.lastReceivedMs = master.monotonicMs();
       master.syncProgressed();
@@ -305,7 +305,7 @@ export class LearnerHandler {
     const { countsWhatLearnersKeep, proposalsOutliveNewLeader } = master.history.guards ?? ZAB_GUARDS;
     if (countsWhatLearnersKeep) master.takeBackAcks(this.id, sentZxid);
     const newLeader = newLeaderPacket(makeZxid(epoch, 0), master.newestConfig);
-    // Departs from 3.9, which sends NEWLEADER last: followers of 3.5.10 to 3.8 forget then what is not committed.
+    // 3.9 sends NEWLEADER last, but followers of 3.5.10 to 3.8 then drop the uncommitted proposals.
     if (proposalsOutliveNewLeader) link.send(newLeader);
     this.sendOutstanding(sentZxid);
     if (!proposalsOutliveNewLeader) link.send(newLeader);
@@ -313,7 +313,7 @@ export class LearnerHandler {
   }
 
   private sendOutstanding(sentZxid: number): void {
-    // Observers hear of a transaction when it is committed, and not before.
+    // Observers receive transactions only after they are committed.
     if (this.isObserver) return;
     for (const { zxid, packet } of this.master.outstanding()) {
       if (zxid > sentZxid) this.propose(zxid, packet);
@@ -325,7 +325,7 @@ export class LearnerHandler {
     this.syncEnded = undefined;
   }
 
-  /** Sends a proposal, which is to be acknowledged in time. */
+  /** Sends a proposal and starts its acknowledgment timeout. */
   propose(zxid: number, packet: Buffer): void {
     this.unacked.push({ zxid, sentMs: this.master.monotonicMs() });
     this.link.send(packet);
@@ -333,7 +333,7 @@ export class LearnerHandler {
 
   ping(zxid: number): void {
     if (!this.isForwarding) return;
-    // A learner answers, in order, what it gets when it serves.
+    // A learner replies, in order, only to pings that it receives while serving.
     if (this.state === 'serving') this.pingCount++;
     this.link.send(plainPacket(PacketType.PING, zxid));
   }
@@ -348,14 +348,16 @@ export class LearnerHandler {
     this.unackedHead = 0;
   }
 
-  /** How long the learner has said nothing, in milliseconds. */
+  /** Milliseconds since the last packet from the learner. */
   get silentMs(): number {
     return this.master.monotonicMs() - this.lastReceivedMs;
   }
 
-  /** Closes the connection of a learner that has been silent, or that owes an acknowledgement, for too long. */
+  /**
+   * Closes the connection if the learner has sent nothing, or has not acknowledged a proposal, for too long.
+   */
   checkTimeout(): void {
-    // One that is synced has nothing to say until its leader serves.
+    // A synced learner sends nothing until the leader is serving.
     if (this.state === 'closed' || this.state === 'synced') return;
     const { master } = this;
     const nowMs = master.monotonicMs();
@@ -367,7 +369,7 @@ export class LearnerHandler {
     }
   }
 
-  /** Ends it from this side. */
+  /** Closes the connection from this side. */
   close(reason: string): void {
     if (this.state === 'closed') return;
     this.master.log.info('closing the connection of a learner', {
@@ -379,7 +381,7 @@ export class LearnerHandler {
     this.link.close();
   }
 
-  /** The connection is gone. */
+  /** Called when the connection has closed. */
   disconnected(): void {
     if (this.state === 'closed') return;
     this.state = 'closed';

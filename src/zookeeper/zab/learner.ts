@@ -25,87 +25,88 @@ import {
 import { ZAB_GUARDS, type ZabGuards } from './safety-checks.ts';
 import type { ZabMetrics } from './zab-metrics.ts';
 
-/** The peer that follows or observes; read anew each time. */
+/** The state of the following or observing server. It changes, so it is read on every use. */
 export interface LearnerPeer {
   readonly id: number;
   readonly acceptedEpoch: number;
   readonly currentEpoch: number;
   /** The version of the last committed configuration. */
   readonly configVersion: number;
-  /** The last transaction in its history, committed or not: all of it is in the tree when it begins to learn. */
+  /**
+   * The last transaction in its history, committed or not. All are applied to the tree before a term starts.
+   */
   readonly lastZxid: number;
-  /** Whether its history cannot be cut off where the leader of the accepted epoch wants it: only a tree helps. */
+  /** Whether truncation failed for the leader of the accepted epoch, so that only a SNAP sync can help. */
   readonly needsTree: boolean;
 }
 
-/** What a learner does to its server. Where `done` is given, the rest of the work waits until it is called. */
+/** The learner's side effects. For calls that take `done`, packet processing waits until it is called. */
 export interface LearnerPorts {
   send(bytes: Buffer): void;
-  /** Writes the epoch down for good: no leader of an earlier one will be followed. */
+  /** Persists the accepted epoch. This server will follow no leader of an earlier epoch. */
   acceptEpoch(epoch: number, done: () => void): void;
-  /** Writes down that this server's history is that of the epoch. All of it is durable already. */
+  /** Persists the current epoch. The server's history is already durable. */
   enterEpoch(epoch: number, done: () => void): void;
-  /** Cuts off everything after `zxid`, on disk and in the tree. */
+  /** Truncates everything after `zxid`, on disk and in the tree. */
   truncate(zxid: number, done: () => void): void;
   /**
-   * Replaces the tree by the one that follows on the connection, saves it as a snapshot of `zxid`, and drops all
-   * that was on disk before.
+   * Loads the tree that follows on the connection, and replaces all files on disk with a snapshot at `zxid`.
    */
   loadTree(zxid: number, done: () => void): void;
-  /** Logs a transaction; {@link Learner.logged} tells when it is durable. */
+  /** Logs a transaction. {@link Learner.logged} is called when it is durable. */
   append(txn: EncodedTxn): void;
-  /** Calls `done`, perhaps at once, when everything appended is durable. */
+  /** Calls `done`, possibly synchronously, when all appended transactions are durable. */
   whenDurable(done: () => void): void;
-  /** Applies a committed transaction and answers its request, if that came from here. */
+  /** Applies a committed transaction and responds to its request, if that is local. */
   commit(txn: EncodedTxn): void;
   /** A configuration is being proposed, with NEWLEADER or as a transaction. */
   proposeConfig(config: QuorumVerifier): void;
   /**
-   * A configuration is committed. `leader` leads from now on, as of `zxid`; undefined to stay with the present one.
-   * True when this server has to leave its leader for that: its role or its leader has changed.
+   * Commits a configuration as of `zxid`. `leader` is the new leader, or undefined to keep the current one.
+   * Returns true if this server's role or leader has changed, so that it must disconnect.
    */
   activateConfig(config: QuorumVerifier, leader: number | undefined, zxid: number): boolean;
-  /** This server has the leader's history and a quorum has it too: it may serve. */
+  /** This server and a quorum are in sync with the leader, so it can start serving. */
   serve(epoch: number): void;
-  /** Takes the sessions heard from since the last call. */
+  /** Returns the sessions that were active since the last call. */
   takeTouched(): Iterable<readonly [id: bigint, timeoutMs: number]>;
   revalidated(sessionId: bigint, lives: boolean): void;
-  /** The oldest sync under way may be answered. */
+  /** Completes the oldest pending sync request. */
   synced(): void;
 }
 
 export interface LearnerOptions {
   peer: LearnerPeer;
   ports: LearnerPorts;
-  /** Absent: all hold. */
+  /** Defaults to all safety checks enabled. */
   guards?: ZabGuards;
   log: Log;
   metrics: ZabMetrics;
-  /** Observers are told what has been committed, followers are asked before. */
+  /** Observers receive only committed transactions, while followers also acknowledge proposals. */
   isObserver: boolean;
   initTimeoutMs: number;
   syncTimeoutMs: number;
 }
 
 /**
- * A follower or an observer (Learner, Follower and Observer of 3.9, ZAB 1.0), without sockets or files:
+ * A follower or an observer (Learner, Follower and Observer of 3.9, ZAB 1.0) as a pure state machine:
  *
- *     new        --FOLLOWERINFO or OBSERVERINFO sent--> discovery
- *     discovery  --LEADERINFO: epoch accepted, ACKEPOCH sent--> choosing
- *     choosing   --DIFF--> syncing
- *     choosing   --TRUNC: history cut off--> syncing
- *     choosing   --SNAP: tree loaded and saved--> syncing
- *     syncing    --PROPOSAL and COMMIT, INFORM--> syncing      logged and applied
- *     syncing    --NEWLEADER: all of it durable, then epoch entered, then ACK sent--> synced
- *     synced     --PROPOSAL, COMMIT, INFORM--> synced          as in serving
- *     synced     --UPTODATE: ACK sent--> serving
- *     serving    --PROPOSAL: logged, ACK when durable; COMMIT: applied--> serving
- *     any        --another packet, or one out of order: ProtocolError--> (the connection is to be closed)
+ *     new       --send FOLLOWERINFO or OBSERVERINFO--> discovery
+ *     discovery --LEADERINFO: accept the epoch, send ACKEPOCH--> choosing
+ *     choosing  --DIFF--> syncing
+ *     choosing  --TRUNC: truncate--> syncing
+ *     choosing  --SNAP: load and save the tree--> syncing
+ *     syncing   --PROPOSAL and COMMIT, INFORM: log and apply--> syncing
+ *     syncing   --NEWLEADER: sync the log, then persist the epoch, then send ACK--> synced
+ *     synced    --PROPOSAL, COMMIT, INFORM: as in serving--> synced
+ *     synced    --UPTODATE: send ACK--> serving
+ *     serving   --PROPOSAL: log, ACK when durable; COMMIT: apply--> serving
+ *     any       --unexpected or out-of-order packet--> ProtocolError, which closes the connection
  *
- * The order at NEWLEADER is what keeps acknowledged writes: the history goes to disk before the epoch that vouches
- * for it, and the acknowledgement goes out after both (ZOOKEEPER-3023, 3911, 4643, 4646, 4685, 4785). Proposals
- * that are not committed by then are logged and acknowledged behind it, so that a COMMIT that arrives before
- * UPTODATE finds them (ZOOKEEPER-4394).
+ * The order at NEWLEADER protects acknowledged writes: the history is durable before the epoch that covers
+ * it, and the ACK follows both (ZOOKEEPER-3023, 3911, 4643, 4646, 4685, 4785). Proposals still uncommitted at
+ * that point are logged and acknowledged afterward, so that a COMMIT before UPTODATE finds them
+ * (ZOOKEEPER-4394).
  */
 export class Learner {
   private readonly peer: LearnerPeer;
@@ -121,7 +122,7 @@ export class Learner {
   private lastQueuedZxid = 0;
   /** The configuration that came with NEWLEADER, which UPTODATE commits. */
   private leaderConfig: QuorumVerifier | undefined;
-  /** Received and not committed, in order. Up to NEWLEADER not logged either. */
+  /** Uncommitted proposals, in order. They are not logged until NEWLEADER. */
   private pending: EncodedTxn[] = [];
 
   constructor(options: LearnerOptions) {
@@ -131,7 +132,7 @@ export class Learner {
     this.ports = options.ports;
   }
 
-  /** While a packet is being worked on in later turns, no other may be handed over. */
+  /** True while a packet is being processed asynchronously. No other packet may be passed in meanwhile. */
   get isBusy(): boolean {
     return this.busy;
   }
@@ -144,12 +145,12 @@ export class Learner {
     return this.state === 'synced' || this.state === 'serving';
   }
 
-  /** How long the leader may be silent. */
+  /** The current timeout for packets from the leader. */
   get readTimeoutMs(): number {
     return this.isSynced ? this.options.syncTimeoutMs : this.options.initTimeoutMs;
   }
 
-  /** The connection is there. */
+  /** Called when the connection is established. */
   start(): void {
     const { id, acceptedEpoch, configVersion, lastZxid } = this.peer;
     const { isObserver } = this.options;
@@ -159,12 +160,15 @@ export class Learner {
     this.state = 'discovery';
   }
 
-  /** Logged and not committed: part of the history, whoever leads next will decide. */
+  /**
+   * Logged but uncommitted transactions. They are part of the history, and the next leader decides their
+   * fate.
+   */
   uncommitted(): readonly EncodedTxn[] {
     return this.isSynced ? this.pending : [];
   }
 
-  /** Throws ProtocolError or MalformedError: the connection is to be closed then. */
+  /** Throws ProtocolError or MalformedError, after which the connection must be closed. */
   receive(packet: QuorumPacket): void {
     switch (this.state) {
       case 'new':
@@ -190,11 +194,12 @@ export class Learner {
           'or the data directory is that of another ensemble',
       );
     }
-    // Who has accepted this very epoch before may be following another leader's: the answer is no vote for it.
+    // If this epoch was already accepted, it may have come from another leader, so the ACKEPOCH does not
+    // count as a vote.
     const isNew = epoch > acceptedEpoch;
     this.epoch = epoch;
     this.syncSinceMs = this.options.metrics.monotonicMs();
-    // Who says that it has nothing gets the tree. Not as a vote for the epoch, which has to name all that it has.
+    // Reporting zxid 0 forces a SNAP sync. A vote for a new epoch must report the real history instead.
     this.asksForTree = !isNew && needsTree;
     const sendAckEpoch = (): void => {
       this.ports.send(ackEpochPacket(isNew ? currentEpoch : -1, this.asksForTree ? 0 : lastZxid));
@@ -232,7 +237,7 @@ export class Learner {
     this.state = 'syncing';
   }
 
-  /** Does something that may take longer than this turn. */
+  /** Runs asynchronous work and stays busy until it is done. */
   private work(action: (done: () => void) => void): void {
     this.busy = true;
     action(() => {
@@ -267,7 +272,7 @@ export class Learner {
         this.upToDate();
         return;
       case PacketType.PING:
-        // A leader counts what comes before this as something else.
+        // Before UPTODATE, the leader would misinterpret a reply.
         if (this.isServing) this.ports.send(pingReplyPacket(zxid, this.ports.takeTouched()));
         return;
       case PacketType.REVALIDATE: {
@@ -297,8 +302,8 @@ export class Learner {
   }
 
   /**
-   * Whether a transaction is the next one. A leader that sends its tree may send what that contains once more. A hole
-   * would be lost transactions, for good (ZOOKEEPER-4925).
+   * Whether a transaction is new. After SNAP, the leader may resend transactions that the tree already
+   * contains. A gap throws, because it would lose transactions permanently (ZOOKEEPER-4925).
    */
   private isNext({ entry }: EncodedTxn): boolean {
     const { zxid } = entry.header;
@@ -315,7 +320,7 @@ export class Learner {
   private commit(zxid: number): void {
     const first = this.pending[0];
     const firstZxid = first?.entry.header.zxid ?? Number.POSITIVE_INFINITY;
-    // The commit of something that the tree had contained already.
+    // The received tree already contained this transaction.
     if (zxid < firstZxid && zxid <= this.lastQueuedZxid) return;
     if (first === undefined || zxid < firstZxid) {
       throw new ProtocolError(`commit of 0x${zxid.toString(16)}, which was not proposed`);
@@ -345,7 +350,7 @@ export class Learner {
     metrics.age(metrics.commitMs, entry.header);
   }
 
-  /** A reconfiguration is committed: it takes effect before the transaction does, and may end this term. */
+  /** Activates a committed reconfiguration before applying its transaction. This may end the term. */
   private activate(txn: EncodedTxn | undefined, leader: number, apply: () => void): void {
     const config = txn === undefined ? undefined : configOf(txn);
     if (txn === undefined || config === undefined) {
@@ -390,12 +395,12 @@ export class Learner {
     );
   }
 
-  /** Transactions are on disk: the leader hears of each, unless it counts on that already. */
+  /** Acknowledges durable transactions, except those covered by the ACK of NEWLEADER. */
   logged(txns: readonly EncodedTxn[]): void {
     if ((!this.isSynced && this.guards.newLeaderAckFirst) || this.options.isObserver) return;
     for (const { entry } of txns) {
       const { zxid } = entry.header;
-      // What the leader sent with its commit before NEWLEADER went out with the answer to that.
+      // Transactions that were committed before NEWLEADER are covered by its ACK.
       if (epochOf(zxid) !== this.epoch && this.guards.newLeaderAckFirst) continue;
       const { metrics } = this.options;
       metrics.age(metrics.ackCreationMs, entry.header);
@@ -424,7 +429,7 @@ export class Learner {
     (isObserver ? metrics.observerSyncMs : metrics.followerSyncMs).add(tookMs);
   }
 
-  // What this server's clients want
+  // Requests from this server's clients
 
   forward(request: ForwardedRequest): void {
     this.ports.send(requestPacket(request));
@@ -435,7 +440,7 @@ export class Learner {
   }
 }
 
-/** Something that may take several turns, and calls `next` when it is done. */
+/** An asynchronous step that calls `next` when it is done. */
 type Step = (next: () => void) => void;
 
 function inOrder([first, ...rest]: readonly Step[], done: () => void): void {
@@ -443,7 +448,9 @@ function inOrder([first, ...rest]: readonly Step[], done: () => void): void {
   else first(() => inOrder(rest, done));
 }
 
-/** A reconfiguration has given this server another role or another leader: it has to leave the one it has. */
+/**
+ * A reconfiguration has changed this server's role or leader, so it must disconnect from the current leader.
+ */
 export class ReconfiguredError extends ProtocolError {
   override name = 'ReconfiguredError';
 
@@ -468,7 +475,7 @@ function readConfig(text: Buffer, name: string): QuorumVerifier {
   }
 }
 
-/** Whether an error means that the other side does not keep to the protocol, and not that this one is broken. */
+/** Whether an error is a protocol violation by the peer rather than a local failure. */
 export function isProtocolError(error: unknown): error is Error {
   return error instanceof ProtocolError || error instanceof MalformedError;
 }

@@ -4,18 +4,18 @@ import { QuorumPacket } from '../../wire/zookeeper/quorum.ts';
 
 const TYPE_AND_ZXID_BYTES = 12;
 const LENGTH_BYTES = 4;
-/** No client proves more identities than this. */
+/** Upper bound on the number of identities of one client. */
 const MAX_IDENTITIES = 1024;
 
 /**
- * Cuts a byte stream into quorum packets, which have no length in front: each has to be measured. What follows
- * a SNAP is no packet: {@link takeRest} hands it over.
+ * Splits a byte stream into quorum packets. They have no length prefix, so each is measured field by field.
+ * The tree after a SNAP is not a packet: {@link takeRest} returns those bytes.
  */
 export class PacketParser {
   private readonly maxDataBytes: number;
   private chunks: Buffer[] = [];
   private size = 0;
-  /** A packet that begins here is not whole before so many bytes are there. */
+  /** Minimum number of buffered bytes before the next packet can be complete. */
   private wanted = TYPE_AND_ZXID_BYTES;
 
   /** `maxDataBytes` bounds the data of one packet, and each string in it. */
@@ -28,7 +28,9 @@ export class PacketParser {
     this.size += bytes.length;
   }
 
-  /** The next packet, a view of the received bytes; undefined until it is whole. Throws MalformedError. */
+  /**
+   * The next packet, as a view of the received bytes; undefined until it is complete. Throws MalformedError.
+   */
   next(): QuorumPacket | undefined {
     if (this.size < this.wanted) return undefined;
     const front = this.front();
@@ -44,7 +46,7 @@ export class PacketParser {
     return packet;
   }
 
-  /** What has been received and not been taken. The parser begins anew with what is pushed afterwards. */
+  /** Returns the unparsed bytes and resets the parser. */
   takeRest(): Buffer {
     const rest = this.front();
     this.chunks = [];
@@ -61,7 +63,10 @@ export class PacketParser {
     return joined;
   }
 
-  /** The length of the first packet, or, where that is not known yet, a length that must be there to know more. */
+  /**
+   * Returns the length of the first packet or, if that is not known yet, the number of bytes needed to
+   * continue.
+   */
   private measure(bytes: Buffer): number {
     let end = TYPE_AND_ZXID_BYTES + LENGTH_BYTES;
     if (bytes.length < end) return end;
@@ -77,7 +82,7 @@ export class PacketParser {
     return end;
   }
 
-  /** Of a buffer, string or vector; 0 for null. */
+  /** Reads the length of a buffer, string or vector; 0 for null. */
   private lengthAt(bytes: Buffer, offset: number, limit: number): number {
     const length = bytes.readInt32BE(offset);
     if (length < -1 || length > limit) {

@@ -5,11 +5,11 @@ import type { Id } from '../../wire/zookeeper/data.ts';
 import { LearnerInfo, PacketType, QuorumPacket, SessionPing } from '../../wire/zookeeper/quorum.ts';
 import { decodeTxnEntry, type EncodedTxn } from '../../wire/zookeeper/txn-entry.ts';
 
-/** What leader and learners put into the packets between them, both ways. */
+/** Encoding and decoding of the packets between a leader and its learners. */
 
-/** ZAB 1.0, as since ZooKeeper 3.4: older leaders and learners are not spoken with. */
+/** ZAB 1.0, used since ZooKeeper 3.4. Older peers are not supported. */
 const PROTOCOL_VERSION = 0x10000;
-/** What goes to the network at once of a long row of packets. */
+/** Chunk size for streaming a long sequence of packets. */
 const CHUNK_BYTES = 128 * 1024;
 
 /** The name of a packet's type, for logs. */
@@ -22,7 +22,7 @@ function packet(type: PacketType, zxid: number, data: Buffer | null = null): Buf
   return QuorumPacket.encode({ type, zxid, data, authinfo: null });
 }
 
-/** A packet that is nothing but a type and a zxid. */
+/** A packet with only a type and a zxid. */
 export function plainPacket(type: PacketType, zxid: number): Buffer {
   return packet(type, zxid);
 }
@@ -35,7 +35,10 @@ export interface LearnerHello {
   readonly configVersion: number;
 }
 
-/** FOLLOWERINFO or OBSERVERINFO: the first packet of a learner. `zxid` is its accepted epoch's first. */
+/**
+ * FOLLOWERINFO or OBSERVERINFO, a learner's first packet. `acceptedZxid` is the first zxid of its accepted
+ * epoch.
+ */
 export function helloPacket(hello: LearnerHello, acceptedZxid: number): Buffer {
   const { id, isObserver, configVersion } = hello;
   const info = LearnerInfo.encode({ serverid: id, protocolVersion: PROTOCOL_VERSION, configVersion });
@@ -58,7 +61,7 @@ export function leaderInfoPacket(epochZxid: number): Buffer {
   return packet(PacketType.LEADERINFO, epochZxid, int32(PROTOCOL_VERSION));
 }
 
-/** The answer to LEADERINFO. `currentEpoch` is -1 where the learner had accepted this very epoch before. */
+/** The response to LEADERINFO. `currentEpoch` is -1 if the learner had already accepted this epoch. */
 export function ackEpochPacket(currentEpoch: number, lastZxid: number): Buffer {
   return packet(PacketType.ACKEPOCH, lastZxid, int32(currentEpoch));
 }
@@ -77,7 +80,7 @@ export function proposalPacket(txn: Pick<EncodedTxn, 'payload'>, zxid: number): 
   return packet(PacketType.PROPOSAL, zxid, txn.payload);
 }
 
-/** Proposals with their commits, for a learner that lags: pieces of many packets each. */
+/** Yields PROPOSAL and COMMIT pairs for a lagging learner, batched into chunks. */
 export function* committedPackets(
   txns: Iterable<Pick<EncodedTxn, 'payload'> & { readonly zxid: number }>,
 ): Generator<Buffer> {
@@ -95,12 +98,12 @@ export function* committedPackets(
   if (packets.length > 0) yield Buffer.concat(packets);
 }
 
-/** What observers get in place of PROPOSAL and COMMIT. */
+/** INFORM, which observers receive instead of PROPOSAL and COMMIT. */
 export function informPacket(txn: EncodedTxn): Buffer {
   return packet(PacketType.INFORM, txn.entry.header.zxid, txn.payload);
 }
 
-/** COMMITANDACTIVATE: a reconfiguration is committed, and who leads from now on. */
+/** COMMITANDACTIVATE: commits a reconfiguration and names the new leader. */
 export function commitAndActivatePacket(zxid: number, designatedLeader: number): Buffer {
   return packet(PacketType.COMMITANDACTIVATE, zxid, int64(designatedLeader));
 }
@@ -110,7 +113,7 @@ export function informAndActivatePacket(txn: EncodedTxn, designatedLeader: numbe
   return packet(PacketType.INFORMANDACTIVATE, txn.entry.header.zxid, data);
 }
 
-/** Who leads after a reconfiguration; in front of the transaction, in INFORMANDACTIVATE. */
+/** Reads the leader named by a reconfiguration. In INFORMANDACTIVATE, it precedes the transaction. */
 export function readDesignatedLeader(data: Buffer | null): number {
   return new ByteReader(required(data)).int64();
 }
@@ -121,7 +124,7 @@ export function readTxn(data: Buffer | null, offset = 0): EncodedTxn {
   return { entry: decodeTxnEntry(payload), payload };
 }
 
-/** The transaction behind the designated leader of an INFORMANDACTIVATE. */
+/** Reads the transaction that follows the leader id in an INFORMANDACTIVATE. */
 export function readInformedTxn(data: Buffer | null): EncodedTxn {
   return readTxn(data, 8);
 }
@@ -155,7 +158,7 @@ export function readRequest({ data, authinfo }: QuorumPacket): ForwardedRequest 
   return { sessionId, cxid, type, body: bytes.subarray(reader.offset), identities: authinfo ?? [] };
 }
 
-/** The answer to a PING: sessions that the learner has heard from, with their timeouts in milliseconds. */
+/** The response to a PING: the learner's recently active sessions, with their timeouts in milliseconds. */
 export function pingReplyPacket(
   zxid: number,
   touched: Iterable<readonly [id: bigint, timeoutMs: number]>,
@@ -173,7 +176,7 @@ export function readPingReply(data: Buffer | null): SessionPing[] {
   return touched;
 }
 
-/** Asks whether a session goes on at a learner. */
+/** Asks the leader whether a session is alive and may move to this learner. */
 export function revalidatePacket(sessionId: bigint, timeoutMs: number): Buffer {
   return packet(PacketType.REVALIDATE, -1, SessionPing.encode({ sessionId, timeoutMs }));
 }

@@ -1,25 +1,28 @@
 /**
- * Rules that keep acknowledged writes. Each has been missing in some server and cost it data or its service; a test
- * takes one out to show what it is for, everybody else has them all.
+ * Safety checks that protect acknowledged writes. The lack of each has caused data loss or an outage in some
+ * server. Only tests disable one, to demonstrate its purpose.
  */
 export interface ZabGuards {
-  /** A learner writes down the new epoch once the history that the epoch vouches for is durable (ZOOKEEPER-3911, 4643). */
+  /** A learner persists the new epoch only after its synced history is durable (ZOOKEEPER-3911, 4643). */
   readonly historyBeforeEpoch: boolean;
-  /** It acknowledges NEWLEADER once that history is durable (ZOOKEEPER-3023, 4646, 4785). */
+  /** A learner acknowledges NEWLEADER only after that history is durable (ZOOKEEPER-3023, 4646, 4785). */
   readonly historyBeforeAck: boolean;
-  /** Proposals that are not committed at NEWLEADER wait for their COMMIT still (ZOOKEEPER-4394). */
+  /** Proposals that are uncommitted at NEWLEADER are kept until their COMMIT (ZOOKEEPER-4394). */
   readonly proposalsOutliveNewLeader: boolean;
-  /** What is logged before NEWLEADER is not acknowledged by itself: the leader expects the answer to that (ZOOKEEPER-4685). */
+  /**
+   * Transactions logged before NEWLEADER are not acknowledged individually, because the leader expects the
+   * NEWLEADER ACK first (ZOOKEEPER-4685).
+   */
   readonly newLeaderAckFirst: boolean;
-  /** Neither what a server remembers as committed nor what it sends or takes in has a hole (ZOOKEEPER-4925). */
+  /** The committed log, and the transactions sent or accepted, have no gaps (ZOOKEEPER-4925). */
   readonly noHoles: boolean;
-  /** A leader forgets the acknowledgements of what a learner has cut off since. */
+  /** A leader discards acknowledgments of proposals that the learner has since truncated. */
   readonly countsWhatLearnersKeep: boolean;
-  /** A node that a replay deletes takes the children with it that a later state of the tree had given it. */
+  /** Deleting a node during replay also deletes children that a fuzzy snapshot took from a later state. */
   readonly replayDeletesSubtrees: boolean;
-  /** Going back keeps no snapshot that was still being written behind the point to go back to. */
+  /** Truncation removes snapshots that were still being written after the truncation point. */
   readonly snapshotsTellTheirEnd: boolean;
-  /** Logs count as one history only as far back as the snapshot that the server began with. */
+  /** Logs count as a continuous history only back to the server's oldest snapshot. */
   readonly historyFromSnapshotOn: boolean;
 }
 

@@ -2,38 +2,37 @@ import type { SyncedLearnerTracker } from '../election/synced-learner-tracker.ts
 import type { LearnerHandler } from './learner-handler.ts';
 
 interface PendingSync {
-  /** Everything up to here has to be committed first. */
+  /** The sync completes after this zxid is committed. */
   readonly zxid: number;
   readonly done: () => void;
 }
 
 export interface SyncRoundsOptions {
-  /** An empty count of votes, with the leader's own in it. */
+  /** Creates a vote tracker that contains only the leader's vote. */
   newTracker(): SyncedLearnerTracker;
-  /** Learners that serve. */
+  /** The learners that are serving. */
   handlers(): Iterable<LearnerHandler>;
-  /** Asks a learner for a sign of life. */
+  /** Sends a ping to a learner. */
   ping(handler: LearnerHandler): void;
-  /** The last proposal. */
   lastProposedZxid(): number;
   lastCommittedZxid(): number;
 }
 
 /**
- * Syncs wait until the server has proved that it still leads: a quorum has answered a ping that went out after them.
- * Departs from 3.9, whose leader answers at once when nothing is under way. Cut off from the others, it goes on so until
- * syncLimit is over, when the others may have elected a new leader and acknowledged writes: a read behind a sync would
- * then miss them.
+ * Delays sync requests until the server has proved that it is still leader, by a quorum replying to a later
+ * ping. The 3.9 leader responds immediately if nothing is outstanding. If it is partitioned, it does so until
+ * syncLimit expires, so a read after a sync can miss writes that a new leader has acknowledged.
  *
- *     waiting --no round is under way--> asked --a quorum has answered--> confirmed --all before is committed--> done
- *     waiting, asked --a quorum has acknowledged a later proposal--> confirmed
+ *     waiting   --no round in progress--> asked --a quorum replied--> confirmed
+ *     waiting, asked --a quorum acknowledged a later proposal--> confirmed
+ *     confirmed --all earlier proposals committed--> done
  */
 export class SyncRounds {
   private readonly options: SyncRoundsOptions;
   private waiting: PendingSync[] = [];
   private asked: PendingSync[] = [];
   private confirmed: PendingSync[] = [];
-  /** Answers that each learner will have given when it has answered the round's ping. */
+  /** The ping reply count at which each learner has replied to this round's ping. */
   private readonly expected = new Map<LearnerHandler, number>();
 
   constructor(options: SyncRoundsOptions) {
@@ -49,12 +48,12 @@ export class SyncRounds {
     if (this.asked.length === 0) this.ask();
   }
 
-  /** A learner has answered a ping. */
+  /** Called when a learner has replied to a ping. */
   pingAcked(): void {
     if (this.asked.length > 0) this.checkQuorum();
   }
 
-  /** Pings have gone out for other reasons: who was not asked yet, for it has come only now, is asked with them. */
+  /** Called after regular pings. Learners that joined after the round started are included through those. */
   pinged(): void {
     if (this.asked.length === 0) return;
     for (const handler of this.options.handlers()) {
@@ -63,9 +62,8 @@ export class SyncRounds {
   }
 
   /**
-   * A quorum has acknowledged a proposal, and its commit is about to go out. That is as good as an answer to a ping for
-   * every sync that came before the proposal; and the commit must not overtake them, for the session that asked may
-   * be the one that wrote.
+   * Called when a quorum has acknowledged a proposal, before its commit. That confirms leadership for all
+   * earlier syncs. They must complete before the commit, because the same session may have sent both.
    */
   beforeCommit(zxid: number): void {
     const isBefore = (sync: PendingSync): boolean => sync.zxid < zxid;
@@ -76,7 +74,7 @@ export class SyncRounds {
     if (this.asked.length === 0 && this.waiting.length > 0) this.ask();
   }
 
-  /** More has been committed. */
+  /** Completes the confirmed syncs whose proposals are committed. */
   finish(): void {
     const upTo = this.options.lastCommittedZxid();
     while (this.confirmed[0] !== undefined && this.confirmed[0].zxid <= upTo) this.confirmed.shift()?.done();

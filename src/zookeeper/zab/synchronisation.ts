@@ -3,19 +3,19 @@ import { counterOf, epochOf } from '../pipeline/zxid.ts';
 import type { HistoryTxn } from './committed-log.ts';
 import type { ZabGuards } from './safety-checks.ts';
 
-/** What a leader knows of the past. */
+/** The leader's transaction history. */
 export interface History {
   /** The last transaction in the tree. */
   readonly lastProcessedZxid: number;
-  /** The latest committed transactions without a hole, oldest first. */
+  /** The most recent committed transactions, without gaps, oldest first. */
   committed(): readonly HistoryTxn[];
-  /** Absent: all hold. */
+  /** Defaults to all safety checks enabled. */
   readonly guards?: ZabGuards;
 }
 
 /**
- * How a learner gets the leader's history: DIFF sends what it lacks, TRUNC has it cut off what it has too
- * much (and then sends what it lacks), SNAP sends the tree.
+ * How a learner is synced. DIFF sends the missing transactions, TRUNC first removes extra ones, and SNAP
+ * sends the whole tree.
  */
 export type SyncPlan =
   | { readonly type: 'DIFF' | 'TRUNC'; readonly zxid: number; readonly txns: readonly HistoryTxn[] }
@@ -24,17 +24,15 @@ export type SyncPlan =
 const SNAP: SyncPlan = { type: 'SNAP' };
 
 /**
- * Decides by the learner's last zxid (LearnerHandler.syncFollower):
+ * Chooses a sync plan from the learner's last zxid (LearnerHandler.syncFollower):
+ * - Equal to the leader's: an empty DIFF.
+ * - Ahead of the leader: TRUNC, unless it is the first zxid of an epoch, which is in no log.
+ * - Within the committed log: DIFF, or TRUNC if the leader does not have that exact zxid.
+ * - Older: the same, using the log on disk.
+ * - Otherwise, or if the transactions have a gap: SNAP.
  *
- * 1. It has what the leader has: an empty DIFF.
- * 2. It has more: TRUNC. Not if its last zxid is the first of an epoch, which is in no log, so nothing could be
- *    cut off.
- * 3. Its last zxid is within the committed log: DIFF, or TRUNC when the leader does not know that very zxid.
- * 4. It lags more: from the log on disk, then as 3.
- * 5. Whatever is left, and whenever the transactions have a hole: SNAP.
- *
- * Undefined where `logged` is wanted: what is on disk from a transaction at or before the learner's last one on, up to the
- * committed log; nothing when the log does not reach back that far, or when a snapshot would be cheaper.
+ * Returns undefined if it needs `logged`: the transactions on disk from one at or before the learner's zxid
+ * up to the committed log. Pass an empty list if the log does not go back that far or a snapshot is cheaper.
  */
 export function planSync(
   peerLastZxid: number,
@@ -77,7 +75,7 @@ function fromTxns(
   if (before?.zxid === peerLastZxid || isFirstOfEpoch(peerLastZxid)) {
     return { type: 'DIFF', zxid: maxZxid, txns: missing };
   }
-  // The learner has something that never was committed. What is older than its epoch cannot be cut off.
+  // The learner has a transaction that was never committed. Truncation cannot cross an epoch boundary.
   const next = missing[0];
   if (before === undefined || next === undefined || epochOf(next.zxid) !== epochOf(peerLastZxid)) return SNAP;
   return { type: 'TRUNC', zxid: before.zxid, txns: missing };
@@ -90,7 +88,9 @@ function hasHole(txns: readonly HistoryTxn[]): boolean {
   });
 }
 
-/** A leader that has just begun its epoch, and learners that got its tree, have such a last zxid. */
+/**
+ * This is the last zxid of a leader that has just started its epoch, and of learners that received its tree.
+ */
 function isFirstOfEpoch(zxid: number): boolean {
   return counterOf(zxid) === 0;
 }

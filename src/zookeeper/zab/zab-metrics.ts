@@ -3,22 +3,22 @@ import type { Clock } from '../../env/clock.ts';
 import type { TxnHeader } from '../../wire/zookeeper/txn.ts';
 
 /**
- * What a leader and a learner measure (ServerMetrics of 3.9), in milliseconds; outlives their terms. Latencies of
- * transactions count from the wall clock of the leader that made them, as in Apache: where clocks are apart, so are they.
+ * Leader and learner metrics (ServerMetrics of 3.9), in milliseconds, kept across terms. As in Apache,
+ * transaction latencies start at the leader's wall-clock time, so they include clock skew.
  */
 export class ZabMetrics {
-  // Of a leader
+  // Leader
   proposals = 0;
   readonly quorumAckMs = new Summary({ detailed: true });
-  /** By the id of who acknowledged. */
+  /** By the id of the acknowledging server. */
   readonly ackMs = new SummarySet();
   diffs = 0;
   snaps = 0;
   revalidations = 0;
-  /** Learners being brought up to date at a time, seen when one begins and when one ends. */
+  /** Number of concurrent learner syncs, sampled when one starts or ends. */
   readonly inflightDiffs = new Summary();
   readonly inflightSnaps = new Summary();
-  // Of a learner
+  // Learner
   proposalsReceived = 0;
   commitsReceived = 0;
   readonly proposalMs = new Summary({ detailed: true });
@@ -26,8 +26,8 @@ export class ZabMetrics {
   /** From LEADERINFO to UPTODATE. */
   readonly followerSyncMs = new Summary();
   readonly observerSyncMs = new Summary();
-  // Of both
-  /** Until a transaction was on this server's disk. */
+  // Leader and learner
+  /** Time until a transaction is durable on this server. */
   readonly ackCreationMs = new Summary({ detailed: true });
   private readonly inFlight = { DIFF: 0, SNAP: 0 };
   private readonly clock: Clock;
@@ -36,7 +36,7 @@ export class ZabMetrics {
     this.clock = clock;
   }
 
-  /** Adds the age of a transaction, unless the clocks say that it has none. */
+  /** Records the age of a transaction, unless clock skew makes it negative. */
   age(summary: Summary, { time }: Pick<TxnHeader, 'time'>): void {
     const ageMs = this.clock.nowMs() - time;
     if (ageMs >= 0) summary.add(ageMs);
@@ -46,7 +46,7 @@ export class ZabMetrics {
     return this.clock.monotonicMs();
   }
 
-  /** A learner begins to be brought up to date; gives what is to be called, once, when that is over. */
+  /** Records the start of a learner sync. Call the returned function once when it ends. */
   syncBegins(type: 'DIFF' | 'TRUNC' | 'SNAP'): () => void {
     const kind = type === 'SNAP' ? 'SNAP' : 'DIFF';
     if (kind === 'SNAP') this.snaps++;

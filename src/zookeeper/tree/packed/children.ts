@@ -5,20 +5,23 @@ import { bodyOf, pack, packedBytes, unpack } from './packed-node.ts';
 import { NONE, Slabs } from './slabs.ts';
 import { Span } from './span.ts';
 
-/** The record of a child. Behind the name comes the packed node, or nothing for one that stays an object. */
+/**
+ * Layout of a child record. The name is followed by the packed node, or by nothing if the node is stored as
+ * an object.
+ */
 const At = { previous: 0, next: 4, family: 8, serial: 16, nameBytes: 24, name: 28 } as const;
 
 const INDEXES = 256;
 const SLASH = 0x2f;
 const scratch = new Span(Buffer.alloc(16 * 1024));
 
-/** Where the children of all nodes of a tree are. */
+/** Storage for the children of all nodes of a tree. */
 export class ChildStore {
   readonly records = new Slabs();
   readonly objects = new Map<number, DataNode>();
   readonly listings = new Listings();
   readonly hashKey: DataView;
-  /** Families and children get one each. Unlike the number of a record it is never used again. */
+  /** Each family and each child gets a serial number. Unlike record ids, these are never reused. */
   lastSerial = 0;
   private readonly indexes: HashIndex[] = [];
   private families = 0;
@@ -27,7 +30,10 @@ export class ChildStore {
     this.hashKey = new Span(hashKey).view;
   }
 
-  /** Families take them in turn: siblings tend to be used together, and one index for all would not stay in the processor's cache. */
+  /**
+   * Assigns indexes to families round-robin. Siblings tend to be used together, and a single index would not
+   * fit in the CPU cache.
+   */
   nextIndex(): HashIndex {
     const turn = this.families++ % INDEXES;
     this.indexes[turn] ??= new HashIndex();
@@ -35,16 +41,16 @@ export class ChildStore {
   }
 }
 
-/** How far somebody has come among children that may change meanwhile. */
+/** An iteration position among children that may change concurrently. */
 export interface Cursor {
-  /** The last child passed. */
+  /** The last child visited. */
   id: number;
   serial: number;
-  /** Those that came later are left out: a name that goes and comes again must not come twice. */
+  /** Children added later are skipped, so that a deleted and recreated name is not visited twice. */
   readonly lastSerial: number;
 }
 
-/** The children of one node by name, in the order in which they came. Spans that it gives hold until the next call. */
+/** The children of one node by name, in insertion order. Returned spans are valid until the next call. */
 export class Children {
   readonly parent: DataNode;
   size = 0;
@@ -67,7 +73,7 @@ export class Children {
     return id === NONE ? undefined : this.nodeOf(id);
   }
 
-  /** False, and nothing is done, when the name is taken. */
+  /** Returns false and changes nothing if the name exists. */
   add(name: string, node: DataNode): boolean {
     const body = bodyOf(node);
     if (body !== undefined) return this.addBody(scratch.encode(name), body, node.digest);
@@ -76,14 +82,14 @@ export class Children {
     return true;
   }
 
-  /** As `add`, from the bytes of a snapshot. */
+  /** Like `add`, from snapshot bytes. */
   addBody(name: Span, body: Span, digest: number): boolean {
     const packed = this.append(name, packedBytes(body));
     if (packed !== undefined) pack(body, digest, packed);
     return packed !== undefined;
   }
 
-  /** False when there is none of that name. */
+  /** Returns false if no child has that name. */
   replace(name: string, node: DataNode): boolean {
     const { records, objects } = this.store;
     const encoded = scratch.encode(name);
@@ -126,13 +132,13 @@ export class Children {
     const known = this.size === 0 ? [] : listings.get(this.family);
     if (known !== undefined) return known;
     const names = this.decodeNames();
-    // Not at the first time: a tool that goes through the whole tree does not come back.
+    // Cache only from the second listing, because tools that walk the whole tree list each node once.
     if (this.wasListed) listings.remember(this.family, names);
     this.wasListed = true;
     return names;
   }
 
-  /** Many are decoded as one text, at a fraction of the cost. */
+  /** Decodes many names as one string, which is much cheaper. */
   private decodeNames(): string[] {
     const names: string[] = [];
     let end = 0;
@@ -159,7 +165,7 @@ export class Children {
     return { id: NONE, serial: 0, lastSerial: this.store.lastSerial };
   }
 
-  /** Moves the cursor to the next child and gives its number; NONE at the end. */
+  /** Moves the cursor to the next child and returns its record id, or NONE at the end. */
   advance(cursor: Cursor): number {
     const isThere =
       cursor.id !== NONE &&
@@ -185,7 +191,7 @@ export class Children {
     return record.move(record.at + At.name, record.view.getInt32(record.at + At.nameBytes, true));
   }
 
-  /** Empty for a node that stays an object. */
+  /** Empty for a node that is stored as an object. */
   packedOf(id: number): Span {
     const record = this.store.records.open(id);
     const before = At.name + record.view.getInt32(record.at + At.nameBytes, true);
@@ -214,7 +220,7 @@ export class Children {
     return NONE;
   }
 
-  /** Gives the room for the packed node; undefined when the name is taken. */
+  /** Returns the space for the packed node, or undefined if the name exists. */
   private append(name: Span, roomBytes: number): Span | undefined {
     const { store, last } = this;
     const hash = this.hashOf(name);

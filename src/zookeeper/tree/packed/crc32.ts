@@ -1,10 +1,10 @@
 import { crc32 as zlibCrc32 } from 'node:zlib';
 import type { Span } from './span.ts';
 
-/** Below this, calling zlib costs more than the bytes do. */
+/** Below this size, the overhead of calling zlib outweighs its speed. */
 const ZLIB_BYTES = 384;
 
-/** Eight tables: what a byte adds that has none to seven others behind it. */
+/** Slicing-by-8 tables: the contribution of a byte that is followed by zero to seven others. */
 const TABLES = new Int32Array(8 * 256);
 for (let i = 0; i < TABLES.length; i++) {
   let sum = i < 256 ? i : (TABLES[i - 256] as number);
@@ -12,7 +12,7 @@ for (let i = 0; i < TABLES.length; i++) {
   TABLES[i] = sum;
 }
 
-/** CRC-32 of bytes in the buffer of a span, going on from `start`. Signed, so that the engine need not box it. */
+/** CRC-32 of a range of a span's buffer, continuing from `start`. Signed, so that V8 need not box it. */
 export function crc32({ buffer, view }: Span, from: number, end: number, start: number): number {
   if (end - from >= ZLIB_BYTES) return zlibCrc32(buffer.subarray(from, end), start >>> 0) | 0;
   const tables = TABLES;

@@ -21,7 +21,7 @@ export class DataNode {
     return this.below === undefined ? 0 : this.below.size;
   }
 
-  /** Their names, for programs that read the `tree` of a running server. */
+  /** The children's names, for programs that read the `tree` of a running server. */
   get children(): Set<string> | undefined {
     return this.below === undefined ? undefined : new Set(this.below.names());
   }
@@ -31,11 +31,11 @@ export class DataNode {
   }
 }
 
-/** Takes leaves that are encoded for a snapshot already. */
+/** Receives leaves that are already encoded in the snapshot format. */
 export interface LeafSink {
-  /** What it gets next is shorter than this. */
+  /** The next `take` must be shorter than this. */
   roomBytes(): number;
-  /** The bytes hold for the call alone. */
+  /** The bytes are valid only during the call. */
   take(bytes: Buffer, nodes: number): void;
 }
 
@@ -54,7 +54,10 @@ export function newStat(zxid: number, timeMs: number, ephemeralOwner: bigint): S
   };
 }
 
-/** What clients see: containers and TTL nodes have no owner there. `isEphemeral` says whether this one has. */
+/**
+ * The stat that clients see. Only ephemeral nodes (`isEphemeral`) show an owner; containers and TTL nodes do
+ * not.
+ */
 export function wireStat(node: DataNode, isEphemeral: boolean): Stat {
   const stat = node.stat;
   return {

@@ -6,8 +6,8 @@ const SHARD_BITS = 4;
 const EMPTY: Int32Array = new Int32Array(2);
 
 /**
- * Numbers of records by hashes of 32 bits. Each shard is a table of pairs (hash, number) with linear probing, and grows and
- * shrinks by itself: no insertion moves more than about a sixteenth of all.
+ * Maps 32-bit hashes to record ids. Each shard is a linear-probing table of (hash, id) pairs that resizes
+ * independently, so no insertion moves more than about a sixteenth of the entries.
  */
 export class HashIndex {
   private readonly shards = new Array<Int32Array>(1 << SHARD_BITS).fill(EMPTY);
@@ -17,7 +17,7 @@ export class HashIndex {
     return this.shards.reduce((sum, { byteLength }) => sum + byteLength, 0);
   }
 
-  /** The first with that hash, or the next behind one that was found; NONE at the end. */
+  /** Returns the first id with that hash, or the next one after `behind`. NONE if there is none. */
   find(hash: number, behind = NONE): number {
     const table = this.shards[shardOf(hash)] as Int32Array;
     const mask = table.length - 1;
@@ -34,7 +34,7 @@ export class HashIndex {
     insert(this.shards[shard] as Int32Array, hash, id);
   }
 
-  /** One that is there. Those that had to pass its slot move up. */
+  /** Deletes an existing entry, and shifts back the entries that probed past its slot. */
   delete(hash: number, id: number): void {
     const table = this.shards[shardOf(hash)] as Int32Array;
     const mask = table.length - 1;
@@ -78,7 +78,10 @@ function resized(table: Int32Array, length: number): Int32Array {
   return next;
 }
 
-/** Of a word and some bytes, with the rounds of HalfSipHash-1-3: who lacks the 8 bytes of the key cannot choose names that collide. */
+/**
+ * Hashes a word and a span with the rounds of HalfSipHash-1-3. Without the 8-byte key, a client cannot choose
+ * colliding names.
+ */
 export function keyedHash(key: DataView, first: number, { view, at, length }: Span): number {
   let a = key.getInt32(0, true);
   let b = key.getInt32(4, true);

@@ -1,13 +1,13 @@
 import type { Span } from './span.ts';
 
 const MAX_BYTES = 8 * 1024 * 1024;
-/** About what a set takes, and a name in it beside its characters. */
+/** Approximate memory overhead of a set, and of each name in it. */
 const SET_BYTES = 256;
 const NAME_BYTES = 64;
 
 /**
- * The names of children that were listed lately, by family: locks and queues list theirs again and again, and decoding takes
- * longer than answering. All are forgotten whenever some megabytes have come in.
+ * Caches recently listed child names by family. Locks and queues list their children repeatedly, and decoding
+ * costs more than responding. The whole cache is cleared when it reaches its size limit.
  */
 export class Listings {
   private readonly byFamily = new Map<number, Set<string>>();

@@ -1,6 +1,6 @@
 import type { StatPersisted } from '../../../wire/zookeeper/data.ts';
 
-/** What follows the data of a node in a snapshot: the number of its ACL, and its stat. */
+/** Layout of the fields after a node's data in a snapshot: the ACL id and the stat. */
 export const Tail = {
   acl: 0,
   czxid: 8,
@@ -49,7 +49,7 @@ export function hasOwner(view: DataView, at: number): boolean {
   return (view.getInt32(at + Tail.ephemeralOwner) | view.getInt32(at + Tail.ephemeralOwner + 4)) !== 0;
 }
 
-/** Whether zxids and times are from 0 to below 2^53. */
+/** Whether the zxids and times are in the range [0, 2^53). */
 export function isInRange(view: DataView, at: number): boolean {
   const zxids =
     view.getInt32(at + Tail.czxid) | view.getInt32(at + Tail.mzxid) | view.getInt32(at + Tail.pzxid);

@@ -3,15 +3,15 @@ import { hasOwner, readLong, readStat, Tail, writeTail } from './node-tail.ts';
 import { Span } from './span.ts';
 
 /**
- * A node without children as bytes: its digest, then its body as a snapshot has it (length of the data, data, tail). Most nodes
- * are as they were created, and have a short tail.
+ * A leaf node as bytes: its digest, then its body in snapshot format (data length, data, tail). Nodes that
+ * were never modified, the majority, use a short tail.
  */
 
-/** Larger data has memory of its own, and is not copied for each reader. */
+/** Larger data keeps its own buffer, so that it is not copied for each read. */
 export const MAX_DATA_BYTES = 4096;
 
 const DIGEST_BYTES = 4;
-/** Begins as the whole one does. */
+/** The short tail starts with the same fields as the full one. */
 const ShortTail = { ctime: 16, bytes: 24 } as const;
 const SAVED_BYTES = Tail.bytes - ShortTail.bytes;
 
@@ -19,7 +19,7 @@ const scratch = new Span(Buffer.alloc(4 + MAX_DATA_BYTES + Tail.bytes));
 const part = new Span();
 const NO_BYTES = Buffer.alloc(0);
 
-/** Holds until the next call. Undefined for a node that stays an object. */
+/** The result is valid until the next call. Undefined for a node that is stored as an object. */
 export function bodyOf({ data, acl, stat, below }: DataNode): Span | undefined {
   const dataBytes = data?.length ?? 0;
   if (below !== undefined || dataBytes > MAX_DATA_BYTES) return undefined;
@@ -41,7 +41,7 @@ export function packedBytes({ view, end, length }: Span): number {
   return DIGEST_BYTES + length - (changes === 0 && !hasOwner(view, tail) ? SAVED_BYTES : 0);
 }
 
-/** `packed` is as long as {@link packedBytes} says. */
+/** `packed` must have the length returned by {@link packedBytes}. */
 export function pack(body: Span, digest: number, packed: Span): void {
   const length = packed.length - DIGEST_BYTES;
   packed.view.setUint32(packed.at, digest);
@@ -55,7 +55,7 @@ export function pack(body: Span, digest: number, packed: Span): void {
   );
 }
 
-/** It shares no memory with `packed`. */
+/** The result shares no memory with `packed`. */
 export function unpack({ buffer, view, at, end }: Span): DataNode {
   const dataBytes = view.getInt32(at + DIGEST_BYTES);
   const data = dataBytes > 0 ? Buffer.allocUnsafe(dataBytes) : NO_BYTES;
@@ -75,7 +75,7 @@ export function bodyBytes({ view, at }: Span): number {
   return 4 + Math.max(view.getInt32(at + DIGEST_BYTES), 0) + Tail.bytes;
 }
 
-/** Gives where the body ends. */
+/** Returns the end offset of the body. */
 export function writeBody(packed: Span, target: Span, to: number): number {
   const end = to + bodyBytes(packed);
   part.moveInto(packed, packed.at + DIGEST_BYTES, packed.length - DIGEST_BYTES);

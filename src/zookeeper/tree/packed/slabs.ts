@@ -1,14 +1,14 @@
 import { Span } from './span.ts';
 
 const SLAB_BYTES = 256 * 1024;
-/** Empty slabs kept for the next records: the collector is in no hurry to free them. */
+/** Number of empty slabs kept for reuse, because the garbage collector frees them slowly. */
 const MAX_SPARE = 4;
-/** Before each record: its number, NONE once it is freed, and its length. */
+/** Record header: the id (NONE once freed) and the length. */
 const HEAD_BYTES = 8;
 const PAGE_BITS = 11;
 const PAGE_MASK = (1 << PAGE_BITS) - 1;
 
-/** The number of no record. */
+/** The null record id. */
 export const NONE = 0;
 
 interface Slab {
@@ -19,8 +19,9 @@ interface Slab {
 }
 
 /**
- * Numbered records of bytes, out of the collector's sight. They are appended to a slab, and a slab that is more than half
- * unused is emptied at once: so they take at most twice their size, and no call moves more than a slab or two.
+ * Byte records with numeric ids, stored outside the JavaScript heap. Records are appended to a slab, and a
+ * slab that is more than half unused is compacted immediately. Memory use is therefore at most twice the live
+ * size, and no call moves more than a slab or two.
  */
 export class Slabs {
   private readonly slabBytes: number;
@@ -28,7 +29,10 @@ export class Slabs {
   private readonly vacantSlabs: number[] = [];
   private readonly spare: Span[] = [];
   private filling: Slab;
-  /** Slab and offset of each record, in pages so that growth copies nothing. A free number has the next free one, and 0. */
+  /**
+   * Slab and offset of each record, paged so that growth copies nothing. A free id stores the next free id
+   * and offset 0.
+   */
   private readonly places: Int32Array[] = [];
   private lastId = NONE;
   private freeId = NONE;
@@ -39,12 +43,12 @@ export class Slabs {
     this.filling = this.newSlab(slabBytes);
   }
 
-  /** Of the slabs in use. */
+  /** Total size of the slabs in use. */
   get heldBytes(): number {
     return this.slabs.reduce((sum, slab) => sum + (slab?.memory.length ?? 0), 0);
   }
 
-  /** Gives the number of a record with any bytes in it. Numbers are used again. */
+  /** Allocates an uninitialized record and returns its id. Ids are reused. */
   allocate(length: number): number {
     const id = this.freeId === NONE ? ++this.lastId : this.freeId;
     if (id === this.freeId) this.freeId = this.placeOf(id, 0);
@@ -53,22 +57,25 @@ export class Slabs {
     return id;
   }
 
-  /** Of a number that has been given out. */
+  /** `id` must have been allocated at some time. */
   isInUse(id: number): boolean {
     return this.placeOf(id, 1) !== 0;
   }
 
-  /** The span holds until the next call of any method, the place that it names until the next one that is not `open`. */
+  /**
+   * The span object is valid until the next call of any method, and its bytes until the next call other than
+   * `open`.
+   */
   open(id: number): Span {
     const { memory } = this.slabOf(id);
     const at = this.placeOf(id, 1);
     return this.opened.moveInto(memory, at, memory.view.getInt32(at - 4, true));
   }
 
-  /** Its first `keptBytes` stay. */
+  /** Preserves the record's first `keptBytes`. */
   resize(id: number, length: number, keptBytes: number): void {
     if (this.open(id).length === length) return;
-    // First, for making room may move the record.
+    // Do this first, because it may move the record.
     const target = this.slabFor(length);
     const source = this.slabOf(id);
     const at = this.placeOf(id, 1);
@@ -102,7 +109,7 @@ export class Slabs {
     const last = this.filling;
     if (last.usedBytes + bytes <= this.slabBytes) return last;
     this.filling = this.newSlab(this.slabBytes);
-    // Less than half a slab comes over, which leaves room for the record.
+    // Less than half a slab is moved, which leaves space for the record.
     this.emptyIfSparse(last);
     return this.filling;
   }

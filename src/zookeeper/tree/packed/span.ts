@@ -1,11 +1,14 @@
-/** Up to here a loop is done before a call into the runtime has begun. */
+/** Up to these sizes, a loop is faster than a call into the runtime. */
 const LOOP_BYTES = 160;
 const LOOP_CHARACTERS = 48;
 
-/** Some bytes within others. It is moved from place to place: a Buffer for each would cost more than the work on its bytes. */
+/**
+ * A reusable view of a byte range. Creating a Buffer for each range would cost more than processing its
+ * bytes.
+ */
 export class Span {
   buffer: Buffer;
-  /** Of the same memory. */
+  /** A view of the same memory. */
   view: DataView;
   at = 0;
   length: number;
@@ -26,7 +29,7 @@ export class Span {
     return this;
   }
 
-  /** To the buffer of another; `at` counts from the start of that buffer. */
+  /** Points this span into another span's buffer. `at` is relative to the start of that buffer. */
   moveInto({ buffer, view }: Span, at: number, length: number): this {
     if (this.view !== view) {
       this.buffer = buffer;
@@ -35,7 +38,7 @@ export class Span {
     return this.move(at, length);
   }
 
-  /** The text as UTF-8: at the start of this span's buffer where it fits. */
+  /** Encodes text as UTF-8, at the start of this span's buffer if it fits. */
   encode(text: string): Span {
     const { buffer } = this;
     if (3 * text.length > buffer.length) return new Span(Buffer.from(text));
@@ -53,14 +56,14 @@ export class Span {
     return this.buffer.toString('utf8', this.at, this.end);
   }
 
-  /** Whether the buffer of another has the same bytes at `from`. */
+  /** Whether another span's buffer has the same bytes at `from`. */
   isAt({ buffer: other }: Span, from: number): boolean {
     const { buffer, at, length } = this;
     for (let i = 0; i < length; i++) if (buffer[at + i] !== other[from + i]) return false;
     return true;
   }
 
-  /** Into the buffer of another; gives where the copy ends. */
+  /** Copies into another span's buffer and returns the end offset. */
   copyTo(target: Span, to: number): number {
     const { buffer, view, at, length } = this;
     if (length > LOOP_BYTES) return to + buffer.copy(target.buffer, to, at, at + length);
