@@ -336,10 +336,10 @@ export class ProducerStateManager {
     const nowMs = this.clock.monotonicMs();
     const expiredMs = nowMs - this.expirationMs();
     for (const [producerId, entry] of this.producers) {
-      const { lastSeenMs: heardMs, currentTransactionFirstOffset } = entry;
-      if (currentTransactionFirstOffset === undefined && heardMs <= expiredMs)
+      const { lastSeenMs, currentTransactionFirstOffset } = entry;
+      if (currentTransactionFirstOffset === undefined && lastSeenMs <= expiredMs)
         this.producers.delete(producerId);
-      else if (Math.max(heardMs, this.loadedMs) <= nowMs - IDLE_AFTER_MS) entry.trimIdleBatches();
+      else if (Math.max(lastSeenMs, this.loadedMs) <= nowMs - IDLE_AFTER_MS) entry.trimIdleBatches();
     }
   }
 

@@ -114,9 +114,9 @@ export class IndexFile {
       } finally {
         this.loadedPages = undefined;
       }
-      const { truncations: cuts } = this;
+      const { truncations } = this;
       wanted.buffer.set(yield* readAt(this.file, wanted.first * this.entryBytes, wanted.buffer.length));
-      if (cuts === this.truncations) pages.push(wanted);
+      if (truncations === this.truncations) pages.push(wanted);
       else [from, pages] = [undefined, []];
     }
   }
@@ -235,7 +235,7 @@ export class IndexFile {
   }
 
   private async writeWaiting(file: DiskFile): Promise<void> {
-    const { count, truncations: cuts } = this;
+    const { count, truncations } = this;
     if (this.persisted === count) return;
     this.isWriting = true;
     try {
@@ -243,7 +243,7 @@ export class IndexFile {
     } finally {
       this.isWriting = false;
     }
-    if (cuts === this.truncations) {
+    if (truncations === this.truncations) {
       this.wrote(count);
       return;
     }

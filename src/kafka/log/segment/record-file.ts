@@ -190,10 +190,10 @@ export class RecordFile implements ReadableFile {
     const wanted = Math.max(0, Math.min(target.length, this.end - position));
     const fromFile = Math.max(0, Math.min(wanted, this.writtenBytes - position));
     if (fromFile === wanted) return fromFile;
-    const { inFlight: underWay } = this;
+    const { inFlight } = this;
     const start = this.waitingStart;
-    if (underWay !== undefined)
-      copyFrom(underWay.chunks, underWay.start, target.subarray(0, wanted), position);
+    if (inFlight !== undefined)
+      copyFrom(inFlight.chunks, inFlight.start, target.subarray(0, wanted), position);
     copyFrom(this.waiting, start, target.subarray(0, wanted), position);
     return fromFile;
   }
@@ -257,12 +257,12 @@ export class RecordFile implements ReadableFile {
 
   private work(): void {
     if (this.isBusy || this.isHeld || this.closes || this.error !== undefined) return;
-    const { truncateAt: cutAt } = this;
-    if (cutAt !== undefined) {
+    const { truncateAt } = this;
+    if (truncateAt !== undefined) {
       this.truncateAt = undefined;
       this.isTruncating = true;
       this.follow(
-        () => truncateAsync(this.file, cutAt),
+        () => truncateAsync(this.file, truncateAt),
         () => {
           this.isTruncating = false;
         },
