@@ -23,51 +23,51 @@ import { QuorumPeer } from './quorum/quorum-peer.ts';
 import { StandaloneServer } from './roles/standalone-server.ts';
 import { loadSecurity, type ServerSecurity } from './security/load-security.ts';
 
-/** A server that serves. */
+/** A running ZooKeeper server. */
 export interface RunningZooKeeperServer extends AsyncDisposable {
   /** `host:port` for connect strings on this machine. */
   readonly address: string;
   readonly host: string;
-  /** The port in fact bound: `clientPort`, or where there is none `secureClientPort`. */
+  /** The port actually bound: `clientPort`, or `secureClientPort` if there is no plaintext port. */
   readonly port: number;
-  /** `secureClientPort` as it is bound. */
+  /** The port actually bound for `secureClientPort`. */
   readonly securePort?: number | undefined;
   readonly config: ZooKeeperServerConfig;
-  /** The data, as far as it is committed. For reading only. */
+  /** The committed data. Do not modify it. */
   readonly tree: DataTree;
-  /** What the server is to its clients; undefined while it does not serve, for want of a leader. */
+  /** The current server mode; undefined while the server has no leader and is not serving. */
   readonly mode: ServerMode | undefined;
-  /** The ports of the AdminServer and of the metrics provider; undefined where they do not run. */
+  /** The AdminServer and metrics ports; undefined if they are not open. */
   readonly adminPort: number | undefined;
   readonly metricsPort: number | undefined;
-  /** @internal For an endpoint that it shares with other servers. */
+  /** @internal For a metrics endpoint shared with other servers. */
   readonly observed: Observed;
-  /** @internal For a broker of the same process that closes its old session. */
+  /** @internal Lets a broker in the same process close its old session. */
   readonly passwordOf: (sessionId: bigint) => Buffer;
-  /** Resolves with the reason if the log can no longer be written, which ends service; pending until then. */
+  /** Resolves with the error if the log can no longer be written, which stops the server. */
   readonly failure: Promise<unknown>;
-  /** Stops serving and lets go of the data directory. Sessions live on in the data until they time out. */
+  /** Stops serving and unlocks the data directory. Sessions stay in the data until they time out. */
   close(): Promise<void>;
 }
 
 export interface ZooKeeperServerHooks {
   /** See {@link TxnObserver}. */
   observer?: TxnObserver;
-  /** What the system tells of this process, for `mntr`, `envi` and metrics. */
+  /** Process information for `mntr`, `envi` and metrics. */
   process?: ProcessFacts;
-  /** Takes out rules of an ensemble's protocol, to show what each is for: no server in use has any business here. */
+  /** For tests only: disables ZAB safety checks. Disabling one can lose acknowledged writes. */
   guards?: Partial<ZabGuards>;
   /**
-   * How the tree is written out, to disk and to learners. Small chunks with time between them let a simulation change a
-   * small tree meanwhile, as load does with a large one.
+   * How fast the tree is serialized, to disk and to learners. Small, delayed chunks let a simulation change a
+   * small tree mid-snapshot, as real load does with a large one.
    */
   treePace?: Partial<TreePace>;
 }
 
 /**
- * Starts a server, standalone or as a member of an ensemble: recovers the data, then listens. A member serves once it
- * leads, or follows a leader. Rejects with ZooKeeperConfigError,
- * PersistenceError, or the network's error when the port cannot be had.
+ * Starts a standalone server or an ensemble member: recovers the data, then listens. A member serves clients
+ * once it leads or follows. Rejects with ZooKeeperConfigError, PersistenceError, or a network error if a port
+ * cannot be bound.
  */
 export async function startZooKeeperServer(
   env: Env,
@@ -87,7 +87,10 @@ export async function startZooKeeperServer(
   }
 }
 
-/** Puts one snapshot in the place of all files of a standalone server that is down: its next start has nothing to replay. */
+/**
+ * Replaces all files of a stopped standalone server with one snapshot, so that its next startup replays
+ * nothing.
+ */
 export async function compactZooKeeperData(env: Env, options: ZooKeeperServerOptions): Promise<void> {
   const config = completeConfig(options);
   assert(config.ensemble === undefined, 'the log of a member may have what was never committed');
@@ -165,7 +168,7 @@ async function serve(given: Omit<ServerDependencies, 'failed'>): Promise<Running
     try {
       await server.storage.close();
     } catch (error) {
-      // A log that failed cannot be closed in order; who runs the server knows from `failure`.
+      // A failed log cannot be closed cleanly, and `failure` has already reported the error.
       if (!hasFailed) throw error;
     }
   };
@@ -239,7 +242,8 @@ async function standalone({
 async function member(dependencies: ServerDependencies, ensemble: EnsembleConfig): Promise<Started> {
   const { env, config, store, security, hooks, failed } = dependencies;
   const { observer, guards } = hooks;
-  // The other members go on when this one's disk stalls, and so must its clients.
+  // Keep disk writes off the main thread: the other members continue if this disk stalls, and so must this
+  // server's clients.
   for (const directory of [config.dataDir, config.dataLogDir]) env.disk.distrust?.(`${directory}/version-2`);
   const peer = await QuorumPeer.load({ env, config, ensemble, store, security, observer, guards, failed });
   const { core } = peer;
@@ -254,24 +258,27 @@ async function member(dependencies: ServerDependencies, ensemble: EnsembleConfig
   return { core, listener, storage: peer.database.storage, ensemble: peer, stop: () => peer.close() };
 }
 
-/** What `snapshot.trust.empty` has let pass is mended before anybody is served: the next start needs no trust. */
+/**
+ * After recovering with `snapshot.trust.empty`, takes a snapshot before serving, so that the next startup
+ * does not need the setting.
+ */
 async function leaveSnapshot({ config, storage }: ServerCore): Promise<void> {
   if (config.trustEmptySnapshot && storage.lastSnapshot() === undefined) await storage.snapshotNow();
 }
 
 const HOUR_MS = 60 * 60 * 1000;
 
-/** Purges at once and then at every interval (DatadirCleanupManager). */
+/** Purges at startup and then at every interval (DatadirCleanupManager). */
 function startPurging(env: Env, config: ZooKeeperServerConfig, store: Store): Timer | undefined {
   if (config.purgeIntervalHours === 0) return undefined;
   const purge = (): void => {
     store.purge(config.snapRetainCount).catch((error: unknown) => {
-      // Old files do no harm but take room: the next purge tries again.
+      // Old files only waste space, and the next purge retries.
       env.log.error('cannot purge old snapshots and logs', { error: String(error) });
     });
   };
   purge();
-  // Counted in hours, for a timer of a month would be longer than the system's longest.
+  // Count hours, because a month would exceed the maximum timer delay.
   let hours = 0;
   return env.timers.every(HOUR_MS, () => {
     hours++;
@@ -279,7 +286,7 @@ function startPurging(env: Env, config: ZooKeeperServerConfig, store: Store): Ti
   });
 }
 
-/** Who listens everywhere can be reached at the loopback address. */
+/** A server bound to the wildcard address is reachable on loopback. */
 function reachableHost(host: string): string {
   if (host === '0.0.0.0' || host === '') return '127.0.0.1';
   return host === '::' ? '127.0.0.1' : host;

@@ -10,16 +10,16 @@ import { JavaDouble } from './admin-json.ts';
 import { dumpMetrics, isDouble, type Monitored, metricsOf } from './monitor.ts';
 import { SERVER_VERSION } from './version.ts';
 
-/** What an ensemble's member knows of it. */
+/** A member's view of its ensemble. */
 export interface MemberView {
   readonly id: number;
-  /** Undefined while it looks for one. */
+  /** Undefined during leader election. */
   readonly leaderId: number | undefined;
   readonly state: string;
   readonly isServing: boolean;
   readonly members: ReadonlyMap<number, PeerSpec>;
   readonly participants: ReadonlyMap<number, PeerSpec>;
-  /** Observers that this server leads. */
+  /** The observers connected to this server, if it is the leader. */
   readonly observers: readonly ObserverView[];
 }
 
@@ -29,7 +29,7 @@ export interface AdminContext extends Monitored {
   takeSnapshot(query: ReadonlyMap<string, string>): Promise<HttpResponse | AdminResult>;
 }
 
-/** Fields of the answer, to which the command and its error are added. */
+/** The fields of a response. The command name and error are added to them. */
 export interface AdminResult {
   readonly fields: AdminRecord;
   readonly error?: string;
@@ -37,11 +37,11 @@ export interface AdminResult {
 }
 
 export interface AdminCommand {
-  /** The first one is how the answer calls it. */
+  /** The first name is the one used in responses. */
   readonly names: readonly [string, ...string[]];
-  /** Whether it is answered only while the server serves. */
+  /** Whether the command works only while the server is serving. */
   readonly needsService: boolean;
-  /** Whether it takes somebody who may do anything to the root node. */
+  /** Whether the caller needs all permissions on the root node. */
   readonly needsAuth?: boolean;
   run(
     context: AdminContext,
@@ -148,7 +148,7 @@ function serverStats({ core }: AdminContext): AdminRecord {
   };
 }
 
-/** Sizes of what a leader has proposed. */
+/** The leader's proposal size statistics. */
 function proposalStats(role: ServerRole | undefined): AdminRecord {
   if (role?.mode !== 'leader') return {};
   const values = new Map(role.monitorValues());
@@ -176,8 +176,8 @@ function peerView({ addresses, client, role }: PeerSpec): AdminRecord {
 }
 
 /**
- * One port of a member as Jackson prints Java's MultipleAddresses, in the order of the names; those that Java gets by
- * knocking at each address are left out.
+ * Formats a member's addresses as Jackson prints Java's MultipleAddresses, with fields in name order. Fields
+ * that need a reachability check are omitted.
  */
 function addressesView(addresses: readonly { readonly host: string; readonly port: number }[]): AdminRecord {
   const all = addresses.map(({ host, port }) => address(host, port));
@@ -320,7 +320,7 @@ export const ADMIN_COMMANDS: readonly AdminCommand[] = [
     digests: core.digestLog.map(({ zxid, digest }) => ({ zxid, digest, digest_version: DIGEST_VERSION })),
   })),
   command(['initial_configuration', 'icfg'], ({ core }) => ({
-    // Departs from Commands of 3.9.5, which tells anybody the passwords.
+    // Unlike Commands of 3.9.5, this hides passwords.
     initial_configuration: withoutSecrets(core.config.initialConfig),
   })),
   command(['is_read_only', 'isro'], ({ core }) => ({ read_only: core.role?.mode === 'read-only' })),

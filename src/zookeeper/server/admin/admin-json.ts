@@ -1,4 +1,4 @@
-/** What the AdminServer's answers are made of; longs are bigints. */
+/** The values in AdminServer responses. Java longs are bigints. */
 export type AdminValue =
   | string
   | number
@@ -8,7 +8,7 @@ export type AdminValue =
   | readonly AdminValue[]
   | { readonly [name: string]: AdminValue };
 
-/** A number that Java has as a double: 3 is printed as 3.0. */
+/** A number that is a double in Java, so 3 is printed as 3.0. */
 export class JavaDouble {
   readonly value: number;
 
@@ -20,7 +20,7 @@ export class JavaDouble {
 type Printable = AdminValue | JavaDouble | readonly Printable[] | { readonly [name: string]: Printable };
 export type AdminRecord = Readonly<Record<string, Printable>>;
 
-/** JSON as Jackson's default pretty printer lays it out. */
+/** Formats JSON like Jackson's default pretty printer. */
 export function adminJson(value: Printable, indent = ''): string {
   if (value instanceof JavaDouble)
     return Number.isInteger(value.value) ? `${value.value}.0` : `${value.value}`;

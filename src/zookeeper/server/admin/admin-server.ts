@@ -35,7 +35,7 @@ const RESTRICTED: ReadonlySet<string> = new Set([
   'watches_by_path',
 ]);
 
-/** The names of Apache's command, which is sent by POST. */
+/** The names of Apache's restore command, which uses POST. */
 const RESTORE: ReadonlySet<string> = new Set(['restore', 'rest']);
 const NO_RESTORE =
   'This server has no restore: stop all servers, replace version-2 in dataDir and dataLogDir of each by an empty ' +
@@ -47,8 +47,8 @@ export interface AdminServerOptions extends Monitored {
 }
 
 /**
- * Answers commands over HTTP, in Apache's JSON (JettyAdminServer, Commands). Departs from 3.9.5 in having no `restore`,
- * in applying enforced authentication, in answering nothing but GET, and in plain-text pages for what is not found.
+ * Serves admin commands over HTTP in Apache's JSON format (JettyAdminServer, Commands). Unlike 3.9.5, it has
+ * no `restore`, applies enforced authentication, accepts only GET and HEAD, and returns plain-text 404 pages.
  */
 export class AdminServer {
   private readonly options: AdminServerOptions;
@@ -76,7 +76,7 @@ export class AdminServer {
     });
   }
 
-  /** Rejects when the port cannot be had. */
+  /** Rejects if the port cannot be bound. */
   async start(): Promise<void> {
     await this.http.start();
     const { env, core } = this.options;
@@ -129,7 +129,7 @@ export class AdminServer {
     return 'fields' in answer ? toResponse(command.names[0], answer) : answer;
   }
 
-  /** The response to a caller who may not run the command. */
+  /** Returns the error response if the caller may not run the command. */
   private denial(command: AdminCommand, name: string, request: HttpRequest): HttpResponse | undefined {
     const { access, tree, security, loginRules } = this.options.core;
     const { enforced } = loginRules;
@@ -204,7 +204,7 @@ function refusal(name: string, error: string, status = 200): HttpResponse {
   return toJson({ command: name, error }, status);
 }
 
-/** An error of the command's own comes first, as in Apache's answers. */
+/** A command's error is the first field, as in Apache's responses. */
 function toResponse(name: string, { fields, error, status }: AdminResult): HttpResponse {
   const all =
     error === undefined ? { ...fields, command: name, error: null } : { error, ...fields, command: name };

@@ -13,13 +13,13 @@ function lines(...text: readonly string[]): string {
   return text.map((line) => `${line}\n`).join('');
 }
 
-/** Line by line where it grows with the data. */
+/** Responses that grow with the data are generated line by line. */
 type ResponseText = string | Generator<string>;
 
-/** What words about the server answer between two elections. */
+/** The response during leader election, for commands that need a serving server. */
 const NOT_SERVING = lines('This ZooKeeper instance is not currently serving requests');
 
-/** The word as the int32 that a frame's length would be. */
+/** The word as an int32, as it appears in the position of a frame length. */
 function codeOf(word: string): number {
   return Buffer.from(word, 'latin1').readInt32BE(0);
 }
@@ -35,8 +35,8 @@ function refusal(word: string): FourLetterResponse {
 }
 
 /**
- * The commands of four letters that come instead of a first frame, with the answers of Apache's server in its
- * own format. A word that is not on the whitelist gets Apache's refusal.
+ * Handles the four-letter commands that can replace a connection's first frame, with Apache's output format.
+ * A command that is not on the whitelist gets Apache's error message.
  */
 export class FourLetterWords implements FourLetterHandler {
   private readonly server: ServerCore;
@@ -87,12 +87,13 @@ export class FourLetterWords implements FourLetterHandler {
         return String(server.traceMask);
       },
     };
-    // As in 3.9, srvr cannot be switched off, for zkServer.sh needs it, and isro is what read-only clients ask by.
+    // As in 3.9, srvr is always enabled because zkServer.sh needs it, and isro is enabled for read-only
+    // clients.
     const isro = server.config.ensemble?.readOnlyMode === true ? ['isro'] : [];
     this.enabled = new Set([...all, 'srvr', ...isro]);
   }
 
-  /** Words about connections tell of those of the port that they came by. */
+  /** Commands about connections cover only the port that they arrived on. */
   respond(code: number, isSecure: boolean): FourLetterResponse | undefined {
     if (code === SET_TRACE_MASK) return this.enabled.has('stmk') ? this.setTraceMask : refusal('stmk');
     const found = this.words.get(code);
@@ -126,7 +127,7 @@ export class FourLetterWords implements FourLetterHandler {
     );
   }
 
-  /** What a member of an ensemble adds. The last line of the membership has no end, as in Apache. */
+  /** The extra lines of an ensemble member. As in Apache, the membership text has no trailing newline. */
   private ensembleConf(): string[] {
     const { ensemble } = this.server.config;
     if (ensemble === undefined) return [];
@@ -213,7 +214,7 @@ export class FourLetterWords implements FourLetterHandler {
     yield lines('Connections dump:', ...this.connectionBuckets(sessions));
   }
 
-  /** Connections by when they would be idle for too long, which is when their sessions expire. */
+  /** Groups connections by idle deadline, which is when their sessions expire. */
   private connectionBuckets(sessions: SessionOverview): string[] {
     const { connections, config } = this.server;
     const buckets = new Map<number, ClientConnection[]>();
@@ -285,7 +286,7 @@ function describe(connection: ClientConnection, isBrief: boolean): string {
     values.push(`sid=${hex(connection.sessionId)}`, `lop=${stats.lastOperation}`);
     values.push(`est=${connection.establishedMs}`, `to=${connection.sessionTimeoutMs}`);
     if (stats.lastCxid >= 0) values.push(`lcxid=${hex(stats.lastCxid)}`);
-    // A Java long: -1 before the first answer.
+    // Printed as a Java long: -1 before the first response.
     values.push(`lzxid=${hex(stats.lastZxid)}`, `lresp=${Math.floor(stats.lastResponseMs)}`);
     values.push(`llat=${latencyMs.last}`, `minlat=${latencyMs.min}`);
     values.push(`avglat=${Math.floor(latencyMs.average)}`, `maxlat=${latencyMs.max}`);

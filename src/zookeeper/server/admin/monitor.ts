@@ -13,15 +13,15 @@ export type Metric =
       readonly kind: 'gauge' | 'counter';
       readonly name: string;
       readonly value: number;
-      /** What the value is about, where there is one for each of several things. */
+      /** Distinguishes the values of a metric that has one per namespace or server. */
       readonly key?: string;
     }
   | { readonly kind: 'summary'; readonly name: string; readonly summary: Summary; readonly key?: string };
 
-/** A server as its operator sees it. */
+/** The sources of a server's metrics. */
 export interface Monitored {
   readonly core: ServerCore;
-  /** Absent where nobody told of the process. */
+  /** Undefined if no process information was supplied. */
   readonly process: ProcessFacts | undefined;
 }
 
@@ -41,7 +41,9 @@ function summariesByKey(name: string, all: Iterable<[key: string, values: Summar
   return Array.from(all, ([key, values]) => ({ kind: 'summary', name, summary: values, key }));
 }
 
-/** Everything that `mntr` and the metrics provider report; values of parts that this server has not are left out. */
+/**
+ * All metrics for `mntr` and the metrics provider. Metrics of components that this server lacks are omitted.
+ */
 export function metricsOf({ core, process }: Monitored): Metric[] {
   const { role } = core;
   return [
@@ -177,7 +179,7 @@ function pipelineSummaries({ stats: { pipeline } }: ServerCore): Metric[] {
   ];
 }
 
-/** What only a member of an ensemble has. */
+/** Metrics that only ensemble members have. */
 function zabMetrics({ stats }: ServerCore): Metric[] {
   const { zab } = stats;
   return [
@@ -202,7 +204,7 @@ function zabMetrics({ stats }: ServerCore): Metric[] {
   ];
 }
 
-/** Sums of limits and usage by the first component of the paths with quotas. */
+/** Quota limits and usage, summed by top-level path component. */
 function quotaGauges({ tree }: ServerCore): Metric[] {
   const values = new Map<string, { name: string; key: string; value: number }>();
   const add = (key: string, what: string, value: number) => {
@@ -237,7 +239,7 @@ export function javaDouble(value: number): string {
   return Number.isInteger(value) ? `${value}.0` : String(value);
 }
 
-/** Metrics by name as the default provider dumps them: a summary becomes several values. */
+/** Flattens metrics as Apache's default provider does: a summary becomes several values. */
 export function* dumpMetrics(metrics: readonly Metric[]): Generator<[name: string, value: string | number]> {
   for (const metric of metrics) {
     const { name } = metric;
@@ -273,7 +275,7 @@ export function isDouble(name: string): boolean {
   return DOUBLES.test(name);
 }
 
-/** What `mntr` prints of a value. */
+/** Formats a value for `mntr`. */
 export function monitorText(name: string, value: string | number): string {
   return typeof value === 'number' && isDouble(name) ? javaDouble(value) : String(value);
 }

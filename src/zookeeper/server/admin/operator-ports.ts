@@ -6,9 +6,9 @@ import type { MemberView } from './admin-commands.ts';
 import { AdminServer } from './admin-server.ts';
 import { observedServer } from './prometheus.ts';
 
-/** The ports for those who look after a server: AdminServer and metrics. */
+/** The AdminServer and metrics ports. */
 export interface OperatorPorts {
-  /** Undefined when they do not run. */
+  /** Undefined if that port is not open. */
   readonly adminPort: number | undefined;
   readonly metricsPort: number | undefined;
   close(): Promise<void>;
@@ -27,8 +27,8 @@ interface Port {
 }
 
 /**
- * Opens the ports that the configuration asks for. One that cannot be had is a warning: clients are served all the
- * same. Departs from 3.9, where a standalone server ends when the AdminServer cannot start.
+ * Opens the configured ports. If one cannot be bound, this logs a warning and clients are still served. In
+ * 3.9, a standalone server exits if the AdminServer cannot start.
  */
 export async function openOperatorPorts(options: OperatorPortsOptions): Promise<OperatorPorts> {
   const { env, core } = options;

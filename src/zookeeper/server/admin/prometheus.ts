@@ -4,9 +4,9 @@ import type { Observed } from '../../../metrics/routes.ts';
 import { type Metric, type Monitored, metricsOf } from './monitor.ts';
 
 /**
- * What Apache counts in parts that this server has not: a cache of responses, a cleaner of watchers, masters of observers,
- * queues between threads. Nothing of it ever happens here, and dashboards are told so, as by a server of Apache's that
- * has such a part switched off.
+ * Metrics of Apache components that this server lacks: the response cache, the watcher cleaner, observer
+ * masters and queues between threads. They are reported as zero for dashboards, as Apache does when a
+ * component is disabled.
  */
 const NEVER_COUNTED = [
   'add_dead_watcher_stall_time',
@@ -34,7 +34,7 @@ const NEVER_OBSERVED = [
   'write_commit_proc_issued',
 ];
 
-/** A server for the routes `/metrics` and `/ready`. */
+/** Adapts a server for the `/metrics` and `/ready` routes. */
 export function observedServer(monitored: Monitored): Observed {
   const source = { metrics: () => families([...metricsOf(monitored), ...ofAbsentParts(monitored)]) };
   return {
@@ -53,7 +53,8 @@ function ofAbsentParts({ core }: Monitored): Metric[] {
   return [
     ...NEVER_COUNTED.map((name): Metric => ({ kind: 'counter', name, value: 0 })),
     ...NEVER_OBSERVED.map((name): Metric => ({ kind: 'summary', name, summary: never })),
-    // Apache's leader has one for each learner, and legends name it. Here these are the servers that have acknowledged.
+    // Apache's leader has one series per learner, which dashboard legends use. Here there is one per server
+    // that has sent an ACK.
     ...Array.from(
       core.stats.zab.ackMs.entries(),
       ([key]): Metric => ({ kind: 'summary', name: 'learner_handler_qp_size', key, summary: never }),
@@ -61,7 +62,7 @@ function ofAbsentParts({ core }: Monitored): Metric[] {
   ];
 }
 
-/** As Apache's PrometheusMetricsProvider has them: names carry no prefix, and are their own help. */
+/** As in Apache's PrometheusMetricsProvider, names have no prefix and double as help text. */
 function* families(metrics: readonly Metric[]): Iterable<MetricFamily> {
   for (const metric of metrics) {
     if (metric.kind === 'text') continue;

@@ -1,5 +1,5 @@
 /**
- * What the server calls itself. Tools read the number in front to know which protocol to expect, so it is that
- * of the ZooKeeper release whose behaviour this server has.
+ * The reported version. Tools use the leading number to choose a protocol, so it names the ZooKeeper release
+ * that this server matches.
  */
 export const SERVER_VERSION = '3.9.5-streamkeeper';

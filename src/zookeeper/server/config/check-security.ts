@@ -3,7 +3,7 @@ import { enforcedSchemes, hasClientTls, type SecurityConfig } from './security-c
 
 type Config = SecurityConfig & SchemeOptions & { readonly adminEnabled: boolean };
 
-/** The schemes that other settings bring with them. */
+/** Adds the auth schemes that other settings imply. */
 export function withImpliedSchemes<T extends SecurityConfig>(config: T): T {
   const implied = [
     ...(hasClientTls(config) ? ['x509' as const] : []),
@@ -13,7 +13,7 @@ export function withImpliedSchemes<T extends SecurityConfig>(config: T): T {
   return { ...config, authSchemes: [...new Set([...(config.authSchemes ?? []), ...implied])] };
 }
 
-/** What contradicts itself in the settings, with the remedy. */
+/** Describes the first conflict in the security settings, with its remedy. */
 export function securityProblem(config: Config): string | undefined {
   const { secureClientPort: port } = config;
   if (port !== undefined && !(Number.isInteger(port) && port >= 0 && port <= 65_535)) {
@@ -44,7 +44,7 @@ function enforcementProblem(config: Config): string | undefined {
   return `authentication by the scheme ${missing} is enforced, which is not available: ${remedy}`;
 }
 
-/** The steps of a rolling change, in their order. */
+/** The settings must be enabled in the order of a rolling upgrade. */
 function quorumSaslProblem(config: SecurityConfig): string | undefined {
   if (config.quorumServerRequireSasl === true && config.quorumLearnerRequireSasl !== true) {
     return 'quorum.auth.serverRequireSasl=true needs quorum.auth.learnerRequireSasl=true: add that line';

@@ -26,15 +26,14 @@ import { nextConfigPath, versionInName } from './dynamic-config-files.ts';
 import { type EnsembleConfig, roleOf } from './ensemble-config.ts';
 import { SecurityLines, SSL_WORDS } from './security-lines.ts';
 
-/** What zoo.cfg and the system properties say. */
+/** The parsed contents of zoo.cfg and the system properties. */
 export interface ServerConfigFile {
-  /** Where it was read. */
   readonly path: string;
-  /** To be completed with the defaults by `completeConfig`. */
+  /** `completeConfig` adds the defaults. */
   readonly options: ZooKeeperServerOptions;
   /** The `server.N` lines; more than one participant makes an ensemble. */
   readonly peers: readonly PeerSpec[];
-  /** One line each: unknown and repeated keys, and those that have no effect here. */
+  /** One line for each unknown, repeated or ineffective key. */
   readonly warnings: readonly string[];
 }
 
@@ -42,9 +41,9 @@ export interface ServerConfigFile {
 export type SystemProperties = ReadonlyMap<string, string>;
 
 /**
- * Reads a zoo.cfg. As in Apache, a key of the file wins over the system property of the same meaning. Throws
- * ZooKeeperConfigError that names the file, the line and the remedy. A member of an ensemble has its id in the file
- * `myid` of the data directory. An invalid value of a property that `isOptional` is ignored with a warning.
+ * Reads a zoo.cfg. As in Apache, a key in the file overrides the equivalent system property. An ensemble
+ * member reads its id from `myid` in the data directory. Throws a ZooKeeperConfigError that names the file,
+ * the line and the remedy. An invalid value of a property that `isOptional` is ignored with a warning.
  */
 export function loadServerConfig(
   disk: Pick<Disk, 'readFile'>,
@@ -55,7 +54,7 @@ export function loadServerConfig(
   return new ConfigReader(disk, path, properties).read(isOptional);
 }
 
-/** The same for keys and values of zoo.cfg that are in no file; errors call them by `name`. */
+/** Like {@link loadServerConfig}, for settings that are not in a file. Errors refer to them as `name`. */
 export function serverConfigOf(
   disk: Pick<Disk, 'readFile'>,
   name: string,
@@ -68,17 +67,17 @@ const BY_NAME: ReadonlyMap<string, Setting> = new Map(SETTINGS.map((setting) => 
 const BY_PROPERTY: ReadonlyMap<string, Setting> = new Map(
   SETTINGS.flatMap((setting) => (setting.property === undefined ? [] : [[setting.property, setting]])),
 );
-/** System properties of the JVM and its libraries begin otherwise and are none of our business. */
+/** Properties with other prefixes belong to the JVM or its libraries and are ignored. */
 const OUR_PROPERTIES = /^(zookeeper|jute|znode|fsync|readonlymode)\./;
 
-/** Without tickTime in zoo.cfg (ZooKeeperServer.DEFAULT_TICK_TIME). */
+/** Used if zoo.cfg has no tickTime (ZooKeeperServer.DEFAULT_TICK_TIME). */
 const DEFAULT_TICK_MS = 3000;
 
 class ConfigReader {
   private readonly disk: Pick<Disk, 'readFile'>;
   private readonly path: string;
   private readonly properties: SystemProperties;
-  /** In the place of the file. */
+  /** Used instead of the file, if given. */
   private readonly settings: Readonly<Record<string, string>> | undefined;
   private readonly values = new Map<Setting['field'], unknown>();
   private readonly quorumLines = new QuorumLines();
@@ -86,10 +85,10 @@ class ConfigReader {
   private readonly ensembleValues = new Map<string, unknown>();
   private readonly warnings: string[] = [];
   private content: Buffer = Buffer.alloc(0);
-  /** Keys that may be parts of a secret. */
+  /** Keys that may be fragments of a secret. */
   private readonly strays = new Set<string>();
   private readonly withoutEffect: string[] = [];
-  /** What asks for a guard that there is not, by key: the last line counts. */
+  /** Requests for unsupported security features, by key. The last line wins. */
   private readonly unsupportedSecurity = new Map<string, string>();
   private configVersion = 0;
   private nextQuorum: QuorumVerifier | undefined;
@@ -134,7 +133,7 @@ class ConfigReader {
       this.warnings.push(`${this.path}: known, but without effect here: ${this.withoutEffect.join(', ')}`);
     }
     const ensemble = this.ensembleOf(dataDir);
-    // The parser of each setting gives the type of its field, which `config-keys.ts` checks.
+    // Each setting's parser returns the type of its field, which `config-keys.ts` checks.
     const options = {
       tickTimeMs: DEFAULT_TICK_MS,
       adminEnabled: true,
@@ -156,7 +155,7 @@ class ConfigReader {
     return lines;
   }
 
-  /** A key as messages name it. */
+  /** Formats a key for messages, hiding possible secrets. */
   private shownKey(key: string): string {
     return this.strays.has(key) ? 'the text' : key;
   }
@@ -195,7 +194,7 @@ class ConfigReader {
     }
   }
 
-  /** java.util.Properties keeps no others, so what they say need not be valid. */
+  /** java.util.Properties keeps only the last value of a key, so earlier ones need not be valid. */
   private lastOfEachKey(path: string, lines: readonly Property[]): Property[] {
     const seen = new Map<string, number>();
     for (const { key, line } of lines) {
@@ -258,14 +257,17 @@ class ConfigReader {
     this.nextQuorum = this.readNextConfig();
   }
 
-  /** A configuration that was being proposed when the server went down. As in Apache, one that is broken is none. */
+  /**
+   * Reads the configuration that was being proposed when the server stopped. As in Apache, an invalid file is
+   * ignored.
+   */
   private readNextConfig(): QuorumVerifier | undefined {
     const path = nextConfigPath(this.path);
     let content: Buffer;
     try {
       content = this.disk.readFile(path);
     } catch (error) {
-      // Nothing is being proposed as a rule.
+      // The file usually does not exist.
       if (!String(error).includes('ENOENT')) this.warnings.push(`cannot read ${path}: ${String(error)}`);
       return undefined;
     }
@@ -285,7 +287,9 @@ class ConfigReader {
     return isOne;
   }
 
-  /** Keys that set no field: those of ensembles, guards that are missing, those without effect, typing errors. */
+  /**
+   * Handles keys that set no field: ensemble keys, unsupported security settings, ineffective keys and typos.
+   */
   private readOther(key: string, value: string, where: string): void {
     if (this.securityLines.add(key, value, (why) => this.warnings.push(`${where} ${why}`))) return;
     const guard = UNSUPPORTED_SECURITY_KEYS.get(key);
@@ -455,7 +459,10 @@ class ConfigReader {
     );
   }
 
-  /** What the server.N line says of the client port counts, and has to agree with what the file says. */
+  /**
+   * The client address in the server.N line takes precedence, and must agree with clientPort and
+   * clientPortAddress.
+   */
   private clientAddressOf(ensemble: EnsembleConfig | undefined): Partial<ZooKeeperServerOptions> {
     const client = ensemble?.quorum.members.get(ensemble.serverId)?.client;
     if (ensemble === undefined || client === undefined) return {};

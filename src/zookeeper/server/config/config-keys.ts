@@ -28,20 +28,20 @@ const millis = decodedInteger(0, MAX_INT);
 export interface Setting {
   /** As in zoo.cfg. */
   readonly name: string;
-  /** The Java system property of the same meaning; undefined for keys of the file only. */
+  /** The equivalent Java system property; undefined for file-only keys. */
   readonly property: string | undefined;
   readonly field: keyof ZooKeeperServerConfig;
   /** Throws BadValue. */
   readonly parse: (value: string, warn: Warn) => unknown;
   /**
-   * Can take a protection away. Apache's server gives a key of the file the name of a system property by putting
-   * `zookeeper.` in front, so that the whole name, written into the file, says nothing to it. What keeps data and
-   * strangers apart there has to do so here.
+   * Whether the setting can disable a protection. Apache's server prefixes file keys with `zookeeper.` to get
+   * the property name, so it ignores a full property name in the file. This server must ignore it too, or the
+   * same file would be less secure here.
    */
   readonly isGuard: boolean;
 }
 
-/** A key of the file only (QuorumPeerConfig). */
+/** A key that only the file can set (QuorumPeerConfig). */
 function fileKey<K extends keyof ZooKeeperServerConfig>(
   name: string,
   field: K,
@@ -60,7 +60,7 @@ function propertyKey<K extends keyof ZooKeeperServerConfig>(
   return { name, property, field, parse, isGuard: false };
 }
 
-/** One that can take a protection away. */
+/** A property key that can disable a protection. */
 function securityKey<K extends keyof ZooKeeperServerConfig>(
   name: string,
   field: K,
@@ -69,7 +69,7 @@ function securityKey<K extends keyof ZooKeeperServerConfig>(
   return { ...propertyKey(name, field, parse), isGuard: true };
 }
 
-/** An empty value is none. */
+/** Treats an empty value as unset. */
 const unlessEmpty = (value: string): string | undefined => value || undefined;
 
 const SECURITY_SETTINGS: readonly Setting[] = [
@@ -211,7 +211,7 @@ export const SETTINGS: readonly Setting[] = [
   ),
 ];
 
-/** Keys of an ensemble's peer that the file sets, with the test of their values. */
+/** Keys for ensemble members, with their parsers. */
 export const ENSEMBLE_KEYS: ReadonlyMap<string, (value: string, warn: Warn) => unknown> = new Map<
   string,
   (value: string, warn: Warn) => unknown
@@ -240,14 +240,17 @@ export const ENSEMBLE_KEYS: ReadonlyMap<string, (value: string, warn: Warn) => u
   ['dynamicConfigFile', text],
 ]);
 
-/** Those that open something, and which Apache's server reads from the file alone, not from system properties. */
+/**
+ * Keys that loosen a restriction, and that Apache's server reads only from the file, not from system
+ * properties.
+ */
 export const FILE_ONLY_OPENING_KEYS: ReadonlySet<string> = new Set([
   'portUnification',
   'quorumListenOnAllIPs',
   'sslQuorumReloadCertFiles',
 ]);
 
-/** Those that shut something and are read from the file alone, with the value that asks for nothing. */
+/** File-only keys that add a restriction, each with the value that disables it. */
 export const FILE_ONLY_RESTRICTING_KEYS: ReadonlyMap<string, string> = new Map([
   ['secureClientPort', '-1'],
   ['secureClientPortAddress', ''],
@@ -258,14 +261,14 @@ export const FILE_ONLY_RESTRICTING_KEYS: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * Keys that keep clients or servers out. To ignore them would leave a door open that the operator believes shut,
- * so anything but `harmless` is refused.
+ * Unsupported keys that restrict access. Ignoring them would silently leave the server open, so any value but
+ * `harmless` is rejected.
  */
 export const UNSUPPORTED_SECURITY_KEYS: ReadonlyMap<string, { harmless: string; what: string }> = new Map([
   ['metricsProvider.httpsPort', { harmless: '-1', what: 'HTTPS for metrics' }],
 ]);
 
-/** Keys of Apache 3.9 that mean something there and change nothing here, by name. */
+/** Apache 3.9 keys that have no effect here. */
 export const WITHOUT_EFFECT: ReadonlySet<string> = new Set([
   'IPAuthenticationProvider.usexforwardedfor',
   'admin.httpVersion',
@@ -309,7 +312,7 @@ export const WITHOUT_EFFECT: ReadonlySet<string> = new Set([
   'watcherCleanThreshold',
 ]);
 
-/** The same, by how their names begin. */
+/** Prefixes of further keys that have no effect here. */
 export const WITHOUT_EFFECT_PREFIXES: readonly string[] = [
   'audit.',
   'client.',

@@ -1,9 +1,11 @@
 import { BadValue } from '../../../base/bad-value.ts';
 
-/** Told of a value that is taken otherwise than it reads, by words to be put after `key=value`. */
+/** Warns that a value is not used as written. `why` is appended to `key=value`. */
 export type Warn = (why: string) => void;
 
-/** Parsers of single values: each gives the value, or throws {@link BadValue} that says what would be right. */
+/**
+ * Parsers of single values. Each returns the value or throws a {@link BadValue} that describes valid input.
+ */
 
 export function text(value: string): string {
   if (value === '') throw new BadValue('is empty: give a value or remove the line');
@@ -24,10 +26,10 @@ function numbers(read: (value: string) => number): Numbers {
     };
 }
 
-/** As `Integer.parseInt` reads them: decimal. */
+/** Decimal integers, as `Integer.parseInt` reads them. */
 export const integer = numbers((value) => (/^[+-]?\d+$/.test(value) ? Number(value) : Number.NaN));
 
-/** As `Integer.getInteger` and `Long.getLong` read system properties: also 0x10, #10, and octal 010. */
+/** Integers as `Integer.getInteger` and `Long.getLong` read them, including 0x10, #10 and octal 010. */
 export const decodedInteger = numbers((value) => {
   const [, sign, prefix = '', digits = ''] = /^([+-]?)(0x|#|0(?=\d))?([\da-f]+)$/i.exec(value) ?? [];
   const base = prefix === '' ? 10 : prefix === '0' ? 8 : 16;
@@ -38,7 +40,7 @@ export const decodedInteger = numbers((value) => {
 const MIN_INT = -(2 ** 31);
 const MAX_INT = 2 ** 31 - 1;
 
-/** A limit for which 0 and everything below it, -1 as a rule, mean that there is none. */
+/** A limit for which 0 or a negative value, usually -1, means unlimited. */
 export function limitOrNone(numbers: Numbers): (value: string) => number {
   return (value) => Math.max(0, numbers(MIN_INT, MAX_INT)(value));
 }
@@ -48,7 +50,7 @@ export function orDefault(numbers: Numbers): (value: string) => number | undefin
   return (value) => (value === '-1' ? undefined : numbers(1, MAX_INT)(value));
 }
 
-/** A number that Java takes for the least one when it is smaller. */
+/** A number that is raised to a minimum, as in Apache. */
 export function raisedTo(min: number, numbers: Numbers): (value: string, warn: Warn) => number {
   return (value, warn) => {
     const number = numbers(MIN_INT, MAX_INT)(value);
@@ -57,7 +59,7 @@ export function raisedTo(min: number, numbers: Numbers): (value: string, warn: W
   };
 }
 
-/** A number of KiB, given on as bytes; 0 and less become 0. */
+/** Converts KiB to bytes. Negative values become 0. */
 export function kibibytes(value: string): number {
   const max = Math.floor(Number.MAX_SAFE_INTEGER / 1024);
   return Math.max(0, decodedInteger(-max, max)(value)) * 1024;
@@ -70,8 +72,8 @@ export function trueOrFalse(value: string): boolean {
 }
 
 /**
- * For keys that Java compares with the one word that changes something, letter by letter. Every other word leaves the
- * default, so that a file is as safe here as it is there.
+ * For keys that Java compares, case-sensitively, with one word. Any other value keeps the default, so that a
+ * file is as safe here as with Apache.
  */
 function onlyTheWord(word: 'yes' | 'no'): (value: string, warn: Warn) => boolean {
   const other = word === 'yes' ? 'no' : 'yes';
@@ -83,12 +85,12 @@ function onlyTheWord(word: 'yes' | 'no'): (value: string, warn: Warn) => boolean
   };
 }
 
-/** False for the word `no` alone. */
+/** False only for `no`. */
 export function yesUnlessNo(value: string, warn: Warn): boolean {
   return !onlyTheWord('no')(value, warn);
 }
 
-/** True for the word `yes` alone. */
+/** True only for `yes`. */
 export const noUnlessYes = onlyTheWord('yes');
 
 export function oneOf<T extends string>(...choices: readonly T[]): (value: string) => T {
@@ -106,7 +108,7 @@ export function words(value: string): string[] {
     .filter((word) => word !== '');
 }
 
-/** `user:base64(hash)`, as `DigestAuthenticationProvider.generateDigest` gives it. */
+/** `user:base64(hash)`, as returned by `DigestAuthenticationProvider.generateDigest`. */
 export function userDigest(value: string): string {
   if (!/^[^:]+:[A-Za-z0-9+/]+=*$/.test(value)) {
     throw new BadValue('is no digest: give user:base64(sha1(user:password))');
@@ -114,14 +116,14 @@ export function userDigest(value: string): string {
   return value;
 }
 
-/** Java's name of a hash, given on in Node's spelling. */
+/** Converts a Java hash name to Node's. */
 export function hashName(value: string): string {
   const match = /^sha-?(1|224|256|384|512)$/i.exec(value) ?? /^sha(3-(?:224|256|384|512))$/i.exec(value);
   if (match === null) throw new BadValue('is unknown: give SHA1, SHA-256, SHA-384, SHA-512 or SHA3-256');
   return `sha${match[1]}`;
 }
 
-/** A share of something, from 0 to 1. */
+/** A number from 0 to 1. */
 export function fraction(value: string): number {
   const number = Number(value);
   if (!/^\+?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i.test(value) || number > 1) {
@@ -130,7 +132,7 @@ export function fraction(value: string): number {
   return number;
 }
 
-/** Where the AdminServer's commands are. */
+/** The URL path of the AdminServer's commands. */
 export function urlPath(value: string): string {
   if (!/^\/[\w./-]*$/.test(value)) throw new BadValue('is no path: give something like /commands');
   return value.replace(/\/+$/, '');
@@ -142,7 +144,7 @@ const PROVIDERS: ReadonlyMap<string, 'none' | 'prometheus'> = new Map([
   ['org.apache.zookeeper.metrics.impl.NullMetricsProvider', 'none'],
 ]);
 
-/** Java's class of a metrics provider. */
+/** The Java class name of a metrics provider. */
 export function metricsProvider(value: string): 'none' | 'prometheus' {
   const provider = PROVIDERS.get(value);
   if (provider === undefined) throw new BadValue(`is unknown: give ${[...PROVIDERS.keys()].join(' or ')}`);

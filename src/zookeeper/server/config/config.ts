@@ -7,37 +7,39 @@ import type { EnsembleConfig } from './ensemble-config.ts';
 import type { SecurityConfig } from './security-config.ts';
 
 /**
- * Everything a server can be told, complete and frozen. The names are those of zoo.cfg, or of the
- * `zookeeper.*` system properties, with the unit added.
+ * The complete, frozen server configuration. Names follow zoo.cfg or the `zookeeper.*` system properties,
+ * with the unit added.
  */
 export interface ZooKeeperServerConfig extends ConnectionThrottleConfig, SecurityConfig {
   readonly dataDir: string;
-  /** Where transaction logs go. */
+  /** The directory for transaction logs. */
   readonly dataLogDir: string;
-  /** 0 takes a free port; -1 none, beside a `secureClientPort`. */
+  /** 0 picks a free port. -1 disables it, if `secureClientPort` is set. */
   readonly clientPort: number;
   /** Undefined listens on every interface. */
   readonly clientPortAddress: string | undefined;
-  /** -1 leaves it to the system. */
+  /** -1 uses the default backlog. */
   readonly clientPortListenBacklog: number;
   readonly tickTimeMs: number;
   readonly minSessionTimeoutMs: number;
   readonly maxSessionTimeoutMs: number;
-  /** Connections from one address; 0 for any number. */
+  /** Maximum connections from one address; 0 for no limit. */
   readonly maxClientCnxns: number;
-  /** Connections from anywhere (maxCnxns); 0 for any number. */
+  /** Maximum connections in total; 0 for no limit. */
   readonly maxCnxns: number;
-  /** A request of more bytes is a large one; -1 for none. */
+  /** Requests above this size count as large; -1 disables the check. */
   readonly largeRequestThreshold: number;
-  /** Bytes of large requests that may be under way at a time. */
+  /** Maximum total bytes of large requests in flight. */
   readonly largeRequestMaxBytes: number;
   /** The top byte of session ids; 0 for a standalone server. */
   readonly serverId: number;
   /** jute.maxbuffer */
   readonly maxBufferBytes: number;
-  /** Requests under way before the server stops reading from clients that have some. */
+  /**
+   * Above this many requests in flight, the server stops reading from clients that have outstanding requests.
+   */
   readonly globalOutstandingLimit: number;
-  /** request_throttle_max_requests: as globalOutstandingLimit, and beside it; 0 for no limit. */
+  /** request_throttle_max_requests: a second limit like globalOutstandingLimit; 0 for no limit. */
   readonly requestThrottleMaxRequests: number;
   /** Connections that send no connect request are closed after this. */
   readonly sessionlessTimeoutMs: number;
@@ -46,10 +48,10 @@ export interface ZooKeeperServerConfig extends ConnectionThrottleConfig, Securit
   readonly skipAcl: boolean;
   /** `user:base64(sha1(user:password))` of the superuser. */
   readonly superDigest: string | undefined;
-  /** Hash of digest identities, in Node's spelling. */
+  /** Hash algorithm for digest identities, by its Node name. */
   readonly digestAlgorithm: string;
   readonly enforceQuota: boolean;
-  /** Whether TTL nodes exist. */
+  /** Enables TTL nodes. */
   readonly extendedTypesEnabled: boolean;
   /** Whether to keep the tree digest and log it with each transaction. */
   readonly digestEnabled: boolean;
@@ -60,22 +62,22 @@ export interface ZooKeeperServerConfig extends ConnectionThrottleConfig, Securit
   readonly containerMaxPerMinute: number;
   /** znode.container.maxNeverUsedIntervalMs; 0 keeps containers that never had a child. */
   readonly containerMaxNeverUsedMs: number;
-  /** Transactions between two snapshots. */
+  /** Number of transactions between snapshots. */
   readonly snapCount: number;
-  /** Bytes of transactions between two snapshots; 0 for any number. */
+  /** Bytes of transactions between snapshots; 0 for no limit. */
   readonly snapSizeLimitBytes: number;
   readonly preAllocSizeBytes: number;
-  /** Whether a write waits for the disk. */
+  /** Whether writes are fsynced before they are acknowledged. */
   readonly forceSync: boolean;
   /** zookeeper.snapshot.trust.empty */
   readonly trustEmptySnapshot: boolean;
-  /** What a stored string or buffer may exceed jute.maxbuffer by; undefined for as much again. */
+  /** How far a stored string or buffer may exceed jute.maxbuffer. Defaults to jute.maxbuffer. */
   readonly maxBufferExtraBytes: number | undefined;
   /** zookeeper.snapshot.compression.method */
   readonly snapshotCompression: SnapshotCompression;
-  /** A log file that has grown beyond is rolled; undefined for no limit. */
+  /** A larger log file is rolled; undefined for no limit. */
   readonly txnLogSizeLimitBytes: number | undefined;
-  /** Slower syncs of the log are logged. */
+  /** Log syncs slower than this cause a warning. */
   readonly syncWarningThresholdMs: number;
   /** zookeeper.datadir.autocreate */
   readonly autoCreateDirectories: boolean;
@@ -83,42 +85,42 @@ export interface ZooKeeperServerConfig extends ConnectionThrottleConfig, Securit
   readonly autoCreateDatabase: boolean;
   /** Snapshots that a purge keeps; at least 3. */
   readonly snapRetainCount: number;
-  /** Hours between two purges; 0 for none. */
+  /** Hours between purges; 0 disables purging. */
   readonly purgeIntervalHours: number;
-  /** Whether the AdminServer answers over HTTP. */
+  /** Enables the HTTP AdminServer. */
   readonly adminEnabled: boolean;
-  /** 0 takes a free one. */
+  /** 0 picks a free port. */
   readonly adminPort: number;
   readonly adminAddress: string;
-  /** Where the commands are, without a slash at the end. */
+  /** URL path of the commands, without a trailing slash. */
   readonly adminCommandUrl: string;
   readonly adminIdleTimeoutMs: number;
   readonly adminSnapshotEnabled: boolean;
-  /** One snapshot by the AdminServer in so much time. */
+  /** Minimum interval between snapshots requested through the AdminServer. */
   readonly adminSnapshotIntervalMs: number;
   readonly metricsProvider: 'none' | 'prometheus';
-  /** 0 takes a free one. */
+  /** 0 picks a free port. */
   readonly metricsPort: number;
   readonly metricsHost: string;
-  /** Whether values of the process are among the metrics. */
+  /** Whether to export process metrics. */
   readonly metricsExportProcess: boolean;
-  /** The text of zoo.cfg, and the system properties, for those who ask for them. */
+  /** The text of zoo.cfg and the system properties, as reported by admin commands. */
   readonly initialConfig: string;
   readonly systemProperties: ReadonlyMap<string, string>;
   /** Undefined for a standalone server. */
   readonly ensemble: EnsembleConfig | undefined;
 }
 
-/** What has to be said; everything else has Apache's default. */
+/** Only `dataDir` is required. All other options have Apache's defaults. */
 export type ZooKeeperServerOptions = Partial<ZooKeeperServerConfig> & Pick<ZooKeeperServerConfig, 'dataDir'>;
 
 const DEFAULT_TICK_MS = 2000;
 const MIN_TIMEOUT_TICKS = 2;
 const MAX_TIMEOUT_TICKS = 20;
-/** Where Node's timers end. */
+/** The maximum delay of Node's timers. */
 const MAX_INTERVAL_MS = 2 ** 31 - 1;
 
-/** A configuration that makes no sense. The message names the key and the remedy. */
+/** An invalid configuration. The message names the key and the remedy. */
 export class ZooKeeperConfigError extends Error {
   override name = 'ZooKeeperConfigError';
 }
@@ -197,7 +199,7 @@ export function completeConfig(options: ZooKeeperServerOptions): ZooKeeperServer
   return Object.freeze(config);
 }
 
-/** An option given as undefined is one not given. */
+/** Treats undefined options as absent. */
 function withoutUndefined(options: ZooKeeperServerOptions): ZooKeeperServerOptions {
   const given = Object.entries(options).filter(([, value]) => value !== undefined);
   return { ...(Object.fromEntries(given) as Partial<ZooKeeperServerConfig>), dataDir: options.dataDir };

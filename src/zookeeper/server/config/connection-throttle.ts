@@ -3,12 +3,12 @@ import type { Random } from '../../../env/random.ts';
 
 /** Keys `connection_throttle_*` of zoo.cfg. */
 export interface ConnectionThrottleConfig {
-  /** Sessions that may begin at once; 0 for any number. */
+  /** Size of the token bucket, which limits bursts of new sessions; 0 for no limit. */
   readonly connectionThrottleTokens: number;
-  /** So many tokens come back every `connectionThrottleFillTimeMs`. */
+  /** Tokens added every `connectionThrottleFillTimeMs`. */
   readonly connectionThrottleFillCount: number;
   readonly connectionThrottleFillTimeMs: number;
-  /** How often the share of refused connections is adapted; -1 for never. */
+  /** Interval for adjusting the drop probability; -1 disables random drops. */
   readonly connectionThrottleFreezeTimeMs: number;
   readonly connectionThrottleDropIncrease: number;
   readonly connectionThrottleDropDecrease: number;
@@ -22,8 +22,8 @@ export interface ConnectionThrottleConfig {
 export type ConnectionKind = 'global' | 'local' | 'renew';
 
 /**
- * Limits how fast sessions begin (BlueThrottle): a bucket of tokens, and on top of it, when asked for, a share of
- * connections dropped at random that grows while the bucket is empty and shrinks while it is full.
+ * Limits the rate of new sessions with a token bucket (BlueThrottle). It can also drop connections at random,
+ * with a probability that rises while the bucket is empty and falls while it is full.
  */
 export class ConnectionThrottle {
   private readonly config: ConnectionThrottleConfig;
@@ -48,7 +48,7 @@ export class ConnectionThrottle {
     this.frozenAtMs = this.filledAtMs;
   }
 
-  /** Tokens that are missing. */
+  /** Number of tokens missing from a full bucket. */
   get deficit(): number {
     return this.maxTokens - this.tokens;
   }
@@ -57,7 +57,7 @@ export class ConnectionThrottle {
     return this.drop;
   }
 
-  /** Whether a connection may begin or take up a session; takes its tokens. */
+  /** Whether a connection may create or renew a session. Consumes its tokens. */
   admit(kind: ConnectionKind): boolean {
     if (this.maxTokens === 0) return true;
     const nowMs = this.clock.monotonicMs();

@@ -6,25 +6,27 @@ import { parsePropertiesFile, propertyLine } from '../../../storage/properties.t
 import { replaceFileAsync } from '../../../storage/replace-file.ts';
 import type { QuorumVerifier } from '../../election/quorum-verifier.ts';
 
-/** What a key of zoo.cfg begins with that lives in the dynamic file once there is one. */
+/** Prefixes of the zoo.cfg keys that move to the dynamic file. */
 const MOVED_KEYS = ['server.', 'group', 'weight', 'dynamicConfigFile', 'peerType'];
 
-/** The version in the name of a dynamic file, in hexadecimal behind its last dot; 0 without one. */
+/** Parses the hexadecimal version after the last dot of a dynamic file's name; 0 if there is none. */
 export function versionInName(path: string): number {
   const ending = path.slice(path.lastIndexOf('.') + 1);
   const version = /^[0-9a-f]+$/i.test(ending) ? Number.parseInt(ending, 16) : 0;
   return path.includes('.') && Number.isSafeInteger(version) ? version : 0;
 }
 
-/** Where a proposed configuration stands until it is decided: beside the zoo.cfg. */
+/** The file next to zoo.cfg that holds a proposed configuration until it is committed. */
 export function nextConfigPath(staticPath: string): string {
   return `${staticPath}.dynamic.next`;
 }
 
 /**
- * The files of an ensemble's configuration (QuorumPeerConfig of 3.9): `zoo.cfg.dynamic.<version>` holds the servers,
- * zoo.cfg the rest and the name of that file, `zoo.cfg.dynamic.next` a configuration that is being proposed, and
- * `zoo.cfg.bak` what the operator had written when all was in one file. One call after the other.
+ * An ensemble's configuration files (QuorumPeerConfig of 3.9). Calls must not overlap.
+ * - `zoo.cfg.dynamic.<version>`: the servers
+ * - `zoo.cfg`: all other settings, and the name of that file
+ * - `zoo.cfg.dynamic.next`: a proposed configuration
+ * - `zoo.cfg.bak`: the operator's original single file
  */
 export class DynamicConfigFiles {
   private readonly disk: Disk;
@@ -36,7 +38,7 @@ export class DynamicConfigFiles {
     this.path = path;
   }
 
-  /** Keeps the operator's file, comments included, before the servers are moved out of it. */
+  /** Backs up the operator's file, including comments, before the servers are moved out of it. */
   async backUp(): Promise<void> {
     await this.replace(`${this.path}.bak`, await this.read());
   }
@@ -50,7 +52,9 @@ export class DynamicConfigFiles {
     await syncDirectoryAsync(this.disk, dirname(this.path));
   }
 
-  /** Writes a committed configuration, then points the zoo.cfg to it. The version is in the name alone. */
+  /**
+   * Writes a committed configuration, then points zoo.cfg to it. The version appears only in the file name.
+   */
   async writeCommitted(
     config: Pick<QuorumVerifier, 'version' | 'toText'>,
     options: { readonly withoutClientPort: boolean },
@@ -82,7 +86,7 @@ export class DynamicConfigFiles {
     return this.replace(path, Buffer.from(lines.join('\n'), 'latin1'));
   }
 
-  /** A file with a password is its owner's alone. */
+  /** A file that contains a password is readable only by its owner. */
   private replace(path: string, content: Buffer): Promise<void> {
     const text = content.toString('latin1');
     return replaceFileAsync(

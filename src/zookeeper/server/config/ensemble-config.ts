@@ -1,44 +1,47 @@
 import type { PeerRole } from '../../election/peer-spec.ts';
 import type { QuorumVerifier } from '../../election/quorum-verifier.ts';
 
-/** What a server has to know to be one of an ensemble. */
+/** The settings of an ensemble member. */
 export interface EnsembleConfig {
   /** The number in `myid`. */
   readonly serverId: number;
   readonly quorum: QuorumVerifier;
-  /** A configuration that was being proposed when the server went down. */
+  /** The configuration that was being proposed when the server stopped. */
   readonly nextQuorum?: QuorumVerifier | undefined;
-  /** The zoo.cfg, which reconfigurations change, and whether it has the servers in it; undefined to keep nothing. */
+  /**
+   * The zoo.cfg that reconfigurations update, and whether it lists the servers itself. If undefined, no files
+   * are written.
+   */
   readonly configFile?: { readonly path: string; readonly hasServers: boolean } | undefined;
   /** Whether one participant alone would be a standalone server; true by default. */
   readonly standaloneEnabled?: boolean | undefined;
-  /** Ticks that learners have to connect to a leader and to get its history. */
+  /** Ticks allowed for learners to connect to the leader and sync. */
   readonly initLimit: number;
-  /** Ticks that leader and learners may be silent. */
+  /** Ticks allowed without a message between the leader and a learner. */
   readonly syncLimit: number;
-  /** Ticks that connecting may take; 0 for initLimit. */
+  /** Ticks allowed for connecting to the leader; 0 uses initLimit. */
   readonly connectToLearnerMasterLimit: number;
   /** Whether the quorum and election ports listen on every interface. */
   readonly quorumListenOnAllIPs: boolean;
   /** Whether servers announce all of their addresses to each other (multiAddress.enabled). */
   readonly multiAddressEnabled?: boolean | undefined;
-  /** cnxTimeout: how long connecting to an election port may take. */
+  /** cnxTimeout: timeout for connecting to an election port. */
   readonly electionConnectTimeoutMs?: number | undefined;
-  /** electionPortBindRetry: attempts to bind the election port; 0 for any number. */
+  /** electionPortBindRetry: attempts to bind the election port; 0 for no limit. */
   readonly electionBindAttempts?: number | undefined;
   /** fastleader.minNotificationInterval */
   readonly minNotificationMs?: number | undefined;
   /** fastleader.maxNotificationInterval */
   readonly maxNotificationMs?: number | undefined;
-  /** localSessionsEnabled, and with localSessionsUpgradingEnabled 'upgrading'. */
+  /** 'enabled' for localSessionsEnabled, and 'upgrading' if localSessionsUpgradingEnabled is also set. */
   readonly localSessions?: 'enabled' | 'upgrading' | undefined;
-  /** readonlymode.enabled: whether reads are answered while there is no leader, to clients that allow it. */
+  /** readonlymode.enabled: whether to serve reads without a leader, to clients that allow it. */
   readonly readOnlyMode?: boolean | undefined;
-  /** zookeeper.leaderServes: whether a leader has clients of its own. */
+  /** zookeeper.leaderServes: whether the leader accepts client connections. */
   readonly leaderServes: boolean;
 }
 
-/** The role of this server. Who is in no line of the configuration waits to be taken in, and does not vote. */
+/** This server's role. A server that is not in the configuration waits to be added, and does not vote. */
 export function roleOf(config: QuorumVerifier, serverId: number): PeerRole {
   return config.observers.has(serverId) ? 'observer' : 'participant';
 }

@@ -1,52 +1,61 @@
 import type { TlsSettings } from '../../../env/tls.ts';
 import type { SchemeOptions } from '../../pipeline/auth-schemes.ts';
 
-/** TLS of one kind of port. A program gives `identity` and `trusted` as PEM; they win over the stores in `sslProperties`. */
+/**
+ * TLS settings for client or quorum ports. `identity` and `trusted` are PEM, and override the stores in
+ * `sslProperties`.
+ */
 export interface PortTlsConfig extends Omit<TlsSettings, 'nodeOptions'> {
-  /** Whether who connects has to show a certificate; `need` by default. */
+  /** Whether connecting peers must present a certificate. Default `need`. */
   readonly clientAuth?: 'none' | 'want' | 'need' | undefined;
 }
 
-/** Passwords by the names of their users. */
+/** Passwords by user name. */
 export type Passwords = Readonly<Record<string, string>>;
 
-/** Who is let in, and how: see docs/operations/zookeeper-security.md. Whatever is absent is off. */
+/**
+ * Authentication and TLS settings; see docs/operations/zookeeper-security.md. Absent features are disabled.
+ */
 export interface SecurityConfig extends Omit<SchemeOptions, 'superDigest' | 'digestAlgorithm'> {
-  /** A port for TLS alone; 0 takes a free one. With it there is no `clientPort` unless one is given. */
+  /** A TLS-only client port; 0 picks a free one. If it is set, `clientPort` is disabled by default. */
   readonly secureClientPort?: number | undefined;
   readonly secureClientPortAddress?: string | undefined;
-  /** client.portUnification: `clientPort` speaks TLS too. */
+  /** client.portUnification: `clientPort` also accepts TLS. */
   readonly clientPortUnification?: boolean | undefined;
-  /** Of the ports for clients. */
+  /** TLS for the client ports. */
   readonly clientTls?: PortTlsConfig | undefined;
-  /** Of the ports between servers, and of the AdminServer. */
+  /** TLS for the quorum and election ports, and for the AdminServer. */
   readonly quorumTls?: PortTlsConfig | undefined;
   /** The keys `ssl.*` and `ssl.quorum.*` of zoo.cfg. */
   readonly sslProperties?: ReadonlyMap<string, string> | undefined;
-  /** netty.server.outstandingHandshake.limit: with so many under way at a port, further clients are refused. */
+  /**
+   * netty.server.outstandingHandshake.limit: a port refuses new clients while this many handshakes are in
+   * progress.
+   */
   readonly handshakeLimit?: number | undefined;
 
-  /** Who may log in by SASL, in the place of a JAAS file. Brings the scheme `sasl`. */
+  /** SASL users, as an alternative to a JAAS file. Enables the `sasl` scheme. */
   readonly saslUsers?: Passwords | undefined;
   /** sasl.serverconfig: the section of the JAAS file; `Server` by default. */
   readonly saslSection?: string | undefined;
-  /** superUser and superUser.N: who may do everything. */
+  /** superUser and superUser.N: SASL users with all permissions. */
   readonly saslSuperUsers?: readonly string[] | undefined;
-  /** Replaces the password of the user `super`, where there is one. */
+  /** Overrides the password of the user `super`, if that user exists. */
   readonly saslSuperPassword?: string | undefined;
   readonly allowSaslFailedClients?: boolean | undefined;
   readonly sessionRequireClientSaslAuth?: boolean | undefined;
   readonly enforceAuthEnabled?: boolean | undefined;
   readonly enforceAuthSchemes?: readonly string[] | undefined;
   /**
-   * A long random text from which the passwords of sessions are made, the same on all servers and at each start. Without it they
-   * are Apache's, which anybody can compute: a session is taken over before any login, and its owner cut off.
+   * A long random string from which session passwords are derived. It must be the same on all servers and
+   * across restarts. Without it, Apache's predictable passwords are used, so an unauthenticated client can
+   * take over a session and disconnect its owner.
    */
   readonly sessionSecret?: string | undefined;
 
-  /** Whether other servers are spoken to by TLS, and have to speak it. */
+  /** Whether connections between servers use and require TLS. */
   readonly sslQuorum?: boolean | undefined;
-  /** portUnification: other servers may speak TLS or not. */
+  /** portUnification: accepts both TLS and plaintext from other servers. */
   readonly quorumPortUnification?: boolean | undefined;
   readonly sslQuorumReloadCertFiles?: boolean | undefined;
   readonly quorumEnableSasl?: boolean | undefined;
@@ -55,7 +64,7 @@ export interface SecurityConfig extends Omit<SchemeOptions, 'superDigest' | 'dig
   /** Sections of the JAAS file; `QuorumLearner` and `QuorumServer` by default. */
   readonly quorumLearnerSection?: string | undefined;
   readonly quorumServerSection?: string | undefined;
-  /** In the place of those sections. */
+  /** Alternatives to those JAAS sections. */
   readonly quorumLogin?: { readonly username: string; readonly password: string } | undefined;
   readonly quorumUsers?: Passwords | undefined;
 
@@ -68,7 +77,7 @@ export function hasClientTls(config: SecurityConfig): boolean {
   return config.secureClientPort !== undefined || config.clientPortUnification === true;
 }
 
-/** A client needs an identity of one of these schemes; none where nothing is enforced. */
+/** The schemes in which a client needs at least one identity. Empty if authentication is not enforced. */
 export function enforcedSchemes(config: SecurityConfig): readonly string[] {
   if (config.sessionRequireClientSaslAuth === true) return ['sasl'];
   return config.enforceAuthEnabled === true ? (config.enforceAuthSchemes ?? []) : [];

@@ -10,7 +10,7 @@ const PROVIDERS: ReadonlyMap<string, SchemeName> = new Map(
 
 const STORE_WORDS = ['location', 'password', 'passwordPath', 'type'];
 
-/** What may follow `ssl.` and `ssl.quorum.`. */
+/** The valid suffixes of `ssl.` and `ssl.quorum.`. */
 export const SSL_WORDS: readonly string[] = [
   ...['keyStore', 'trustStore'].flatMap((store) => STORE_WORDS.map((word) => `${store}.${word}`)),
   'allowReverseDnsLookup',
@@ -26,13 +26,16 @@ export const SSL_WORDS: readonly string[] = [
   'protocol',
 ];
 
-/** Gathers the keys of security of which there are many: `ssl.*`, `authProvider.N` and `superUser.N`. The last value counts. */
+/**
+ * Collects the security keys that come in families: `ssl.*`, `authProvider.N` and `superUser.N`. The last
+ * value wins.
+ */
 export class SecurityLines {
   private readonly ssl = new Map<string, string>();
   private readonly providers = new Map<string, SchemeName | undefined>();
   private readonly superUsers = new Map<string, string>();
 
-  /** False for other keys. `warn` is given words to put behind the key. */
+  /** Returns false for other keys. The text passed to `warn` is appended to the key. */
   add(key: string, value: string, warn: (why: string) => void): boolean {
     if (key.startsWith('ssl.') && SSL_WORDS.includes(key.replace(/^ssl\.(quorum\.)?/, ''))) {
       this.ssl.set(key, value);

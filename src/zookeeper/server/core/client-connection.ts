@@ -30,73 +30,76 @@ import { FrameAssembler } from './frame-assembler.ts';
 import { operationLabel } from './operation-label.ts';
 import { ConnectionStats, type ServerStats } from './server-stats.ts';
 
-/** How a four-letter word is answered. */
+/** The handler of one four-letter word. */
 export interface FourLetterResponse {
-  /** Bytes that have to follow the word. */
+  /** Number of bytes that must follow the word. */
   readonly argumentBytes: number;
-  /** In lines where it may be long: those are sent a part at a time. */
+  /** Long responses are generated line by line and sent in chunks. */
   text(argument: Buffer): string | Generator<string>;
 }
 
-/** What a connection asks of its server. */
+/** The server's interface to its client connections. */
 export interface ConnectionHost {
   readonly stats: ServerStats;
   readonly maxBufferBytes: number;
-  /** Every request names the server that it came by. */
+  /** Identifies this server as the owner of each request's session. */
   readonly owner: unknown;
-  /** Whether the server takes no writes at present. */
+  /** Whether the server is in read-only mode. */
   readonly isReadOnly: boolean;
   monotonicMs(): number;
   wallMs(): number;
-  /** Calls `action` in a later turn, when others have had theirs. */
+  /** Calls `action` in a later turn. */
   soon(action: () => void): void;
   after(delayMs: number, action: () => void): void;
   /** Runs `action` as one turn, at whose end everything queued on any connection is sent. */
   turn(action: () => void): void;
   /** Has the connection flushed at the end of the turn. */
   hasOutput(connection: ClientConnection): void;
-  /** A first frame. The host answers by `establish`, `refuse` or `destroy`, now or later. */
+  /** Handles a connect request. The host calls `establish`, `refuse` or `destroy`, now or later. */
   connect(connection: ClientConnection, request: ConnectRequest): void;
   passwordOf(sessionId: bigint): Buffer;
-  /** Whether a request of so many bytes may be read now; the connection ends where it may not. */
+  /** Whether a request of this size may be read now. If not, the connection is closed. */
   admitsRequest(bytes: number): boolean;
   submit(request: Request): void;
-  /** Whether clients that have requests under way should not be read from. */
+  /** Whether to stop reading from clients that have requests in flight. */
   isOverloaded(): boolean;
   mayRead(event: WatchEvent, identities: readonly Id[]): boolean;
-  /** The answer to a four-letter word; undefined when these bytes are none. */
+  /** Looks up a four-letter word; undefined if these bytes are not one. */
   fourLetterWord(word: number, isOfSecurePort: boolean): FourLetterResponse | undefined;
-  /** Resolves when this server cannot forget the configuration that was committed last. */
+  /** Resolves when the last committed configuration is durable. */
   configWritten(): Promise<void>;
-  /** The connection is gone. */
+  /** Called when the connection has closed. */
   closed(connection: ClientConnection): void;
-  /** Has the operator told why a client was closed. */
+  /** Logs why a client was disconnected. */
   refused(connection: ClientConnection, text: string, fields?: LogFields): void;
 }
 
 const INITIAL_REPLY_BYTES = 128;
-/** Small replies of a turn are joined, for one long write costs less than many short ones. */
+/** Small replies of one turn are concatenated, because one large write is cheaper than many small ones. */
 const JOIN_BELOW_BYTES = 256 * 1024;
 const NO_PASSWORD = Buffer.alloc(16);
 const WORD_BYTES = 4;
-/** Of a client that is not let in yet: twice the longest message of DIGEST-MD5. */
+/** Frame limit for unauthenticated clients: twice the longest DIGEST-MD5 message. */
 const MAX_LOGIN_FRAME_BYTES = 8192;
-/** Java's client over TLS reports a lost connection, not a refused login, when the end comes right behind the refusal. */
+/**
+ * Over TLS, the Java client reports a lost connection instead of an authentication failure if the close
+ * immediately follows the error.
+ */
 const REFUSAL_LINGER_MS = 200;
 /** Length, xid and type. */
 const REQUEST_HEAD_BYTES = 12;
-/** Of the answer to a word, in one turn. */
+/** Characters of a four-letter word's response that are sent per turn. */
 const RESPONSE_CHUNK_CHARS = 64 * 1024;
 
 /**
- * One client's connection. Transitions:
+ * One client connection:
  *
- *     new --connect request--> connecting --establish--> open
- *     new --four-letter word--> closing, or answering until the last part of a long answer is sent
+ *     new        --connect request--> connecting --establish--> open
+ *     new        --four-letter word--> closing, or answering until a long response is sent
  *     connecting --refuse--> closing
- *     open --session closed, moved or expired; failed authentication; unknown operation--> closing
- *     closing --flushed--> closed
- *     any --malformed frame, network error, destroy--> closed
+ *     open       --session closed, moved or expired; authentication failure; unknown operation--> closing
+ *     closing    --flushed--> closed
+ *     any        --malformed frame, network error, destroy--> closed
  */
 export class ClientConnection implements RequestClient, ConnectionHandler {
   readonly remoteHost: string;
@@ -106,7 +109,7 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
   readonly acceptedAtMs: number;
   sessionId = 0n;
   sessionTimeoutMs = 0;
-  /** Requests under way. */
+  /** Number of requests in flight. */
   outstanding = 0;
   readonly isOfSecurePort: boolean;
   private readonly login: ClientLogin;
@@ -118,10 +121,10 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
   private lingers = false;
   private isThrottled = false;
   private isSocketFull = false;
-  /** So many things have to be on disk before anything more is sent. */
+  /** Number of disk writes that must finish before more output is sent. */
   private awaitedWrites = 0;
   private isProcessing = false;
-  /** Waits for the client to take what it was sent. */
+  /** Called when the socket has drained. */
   private drained: (() => void) | undefined;
   private output: Buffer[] = [];
   private outputBytes = 0;
@@ -138,7 +141,7 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
     this.isOfSecurePort = isOfSecurePort;
   }
 
-  /** Lets data flow. */
+  /** Starts reading. */
   start(): void {
     this.connection.start(this);
   }
@@ -147,7 +150,7 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
     return this.state === 'open';
   }
 
-  /** Whether the client has yet to say who it is. */
+  /** Whether the client has not sent a connect request yet. */
   get isSessionless(): boolean {
     return this.state === 'new';
   }
@@ -174,7 +177,7 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
     return this.isThrottled || this.isSocketFull || this.state === 'connecting';
   }
 
-  /** Handles the frames that are there, until one has to wait. Never nested. */
+  /** Handles buffered frames until the connection is paused. Not reentrant. */
   private process(): void {
     if (this.isProcessing) return;
     this.isProcessing = true;
@@ -200,7 +203,7 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
     }
   }
 
-  /** Of who is not let in no more than a login is read, however long the frame. Throws MalformedError. */
+  /** Before authentication, only small connect, auth and SASL frames are read. Throws MalformedError. */
   private mayReadUnauthenticated(): boolean {
     const head = this.assembler.peek(REQUEST_HEAD_BYTES);
     if (head === undefined) return true;
@@ -216,7 +219,7 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
     return false;
   }
 
-  /** Throws MalformedError for a large request while others are under way. */
+  /** Throws MalformedError if a large request would exceed largeRequestMaxBytes. */
   private checkSize(): void {
     const bytes = this.assembler.peekInt32();
     if (bytes === undefined || this.host.admitsRequest(bytes)) return;
@@ -232,7 +235,7 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
     const word = this.assembler.peekInt32();
     const response = word === undefined ? undefined : this.host.fourLetterWord(word, this.isOfSecurePort);
     if (response === undefined) return false;
-    // The rest is on its way.
+    // Wait for the argument bytes.
     const bytes = this.assembler.peek(WORD_BYTES + response.argumentBytes);
     if (bytes === undefined) return true;
     this.countReceived();
@@ -320,7 +323,7 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
     });
   }
 
-  /** The session of this connection, proposed. */
+  /** Proposes a new session for this connection. */
   createSession(sessionId: bigint, timeoutMs: number): void {
     this.sessionId = sessionId;
     this.sessionTimeoutMs = timeoutMs;
@@ -332,7 +335,7 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
     this.connection.pause();
   }
 
-  /** One of this connection's requests is done with. */
+  /** Called when one of this connection's requests has completed. */
   requestFinished(): void {
     this.outstanding--;
     if (this.isThrottled && this.outstanding < 1) {
@@ -363,7 +366,10 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
     this.send(xid, zxid, reply);
   }
 
-  /** Who hears of a new configuration takes the servers away that it does without: the others must not forget it. */
+  /**
+   * Delays the response until the new configuration is durable, because the client may then shut down the
+   * removed servers.
+   */
   private holdBack(): void {
     this.awaitedWrites++;
     void this.host.configWritten().then(() => {
@@ -377,7 +383,7 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
     this.establish(this.sessionId, this.sessionTimeoutMs);
   }
 
-  /** Tells the client its session; from now on it is served. */
+  /** Sends the connect response and starts serving requests. */
   establish(sessionId: bigint, timeoutMs: number): void {
     if (this.state === 'closing' || this.state === 'closed') return;
     this.sessionId = sessionId;
@@ -387,7 +393,7 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
     this.proceed();
   }
 
-  /** Tells the client that it has no session, and closes. */
+  /** Sends a connect response without a session, then closes. */
   refuse(): void {
     this.sendConnectResponse({ timeOut: 0, sessionId: 0n, passwd: NO_PASSWORD });
     this.closeAfterReplies();
@@ -435,7 +441,7 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
     this.host.hasOutput(this);
   }
 
-  /** Sends what the turn has queued, as one write. */
+  /** Sends the output of this turn as one write. */
   flush(): void {
     if (this.state === 'closed' || this.awaitedWrites > 0) return;
     const { output, outputBytes } = this;
@@ -463,7 +469,7 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
     this.host.turn(() => this.proceed());
   }
 
-  // Ending
+  // Closing
 
   closeAfterReplies(): void {
     if (this.state === 'closed') return;
@@ -471,7 +477,7 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
     this.host.hasOutput(this);
   }
 
-  /** Closes behind the answers that are ready, unless the client does not take them. */
+  /** Sends the ready responses and closes. Closes immediately if the client is not reading. */
   finish(): void {
     if (this.isSocketFull) {
       this.destroy();
@@ -481,7 +487,7 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
     }
   }
 
-  /** Closes at once; what is queued is lost. */
+  /** Closes immediately and drops queued output. */
   destroy(): void {
     if (this.state === 'closed') return;
     this.connection.destroy();
@@ -503,7 +509,7 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
 
 const FRAME_LENGTH_BYTES = 4;
 
-/** A writer with room for the length in front, which is known at the end only. */
+/** Creates a writer with a placeholder for the frame length. */
 function startFrame(): ByteWriter {
   const writer = new ByteWriter(INITIAL_REPLY_BYTES);
   writer.int32(0);

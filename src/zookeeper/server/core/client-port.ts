@@ -8,12 +8,12 @@ import { PortPreAuthLimiter } from '../security/port-pre-auth-limiter.ts';
 import { isPlainClose } from '../security/secured-listen.ts';
 import type { ServerStats } from './server-stats.ts';
 
-/** A client that is through with its handshake, if there was one. */
+/** A client connection that has completed its TLS handshake, if any. */
 export interface AcceptedClient {
   readonly socket: Connection;
-  /** Of its certificate. */
+  /** The subject of the client's certificate. */
   readonly subject: string | undefined;
-  /** Whether it came by `secureClientPort`. */
+  /** Whether it connected to `secureClientPort`. */
   readonly isOfSecurePort: boolean;
 }
 
@@ -25,15 +25,15 @@ export interface ClientPortOptions {
   readonly isSecure: boolean;
   /** Undefined for a port without TLS. */
   readonly tls: ClientTls | undefined;
-  /** It counts towards the limits until {@link ClientPort.left}. */
+  /** The connection counts toward the limits until {@link ClientPort.left} is called. */
   arrived(arrival: AcceptedClient): void;
 }
 
 const MAX_HANDSHAKES = 1024;
 
 /**
- * One port for clients, with its limits of connections (ServerCnxnFactory). Departs from NettyServerCnxnFactory of 3.9.5 in
- * counting those whose handshake is under way.
+ * One client port with its connection limits (ServerCnxnFactory). Unlike NettyServerCnxnFactory of 3.9.5, it
+ * also counts connections that are still in their handshake.
  */
 export class ClientPort {
   private readonly options: ClientPortOptions;
@@ -53,7 +53,7 @@ export class ClientPort {
     );
   }
 
-  /** -1 where it is not bound, as Apache tells it. */
+  /** -1 if the port is not bound, as Apache reports it. */
   get port(): number {
     return this.listener?.port ?? -1;
   }
@@ -62,7 +62,7 @@ export class ClientPort {
     return this.preAuth.size;
   }
 
-  /** Rejects when the port cannot be had. */
+  /** Rejects if the port cannot be bound. */
   async bind(host: string | undefined, port: number): Promise<Listener> {
     const { env, config } = this.options;
     const { clientPortListenBacklog: backlog } = config;
@@ -76,7 +76,7 @@ export class ClientPort {
     return listener;
   }
 
-  /** Listens at another address from now on; connections that are there live on. */
+  /** Rebinds to another address. Existing connections stay open. */
   async moveTo(address: { readonly host: string; readonly port: number }): Promise<void> {
     const old = this.listener;
     const isEverywhere = address.host === '0.0.0.0' || address.host === '::';
@@ -84,7 +84,7 @@ export class ClientPort {
     const isThere = old?.port === address.port && this.host === host;
     if (old === undefined || isThere || this.isClosed) return;
     try {
-      // One port on all interfaces and on one of them exclude each other.
+      // A port cannot be bound to the wildcard and a specific address at the same time.
       if (old.port === address.port) await old.close();
       await this.bind(host, address.port);
       await old.close();
@@ -105,7 +105,7 @@ export class ClientPort {
     return this.listener?.close();
   }
 
-  /** A connection from this address is gone. */
+  /** Called when a connection from this address has closed. */
   left(address: string): void {
     this.count--;
     const count = this.countsByAddress.get(address) ?? 0;

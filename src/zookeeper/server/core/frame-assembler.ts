@@ -2,7 +2,7 @@ import { checkFrameLength } from '../../../wire/jute/limits.ts';
 
 const LENGTH_BYTES = 4;
 
-/** Cuts a byte stream into frames: an int32 length, then so many bytes. */
+/** Splits a byte stream into frames, each with an int32 length prefix. */
 export class FrameAssembler {
   private readonly maxFrameBytes: number;
   /** Received and not yet consumed; more than one only while a frame is incomplete. */
@@ -22,13 +22,13 @@ export class FrameAssembler {
     this.size += bytes.length;
   }
 
-  /** The int32 that comes next, left where it is; undefined until it is there. */
+  /** Peeks at the next int32; undefined until it has arrived. */
   peekInt32(): number | undefined {
     if (this.size < LENGTH_BYTES) return undefined;
     return this.front(LENGTH_BYTES).readInt32BE(0);
   }
 
-  /** So many bytes that come next, left where they are; undefined until they are there. */
+  /** Peeks at the next `bytes` bytes; undefined until they have arrived. */
   peek(bytes: number): Buffer | undefined {
     return this.size < bytes ? undefined : this.front(bytes).subarray(0, bytes);
   }
@@ -50,7 +50,9 @@ export class FrameAssembler {
     return frame;
   }
 
-  /** The first chunk, made to hold at least `bytes`. A frame is put together once, when all of it is there. */
+  /**
+   * Returns the first chunk, merged to hold at least `bytes`. A frame is merged once, when it is complete.
+   */
   private front(bytes: number): Buffer {
     const [first] = this.chunks;
     if (first !== undefined && first.length >= bytes) return first;

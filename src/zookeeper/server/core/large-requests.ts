@@ -1,10 +1,12 @@
 export interface LargeRequestsConfig {
-  /** A request of more bytes is a large one; -1 for none. */
+  /** Requests above this size count as large; -1 disables the check. */
   readonly largeRequestThreshold: number;
   readonly largeRequestMaxBytes: number;
 }
 
-/** Bounds the memory that large requests under way take (ZooKeeperServer.checkRequestSizeWhenReceivingMessage). */
+/**
+ * Limits the memory used by large requests in flight (ZooKeeperServer.checkRequestSizeWhenReceivingMessage).
+ */
 export class LargeRequests {
   private readonly config: LargeRequestsConfig;
   private inFlight = 0;
@@ -17,7 +19,7 @@ export class LargeRequests {
     return this.inFlight;
   }
 
-  /** Whether a request of so many bytes may come now. */
+  /** Whether a request of this size is accepted now. */
   admits(bytes: number): boolean {
     return !this.isLarge(bytes) || this.inFlight + bytes <= this.config.largeRequestMaxBytes;
   }
@@ -30,7 +32,7 @@ export class LargeRequests {
     if (this.isLarge(bytes)) this.inFlight -= bytes;
   }
 
-  /** Nothing is under way any more. */
+  /** Resets the count when all requests in flight are dropped. */
   clear(): void {
     this.inFlight = 0;
   }

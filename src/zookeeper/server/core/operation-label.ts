@@ -1,6 +1,6 @@
 import { OpCode } from '../../../wire/zookeeper/op-codes.ts';
 
-/** What `cons` calls the last operation of a connection (FinalRequestProcessor). */
+/** The labels that `cons` prints for a connection's last operation (FinalRequestProcessor). */
 const LABELS: ReadonlyMap<number, string> = new Map<number, string>([
   [OpCode.ping, 'PING'],
   [OpCode.createSession, 'SESS'],

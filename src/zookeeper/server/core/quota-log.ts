@@ -3,7 +3,9 @@ import type { QuotaExcess } from '../../pipeline/quota-check.ts';
 
 const QUIET_MS = 10_000;
 
-/** Logs exceeded quotas, one line for each limit in ten seconds at most: writers do not stop at a soft limit. */
+/**
+ * Logs exceeded quotas, at most once per limit every ten seconds, because soft limits do not stop writers.
+ */
 export class QuotaLog {
   private readonly env: Pick<Env, 'clock' | 'log'>;
   private readonly loggedAtMs = new Map<string, number>();

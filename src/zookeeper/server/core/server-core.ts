@@ -30,13 +30,13 @@ import type { ServerRole } from './server-role.ts';
 import { ServerStats } from './server-stats.ts';
 import type { ServerStorage } from './server-storage.ts';
 
-/** Answers operators, who send a word over the client port instead of a first frame. */
+/** Handles four-letter words, which arrive on the client port instead of a first frame. */
 export interface FourLetterHandler {
-  /** Undefined when `code` is no word. */
+  /** Returns undefined if `code` is not a known word. */
   respond(code: number, isOfSecurePort: boolean): FourLetterResponse | undefined;
 }
 
-/** A connection that collects what is sent in a turn. */
+/** A connection that buffers its output until the end of the turn. */
 export interface Flushable {
   flush(): void;
 }
@@ -49,27 +49,27 @@ export interface ServerCoreOptions {
   sessionTimeouts: Map<bigint, number>;
   storage: ServerStorage;
   security: ServerSecurity;
-  /** The first zxid of the epoch whose history this server has; absent for a server that is alone. */
+  /** The first zxid of this server's current epoch. Absent on a standalone server. */
   firstZxidOfEpoch?: () => number;
-  /** Resolves when the last committed configuration is on disk; absent for a server that is alone. */
+  /** Resolves when the last committed configuration is durable. Absent on a standalone server. */
   configWritten?: () => Promise<void>;
 }
 
 /** DataTree.DIGEST_LOG_INTERVAL and DIGEST_LOG_LIMIT */
 const DIGEST_LOG_INTERVAL = 128;
 const DIGEST_LOG_SIZE = 1024;
-/** ZooTrace: requests of clients, and what is on by default beside them (packets, sessions, warnings). */
+/** ZooTrace masks: client requests, and the default of requests, packets, sessions and warnings. */
 const TRACE_CLIENT_REQUESTS = 2n;
 const DEFAULT_TRACE_MASK = 306n;
 
 /**
- * What all servers have in common: the client port and its connections, reads, replies, watches, four-letter
- * words. How writes are ordered and who keeps the sessions is the matter of its role:
+ * The parts common to all servers: client ports and connections, reads, replies, watches and four-letter
+ * words. A role orders the writes and tracks the sessions:
  *
  *     not serving --serve(role)--> serving --retire--> not serving
  *
- * Without a role, only four-letter words are answered. Everything happens in turns: a turn begins with a
- * network event, a timer or a finished sync, and ends by sending what it has queued, one write a connection.
+ * Without a role, only four-letter words are handled. All work happens in turns. A turn starts with a network
+ * event, a timer or a completed sync, and ends by flushing its output with one write per connection.
  */
 export class ServerCore implements ConnectionHost {
   readonly env: Env;
@@ -85,7 +85,7 @@ export class ServerCore implements ConnectionHost {
   readonly plainPort: ClientPort;
   readonly securePort: ClientPort;
   readonly loginRules: LoginRules;
-  /** The identity of this server among the owners of sessions. */
+  /** Identifies this server as a session owner. */
   readonly owner: unknown = this;
   readonly startedAtMs: number;
   /** The tree digest after every 128th transaction, for comparing servers by the command `hash`. */
@@ -97,9 +97,9 @@ export class ServerCore implements ConnectionHost {
   private takesClients = true;
   readonly throttle: ConnectionThrottle;
   readonly largeRequests: LargeRequests;
-  /** What `stmk` sets (ZooTrace): kinds of events that go to the log at its lowest level. */
+  /** The event types logged at trace level, set by `stmk` (ZooTrace). */
   traceMask = DEFAULT_TRACE_MASK;
-  /** What the system tells of the process, where somebody asked it. */
+  /** Process information for monitoring, if it was supplied. */
   process: ProcessFacts | undefined;
   private fourLetterHandler: FourLetterHandler | undefined;
   private readonly quotaLog: QuotaLog;
@@ -164,7 +164,10 @@ export class ServerCore implements ConnectionHost {
     });
   }
 
-  /** Listens for clients and operators; gives `clientPort` where there is one. Rejects when a port cannot be had. */
+  /**
+   * Binds the client ports and returns the `clientPort` listener, or the secure one without it. Rejects if
+   * binding fails.
+   */
   async listen(fourLetterHandler: FourLetterHandler): Promise<Listener> {
     const { clientPort, clientPortAddress, secureClientPort, secureClientPortAddress } = this.config;
     this.fourLetterHandler = fourLetterHandler;
@@ -185,23 +188,26 @@ export class ServerCore implements ConnectionHost {
     }
   }
 
-  /** Whether it is one of an ensemble. */
+  /** Whether this server is an ensemble member. */
   get isMember(): boolean {
     return this.config.ensemble !== undefined;
   }
 
-  /** Undefined while the server does not serve. */
+  /** Undefined while the server is not serving clients. */
   get role(): ServerRole | undefined {
     return this.takesClients ? this.currentRole : undefined;
   }
 
-  /** With `takesClients` false, a leader that only coordinates (zookeeper.leaderServes). */
+  /** `takesClients` is false for a leader that only coordinates (zookeeper.leaderServes). */
   serve(role: ServerRole, takesClients = true): void {
     this.currentRole = role;
     this.takesClients = takesClients;
   }
 
-  /** Ends all connections: their clients go to a server that serves. What they waited for stays open. */
+  /**
+   * Closes all connections, so that clients move to another server. The outcome of their pending writes is
+   * unknown.
+   */
   retire(): void {
     this.currentRole = undefined;
     for (const connection of [...this.connections]) connection.finish();
@@ -210,7 +216,7 @@ export class ServerCore implements ConnectionHost {
     this.largeRequests.clear();
   }
 
-  /** Stops serving: sessions live on in the data. */
+  /** Stops serving. Sessions stay in the database. */
   async close(): Promise<void> {
     this.isStopped = true;
     this.sessionlessTimer?.cancel();
@@ -230,7 +236,7 @@ export class ServerCore implements ConnectionHost {
       action();
     } finally {
       this.isInTurn = false;
-      // Flushing can end connections, which can queue nothing new.
+      // Flushing can close connections, but that queues no new output.
       for (const connection of this.withOutput) connection.flush();
       this.withOutput.clear();
       for (let next = this.afterTurnActions.shift(); next !== undefined; next = this.afterTurnActions.shift())
@@ -238,7 +244,10 @@ export class ServerCore implements ConnectionHost {
     }
   }
 
-  /** Calls `action` when the turn has sent what it has queued: followers begin to log a proposal before their leader does. */
+  /**
+   * Calls `action` after this turn's output is flushed, so that followers start logging a proposal before the
+   * leader does.
+   */
   afterTurn(action: () => void): void {
     if (this.isInTurn) this.afterTurnActions.push(action);
     else this.soon(action);
@@ -293,7 +302,7 @@ export class ServerCore implements ConnectionHost {
     connection.start();
   }
 
-  /** Those of `secureClientPort`, or of `clientPort`. */
+  /** The connections of `secureClientPort`, or of `clientPort`. */
   connectionsOf(isOfSecurePort: boolean): ClientConnection[] {
     return [...this.connections].filter((connection) => connection.isOfSecurePort === isOfSecurePort);
   }
@@ -308,7 +317,7 @@ export class ServerCore implements ConnectionHost {
     (connection.isOfSecurePort ? this.securePort : this.plainPort).left(connection.remoteHost);
   }
 
-  /** Clients are told when their session may not write. */
+  /** Reported to clients in the connect response. */
   get isReadOnly(): boolean {
     return this.currentRole?.mode === 'read-only';
   }
@@ -321,7 +330,7 @@ export class ServerCore implements ConnectionHost {
     return event.acl === undefined || this.access.permits(event.acl, Perms.READ, identities);
   }
 
-  /** Connections that never got to a session go when their time is up. */
+  /** Closes connections that have not requested a session in time. */
   private expireSessionless(): void {
     const nowMs = this.monotonicMs();
     for (const connection of [...this.connections]) {
@@ -361,8 +370,8 @@ export class ServerCore implements ConnectionHost {
       return;
     }
     this.stats.connectionTokenDeficit.add(this.throttle.deficit);
-    // A leader answers with the first zxid of its epoch until somebody writes. No transaction has it, so that in 3.9 all
-    // other servers refuse whoever has read there.
+    // Until the first write, a leader reports the first zxid of its epoch. No transaction has that zxid, so
+    // in 3.9 the other servers reject a client that has read from the leader.
     const lastZxid = Math.max(this.tree.lastProcessedZxid, this.firstZxidOfEpoch());
     if (request.lastZxidSeen > lastZxid) {
       this.refused(connection, 'refusing a client that has seen more than this server', {
@@ -389,8 +398,8 @@ export class ServerCore implements ConnectionHost {
   }
 
   /**
-   * The client comes back, perhaps before this server has noticed that its old connection is gone. Departs from
-   * 3.9 in looking at the password before it closes the old connection.
+   * Reattaches a session, possibly before its old connection is known to be closed. Unlike 3.9, this checks
+   * the password before it closes the old connection.
    */
   private reattach(
     role: ServerRole,
@@ -416,7 +425,7 @@ export class ServerCore implements ConnectionHost {
     });
   }
 
-  /** A session has ended that is known here alone. */
+  /** Closes the connection of a local session that has ended. */
   dropSession(sessionId: bigint): void {
     this.connectionsBySession.get(sessionId)?.closeAfterReplies();
   }
@@ -460,24 +469,24 @@ export class ServerCore implements ConnectionHost {
     this.currentRole?.submit(request, sessionTimeoutMs);
   }
 
-  /** A request whose commit (or, for a sync, the leader's word) will come. */
+  /** Queues a request until its commit or, for a sync, the leader's confirmation. */
   awaitCommit(request: Request): void {
     this.inProcess++;
     this.committer.awaitCommit(request);
   }
 
-  /** A read, or a refused request: answered behind the session's writes. */
+  /** Executes a read or a rejected request, after the session's earlier writes. */
   execute(request: Request): void {
     this.inProcess++;
     this.committer.execute(request);
   }
 
-  /** A sync that waited may be answered. */
+  /** Completes a pending sync request. */
   synced(request: Request): void {
     this.committer.synced(request);
   }
 
-  /** Applies a committed transaction; answers whoever waited for it. */
+  /** Applies a committed transaction and responds to the requests that waited for it. */
   commit(entry: TxnEntry): void {
     this.committer.commit(entry);
     this.stats.commits++;
@@ -503,7 +512,7 @@ export class ServerCore implements ConnectionHost {
     this.stats.quotaExceeded.set(namespace, (this.stats.quotaExceeded.get(namespace) ?? 0) + 1);
   }
 
-  /** Whether a client's request of so many bytes may be read now. */
+  /** Whether a request of this size may be read now. */
   admitsRequest(bytes: number): boolean {
     if (this.largeRequests.admits(bytes)) return true;
     this.stats.largeRequestsRejected++;

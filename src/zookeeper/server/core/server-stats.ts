@@ -4,7 +4,7 @@ import { EventType } from '../../../wire/zookeeper/op-codes.ts';
 import { PipelineMetrics } from '../../pipeline/pipeline-metrics.ts';
 import { ZabMetrics } from '../../zab/zab-metrics.ts';
 
-/** Smallest, largest, last, count and sum of something. */
+/** Tracks the minimum, maximum, last value, count and sum of a measurement. */
 export class Gauge {
   min = 0;
   max = 0;
@@ -33,7 +33,7 @@ export class Gauge {
   }
 }
 
-/** What the four-letter words report of the server as a whole (ServerStats, ServerMetrics). */
+/** The server-wide statistics that four-letter words report (ServerStats, ServerMetrics). */
 export class ServerStats {
   readonly pipeline = new PipelineMetrics();
   readonly zab: ZabMetrics;
@@ -41,7 +41,7 @@ export class ServerStats {
   packetsSent = 0;
   /** Whole milliseconds, as Apache counts. */
   readonly latencyMs = new Gauge();
-  /** Bytes of replies, without their length. */
+  /** Response sizes, excluding the length prefix. */
   readonly responseBytes = new Gauge();
   bytesReceived = 0;
   watchBytes = 0;
@@ -50,11 +50,11 @@ export class ServerStats {
   sessionlessExpired = 0;
   sessionsRevalidated = 0;
   authFailures = 0;
-  /** Clients that named the ensemble: rightly, wrongly, or where there was nothing to compare. */
+  /** Results of `ensemble` authentication: name matched, name did not match, or nothing to compare. */
   readonly ensembleAuth = { success: 0, fail: 0, skip: 0 };
   /** Connections to a port without TLS, from this machine and from others. */
   readonly plainConnections = { local: 0, remote: 0 };
-  /** Failures that ended the service. */
+  /** Failures that stopped the server. */
   unrecoverableErrors = 0;
   handshakesFailed = 0;
   handshakesExceeded = 0;
@@ -64,28 +64,28 @@ export class ServerStats {
   connectionRequests = 0;
   largeRequestsRejected = 0;
   snapshotsRateLimited = 0;
-  /** Requests that came while so many were under way that their connection had to wait. */
+  /** Requests whose connection was throttled because too many were in flight. */
   throttleWaits = 0;
-  /** How often this member of an ensemble has looked for a leader, and how long until it had one. */
+  /** Number of leader elections that this server entered, and their durations. */
   lookingCount = 0;
   readonly electionMs = new Summary();
-  /** How long it did not serve, and how long when it led next, in milliseconds. */
+  /** Time spent not serving, in milliseconds: in all cases, and when the server then became leader. */
   readonly unavailableMs = new Summary();
   readonly leaderUnavailableMs = new Summary();
-  /** Clients that were turned away for want of a leader. */
+  /** Clients rejected because there was no leader. */
   closedWithoutService = 0;
-  /** Watchers told of one event, by its kind. */
+  /** Number of watchers notified per event, by event type. */
   readonly firedWatches = {
     created: new Summary(),
     deleted: new Summary(),
     changed: new Summary(),
     children: new Summary(),
   };
-  /** From the arrival of a request to its answer, in milliseconds. */
+  /** Time from a request's arrival to its response, in milliseconds. */
   readonly readLatencyMs = new Summary({ detailed: true });
   readonly updateLatencyMs = new Summary({ detailed: true });
   readonly connectionTokenDeficit = new Summary();
-  /** Refused writes by the first name in their paths. */
+  /** Writes rejected by a quota, by top-level path component. */
   readonly quotaExceeded = new Map<string, number>();
 
   constructor(clock: Clock) {
@@ -134,7 +134,7 @@ export class ServerStats {
   }
 }
 
-/** What `cons` reports of one connection (ServerCnxn). */
+/** The statistics that `cons` reports for one connection (ServerCnxn). */
 export class ConnectionStats {
   packetsReceived = 0;
   packetsSent = 0;

@@ -2,26 +2,26 @@ import type { Summary } from '../../../base/summary.ts';
 import type { SnapshotInfo } from '../../persistence/snapshot-writer.ts';
 import type { TxnLog } from '../../pipeline/group-commit.ts';
 
-/** What disk work has cost so far, in milliseconds. */
+/** Disk metrics. Times are in milliseconds. */
 export interface StorageMetrics {
   readonly syncMs: Summary;
-  /** Transactions that shared a sync. */
+  /** Number of transactions per sync. */
   readonly batchSize: Summary;
   readonly snapshotMs: Summary;
   snapshotErrors: number;
-  /** Loading the data: how long it took, and how many transactions the logs had. */
+  /** Time to load the data, and the number of transactions replayed. */
   readonly startupMs: Summary;
   readonly startupTxns: Summary;
   readonly startupSnapshotMs: Summary;
   readonly startupReplayMs: Summary;
   digestMismatches: number;
-  /** Syncs above the threshold that makes them be logged. */
+  /** Number of syncs slower than the warning threshold. */
   slowSyncs: number;
 }
 
-/** What the server keeps its data on. */
+/** The server's durable storage. */
 export interface ServerStorage extends TxnLog {
-  /** So many more transactions are durable and applied: the time to think of a snapshot. */
+  /** Counts transactions that are durable and applied, and starts a snapshot if one is due. */
   transactionsApplied(count: number): void;
   /** Bytes on disk, for the commands `conf` and `dirs`. */
   dataDirBytes(): number;
@@ -29,6 +29,6 @@ export interface ServerStorage extends TxnLog {
   readonly metrics: StorageMetrics;
   /** The newest snapshot on disk. */
   lastSnapshot(): { zxid: number; takenAtMs: number } | undefined;
-  /** Writes a snapshot at once. */
+  /** Writes a snapshot now, whether or not one is due. */
   snapshotNow(): Promise<SnapshotInfo>;
 }

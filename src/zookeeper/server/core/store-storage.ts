@@ -17,7 +17,7 @@ export interface StoreStorageOptions {
   sessionTimeouts: ReadonlyMap<bigint, number>;
 }
 
-/** The store as a running server uses it: decides when a snapshot is due. */
+/** Adapts the Store for a running server, and decides when to take snapshots. */
 export class StoreStorage implements ServerStorage {
   readonly metrics: StorageMetrics = {
     syncMs: new Summary(),
@@ -37,7 +37,7 @@ export class StoreStorage implements ServerStorage {
   private bytesSinceSnapshot = 0;
   private snapshotAfter = 0;
   private snapshotAfterBytes = 0;
-  /** The end of the last one that is under way, or waits for those before it. */
+  /** Resolves when the last running or queued snapshot has finished. */
   private snapshot: Promise<void> | undefined;
 
   constructor(options: StoreStorageOptions) {
@@ -45,7 +45,7 @@ export class StoreStorage implements ServerStorage {
     this.drawLimits();
   }
 
-  /** The data has been loaded: the log goes on behind the snapshot that was found. */
+  /** Called after recovery. Replayed transactions count toward the next snapshot. */
   recovered({ txns, tookMs, snapshotMs, replayMs, digestMismatches }: Recovered): void {
     this.sinceSnapshot = txns;
     this.metrics.startupMs.add(tookMs);
@@ -83,7 +83,7 @@ export class StoreStorage implements ServerStorage {
   }
 
   snapshotNow(): Promise<SnapshotInfo> {
-    // It takes its place behind the others at once: who waits for them to end waits for this one too.
+    // Queue it synchronously, so that anything waiting for the earlier snapshots also waits for this one.
     const taken = (this.snapshot ?? Promise.resolve()).then(() => this.writeSnapshot());
     this.rememberUntilEnd(taken);
     return taken;
@@ -104,19 +104,24 @@ export class StoreStorage implements ServerStorage {
     return this.directoryBytes(this.options.config.dataLogDir);
   }
 
-  /** Resolves when no snapshot is being written: the tree may be replaced then. Nothing may be on its way to the log. */
+  /**
+   * Resolves when no snapshot is being written, so that the tree can be replaced. No appends may be pending.
+   */
   async quiesce(): Promise<void> {
     this.options.store.awaitNothing();
     await this.snapshot;
   }
 
-  /** Waits for a snapshot under way, then closes the store. */
+  /** Waits for a snapshot in progress, then closes the store. */
   async close(): Promise<void> {
     await this.quiesce();
     await this.options.store.close();
   }
 
-  /** Somewhere between half the configured number and all of it, so that an ensemble does not pause as one. */
+  /**
+   * Picks random thresholds between half and all of the configured limits, so that members do not snapshot at
+   * the same time.
+   */
   private drawLimits(): void {
     const { env, config } = this.options;
     const between = (limit: number) => limit / 2 + env.random.float() * (limit / 2);
@@ -131,7 +136,7 @@ export class StoreStorage implements ServerStorage {
     this.drawLimits();
     this.options.store.log.roll();
     const taken = this.writeSnapshot().catch((error: unknown) => {
-      // The log has everything still: the next snapshot may succeed.
+      // The log still has all transactions, and the next snapshot may succeed.
       this.options.env.log.error('cannot write a snapshot: the log keeps growing until one succeeds', {
         error: String(error),
       });

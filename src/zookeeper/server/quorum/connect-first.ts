@@ -1,9 +1,9 @@
 import type { Connection, Net } from '../../../env/net.ts';
 
 /**
- * Connects to whichever of a server's addresses answers first; connections to the others are closed again. So an
- * address that swallows packets costs no time (Apache asks beforehand which of them can be reached). Rejects with
- * the errors of all addresses.
+ * Connects to all of a server's addresses in parallel, keeps the first connection and closes the others. An
+ * address that drops packets therefore causes no delay; Apache checks reachability first instead. Rejects
+ * with the errors of all addresses.
  */
 export async function connectFirst(
   net: Pick<Net, 'connect'>,

@@ -5,17 +5,17 @@ import { FrameAssembler } from '../core/frame-assembler.ts';
 
 const LENGTH_BYTES = 4;
 
-/** What an election connection tells its owner. */
+/** Events of an election connection. */
 export interface ElectionLinkEvents {
-  /** A notification, without its length. */
+  /** A notification arrived. `frame` excludes the length prefix. */
   frame(frame: Buffer): void;
-  /** The connection can take a message again. */
+  /** The connection can accept another message. */
   writable(): void;
-  /** The connection is gone. `reason` is set when it did not end in order. */
+  /** The connection has closed. `reason` is set after an error. */
   closed(reason: string | undefined): void;
 }
 
-/** The connection to one other server once both know who the other is: frames either way. */
+/** An election connection to another server, after the handshake. Exchanges frames in both directions. */
 export class ElectionLink implements ConnectionHandler {
   private readonly connection: Connection;
   private readonly events: ElectionLinkEvents;
@@ -23,13 +23,13 @@ export class ElectionLink implements ConnectionHandler {
   private isFull = false;
   private isOpen = true;
 
-  /** To be attached as the handler of the connection. */
+  /** The caller must attach this link as the connection's handler. */
   constructor(connection: Connection, events: ElectionLinkEvents) {
     this.connection = connection;
     this.events = events;
   }
 
-  /** Whether a message may be handed over: the system has taken those before. */
+  /** Whether the OS has accepted the earlier messages, so that another can be sent. */
   get isWritable(): boolean {
     return !this.isFull;
   }
@@ -40,7 +40,7 @@ export class ElectionLink implements ConnectionHandler {
     this.isFull = !this.connection.write([length, frame]);
   }
 
-  /** Closes without telling the owner. */
+  /** Closes without calling `closed`. */
   destroy(): void {
     this.isOpen = false;
     this.connection.destroy();

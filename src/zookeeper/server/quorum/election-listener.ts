@@ -11,13 +11,13 @@ export interface BindAddress {
   readonly port: number;
 }
 
-/** A connection whose other end has said who it is. */
+/** A connection whose peer has sent its server id. */
 export interface IdentifiedConnection {
   readonly connection: Connection;
   readonly message: InitialMessage;
-  /** Hands all further events to a handler, beginning with what has already arrived. */
+  /** Passes all further events to a handler, starting with the bytes already received. */
   passTo(handler: ConnectionHandler): void;
-  /** Closes, behind the end of the login. */
+  /** Closes the connection, after flushing the last authentication message. */
   hangUp(): void;
 }
 
@@ -25,18 +25,18 @@ export interface ElectionListenerOptions {
   readonly env: Pick<Env, 'clock' | 'net' | 'timers' | 'log'>;
   readonly security?: PeerSecurity | undefined;
   readonly addresses: readonly BindAddress[];
-  /** electionPortBindRetry: attempts for each address; 0 for any number. */
+  /** electionPortBindRetry: attempts per address; 0 for no limit. */
   readonly bindAttempts: number;
-  /** Who has not said who it is until then is disconnected. */
+  /** A peer that has not identified itself within this time is disconnected. */
   readonly identifyTimeoutMs: number;
   identified(incoming: IdentifiedConnection): void;
 }
 
 const BIND_PAUSE_MS = 1000;
-/** Connections that may wait to be identified; the oldest one goes when there are more. */
+/** Maximum number of unidentified connections. Beyond it, the oldest is closed. */
 const MAX_UNIDENTIFIED = 64;
 
-/** The address of elections cannot be listened on. */
+/** The election port cannot be bound. */
 export class ElectionPortError extends Error {
   override name = 'ElectionPortError';
 
@@ -50,7 +50,7 @@ export class ElectionPortError extends Error {
   }
 }
 
-/** Listens on the election port and finds out who connects (QuorumCnxManager.Listener). */
+/** Listens on the election port and identifies connecting servers (QuorumCnxManager.Listener). */
 export class ElectionListener {
   private readonly options: ElectionListenerOptions;
   private readonly refusals: RefusalLog;
@@ -64,12 +64,12 @@ export class ElectionListener {
     this.refusals = new RefusalLog(options.env);
   }
 
-  /** The ports in fact bound, in the order of the addresses. */
+  /** The ports actually bound, in the order of the addresses. */
   get ports(): number[] {
     return this.listeners.map((listener) => listener.port);
   }
 
-  /** Resolves once all addresses are bound; rejects with ElectionPortError when one cannot be had. */
+  /** Resolves once all addresses are bound. Rejects with ElectionPortError if one cannot be. */
   async start(): Promise<void> {
     try {
       for (const address of this.options.addresses) await this.bind(address);
@@ -95,7 +95,7 @@ export class ElectionListener {
         const where = host === undefined ? { port } : { host, port };
         const listener = await net.listen(where, (connection) => this.accept(connection));
         this.listeners.push(listener);
-        // Closed while the system was binding it.
+        // The listener was closed during the bind.
         if (this.isClosed) await this.close();
         return;
       } catch (error) {
@@ -150,7 +150,8 @@ export class ElectionListener {
       if (login !== undefined) rest = login.data(rest);
       if (rest !== undefined) identified(message, rest);
     };
-    // A server that does not log in may say nothing behind its id, or hang up to be called back.
+    // A server without SASL may send nothing after its id, or close the connection and wait to be connected
+    // to.
     const takeAsItIs = (): boolean => {
       const known = message;
       if (known === undefined || login?.isDispensable !== true || !this.unidentified.has(connection))

@@ -26,25 +26,27 @@ export interface ElectionPortOptions {
   readonly security?: PeerSecurity;
   readonly serverId: number;
   readonly listenOn: readonly BindAddress[];
-  /** The own election addresses that the other servers are told; only the first without `multiAddressEnabled`. */
+  /**
+   * The election addresses announced to other servers. Only the first is used without `multiAddressEnabled`.
+   */
   readonly announced: readonly HostAndPort[];
-  /** Where a server is to be reached, in the order of preference; empty for one that is not known. */
+  /** A server's addresses, in order of preference; empty for an unknown server. */
   readonly addressesOf: (serverId: number) => readonly HostAndPort[];
-  /** A notification has come. `from` is negative for an observer that has no id. */
+  /** Called for each notification. `from` is negative for an observer without an id. */
   readonly received: (from: number, notification: Notification) => void;
   readonly multiAddressEnabled?: boolean;
   /** cnxTimeout */
   readonly connectTimeoutMs?: number;
   /** Apache waits tickTime * syncLimit for the first message of a connection. */
   readonly identifyTimeoutMs?: number;
-  /** electionPortBindRetry; 0 for any number. */
+  /** electionPortBindRetry; 0 for no limit. */
   readonly bindAttempts?: number;
 }
 
-/** What was last meant for a server. */
+/** The latest message for a server. */
 interface Message {
   readonly frame: Buffer;
-  /** From a server that looks for a leader, and wants to hear of it. */
+  /** Whether it is a LOOKING notification, which expects a reply. */
   readonly isQuestion: boolean;
 }
 
@@ -54,26 +56,25 @@ const FIRST_RETRY_MS = 200;
 const MAX_RETRY_MS = 5000;
 
 /**
- * Carries votes between servers, one connection for each pair of them (QuorumCnxManager). The server with the
- * larger id connects; one with a smaller id that wants to talk connects only to be called back:
+ * Exchanges votes with one connection per pair of servers (QuorumCnxManager). The server with the larger id
+ * connects. A server with a smaller id connects only to ask the other to connect back:
  *
- *     none    --send, to a smaller id--> dialing --connected--> linked
- *     none    --send, to a larger id--> dialing --connected--> introduced (says its id, hangs up) --called--> linked
- *     none    --call from a larger id--> linked
- *     any     --call from a smaller id--> dialing: that server may have restarted, its old connection is dropped
- *     dialing, introduced --failed, not called back--> waits, twice as long each time --> dialing
- *     linked  --connection lost--> none, or dialing when something waits to be sent or was a question
- *     linked  --call from a larger id--> linked by the new connection
+ *     none   --send to a smaller id--> dialing --connected--> linked
+ *     none   --send to a larger id--> dialing --connected--> introduced (sends its id and closes)
+ *     none, introduced, linked --incoming from a larger id--> linked, by the new connection
+ *     any    --incoming from a smaller id--> dialing: that server may have restarted, so drop the old link
+ *     dialing, introduced --failure or no connection back--> exponential backoff --> dialing
+ *     linked --connection lost--> none, or dialing if a message is queued or expects a reply
  *
- * For each server the last message alone is kept until it can be sent, for votes replace each other. A new
- * connection begins with it, even when it has been sent before: nobody knows whether it had arrived.
+ * Only the latest message per server is kept, because each vote replaces the last. It is resent on every new
+ * connection, since it may not have arrived.
  */
 export class ElectionPort {
   private readonly options: ElectionPortOptions;
   private readonly listener: ElectionListener;
   private readonly links = new Map<number, ElectionLink>();
   private readonly dialing = new Set<number>();
-  /** Where servers have called from last. */
+  /** The address that each server last connected from. */
   private readonly callers = new Map<number, string>();
   private readonly waiting = new Map<number, Message>();
   private readonly sent = new Map<number, Message>();
@@ -93,7 +94,7 @@ export class ElectionPort {
     });
   }
 
-  /** The ports in fact bound. */
+  /** The ports actually bound. */
   get ports(): number[] {
     return this.listener.ports;
   }
@@ -112,12 +113,12 @@ export class ElectionPort {
     await this.listener.close();
   }
 
-  /** Servers that there is a connection to. */
+  /** The ids of the connected servers. */
   get connected(): number[] {
     return [...this.links.keys()];
   }
 
-  /** Sends, or keeps until the server can be reached; replaces what was kept for it. */
+  /** Sends a notification, or queues it until the server is reachable. Replaces any queued one. */
   send(to: number, notification: Notification): void {
     if (this.isClosed) return;
     const state = PEER_STATES.indexOf(notification.state);
@@ -126,17 +127,17 @@ export class ElectionPort {
     this.flush(to);
   }
 
-  /** Whether some server has taken all that was meant for it (haveDelivered). */
+  /** Whether at least one server has no message left in its queue (haveDelivered). */
   hasDelivered(): boolean {
     return [...this.sent.keys()].some((id) => !this.waiting.has(id));
   }
 
-  /** Tries at once to reach every server that something waits for. */
+  /** Immediately connects to every server that has a queued message. */
   connectAll(): void {
     for (const id of this.waiting.keys()) this.connectTo(id);
   }
 
-  /** Connects to a server unless there is a connection or an attempt already. */
+  /** Connects to a server unless a connection exists or is being opened. */
   connectTo(id: number): void {
     if (this.isClosed || this.links.has(id) || this.dialing.has(id)) return;
     this.dial(id, this.options.addressesOf(id));
@@ -169,7 +170,7 @@ export class ElectionPort {
     });
   }
 
-  /** Undefined when none of the addresses answers, or the login fails. */
+  /** Returns undefined if no address responds or authentication fails. */
   private async connect(id: number, addresses: readonly HostAndPort[]): Promise<Connection | undefined> {
     const { env, security, connectTimeoutMs = CONNECT_TIMEOUT_MS } = this.options;
     try {
@@ -194,7 +195,7 @@ export class ElectionPort {
   private introduce(id: number, connection: Connection): void {
     const { security, serverId } = this.options;
     const sayHello = (): void => {
-      // Else it has gone in front of the login.
+      // With SASL, the initial message was already sent before authentication.
       if (security?.logIn === undefined) connection.write([this.hello()]);
     };
     if (id < serverId) {
@@ -243,7 +244,7 @@ export class ElectionPort {
     }
   }
 
-  /** Two servers with one id are never seen both at once, but by turns. */
+  /** Detects duplicate ids. Two servers with one id are never connected at the same time, but alternate. */
   private noteCaller(id: number, remoteHost: string): void {
     const before = this.callers.get(id);
     if (id >= 0) this.callers.set(id, remoteHost);
@@ -290,13 +291,13 @@ export class ElectionPort {
       this.forget(id);
       return;
     }
-    // A question may have got lost with the connection, or its answer.
+    // A LOOKING notification or its reply may have been lost with the connection.
     const last = this.sent.get(id);
     if (last?.isQuestion === true && !this.waiting.has(id)) this.waiting.set(id, last);
     this.retryLater(id);
   }
 
-  /** For a server that cannot be reached: an observer without an id, or one that is no member any more. */
+  /** Drops the state of a server that has no address: an observer without an id, or a removed member. */
   private forget(id: number): void {
     this.waiting.delete(id);
     this.sent.delete(id);
@@ -318,7 +319,7 @@ export class ElectionPort {
     if (notification !== undefined) this.options.received(from, notification);
   }
 
-  /** A notification that cannot be read is passed over, as in Apache: its frame was in order. */
+  /** As in Apache, an unparsable notification is skipped, because its framing was valid. */
   private decode(from: number, frame: Buffer): Notification | undefined {
     try {
       const { state: code, ...vote } = decodeNotification(frame);
@@ -333,7 +334,7 @@ export class ElectionPort {
   }
 }
 
-/** Addresses that can be dialled: those of every interface say nothing. Throws MalformedError. */
+/** Parses election addresses and drops wildcard ones, which cannot be connected to. Throws MalformedError. */
 function parseAddresses(text: string | undefined): HostAndPort[] {
   if (text === undefined) return [];
   const addresses = text.split('|').map((part) => {

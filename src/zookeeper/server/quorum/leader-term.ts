@@ -25,23 +25,23 @@ import {
 } from './peer-term.ts';
 import { QuorumConnection } from './quorum-connection.ts';
 
-/** The id of a learner that has not said who it is. */
+/** The id of a learner that has not identified itself. */
 const UNIDENTIFIED = -1;
-/** More connections than this of that kind are no learners. They have initLimit ticks to say it. */
+/** Maximum number of unidentified connections. Each has initLimit ticks to identify itself. */
 const MAX_UNIDENTIFIED = 64;
 
 /**
- * One time of leading: listens on the quorum port, and once a quorum follows, orders the writes of the ensemble.
+ * One term as leader. Listens on the quorum port and, once a quorum follows, orders the ensemble's writes.
  *
- *     starting --port bound--> leading --the leader gives up, or stop--> stopped
- *     starting --port taken--> stopped
+ *     starting --port bound--> leading --the leader steps down, or stop--> stopped
+ *     starting --port in use--> stopped
  */
 export class LeaderTerm implements PeerTerm, LeaderPeer {
   private readonly host: TermHost;
   private readonly leader: Leader;
   private readonly groupCommit: GroupCommit;
   private readonly listeners: Listener[] = [];
-  /** With the learners at their other ends. */
+  /** The open connections and their learners. */
   private readonly connections = new Map<QuorumConnection, LearnerHandler>();
   private readonly views = new Map<LearnerHandler, ObserverView>();
   private server: PrimaryServer | undefined;
@@ -141,7 +141,7 @@ export class LeaderTerm implements PeerTerm, LeaderPeer {
     );
   }
 
-  /** Goes on in this turn, behind something that has taken its time, unless the term is over by now. */
+  /** Runs `action` as a turn after asynchronous work, unless the term has ended. */
   private later(action: () => void): void {
     if (this.isStopped) return;
     try {
@@ -190,7 +190,7 @@ export class LeaderTerm implements PeerTerm, LeaderPeer {
       maxDataBytes: maxPacketBytes(core.config),
       packet: (packet) => handler?.receive(packet),
       isReady: () => true,
-      // The handler counts itself.
+      // The learner handler tracks its own timeouts.
       readTimeoutMs: () => undefined,
       failed: (error) => this.host.failed(error),
       closed: (reason) => {
@@ -252,7 +252,8 @@ export class LeaderTerm implements PeerTerm, LeaderPeer {
   private activateConfig(config: QuorumVerifier, leader: number, zxid: number): void {
     const { host } = this;
     host.activateConfig(config, leader, zxid);
-    // A server that leaves may tell a client, who takes it away: this one must not forget the configuration then.
+    // Delay output to removed servers until the configuration is durable here, because a client that sees the
+    // commit may shut them down.
     for (const [connection, learner] of this.connections) {
       if (learner.isSynced && !config.members.has(learner.id)) connection.holdBack(host.core.configWritten());
     }
@@ -294,7 +295,7 @@ export class LeaderTerm implements PeerTerm, LeaderPeer {
     };
   }
 
-  /** It may be a local one, here or at the server whose number is in its id. */
+  /** An unknown session may be local, either here or on the server whose id is in its top byte. */
   private unknownSession(sessionId: bigint): ErrorCode {
     const isOwn = Number(BigInt.asUintN(64, sessionId) >> 56n) === this.id;
     return !isOwn || this.local?.has(sessionId) === true ? ErrorCode.OK : ErrorCode.SESSIONEXPIRED;
@@ -354,9 +355,9 @@ export class LeaderTerm implements PeerTerm, LeaderPeer {
     for (const connection of [...this.connections.keys()]) connection.destroy();
     await Promise.all(this.listeners.map((listener) => listener.close()));
     await this.groupCommit.stop();
-    // A snapshot under way must not get what is not committed.
+    // A snapshot in progress must not include uncommitted transactions.
     await database.storage.quiesce();
-    // All are applied before the first is counted, for a snapshot that becomes due then must get none of the others.
+    // Apply all before counting any, so that a snapshot triggered by the count sees no later changes.
     for (const txn of this.unappliedTxns) core.commit(txn.entry);
     for (const txn of this.unappliedTxns) database.remember(txn);
   }

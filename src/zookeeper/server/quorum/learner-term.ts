@@ -18,21 +18,21 @@ export interface LearnerTermOptions {
   isObserver: boolean;
 }
 
-/** As long as the five attempts of Learner.connectToLeader take. */
+/** These attempts take as long as the five of Learner.connectToLeader. */
 const CONNECT_ATTEMPTS = 8;
-/** Who is elected hears of it at about the same time, and listens a moment later. */
+/** The new leader learns the result at about the same time, and binds its port shortly after. */
 const FIRST_RETRY_MS = 10;
 /** zookeeper.leaderConnectDelayDuringRetryMs */
 const MAX_RETRY_MS = 100;
 
 /**
- * One time of following or observing a leader:
+ * One term as a follower or observer:
  *
- *     connecting --connected--> learning --connection lost, protocol broken, or stop--> stopped
- *     connecting --no attempt succeeds--> stopped
+ *     connecting --connected--> learning --connection lost, protocol error, or stop--> stopped
+ *     connecting --all attempts fail--> stopped
  */
 export class LearnerTerm implements PeerTerm {
-  /** Observers learn from the leader alone. */
+  /** Always empty, because observers connect only to the leader. */
   readonly observers: PeerTerm['observers'] = [];
   private readonly options: LearnerTermOptions;
   private readonly host: TermHost;
@@ -42,7 +42,7 @@ export class LearnerTerm implements PeerTerm {
   private server: LearnerServer | undefined;
   private local: LocalSessionServer | undefined;
   private isStopped = false;
-  /** A tree is being received, or the end of the history cut off. */
+  /** The SNAP transfer or truncation in progress. */
   private replacing: Promise<void> = Promise.resolve();
 
   constructor(options: LearnerTermOptions) {
@@ -156,7 +156,7 @@ export class LearnerTerm implements PeerTerm {
     core.turn(() => this.learner.start());
   }
 
-  /** Runs what changes disk and tree as a whole; packets wait meanwhile. */
+  /** Runs an operation that replaces the tree and its files. Packet processing waits meanwhile. */
   private replace(action: () => Promise<void>, done: () => void): void {
     this.replacing = action().then(
       () => {
@@ -181,7 +181,7 @@ export class LearnerTerm implements PeerTerm {
     connection.endTree(rest);
   }
 
-  /** Goes on when something is on disk. */
+  /** Calls `done` and resumes packet processing once a write is durable. */
   private after(written: Promise<void>, done: () => void): void {
     written
       .then(() => {
@@ -195,7 +195,7 @@ export class LearnerTerm implements PeerTerm {
 
   private commit(txn: EncodedTxn): void {
     this.host.core.commit(txn.entry);
-    // Also what comes before this server serves, or the next would leave a hole behind it.
+    // Include transactions from before serving starts, or the committed log would have a gap.
     const { database } = this.host;
     if (database.guards.noHoles || this.learner.isServing) database.remember(txn);
     if (this.learner.isServing && !this.isStopped) database.checkDigest(txn);
@@ -231,7 +231,7 @@ export class LearnerTerm implements PeerTerm {
     await this.replacing;
     await this.groupCommit.stop();
     await database.storage.quiesce();
-    // As in LeaderTerm.
+    // Apply all before counting any, as in LeaderTerm.
     for (const txn of uncommitted) core.commit(txn.entry);
     for (const txn of uncommitted) database.remember(txn);
   }

@@ -10,14 +10,14 @@ export interface MembershipOptions {
   ensemble: EnsembleConfig;
   dataDir: string;
   reconfigEnabled: boolean;
-  /** Throws when the data directory is another server's by now. */
+  /** Throws if another server has taken over the data directory. */
   checkHeld?: () => void;
 }
 
 /**
- * The configurations that a server knows, the last committed and the last proposed one, and their files
- * (QuorumPeer.setQuorumVerifier and setLastSeenQuorumVerifier of 3.9). As there, a configuration file that cannot be
- * written is logged and no more: the server remembers beside its data what it has agreed to.
+ * The last committed and last proposed configurations, and their files (QuorumPeer.setQuorumVerifier and
+ * setLastSeenQuorumVerifier of 3.9). As in Apache, a failure to write a configuration file is only logged.
+ * The server also stores both configurations in its data directory.
  */
 export class Membership {
   readonly reconfigEnabled: boolean;
@@ -26,9 +26,9 @@ export class Membership {
   private readonly files: DynamicConfigFiles | undefined;
   private readonly memory: RememberedConfig;
   private known: KnownConfigs;
-  /** What was remembered when an operator had given the same servers other addresses. */
+  /** The stored configurations, if the operator has changed only the servers' addresses. */
   private beforeMove: KnownConfigs | undefined;
-  /** Apart, for the files may be on another disk, and nothing waits for them. */
+  /** Separate queues, because the configuration files may be on another disk and nothing waits for them. */
   private readonly memoryWrites = new Sequence();
   private readonly fileWrites = new Sequence();
   private rememberedProposal: Promise<void> = Promise.resolve();
@@ -51,7 +51,7 @@ export class Membership {
       if (isSuperseded(quorum, remembered)) this.continueWith(remembered, quorum);
       else if (hasSameVotes(quorum, remembered.committed)) this.beforeMove = remembered;
     }
-    // One that was decided long ago comes back when its removal has not reached the disk.
+    // An old proposal can reappear if the removal of its file was not durable.
     if (nextQuorum !== undefined && nextQuorum.version > this.known.proposed.version) {
       this.known = { ...this.known, proposed: nextQuorum };
     }
@@ -60,7 +60,7 @@ export class Membership {
   private continueWith(remembered: KnownConfigs, quorum: QuorumVerifier): void {
     const { committed, proposed } = remembered;
     if (committed.version === quorum.version) {
-      // What the file says of addresses counts still.
+      // The addresses in the file still apply.
       this.known = { ...remembered, committed: quorum, proposed: proposed === committed ? quorum : proposed };
       return;
     }
@@ -76,14 +76,14 @@ export class Membership {
     return this.known.committed;
   }
 
-  /** The committed one when nothing is being proposed. */
+  /** The last proposed configuration, or the committed one if none is pending. */
   get lastSeen(): QuorumVerifier {
     return this.known.proposed;
   }
 
   /**
-   * What a leader names as the last proposed one; an earlier one takes back what was lost. Whoever acknowledges it must
-   * not forget it, and waits for {@link remembered}.
+   * Records the leader's last proposed configuration. An older version discards a lost proposal. Wait for
+   * {@link remembered} before acknowledging it.
    */
   propose(config: QuorumVerifier): void {
     if (!this.reconfigEnabled) return;
@@ -97,7 +97,7 @@ export class Membership {
     this.keep((files) => (isOpen ? files.writeNext(proposed) : files.removeNext()));
   }
 
-  /** The configuration before, when the servers or their addresses differ from it; undefined when nothing changes. */
+  /** Commits a configuration. Returns the previous one if the servers or their addresses changed. */
   commit(config: QuorumVerifier): QuorumVerifier | undefined {
     const before = this.known.committed;
     if (!this.reconfigEnabled || before.version >= config.version) return undefined;
@@ -113,8 +113,8 @@ export class Membership {
   }
 
   /**
-   * Servers that have not been restarted yet tell the old addresses, where nobody may be soon: the new ones stay something new
-   * until a later configuration is agreed on.
+   * Servers that have not restarted yet still report the old addresses. The operator's new addresses
+   * therefore keep taking precedence until a later configuration is agreed.
    */
   private get toRemember(): KnownConfigs {
     const { known, beforeMove } = this;
@@ -127,12 +127,12 @@ export class Membership {
     this.keep((files) => files.writeCommitted(config, { withoutClientPort: own?.client !== undefined }));
   }
 
-  /** Resolves when this server cannot forget what has been proposed; rejects with the disk's error. */
+  /** Resolves when the proposed configuration is durable. Rejects with the disk's error. */
   get remembered(): Promise<void> {
     return this.rememberedProposal;
   }
 
-  /** Resolves when the committed configuration is written down, or cannot be. */
+  /** Resolves when the committed configuration is durable, or its write has failed. */
   get decided(): Promise<void> {
     return this.rememberedDecision;
   }
@@ -154,15 +154,15 @@ export class Membership {
 }
 
 /**
- * Whether what a server remembers goes beyond the configuration that it is given. Files that reconfigurations have written
- * have a version; what an operator writes has none, and counts when it says something new.
+ * Whether the stored configuration overrides the given one. Files written by a reconfiguration have a
+ * version. An operator's file has none, and wins only if it has changed.
  */
 function isSuperseded(given: QuorumVerifier, remembered: KnownConfigs): boolean {
   if (given.version > 0) return given.version <= remembered.committed.version;
   return given.toText() === remembered.given.toText();
 }
 
-/** Whether the same servers vote, wherever they are: a quorum of the one is a quorum of the other. */
+/** Whether two configurations have the same voters, ignoring addresses, and therefore the same quorums. */
 function hasSameVotes(a: QuorumVerifier, b: QuorumVerifier): boolean {
   const [left, right] = [a, b].map((config) =>
     config

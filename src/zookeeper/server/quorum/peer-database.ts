@@ -15,7 +15,7 @@ import type { History } from '../../zab/synchronisation.ts';
 import type { ZooKeeperServerConfig } from '../config/config.ts';
 import { StoreStorage } from '../core/store-storage.ts';
 
-/** zookeeper.snapshotSizeFactor: a longer log than this share of a snapshot is not sent. */
+/** zookeeper.snapshotSizeFactor: a log larger than this fraction of the snapshot is not sent. */
 const LOG_SIZE_FACTOR = 0.33;
 
 const IN_ENSEMBLE =
@@ -28,13 +28,13 @@ export interface PeerDatabaseOptions {
   store: Store;
   observer?: TxnObserver | undefined;
   guards: ZabGuards;
-  /** What /zookeeper/config says. */
+  /** The content of /zookeeper/config. */
   configNode(): { text: string; version: number };
 }
 
 /**
- * Everything that one server of an ensemble knows: tree, sessions, log, the latest committed transactions. Loaded
- * once; it outlives elections.
+ * The database of an ensemble member: tree, sessions, log and recent committed transactions. It is loaded
+ * once and kept across elections.
  */
 export class PeerDatabase implements History {
   readonly tree: DataTree;
@@ -71,14 +71,14 @@ export class PeerDatabase implements History {
     return database;
   }
 
-  /** While the tree in memory is not what is on disk: it has to be loaded again before anything else. */
+  /** True while the tree in memory does not match the disk. It must be reloaded before any other use. */
   get isBroken(): boolean {
     return this.broken;
   }
 
   /**
-   * Whether a leader had this server cut off what nothing on disk goes back behind: then its whole tree is wanted. What
-   * is on disk stays until that is here, for it counts in elections.
+   * Whether a truncation failed because the files do not go back far enough, so a SNAP sync is needed. The
+   * files are kept until then, because they count in elections.
    */
   get needsTree(): boolean {
     return this.wantsTree;
@@ -97,8 +97,8 @@ export class PeerDatabase implements History {
   }
 
   /**
-   * Has `use` called with what the log has from `zxid` on, up to what is committed at that moment. As with Apache's server,
-   * a log that cannot be read is none.
+   * Calls `use` with the logged transactions from `zxid` up to the committed log. As in Apache, an unreadable
+   * log is treated as empty.
    */
   async readLogged(zxid: number, use: (txns: readonly HistoryTxn[]) => void): Promise<void> {
     const { committedLog } = this;
@@ -119,16 +119,16 @@ export class PeerDatabase implements History {
     return store.readHistory(zxid, last, store.newestSnapshotBytes() * LOG_SIZE_FACTOR);
   }
 
-  /** A committed transaction has been applied. */
+  /** Records a committed transaction that has been applied. */
   remember({ entry, payload }: EncodedTxn): void {
     this.committedLog.add({ zxid: entry.header.zxid, payload });
     this.storage.transactionsApplied(1);
   }
 
   /**
-   * Tells of replicas that have come apart. To be called with a transaction that has just been applied, by a server
-   * that has its leader's tree for sure: one that is sent while it changes is so only at UPTODATE, for what had been
-   * committed before its end has all come by then.
+   * Detects diverged replicas. Call it after applying a transaction, and only once the tree is known to match
+   * the leader's. A fuzzy tree from a SNAP sync matches from UPTODATE on, when all earlier commits have
+   * arrived.
    */
   checkDigest({ entry }: EncodedTxn): void {
     const { mismatches } = this.digests;
@@ -136,19 +136,22 @@ export class PeerDatabase implements History {
     this.storage.metrics.digestMismatches += this.digests.mismatches - mismatches;
   }
 
-  /** The tree, as it is sent to a learner. */
+  /** Serializes the tree for a learner. */
   treeStream(): Generator<Buffer> {
     return treeStream(this.tree, this.sessionTimeouts, this.store.pace);
   }
 
-  /** Puts the configuration where clients read it. Apache's servers do so on their own as well. */
+  /** Writes the configuration to /zookeeper/config. As in Apache, each server does this locally. */
   writeConfigNode(): void {
     const { text, version } = this.options.configNode();
     const timeMs = this.options.env.clock.nowMs();
     this.tree.setData(CONFIG_PATH, Buffer.from(text), { version: -1, zxid: version, timeMs });
   }
 
-  /** Takes back everything after `zxid`. Throws CannotTruncateError, with nothing changed; PersistenceError. */
+  /**
+   * Truncates everything after `zxid`. Throws CannotTruncateError, with nothing changed, or another
+   * PersistenceError.
+   */
   async truncate(zxid: number): Promise<void> {
     await this.storage.quiesce();
     this.broken = true;
@@ -167,7 +170,7 @@ export class PeerDatabase implements History {
     this.broken = false;
   }
 
-  /** Loads what is on disk, after the tree has been broken. */
+  /** Reloads an invalid tree from disk. */
   async reload(): Promise<void> {
     await this.storage.quiesce();
     this.committedLog.clear();
@@ -175,7 +178,7 @@ export class PeerDatabase implements History {
     this.broken = false;
   }
 
-  /** Takes a leader's tree, in memory and on disk. Resolves with the bytes that followed it. */
+  /** Replaces the tree and the files with the leader's tree. Resolves with the bytes that followed it. */
   async replace(zxid: number, chunks: AsyncIterable<Buffer>): Promise<Buffer> {
     await this.storage.quiesce();
     this.broken = true;

@@ -5,8 +5,8 @@ import type { Store } from '../../persistence/store.ts';
 import { epochOf } from '../../pipeline/zxid.ts';
 
 /**
- * What a server has promised and joined: it follows no leader of an epoch below the accepted one, and its history is
- * that of the current one. Both are on disk before anybody hears of them.
+ * A server's accepted and current epochs. It follows no leader below the accepted epoch, and its history
+ * belongs to the current one. Both are durable before they are reported.
  */
 export class PeerEpochs {
   private readonly store: Store;
@@ -14,7 +14,7 @@ export class PeerEpochs {
   private currentEpoch: number;
   private readonly writes = new Sequence();
 
-  /** Throws PersistenceError. Where there are no files, the history tells (QuorumPeer.loadDataBase). */
+  /** Throws PersistenceError. Missing files are initialized from the last zxid (QuorumPeer.loadDataBase). */
   constructor(store: Store, lastZxid: number, log: Log) {
     this.store = store;
     const historyEpoch = epochOf(lastZxid);
@@ -31,8 +31,8 @@ export class PeerEpochs {
       );
     }
     if (historyEpoch > this.currentEpoch) {
-      // A part of a leader's history that was written down before the server stopped: whole or not, it is one that a
-      // leader has had, so this server may vote with it. Apache's server does not start with it.
+      // The server stopped during a sync. Its log is a prefix of a leader's history, so it is safe to vote
+      // with. Apache's server refuses to start in this case.
       log.warn(
         'the data is of a later epoch than the last one joined: a synchronisation did not come to its end',
         {
@@ -58,7 +58,7 @@ export class PeerEpochs {
 
   accept(epoch: number): Promise<void> {
     return this.writes.run(async () => {
-      // A later one may have been promised while this one waited.
+      // A later epoch may have been accepted while this write was queued.
       if (epoch <= this.acceptedEpoch) return;
       await this.store.writeEpoch('acceptedEpoch', epoch);
       this.acceptedEpoch = epoch;

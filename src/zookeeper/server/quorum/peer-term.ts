@@ -12,7 +12,7 @@ import type { PeerEpochs } from './peer-epochs.ts';
 
 const DESIGNATED_LEADER_BYTES = 8;
 
-/** What the terms of a peer, as a leader or as a learner, have in common. */
+/** The server's interface to its leader and learner terms. */
 export interface TermHost {
   readonly env: Env;
   readonly core: ServerCore;
@@ -21,35 +21,35 @@ export interface TermHost {
   readonly ensemble: EnsembleConfig;
   /** The last committed configuration. */
   readonly config: QuorumVerifier;
-  /** The last proposed one. */
+  /** The last proposed configuration. */
   readonly lastSeenConfig: QuorumVerifier;
-  /** A configuration is being proposed. */
+  /** Records a proposed configuration. */
   proposeConfig(config: QuorumVerifier): void;
-  /** Resolves when this server cannot forget what has been proposed; until then it acknowledges nothing. */
+  /** Resolves when the proposed configuration is durable. The server acknowledges nothing until then. */
   configRemembered(): Promise<void>;
   /**
-   * A configuration is committed, with which `leader` leads, as of `zxid`; undefined for the present leader. True
-   * when this server gets another role or another leader.
+   * Commits a configuration as of `zxid`. `leader` is the new leader, or undefined to keep the current one.
+   * Returns true if this server's role or leader changes.
    */
   activateConfig(config: QuorumVerifier, leader: number | undefined, zxid: number): boolean;
-  /** The epoch of another server's history, by its vote for itself since this was asked last. */
+  /** Another server's current epoch, from its vote for itself since the last call. */
   takeVotedEpoch(id: number): number | undefined;
-  /** The server serves in this epoch. */
+  /** Called when the server starts serving in this epoch. */
   serving(epoch: number): void;
-  /** The term is over, for this reason: it is to be stopped, and a leader to be looked for. */
+  /** Ends the term and starts a new election. */
   over(reason: string): void;
-  /** The term is over, and another one with the same leader is to begin without an election. */
+  /** Ends the term and starts another with the same leader, without an election. */
   rejoin(reason: string): void;
-  /** The server cannot go on: its disk fails. */
+  /** Stops the server after a disk failure. */
   failed(error: unknown): void;
 }
 
-/** A connection to an observer, as its leader sees it; packets as counted since the last reset. */
+/** The leader's view of an observer connection. Packet counts are since the last reset. */
 export interface ObserverView {
   readonly id: number;
   /** `host:port` */
   readonly remote: string;
-  /** By the wall clock. */
+  /** Wall-clock time. */
   readonly establishedMs: number;
   readonly queued: { readonly packets: number; readonly bytes: number };
   readonly packetsSent: number;
@@ -57,18 +57,24 @@ export interface ObserverView {
   reset(): void;
 }
 
-/** One time of leading, following or observing. */
+/** One term as leader, follower or observer. */
 export interface PeerTerm {
   start(): void;
-  /** Ends it. Resolves when everything that was logged is durable and in the tree, committed or not. */
+  /**
+   * Ends the term. Resolves when all logged transactions, committed or not, are durable and applied to the
+   * tree.
+   */
   stop(): Promise<void>;
-  /** Observers that have the history of this leader. */
+  /** The observers that are in sync with this leader. */
   readonly observers: readonly ObserverView[];
   /** For the command `mntr`. */
   readonly phase: 'discovery' | 'synchronization' | 'broadcast';
 }
 
-/** The log of a member: what it calls durable may be acknowledged. */
+/**
+ * A member's log. Its sync also waits for the proposed configuration, so that synced transactions can be
+ * acknowledged.
+ */
 export function memberLog(host: TermHost): TxnLog {
   const { storage } = host.database;
   return {
@@ -79,7 +85,7 @@ export function memberLog(host: TermHost): TxnLog {
   };
 }
 
-/** What stands in front of a role where sessions may be a server's own; undefined where they may not. */
+/** Wraps a role with local session handling. Returns undefined if local sessions are disabled. */
 export function localSessionsOf(
   core: ServerCore,
   { localSessions, serverId }: EnsembleConfig,
@@ -89,7 +95,7 @@ export function localSessionsOf(
   return new LocalSessionServer({ core, serverId, inner, isUpgrading: localSessions === 'upgrading' });
 }
 
-/** Bounds the data of a packet between servers: a whole transaction, with who leads in front of it. */
+/** Maximum data size of a quorum packet: one transaction, preceded by a leader id. */
 export function maxPacketBytes({ maxBufferBytes, maxBufferExtraBytes }: ZooKeeperServerConfig): number {
   return storedLimitBytes(maxBufferBytes, maxBufferExtraBytes) + DESIGNATED_LEADER_BYTES;
 }

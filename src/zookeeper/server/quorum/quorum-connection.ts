@@ -8,7 +8,7 @@ import { isProtocolError } from '../../zab/learner.ts';
 import { PacketParser } from '../../zab/packet-parser.ts';
 import type { Flushable } from '../core/server-core.ts';
 
-/** The server around a connection: turns, at whose end what was queued is sent. */
+/** Runs a connection's work in turns, and flushes its output at the end of each. */
 export interface TurnHost {
   turn(action: () => void): void;
   hasOutput(connection: Flushable): void;
@@ -17,37 +17,40 @@ export interface TurnHost {
 export interface QuorumConnectionOptions {
   env: Pick<Env, 'timers' | 'clock'>;
   host: TurnHost;
-  /** Bounds the data of one packet. */
+  /** Maximum data size of one packet. */
   maxDataBytes: number;
-  /** A packet has come. Throws MalformedError or ProtocolError to have the connection closed. */
+  /** Handles a packet. Throw MalformedError or ProtocolError to close the connection. */
   packet(packet: QuorumPacket): void;
-  /** Whether the next packet may be handed over; {@link QuorumConnection.proceed} tells when it may again. */
+  /**
+   * Whether the next packet can be handled. Call {@link QuorumConnection.proceed} when this becomes true
+   * again.
+   */
   isReady(): boolean;
-  /** How long the other side may be silent; undefined for ever. Asked anew each time. */
+  /** The current read timeout; undefined for none. Called for every check. */
   readTimeoutMs(): number | undefined;
-  /** This server cannot go on, for a reason that is not the other side's. */
+  /** Called for a fatal local error. */
   failed(error: unknown): void;
-  /** The connection is gone; the last call. */
+  /** The connection has closed. No calls follow. */
   closed(reason: string): void;
 }
 
-/** More than this waits in the socket, not in memory. */
+/** Reading pauses when more than this is buffered. */
 const PAUSE_ABOVE_BYTES = 4 * 1024 * 1024;
 
 /**
- * A connection between leader and learner: packets both ways, and after SNAP a tree.
+ * A connection between a leader and a learner. Carries packets in both directions, and a tree after SNAP.
  *
  *     packets --receiveTree--> tree --endTree--> packets
- *     any     --destroy, malformed bytes, silence, network error--> closed
+ *     any     --destroy, malformed data, read timeout, network error--> closed
  */
 export class QuorumConnection implements ConnectionHandler, Flushable {
   private readonly connection: Connection;
   private readonly options: QuorumConnectionOptions;
   private readonly parser: PacketParser;
   private output: Buffer[] = [];
-  /** So many things have to end before anything more is sent. */
+  /** Number of operations that must finish before more output is sent. */
   private awaited = 0;
-  /** While a long row is being sent: what is to follow it. */
+  /** While a stream is being sent, the packets queued after it. */
   private afterStream: Buffer[] | undefined;
   private tree: ChunkQueue | undefined;
   private waitingBytes = 0;
@@ -69,7 +72,7 @@ export class QuorumConnection implements ConnectionHandler, Flushable {
     return `${this.connection.remoteHost}:${this.connection.remotePort}`;
   }
 
-  /** Lets data flow. */
+  /** Starts reading. */
   start(): void {
     this.connection.start(this);
     this.checkReadTimeout();
@@ -90,7 +93,7 @@ export class QuorumConnection implements ConnectionHandler, Flushable {
     this.proceed();
   }
 
-  /** Handles the packets that are there, until one makes the rest wait. Never nested. */
+  /** Handles buffered packets until the receiver is not ready. Not reentrant. */
   proceed(): void {
     if (this.isHandling || this.isClosed) return;
     this.isHandling = true;
@@ -123,7 +126,10 @@ export class QuorumConnection implements ConnectionHandler, Flushable {
     else this.connection.resume();
   }
 
-  /** What comes from now on is no packet: chunks, until {@link endTree}. Throws when the connection breaks. */
+  /**
+   * Returns the incoming bytes as raw chunks until {@link endTree}. The iterator throws if the connection
+   * closes.
+   */
   receiveTree(): AsyncIterable<Buffer> {
     const tree = new ChunkQueue({
       emptied: () => this.pauseIf(false),
@@ -135,7 +141,7 @@ export class QuorumConnection implements ConnectionHandler, Flushable {
     return tree;
   }
 
-  /** The tree was whole; `rest` is what has been taken and does not belong to it. */
+  /** Resumes packet parsing after the tree. `rest` holds the bytes that were read past its end. */
   endTree(rest: Buffer): void {
     const unread = this.tree?.takeAll() ?? [];
     this.tree = undefined;
@@ -150,7 +156,7 @@ export class QuorumConnection implements ConnectionHandler, Flushable {
     const { timers, clock } = this.options.env;
     const limitMs = this.options.readTimeoutMs();
     const leftMs = limitMs === undefined ? undefined : limitMs - (clock.monotonicMs() - this.lastReceivedMs);
-    // What has been received and not been looked at yet is no silence.
+    // Do not time out while received data is waiting to be processed.
     const isWaiting = this.waitingBytes > 0 || this.isPaused;
     if (leftMs !== undefined && leftMs <= 0 && !isWaiting) {
       this.end(`nothing heard for ${limitMs} ms`);
@@ -162,7 +168,7 @@ export class QuorumConnection implements ConnectionHandler, Flushable {
 
   // Writing
 
-  /** What waits to be sent: packets behind others of this side, and bytes, also those in the socket. */
+  /** The queued packets and bytes. The bytes include those pending in the socket. */
   get queued(): { readonly packets: number; readonly bytes: number } {
     const waiting = [...this.output, ...(this.afterStream ?? [])];
     const bytes = waiting.reduce((sum, packet) => sum + packet.length, this.connection.pendingBytes);
@@ -179,7 +185,7 @@ export class QuorumConnection implements ConnectionHandler, Flushable {
     this.options.host.hasOutput(this);
   }
 
-  /** Sends no packet before that has ended. Not for a connection that a row is still to come by. */
+  /** Sends no packets until `until` resolves. Must not be used if a stream is still to be sent. */
   holdBack(until: Promise<void>): void {
     this.awaited++;
     void until.then(() => {
@@ -188,10 +194,7 @@ export class QuorumConnection implements ConnectionHandler, Flushable {
     });
   }
 
-  /**
-   * Sends a long row of bytes, piece by piece as the network takes them: `taken` hears of each. What is sent meanwhile
-   * follows it.
-   */
+  /** Streams chunks with backpressure, calling `taken` for each. Packets sent meanwhile follow the stream. */
   sendStream(chunks: Iterator<Buffer>, taken: () => void, pace = TREE_PACE): void {
     this.flush();
     this.afterStream = [];
@@ -226,9 +229,9 @@ export class QuorumConnection implements ConnectionHandler, Flushable {
     this.connection.write(output.length > 1 ? [Buffer.concat(output)] : output, false, true);
   }
 
-  // Ending
+  // Closing
 
-  /** Closes at once; `closed` is not called. */
+  /** Closes immediately without calling `closed`. */
   destroy(): void {
     if (this.isClosed) return;
     this.leave('closed by this server');
@@ -264,11 +267,11 @@ const READ_TIMEOUT_CHECK_MS = 500;
 
 interface ChunkQueueOptions {
   emptied(): void;
-  /** Calls `action` in a turn of its own. */
+  /** Calls `action` in a later turn. */
   soon(action: () => void): void;
 }
 
-/** Chunks on their way from the network to one reader, who gets each in a turn of its own. */
+/** Buffers chunks from the network for one reader, which receives one chunk per turn. */
 class ChunkQueue implements AsyncIterable<Buffer>, AsyncIterator<Buffer> {
   bytes = 0;
   private chunks: Buffer[] = [];

@@ -39,9 +39,9 @@ export interface QuorumPeerOptions {
   store: Store;
   security: ServerSecurity;
   observer?: TxnObserver | undefined;
-  /** Taken out of those that always hold. */
+  /** For tests only: safety checks to disable. */
   guards?: Partial<ZabGuards> | undefined;
-  /** The server has stopped for good, for its data cannot be written. */
+  /** Called when the server has stopped permanently because it cannot write its data. */
   failed(error: unknown): void;
 }
 
@@ -50,21 +50,23 @@ type Successor = Pick<Vote, 'leader' | 'zxid' | 'electionEpoch' | 'peerEpoch'>;
 
 export type QuorumPeerState = 'LOOKING' | 'LEADING' | 'FOLLOWING' | 'OBSERVING' | 'STOPPED';
 
-/** How long to look for a leader before reads are answered without one (QuorumPeer.run). */
+/** Delay before a server without a leader starts serving reads (QuorumPeer.run). */
 const READ_ONLY_AFTER_MS = 2000;
 
-/** Pauses between attempts to follow that come to nothing, from the second on. */
+/** Backoff between failed attempts to follow, starting with the second. */
 const FIRST_PAUSE_MS = 100;
 const MAX_PAUSE_MS = 1000;
 
 /**
- * One server of an ensemble (QuorumPeer of 3.9): looks for a leader, leads, follows or observes, and looks again.
+ * One ensemble member (QuorumPeer of 3.9). It alternates between elections and terms as leader, follower or
+ * observer.
  *
  *     LOOKING --elected--> LEADING
- *     LOOKING --another elected--> FOLLOWING, or OBSERVING for an observer
- *     LEADING, FOLLOWING, OBSERVING --the term is over--> LOOKING, once everything logged is durable and applied;
- *                                     after a pause where it is not the first one that ends before it serves
- *     any     --the disk fails, or close--> STOPPED
+ *     LOOKING --another server elected--> FOLLOWING, or OBSERVING for an observer
+ *     LEADING, FOLLOWING, OBSERVING --term ends--> LOOKING, once the log is durable and applied
+ *     any     --disk failure, or close--> STOPPED
+ *
+ * If terms repeatedly end before serving, the next election starts after a backoff.
  */
 export class QuorumPeer implements ElectionPeer, TermHost {
   readonly env: Env;
@@ -77,18 +79,18 @@ export class QuorumPeer implements ElectionPeer, TermHost {
   private electionPort: ElectionPort;
   private readonly membership: Membership;
   private readonly electionTimers = new Map<ElectionTimer, Timer>();
-  /** Whom a reconfiguration makes this server go to, without an election. */
+  /** The leader to join next without an election, as named by a reconfiguration. */
   private successor: Successor | undefined;
   private term: PeerTerm | undefined;
   private readOnlyTimer: Timer | undefined;
   private electedId: number | undefined;
   private lookingSinceMs = 0;
-  /** Undefined while it serves. */
+  /** Undefined while the server is serving. */
   private unavailableSinceMs: number | undefined;
   private peerState: QuorumPeerState = 'LOOKING';
-  /** The end of a term under way. */
+  /** Resolves when the last term has finished stopping. */
   private ending: Promise<void> = Promise.resolve();
-  /** Attempts to follow that have ended since this server last served. */
+  /** Number of failed attempts to follow since this server last served. */
   private failedTerms = 0;
   private pause: Timer | undefined;
 
@@ -148,7 +150,7 @@ export class QuorumPeer implements ElectionPeer, TermHost {
 
   private newElectionPort(): ElectionPort {
     const { env, ensemble, options } = this;
-    // Whom the others have let go of is found where its file says, or would find no leader to join again.
+    // A removed server keeps the address from its own file, or it could not find a leader to rejoin.
     const own = this.config.members.get(ensemble.serverId) ?? ensemble.quorum.members.get(ensemble.serverId);
     const announced = own === undefined ? [] : electionAddressesOf(own);
     return new ElectionPort({
@@ -180,11 +182,11 @@ export class QuorumPeer implements ElectionPeer, TermHost {
     this.electionTimers.set(name, timer);
   }
 
-  /** Opens the election port and looks for a leader. Rejects when the port cannot be had. */
+  /** Opens the election port and starts an election. Rejects if the port cannot be bound. */
   async start(): Promise<void> {
     this.unavailableSinceMs = this.core.monotonicMs();
     await this.electionPort.start();
-    // The configuration that counts may be a later one than the one that this server was started with.
+    // The effective configuration may be newer than the one that this server was started with.
     const { client } = this.config.members.get(this.id) ?? {};
     if (this.config !== this.ensemble.quorum && client !== undefined) void this.core.plainPort.moveTo(client);
     this.beginLooking();
@@ -198,7 +200,7 @@ export class QuorumPeer implements ElectionPeer, TermHost {
   }
 
   async close(): Promise<void> {
-    // One that has failed has ports still, and perhaps something on its way to the disk.
+    // A failed server still has open ports, and may have disk writes in flight.
     if (this.peerState !== 'STOPPED') {
       this.peerState = 'STOPPED';
       this.stopElection();
@@ -220,7 +222,7 @@ export class QuorumPeer implements ElectionPeer, TermHost {
     return this.peerState;
   }
 
-  /** The leader that was elected; undefined while it looks for one. */
+  /** The elected leader; undefined during an election. */
   get leaderId(): number | undefined {
     return this.electedId;
   }
@@ -233,17 +235,17 @@ export class QuorumPeer implements ElectionPeer, TermHost {
     return this.config.participants;
   }
 
-  /** Those that follow this leader. */
+  /** The observers connected to this leader. */
   get observers(): readonly ObserverView[] {
     return this.term?.observers ?? [];
   }
 
-  /** Whether this server answers its clients. */
+  /** Whether this server is serving clients. */
   get isServing(): boolean {
     return this.core.role !== undefined;
   }
 
-  // As the election sees it
+  // ElectionPeer
 
   get id(): number {
     return this.ensemble.serverId;
@@ -273,7 +275,7 @@ export class QuorumPeer implements ElectionPeer, TermHost {
 
   proposeConfig(config: QuorumVerifier): void {
     this.membership.propose(config);
-    // Nobody must hear that this server has it.
+    // If the configuration cannot be stored, stop so that it is never acknowledged.
     this.membership.remembered.catch((error: unknown) => this.failed(error));
     for (const id of this.lastSeenConfig.members.keys()) {
       if (id !== this.id && !this.config.members.has(id)) this.electionPort.connectTo(id);
@@ -289,7 +291,8 @@ export class QuorumPeer implements ElectionPeer, TermHost {
     const { role } = this;
     const own = this.config.members.get(this.id);
     const before = this.membership.commit(config);
-    // The first configuration has no transaction, and later ones may come with votes instead of one.
+    // The first configuration has no transaction, and later ones may arrive in election notifications
+    // instead.
     if (this.membership.reconfigEnabled) this.database.writeConfigNode();
     if (before === undefined) return false;
     this.env.log.info('the ensemble has a new configuration', { version: config.version.toString(16) });
@@ -307,14 +310,14 @@ export class QuorumPeer implements ElectionPeer, TermHost {
     return hasNewRole || hasNewLeader;
   }
 
-  /** A configuration that came with a vote. True when it changes the servers. */
+  /** Adopts a configuration from an election notification. Returns true if it changes the servers. */
   private adoptConfig(config: QuorumVerifier): boolean {
     const before = this.config;
     this.activateConfig(config, undefined, 0);
     return this.config !== before && !sameMembership(before, config);
   }
 
-  /** Listens where the new configuration says. */
+  /** Rebinds the ports whose addresses the new configuration changes. */
   private moveTo(before: PeerSpec | undefined, now: PeerSpec | undefined): void {
     if (now === undefined) return;
     if (before === undefined || electionAddresses(before) !== electionAddresses(now)) this.moveElectionPort();
@@ -340,7 +343,7 @@ export class QuorumPeer implements ElectionPeer, TermHost {
     this.begin(state, vote.leader);
   }
 
-  /** Serves reads when no leader is found for a while (readonlymode.enabled). */
+  /** Starts serving reads if no leader is found for a while (readonlymode.enabled). */
   private awaitReadOnly(): void {
     const { ensemble, env, core } = this;
     if (ensemble.readOnlyMode !== true) return;
@@ -431,8 +434,8 @@ export class QuorumPeer implements ElectionPeer, TermHost {
   }
 
   /**
-   * A server that cannot follow who leads the others, because of its data for example, would find the same leader
-   * again within milliseconds, and so on.
+   * Without a backoff, a server that cannot follow the leader, for example because of its data, would rejoin
+   * and fail every few milliseconds.
    */
   private pauseAfterTerm(): number {
     if (this.successor !== undefined || this.peerState === 'LEADING') return 0;

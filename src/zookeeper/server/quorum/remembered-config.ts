@@ -5,35 +5,35 @@ import { parseQuorumConfig } from '../../election/quorum-config.ts';
 import type { QuorumVerifier } from '../../election/quorum-verifier.ts';
 import { PersistenceError } from '../../persistence/persistence-error.ts';
 
-/** What a server has agreed to, as to who belongs to its ensemble. */
+/** The ensemble configurations that a server has accepted. */
 export interface KnownConfigs {
-  /** What the operator had written when that was last something new. */
+  /** The operator's configuration, as of its last change. */
   readonly given: QuorumVerifier;
   readonly committed: QuorumVerifier;
-  /** That of `committed` when nothing is being proposed. */
+  /** Equal to `committed` when no reconfiguration is pending. */
   readonly proposed: QuorumVerifier;
 }
 
 const FIELDS = ['given', 'committed', 'proposed'] as const;
 
 /**
- * The configurations of an ensemble beside the data of a server. The files of the configuration may be where the server
- * cannot write, or be as on the first day in each new container; a server that forgets what it has agreed to can help
- * those to a majority that are none any more. Apache's servers keep nothing but those files.
+ * Stores the ensemble configurations in the data directory. The configuration files may be read-only, or
+ * reset in each new container, and a server that forgets a reconfiguration could form a quorum with removed
+ * servers. Apache's servers rely on those files alone.
  */
 export class RememberedConfig {
   private readonly disk: Disk;
   private readonly path: string;
   private readonly checkHeld: () => void;
 
-  /** `checkHeld` throws when the directory is another server's by now. */
+  /** `checkHeld` throws if another server has taken over the directory. */
   constructor(disk: Disk, dataDir: string, checkHeld: () => void) {
     this.disk = disk;
     this.checkHeld = checkHeld;
     this.path = `${dataDir}/version-2/ensemble`;
   }
 
-  /** Undefined when there is none yet. Throws PersistenceError. */
+  /** Returns undefined if nothing is stored yet. Throws PersistenceError. */
   read(): KnownConfigs | undefined {
     const { disk, path } = this;
     if (disk.stat(path) === undefined) return undefined;

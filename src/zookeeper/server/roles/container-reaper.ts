@@ -8,9 +8,9 @@ export interface ContainerReaperOptions {
   timers: Timers;
   wallMs(): number;
   intervalMs: number;
-  /** Removals are spread so that they are no more than this. */
+  /** Maximum removal rate. */
   maxPerMinute: number;
-  /** Containers that never had a child go after this long; 0 keeps them. */
+  /** Containers that never had a child are removed after this long; 0 keeps them. */
   maxNeverUsedMs: number;
   /** A node as it will be once everything proposed so far has been applied. */
   upcoming(path: string): ReapableNode | undefined;
@@ -26,9 +26,9 @@ interface ReapableNode {
 const MINUTE_MS = 60_000;
 
 /**
- * Removes containers that have become empty and TTL nodes that have not been changed for their time
- * (ContainerManager of ZooKeeper 3.9). Runs on the server that orders writes. Departs from 3.9.5, which looks once and then
- * removes all that it has found, for minutes perhaps: a node may have been renewed or made anew by then.
+ * Removes emptied containers and expired TTL nodes (ContainerManager of ZooKeeper 3.9). Runs on the leader or
+ * standalone server. Each node is rechecked just before its removal. 3.9.5 checks only once, and can remove a
+ * node that was renewed or recreated in the minutes since.
  */
 export class ContainerReaper {
   private readonly options: ContainerReaperOptions;
@@ -51,7 +51,7 @@ export class ContainerReaper {
     this.leaps?.cancel();
   }
 
-  /** One removal at a time; then the next check, an interval later. */
+  /** Removes the nodes one at a time, then schedules the next check. */
   private removeNext(paths: readonly string[], index = 0): void {
     const path = paths[index];
     if (path === undefined) {

@@ -14,14 +14,14 @@ export interface LearnerServerOptions {
   serverId: number;
   /** Sends a write, or a sync, to the leader. */
   forward(request: ForwardedRequest): void;
-  /** Asks the leader whether a session goes on here. */
+  /** Asks the leader whether a session is alive and may move to this server. */
   revalidate(sessionId: bigint, timeoutMs: number): void;
   monitorValues(): [name: string, value: string | number][];
 }
 
 /**
- * The server of a follower or an observer: it answers reads from its own tree and sends writes to the leader, which
- * also decides about sessions. Writes come back as commits, in the order in which this server's sessions sent them.
+ * The role of a follower or observer. It serves reads from its own tree and forwards writes to the leader,
+ * which also expires sessions. Writes return as commits, in the order in which they were sent.
  */
 export class LearnerServer implements ServerRole, SessionOverview {
   readonly mode: ServerMode;
@@ -31,7 +31,7 @@ export class LearnerServer implements ServerRole, SessionOverview {
   private readonly core: ServerCore;
   private readonly options: LearnerServerOptions;
   private nextSessionId: bigint;
-  /** Sessions heard from since the leader asked last, with their timeouts in milliseconds. */
+  /** Sessions that were active since the leader's last ping, with their timeouts in milliseconds. */
   private touched = new Map<bigint, number>();
   private readonly revalidations = new Map<bigint, ((lives: boolean) => void)[]>();
   private readonly syncs: Request[] = [];
@@ -55,7 +55,7 @@ export class LearnerServer implements ServerRole, SessionOverview {
     this.options.revalidate(sessionId, timeoutMs);
   }
 
-  /** The leader's answer, in the order of the questions. */
+  /** Handles the leader's response. Responses arrive in request order. */
   revalidated(sessionId: bigint, lives: boolean): void {
     const waiting = this.revalidations.get(sessionId);
     const respond = waiting?.shift();
@@ -78,7 +78,9 @@ export class LearnerServer implements ServerRole, SessionOverview {
     }
   }
 
-  /** Everything that was committed when the leader got the oldest sync under way has been applied. */
+  /**
+   * Completes the oldest pending sync: everything committed before the leader received it has been applied.
+   */
   synced(): void {
     const request = this.syncs.shift();
     if (request !== undefined) this.core.synced(request);
@@ -91,7 +93,7 @@ export class LearnerServer implements ServerRole, SessionOverview {
   }
 
   applied(): void {
-    // Nothing is checked here against changes that are under way.
+    // A learner has no outstanding changes.
   }
 
   sessionBegan(sessionId: bigint, timeoutMs: number): void {

@@ -11,19 +11,20 @@ import type { ServerMode, ServerRole, SessionOverview } from '../core/server-rol
 export interface LocalSessionServerOptions {
   core: ServerCore;
   serverId: number;
-  /** Whether a local session that creates an ephemeral node becomes one of the ensemble. */
+  /** Whether a local session is upgraded to a global one when it creates an ephemeral node. */
   isUpgrading: boolean;
-  /** Whose requests they are once their session is seen to. */
+  /** The role that handles requests after the local session check. */
   inner: ServerRole;
 }
 
 /**
- * Sessions that one server alone knows (localSessionsEnabled): they open and close without a transaction, and own no
- * ephemeral nodes. In front of the role of a leader or a learner, which has those of the ensemble:
+ * Handles local sessions (localSessionsEnabled), which only this server knows. They open and close without a
+ * transaction and cannot own ephemeral nodes. Wraps the leader or learner role, which handles global
+ * sessions:
  *
  *     new   --connect--> local
- *     local --ephemeral node to create, upgrading--> global, by a transaction ahead of the request
- *     local --closed, silent for its timeout, or the server's role ends--> gone
+ *     local --creates an ephemeral node, upgrading enabled--> global, by a transaction before the request
+ *     local --closed, timed out, or the role ends--> gone
  */
 export class LocalSessionServer implements ServerRole {
   readonly opensSessionsAlone = true;

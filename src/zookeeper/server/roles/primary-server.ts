@@ -16,9 +16,9 @@ export interface PrimaryServerOptions {
   sessionServerId: number;
   /** Undefined on a standalone server. */
   ensemble?: EnsembleView;
-  /** What requests of sessions that the ensemble does not know come to; by default they are refused. */
+  /** The result for requests from sessions that are not global. By default they are rejected. */
   unknownSession?: (sessionId: bigint) => ErrorCode;
-  /** Has a transaction agreed on; it comes back by `core.commit`. */
+  /** Proposes a transaction. It returns through `core.commit`. */
   propose(txn: EncodedTxn): void;
   /** Calls `done` when everything proposed so far is applied. */
   sync(done: () => void): void;
@@ -26,7 +26,7 @@ export interface PrimaryServerOptions {
   statusLines(): string[];
 }
 
-/** The server that orders the writes of all: a standalone one, or the leader of an ensemble. */
+/** The role that orders all writes: a standalone server or an ensemble's leader. */
 export class PrimaryServer implements ServerRole {
   readonly mode: ServerMode;
   readonly opensSessionsAlone = false;
@@ -51,7 +51,7 @@ export class PrimaryServer implements ServerRole {
     });
   }
 
-  /** Serves as `role`, which stands in front of this one. */
+  /** Starts serving as `role`, which may be a wrapper around this one. */
   start(takesClients = true, role: ServerRole = this): void {
     this.core.serve(role, takesClients);
     this.sessions.start();
@@ -70,7 +70,7 @@ export class PrimaryServer implements ServerRole {
     respond(this.revalidate(this.core.owner, sessionId, timeoutMs));
   }
 
-  /** Whether a session lives, which from now on is that owner's. */
+  /** Returns whether the session is alive, and assigns it to `owner`. */
   revalidate(owner: unknown, sessionId: bigint, timeoutMs: number): boolean {
     const { tracker } = this.sessions;
     if (!tracker.touch(sessionId, timeoutMs, this.core.monotonicMs())) return false;
@@ -111,7 +111,10 @@ export class PrimaryServer implements ServerRole {
     this.options.sync(() => this.core.synced(request));
   }
 
-  /** A write of another server's client. Its answer is the commit; even what cannot be read gets one. */
+  /**
+   * Handles a write forwarded by a learner. The commit serves as its response, so even a malformed request
+   * gets one.
+   */
   submitForwarded(request: Request): void {
     // Apache's followers forward these from any client. A learner itself only creates sessions that do not exist yet.
     const isInternal =
@@ -127,8 +130,8 @@ export class PrimaryServer implements ServerRole {
   }
 
   /**
-   * Prepares a request. Many ephemerals of a session that ends go ahead of that, in turns of their own: there may be hundreds
-   * of thousands, and followers do not wait for ever.
+   * Prepares a request. If a closing session has many ephemerals, they are deleted first over several turns,
+   * because hundreds of thousands at once would make followers time out.
    */
   private order(request: Request, then: (txn: EncodedTxn | undefined) => void): void {
     const removal = request.type === OpCode.closeSession ? this.sessions.prepareRemoval(request) : undefined;
@@ -147,7 +150,7 @@ export class PrimaryServer implements ServerRole {
   }
 
   sessionBegan(): void {
-    // Tracked since it was prepared.
+    // The session has been tracked since its creation was prepared.
   }
 
   sessionEnded(sessionId: bigint): void {

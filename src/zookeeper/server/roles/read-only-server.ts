@@ -6,9 +6,9 @@ import type { ServerCore } from '../core/server-core.ts';
 import type { ServerMode, ServerRole, SessionOverview } from '../core/server-role.ts';
 
 /**
- * A member of an ensemble that has found no leader: it answers reads of clients that allow it, from what it has,
- * which may be old or not committed (ReadOnlyZooKeeperServer). Sessions opened here are known here alone and end
- * with this mode; those of the ensemble may come by meanwhile.
+ * The role of an ensemble member without a leader (ReadOnlyZooKeeperServer). It serves reads to clients that
+ * allow it, from data that may be stale or uncommitted. Sessions opened here are local and end with this
+ * mode. Existing global sessions can also attach.
  */
 export class ReadOnlyServer implements ServerRole, SessionOverview {
   readonly mode: ServerMode = 'read-only';
@@ -45,11 +45,11 @@ export class ReadOnlyServer implements ServerRole, SessionOverview {
   }
 
   sessionBegan(): void {
-    // Only by transactions.
+    // Global sessions start only through transactions.
   }
 
   sessionEnded(): void {
-    // Only by transactions.
+    // Global sessions end only through transactions.
   }
 
   get size(): number {

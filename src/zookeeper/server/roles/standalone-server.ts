@@ -4,14 +4,14 @@ import { ZxidSource } from '../../pipeline/zxid.ts';
 import type { ServerCore } from '../core/server-core.ts';
 import { PrimaryServer } from './primary-server.ts';
 
-/** What a server without an id puts into the top byte of session ids (createSessionTrackerServerId). */
+/** The top byte of session ids on a server without an id (createSessionTrackerServerId). */
 const STANDALONE_SESSION_SERVER_ID = 1;
 
 /**
- * A server without an ensemble: prepare, log, commit behind each other.
+ * A server without an ensemble. Each write is prepared, logged and then committed.
  *
  *     serving --stop--> stopped
- *     serving --log fails--> stopped, and `failed` is told
+ *     serving --log failure--> stopped, and `failed` is called
  */
 export class StandaloneServer {
   private readonly core: ServerCore;
@@ -27,7 +27,7 @@ export class StandaloneServer {
       zxids: new ZxidSource(tree.lastProcessedZxid),
       sessionServerId: config.serverId === 0 ? STANDALONE_SESSION_SERVER_ID : config.serverId,
       propose: (txn) => this.groupCommit.append(txn),
-      // What is answered has been applied: a sync waits for its own session's writes only.
+      // Every acknowledged write is already applied, so a sync waits only for its own session's writes.
       sync: (done) => done(),
       monitorValues: () => [],
       statusLines: () => [],
@@ -50,7 +50,7 @@ export class StandaloneServer {
     this.role.start();
   }
 
-  /** Takes no more writes, and resolves when nothing is on its way to the log. */
+  /** Stops accepting writes, and resolves when none is waiting for the log. */
   stop(): Promise<void> {
     this.role.stop();
     return this.groupCommit.stop();

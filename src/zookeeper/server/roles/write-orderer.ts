@@ -21,19 +21,19 @@ import type { SessionOverview } from '../core/server-role.ts';
 import type { ServerStats } from '../core/server-stats.ts';
 import { ContainerReaper } from './container-reaper.ts';
 
-/** What a write orderer needs of the server around it. */
+/** The parts of the server that a WriteOrderer uses. */
 export interface WriteOrdererHost {
   readonly env: Env;
   readonly config: ZooKeeperServerConfig;
   readonly tree: DataTree;
   readonly access: AccessControl;
   readonly stats: ServerStats;
-  /** The identity of this server among the owners of sessions. */
+  /** Identifies this server as a session owner. */
   readonly owner: unknown;
   /** Open sessions with their timeouts in milliseconds. */
   readonly sessionTimeouts: ReadonlyMap<bigint, number>;
   turn(action: () => void): void;
-  /** A write would go beyond a limit. */
+  /** Called when a write would exceed a quota limit. */
   quotaExceeded(excess: QuotaExcess): void;
 }
 
@@ -46,15 +46,15 @@ export interface WriteOrdererOptions {
   unknownSession: ((sessionId: bigint) => ErrorCode) | undefined;
   /** Undefined on a standalone server. */
   ensemble?: EnsembleView | undefined;
-  /** A write of the server's own, prepared like any other by `prepare`. */
+  /** Submits a write that the server itself generated. It goes through `prepare` like any other. */
   submitOwn(request: Request): void;
 }
 
 const NO_IDENTITIES: readonly Id[] = [];
 
 /**
- * What a server does because it is the one that orders writes, standalone or as a leader: it makes
- * transactions, ends sessions whose time is up, and removes empty containers and old TTL nodes.
+ * The duties of the leader or standalone server: it prepares transactions, expires sessions, and removes
+ * empty containers and expired TTL nodes.
  */
 export class WriteOrderer implements SessionOverview {
   readonly preparer: Preparer;
@@ -64,7 +64,7 @@ export class WriteOrderer implements SessionOverview {
   private readonly expiry: SessionExpiry;
   private readonly reaper: ContainerReaper;
   private isStopped = false;
-  /** An earlier server has begun to end them. */
+  /** Sessions that an earlier leader or run had started to close. */
   private readonly ending: bigint[] = [];
 
   constructor(options: WriteOrdererOptions) {
@@ -79,7 +79,7 @@ export class WriteOrderer implements SessionOverview {
       firstSessionId: firstSessionId(options.sessionServerId, env.clock.nowMs()),
       unknownSession: options.unknownSession,
     });
-    // Every session that was open gets its whole time to come back.
+    // Every open session gets a full timeout to reconnect.
     for (const [id, timeoutMs] of host.sessionTimeouts) {
       this.tracker.track(id, timeoutMs, nowMs);
       if (timeoutMs !== ENDING_TIMEOUT_MS) continue;
@@ -156,7 +156,7 @@ export class WriteOrderer implements SessionOverview {
     return txn;
   }
 
-  /** Everything up to `zxid` is in the tree now. */
+  /** Drops the outstanding changes up to `zxid`, which are now in the tree. */
   applied(zxid: number): void {
     const { changes } = this.preparer;
     const before = changes.size;
@@ -164,7 +164,7 @@ export class WriteOrderer implements SessionOverview {
     this.host.stats.pipeline.changesRemoved += before - changes.size;
   }
 
-  /** A transaction that does nothing but report an error, for a request that became none. */
+  /** Creates an error transaction for a request that could not be prepared. */
   refuse(request: Request, error: ErrorCode): EncodedTxn {
     return this.preparer.refuse(request, error, this.host.env.clock.nowMs());
   }
@@ -203,7 +203,7 @@ export class WriteOrderer implements SessionOverview {
     this.submitOwn(0n, OpCode.deleteContainer, writer.toBuffer());
   }
 
-  /** A request of the server's own. */
+  /** Submits a request that the server itself generated. */
   private submitOwn(sessionId: bigint, type: number, body: Buffer): void {
     if (this.isStopped) return;
     const { env, owner } = this.host;

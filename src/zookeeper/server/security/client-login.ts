@@ -8,34 +8,34 @@ import type { AuthClient } from '../../pipeline/auth-schemes.ts';
 import type { Reply } from '../../pipeline/request.ts';
 import type { SecurityConfig } from '../config/security-config.ts';
 
-/** What the logins of all clients of a server share. */
+/** Authentication settings shared by all clients of a server. */
 export interface LoginRules {
   readonly access: AccessControl;
   readonly config: SecurityConfig;
-  /** Undefined without users. */
+  /** Undefined if no SASL users are configured. */
   readonly sasl: ServerMechanism | undefined;
   /** See `enforcedSchemes`. */
   readonly enforced: readonly string[];
 }
 
 export interface LoginOutcome {
-  /** What came of the name that the client has for the ensemble. */
+  /** The result of checking the ensemble name that the client sent. */
   readonly ensemble?: 'success' | 'fail' | 'skip';
-  /** Undefined where there is no answer. */
+  /** Undefined if no response is sent. */
   readonly reply: Reply | undefined;
-  /** For the log, where it has failed. */
+  /** Log fields that describe a failure. */
   readonly failure?: LogFields;
   readonly closes?: boolean;
 }
 
-/** Each may add an identity, and who is not let in is to take little memory. */
+/** Each attempt may add an identity, so this limits the memory used by a client that is not yet admitted. */
 const MAX_UNAUTHENTICATED_ATTEMPTS = 32;
 const NOTHING = Buffer.alloc(0);
 
-/** Who the client of one connection has shown to be (ZooKeeperServer.processSasl, AuthenticationHelper). */
+/** The authentication state of one client connection (ZooKeeperServer.processSasl, AuthenticationHelper). */
 export class ClientLogin {
   identities: readonly Id[] = [];
-  /** Whether it may ask for more than to log in. */
+  /** Whether the client may send requests other than authentication. */
   isAdmitted: boolean;
   private readonly rules: LoginRules;
   private readonly client: AuthClient;
@@ -62,14 +62,14 @@ export class ClientLogin {
       return { reply: { error: ErrorCode.OK }, ensemble: wasCompared ? 'success' : 'skip' };
     }
     const failure = { scheme: access.serves(scheme) ? scheme : shownName(scheme) };
-    // Who has met the wrong ensemble is to try another server, not to give up.
+    // Close without an error, so that a client that reached the wrong ensemble tries another server.
     if (isOfEnsemble) return { reply: undefined, failure, closes: true, ensemble: 'fail' };
     return { reply: { error: ErrorCode.AUTHFAILED }, failure, closes: true };
   }
 
   sasl(token: Buffer | null): LoginOutcome {
     const { sasl, config, enforced } = this.rules;
-    // Apache's server answers so too: nothing was negotiated.
+    // Like Apache's server, respond with an empty token: nothing was negotiated.
     if (sasl === undefined || token === null) return { reply: saslReply(ErrorCode.OK, null) };
     this.exchange ??= sasl.start();
     const step = this.exchange.step(token);

@@ -20,26 +20,26 @@ import { type PeerSecurity, type PeerSecurityOptions, peerSecurity } from './pee
 import { PortTls } from './port-tls.ts';
 import { securedListen } from './secured-listen.ts';
 
-/** TLS of the ports for clients. */
+/** TLS for the client ports. */
 export interface ClientTls {
   readonly port: PortTls;
-  /** As Java prints it. Throws MalformedError. */
+  /** Returns the certificate's subject in Java's format. Throws MalformedError. */
   subjectOf(certificate: Buffer): string;
 }
 
-/** What a server has read of stores and JAAS, ready for use. */
+/** A server's loaded key stores, trust stores and JAAS settings. */
 export interface ServerSecurity {
   readonly clientTls: ClientTls | undefined;
-  /** Of the ports for clients; undefined without users. */
+  /** SASL for the client ports; undefined if no users are configured. */
   readonly sasl: ServerMechanism | undefined;
   readonly peers: PeerSecurity;
   readonly adminListen: Net['listen'];
-  /** The subject of a certificate shown to the AdminServer, where the trust store for clients believes it too. */
+  /** The subject of a certificate presented to the AdminServer, if the client trust store also trusts it. */
   trustedSubject(certificates: readonly Buffer[]): string | undefined;
   close(): void;
 }
 
-/** Apache's limit for telling TLS from the rest. */
+/** Apache's timeout for detecting TLS on a connection. */
 const MIN_PEER_TIMEOUT_MS = 5000;
 
 /** Rejects with ZooKeeperConfigError. */
@@ -60,7 +60,7 @@ async function load(env: Env, config: ZooKeeperServerConfig): Promise<ServerSecu
   const hasKey =
     config.quorumTls?.identity !== undefined || Boolean(properties.get('ssl.quorum.keyStore.location'));
   const forPeers = ensemble !== undefined && (sslQuorum || (quorumPortUnification && hasKey));
-  // It shuts nobody out, and Apache's server starts with it too.
+  // Only warn: this setting restricts nothing, and Apache's server also starts with it.
   if (ensemble !== undefined && quorumPortUnification && !forPeers)
     env.log.warn('portUnification takes no TLS without a key: add ssl.quorum.keyStore.location');
   const forAdmin = config.adminEnabled && (adminForceHttps || config.adminPortUnification === true);

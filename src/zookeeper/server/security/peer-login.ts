@@ -8,15 +8,17 @@ import {
   encodeAuthPacket,
 } from '../../../wire/zookeeper/quorum-auth.ts';
 
-/** One side of SASL between two servers, which reads the beginning of their connection. */
+/** One side of SASL authentication between two servers. It consumes the start of their connection. */
 export interface PeerLogin {
-  /** What is left for the owner of the connection once the login is over; until then undefined. Throws MalformedError. */
+  /**
+   * Returns undefined until authentication is complete, and then the remaining bytes. Throws MalformedError.
+   */
   data(bytes: Buffer): Buffer | undefined;
 }
 
 type Output = Pick<Connection, 'write'>;
 
-/** The side that is connected to (SaslQuorumAuthServer). */
+/** The accepting side (SaslQuorumAuthServer). */
 export class AcceptorLogin implements PeerLogin {
   private readonly output: Output;
   private readonly exchange: SaslServer;
@@ -30,7 +32,7 @@ export class AcceptorLogin implements PeerLogin {
     this.isRequired = isRequired;
   }
 
-  /** Whether the other server may be taken as it is, should it say no more. */
+  /** Whether the peer may be accepted without authentication if it sends nothing more. */
   get isDispensable(): boolean {
     return !this.isRequired && this.received.length === 0 && !this.hasBegun;
   }
@@ -57,7 +59,7 @@ export class AcceptorLogin implements PeerLogin {
   }
 }
 
-/** The side that connects (SaslQuorumAuthLearner). It begins at once. */
+/** The connecting side (SaslQuorumAuthLearner). It sends its first message immediately. */
 export class InitiatorLogin implements PeerLogin {
   private readonly output: Output;
   private readonly exchange: SaslClient;
@@ -81,7 +83,7 @@ export class InitiatorLogin implements PeerLogin {
     return undefined;
   }
 
-  /** True when both sides have shown that they know the password. */
+  /** Returns true when both sides have proved that they know the password. */
   private step(status: number, token: Buffer): boolean {
     if (status !== AuthStatus.IN_PROGRESS && status !== AuthStatus.SUCCESS) {
       throw new MalformedError(

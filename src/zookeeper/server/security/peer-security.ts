@@ -12,26 +12,31 @@ import { securedListen } from './secured-listen.ts';
 
 export type PeerNet = Pick<Net, 'listen' | 'connect'>;
 
-/** How a member of an ensemble meets the others. */
+/** Secures the connections between ensemble members. */
 export interface PeerSecurity {
-  /** Between leader and learners: its connections are through with handshake and login. */
+  /** For connections between leader and learners. They are returned after the TLS handshake and SASL. */
   readonly quorumNet: PeerNet;
-  /** Its connections are through with the handshake. The login follows the first message. */
+  /**
+   * For election connections. They are returned after the TLS handshake; SASL follows the initial message.
+   */
   readonly electionNet: PeerNet;
-  /** Undefined where no logins are answered. */
+  /** Undefined if this server does not accept SASL from peers. */
   readonly answerLogin?: ((connection: Connection) => AcceptorLogin) | undefined;
-  /** Sends the first message of an election connection and logs in; undefined where this server does not. */
+  /**
+   * Sends the initial message of an election connection and authenticates. Undefined if this server does not
+   * authenticate.
+   */
   readonly logIn?: ((connection: Connection, hello: Buffer) => Promise<Connection>) | undefined;
 }
 
 export interface PeerSecurityOptions {
-  /** For those who connect; undefined without `sslQuorum` and `portUnification`. */
+  /** Undefined without `sslQuorum` and `portUnification`. */
   readonly tls: PortTls | undefined;
   readonly allowsPlain: boolean;
   readonly connectsByTls: boolean;
   readonly answers: { readonly mechanism: ServerMechanism; readonly isRequired: boolean } | undefined;
   readonly login: { start(): SaslClient } | undefined;
-  /** For a handshake, and for a login. */
+  /** Applies separately to the TLS handshake and to SASL. */
   readonly timeoutMs: number;
 }
 
@@ -85,7 +90,7 @@ export function peerSecurity(env: Env, options: PeerSecurityOptions): PeerSecuri
   };
 }
 
-/** The connection to use once a login on it has succeeded; else it is closed. */
+/** Resolves with the connection to use after successful authentication. Otherwise closes it and rejects. */
 function afterLogin(
   { timers }: Env,
   connection: Connection,
@@ -113,7 +118,7 @@ function afterLogin(
           if (!(error instanceof MalformedError)) throw error;
           hasFailed = true;
           reject(error);
-          // Behind the refusal, for the other side's log.
+          // Flush the rejection first, so that the peer can log it.
           relay.end();
           return undefined;
         }

@@ -5,10 +5,13 @@ import {
   type UnauthenticatedConnection,
 } from '../../../security/pre-auth/pre-auth-limiter.ts';
 
-/** Makes a connection ready for use, and rejects when it is destroyed. `turn` is for `TlsContext.accept`. */
+/**
+ * Performs a connection's handshake and authentication, and rejects if it is destroyed. `turn` is for
+ * `TlsContext.accept`.
+ */
 export type Opening = (socket: Connection, turn: () => Promise<void>) => Promise<Connection>;
 
-/** The connections of one port whose handshake or login is under way, within the bounds of a {@link PreAuthLimiter}. */
+/** Limits the connections of one port whose handshake or authentication is in progress. */
 export class PortPreAuthLimiter {
   private readonly limiter: PreAuthLimiter;
 
@@ -20,7 +23,7 @@ export class PortPreAuthLimiter {
     return this.limiter.size;
   }
 
-  /** What `open` comes to. */
+  /** Runs `open` for a connection within the limits, and returns its result. */
   async hold(socket: Connection, open: Opening): Promise<Connection> {
     const { limiter: lobby } = this;
     let evictionReason: string | undefined;
@@ -39,7 +42,8 @@ export class PortPreAuthLimiter {
         opened.destroy();
         throw new Error(evictionReason);
       }
-      // Where a port serves both, one byte makes a plain connection: that pays for no handshake.
+      // On a unified port, one byte opens a plaintext connection, so only a TLS connection counts as
+      // authenticated.
       if (opened.tls !== undefined) lobby.loggedIn(pending);
       return opened;
     } finally {

@@ -18,8 +18,8 @@ interface Checks {
 }
 
 /**
- * Handshakes at one kind of port, with the checks of host names that ZKTrustManager makes. Departs from 3.9.5 in making
- * them whatever `fips-mode` says, whose default there leaves them out between servers.
+ * TLS handshakes for client or quorum ports, with the host name checks of ZKTrustManager. The checks apply
+ * regardless of `fips-mode`, whose default in 3.9.5 disables them between servers.
  */
 export class PortTls {
   readonly stores: TlsStores;
@@ -55,13 +55,16 @@ export class PortTls {
     return connection;
   }
 
-  /** A certificate has to name the other side's address, or else its name: the one that was dialled, or that of the address. */
+  /**
+   * The certificate must name the peer's address or its host name: the name used to connect, or the one from
+   * reverse DNS.
+   */
   private async checkHost(connection: Connection, dialled: string | undefined, key: string): Promise<void> {
     const own = connection.tls?.certificates[0];
     if (own === undefined) return;
     const certificate = new X509Certificate(own);
     const address = connection.remoteHost;
-    // Node has nothing at all for an empty subject.
+    // Node returns undefined for an empty subject.
     const { subject = '', subjectAltName } = certificate;
     const isCommonName = subjectAltName === undefined && subject.split('\n').includes(`CN=${address}`);
     if (isCommonName || faultOfHost(certificate, address) === undefined) return;

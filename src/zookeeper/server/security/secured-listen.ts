@@ -4,15 +4,18 @@ import type { Net } from '../../../env/net.ts';
 import { TlsError } from '../../../env/tls.ts';
 import { type Opening, PortPreAuthLimiter } from './port-pre-auth-limiter.ts';
 
-/** Of one port that few have business at. */
+/** Maximum pending handshakes on a port with few legitimate clients. */
 const MAX_WAITING = 256;
 
-/** Whether a connection was no more than closed, as by those who probe a port: no reason for a warning. */
+/** Whether the peer simply closed the connection, as port probes do. That is not worth a warning. */
 export function isPlainClose(error: unknown): boolean {
   return error instanceof TlsError && error.kind === 'closed';
 }
 
-/** Listening whose owner gets only the connections that `open` gives, which closes those that it rejects. */
+/**
+ * Wraps `listen` so that only connections accepted by `open` are passed on. `open` closes the ones that it
+ * rejects.
+ */
 export function securedListen(env: Env, what: string, open: Opening): Net['listen'] {
   const refusals = new RefusalLog(env);
   return async (where, accept) => {

@@ -12,7 +12,7 @@ export interface TlsStoresOptions {
   readonly prefix: 'ssl.' | 'ssl.quorum.';
   readonly properties: ReadonlyMap<string, string>;
   readonly given: PortTlsConfig | undefined;
-  /** The key that asks for TLS; undefined where no more than the trust store is needed. */
+  /** The setting that requires TLS; undefined if only the trust store is needed. */
   readonly askedBy: string | undefined;
   /** JVM flags, for ports that verify peers and fall back on the JVM's trust store. */
   readonly systemProperties?: ReadonlyMap<string, string> | undefined;
@@ -30,7 +30,7 @@ const FILES = [
   'trustStore.location',
   'trustStore.passwordPath',
 ];
-/** Those of X509Util 3.9.5, in its order. */
+/** The default ciphers of X509Util 3.9.5, in its order. */
 const DEFAULT_CIPHERS = [
   ...[
     '128_GCM_SHA256',
@@ -45,7 +45,7 @@ const DEFAULT_CIPHERS = [
   'TLS_CHACHA20_POLY1305_SHA256',
 ];
 
-/** The key store and the trust store of one kind of port, as they were when they could last be read. */
+/** The key store and trust store of the client or quorum ports, as of their last successful load. */
 export class TlsStores {
   private readonly env: Env;
   private readonly options: TlsStoresOptions;
@@ -69,12 +69,12 @@ export class TlsStores {
     return this.loaded.context;
   }
 
-  /** Undefined for those of the system. */
+  /** Undefined if the system's CAs are used. */
   get trusted(): readonly string[] | undefined {
     return this.loaded.trusted;
   }
 
-  /** From now on files that change are read anew, for the handshakes to come. */
+  /** Starts polling the files, and reloads changed ones for later handshakes. */
   watch(): void {
     const { prefix, properties } = this.options;
     if (!FILES.some((word) => properties.has(prefix + word))) return;
@@ -106,7 +106,7 @@ export class TlsStores {
   }
 }
 
-/** Differs when a file does. Why one cannot be looked at is told when it is read. */
+/** A fingerprint that changes when a file does. A stat error is reported later, when the file is read. */
 async function stampOf({ disk }: Env, { prefix, properties }: TlsStoresOptions): Promise<string> {
   const paths = FILES.flatMap((word) => properties.get(prefix + word) || []);
   const stats = await Promise.all(paths.map((path) => statAsync(disk, path).catch(String)));
@@ -117,12 +117,12 @@ async function read(env: Env, options: TlsStoresOptions): Promise<Loaded> {
   const { prefix, properties, given, askedBy, systemProperties } = options;
   const stored = await zooKeeperTlsSettings(env, (name) => properties.get(name), { side: 'server', prefix });
   const isForClients = prefix === 'ssl.';
-  // For clients ClientX509Util takes `protocol` for the only one, not for the highest.
+  // On client ports, ClientX509Util treats `protocol` as the only version rather than the highest.
   const isNewestAlone =
     isForClients && properties.get('ssl.protocol') === 'TLSv1.3' && !properties.get('ssl.enabledProtocols');
   const configured: TlsSettings = {
     identity: given?.identity ?? stored.identity,
-    // X509AuthenticationProvider believes nobody without a trust store.
+    // X509AuthenticationProvider trusts no certificate without a trust store.
     trusted: given?.trusted ?? stored.trusted ?? (isForClients ? [] : undefined),
     trustStore: given?.trusted ? undefined : (stored.trustStore ?? `${prefix}trustStore.location is not set`),
     versions: given?.versions ?? (isNewestAlone ? ['TLSv1.3'] : stored.versions),

@@ -27,7 +27,7 @@ export interface LoadedSnapshot {
   readonly zxid: number;
 }
 
-/** Loads one snapshot file by itself. Rejects with PersistenceError. */
+/** Loads one snapshot file, without replaying logs. Rejects with PersistenceError. */
 export async function loadSnapshot(disk: Disk, path: string): Promise<LoadedSnapshot> {
   const [, zxidText, ending] = /^snapshot\.([0-9a-f]{1,14})(?:\.(gz|snappy))?$/i.exec(basename(path)) ?? [];
   const compression = ending?.toLowerCase() === 'gz' ? 'gz' : ending === undefined ? 'none' : 'snappy';
@@ -82,7 +82,7 @@ class NodeCollector implements SnapshotTarget {
   }
 
   endRestore(): void {
-    // Everything is in place already.
+    // Nothing to finalize.
   }
 }
 
@@ -91,10 +91,10 @@ function paddedHex(value: number | bigint): string {
   return `0x${bits.toString(16).padStart(14, '0')}`;
 }
 
-/** What SnapshotFormatter prints, line by line; `withData` shows the data as base64. */
+/** Yields the output of SnapshotFormatter line by line. `withData` shows the data as base64. */
 export function* snapshotLines(snapshot: LoadedSnapshot, withData: boolean): Generator<string> {
   let lastZxid = snapshot.zxid;
-  // The system nodes that a snapshot leaves out are there in Apache's tree, which counts the root twice.
+  // Apache's count includes the system nodes that a snapshot omits, and counts the root twice.
   yield `ZNode Details (count=${snapshot.nodeCount + 1}):`;
   for (const node of walk(snapshot.root)) {
     lastZxid = Math.max(lastZxid, node.stat.mzxid, node.stat.pzxid);
@@ -129,7 +129,7 @@ function* nodeLines({ path, data, stat }: SnapshotNode, withData: boolean): Gene
   yield withData ? `  data = ${data?.toString('base64') ?? ''}` : `  dataLength = ${data?.length ?? 0}`;
 }
 
-/** The tree as the disk-usage viewer ncdu reads it (SnapshotFormatter -json). */
+/** Formats the tree for the disk usage viewer ncdu (SnapshotFormatter -json). */
 export function snapshotJson(snapshot: LoadedSnapshot, timestampMs: number): string {
   let inode = FIRST_INODE;
   const head = { progname: 'SnapshotFormatter.java', progver: '0.01', timestamp: timestampMs };

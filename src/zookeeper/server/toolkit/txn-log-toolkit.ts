@@ -9,11 +9,11 @@ import { LOG_HEADER_BYTES, RECORD_OVERHEAD_BYTES, writeRecord } from '../../pers
 const RECORD_HEADER_BYTES = 12;
 const END_MARK = 0x42;
 
-/** A record as it is in the file, whether or not its checksum fits. */
+/** A record as stored in the file, whether or not its checksum is valid. */
 export interface RawRecord {
   readonly payload: Buffer;
   readonly isIntact: boolean;
-  /** The stored checksum and all, as read. */
+  /** The whole record as read, including the stored checksum. */
   readonly bytes: Buffer;
   decode(): TxnEntry;
 }
@@ -23,7 +23,7 @@ export interface LogFileHeader {
   readonly version: number;
 }
 
-/** Reads a transaction log without judging it, for tools that look at damaged ones. */
+/** Reads a transaction log without rejecting bad checksums, for tools that inspect damaged logs. */
 export class RawLog {
   readonly header: LogFileHeader;
   private readonly path: string;
@@ -31,7 +31,7 @@ export class RawLog {
   private readonly size: number;
   private position = LOG_HEADER_BYTES;
 
-  /** Throws PersistenceError for a file that is no transaction log. */
+  /** Throws PersistenceError if the file is not a transaction log. */
   constructor(disk: Disk, path: string) {
     this.path = path;
     this.file = disk.open(path, 'read');
@@ -45,7 +45,9 @@ export class RawLog {
     this.header = header;
   }
 
-  /** The next record; undefined at the end. Throws PersistenceError where the last one was written in part. */
+  /**
+   * Returns the next record, or undefined at the end. Throws PersistenceError for a partially written record.
+   */
   next(): RawRecord | undefined {
     const start = this.read(this.position, RECORD_HEADER_BYTES);
     if (start.length < RECORD_HEADER_BYTES) return undefined;
@@ -77,7 +79,7 @@ export class RawLog {
     }
   }
 
-  /** As much as there is: a length that damage made absurd allocates no more than the file has. */
+  /** Reads at most to the end of the file, so that a corrupt length cannot cause a huge allocation. */
   private read(position: number, bytes: number): Buffer {
     const target = Buffer.alloc(Math.max(0, Math.min(bytes, this.size - position)));
     return target.subarray(0, this.file.read(target, position));
@@ -89,13 +91,13 @@ export class RawLogWriter {
   private readonly file: DiskFile;
   private position = LOG_HEADER_BYTES;
 
-  /** Throws the disk's EEXIST when the file is there already. */
+  /** Throws EEXIST if the file exists. */
   constructor(disk: Disk, path: string, header: LogFileHeader) {
     this.file = disk.open(path, 'create');
     this.file.write([FileHeader.encode({ magic: FileMagic.log, ...header })], 0);
   }
 
-  /** With the checksum that fits. */
+  /** Writes a record with a correct checksum. */
   writeIntact(payload: Buffer): void {
     const record = Buffer.alloc(payload.length + RECORD_OVERHEAD_BYTES);
     writeRecord(record, 0, payload);
@@ -113,7 +115,7 @@ export class RawLogWriter {
   }
 }
 
-/** Copies a log as far as `zxid`, that one included (LogChopper). False when the log does not have it. */
+/** Copies a log up to and including `zxid` (LogChopper). Returns false if the log does not contain it. */
 export function chopLog(disk: Disk, path: string, target: string, zxid: number): boolean {
   const log = new RawLog(disk, path);
   const writer = new RawLogWriter(disk, target, log.header);

@@ -8,7 +8,7 @@ const NAMES: ReadonlyMap<number, string> = new Map(
   Object.entries(OpCode).map(([name, code]): [number, string] => [code, name]),
 );
 
-/** Text as jute's toString gives it: what would end a value is escaped. */
+/** Formats a string like jute's toString, which escapes delimiters. */
 function juteText(text: string | null): string {
   return text === null ? '' : `'${text.replace(/[\0\n\r,}%]/g, (char) => encodeURIComponent(char))}`;
 }
@@ -29,7 +29,10 @@ function dataText(data: Buffer | null): string {
   return data?.toString() ?? '';
 }
 
-/** What a transaction does, as TxnLogToolkit prints it; the parts of a multi as text too, not as their bytes. */
+/**
+ * Formats a transaction body like TxnLogToolkit, except that a multi's operations are shown as text instead
+ * of bytes.
+ */
 function bodyText(body: TxnBody): string {
   switch (body.type) {
     case OpCode.create:
@@ -79,14 +82,14 @@ export function shortDate(epochMs: number): string {
   return `${Number(month)}/${Number(day)}/${year.slice(-2)}, ${clock} ${Number(hour) < 12 ? 'AM' : 'PM'} UTC`;
 }
 
-/** One transaction on a line, or on several where it has an ACL. */
+/** Formats a transaction on one line, or on several if it has an ACL. */
 export function txnText({ header, body }: TxnEntry): string {
   const { time, clientId, cxid, zxid, type } = header;
   const ids = `session ${hex(clientId)} cxid 0x${(cxid >>> 0).toString(16)} zxid ${hex(zxid)}`;
   return `${shortDate(time)} ${ids} ${operationName(type)} ${bodyText(body)}`;
 }
 
-/** The same for programs. */
+/** Converts a transaction for JSON output. */
 export function txnJson({ header, body, digest }: TxnEntry): Record<string, unknown> {
   return {
     time: header.time,
