@@ -1,31 +1,30 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { execFile } from 'node:child_process';
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { delimiter, dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
+import { promisify } from 'node:util';
+import { createAdmin, createProducer, KafkaError } from '../../../src/clients/kafka/index.ts';
 import { listProcesses } from '../../../src/env/node/processes.ts';
-import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
-import { buildBatch } from '../../../src/wire/kafka/records/builder.ts';
 import { freePorts } from '../../../tools/peers/targets.ts';
 import { Workspace } from '../../../tools/workspace.ts';
 import { launcher, runScript } from '../../support/command.ts';
-import { CreateTopics, Metadata, Produce } from '../../support/kafka/pairs.ts';
-import { RawKafkaClient } from '../../support/kafka/raw-kafka-client.ts';
+import { readBlocks } from '../../support/docs/page.ts';
 
-const PATIENCE_MS = 60_000;
-const page = readFileSync(join(import.meta.dirname, '../../../../docs/OPERATIONS.md'), 'utf8');
+const TIMEOUT_MS = 60_000;
+const PAGE = 'docs/operations/deploying-a-cluster.md';
+const blocks = readBlocks(PAGE, readFileSync(join(import.meta.dirname, '../../../..', PAGE), 'utf8'));
 
-/** A file as the walk-through shows it, by the name in its first line. */
-function documented(name: string): string {
-  const section = page.split('## Three hosts, step by step')[1] ?? '';
-  const files = [...section.matchAll(/```properties\n# (\S+)\n(.*?)```/gs)];
-  const found = files.find(([, title]) => title === name)?.[2];
-  assert(found !== undefined, `docs/operations/running.md shows no ${name}`);
-  return found;
+/** The block of the page that contains the text. */
+function documented(text: string): string {
+  const found = blocks.find((block) => block.text.includes(text));
+  assert(found !== undefined, `${PAGE} has no block with ${text}`);
+  return found.text;
 }
 
 interface Host {
   readonly number: number;
+  readonly name: string;
   readonly dir: string;
   readonly brokerId: number;
   readonly clientPort: number;
@@ -34,77 +33,95 @@ interface Host {
   readonly kafkaPort: number;
 }
 
-/** The walk-through of docs/operations/running.md with its own files, its three hosts being directories and ports of this machine. */
-describe('three hosts of ZooKeeper and Kafka', { timeout: 240_000 }, () => {
+/** Runs the page's commands and files. Each host is a directory and a set of ports on 127.0.0.1. */
+describe('a TLS cluster on three hosts', { timeout: 240_000 }, () => {
   const scratch = new Workspace('three-hosts');
+  const workstation = scratch.dir('workstation');
   const hosts: Host[] = [];
-  const net = createNodeEnv({ logLevel: 'silent' }).net;
 
-  /** The text of a file for one host: names become this machine's, ports those of the host that is named. */
-  function forHost(host: Host, text: string): string {
-    const names = ['one', 'two', 'three'];
-    let adapted = text
-      .replaceAll('/var/lib', host.dir)
-      .replace(/^clientPort=.*$/m, `clientPort=${host.clientPort}\nclientPortAddress=127.0.0.1`)
-      .replace(/^listeners=.*$/m, `listeners=PLAINTEXT://127.0.0.1:${host.kafkaPort}`);
-    for (const { number, clientPort, quorumPort, electionPort } of hosts) {
-      const name = `${names[number - 1]}.example.org`;
+  /** Replaces the page's addresses with loopback addresses. */
+  function onLoopback(text: string): string {
+    let adapted = text.replace(/IP:192\.0\.2\.\d/g, 'IP:127.0.0.1');
+    for (const { name, clientPort, quorumPort, electionPort, kafkaPort } of hosts) {
       adapted = adapted
-        .replaceAll(`${name}:2181`, `127.0.0.1:${clientPort}`)
-        .replaceAll(`${name}:2888:3888`, `127.0.0.1:${quorumPort}:${electionPort}`);
+        .replaceAll(`${name}.example.org:2281`, `127.0.0.1:${clientPort}`)
+        .replaceAll(`${name}.example.org:2888:3888`, `127.0.0.1:${quorumPort}:${electionPort}`)
+        .replaceAll(`${name}.example.org:9093`, `127.0.0.1:${kafkaPort}`);
     }
-    assert(!adapted.includes('example.org'), adapted);
+    assert.doesNotMatch(adapted, /example\.org:/);
     return adapted;
   }
 
-  const zk = (host: Host, verb: string) =>
-    runScript(launcher('zkServer.sh'), [verb, join(host.dir, 'zoo.cfg')], {
-      cwd: host.dir,
-      env: { SERVER_JVMFLAGS: '-Dzookeeper.admin.enableServer=false', ZOO_LOG_DIR: host.dir },
-    });
-  const startBroker = (host: Host) => {
-    // No other broker of this machine has these ids: stopping finds these alone.
-    const overrides = [
-      `broker.id=${host.brokerId}`,
-      'reserved.broker.max.id=2000000000',
-      'zookeeper.session.timeout.ms=6000',
-    ];
-    const args = [
-      '-daemon',
-      join(host.dir, 'server.properties'),
-      ...overrides.flatMap((each) => ['--override', each]),
-    ];
-    return runScript(launcher('kafka-server-start.sh'), args, { cwd: host.dir, env: { LOG_DIR: host.dir } });
-  };
+  /** Makes the per-host edits that the page describes, and moves paths and ports. */
+  function forHost(host: Host, text: string): string {
+    return onLoopback(
+      text
+        .replace('echo 1 >', `echo ${host.number} >`)
+        .replace('SSL://one.', `SSL://${host.name}.`)
+        // No other broker on this machine has these ids, so the stop script finds only these brokers.
+        .replace('broker.id=1', `broker.id=${host.brokerId}\nreserved.broker.max.id=2000000000`)
+        .replace('zookeeper.connect=', 'zookeeper.session.timeout.ms=6000\n$&')
+        .replace(/\/(?:etc|var\/lib)\/streamkeeper/g, host.dir)
+        .replace(
+          'secureClientPort=2281',
+          `secureClientPort=${host.clientPort}\nsecureClientPortAddress=127.0.0.1`,
+        )
+        .replace('SSL://:9093', `SSL://127.0.0.1:${host.kafkaPort}`),
+    );
+  }
+
+  async function bash(script: string, cwd: string): Promise<string> {
+    const PATH = [dirname(launcher('streamkeeper')), dirname(process.execPath), process.env.PATH].join(
+      delimiter,
+    );
+    const options = { cwd, env: { ...process.env, PATH }, timeout: TIMEOUT_MS };
+    return (await promisify(execFile)('bash', ['-ec', script], options)).stdout;
+  }
+
+  const zk = (host: Host, command: string) =>
+    runScript(launcher('zkServer.sh'), [command, join(host.dir, 'zoo.cfg')], { cwd: host.dir });
+  const startZooKeeper = (host: Host) => bash(forHost(host, documented('zkServer.sh start')), host.dir);
+  const startBroker = (host: Host) => bash(forHost(host, documented('kafka-server-start.sh')), host.dir);
   const running = () => listProcesses().filter(({ command }) => command.includes(scratch.path));
   const brokers = () => running().filter(({ command }) => /kafka-server-start/.test(command));
 
-  /** What the brokers said last, for who has to find out what went wrong. */
-  const lastWords = () =>
-    hosts.map(({ dir }) => readFileSync(join(dir, 'kafkaServer.out'), 'utf8').slice(-2000)).join('\n---\n');
+  function clientOptions(user: string) {
+    const [ca, pem] = ['ca', user].map((name) => readFileSync(join(workstation, `${name}.pem`), 'utf8'));
+    const bootstrapServers = hosts.map(({ kafkaPort }) => `127.0.0.1:${kafkaPort}`).join(',');
+    return { bootstrapServers, ssl: { ca, cert: pem, key: pem } };
+  }
 
-  async function eventually(what: string, isSo: () => Promise<boolean>): Promise<void> {
-    const deadlineMs = performance.now() + PATIENCE_MS;
-    while (!(await isSo())) {
-      if (performance.now() > deadlineMs)
-        assert.fail(`not within ${PATIENCE_MS} ms: ${what}; ${lastWords()}`);
+  async function eventually(what: string, condition: () => Promise<boolean>): Promise<void> {
+    const deadlineMs = performance.now() + TIMEOUT_MS;
+    while (!(await condition())) {
+      if (performance.now() > deadlineMs) {
+        const logs = await bash('tail -n 10 */logs/*', scratch.path);
+        assert.fail(`not within ${TIMEOUT_MS} ms: ${what}\n${logs}`);
+      }
       await new Promise((resolve) => setTimeout(resolve, 50));
     }
   }
 
+  async function produceToEachPartition(value: string): Promise<void> {
+    await using producer = createProducer(clientOptions('app'));
+    await Promise.all([0, 1, 2].map((partition) => producer.send({ topic: 'orders', partition, value })));
+  }
+
   before(async () => {
     const ports = await freePorts(12);
-    for (const number of [1, 2, 3]) {
+    for (const [index, name] of ['one', 'two', 'three'].entries()) {
       const [clientPort = 0, quorumPort = 0, electionPort = 0, kafkaPort = 0] = ports.splice(0, 4);
-      const dir = scratch.dir(`host-${number}`);
+      const [number, dir] = [index + 1, scratch.dir(name)];
       const brokerId = process.pid + 200_000 + number;
-      hosts.push({ number, dir, brokerId, clientPort, quorumPort, electionPort, kafkaPort });
+      hosts.push({ number, name, dir, brokerId, clientPort, quorumPort, electionPort, kafkaPort });
     }
+    await bash(onLoopback(documented('openssl')), workstation);
+    writeFileSync(join(workstation, 'admin.properties'), documented('# admin.properties'));
     for (const host of hosts) {
-      mkdirSync(join(host.dir, 'zookeeper'));
-      writeFileSync(join(host.dir, 'zookeeper/myid'), `${host.number}\n`);
+      copyFileSync(join(workstation, 'ca.pem'), join(host.dir, 'ca.pem'));
+      copyFileSync(join(workstation, `${host.name}.pem`), join(host.dir, 'host.pem'));
       for (const name of ['zoo.cfg', 'server.properties']) {
-        writeFileSync(join(host.dir, name), forHost(host, documented(name)));
+        writeFileSync(join(host.dir, name), forHost(host, documented(`# ${name}`)));
       }
     }
   });
@@ -114,10 +131,9 @@ describe('three hosts of ZooKeeper and Kafka', { timeout: 240_000 }, () => {
     scratch.remove();
   });
 
-  it('start ZooKeeper, of which one leads', async () => {
-    const started = await Promise.all(hosts.map((host) => zk(host, 'start')));
-    for (const { stdout, stderr } of started)
-      assert.equal(stdout, 'Starting zookeeper ... STARTED\n', stderr);
+  it('elects a ZooKeeper leader', async () => {
+    for (const stdout of await Promise.all(hosts.map(startZooKeeper)))
+      assert.equal(stdout, 'Starting zookeeper ... STARTED\n');
     await eventually('one leader and two followers', async () => {
       const modes = await Promise.all(hosts.map(async (host) => (await zk(host, 'status')).stdout));
       const count = (mode: string) => modes.filter((text) => text.includes(`Mode: ${mode}`)).length;
@@ -125,84 +141,51 @@ describe('three hosts of ZooKeeper and Kafka', { timeout: 240_000 }, () => {
     });
   });
 
-  it('start brokers, which find each other below the path in zookeeper.connect', async () => {
-    const started = await Promise.all(hosts.map(startBroker));
-    for (const { code, stderr } of started) assert.equal(code, 0, stderr);
-    for (const { kafkaPort } of hosts) {
-      await eventually('three brokers', async () => {
-        const client = await RawKafkaClient.connect(net, { host: '127.0.0.1', port: kafkaPort });
-        const { brokers: found } = await client.call(Metadata, 1, { topics: [] });
-        client.destroy();
-        return found.length === 3;
-      });
-    }
+  it('starts three brokers', async () => {
+    await Promise.all(hosts.map(startBroker));
+    await using admin = createAdmin(clientOptions('admin'));
+    await eventually('three brokers', async () => (await admin.apiVersions()).size === 3);
   });
 
-  async function metadata(host: Host | undefined) {
-    const client = await RawKafkaClient.connect(net, { host: '127.0.0.1', port: host?.kafkaPort ?? 0 });
-    try {
-      return await client.call(Metadata, 4, { topics: [{ name: 'orders' }], allowAutoTopicCreation: false });
-    } finally {
-      client.destroy();
-    }
-  }
-
-  /** Appends a record to each partition of the topic with acks=all; whether all were taken. */
-  async function append(host: Host | undefined, text: string): Promise<boolean> {
-    const { brokers: known, topics } = await metadata(host);
-    const partitions = topics[0]?.partitions ?? [];
-    const done = partitions.map(async ({ partitionIndex: index, leaderId }) => {
-      const port = known.find(({ nodeId }) => nodeId === leaderId)?.port;
-      if (port === undefined) return false;
-      const client = await RawKafkaClient.connect(net, { host: '127.0.0.1', port });
-      try {
-        const records = buildBatch([{ timestamp: 0, key: null, value: Buffer.from(text) }]);
-        const topicData = [{ name: 'orders', partitionData: [{ index, records }] }];
-        const answer = await client.call(Produce, 9, { acks: -1, timeoutMs: 10_000, topicData });
-        return answer.responses[0]?.partitionResponses[0]?.errorCode === ErrorCode.NONE;
-      } finally {
-        client.destroy();
-      }
-    });
-    return partitions.length === 3 && (await Promise.all(done)).every(Boolean);
-  }
-
-  it('make topics with the settings of the files, and replicate them', async () => {
-    const { brokers: found, controllerId } = await metadata(hosts[2]);
-    const controller = found.find(({ nodeId }) => nodeId === controllerId);
-    const admin = await RawKafkaClient.connect(net, { host: '127.0.0.1', port: controller?.port ?? 0 });
-    const topic = { name: 'orders', numPartitions: -1, replicationFactor: -1, assignments: [], configs: [] };
-    const created = await admin.call(CreateTopics, 5, {
-      topics: [topic],
-      timeoutMs: 30_000,
-      validateOnly: false,
-    });
-    admin.destroy();
-    const [orders] = created.topics;
-    assert.equal(orders?.errorCode, ErrorCode.NONE);
-    assert.deepEqual([orders?.numPartitions, orders?.replicationFactor], [3, 3]);
-    const setting = (name: string) => orders?.configs?.find((config) => config.name === name)?.value;
+  it('replicates a topic that the application may use', async () => {
+    assert.match(await bash(onLoopback(documented('topic create')), workstation), /^hello\n$/m);
+    await using admin = createAdmin(clientOptions('admin'));
+    const orders = (await admin.describeTopics(['orders'])).get('orders');
+    assert.deepEqual(
+      orders?.partitions.map(({ replicas }) => replicas.length),
+      [3, 3, 3],
+    );
+    const configs = (await admin.describeConfigs([{ type: 'TOPIC', name: 'orders' }])).get('TOPIC:orders');
+    const setting = (name: string) => configs?.entries.find((entry) => entry.name === name)?.value;
     assert.deepEqual([setting('min.insync.replicas'), setting('retention.ms')], ['2', '604800000']);
-    await eventually('records are taken', () => append(hosts[0], 'all are there').catch(() => false));
   });
 
-  it('go on without one host, and take it back', async () => {
-    const [first, second] = hosts;
+  it('denies the application everything else', async () => {
+    await using app = createAdmin(clientOptions('app'));
+    await assert.rejects(
+      async () => await app.createTopics([{ name: 'salaries' }]),
+      (error) => error instanceof KafkaError && error.code === 'TOPIC_AUTHORIZATION_FAILED',
+    );
+  });
+
+  it('stays available without one host, which then catches up', async () => {
+    const [first] = hosts;
     assert(first !== undefined);
     for (const { pid, command } of running()) if (command.includes(first.dir)) process.kill(pid, 'SIGKILL');
-    await eventually('others lead', () => append(second, 'one is gone').catch(() => false));
-    assert.equal((await zk(first, 'start')).stdout, 'Starting zookeeper ... STARTED\n');
-    assert.equal((await startBroker(first)).code, 0);
-    await eventually('all are in sync again', async () => {
-      const { topics } = await metadata(second);
-      return topics[0]?.partitions.every(({ isrNodes }) => isrNodes.length === 3) === true;
+    await produceToEachPartition('one host is down');
+    await startZooKeeper(first);
+    await startBroker(first);
+    await using admin = createAdmin(clientOptions('admin'));
+    await eventually('all replicas are in sync', async () => {
+      const orders = (await admin.describeTopics(['orders'])).get('orders');
+      return orders?.partitions.every(({ isr }) => isr.length === 3) === true;
     });
-    assert.equal(await append(first, 'all are there again'), true);
+    await produceToEachPartition('all hosts are up');
   });
 
-  it('stop one broker by its id, and then all', async () => {
+  it('stops one broker by its id, and then all', async () => {
     const stop = (...args: string[]) =>
-      runScript(launcher('kafka-server-stop.sh'), args, { cwd: hosts[0]?.dir ?? '' });
+      runScript(launcher('kafka-server-stop.sh'), args, { cwd: workstation });
     const [first, ...rest] = hosts;
     assert.equal((await stop(`--node-id=${first?.brokerId}`)).code, 0);
     await eventually('two brokers', async () => brokers().length === 2);
