@@ -18,8 +18,8 @@ export class ConcurrencyLimiter {
   }
 
   /**
-   * Calls `begin` when a slot is free, synchronously if one is free now. Release the slot with {@link
-   * ConcurrencyLimiter.leave}.
+   * Calls `begin` when a slot is free, synchronously if one is free now. Release the slot with
+   * {@link ConcurrencyLimiter.leave}.
    */
   enter(begin: () => void): void {
     if (this.free === 0) {

@@ -4,8 +4,8 @@ import { type OptionSpec, type OptionSpecs, takesValue } from './option-spec.ts'
 
 /**
  * Parses a command line like joptsimple with abbreviations disabled. Accepts `--flag value` and
- * `--flag=value`, one or two hyphens, any order, repeats, and `--` before non-option arguments. Throws {@link
- * OptionError}.
+ * `--flag=value`, one or two hyphens, any order, repeats, and `--` before non-option arguments. Throws
+ * {@link OptionError}.
  */
 export function parseOptions<Specs extends OptionSpecs>(
   specs: Specs,

@@ -31,8 +31,8 @@ export function unescaped(text: string): string {
 }
 
 /**
- * Compiles a format like kcat's `-f`: `%t %p %o %k %s %T %h`, and the sizes `%K %S`. Throws {@link
- * UsageError}.
+ * Compiles a format like kcat's `-f`: `%t %p %o %k %s %T %h`, and the sizes `%K %S`. Throws
+ * {@link UsageError}.
  */
 export function recordFormat(format: string): Part {
   const parts: Part[] = [];

@@ -20,8 +20,8 @@ export function parseTime(text: string): number | undefined {
 }
 
 /**
- * Parses a position like kcat's `-o`: `beginning`, `end`, `stored`, `5`, `-5` or `s@TIME`. Throws {@link
- * UsageError}.
+ * Parses a position like kcat's `-o`: `beginning`, `end`, `stored`, `5`, `-5` or `s@TIME`. Throws
+ * {@link UsageError}.
  */
 export function parseBegin(text: string): Begin {
   if (text === 'beginning' || text === 'earliest') return 'beginning';

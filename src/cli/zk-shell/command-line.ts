@@ -44,8 +44,8 @@ export class CommandLine {
 
 /**
  * Parses like DefaultParser in commons-cli 1.5: options may appear anywhere, short options may be combined
- * (`-sw`), a value may follow directly (`-v3`) or after `=`, and `--` ends the options. Throws {@link
- * CommandLineError}.
+ * (`-sw`), a value may follow directly (`-v3`) or after `=`, and `--` ends the options. Throws
+ * {@link CommandLineError}.
  */
 export function parseCommandLine(words: readonly string[], rules: OptionRules): CommandLine {
   const parser = new Parser(rules);

@@ -13,8 +13,8 @@ export type VersionCheck = ZooKeeperOp & { op: 'check' };
 
 /**
  * Applies controller writes atomically, provided that `/controller_epoch` still has this controller's
- * version, which fences a previous controller. Fails with {@link ControllerMovedError}, or with the {@link
- * ZooKeeperError} of the failed write.
+ * version, which fences a previous controller. Fails with {@link ControllerMovedError}, or with the
+ * {@link ZooKeeperError} of the failed write.
  */
 export function fencedWrites(
   zk: ZkConnection,

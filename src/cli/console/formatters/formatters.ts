@@ -31,8 +31,8 @@ class NoOpFormatter implements MessageFormatter {
 }
 
 /**
- * Creates the formatter for a Java class name. Deprecated names are reported to `warn`. Throws {@link
- * JavaError} (`ClassNotFoundException`) for an unknown class.
+ * Creates the formatter for a Java class name. Deprecated names are reported to `warn`. Throws
+ * {@link JavaError} (`ClassNotFoundException`) for an unknown class.
  */
 export function createFormatter(
   className: string,

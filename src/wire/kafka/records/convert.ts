@@ -12,8 +12,8 @@ const BATCH_US = 20;
  * Down-converts batches for old Fetch versions. Control batches and headers are dropped. Records below
  * `firstOffset` are dropped from uncompressed batches, because old librdkafka would deliver them twice;
  * compressed batches stay whole. Batches already in an old enough format pass through by reference. Batches
- * beyond `limitBytes`, except the first, are left for the next fetch. Throws {@link
- * UnsupportedCompressionError} for zstd.
+ * beyond `limitBytes`, except the first, are left for the next fetch. Throws
+ * {@link UnsupportedCompressionError} for zstd.
  */
 export function* downConvert(
   batches: Iterable<RecordBatch>,

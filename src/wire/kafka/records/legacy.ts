@@ -38,8 +38,8 @@ function recordOverhead(magic: LegacyMagic): number {
 }
 
 /**
- * Reads the key, value and timestamp of one message, without decompressing. Throws {@link
- * InvalidRecordError}.
+ * Reads the key, value and timestamp of one message, without decompressing. Throws
+ * {@link InvalidRecordError}.
  */
 export function readLegacyFields(message: RecordBatch): LegacyFields {
   const { buffer, end } = message;
