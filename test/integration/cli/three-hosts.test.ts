@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
+import { execFile, spawnSync } from 'node:child_process';
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
@@ -33,8 +33,11 @@ interface Host {
   readonly kafkaPort: number;
 }
 
+const skip =
+  spawnSync('openssl', ['version']).status === 0 ? false : 'the page creates its certificates with openssl';
+
 /** Runs the page's commands and files. Each host is a directory and a set of ports on 127.0.0.1. */
-describe('a TLS cluster on three hosts', { timeout: 240_000 }, () => {
+describe('a TLS cluster on three hosts', { timeout: 240_000, skip }, () => {
   const scratch = new Workspace('three-hosts');
   const workstation = scratch.dir('workstation');
   const hosts: Host[] = [];

@@ -7,8 +7,10 @@ import { find } from '../../support/docs/page.ts';
 const NOT_RUN = [
   'README.md: installs and builds the repository',
   'README.md: runs all tests',
-  'docs/operations/running.md: in the walk-through, which test/integration/cli/three-hosts.test.ts runs',
-  'docs/operations/running.md: in the walk-through, which test/integration/cli/three-hosts.test.ts runs',
+  'docs/operations/deploying-a-cluster.md: in the walk-through, which test/integration/cli/three-hosts.test.ts runs',
+  'docs/operations/deploying-a-cluster.md: in the walk-through, which test/integration/cli/three-hosts.test.ts runs',
+  'docs/operations/deploying-a-cluster.md: in the walk-through, which test/integration/cli/three-hosts.test.ts runs',
+  'docs/operations/deploying-a-cluster.md: in the walk-through, which test/integration/cli/three-hosts.test.ts runs',
   'docs/operations/running.md: writes to /tmp/zookeeper and /tmp/kafka-logs, as the samples say',
   'docs/operations/listeners.md: needs a ZooKeeper',
   'docs/operations/listeners.md: needs a broker with that listener',
