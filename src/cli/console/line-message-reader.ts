@@ -1,3 +1,4 @@
+import { errorMessage } from '../../base/error-message.ts';
 import { JavaError } from '../java/java-error.ts';
 
 /** The record parsed from a line. */
@@ -134,7 +135,7 @@ function pattern(text: string): RegExp {
   try {
     return new RegExp(text, 'g');
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     throw new JavaError('java.util.regex.PatternSyntaxException', `${reason} near index 0\n${text}`);
   }
 }

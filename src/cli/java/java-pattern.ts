@@ -1,3 +1,4 @@
+import { errorMessage } from '../../base/error-message.ts';
 import { JavaError } from './java-error.ts';
 
 /**
@@ -8,7 +9,6 @@ export function javaPattern(text: string): RegExp {
   try {
     return new RegExp(`^(?:${text})$`, 's');
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
-    throw new JavaError('java.util.regex.PatternSyntaxException', `${reason}\n${text}`);
+    throw new JavaError('java.util.regex.PatternSyntaxException', `${errorMessage(error)}\n${text}`);
   }
 }

@@ -1,4 +1,5 @@
 import { Argument, type Command, InvalidArgumentError, Option } from 'commander';
+import { errorMessage } from '../../base/error-message.ts';
 import { collectOverride, parsePort } from '../common/overrides.ts';
 import { completionScript, SHELLS, type Shell } from './completion.ts';
 import { action, collected, keyValue, streamingAction, wholeNumber } from './verb.ts';
@@ -38,7 +39,7 @@ function orUsage<T>(parse: (text: string, before?: T) => T) {
     try {
       return parse(text, before);
     } catch (error) {
-      throw new InvalidArgumentError(error instanceof Error ? error.message : String(error));
+      throw new InvalidArgumentError(errorMessage(error));
     }
   };
 }

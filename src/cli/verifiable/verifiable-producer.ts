@@ -1,3 +1,4 @@
+import { errorMessage } from '../../base/error-message.ts';
 import { javaDoubleText } from '../../base/java-double.ts';
 import { Producer } from '../../clients/kafka/producer/producer.ts';
 import type { Sendable } from '../../clients/kafka/producer/producer-options.ts';
@@ -43,7 +44,7 @@ export async function runVerifiableProducer(values: ArgValues): Promise<number> 
       (error: unknown) => {
         const known = asJavaError(error);
         const javaClass = known instanceof JavaError ? known.javaClass : 'java.lang.RuntimeException';
-        const message = known instanceof Error ? known.message : String(known);
+        const message = errorMessage(known);
         events.print('producer_send_error', { topic, key, value, exception: `class ${javaClass}`, message });
       },
     );

@@ -1,3 +1,4 @@
+import { errorMessage } from '../../base/error-message.ts';
 import type { WatcherTypeName } from '../../clients/index.ts';
 import { lastOfEachKey, parseProperties } from '../../storage/properties.ts';
 import { textOfFile } from '../../storage/text-file.ts';
@@ -159,7 +160,7 @@ function membersOf(path: string, read: (path: string) => string): string {
     if (lines.length === 0) throw new Error(': it lists no server.N');
     return lines.map(({ key, value }) => `${key}=${value}`).join('\n');
   } catch (error) {
-    throw new ShellError(`Error processing ${path}${error instanceof Error ? error.message : String(error)}`);
+    throw new ShellError(`Error processing ${path}${errorMessage(error)}`);
   }
 }
 

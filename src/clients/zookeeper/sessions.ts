@@ -1,5 +1,6 @@
 import { checkedSignal } from '../../base/checked-signal.ts';
 import { ConfigError } from '../../base/config-keys/config-error.ts';
+import { errorMessage } from '../../base/error-message.ts';
 import { pause } from '../../base/pause.ts';
 import type { Env } from '../../env/env.ts';
 import type { ZooKeeperClientOptions } from './core/client-options.ts';
@@ -113,7 +114,7 @@ async function workIn(
     abort.abort();
     await client.close();
   }
-  return signal.reason instanceof Error ? signal.reason.message : String(signal.reason);
+  return errorMessage(signal.reason);
 }
 
 function isCausedBySessionLoss(error: unknown, signal: AbortSignal): boolean {

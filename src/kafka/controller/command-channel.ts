@@ -1,3 +1,4 @@
+import { errorMessage } from '../../base/error-message.ts';
 import type { Log } from '../../env/log.ts';
 import type { Timer, Timers } from '../../env/timers.ts';
 import type { CommandResult, ControllerCommand } from '../metadata/controller-commands.ts';
@@ -131,7 +132,7 @@ class CommandQueue {
           this.#env.log.warn('the controller does not reach a broker; trying again until it is gone', {
             broker: this.#brokerId,
             command: command.kind,
-            reason: error instanceof Error ? error.message : String(error),
+            reason: errorMessage(error),
             retryMs,
           });
         }

@@ -1,4 +1,5 @@
 import { assert } from '../../base/assert.ts';
+import { errorMessage } from '../../base/error-message.ts';
 import { isOutOfDescriptors } from '../../base/out-of-descriptors.ts';
 import type { TimeSlicer } from '../../base/time-slicer.ts';
 import type { Clock } from '../../env/clock.ts';
@@ -274,7 +275,7 @@ export class CoordinatorRuntime<R, T, S extends CoordinatorShard<R, T>> {
     } catch (error) {
       // The zstd codec could not be loaded; no record of that batch has been replayed.
       if (isOutOfDescriptors(error)) this.loadAgainFrom(partition, offset);
-      else this.fail(partition, error instanceof Error ? error.message : String(error));
+      else this.fail(partition, errorMessage(error));
       return;
     }
     if (!isLoading()) return;
@@ -323,7 +324,7 @@ export class CoordinatorRuntime<R, T, S extends CoordinatorShard<R, T>> {
       yield* partition.shard.loaded();
     } catch (error) {
       // The stored state is inconsistent. That is a bug here or in its writer, but must not stop the broker.
-      this.fail(partition, error instanceof Error ? error.message : String(error));
+      this.fail(partition, errorMessage(error));
       return;
     }
     partition.status = 'active';

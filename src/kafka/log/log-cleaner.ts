@@ -1,3 +1,4 @@
+import { errorMessage } from '../../base/error-message.ts';
 import type { Env } from '../../env/env.ts';
 import type { Timer } from '../../env/timers.ts';
 import { type TopicPartition, topicPartitionKey } from '../../wire/kafka/topic-partition.ts';
@@ -357,7 +358,7 @@ export class LogCleaner {
       if (!log.cleanable.isOffline) this.env.log.error(error.message);
       return;
     }
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     this.uncleanable.set(log, reason);
     this.env.log.error(`${log.directory} cannot be cleaned, and is left as it is until a restart`, { error });
   }

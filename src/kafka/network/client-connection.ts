@@ -1,4 +1,5 @@
 import { ByteReader } from '../../base/byte-reader.ts';
+import { errorMessage } from '../../base/error-message.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import type { RefusalLog } from '../../base/refusal-log.ts';
 import type { Env } from '../../env/env.ts';
@@ -324,7 +325,7 @@ export class ClientConnection implements Client, ConnectionHandler {
   private failResponse(error: unknown): void {
     if (this.closed) return;
     const { clientHost: client, listenerName: listener } = this.info;
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     this.options.refusals.warn('closing a connection: the rest of an answer cannot be read', {
       client,
       listener,

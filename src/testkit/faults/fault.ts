@@ -1,5 +1,6 @@
 import { AssertionError } from 'node:assert';
 import { millisecondsOf } from '../../base/duration.ts';
+import { errorMessage } from '../../base/error-message.ts';
 import { refuseUnknown, wholeNumber } from '../common/checks.ts';
 import type { FaultHost } from '../common/fault-host.ts';
 import type { WaitOptions } from '../common/waiting.ts';
@@ -136,7 +137,7 @@ export class LiveFault implements Fault {
 
   /** Reports that a predicate threw or that the cluster could not apply the fault. */
   fail(cause: unknown, isMistake = false): void {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = errorMessage(cause);
     this.#failure ??= new Error(`the fault ${this.#description} has failed: ${reason}`, { cause });
     this.#host.failed(this.#failure, isMistake);
     this.lift();

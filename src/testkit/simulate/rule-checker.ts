@@ -1,3 +1,4 @@
+import { errorMessage } from '../../base/error-message.ts';
 import { type Check, type Evidence, evidenceOf, type Rule } from './rules.ts';
 
 /** A rule violation, which ends the run. */
@@ -53,7 +54,7 @@ function firstFailing(checks: Checks): Breakage | undefined {
     try {
       verdict = check();
     } catch (cause) {
-      return { rule, detail: cause instanceof Error ? cause.message : String(cause), cause };
+      return { rule, detail: errorMessage(cause), cause };
     }
     if (verdict === true || verdict === undefined) continue;
     if (verdict === false) return { rule, detail: 'it does not hold' };

@@ -1,3 +1,4 @@
+import { errorMessage } from '../../base/error-message.ts';
 import { getOrPut } from '../../base/get-or-put.ts';
 import { Admin } from '../../clients/kafka/admin/admin.ts';
 import type { ClusterOptions } from '../../clients/kafka/cluster/cluster-options.ts';
@@ -61,7 +62,7 @@ export class Replay {
         const waitMs = originMs + atMs / speed - clock.monotonicMs();
         if (waitMs > 0) await new Promise<void>((resolve) => timers.after(waitMs, resolve));
         await this.#take(step).catch((cause: unknown) => {
-          const reason = cause instanceof Error ? cause.message : String(cause);
+          const reason = errorMessage(cause);
           throw new Error(
             `the replay has stopped ${atMs} ms into the recording, where it was to ${describe(step)}: ${reason}`,
             { cause },

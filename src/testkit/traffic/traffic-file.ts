@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { errorMessage } from '../../base/error-message.ts';
 import { parseJson } from '../../base/json.ts';
 import type { ApiName } from '../../wire/kafka/apis.ts';
 import { itemsOf, type Struct, TOPIC_RESOURCE } from '../requests/subjects.ts';
@@ -100,7 +101,7 @@ export function decodeRecording(content: Buffer, path: string): Recording {
       requests.push(recordedOf(parsed(lines[line - 1]) ?? {}, recording));
     return recording;
   } catch (error) {
-    throw damaged(`in line ${line} ${error instanceof Error ? error.message : String(error)}`, error);
+    throw damaged(`in line ${line} ${errorMessage(error)}`, error);
   }
 }
 

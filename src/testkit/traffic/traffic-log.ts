@@ -1,3 +1,4 @@
+import { errorMessage } from '../../base/error-message.ts';
 import {
   closeConnection,
   type HandlerReturn,
@@ -172,8 +173,7 @@ export class TrafficLog {
     try {
       return fitsWhere(where, seen);
     } catch (cause) {
-      const reason = cause instanceof Error ? cause.message : String(cause);
-      this.#failure = new Error(`the where of traffic.record has failed: ${reason}`, { cause });
+      this.#failure = new Error(`the where of traffic.record has failed: ${errorMessage(cause)}`, { cause });
       this.stop();
       return false;
     }

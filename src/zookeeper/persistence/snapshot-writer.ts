@@ -1,4 +1,5 @@
 import { ByteWriter } from '../../base/byte-writer.ts';
+import { errorMessage } from '../../base/error-message.ts';
 import type { DiskFile } from '../../env/disk.ts';
 import type { Env } from '../../env/env.ts';
 import {
@@ -299,7 +300,7 @@ class SnapshotWriter {
   }
 
   private failed(cause: unknown): PersistenceError {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = errorMessage(cause);
     const failure = new PersistenceError(
       `cannot write the snapshot ${this.path}: ${reason}. ` +
         'The server goes on with the older ones; free or repair the disk',

@@ -1,5 +1,6 @@
 import { dirname } from 'node:path';
 import { assert } from '../../base/assert.ts';
+import { errorMessage } from '../../base/error-message.ts';
 import { hex } from '../../base/hex.ts';
 import { Sequence } from '../../base/sequence.ts';
 import type { DiskLock } from '../../env/disk.ts';
@@ -460,7 +461,7 @@ export class Store {
       disk.makeDirectory(directory);
       disk.syncDirectory(dirname(directory));
     } catch (cause) {
-      const reason = cause instanceof Error ? cause.message : String(cause);
+      const reason = errorMessage(cause);
       throw new PersistenceError(
         `cannot create ${directory}: ${reason}. Make its parent writable for this user, or set another dataDir`,
         { cause },

@@ -1,4 +1,5 @@
 import { assert } from '../../base/assert.ts';
+import { errorMessage } from '../../base/error-message.ts';
 import { hex } from '../../base/hex.ts';
 import { isOutOfDescriptors } from '../../base/out-of-descriptors.ts';
 import type { DiskFile } from '../../env/disk.ts';
@@ -336,7 +337,7 @@ export class TxnLog {
   }
 
   private fail(cause: unknown, waiters: readonly Waiter[]): void {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = errorMessage(cause);
     this.failure ??= new PersistenceError(
       `cannot write the transaction log in ${this.options.directory}: ${reason}. ` +
         `${isOutOfDescriptors(cause) ? DESCRIPTOR_REMEDY : 'Free or repair the disk'}, then restart the server`,

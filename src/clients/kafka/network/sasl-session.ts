@@ -1,3 +1,4 @@
+import { errorMessage } from '../../../base/error-message.ts';
 import { pause } from '../../../base/pause.ts';
 import type { Env } from '../../../env/env.ts';
 import {
@@ -93,7 +94,7 @@ export class SaslSession {
       const isBrokers =
         refusal instanceof AuthenticationError && refusal.code === 'SASL_AUTHENTICATION_FAILED';
       if (refusal !== undefined && !isBrokers) throw refusal;
-      const reason = cause instanceof Error ? cause.message : String(cause);
+      const reason = errorMessage(cause);
       throw new AuthenticationError('SASL_AUTHENTICATION_FAILED', this.address, reason, { cause });
     }
     // A custom mechanism may have swallowed the broker's error.

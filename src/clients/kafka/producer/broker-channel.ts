@@ -1,3 +1,4 @@
+import { errorMessage } from '../../../base/error-message.ts';
 import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
 import { ProduceRequest, ProduceResponse } from '../../../wire/kafka/messages/00-produce.ts';
 import { type Infer, ZERO_UUID } from '../../../wire/kafka/schema/index.ts';
@@ -255,7 +256,7 @@ function failed(error: unknown): ProduceOutcome {
   const failure =
     error instanceof KafkaError
       ? error
-      : new KafkaError('INVALID_ARGUMENT', error instanceof Error ? error.message : String(error), {
+      : new KafkaError('INVALID_ARGUMENT', errorMessage(error), {
           cause: error,
         });
   const errorCode = failure.retriable ? ErrorCode.NETWORK_EXCEPTION : ErrorCode.UNKNOWN_SERVER_ERROR;

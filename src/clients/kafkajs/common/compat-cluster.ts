@@ -1,3 +1,4 @@
+import { errorMessage } from '../../../base/error-message.ts';
 import { getOrPut } from '../../../base/get-or-put.ts';
 import type { Env } from '../../../env/env.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
@@ -78,8 +79,7 @@ async function brokersOf({ brokers }: KafkaConfig): Promise<string[]> {
   try {
     found = typeof brokers === 'function' ? await brokers() : brokers;
   } catch (error) {
-    const text = error instanceof Error ? error.message : String(error);
-    throw new KafkaJSConnectionError(`Failed to connect: "config.brokers" threw: ${text}`);
+    throw new KafkaJSConnectionError(`Failed to connect: "config.brokers" threw: ${errorMessage(error)}`);
   }
   if (!Array.isArray(found))
     throw new KafkaJSNonRetriableError('Failed to connect: brokers should be an array');

@@ -1,3 +1,4 @@
+import { errorMessage } from '../../../base/error-message.ts';
 import { shortened } from '../../../base/shortened.ts';
 
 /**
@@ -43,8 +44,7 @@ export class SchemaRegistryError extends Error {
 }
 
 /** Shortens the message, because libraries quote their input, which can have any size. */
-export const reasonOf = (error: unknown): string =>
-  shortened(error instanceof Error ? error.message : String(error), 500);
+export const reasonOf = (error: unknown): string => shortened(errorMessage(error), 500);
 
 /** Wraps any error of a library, including a stack overflow, in an error of `code`. */
 export function failure(code: SchemaRegistryErrorCode, what: string, error: unknown): SchemaRegistryError {

@@ -1,3 +1,4 @@
+import { errorMessage } from '../../../base/error-message.ts';
 import type { Stat } from '../../../wire/zookeeper/data.ts';
 import { childOf, withRetries } from '../core/retry.ts';
 import type { WatchEvent } from '../core/watches.ts';
@@ -137,7 +138,7 @@ export class CachedNodes {
         if (this.lost.aborted) return;
       }
     } catch (error) {
-      this.end(error instanceof Error ? error.message : String(error));
+      this.end(errorMessage(error));
     } finally {
       this.reading = undefined;
     }

@@ -1,4 +1,5 @@
 import { checkedSignal } from '../../../base/checked-signal.ts';
+import { errorMessage } from '../../../base/error-message.ts';
 import { deleteForSure, withRetries } from '../core/retry.ts';
 import { SessionTrust } from '../core/session-trust.ts';
 import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
@@ -71,7 +72,7 @@ export class Holding {
       const stat = await withRetries(this.client, () => this.client.exists(this.path, watch));
       if (stat === null) this.lose('its node was deleted');
     } catch (error) {
-      this.lose(`its node cannot be watched: ${error instanceof Error ? error.message : String(error)}`);
+      this.lose(`its node cannot be watched: ${errorMessage(error)}`);
     }
   }
 

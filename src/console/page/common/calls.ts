@@ -1,3 +1,4 @@
+import { errorMessage } from '../../../base/error-message.ts';
 import type { AllCalls } from '../../api/all-calls.ts';
 import type { CallKind, Failure, Given, Sent } from '../../api/call.ts';
 import { texts } from './language.ts';
@@ -25,7 +26,7 @@ export class CallError extends Error {
 /** Converts any thrown value to a displayable failure. */
 export function failureOf(error: unknown): Failure {
   if (error instanceof CallError) return error;
-  return { code: 'ERROR', message: error instanceof Error ? error.message : String(error) };
+  return { code: 'ERROR', message: errorMessage(error) };
 }
 
 function unreachable(): never {

@@ -1,3 +1,4 @@
+import { errorMessage } from '../../../base/error-message.ts';
 import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
 import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
@@ -189,7 +190,7 @@ export class ReplicaFetcher {
           this.failing = false;
           onResponse(answer);
         }),
-      (error: unknown) => settle(() => this.pause(error instanceof Error ? error.message : String(error))),
+      (error: unknown) => settle(() => this.pause(errorMessage(error))),
     );
   }
 

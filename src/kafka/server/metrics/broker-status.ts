@@ -1,4 +1,5 @@
 import { ConfigError } from '../../../base/config-keys/config-error.ts';
+import { errorMessage } from '../../../base/error-message.ts';
 import { lazyImport } from '../../../base/lazy-import.ts';
 import type { Env } from '../../../env/env.ts';
 import { withLogger } from '../../../env/log.ts';
@@ -48,7 +49,7 @@ export class BrokerStatus implements Observed, MetricSource {
     const observed = { sources: () => this.sources(), whyNotReady: () => this.whyNotReady() };
     const options = { ...metricsAddress(listener), ...observed, process: this.process };
     this.endpoint = await openMetricsEndpoint(this.env, options).catch((error: unknown) => {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = errorMessage(error);
       throw new ConfigError(
         `${METRICS_LISTENER}: cannot listen on ${listener} (${reason}): name another address`,
         METRICS_LISTENER,

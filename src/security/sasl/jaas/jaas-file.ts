@@ -1,5 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { ConfigError } from '../../../base/config-keys/config-error.ts';
+import { errorMessage } from '../../../base/error-message.ts';
 import type { Disk } from '../../../env/disk.ts';
 import { textOfFile } from '../../../storage/text-file.ts';
 import { type JaasSections, parseJaasFile } from './parse.ts';
@@ -22,7 +23,7 @@ export function readJaasFile(disk: Disk, properties: ReadonlyMap<string, string>
     if ((stat?.size ?? 0) > MAX_BYTES) throw new Error('it is too large to be one');
     content = disk.readFile(path);
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = errorMessage(error);
     throw new ConfigError(
       `JAAS file ${named} cannot be read (${why}): let -D${JAAS_FILE_PROPERTY} name a file that can`,
       JAAS_FILE_PROPERTY,

@@ -33,9 +33,6 @@ const REDIRECTS = [301, 302, 303, 307, 308];
 /** HTTP statuses that Kafka does not retry. */
 const FINAL = [400, 401, 402, 403, 404, 405, 406, 407, 409, 410, 411, 412, 413, 414, 415, 501, 505];
 
-export const textOfError = (error: unknown): string =>
-  error instanceof Error ? error.message : String(error);
-
 /** Formats a URL without the parts that may contain a secret. */
 export const shownUrl = ({ protocol, host, pathname }: URL): string => `${protocol}//${host}${pathname}`;
 

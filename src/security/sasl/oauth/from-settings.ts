@@ -1,4 +1,5 @@
 import { ConfigError } from '../../../base/config-keys/config-error.ts';
+import { errorMessage } from '../../../base/error-message.ts';
 import type { Env } from '../../../env/env.ts';
 import { tlsContext } from '../../../env/tls.ts';
 import { withJdkSettings } from '../../tls/jdk-settings.ts';
@@ -8,7 +9,7 @@ import type { ServerMechanism } from '../common/exchange.ts';
 import type { SaslSettings } from '../common/settings.ts';
 import type { JaasEntry } from '../jaas/parse.ts';
 import { bearerServer } from './bearer.ts';
-import { type Endpoint, fetchText, type Post, shownUrl, textOfError } from './endpoint.ts';
+import { type Endpoint, fetchText, type Post, shownUrl } from './endpoint.ts';
 import { type ClaimNames, checkedClaims, parseJwt, parseObject } from './jwt.ts';
 import { KeySet } from './key-set.ts';
 import { signedValidator } from './signed.ts';
@@ -94,7 +95,7 @@ export function jwksServer(env: Env, entry: JaasEntry, settings: SaslSettings): 
     name: 'OAUTHBEARER',
     prepare: () =>
       keys.load().catch((error: unknown) => {
-        const problem = `No keys from ${shownUrl(endpoint.url)} (${textOfError(error)})`;
+        const problem = `No keys from ${shownUrl(endpoint.url)} (${errorMessage(error)})`;
         throw new ConfigError(`${problem}: let ${JWKS_URL} name a JWKS that can be fetched`, JWKS_URL);
       }),
     start: () => bearerServer(validate),
@@ -149,7 +150,7 @@ export function endpointTokens(env: Env, entry: JaasEntry, settings: SaslSetting
     } catch (cause) {
       const remedy = `check ${TOKEN_URL}${post === undefined ? '' : ', clientId and clientSecret'}`;
       throw new Error(
-        `${shownUrl(endpoint.url)} gives none that can be used (${textOfError(cause)}): ${remedy}`,
+        `${shownUrl(endpoint.url)} gives none that can be used (${errorMessage(cause)}): ${remedy}`,
         { cause },
       );
     }

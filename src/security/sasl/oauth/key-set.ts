@@ -1,6 +1,7 @@
+import { errorMessage } from '../../../base/error-message.ts';
 import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
-import { type Endpoint, fetchText, shownUrl, textOfError } from './endpoint.ts';
+import { type Endpoint, fetchText, shownUrl } from './endpoint.ts';
 import { type KeySource, parseJwks, type WebKey } from './signed.ts';
 
 /**
@@ -69,7 +70,7 @@ export class KeySet implements KeySource {
       await this.fetch();
     } catch (error) {
       if (this.closing.signal.aborted) return;
-      const fields = { url: shownUrl(this.endpoint.url), reason: textOfError(error) };
+      const fields = { url: shownUrl(this.endpoint.url), reason: errorMessage(error) };
       this.env.log.warn('The JWKS cannot be refreshed; the keys from before stay in use', fields);
     }
     this.earliestForMissMs = this.env.clock.monotonicMs() + MIN_MISS_REFRESH_INTERVAL_MS;

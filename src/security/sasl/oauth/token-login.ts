@@ -1,8 +1,8 @@
+import { errorMessage } from '../../../base/error-message.ts';
 import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
 import { type ClientLogin, type SaslClient, SaslLoginError } from '../common/exchange.ts';
 import { type BearerToken, bearerClient, tokenProblem } from './bearer.ts';
-import { textOfError } from './endpoint.ts';
 
 /** `signal` is aborted when the client closes. */
 export type TokenProvider = (signal: AbortSignal) => BearerToken | Promise<BearerToken>;
@@ -59,7 +59,7 @@ export function bearerLogin(env: LoginEnv, provider: TokenProvider, rule = DEFAU
     const refresh = () =>
       fetchOnce().catch((error: unknown) => {
         if (closing.signal.aborted) return;
-        env.log.warn('The token for OAUTHBEARER cannot be renewed', { reason: textOfError(error) });
+        env.log.warn('The token for OAUTHBEARER cannot be renewed', { reason: errorMessage(error) });
         refreshIn(RETRY_MS);
       });
     const boundedMs = Math.min(Math.max(delayMs, MIN_REFRESH_MS), MAX_REFRESH_MS);
@@ -71,7 +71,7 @@ export function bearerLogin(env: LoginEnv, provider: TokenProvider, rule = DEFAU
     try {
       token = await provider(closing.signal);
     } catch (cause) {
-      throw new SaslLoginError(`No token for OAUTHBEARER: ${textOfError(cause)}`, { cause });
+      throw new SaslLoginError(`No token for OAUTHBEARER: ${errorMessage(cause)}`, { cause });
     }
     const problem = tokenProblem(token);
     if (problem !== undefined)

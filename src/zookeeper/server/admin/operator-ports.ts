@@ -1,3 +1,4 @@
+import { errorMessage } from '../../../base/error-message.ts';
 import type { Env } from '../../../env/env.ts';
 import type { ProcessFacts } from '../../../env/process-facts.ts';
 import { openMetricsEndpoint } from '../../../metrics/endpoint.ts';
@@ -73,7 +74,7 @@ async function tryStart(
     env.log.info(`${what} listens`, { port: port.port });
     return port;
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     env.log.warn(`${what} cannot listen: set another ${remedy}`, { reason });
     return undefined;
   }

@@ -1,5 +1,6 @@
 import { BadValue } from '../../../base/bad-value.ts';
 import { closestWord } from '../../../base/closest-word.ts';
+import { errorMessage } from '../../../base/error-message.ts';
 import { isQuoted } from '../../../base/is-quoted.ts';
 import { shortened } from '../../../base/shortened.ts';
 import type { Disk } from '../../../env/disk.ts';
@@ -184,7 +185,7 @@ class ConfigReader {
     try {
       return this.disk.readFile(path);
     } catch (cause) {
-      const reason = cause instanceof Error ? cause.message : String(cause);
+      const reason = errorMessage(cause);
       throw new ZooKeeperConfigError(
         `cannot read ${path}: ${reason}. Give the path of a readable configuration file`,
         {
@@ -446,7 +447,7 @@ class ConfigReader {
     try {
       content = textOfFile(this.disk.readFile(path));
     } catch (cause) {
-      const reason = cause instanceof Error ? cause.message : String(cause);
+      const reason = errorMessage(cause);
       throw new ZooKeeperConfigError(
         `cannot read ${path}: ${reason}. Write the number of this server into it, the N of its server.N line`,
         { cause },

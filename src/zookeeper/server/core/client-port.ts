@@ -1,3 +1,4 @@
+import { errorMessage } from '../../../base/error-message.ts';
 import { isLoopback } from '../../../base/loopback.ts';
 import type { RefusalLog } from '../../../base/refusal-log.ts';
 import type { Env } from '../../../env/env.ts';
@@ -179,7 +180,7 @@ export class ClientPort {
     if (this.isClosed || isPlainClose(error)) return;
     refusals.warn('closing a connection: its handshake of TLS failed', {
       client: `${remoteHost}:${remotePort}`,
-      reason: error instanceof Error ? error.message : String(error),
+      reason: errorMessage(error),
     });
   }
 }

@@ -1,3 +1,4 @@
+import { errorMessage } from '../../../base/error-message.ts';
 import type { Connection, Net } from '../../../env/net.ts';
 
 /**
@@ -21,10 +22,6 @@ export async function connectFirst(
     return await Promise.any(attempts);
   } catch (error) {
     if (!(error instanceof AggregateError)) throw error;
-    throw new Error(error.errors.map(messageOf).join('; ') || 'no address is known', { cause: error });
+    throw new Error(error.errors.map(errorMessage).join('; ') || 'no address is known', { cause: error });
   }
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

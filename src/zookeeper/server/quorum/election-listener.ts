@@ -1,3 +1,4 @@
+import { errorMessage } from '../../../base/error-message.ts';
 import { MalformedError } from '../../../base/malformed-error.ts';
 import { RefusalLog } from '../../../base/refusal-log.ts';
 import type { Env } from '../../../env/env.ts';
@@ -41,7 +42,7 @@ export class ElectionPortError extends Error {
   override name = 'ElectionPortError';
 
   constructor({ host, port }: BindAddress, cause: unknown) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = errorMessage(cause);
     super(
       `cannot listen for elections on ${host ?? '*'}:${port}, the address in the line of this server: ${reason}. ` +
         'Check that the number in myid is that of this server, and that no other one is started with it',

@@ -1,3 +1,4 @@
+import { errorMessage } from '../../../base/error-message.ts';
 import { MalformedError } from '../../../base/malformed-error.ts';
 import { RefusalLog } from '../../../base/refusal-log.ts';
 import type { Env } from '../../../env/env.ts';
@@ -48,7 +49,7 @@ export function peerSecurity(env: Env, options: PeerSecurityOptions): PeerSecuri
     opening.catch((error: unknown) => {
       refusals.warn('a connection to another server cannot be secured', {
         remote: `${socket.remoteHost}:${socket.remotePort}`,
-        reason: error instanceof Error ? error.message : String(error),
+        reason: errorMessage(error),
       });
       throw error;
     });

@@ -1,3 +1,4 @@
+import { errorMessage } from '../../../base/error-message.ts';
 import { RefusalLog } from '../../../base/refusal-log.ts';
 import type { Env } from '../../../env/env.ts';
 import type { Net } from '../../../env/net.ts';
@@ -25,7 +26,7 @@ export function securedListen(env: Env, what: string, open: Opening): Net['liste
         if (isPlainClose(error)) return;
         refusals.warn(`refusing a connection to ${what}`, {
           remote: `${socket.remoteHost}:${socket.remotePort}`,
-          reason: error instanceof Error ? error.message : String(error),
+          reason: errorMessage(error),
         });
       });
     });

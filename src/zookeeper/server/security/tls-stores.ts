@@ -1,4 +1,5 @@
 import { ConfigError } from '../../../base/config-keys/config-error.ts';
+import { errorMessage } from '../../../base/error-message.ts';
 import type { Env } from '../../../env/env.ts';
 import { statAsync } from '../../../env/off-thread.ts';
 import type { Timer } from '../../../env/timers.ts';
@@ -100,7 +101,7 @@ export class TlsStores {
       env.log.info('the stores of TLS have been read anew', { keys: `${options.prefix}*` });
     } catch (error) {
       env.log.error('the stores of TLS have changed and cannot be used: those of before stay in use', {
-        reason: error instanceof Error ? error.message : String(error),
+        reason: errorMessage(error),
       });
     }
   }

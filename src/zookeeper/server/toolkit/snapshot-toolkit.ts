@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import { errorMessage } from '../../../base/error-message.ts';
 import { hex } from '../../../base/hex.ts';
 import { javaDate } from '../../../base/java-date.ts';
 import type { Disk } from '../../../env/disk.ts';
@@ -35,8 +36,7 @@ export async function loadSnapshot(disk: Disk, path: string): Promise<LoadedSnap
   const tree = new NodeCollector();
   const { sessions } = await readSnapshot(disk, { path, zxid, compression }, tree, MAX_VALUE_BYTES).catch(
     (cause: unknown) => {
-      const reason = cause instanceof Error ? cause.message : String(cause);
-      throw new PersistenceError(`${path} is damaged, or no snapshot: ${reason}`, { cause });
+      throw new PersistenceError(`${path} is damaged, or no snapshot: ${errorMessage(cause)}`, { cause });
     },
   );
   if (tree.root === undefined) throw new PersistenceError(`${path} has no root node`);

@@ -1,3 +1,4 @@
+import { errorMessage } from '../../../../base/error-message.ts';
 import { KafkaError } from '../../common/kafka-error.ts';
 import {
   type AsyncDeserializer,
@@ -80,7 +81,7 @@ export function recordOf<K, V>(
 
 export function refused(raw: RawRecord, part: 'key' | 'value', cause: unknown): UnparsedRecord {
   const { topic, partition, offset, key, value } = raw;
-  const why = cause instanceof Error ? cause.message : String(cause);
+  const why = errorMessage(cause);
   const error = new KafkaError(
     'SERIALIZATION',
     `the ${part} of ${topic}-${partition} at offset ${offset} does not parse: ${why}; seek past it to go on, or set onUnparsable`,

@@ -1,3 +1,4 @@
+import { errorMessage } from '../../../../base/error-message.ts';
 import { KafkaError } from '../../common/kafka-error.ts';
 import {
   type AsyncSerializer,
@@ -125,7 +126,7 @@ function checked(bytes: unknown, context: SerdeContext): Uint8Array {
 
 function refusal(context: SerdeContext, cause: unknown, retriable: boolean): KafkaError {
   if (cause instanceof KafkaError) return cause;
-  return wrong(context, cause instanceof Error ? cause.message : String(cause), cause, retriable);
+  return wrong(context, errorMessage(cause), cause, retriable);
 }
 
 function wrong({ topic, part }: SerdeContext, why: string, cause?: unknown, retriable = false): KafkaError {

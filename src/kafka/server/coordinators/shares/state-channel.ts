@@ -1,3 +1,4 @@
+import { errorMessage } from '../../../../base/error-message.ts';
 import type { Timers } from '../../../../env/timers.ts';
 import { ErrorCode } from '../../../../wire/kafka/errors.ts';
 import {
@@ -129,7 +130,7 @@ export class StateChannel implements StateKeeper {
         });
       }
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = errorMessage(error);
       const failed = emptyResponse(
         ErrorCode.COORDINATOR_NOT_AVAILABLE,
         `The share coordinator cannot be reached: ${reason}`,
