@@ -1,3 +1,4 @@
+import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
 import { fencedWrite } from './fenced-writes.ts';
 import { isZooKeeperError, type Watch } from './port.ts';
 import type { ZkConnection } from './zk-connection.ts';
@@ -8,7 +9,6 @@ import {
   type PartitionReplicas,
   preferredReplicaElectionPath,
   reassignPartitionsPath,
-  type TopicPartition,
 } from './znodes/admin.ts';
 
 /** An admin request stored in its own znode. */

@@ -1,7 +1,7 @@
+import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
 import { fencedWrite } from './fenced-writes.ts';
 import { isZooKeeperError, type Watch } from './port.ts';
 import type { ZkConnection } from './zk-connection.ts';
-import type { TopicPartition } from './znodes/admin.ts';
 import {
   decodeIsrChange,
   encodeIsrChange,

@@ -1,4 +1,5 @@
 import { mapConcurrently } from '../../base/concurrency-limiter.ts';
+import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
 import {
   ControllerMovedError,
   checkedWrites,
@@ -9,7 +10,7 @@ import {
 import { createRecursive, ensurePath } from './paths.ts';
 import { isZooKeeperError, type Watch, type Znode, ZooKeeperError, type ZooKeeperOp } from './port.ts';
 import { MAX_IN_FLIGHT_REQUESTS, type ZkConnection } from './zk-connection.ts';
-import { deleteTopicPath, deleteTopicsPath, type TopicPartition } from './znodes/admin.ts';
+import { deleteTopicPath, deleteTopicsPath } from './znodes/admin.ts';
 import { encodeEntityConfig, entityConfigPath } from './znodes/entity-config.ts';
 import {
   decodePartitionState,

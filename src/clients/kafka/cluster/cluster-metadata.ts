@@ -1,7 +1,6 @@
-export interface TopicPartition {
-  readonly topic: string;
-  readonly partition: number;
-}
+import type { TopicPartition } from '../../../wire/kafka/topic-partition.ts';
+
+export type { TopicPartition };
 
 export interface BrokerNode {
   readonly id: number;

@@ -2,6 +2,7 @@ import { getOrPut } from '../../../base/get-or-put.ts';
 import type { TimeSlicer } from '../../../base/time-slicer.ts';
 import type { Clock } from '../../../env/clock.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
+import type { TopicPartition } from '../../../wire/kafka/topic-partition.ts';
 import type { Rebalancer } from './classic/rebalancer.ts';
 import { groupWriteError, modernWriteError } from './state/append-errors.ts';
 import { type ClassicGroup, CONSUMER_PROTOCOL_TYPE } from './state/classic-group.ts';
@@ -13,11 +14,6 @@ import type { ModernGroup } from './state/modern-group.ts';
 import type { GroupRecord } from './state/records.ts';
 import type { OffsetDeleteResult, TopicPartitions } from './state/results.ts';
 import type { WriteGate } from './state/write-gate.ts';
-
-interface TopicPartition {
-  readonly topic: string;
-  readonly partition: number;
-}
 
 /** Partitions to be removed, as keys of {@link partitionKey}. */
 type PartitionsToRemove = Map<string, TopicPartition>;

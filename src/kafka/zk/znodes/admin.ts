@@ -1,3 +1,4 @@
+import type { TopicPartition } from '../../../wire/kafka/topic-partition.ts';
 import { encodeJson, members, ZnodeObject } from './json.ts';
 
 /** `/admin/delete_topics`: an empty child for each topic that is to be deleted. */
@@ -5,11 +6,6 @@ export const deleteTopicsPath = '/admin/delete_topics';
 
 export function deleteTopicPath(topic: string): string {
   return `${deleteTopicsPath}/${topic}`;
-}
-
-export interface TopicPartition {
-  topic: string;
-  partition: number;
 }
 
 export interface PartitionReplicas extends TopicPartition {

@@ -1,4 +1,5 @@
-import { decodePartitionList, encodePartitionList, type TopicPartition } from './admin.ts';
+import type { TopicPartition } from '../../../wire/kafka/topic-partition.ts';
+import { decodePartitionList, encodePartitionList } from './admin.ts';
 
 /**
  * `/isr_change_notification`: sequential children that notify the controller of ISR changes (before KIP-497).
