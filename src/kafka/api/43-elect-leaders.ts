@@ -2,13 +2,13 @@ import type { Timers } from '../../env/timers.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { ElectLeadersRequest, ElectLeadersResponse } from '../../wire/kafka/messages/43-elect-leaders.ts';
 import type { Infer } from '../../wire/kafka/schema/index.ts';
+import { byTopic } from '../../wire/kafka/topic-partition.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
 import type { Controller } from '../controller/controller.ts';
 import type { ElectionOutcome } from '../controller/leader-elections.ts';
 import type { ClusterImage } from '../metadata/cluster-image.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import { apiError } from './common/api-error.ts';
-import { byTopic } from './common/by-topic.ts';
 import { closeConnection, type Handler, handler } from './common/handler.ts';
 import { awaitMetadata } from './topics/await-metadata.ts';
 

@@ -3,11 +3,11 @@ import {
   AlterPartitionReassignmentsRequest,
   AlterPartitionReassignmentsResponse,
 } from '../../wire/kafka/messages/45-alter-partition-reassignments.ts';
+import { byTopic } from '../../wire/kafka/topic-partition.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
 import type { Controller } from '../controller/controller.ts';
 import type { ReassignmentRequest } from '../controller/reassignments.ts';
 import { apiError, clusterAuthorizationError } from './common/api-error.ts';
-import { byTopic } from './common/by-topic.ts';
 import { type Handler, handler } from './common/handler.ts';
 
 /** AlterPartitionReassignments: moves replicas to other brokers, or cancels moves (KIP-455). */

@@ -3,10 +3,10 @@ import {
   ListPartitionReassignmentsRequest,
   ListPartitionReassignmentsResponse,
 } from '../../wire/kafka/messages/46-list-partition-reassignments.ts';
+import { byTopic } from '../../wire/kafka/topic-partition.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
 import type { Controller } from '../controller/controller.ts';
 import { apiError, clusterAuthorizationError } from './common/api-error.ts';
-import { byTopic } from './common/by-topic.ts';
 import { type Handler, handler } from './common/handler.ts';
 
 const NO_MOVE = { replicas: [], addingReplicas: [], removingReplicas: [] };

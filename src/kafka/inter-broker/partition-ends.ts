@@ -1,8 +1,7 @@
 import type { Log } from '../../env/log.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { ListOffsetsRequest, ListOffsetsResponse } from '../../wire/kafka/messages/02-list-offsets.ts';
-import { type TopicPartition, topicPartitionKey } from '../../wire/kafka/topic-partition.ts';
-import { byTopic } from '../api/common/by-topic.ts';
+import { byTopic, type TopicPartition, topicPartitionKey } from '../../wire/kafka/topic-partition.ts';
 import type { SharePartitionId } from '../coordinator/share/share-states.ts';
 import { ListOffsetsTimestamp } from '../log/common/log-types.ts';
 import type { PartitionImage } from '../metadata/cluster-image.ts';

@@ -1,3 +1,4 @@
+import { groupBy } from '../../base/group-by.ts';
 import type {
   AlterPartitionRequest,
   AlterPartitionResponse,
@@ -147,13 +148,6 @@ export function decodeAlterPartitionResult(
 }
 
 function groupByTopic<T extends { readonly topic: string; readonly topicId: string }>(items: readonly T[]) {
-  const groups = new Map<string, { topic: string; topicId: string; items: T[] }>();
-  for (const item of items) {
-    const { topic, topicId } = item;
-    const key = topicId === zeroUuid ? topic : topicId;
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, { topic, topicId, items: [item] });
-    else group.items.push(item);
-  }
-  return [...groups.values()];
+  const groups = groupBy(items, ({ topic, topicId }) => (topicId === zeroUuid ? topic : topicId));
+  return [...groups.values()].map((all) => ({ topic: all[0].topic, topicId: all[0].topicId, items: all }));
 }

@@ -1,3 +1,4 @@
+import { groupBy } from '../../base/group-by.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import type {
   LeaderAndIsrRequest,
@@ -404,11 +405,5 @@ function partitionResult(topic: string, error: { partitionIndex: number; errorCo
 }
 
 function byTopic<T extends StatePartition>(states: readonly T[]): Map<string, T[]> {
-  const topics = new Map<string, T[]>();
-  for (const state of states) {
-    const found = topics.get(state.topicName);
-    if (found === undefined) topics.set(state.topicName, [state]);
-    else found.push(state);
-  }
-  return topics;
+  return groupBy(states, ({ topicName }) => topicName);
 }

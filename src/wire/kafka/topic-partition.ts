@@ -1,4 +1,5 @@
 import { getOrPut } from '../../base/get-or-put.ts';
+import { groupBy } from '../../base/group-by.ts';
 
 /** One partition of one topic. */
 export interface TopicPartition {
@@ -26,4 +27,9 @@ export function topicPartitionKey({ topic, partition }: TopicPartition): string 
   if (keyCount++ % MAX_KEYS === 0) keys.clear();
   getOrPut(keys, topic, () => new Map<number, string>()).set(partition, key);
   return key;
+}
+
+/** Groups items by topic, as requests and responses list them. */
+export function byTopic<T extends { readonly topic: string }>(items: Iterable<T>): Map<string, T[]> {
+  return groupBy(items, ({ topic }) => topic);
 }

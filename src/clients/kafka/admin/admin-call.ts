@@ -1,3 +1,4 @@
+import { groupBy } from '../../../base/group-by.ts';
 import { pause } from '../../../base/pause.ts';
 import { unlessAborted } from '../../../base/unless-aborted.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
@@ -363,13 +364,7 @@ export function keyed<K, T>(items: readonly T[], keyOf: (item: T) => K, field = 
 
 /** Groups partitions by topic, as requests need them. */
 export function byTopic<T extends TopicPartition>(partitions: Iterable<T>): [string, T[]][] {
-  const topics = new Map<string, T[]>();
-  for (const partition of partitions) {
-    const group = topics.get(partition.topic);
-    if (group === undefined) topics.set(partition.topic, [partition]);
-    else group.push(partition);
-  }
-  return [...topics];
+  return [...groupBy(partitions, ({ topic }) => topic)];
 }
 
 function mapValues<K, T, U>(items: ReadonlyMap<K, T>, of: (item: T) => U): Map<K, U> {

@@ -18,6 +18,7 @@ import {
   TxnOffsetCommitRequest,
   TxnOffsetCommitResponse,
 } from '../../../wire/kafka/messages/28-txn-offset-commit.ts';
+import { byTopic } from '../../../wire/kafka/topic-partition.ts';
 import { backoffMs } from '../cluster/backoff.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
@@ -349,16 +350,6 @@ export class TransactionCoordinator {
 
 function closed(): KafkaError {
   return new KafkaError('CLOSED', 'the producer is closed');
-}
-
-function byTopic<T extends TopicPartition>(items: readonly T[]): Map<string, T[]> {
-  const topics = new Map<string, T[]>();
-  for (const item of items) {
-    const list = topics.get(item.topic);
-    if (list === undefined) topics.set(item.topic, [item]);
-    else list.push(item);
-  }
-  return topics;
 }
 
 function offsetTopics(offsets: readonly TransactionOffset[]) {

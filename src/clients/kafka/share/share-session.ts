@@ -1,4 +1,5 @@
 import { getOrPut } from '../../../base/get-or-put.ts';
+import { groupBy } from '../../../base/group-by.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { AcknowledgementBatch, Acknowledgements } from './acknowledgements.ts';
 import { partitionKey, type SharePartition } from './share-partition.ts';
@@ -134,10 +135,6 @@ function byTopic<P>(
   partitions: readonly SharePartition[],
   make: (partition: SharePartition) => P,
 ): TopicPart<P>[] {
-  const topics = new Map<string, TopicPart<P>>();
-  for (const partition of partitions) {
-    const { topicId } = partition;
-    getOrPut(topics, topicId, () => ({ topicId, partitions: [] as P[] })).partitions.push(make(partition));
-  }
-  return [...topics.values()];
+  const topics = groupBy(partitions, ({ topicId }) => topicId);
+  return Array.from(topics, ([topicId, group]) => ({ topicId, partitions: group.map((one) => make(one)) }));
 }

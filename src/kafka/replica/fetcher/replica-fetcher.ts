@@ -1,4 +1,5 @@
 import { errorMessage } from '../../../base/error-message.ts';
+import { groupBy } from '../../../base/group-by.ts';
 import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
 import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
@@ -546,12 +547,5 @@ export class ReplicaFetcher {
 }
 
 function byTopic<T>(items: readonly T[], topicOf: (item: T) => string): { topic: string; items: T[] }[] {
-  const groups = new Map<string, T[]>();
-  for (const item of items) {
-    const topic = topicOf(item);
-    const group = groups.get(topic);
-    if (group === undefined) groups.set(topic, [item]);
-    else group.push(item);
-  }
-  return Array.from(groups, ([topic, group]) => ({ topic, items: group }));
+  return Array.from(groupBy(items, topicOf), ([topic, group]) => ({ topic, items: group }));
 }

@@ -1,10 +1,10 @@
-import { getOrPut } from '../../../../base/get-or-put.ts';
 import { ErrorCode, errorOf } from '../../../../wire/kafka/errors.ts';
 import {
   OffsetCommitRequest,
   OffsetCommitResponse,
 } from '../../../../wire/kafka/messages/08-offset-commit.ts';
 import { OffsetFetchRequest, OffsetFetchResponse } from '../../../../wire/kafka/messages/09-offset-fetch.ts';
+import { byTopic } from '../../../../wire/kafka/topic-partition.ts';
 import type { Cluster, RetryOptions } from '../../cluster/cluster.ts';
 import type { TopicPartition } from '../../cluster/cluster-metadata.ts';
 import { BrokerError, isRetriable, KafkaError, throwIfError } from '../../common/kafka-error.ts';
@@ -261,10 +261,4 @@ export class CommittedOffsets {
 /** Rebalance errors are not retried here: they can clear only after the membership has had a turn. */
 function isRetriableCommitError(error: unknown): boolean {
   return isRetriable(error) && !(error instanceof BrokerError && REFUSED.has(error.errorCode));
-}
-
-function byTopic<T extends TopicPartition>(partitions: Iterable<T>): Map<string, T[]> {
-  const topics = new Map<string, T[]>();
-  for (const one of partitions) getOrPut(topics, one.topic, () => []).push(one);
-  return topics;
 }

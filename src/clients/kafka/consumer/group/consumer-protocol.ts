@@ -1,5 +1,6 @@
 import { ByteReader } from '../../../../base/byte-reader.ts';
 import { ByteWriter } from '../../../../base/byte-writer.ts';
+import { groupBy } from '../../../../base/group-by.ts';
 import { MalformedError } from '../../../../base/malformed-error.ts';
 import type { Message } from '../../../../wire/kafka/schema/index.ts';
 import {
@@ -65,13 +66,8 @@ function open(message: Message, bytes: Buffer): { reader: ByteReader; version: n
 }
 
 function byTopic(partitions: readonly TopicPartition[]): { topic: string; partitions: number[] }[] {
-  const topics = new Map<string, number[]>();
-  for (const { topic, partition } of [...partitions].sort(comparePartitions)) {
-    const known = topics.get(topic);
-    if (known === undefined) topics.set(topic, [partition]);
-    else known.push(partition);
-  }
-  return [...topics].map(([topic, numbers]) => ({ topic, partitions: numbers }));
+  const topics = groupBy([...partitions].sort(comparePartitions), ({ topic }) => topic);
+  return Array.from(topics, ([topic, group]) => ({ topic, partitions: group.map((one) => one.partition) }));
 }
 
 function flat(

@@ -5,9 +5,8 @@ import {
   WriteTxnMarkersRequest,
   WriteTxnMarkersResponse,
 } from '../../../../wire/kafka/messages/27-write-txn-markers.ts';
-import { type TopicPartition, topicPartitionKey } from '../../../../wire/kafka/topic-partition.ts';
+import { byTopic, type TopicPartition, topicPartitionKey } from '../../../../wire/kafka/topic-partition.ts';
 import type { MarkedEnd } from '../../../api/27-write-txn-markers.ts';
-import { byTopic } from '../../../api/common/by-topic.ts';
 import type { TransactionMarkers } from '../../../coordinator/transaction/transaction-coordinator.ts';
 import type { BrokerLinks } from '../../../inter-broker/broker-links.ts';
 import type { MetadataCache } from '../../../metadata/metadata-cache.ts';

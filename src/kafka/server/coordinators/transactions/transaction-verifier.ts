@@ -6,8 +6,7 @@ import {
   AddPartitionsToTxnResponse,
 } from '../../../../wire/kafka/messages/24-add-partitions-to-txn.ts';
 import type { Infer } from '../../../../wire/kafka/schema/index.ts';
-import { type TopicPartition, topicPartitionKey } from '../../../../wire/kafka/topic-partition.ts';
-import { byTopic } from '../../../api/common/by-topic.ts';
+import { byTopic, type TopicPartition, topicPartitionKey } from '../../../../wire/kafka/topic-partition.ts';
 import type { TransactionCoordinator } from '../../../coordinator/transaction/transaction-coordinator.ts';
 import type { ProtocolRequest, TransactionRequest } from '../../../coordinator/transaction/verdicts.ts';
 import type { BrokerLinks } from '../../../inter-broker/broker-links.ts';
