@@ -1,4 +1,5 @@
 import { ByteReader } from '../../base/byte-reader.ts';
+import { hashOrder, partitionHash } from '../../base/java-hash.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import type { LogRecord } from '../../wire/kafka/records/record.ts';
@@ -16,7 +17,6 @@ import { TransactionLogKey, TransactionLogValue } from '../../wire/kafka/stored/
 import { TRANSACTION_STATES } from '../../wire/kafka/transaction-states.ts';
 import { CliError } from '../common/failure.ts';
 import { JavaError } from '../java/java-error.ts';
-import { hashOrder, partitionHash } from '../java/java-hash-order.ts';
 import type { DumpLogOptions } from '../options/kafka-dump-log.ts';
 
 /** Formats a record's key and payload. A missing part is undefined. */

@@ -1,9 +1,9 @@
+import { stringHashOrder } from '../../base/java-hash.ts';
 import type { GroupListing } from '../../clients/kafka/admin/group-description.ts';
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
 import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { executionException, JavaError } from '../java/java-error.ts';
-import { stringHashOrder } from '../java/java-hash-order.ts';
 import { asJavaError } from '../java/kafka-failure.ts';
 import type { OptionSpecs } from '../jopt/option-spec.ts';
 import type { ConsumerGroupsOptions } from '../options/kafka-consumer-groups.ts';

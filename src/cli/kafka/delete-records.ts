@@ -1,7 +1,7 @@
+import { hashOrder, partitionHash } from '../../base/java-hash.ts';
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { JavaError } from '../java/java-error.ts';
-import { hashOrder, partitionHash } from '../java/java-hash-order.ts';
 import { asArray, asObject, integerField, parseJson, textField } from '../java/json.ts';
 import { asJavaError } from '../java/kafka-failure.ts';
 import type { DeleteRecordsOptions } from '../options/kafka-delete-records.ts';

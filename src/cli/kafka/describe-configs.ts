@@ -1,10 +1,9 @@
 import { javaDoubleText } from '../../base/java-double.ts';
-import { javaStringHash } from '../../base/java-string-hash.ts';
+import { hashOrder, javaStringHash, stringHashOrder } from '../../base/java-hash.ts';
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import type { QuotaEntity } from '../../clients/kafka/admin/quotas.ts';
 import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { JavaError } from '../java/java-error.ts';
-import { hashOrder, stringHashOrder } from '../java/java-hash-order.ts';
 import { asJavaError } from '../java/kafka-failure.ts';
 import type { ConfigsOptions } from '../options/kafka-configs.ts';
 import { type ConfigEntities, entriesOf, quotaFilter } from './config-resources.ts';

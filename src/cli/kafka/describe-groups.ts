@@ -1,10 +1,10 @@
+import { hashOrder, partitionHash } from '../../base/java-hash.ts';
 import type {
   ConsumerGroupDescription,
   ConsumerGroupMember,
 } from '../../clients/kafka/admin/group-description.ts';
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
-import { hashOrder, partitionHash } from '../java/java-hash-order.ts';
 import {
   cell,
   chosenGroups,

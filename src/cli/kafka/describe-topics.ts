@@ -1,10 +1,10 @@
+import { stringHashOrder } from '../../base/java-hash.ts';
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import type { ConfigEntry } from '../../clients/kafka/admin/config-entry.ts';
 import type { OngoingReassignment } from '../../clients/kafka/admin/reassignments.ts';
 import type { PartitionDescription, TopicDescription } from '../../clients/kafka/admin/topic-description.ts';
 import type { TopicSelection } from '../../clients/kafka/admin/topics.ts';
 import { isKafkaError } from '../../clients/kafka/common/kafka-error.ts';
-import { stringHashOrder } from '../java/java-hash-order.ts';
 import type { TopicsOptions } from '../options/kafka-topics.ts';
 
 const NO_TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAAAA';

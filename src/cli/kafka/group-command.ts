@@ -1,3 +1,4 @@
+import { hashOrder, partitionHash, stringHashOrder } from '../../base/java-hash.ts';
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import type { ConsumerGroupDescription, GroupListing } from '../../clients/kafka/admin/group-description.ts';
 import type { CommittedOffset } from '../../clients/kafka/admin/group-offsets.ts';
@@ -5,7 +6,6 @@ import type { ItemResults } from '../../clients/kafka/admin/item-results.ts';
 import { isKafkaError, KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import type { Timers } from '../../env/timers.ts';
 import { executionException, illegalArgument, JavaError, runtimeException } from '../java/java-error.ts';
-import { hashOrder, partitionHash, stringHashOrder } from '../java/java-hash-order.ts';
 import { asJavaError } from '../java/kafka-failure.ts';
 import type { OptionSpecs } from '../jopt/option-spec.ts';
 import type { ConsumerGroupsOptions } from '../options/kafka-consumer-groups.ts';

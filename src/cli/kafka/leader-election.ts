@@ -1,10 +1,10 @@
+import { hashOrder, partitionHash } from '../../base/java-hash.ts';
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import type { ElectionType } from '../../clients/kafka/admin/reassignments.ts';
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
 import { isKafkaError, KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import { JavaError } from '../java/java-error.ts';
-import { hashOrder, partitionHash } from '../java/java-hash-order.ts';
 import { asArray, asObject, integerField, parseJson, textField } from '../java/json.ts';
 import { asJavaError } from '../java/kafka-failure.ts';
 import { OptionError } from '../jopt/option-error.ts';

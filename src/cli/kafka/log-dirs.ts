@@ -1,7 +1,7 @@
+import { hashOrder, partitionHash, stringHashOrder } from '../../base/java-hash.ts';
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import type { LogDirDescription } from '../../clients/kafka/admin/log-dirs.ts';
 import { JavaError, terse } from '../java/java-error.ts';
-import { hashOrder, partitionHash, stringHashOrder } from '../java/java-hash-order.ts';
 import { asJavaError } from '../java/kafka-failure.ts';
 import type { LogDirsOptions } from '../options/kafka-log-dirs.ts';
 import { firstCall, withAdmin } from './with-admin.ts';

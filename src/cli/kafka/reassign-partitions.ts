@@ -1,3 +1,4 @@
+import { hashOrder } from '../../base/java-hash.ts';
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import { type ReplicaMove, replicaKey } from '../../clients/kafka/admin/log-dirs.ts';
@@ -5,7 +6,6 @@ import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadat
 import { isKafkaError, KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import type { Env } from '../../env/env.ts';
 import { JavaError, TERSE_EXCEPTION, terse } from '../java/java-error.ts';
-import { hashOrder } from '../java/java-hash-order.ts';
 import { asExecutionError, asJavaError } from '../java/kafka-failure.ts';
 import type { ReassignOptions } from '../options/kafka-reassign-partitions.ts';
 import { readTextOrThrow } from '../tool/client-settings.ts';

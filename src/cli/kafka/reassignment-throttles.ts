@@ -1,9 +1,9 @@
+import { hashOrder, stringHashOrder } from '../../base/java-hash.ts';
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import type { ConfigChange } from '../../clients/kafka/admin/configs.ts';
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import type { OngoingReassignment } from '../../clients/kafka/admin/reassignments.ts';
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
-import { hashOrder, stringHashOrder } from '../java/java-hash-order.ts';
 import type { TargetPartition } from './reassignment-json.ts';
 import { firstFuture } from './with-admin.ts';
 

@@ -1,9 +1,9 @@
+import { hashOrder, partitionHash } from '../../base/java-hash.ts';
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
 import { batchesIn, type RecordBatch } from '../../wire/kafka/records/batch.ts';
 import { CorruptBatchError } from '../../wire/kafka/records/errors.ts';
 import { JavaError } from '../java/java-error.ts';
-import { hashOrder, partitionHash } from '../java/java-hash-order.ts';
 
 /** The data fetched from one replica of a partition. */
 export interface FetchedReplica {

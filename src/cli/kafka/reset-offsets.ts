@@ -1,3 +1,4 @@
+import { hashOrder, partitionHash, stringHashOrder } from '../../base/java-hash.ts';
 import { pause } from '../../base/pause.ts';
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
@@ -5,7 +6,6 @@ import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import { nodeClock } from '../../env/node/node-clock.ts';
 import { logLine } from '../common/log-line.ts';
 import { illegalArgument, JavaError, runtimeException } from '../java/java-error.ts';
-import { hashOrder, partitionHash, stringHashOrder } from '../java/java-hash-order.ts';
 import { parseDurationMs } from '../java/java-time.ts';
 import type { OptionSpecs } from '../jopt/option-spec.ts';
 import { readTextOrThrow } from '../tool/client-settings.ts';

@@ -1,10 +1,10 @@
 /** Selects the partitions and target offsets of a reset, for all group types. */
 
+import { hashOrder, partitionHash, stringHashOrder } from '../../base/java-hash.ts';
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import type { OffsetSpec } from '../../clients/kafka/admin/list-offsets.ts';
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
 import { JavaError, runtimeException } from '../java/java-error.ts';
-import { hashOrder, partitionHash, stringHashOrder } from '../java/java-hash-order.ts';
 import { parseDateTimeMs } from '../java/java-time.ts';
 import { inRuntime, type TimedAdmin } from './group-command.ts';
 import type { NewOffset } from './reset-plan.ts';

@@ -1,8 +1,8 @@
+import { hashOrder, partitionHash, stringHashOrder } from '../../base/java-hash.ts';
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
 import { isKafkaError, KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { illegalArgument, JavaError } from '../java/java-error.ts';
-import { hashOrder, partitionHash, stringHashOrder } from '../java/java-hash-order.ts';
 import { asJavaError } from '../java/kafka-failure.ts';
 import type { OptionSpecs } from '../jopt/option-spec.ts';
 import type { ShareGroupsOptions } from '../options/kafka-share-groups.ts';

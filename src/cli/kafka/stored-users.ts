@@ -2,12 +2,13 @@
  * Implements `kafka-configs --zookeeper` for users. Brokers that use SCRAM between them need credentials
  * before they can start.
  */
+
+import { propertiesOrder } from '../../base/java-hash.ts';
 import type { Env } from '../../env/env.ts';
 import { clientSessions } from '../../kafka/zk/client-session.ts';
 import { ConfigStore } from '../../kafka/zk/config-store.ts';
 import { ZkConnection } from '../../kafka/zk/zk-connection.ts';
 import { defaultEntity, desanitize, sanitize } from '../../kafka/zk/znodes/entity-config.ts';
-import { propertiesOrder } from '../../kafka/zk/znodes/hash-order.ts';
 import { credentialText, SCRAM, saltPassword } from '../../security/sasl/scram-credential.ts';
 import { securityOfTool } from '../common/zookeeper-access.ts';
 import { illegalArgument } from '../java/java-error.ts';

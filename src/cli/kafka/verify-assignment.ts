@@ -1,3 +1,4 @@
+import { hashOrder, partitionHash } from '../../base/java-hash.ts';
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import { type ReplicaMove, replicaKey } from '../../clients/kafka/admin/log-dirs.ts';
@@ -5,7 +6,6 @@ import type { TopicDescription } from '../../clients/kafka/admin/topic-descripti
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
 import { isKafkaError, KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { JavaError } from '../java/java-error.ts';
-import { hashOrder, partitionHash } from '../java/java-hash-order.ts';
 import { asExecutionError } from '../java/kafka-failure.ts';
 import { byPartition, type TargetPartition } from './reassignment-json.ts';
 import { firstFuture } from './with-admin.ts';

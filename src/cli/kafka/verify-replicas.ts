@@ -1,4 +1,5 @@
 import { getOrPut } from '../../base/get-or-put.ts';
+import { hashOrder, partitionHash } from '../../base/java-hash.ts';
 import { pause } from '../../base/pause.ts';
 import { AdminCall, byTopic } from '../../clients/kafka/admin/admin-call.ts';
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
@@ -12,7 +13,6 @@ import { ZERO_UUID } from '../../wire/kafka/schema/index.ts';
 import { logLine, logTime } from '../common/log-line.ts';
 import { interruption } from '../console/interruption.ts';
 import { illegalArgument, JavaError } from '../java/java-error.ts';
-import { hashOrder, partitionHash } from '../java/java-hash-order.ts';
 import { javaPattern } from '../java/java-pattern.ts';
 import type { ReplicaVerificationOptions } from '../options/kafka-replica-verification.ts';
 import { adminOptionsFor } from '../tool/client-settings.ts';

@@ -1,5 +1,5 @@
 import { ConfigError } from '../../base/config-keys/config-error.ts';
-import { javaStringHash } from '../../base/java-string-hash.ts';
+import { javaStringHash } from '../../base/java-hash.ts';
 import type { Env } from '../../env/env.ts';
 import type { ClientLogin, ServerMechanism } from '../../security/sasl/common/exchange.ts';
 import type { JaasSections } from '../../security/sasl/jaas/parse.ts';

@@ -1,4 +1,4 @@
-import { javaAbs, javaStringHash } from '../../base/java-string-hash.ts';
+import { javaAbs, javaStringHash } from '../../base/java-hash.ts';
 
 /**
  * The partition of an internal topic that stores the state of `key`, such as a group id or transactional id.

@@ -1,3 +1,5 @@
+import { javaStringHash } from '../../base/java-hash.ts';
+
 const shardCount = 64;
 
 /**
@@ -53,7 +55,6 @@ export class ShardedMap<V> {
 }
 
 function shardOf(key: string): number {
-  let hash = 0;
-  for (let i = 0; i < key.length; i++) hash = (Math.imul(31, hash) + key.charCodeAt(i)) | 0;
+  const hash = javaStringHash(key);
   return (hash ^ (hash >>> 16)) & (shardCount - 1);
 }

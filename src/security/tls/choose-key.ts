@@ -1,4 +1,4 @@
-import { javaStringHash } from '../../base/java-string-hash.ts';
+import { javaStringHash } from '../../base/java-hash.ts';
 import type { KeyEntry } from './store.ts';
 
 export type TlsSide = 'server' | 'client';

@@ -1,7 +1,7 @@
 /** Reads Java's JKS store format. */
 import { hash, type KeyObject, timingSafeEqual, type X509Certificate } from 'node:crypto';
 import { ByteReader } from '../../base/byte-reader.ts';
-import { javaStringHash } from '../../base/java-string-hash.ts';
+import { javaStringHash } from '../../base/java-hash.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import { Der } from './der.ts';
 import {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { hashOrder, partitionHash, stringHashOrder } from '../../../src/cli/java/java-hash-order.ts';
+import { hashOrder, partitionHash, stringHashOrder } from '../../../src/base/java-hash.ts';
 import { parseDateTimeMs, parseDurationMs } from '../../../src/cli/java/java-time.ts';
 
 describe('values as Java has them', () => {

@@ -1,4 +1,4 @@
-import { javaAbs, javaStringHash } from '../../../base/java-string-hash.ts';
+import { javaAbs, javaStringHash } from '../../../base/java-hash.ts';
 
 /**
  * Partitions a key like the producer of Kafka 0.8: by the Java hash code of the string (`DefaultPartitioner`)

@@ -1,4 +1,4 @@
-import { javaAbs, javaStringHash } from '../../../base/java-string-hash.ts';
+import { javaAbs, javaStringHash } from '../../../base/java-hash.ts';
 import type { Env } from '../../../env/env.ts';
 import { type TopicPartition, topicPartitionKey } from '../../../wire/kafka/topic-partition.ts';
 import type { Broker } from '../../metadata/model.ts';

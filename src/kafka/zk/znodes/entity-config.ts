@@ -1,5 +1,5 @@
+import { propertiesOrder } from '../../../base/java-hash.ts';
 import { MalformedError } from '../../../base/malformed-error.ts';
-import { propertiesOrder } from './hash-order.ts';
 import { encodeJson, members, ZnodeObject } from './json.ts';
 import { holdsSecrets } from './node-acls.ts';
 

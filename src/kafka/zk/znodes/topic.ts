@@ -1,5 +1,5 @@
+import { scalaHashMapOrder } from '../../../base/java-hash.ts';
 import { MalformedError } from '../../../base/malformed-error.ts';
-import { scalaHashMapOrder } from './hash-order.ts';
 import { encodeJson, type JsonMembers, type JsonValue, members, ZnodeObject } from './json.ts';
 
 /** `/brokers/topics`: one child for each topic. */

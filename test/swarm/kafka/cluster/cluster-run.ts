@@ -1,4 +1,4 @@
-import { javaStringHash } from '../../../../src/base/java-string-hash.ts';
+import { javaStringHash } from '../../../../src/base/java-hash.ts';
 import type { SimRandom } from '../../../../src/env/sim/sim-random.ts';
 import type { Simulation } from '../../../../src/env/sim/simulation.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';

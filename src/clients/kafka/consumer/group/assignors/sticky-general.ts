@@ -1,5 +1,5 @@
 import { assert } from '../../../../../base/assert.ts';
-import { JavaHashMap } from './java-hash-map.ts';
+import { JavaHashMap } from '../../../../../base/java-hash.ts';
 import { compareStrings } from './members.ts';
 import { NO_GENERATION, remove, type StickyInput, type Unit } from './sticky-input.ts';
 import { Movements } from './sticky-movements.ts';

@@ -1,7 +1,7 @@
 import { getOrPut } from '../../../../../base/get-or-put.ts';
+import { JavaHashMap } from '../../../../../base/java-hash.ts';
 import type { TopicPartition } from '../../../cluster/cluster-metadata.ts';
 import type { AssignablePartition, GroupSubscription, MemberSubscription } from './assignor.ts';
-import { JavaHashMap } from './java-hash-map.ts';
 
 export const NO_GENERATION = -1;
 

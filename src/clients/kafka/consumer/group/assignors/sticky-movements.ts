@@ -1,6 +1,5 @@
 import { getOrPut } from '../../../../../base/get-or-put.ts';
-import { javaStringHash } from '../../../../../base/java-string-hash.ts';
-import { JavaHashMap, partitionHash } from './java-hash-map.ts';
+import { JavaHashMap, javaStringHash, partitionHash } from '../../../../../base/java-hash.ts';
 import type { Unit } from './sticky-input.ts';
 
 interface Move {
@@ -53,5 +52,6 @@ function pairKey({ from, to }: Move): string {
 
 function keyHash(key: string): number {
   const dash = key.lastIndexOf('-');
-  return dash < 0 ? javaStringHash(key) : partitionHash(key.slice(0, dash), Number(key.slice(dash + 1)));
+  if (dash < 0) return javaStringHash(key);
+  return partitionHash({ topic: key.slice(0, dash), partition: Number(key.slice(dash + 1)) });
 }
