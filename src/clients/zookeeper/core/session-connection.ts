@@ -9,6 +9,7 @@ import { TlsError } from '../../../env/tls.ts';
 import { NO_BYTES, type SaslClient } from '../../../security/sasl/common/exchange.ts';
 import { type Handshake, readConnectResponse } from '../../../wire/zookeeper/connect.ts';
 import { ErrorCode } from '../../../wire/zookeeper/errors.ts';
+import { FrameAssembler } from '../../../wire/zookeeper/frame-assembler.ts';
 import { OpCode, SpecialXid } from '../../../wire/zookeeper/op-codes.ts';
 import {
   ConnectRequest,
@@ -20,7 +21,6 @@ import {
 } from '../../../wire/zookeeper/protocol.ts';
 import type { ServerAddress } from './connect-string.ts';
 import { Fifo } from './fifo.ts';
-import { FrameReader } from './frame-reader.ts';
 import type { ZooKeeperSecurity } from './security.ts';
 
 const NOTIFICATION = SpecialXid.notification;
@@ -73,7 +73,7 @@ export class SessionConnection {
   readonly server: ServerAddress;
   private readonly env: Env;
   private readonly handler: SessionConnectionHandler;
-  private readonly frames: FrameReader;
+  private readonly frames: FrameAssembler;
   private connection: Connection | undefined;
   private readonly security: ZooKeeperSecurity;
   private isInHandshake = false;
@@ -110,7 +110,7 @@ export class SessionConnection {
     this.server = server;
     this.handler = handler;
     this.security = options.security;
-    this.frames = new FrameReader(options.maxFrameBytes);
+    this.frames = new FrameAssembler(options.maxFrameBytes, checkResponseLength);
     this.timer = env.timers.after(options.timeoutMs, () => {
       const reason = `${this.name} did not answer within ${options.timeoutMs} ms`;
       this.lose(
@@ -232,7 +232,7 @@ export class SessionConnection {
       return;
     }
     try {
-      this.backlog.push(...this.frames.push(bytes));
+      this.backlog.push(...this.frames.read(bytes));
       if (!this.isDeferred) this.takeFrames();
     } catch (error) {
       this.loseMalformed(error);
@@ -363,4 +363,9 @@ export class SessionConnection {
     this.drop();
     this.handler.lost(reason, trouble);
   }
+}
+
+function checkResponseLength(length: number, maxBytes: number): number {
+  if (length >= 0 && length <= maxBytes) return length;
+  throw new MalformedError(`frame of ${length} bytes, at most ${maxBytes} are accepted`);
 }

@@ -6,6 +6,7 @@ import type { Connection, ConnectionHandler } from '../../../env/net.ts';
 import { ConnectResponseWithoutReadOnly, readConnectRequest } from '../../../wire/zookeeper/connect.ts';
 import type { Id } from '../../../wire/zookeeper/data.ts';
 import { ErrorCode } from '../../../wire/zookeeper/errors.ts';
+import { FrameAssembler } from '../../../wire/zookeeper/frame-assembler.ts';
 import { KeeperState, OpCode, SpecialXid } from '../../../wire/zookeeper/op-codes.ts';
 import {
   AuthPacket,
@@ -26,7 +27,6 @@ import {
 } from '../../pipeline/request.ts';
 import type { WatchEvent } from '../../watch/watches.ts';
 import type { ClientLogin, LoginOutcome } from '../security/client-login.ts';
-import { FrameAssembler } from './frame-assembler.ts';
 import { operationLabel } from './operation-label.ts';
 import { ConnectionStats, type ServerStats } from './server-stats.ts';
 

@@ -1,7 +1,7 @@
 import { MalformedError } from '../../../base/malformed-error.ts';
 import type { Connection, ConnectionHandler } from '../../../env/net.ts';
 import { MAX_NOTIFICATION_BYTES } from '../../../wire/zookeeper/election.ts';
-import { FrameAssembler } from '../core/frame-assembler.ts';
+import { FrameAssembler } from '../../../wire/zookeeper/frame-assembler.ts';
 
 const LENGTH_BYTES = 4;
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { FrameReader } from '../../../../src/clients/zookeeper/core/frame-reader.ts';
 import type { Env } from '../../../../src/env/env.ts';
+import { FrameAssembler } from '../../../../src/wire/zookeeper/frame-assembler.ts';
 import {
   ConnectRequest,
   ConnectResponse,
@@ -34,7 +34,7 @@ function answerTo(frame: Buffer, isGreeting: boolean): Buffer | undefined {
 /** A server without a quorum: greets clients that read only, answers their pings, and `isro`. */
 async function startReadOnlyServer(env: Env): Promise<void> {
   await env.net.listen({ port: 2181 }, (connection) => {
-    const frames = new FrameReader(10_000);
+    const frames = new FrameAssembler(10_000);
     let isGreeting = true;
     connection.start({
       data: (bytes) => {
@@ -43,7 +43,7 @@ async function startReadOnlyServer(env: Env): Promise<void> {
           connection.end();
           return;
         }
-        for (const frame of frames.push(bytes)) {
+        for (const frame of frames.read(bytes)) {
           const answer = answerTo(frame, isGreeting);
           isGreeting = false;
           if (answer === undefined) connection.destroy();

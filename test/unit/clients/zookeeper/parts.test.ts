@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseConnectString } from '../../../../src/clients/zookeeper/core/connect-string.ts';
 import { Fifo } from '../../../../src/clients/zookeeper/core/fifo.ts';
-import { FrameReader } from '../../../../src/clients/zookeeper/core/frame-reader.ts';
 import { Chroot } from '../../../../src/clients/zookeeper/core/path.ts';
 import { Watches } from '../../../../src/clients/zookeeper/core/watches.ts';
 import { isZooKeeperError, ZooKeeperError } from '../../../../src/clients/zookeeper/core/zookeeper-error.ts';
+import { FrameAssembler } from '../../../../src/wire/zookeeper/frame-assembler.ts';
 
 describe('connect string', () => {
   for (const [text, servers, chroot] of [
@@ -64,18 +64,20 @@ describe('frames', () => {
   it('are cut wherever the stream was', () => {
     const stream = Buffer.concat(['one', '', 'a longer one', 'x'].map(frame));
     for (let step = 1; step <= stream.length; step += 1) {
-      const reader = new FrameReader(100);
+      const reader = new FrameAssembler(100);
       const frames: string[] = [];
       for (let at = 0; at < stream.length; at += step) {
-        for (const each of reader.push(stream.subarray(at, at + step))) frames.push(each.toString());
+        for (const each of reader.read(stream.subarray(at, at + step))) frames.push(each.toString());
       }
       assert.deepEqual(frames, ['one', '', 'a longer one', 'x'], `in pieces of ${step}`);
     }
   });
 
   it('of absurd length are refused before their bytes are there', () => {
-    assert.throws(() => new FrameReader(100).push(Buffer.from([0, 0, 0, 101])), { name: 'MalformedError' });
-    assert.throws(() => new FrameReader(100).push(Buffer.from([255, 255, 255, 255])), {
+    assert.throws(() => new FrameAssembler(100).read(Buffer.from([0, 0, 0, 101])), {
+      name: 'MalformedError',
+    });
+    assert.throws(() => new FrameAssembler(100).read(Buffer.from([255, 255, 255, 255])), {
       name: 'MalformedError',
     });
   });

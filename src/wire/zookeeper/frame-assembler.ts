@@ -1,16 +1,21 @@
-import { checkFrameLength } from '../../../wire/jute/limits.ts';
+import { checkFrameLength } from '../jute/limits.ts';
 
 const LENGTH_BYTES = 4;
+
+/** Returns the length, or throws MalformedError. */
+type LengthCheck = (length: number, maxBytes: number) => number;
 
 /** Splits a byte stream into frames, each with an int32 length prefix. */
 export class FrameAssembler {
   private readonly maxFrameBytes: number;
+  private readonly checkLength: LengthCheck;
   /** Received and not yet consumed; more than one only while a frame is incomplete. */
   private chunks: Buffer[] = [];
   private size = 0;
 
-  constructor(maxFrameBytes: number) {
+  constructor(maxFrameBytes: number, checkLength: LengthCheck = checkFrameLength) {
     this.maxFrameBytes = maxFrameBytes;
+    this.checkLength = checkLength;
   }
 
   get bufferedBytes(): number {
@@ -20,6 +25,14 @@ export class FrameAssembler {
   push(bytes: Buffer): void {
     this.chunks.push(bytes);
     this.size += bytes.length;
+  }
+
+  /** Pushes `bytes` and returns all frames that are now complete. Throws MalformedError. */
+  read(bytes: Buffer): Buffer[] {
+    this.push(bytes);
+    const frames: Buffer[] = [];
+    for (let frame = this.next(); frame !== undefined; frame = this.next()) frames.push(frame);
+    return frames;
   }
 
   /** Peeks at the next int32; undefined until it has arrived. */
@@ -41,7 +54,7 @@ export class FrameAssembler {
   /** The next frame, a view of the received bytes; undefined until it is complete. Throws MalformedError. */
   next(): Buffer | undefined {
     if (this.size < LENGTH_BYTES) return undefined;
-    const length = checkFrameLength(this.front(LENGTH_BYTES).readInt32BE(0), this.maxFrameBytes);
+    const length = this.checkLength(this.front(LENGTH_BYTES).readInt32BE(0), this.maxFrameBytes);
     const end = LENGTH_BYTES + length;
     if (this.size < end) return undefined;
     const front = this.front(end);
