@@ -1,6 +1,7 @@
 import type { ACL, Id } from '../../wire/zookeeper/data.ts';
 import { ErrorCode } from '../../wire/zookeeper/errors.ts';
 import { CreateMode, OpCode, Perms } from '../../wire/zookeeper/op-codes.ts';
+import { pathProblem } from '../../wire/zookeeper/path.ts';
 import type {
   CheckVersionRequest,
   CreateRequest,
@@ -13,7 +14,7 @@ import type { TxnBody } from '../../wire/zookeeper/txn-entry.ts';
 import type { DataTree } from '../tree/data-tree.ts';
 import { CONTAINER_OWNER, isValidTtl, ttlOwner } from '../tree/ephemeral-type.ts';
 import { newStat } from '../tree/packed/data-node.ts';
-import { isSpecialPath, parentPath, pathProblem } from '../tree/path.ts';
+import { isSpecialPath, parentPath } from '../tree/path.ts';
 import type { AccessControl } from './access-control.ts';
 import type { NodeState, OutstandingChanges } from './outstanding-changes.ts';
 import { type QuotaExcess, quotaExcesses } from './quota-check.ts';

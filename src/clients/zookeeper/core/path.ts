@@ -1,26 +1,12 @@
+import { pathProblem } from '../../../wire/zookeeper/path.ts';
 import { ZooKeeperError } from './zookeeper-error.ts';
-
-// biome-ignore lint/suspicious/noControlCharactersInRegex: these are what ZooKeeper refuses in paths.
-const REFUSED_CHARACTERS = /[\u0000-\u001f\u007f-\u009f\ud800-\uf8ff\ufff0-\uffff]/;
-
-function problemOf(path: string): string | undefined {
-  if (!path.startsWith('/')) return 'it does not begin with /';
-  if (path === '/') return undefined;
-  if (path.endsWith('/')) return 'it ends with /';
-  for (const name of path.slice(1).split('/')) {
-    if (name === '') return 'it has an empty name in it';
-    if (name === '.' || name === '..') return 'relative names are not allowed';
-  }
-  const refused = REFUSED_CHARACTERS.exec(path)?.[0];
-  return refused === undefined ? undefined : `character ${refused.charCodeAt(0)} is not allowed`;
-}
 
 /** Throws BADARGUMENTS for an invalid path (org.apache.zookeeper.common.PathUtils). */
 export function checkPath(path: string): void {
   if (typeof path !== 'string') {
     throw new ZooKeeperError('BADARGUMENTS', '', { text: `a path is text, not a ${typeof path}` });
   }
-  const problem = problemOf(path);
+  const problem = pathProblem(path);
   if (problem !== undefined) throw new ZooKeeperError('BADARGUMENTS', path, { text: `bad path: ${problem}` });
 }
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parentPath, pathProblem } from '../../../../src/zookeeper/tree/path.ts';
+import { pathProblem } from '../../../../src/wire/zookeeper/path.ts';
+import { parentPath } from '../../../../src/zookeeper/tree/path.ts';
 
 describe('paths of nodes', () => {
   it('are good or bad as PathUtils.validatePath has it', () => {
