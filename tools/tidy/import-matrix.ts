@@ -138,15 +138,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
   'kafka/index.ts': ['kafka/server', 'kafka/config', 'env/node'],
   'console/api': ['wire/kafka/acl.ts'],
   'console/page': ['console/api'],
-  'console/server': [
-    'console/api',
-    'http',
-    'clients',
-    'wire',
-    'kafka/zk',
-    'kafka/metadata/topic-name.ts',
-    'env/node',
-  ],
+  'console/server': ['console/api', 'http', 'clients', 'wire', 'kafka/zk', 'env/node'],
   embedded: [
     'zookeeper/server',
     'kafka/server',

@@ -1,12 +1,17 @@
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
+import {
+  groupMetadataTopic,
+  shareGroupStateTopic,
+  transactionStateTopic,
+} from '../../wire/kafka/topic-name.ts';
 import type { Finding } from './finding.ts';
 
 const INTERNAL_TOPICS = [
-  { topic: '__consumer_offsets', key: 'offsets.topic.replication.factor', users: 'groups' },
-  { topic: '__transaction_state', key: 'transaction.state.log.replication.factor', users: 'transactions' },
+  { topic: groupMetadataTopic, key: 'offsets.topic.replication.factor', users: 'groups' },
+  { topic: transactionStateTopic, key: 'transaction.state.log.replication.factor', users: 'transactions' },
   {
-    topic: '__share_group_state',
+    topic: shareGroupStateTopic,
     key: 'share.coordinator.state.topic.replication.factor',
     users: 'share groups',
   },
@@ -28,7 +33,7 @@ export async function checkInternalTopics(admin: Admin, brokerIds: readonly numb
   return INTERNAL_TOPICS.flatMap(({ topic, key, users }): Finding[] => {
     const entry = described.entries.find(({ name }) => name === key);
     // By default, the share group state topic uses the replication factor of the offsets topic.
-    if (entry === undefined || (entry.isDefault && topic === '__share_group_state')) return [];
+    if (entry === undefined || (entry.isDefault && topic === shareGroupStateTopic)) return [];
     if (topics.has(topic) || Number(entry.value) <= brokerIds.length) return [];
     return [
       {

@@ -2,12 +2,13 @@ import { checkValue } from '../../base/config-keys/config-def.ts';
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import { isKafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { topicDefs } from '../../kafka/config/topic-defs.ts';
+import { isInternalTopic } from '../../wire/kafka/topic-name.ts';
 import { logLine } from '../common/log-line.ts';
 import { illegalArgument, JavaError } from '../java/java-error.ts';
 import { asJavaError } from '../java/kafka-failure.ts';
 import type { TopicsOptions } from '../options/kafka-topics.ts';
 import { describeTopics } from './describe-topics.ts';
-import { isInternalTopic, topicPattern } from './topic-filter.ts';
+import { topicPattern } from './topic-filter.ts';
 import { bootstrapServersOf, firstCall, withAdmin } from './with-admin.ts';
 
 const LOGGER = 'org.apache.kafka.tools.TopicCommand';

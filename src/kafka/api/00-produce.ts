@@ -9,11 +9,11 @@ import {
   TRANSACTIONAL_BIT,
 } from '../../wire/kafka/records/batch.ts';
 import type { Draft, Infer } from '../../wire/kafka/schema/index.ts';
+import { isInternalTopic } from '../../wire/kafka/topic-name.ts';
 import { may } from '../authorizer/access.ts';
 import type { ProducerIdentity } from '../coordinator/transaction/transaction.ts';
 import type { ProtocolRequest } from '../coordinator/transaction/verdicts.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
-import { isInternalTopic } from '../metadata/topic-name.ts';
 import type { PartitionAppend, PartitionAppended } from '../replica/delayed-produce.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
 import { RecordsRejectedError, rejected } from '../replica/validate-records.ts';

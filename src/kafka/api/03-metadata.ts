@@ -1,11 +1,11 @@
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { MetadataRequest, MetadataResponse } from '../../wire/kafka/messages/03-metadata.ts';
 import type { Draft, Infer } from '../../wire/kafka/schema/index.ts';
+import { isInternalTopic, topicNameError } from '../../wire/kafka/topic-name.ts';
 import { byAccess, may, mayOnCluster } from '../authorizer/access.ts';
 import type { ClusterImage } from '../metadata/cluster-image.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import { zeroUuid } from '../metadata/model.ts';
-import { isInternalTopic, topicNameError } from '../metadata/topic-name.ts';
 import { authorizedOperations, clusterOperations } from './common/authorized-operations.ts';
 import { type Handler, handler, type RequestContext } from './common/handler.ts';
 import { mutationPermit } from './quotas/mutation-permit.ts';

@@ -3,19 +3,20 @@ import {
   FindCoordinatorRequest,
   FindCoordinatorResponse,
 } from '../../wire/kafka/messages/10-find-coordinator.ts';
+import {
+  groupMetadataTopic,
+  shareGroupStateTopic,
+  transactionStateTopic,
+} from '../../wire/kafka/topic-name.ts';
 import { may, mayOnCluster } from '../authorizer/access.ts';
 import { parseShareKey, type ShareKey } from '../coordinator/share/state-requests.ts';
 import type { ClusterImage } from '../metadata/cluster-image.ts';
-import { shareGroupStateTopic } from '../metadata/topic-name.ts';
 import { type Handler, handler, type RequestContext } from './common/handler.ts';
 
 /** Kinds of coordinators (`CoordinatorType`). */
 const GROUP = 0;
 const TRANSACTION = 1;
 const SHARE = 2;
-
-export const GROUP_TOPIC = '__consumer_offsets';
-export const TRANSACTION_TOPIC = '__transaction_state';
 
 export interface FindCoordinatorApi {
   readonly image: () => ClusterImage;
@@ -87,9 +88,9 @@ function locate(
   apiVersion: number,
   listenerName: string,
 ): Found {
-  if (keyType === GROUP) return leaderOf(api, GROUP_TOPIC, api.groupPartition(key), listenerName);
+  if (keyType === GROUP) return leaderOf(api, groupMetadataTopic, api.groupPartition(key), listenerName);
   if (keyType === TRANSACTION)
-    return leaderOf(api, TRANSACTION_TOPIC, api.transactionPartition(key), listenerName);
+    return leaderOf(api, transactionStateTopic, api.transactionPartition(key), listenerName);
   if (keyType !== SHARE || apiVersion < 6) return notFound(ErrorCode.INVALID_REQUEST);
   if (api.sharePartition === undefined) return notFound(ErrorCode.COORDINATOR_NOT_AVAILABLE);
   const shareKey = parseShareKey(key);

@@ -1,9 +1,9 @@
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { DeleteRecordsRequest, DeleteRecordsResponse } from '../../wire/kafka/messages/21-delete-records.ts';
 import type { Draft } from '../../wire/kafka/schema/index.ts';
+import { isInternalTopic } from '../../wire/kafka/topic-name.ts';
 import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
 import { may } from '../authorizer/access.ts';
-import { isInternalTopic } from '../metadata/topic-name.ts';
 import type { PartitionDelete, PartitionDeleted } from '../replica/delayed-delete.ts';
 import { isRefused } from '../replica/partition/partition.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';

@@ -4,9 +4,9 @@ import {
   AddPartitionsToTxnRequest,
   AddPartitionsToTxnResponse,
 } from '../../wire/kafka/messages/24-add-partitions-to-txn.ts';
+import { isInternalTopic } from '../../wire/kafka/topic-name.ts';
 import { may, mayOnCluster, type Requester } from '../authorizer/access.ts';
 import type { ProtocolRequest, TransactionRequest } from '../coordinator/transaction/verdicts.ts';
-import { isInternalTopic } from '../metadata/topic-name.ts';
 import { fencedAs } from './common/fenced-as.ts';
 import { type Handler, handler } from './common/handler.ts';
 import type { TransactionApi } from './common/transaction-api.ts';

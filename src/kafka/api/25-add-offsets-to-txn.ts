@@ -3,8 +3,8 @@ import {
   AddOffsetsToTxnRequest,
   AddOffsetsToTxnResponse,
 } from '../../wire/kafka/messages/25-add-offsets-to-txn.ts';
+import { groupMetadataTopic } from '../../wire/kafka/topic-name.ts';
 import { may } from '../authorizer/access.ts';
-import { groupMetadataTopic } from '../metadata/topic-name.ts';
 import { fencedAs } from './common/fenced-as.ts';
 import { type Handler, handler } from './common/handler.ts';
 import type { TransactionApi } from './common/transaction-api.ts';

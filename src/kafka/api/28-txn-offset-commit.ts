@@ -4,10 +4,10 @@ import {
   TxnOffsetCommitResponse,
 } from '../../wire/kafka/messages/28-txn-offset-commit.ts';
 import type { Infer } from '../../wire/kafka/schema/index.ts';
+import { groupMetadataTopic } from '../../wire/kafka/topic-name.ts';
 import { may } from '../authorizer/access.ts';
 import { offsetWriteError } from '../coordinator/group/state/append-errors.ts';
 import type { OffsetToCommit } from '../coordinator/group/state/results.ts';
-import { groupMetadataTopic } from '../metadata/topic-name.ts';
 import { commitExisting } from './common/commit-existing.ts';
 import type { GroupApi } from './common/group-request.ts';
 import { type Handler, handler } from './common/handler.ts';

@@ -3,10 +3,10 @@ import {
   DescribeProducersRequest,
   DescribeProducersResponse,
 } from '../../wire/kafka/messages/61-describe-producers.ts';
+import { topicNameError } from '../../wire/kafka/topic-name.ts';
 import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
 import { may, type Requester } from '../authorizer/access.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
-import { topicNameError } from '../metadata/topic-name.ts';
 import { isRefused } from '../replica/partition/partition.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
 import { type ApiError, apiError, noError, withText } from './common/api-error.ts';

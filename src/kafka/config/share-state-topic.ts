@@ -1,6 +1,6 @@
+import { groupMetadataTopic } from '../../wire/kafka/topic-name.ts';
 import type { InternalTopicSettings } from '../api/topics/auto-topic-creation.ts';
 import type { ClusterImage } from '../metadata/cluster-image.ts';
-import { groupMetadataTopic } from '../metadata/topic-name.ts';
 import type { BrokerConfig } from './broker-config.ts';
 
 export function servesShareGroups(config: BrokerConfig): boolean {

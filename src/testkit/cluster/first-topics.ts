@@ -2,12 +2,12 @@ import type { NewTopic } from '../../clients/kafka/admin/topics.ts';
 import type { Env } from '../../env/env.ts';
 import { servesShareGroups, shareStateTopic } from '../../kafka/config/share-state-topic.ts';
 import { ClusterImage } from '../../kafka/metadata/cluster-image.ts';
+import { offsetsTopic, transactionsTopic } from '../../kafka/server/coordinators/common/topic-creation.ts';
 import {
   groupMetadataTopic,
   shareGroupStateTopic,
   transactionStateTopic,
-} from '../../kafka/metadata/topic-name.ts';
-import { offsetsTopic, transactionsTopic } from '../../kafka/server/coordinators/common/topic-creation.ts';
+} from '../../wire/kafka/topic-name.ts';
 import type { Blueprint } from '../common/blueprint.ts';
 
 /**

@@ -1,8 +1,9 @@
+import { groupMetadataTopic, transactionStateTopic } from '../../../wire/kafka/topic-name.ts';
 import { KafkaError } from '../common/kafka-error.ts';
 import type { Subscription } from './znodes.ts';
 
 /** Internal topics, which patterns never select (`exclude.internal.topics`). */
-const INTERNAL_TOPICS: ReadonlySet<string> = new Set(['__consumer_offsets', '__transaction_state']);
+const INTERNAL_TOPICS: ReadonlySet<string> = new Set([groupMetadataTopic, transactionStateTopic]);
 
 /**
  * The number of streams that a member has for each of its topics. In a pattern, commas mean "or", and quotes

@@ -2,7 +2,7 @@ import type { Admin } from '../../../clients/kafka/admin/admin.ts';
 import type { GroupListing } from '../../../clients/kafka/admin/group-description.ts';
 import type { TopicPartition } from '../../../clients/kafka/cluster/cluster-metadata.ts';
 import { KafkaError } from '../../../clients/kafka/common/kafka-error.ts';
-import { groupMetadataTopic } from '../../../kafka/metadata/topic-name.ts';
+import { groupMetadataTopic } from '../../../wire/kafka/topic-name.ts';
 import type { Failure, Given, Taken } from '../../api/call.ts';
 import type { GroupRow, groupCalls, PositionRow } from '../../api/groups.ts';
 import { byText, holds, pageOf } from '../../api/lists.ts';

@@ -1,8 +1,8 @@
 import { MalformedError } from '../../../base/malformed-error.ts';
 import type { Log } from '../../../env/log.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
+import { topicNameError } from '../../../wire/kafka/topic-name.ts';
 import type { MetadataCache } from '../../metadata/metadata-cache.ts';
-import { topicNameError } from '../../metadata/topic-name.ts';
 import { ControllerMovedError } from '../../zk/fenced-writes.ts';
 import type { ZkStores } from '../../zk/stores.ts';
 import { defaultEntity, groupEntity } from '../../zk/znodes/entity-config.ts';

@@ -6,7 +6,7 @@ import {
   shareGroupStateTopic,
   topicNameError,
   transactionStateTopic,
-} from '../../metadata/topic-name.ts';
+} from '../../../wire/kafka/topic-name.ts';
 import { type ApiError, isApiError } from '../common/api-error.ts';
 import type { MutationPermit } from '../quotas/mutation-permit.ts';
 import { brokerDefault, type TopicAdmin } from './topic-admin.ts';

@@ -1,14 +1,14 @@
 import type { Log } from '../../../env/log.ts';
 import type { Random } from '../../../env/random.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
-import type { MetadataCache } from '../../metadata/metadata-cache.ts';
-import type { ReplicaAssignment } from '../../metadata/model.ts';
 import {
   collisionKey,
   isInternalTopic,
   topicNameError,
   topicNamesCollide,
-} from '../../metadata/topic-name.ts';
+} from '../../../wire/kafka/topic-name.ts';
+import type { MetadataCache } from '../../metadata/metadata-cache.ts';
+import type { ReplicaAssignment } from '../../metadata/model.ts';
 import { randomUuid } from '../../metadata/uuid.ts';
 import { ControllerMovedError } from '../../zk/fenced-writes.ts';
 import { isZooKeeperError } from '../../zk/port.ts';

@@ -1,9 +1,9 @@
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { MetadataResponse } from '../../../wire/kafka/messages/03-metadata.ts';
 import type { Draft } from '../../../wire/kafka/schema/index.ts';
+import { isInternalTopic } from '../../../wire/kafka/topic-name.ts';
 import type { ClusterImage, PartitionImage, TopicImage } from '../../metadata/cluster-image.ts';
 import type { Broker, BrokerEndpoint } from '../../metadata/model.ts';
-import { isInternalTopic } from '../../metadata/topic-name.ts';
 
 type TopicDraft = Draft<typeof MetadataResponse>['topics'][number];
 type PartitionDraft = TopicDraft['partitions'][number];

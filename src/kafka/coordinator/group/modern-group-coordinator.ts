@@ -1,7 +1,7 @@
 import type { Log } from '../../../env/log.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
+import { groupMetadataTopic } from '../../../wire/kafka/topic-name.ts';
 import type { ClusterImage } from '../../metadata/cluster-image.ts';
-import { groupMetadataTopic } from '../../metadata/topic-name.ts';
 import type { SharePartitionId, ShareStateSummary, ShareStates } from '../share/share-states.ts';
 import type { GroupShard } from './group-shard.ts';
 import {

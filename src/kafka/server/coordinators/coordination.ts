@@ -1,4 +1,9 @@
 import type { Env } from '../../../env/env.ts';
+import {
+  groupMetadataTopic,
+  shareGroupStateTopic,
+  transactionStateTopic,
+} from '../../../wire/kafka/topic-name.ts';
 import type { BrokerConfig } from '../../config/broker-config.ts';
 import { shareStatePartitions } from '../../config/share-state-topic.ts';
 import type { GroupCoordinator } from '../../coordinator/group/group-coordinator.ts';
@@ -7,11 +12,6 @@ import type { GroupConfigs } from '../../dynamic-config/group-configs.ts';
 import type { TopicConfigs } from '../../dynamic-config/topic-configs.ts';
 import type { Dial } from '../../inter-broker/broker-link.ts';
 import type { MetadataCache } from '../../metadata/metadata-cache.ts';
-import {
-  groupMetadataTopic,
-  shareGroupStateTopic,
-  transactionStateTopic,
-} from '../../metadata/topic-name.ts';
 import type { ReplicaManager } from '../../replica/replica-manager.ts';
 import type { ShareGuards } from '../../share/safety-checks.ts';
 import type { ZkStores } from '../../zk/stores.ts';

@@ -26,7 +26,7 @@ import type { AclAdmin } from '../../authorizer/acl-admin.ts';
 import type { ConfigStore } from '../../zk/config-store.ts';
 import { sanitize } from '../../zk/znodes/entity-config.ts';
 
-export { internalTopics } from '../../metadata/topic-name.ts';
+export { internalTopics } from '../../../wire/kafka/topic-name.ts';
 
 export type StoredAcl = Acl;
 

@@ -1,9 +1,9 @@
 import { LogError } from '../../../../src/kafka/log/common/log-error.ts';
 import type { UnifiedLog } from '../../../../src/kafka/log/unified-log.ts';
-import { shareGroupStateTopic } from '../../../../src/kafka/metadata/topic-name.ts';
 import type { Partition } from '../../../../src/kafka/replica/partition/partition.ts';
 import type { ReplicaManager } from '../../../../src/kafka/replica/replica-manager.ts';
 import { batchesIn } from '../../../../src/wire/kafka/records/batch.ts';
+import { shareGroupStateTopic } from '../../../../src/wire/kafka/topic-name.ts';
 import type { BrokerLife, ClusterObservation, ReplicaSight, SeenBatch } from './observation.ts';
 import type { PartitionNames } from './partition-names.ts';
 

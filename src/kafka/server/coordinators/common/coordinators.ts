@@ -1,6 +1,7 @@
 import type { Env } from '../../../../env/env.ts';
 import type { CompressionName } from '../../../../wire/kafka/records/batch.ts';
 import { COMPRESSION_NAMES } from '../../../../wire/kafka/records/batch.ts';
+import { groupMetadataTopic } from '../../../../wire/kafka/topic-name.ts';
 import type { BrokerConfig } from '../../../config/broker-config.ts';
 import { heartbeatKinds } from '../../../config/group-rules.ts';
 import { GroupCoordinator } from '../../../coordinator/group/group-coordinator.ts';
@@ -12,7 +13,6 @@ import type { ShareStates } from '../../../coordinator/share/share-states.ts';
 import type { GroupConfigs } from '../../../dynamic-config/group-configs.ts';
 import type { TopicConfigs } from '../../../dynamic-config/topic-configs.ts';
 import type { MetadataCache } from '../../../metadata/metadata-cache.ts';
-import { groupMetadataTopic } from '../../../metadata/topic-name.ts';
 import type { Partition } from '../../../replica/partition/partition.ts';
 import type { ReplicaManager } from '../../../replica/replica-manager.ts';
 import { ReplicaCoordinatorLog } from './coordinator-log.ts';

@@ -1,7 +1,7 @@
 import type { Env } from '../../../../env/env.ts';
+import { shareGroupStateTopic } from '../../../../wire/kafka/topic-name.ts';
 import type { ShareCoordinator } from '../../../coordinator/share/share-coordinator.ts';
 import type { MetadataCache } from '../../../metadata/metadata-cache.ts';
-import { shareGroupStateTopic } from '../../../metadata/topic-name.ts';
 import type { TopicStore } from '../../../zk/topic-store.ts';
 
 export interface DeletedTopicsDependencies {

@@ -1,6 +1,6 @@
 import type { Log } from '../../../../env/log.ts';
+import { shareGroupStateTopic } from '../../../../wire/kafka/topic-name.ts';
 import { LogError } from '../../../log/common/log-error.ts';
-import { shareGroupStateTopic } from '../../../metadata/topic-name.ts';
 import { isRefused } from '../../../replica/partition/partition.ts';
 import type { ReplicaManager } from '../../../replica/replica-manager.ts';
 

@@ -1,4 +1,5 @@
 import type { Env } from '../../../../env/env.ts';
+import { shareGroupStateTopic } from '../../../../wire/kafka/topic-name.ts';
 import type { ShareDeliveryApi } from '../../../api/common/share-request.ts';
 import type { BrokerConfig } from '../../../config/broker-config.ts';
 import { servesShareGroups } from '../../../config/share-state-topic.ts';
@@ -10,7 +11,6 @@ import { connectTimeouts, type Dial } from '../../../inter-broker/broker-link.ts
 import { BrokerLinks } from '../../../inter-broker/broker-links.ts';
 import { partitionEnds } from '../../../inter-broker/partition-ends.ts';
 import type { MetadataCache } from '../../../metadata/metadata-cache.ts';
-import { shareGroupStateTopic } from '../../../metadata/topic-name.ts';
 import type { ReplicaManager } from '../../../replica/replica-manager.ts';
 import { SHARE_GUARDS, type ShareGuards } from '../../../share/safety-checks.ts';
 import { SharePartitions } from '../../../share/share-partitions.ts';

@@ -1,5 +1,6 @@
 import type { Env } from '../../../../env/env.ts';
 import { ErrorCode } from '../../../../wire/kafka/errors.ts';
+import { shareGroupStateTopic } from '../../../../wire/kafka/topic-name.ts';
 import type { ShareCoordinator } from '../../../coordinator/share/share-coordinator.ts';
 import {
   emptyResponse,
@@ -12,7 +13,6 @@ import {
 } from '../../../coordinator/share/state-requests.ts';
 import { BrokerLinks, type BrokerLinksOptions } from '../../../inter-broker/broker-links.ts';
 import type { MetadataCache } from '../../../metadata/metadata-cache.ts';
-import { shareGroupStateTopic } from '../../../metadata/topic-name.ts';
 import { StateChannel } from './state-channel.ts';
 
 export interface StateRouterOptions extends BrokerLinksOptions {

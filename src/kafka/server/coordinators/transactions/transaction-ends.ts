@@ -1,11 +1,11 @@
 import type { Clock } from '../../../../env/clock.ts';
 import { ErrorCode } from '../../../../wire/kafka/errors.ts';
 import { buildEndTransactionMarker } from '../../../../wire/kafka/records/control.ts';
+import { groupMetadataTopic } from '../../../../wire/kafka/topic-name.ts';
 import { type TopicPartition, topicPartitionKey } from '../../../../wire/kafka/topic-partition.ts';
 import type { MarkedEnd } from '../../../api/27-write-txn-markers.ts';
 import type { GroupCoordinator } from '../../../coordinator/group/group-coordinator.ts';
 import type { TransactionEnd } from '../../../coordinator/shard.ts';
-import { groupMetadataTopic } from '../../../metadata/topic-name.ts';
 import { isRefused } from '../../../replica/partition/partition.ts';
 import type { ReplicaManager } from '../../../replica/replica-manager.ts';
 

@@ -6,12 +6,12 @@ import {
   AddPartitionsToTxnResponse,
 } from '../../../../wire/kafka/messages/24-add-partitions-to-txn.ts';
 import type { Infer } from '../../../../wire/kafka/schema/index.ts';
+import { transactionStateTopic } from '../../../../wire/kafka/topic-name.ts';
 import { byTopic, type TopicPartition, topicPartitionKey } from '../../../../wire/kafka/topic-partition.ts';
 import type { TransactionCoordinator } from '../../../coordinator/transaction/transaction-coordinator.ts';
 import type { ProtocolRequest, TransactionRequest } from '../../../coordinator/transaction/verdicts.ts';
 import type { BrokerLinks } from '../../../inter-broker/broker-links.ts';
 import type { MetadataCache } from '../../../metadata/metadata-cache.ts';
-import { transactionStateTopic } from '../../../metadata/topic-name.ts';
 import { BatchingChannel } from './batching-channel.ts';
 
 /** First AddPartitionsToTxn version that brokers send. */

@@ -1,4 +1,5 @@
 import type { Env } from '../../../../env/env.ts';
+import { transactionStateTopic } from '../../../../wire/kafka/topic-name.ts';
 import { ProducerIdManager } from '../../../api/common/producer-id-manager.ts';
 import { TransactionGate } from '../../../api/common/transaction-gate.ts';
 import type { BrokerConfig } from '../../../config/broker-config.ts';
@@ -10,7 +11,6 @@ import { connectTimeouts, type Dial } from '../../../inter-broker/broker-link.ts
 import { BrokerLinks } from '../../../inter-broker/broker-links.ts';
 import { interBrokerVersions } from '../../../inter-broker/inter-broker-versions.ts';
 import type { MetadataCache } from '../../../metadata/metadata-cache.ts';
-import { transactionStateTopic } from '../../../metadata/topic-name.ts';
 import type { ReplicaManager } from '../../../replica/replica-manager.ts';
 import type { ZkStores } from '../../../zk/stores.ts';
 import { ReplicaCoordinatorLog } from '../common/coordinator-log.ts';
