@@ -1,5 +1,6 @@
 import type { Readable } from 'node:stream';
 import { inspect } from 'node:util';
+import { Condition } from '../../../base/condition.ts';
 import { type OptionNames, warnOfUnknown } from '../../../base/unknown-options.ts';
 import { unlessAborted } from '../../../base/unless-aborted.ts';
 import type { Env } from '../../../env/env.ts';
@@ -28,7 +29,7 @@ import { MetadataRefresher } from './metadata-refresher.ts';
 import { type PauseOptions, Pauses } from './pauses.ts';
 import { Reader } from './polling/reader.ts';
 import { RecordSource } from './polling/record-source.ts';
-import { Driver, Sleepers } from './polling/rhythm.ts';
+import { Driver } from './polling/rhythm.ts';
 import { Positions } from './positions.ts';
 import { recordStream } from './record-stream.ts';
 import type { AssignedPartition } from './state/assigned-partition.ts';
@@ -81,7 +82,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   private readonly found: Positions;
   private readonly pauses: Pauses;
   /** Calls that wait for a state change. */
-  private readonly sleepers: Sleepers;
+  private readonly sleepers: Condition;
   private readonly driver: Driver;
   private readonly reader: Reader;
   private readonly handlers: Handlers<K, V>;
@@ -98,7 +99,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     warnOfUnknown(env.log, 'a consumer', options, CONSUMER_OPTIONS);
     this.settings = consumerSettings(options, env.log);
     this.cluster = new Cluster(env, options);
-    this.sleepers = new Sleepers(env);
+    this.sleepers = new Condition(env.timers);
     this.driver = new Driver(env, () => this.startDueWork());
     const { cluster, settings, subscription } = this;
     this.metadata = new MetadataRefresher(cluster, subscription, {
@@ -114,7 +115,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
       metrics: this.counters,
       traces: new ConsumerTraces(cluster.settings.clientId, settings.groupId),
       drive: (delayMs) => (delayMs === undefined ? this.driver.drive() : this.driver.driveIn(delayMs)),
-      wake: () => this.sleepers.wake(),
+      wake: () => this.sleepers.notifyAll(),
       fail: (error) => this.reader.fail(error),
       refreshMetadata: () => this.metadata.refresh(),
     };
@@ -380,7 +381,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
         });
       }
       this.drive();
-      await this.sleepers.sleep(endMs, options.signal);
+      await this.sleepers.waitUntil(this.env.clock, endMs, options.signal);
     }
     return assigned.position;
   }
@@ -513,7 +514,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   private moved(): void {
-    this.sleepers.wake();
+    this.sleepers.notifyAll();
     this.drive();
   }
 
@@ -560,7 +561,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     // Yield once, so that readers see `closing` set.
     await Promise.resolve();
     this.driver.stop();
-    this.sleepers.wake();
+    this.sleepers.notifyAll();
     const { timers } = this.env;
     let timer: { cancel(): void } | undefined;
     const late = new Promise<void>((resolve) => {

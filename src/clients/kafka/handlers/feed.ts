@@ -1,9 +1,9 @@
+import type { Condition } from '../../../base/condition.ts';
 import type { ClusterOptions } from '../cluster/cluster-options.ts';
 import type { Fetcher } from '../consumer/fetch/fetcher.ts';
 import type { ConsumerGroup } from '../consumer/group/consumer-group.ts';
 import type { Reader } from '../consumer/polling/reader.ts';
 import type { RecordSource } from '../consumer/polling/record-source.ts';
-import type { Sleepers } from '../consumer/polling/rhythm.ts';
 import type { AssignedPartition } from '../consumer/state/assigned-partition.ts';
 import type { ConsumerContext } from '../consumer/state/consumer-ports.ts';
 import type { StoppableRun } from './run-slot.ts';
@@ -15,7 +15,7 @@ export interface Feed<K, V> {
   readonly source: RecordSource<K, V>;
   readonly fetcher: Fetcher;
   readonly group: ConsumerGroup | undefined;
-  readonly sleepers: Sleepers;
+  readonly sleepers: Condition;
   readonly reader: Reader;
 }
 

@@ -1,4 +1,4 @@
-import { Bell } from '../cluster/bell.ts';
+import { Condition } from '../../../base/condition.ts';
 import type { ActiveHandlers } from '../consumer/group/consumer-group.ts';
 import { Driver } from '../consumer/polling/rhythm.ts';
 import type { AssignedPartition } from '../consumer/state/assigned-partition.ts';
@@ -30,7 +30,7 @@ export class HandlerRun<K, V> implements Run, ActiveHandlers, Caller {
   private readonly attempts: Attempts<K, V>;
   private readonly driver: Driver;
   /** Notifies code that waits for calls to finish. */
-  private readonly bell: Bell;
+  private readonly condition: Condition;
   /** Includes revoked partitions while they have running calls. */
   private readonly backlogs = new Map<AssignedPartition, Backlog<K, V>>();
   /** Backlogs that may have a job to start, the longest waiting first. */
@@ -49,7 +49,7 @@ export class HandlerRun<K, V> implements Run, ActiveHandlers, Caller {
     this.handle = handle;
     this.attempts = new Attempts(feed, settings, handle);
     this.driver = new Driver(env, () => this.update());
-    this.bell = new Bell(env.timers);
+    this.condition = new Condition(env.timers);
   }
 
   get isCalling(): boolean {
@@ -64,7 +64,7 @@ export class HandlerRun<K, V> implements Run, ActiveHandlers, Caller {
     signal?.addEventListener('abort', stop);
     feed.source.consume();
     feed.source.keepBytesOf(deadLetters !== undefined ? 'all' : order === 'key' ? 'keys' : 'nothing');
-    feed.sleepers.onWake = () => this.driver.drive();
+    feed.sleepers.onNotify = () => this.driver.drive();
     if (feed.group !== undefined) feed.group.activeHandlers = this;
     this.driver.drive();
     try {
@@ -85,7 +85,7 @@ export class HandlerRun<K, V> implements Run, ActiveHandlers, Caller {
   abandon(): void {
     this.isAbandoned = true;
     for (const backlog of this.backlogs.values()) backlog.giveUp('the consumer is closed');
-    this.bell.ring();
+    this.condition.notifyAll();
   }
 
   unfinished(partition: AssignedPartition): Unfinished | undefined {
@@ -140,7 +140,7 @@ export class HandlerRun<K, V> implements Run, ActiveHandlers, Caller {
       const leftMs = ownedUntilMs(this.feed) - this.nowMs;
       this.driver.driveIn(leftMs > 0 ? Math.min(leftMs, MAX_TIMER_MS) : OWNERSHIP_POLL_MS);
     }
-    if (this.finishing > 0) this.bell.ring();
+    if (this.finishing > 0) this.condition.notifyAll();
   }
 
   /** Moves fetched records into the backlogs until they are full. */
@@ -293,7 +293,7 @@ export class HandlerRun<K, V> implements Run, ActiveHandlers, Caller {
       backlog.calls.size > 0 || (backlog.next !== undefined && this.isSure(this.nowMs));
     const waitUntil = async (afterMs: number): Promise<void> => {
       while (!this.isAbandoned && backlogs.some(isBusy) && this.nowMs < startMs + afterMs) {
-        await this.bell.wait(Math.min(MAX_TIMER_MS, Math.ceil(startMs + afterMs - this.nowMs)));
+        await this.condition.wait(Math.min(MAX_TIMER_MS, Math.ceil(startMs + afterMs - this.nowMs)));
       }
     };
     for (const backlog of backlogs) backlog.windDown(upTo);
@@ -314,7 +314,7 @@ export class HandlerRun<K, V> implements Run, ActiveHandlers, Caller {
   private async end(): Promise<void> {
     const { feed } = this;
     this.driver.stop();
-    feed.sleepers.onWake = undefined;
+    feed.sleepers.onNotify = undefined;
     this.account();
     for (const { partition, oldest } of this.backlogs.values()) {
       if (partition.gone) continue;

@@ -134,7 +134,7 @@ export class Transform<A, B, K, V> implements Run, Caller {
     this.group.isTransformed = true;
     feed.source.consume();
     feed.source.keepBytesOf(deadLetters === undefined ? 'nothing' : 'all');
-    feed.sleepers.onWake = () => this.checkOwnership();
+    feed.sleepers.onNotify = () => this.checkOwnership();
     try {
       await this.initialize();
       // Until now the previous producer could commit.
@@ -154,7 +154,7 @@ export class Transform<A, B, K, V> implements Run, Caller {
       this.recheckPositions();
       this.lateTimer?.cancel();
       signal?.removeEventListener('abort', stop);
-      feed.sleepers.onWake = undefined;
+      feed.sleepers.onNotify = undefined;
       feed.source.keepBytesOf('nothing');
     }
   }

@@ -1,7 +1,7 @@
+import { Condition } from '../../../base/condition.ts';
 import { inBackground, type Timer, together } from '../../../env/timers.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { backoffMs, repeatBackoffMs } from '../cluster/backoff.ts';
-import { Bell } from '../cluster/bell.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { BrokerError, KafkaError } from '../common/kafka-error.ts';
 import {
@@ -31,7 +31,7 @@ const NEVER_MS = 0x7fff_ffff;
 export class Heartbeats<Body extends HeartbeatBody, Answer extends HeartbeatResult> {
   private readonly cluster: Cluster;
   private readonly options: HeartbeatsOptions<Body, Answer>;
-  private readonly bell: Bell;
+  private readonly condition: Condition;
   private dueMs = 0;
   private failures = 0;
   /** How often the member was fenced in quick succession, and when last. */
@@ -46,7 +46,7 @@ export class Heartbeats<Body extends HeartbeatBody, Answer extends HeartbeatResu
   constructor(cluster: Cluster, options: HeartbeatsOptions<Body, Answer>) {
     this.cluster = cluster;
     this.options = options;
-    this.bell = new Bell(inBackground(cluster.env.timers));
+    this.condition = new Condition(inBackground(cluster.env.timers));
     this.polledMs = this.nowMs;
     const { timers } = cluster.env;
     this.leaps = together(
@@ -60,7 +60,7 @@ export class Heartbeats<Body extends HeartbeatBody, Answer extends HeartbeatResu
 
   /** Checks the member again, because a heartbeat may have become urgent. */
   wake(): void {
-    this.bell.ring();
+    this.condition.notifyAll();
   }
 
   /** Records a poll. Cheap enough to call for every record. */
@@ -89,7 +89,7 @@ export class Heartbeats<Body extends HeartbeatBody, Answer extends HeartbeatResu
     while (!this.stopped) {
       const waitMs = this.waitMs();
       if (waitMs > 0) {
-        await this.bell.wait(waitMs);
+        await this.condition.wait(waitMs);
         continue;
       }
       const body = this.isExpired() ? member.expire() : member.heartbeat();

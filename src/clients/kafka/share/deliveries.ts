@@ -1,4 +1,4 @@
-import { Bell } from '../cluster/bell.ts';
+import { Condition } from '../../../base/condition.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { KafkaError } from '../common/kafka-error.ts';
 import type { RawRecord } from '../consumer/fetch/record-decoder.ts';
@@ -28,7 +28,7 @@ const DEFAULT_LOCK_TIMEOUT_MS = 30_000;
 /** Holds a share consumer's records from fetch to delivery, and sends their acknowledgements. */
 export class Deliveries<K, V> {
   /** Rings when records or errors have arrived, or locks may have changed. */
-  readonly bell: Bell;
+  readonly condition: Condition;
   readonly fetcher: ShareFetcher;
   readonly inbox: Inbox<K, V>;
   readonly counts = { records: 0, bytes: 0, acknowledgementsSent: 0, acknowledgementsFailed: 0 };
@@ -53,7 +53,7 @@ export class Deliveries<K, V> {
     this.cluster = cluster;
     this.settings = settings;
     this.member = member;
-    this.bell = new Bell(cluster.env.timers);
+    this.condition = new Condition(cluster.env.timers);
     this.traces = new ShareTraces(cluster.settings.clientId, settings.groupId);
     this.inbox = new Inbox({
       isHeld: (origin) => this.fetcher.holds(origin),
@@ -65,7 +65,7 @@ export class Deliveries<K, V> {
       lockTimeoutMs: () => this.lockTimeoutMs,
       isWanted: isReading,
       send: (renewal) => this.fetcher.acknowledge([renewal], true),
-      onSettled: () => this.bell.ring(),
+      onSettled: () => this.condition.notifyAll(),
     });
     this.fetcher = new ShareFetcher(cluster, {
       ...settings,
@@ -88,7 +88,7 @@ export class Deliveries<K, V> {
       this.inbox.release((topic) => topics.includes(topic), this.nowMs),
       true,
     );
-    this.bell.ring();
+    this.condition.notifyAll();
   }
 
   /** See {@link Inbox.take}. */
@@ -181,7 +181,7 @@ export class Deliveries<K, V> {
     this.inbox.put(parcel);
     this.traces.acquired(partition.topic, partition.partition, read.items.length);
     this.renewals.schedule(parcel);
-    this.bell.ring();
+    this.condition.notifyAll();
     this.sendVerdicts(batch, read.verdicts);
   }
 
@@ -200,7 +200,7 @@ export class Deliveries<K, V> {
       parcel.items = parsed.items;
       this.sendVerdicts(parcel.batch, parsed.verdicts);
     } else parcel.isLost ||= parcel.parsing !== undefined;
-    this.bell.ring();
+    this.condition.notifyAll();
   }
 
   private sendVerdicts(origin: Origin, verdicts: AcquiredRecords<K, V>['verdicts']): void {
@@ -222,7 +222,7 @@ export class Deliveries<K, V> {
 
   private failed(error: KafkaError): void {
     this.error ??= error;
-    this.bell.ring();
+    this.condition.notifyAll();
   }
 
   private get nowMs(): number {

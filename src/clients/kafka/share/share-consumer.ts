@@ -119,7 +119,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.options = options;
     this.slot = new RunSlot(env.log);
     this.startNotice = new StartNotice(env, options);
-    this.leases = new Leases(() => this.deliveries.bell.ring());
+    this.leases = new Leases(() => this.deliveries.condition.notifyAll());
     const { groupId, maxPollIntervalMs, clientRack } = this.settings;
     this.member = new ShareMember({
       groupId,
@@ -400,7 +400,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
       const leftMs = endMs - this.nowMs;
       // A loop of polls without a timeout must not block the event loop, or no response would ever be read.
       if (leftMs <= 0 && hasWaited) return [];
-      await deliveries.bell.wait(Math.min(MAX_TIMER_MS, Math.max(0, leftMs)), signal);
+      await deliveries.condition.wait(Math.min(MAX_TIMER_MS, Math.max(0, leftMs)), signal);
     }
   }
 
@@ -436,7 +436,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   private memberChanged(): void {
     this.startNotice.check(this.member, this.topics);
     this.deliveries.fetcher.pump();
-    this.deliveries.bell.ring();
+    this.deliveries.condition.notifyAll();
   }
 
   private async leave(): Promise<void> {
@@ -445,7 +445,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   private async end(timeoutMs: number): Promise<void> {
-    this.deliveries.bell.ring();
+    this.deliveries.condition.notifyAll();
     this.subscriptionCheck?.cancel();
     this.startNotice.close();
     // Send only explicit outcomes: in implicit mode the returned records may not have been processed.

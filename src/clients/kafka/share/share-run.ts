@@ -111,7 +111,7 @@ export class ShareRun<K, V> implements StoppableRun, Caller {
     this.isAbandoned = true;
     this.stop();
     for (const { call } of this.jobs) call.abort('the share consumer is closed');
-    this.feed.deliveries.bell.ring();
+    this.feed.deliveries.condition.notifyAll();
   }
 
   checkOwnership(): void {
@@ -190,7 +190,7 @@ export class ShareRun<K, V> implements StoppableRun, Caller {
         { deliveryCount: record.deliveryCount },
       );
     }
-    deliveries.bell.ring();
+    deliveries.condition.notifyAll();
   }
 
   /** Calls the handler until it succeeds or has no attempt left. Rejects with an error that ends the run. */
@@ -288,11 +288,11 @@ export class ShareRun<K, V> implements StoppableRun, Caller {
   /** Waits until something changes, a lock may have expired, or `endMs` is reached. */
   private wait(endMs: number): Promise<void> {
     const { nowMs } = this;
-    const { inbox, bell } = this.feed.deliveries;
+    const { inbox, condition } = this.feed.deliveries;
     let untilMs = this.jobs.size === 0 && inbox.isEmpty ? endMs : Math.min(endMs, nowMs + CHECK_INTERVAL_MS);
     for (const { parcel, call } of this.jobs)
       if (!call.isAborted) untilMs = Math.min(untilMs, parcel.expiresAtMs);
-    return bell.wait(Math.min(MAX_TIMER_MS, Math.max(1, Math.ceil(untilMs - nowMs))));
+    return condition.wait(Math.min(MAX_TIMER_MS, Math.max(1, Math.ceil(untilMs - nowMs))));
   }
 
   private fail(error: unknown): void {

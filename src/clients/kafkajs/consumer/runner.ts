@@ -1,5 +1,5 @@
+import { Condition } from '../../../base/condition.ts';
 import { isKafkaError } from '../../kafka/common/kafka-error.ts';
-import { Sleepers } from '../../kafka/consumer/polling/rhythm.ts';
 import type { AssignedPartition } from '../../kafka/consumer/state/assigned-partition.ts';
 import { hasType } from '../common/error-kinds.ts';
 import { toKafkaJSError } from '../common/error-types.ts';
@@ -38,7 +38,7 @@ export class Runner implements MemberOwner {
   private readonly run: RunSettings;
   private readonly retrier: Retrier;
   private readonly onCrash: (error: unknown) => Promise<void>;
-  private readonly sleepers: Sleepers;
+  private readonly sleepers: Condition;
   /** Calls of `seek` before there is a member. */
   private readonly earlySeeks: [topic: string, partition: number, offset: number][] = [];
   private readonly denied: DeniedTopics;
@@ -60,7 +60,7 @@ export class Runner implements MemberOwner {
     this.onCrash = onCrash;
     this.retrier = createRetrier(settings.env, settings.retry);
     this.denied = new DeniedTopics(settings.fetch.fetchMaxWaitMs);
-    this.sleepers = new Sleepers(settings.env);
+    this.sleepers = new Condition(settings.env.timers);
   }
 
   /** Starts after `ready`. Resolves when the group is joined, a crash has been handled, or `stop` is called. */
@@ -105,7 +105,7 @@ export class Runner implements MemberOwner {
   }
 
   wake(): void {
-    this.sleepers.wake();
+    this.sleepers.notifyAll();
   }
 
   joined(): void {
@@ -190,7 +190,7 @@ export class Runner implements MemberOwner {
           member.core.emitIdleFetches(member.cluster.metadata.brokers.keys());
       }
       const untilMs = this.commitNotBeforeMs > nowMs ? Math.min(idleAtMs, this.commitNotBeforeMs) : idleAtMs;
-      if (this.isRunning) await this.sleepers.sleep(untilMs, undefined);
+      if (this.isRunning) await this.sleepers.waitUntil(this.settings.env.clock, untilMs);
     }
   }
 

@@ -1,3 +1,4 @@
+import { Condition } from '../../../../base/condition.ts';
 import { pause } from '../../../../base/pause.ts';
 import { inBackground } from '../../../../env/timers.ts';
 import { ErrorCode } from '../../../../wire/kafka/errors.ts';
@@ -6,7 +7,6 @@ import {
   ConsumerGroupHeartbeatResponse,
 } from '../../../../wire/kafka/messages/68-consumer-group-heartbeat.ts';
 import { repeatBackoffMs } from '../../cluster/backoff.ts';
-import { Bell } from '../../cluster/bell.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { TopicPartition } from '../../cluster/cluster-metadata.ts';
 import {
@@ -61,7 +61,7 @@ export class ModernMembership implements GroupMembership {
   private readonly memberId: string;
   private readonly member: ModernMember;
   private readonly heartbeats: Heartbeats<ModernHeartbeat, ModernHeartbeatResponse>;
-  private readonly bell: Bell;
+  private readonly condition: Condition;
   /** Topic names by id for all current and past assignments, kept even if a topic is deleted. */
   private readonly names = new Map<string, string>();
   private sentTopics = '';
@@ -78,7 +78,7 @@ export class ModernMembership implements GroupMembership {
     this.options = options;
     this.host = host;
     this.tenure = new AssignmentLease(options.maxPollIntervalMs);
-    this.bell = new Bell(cluster.env.timers);
+    this.condition = new Condition(cluster.env.timers);
     this.memberId = newMemberId(cluster.env.random);
     const { groupId, groupInstanceId, groupRemoteAssignor, maxPollIntervalMs, clientRack } = options;
     const wanted = this.wanted();
@@ -160,7 +160,7 @@ export class ModernMembership implements GroupMembership {
   }
 
   async settled(): Promise<GroupMetadata> {
-    while (this.member.isMember && !this.member.isJoined) await this.bell.wait(SETTLE_MS);
+    while (this.member.isMember && !this.member.isJoined) await this.condition.wait(SETTLE_MS);
     if (this.member.isJoined) return this.identity;
     if (this.member.failure !== undefined) throw this.member.failure;
     throw new BrokerError(
@@ -179,7 +179,7 @@ export class ModernMembership implements GroupMembership {
 
   async leave(_reason: string, goodbye: LeavePolicy): Promise<void> {
     const body = this.member.leave(goodbye === 'always');
-    this.bell.ring();
+    this.condition.notifyAll();
     await this.heartbeats.stop();
     if (body === undefined || goodbye === 'never') return;
     try {
@@ -197,7 +197,7 @@ export class ModernMembership implements GroupMembership {
 
   private changed(): void {
     if (!this.member.isJoined) this.tenure.end();
-    this.bell.ring();
+    this.condition.notifyAll();
     if (this.member.toReconcile !== undefined) this.isWaitingForNames = false;
     if (this.needsTurn) this.host.wake();
   }

@@ -1,14 +1,14 @@
+import type { Condition } from '../../../../base/condition.ts';
 import { KafkaError } from '../../common/kafka-error.ts';
 import type { ConsumerGroup } from '../group/consumer-group.ts';
 import type { ConsumerContext } from '../state/consumer-ports.ts';
 import type { RecordSource } from './record-source.ts';
-import type { Sleepers } from './rhythm.ts';
 
 interface ReaderDependencies {
   readonly context: ConsumerContext;
   readonly source: Pick<RecordSource<unknown, unknown>, 'consume' | 'goBack'>;
   readonly group: ConsumerGroup | undefined;
-  readonly sleepers: Sleepers;
+  readonly sleepers: Condition;
 }
 
 interface ReadOptions {
@@ -114,7 +114,7 @@ export class Reader {
         if (this.turning === undefined) this.throwFailure();
         if (clock.monotonicMs() >= endMs) return undefined;
         context.drive();
-        await sleepers.sleep(endMs, options.signal);
+        await sleepers.waitUntil(clock, endMs, options.signal);
       }
     } finally {
       this.reading = false;
@@ -127,7 +127,7 @@ export class Reader {
     if (error instanceof KafkaError && nowMs < (this.recordsFirstUntilMs.get(error.code) ?? 0))
       this.repeated = error;
     else this.failure ??= { error };
-    this.parts.sleepers.wake();
+    this.parts.sleepers.notifyAll();
   }
 
   /** Throws the pending error, once. */
@@ -156,7 +156,7 @@ export class Reader {
         .catch((error: unknown) => this.fail(error))
         .finally(() => {
           this.turning = undefined;
-          this.parts.sleepers.wake();
+          this.parts.sleepers.notifyAll();
         });
     }
     return this.turning !== undefined;
