@@ -256,7 +256,7 @@ export class TestCluster implements AsyncDisposable {
   }
 
   async zookeeperClient(options: Own<ZooKeeperClientOptions> = {}): Promise<ZooKeeperClient> {
-    refuseUnknown('a client of ZooKeeper', options, Object.keys(CLIENT_OPTIONS));
+    refuseUnknown('a ZooKeeper client', options, Object.keys(CLIENT_OPTIONS));
     const all = { connectString: this.zookeeperConnect, ...options };
     return this.#now().client(
       (env) => ZooKeeperClient.connect(env, all),

@@ -138,7 +138,7 @@ export class TestGroup {
 
   async #lag({ topics }: LagOptions, signal?: AbortSignal): Promise<ByPartition> {
     if (topics !== undefined && !Array.isArray(topics))
-      throw new TypeError(`topics is a list of names, not ${shown(topics)}`);
+      throw new TypeError(`topics must be a list of names, not ${shown(topics)}`);
     const inspector = this.#inspector();
     const group = await this.describe();
     const committed = await this.#committed(group);

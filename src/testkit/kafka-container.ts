@@ -11,7 +11,7 @@ const WITHOUT_MEANING =
   /^KAFKA_(?:HEAP_OPTS|JVM_PERFORMANCE_OPTS|JMX_.*|LOG4J_.*|TOOLS_LOG4J_LOGLEVEL|CONFLUENT_SUPPORT_METRICS_ENABLE)$/;
 
 function refusal(what: string, remedy: string): Error {
-  return new Error(`${what} cannot be served without a container: ${remedy}`);
+  return new Error(`${what} is not supported without a container: ${remedy}`);
 }
 
 /** `KAFKA_NUM_PARTITIONS` and `KAFKA_CFG_NUM_PARTITIONS` are `num.partitions`; `__` is `_`, and `___` is `-`. */

@@ -100,7 +100,7 @@ export class TestBroker extends TestServer {
         controllerId !== id &&
         !nodes.isRunning({ role: 'broker', id: controllerId });
       if (isHeadless && image.broker(controllerId) !== undefined) return undefined;
-      if (image.broker(id) !== undefined) return 'not all brokers know';
+      if (image.broker(id) !== undefined) return 'not all brokers have noticed';
       const canLead = (each: number) =>
         image.broker(each) !== undefined && nodes.isRunning({ role: 'broker', id: each });
       for (const { partitions } of image.topics()) {
@@ -112,7 +112,7 @@ export class TestBroker extends TestServer {
       }
       return undefined;
     };
-    await inspector.agreed(`broker ${id} should be missed`, findProblem, SERVER_TIMEOUT);
+    await inspector.agreed(`broker ${id} should be reported as down`, findProblem, SERVER_TIMEOUT);
   }
 }
 

@@ -27,10 +27,10 @@ export const OF_PRODUCERS: readonly ClientFamily<ProducerMetricsSnapshot>[] = [
   [`${P}records_per_request_avg`, 'Mean records of a request.', (m) => ratio(m.recordsSent, m.requests)],
   [
     `${P}compression_rate_avg`,
-    'Packed bytes by plain ones.',
+    'Ratio of compressed to uncompressed bytes.',
     (m) => ratio(m.bytesSent, m.uncompressedBytesSent),
   ],
-  ['streamkeeper_producer_buffered_bytes', 'Bytes of the buffer that are taken.', (m) => m.bufferedBytes],
+  ['streamkeeper_producer_buffered_bytes', 'Buffer memory in use, in bytes.', (m) => m.bufferedBytes],
 ];
 
 const byPartition =
@@ -47,30 +47,30 @@ function extreme(samples: readonly Sample[], pick: (a: number, b: number) => num
 const F = 'kafka_consumer_consumer_fetch_manager_metrics_';
 const C = 'kafka_consumer_consumer_coordinator_metrics_';
 export const OF_CONSUMERS: readonly ClientFamily<ConsumerMetrics>[] = [
-  [`${F}records_consumed_total`, 'Records handed out.', (m) => m.records],
+  [`${F}records_consumed_total`, 'Records consumed.', (m) => m.records],
   [`${F}bytes_consumed_total`, 'Bytes fetched.', (m) => m.bytes],
   [`${F}fetch_total`, 'Fetch requests.', (m) => m.fetches],
   [`${F}fetch_latency_avg`, 'Mean time of a fetch, in ms.', (m) => m.fetchLatencyMs.average],
   [`${F}fetch_latency_max`, 'Longest time of a fetch, in ms.', (m) => m.fetchLatencyMs.max],
   [`${F}fetch_size_avg`, 'Mean bytes of a fetch.', (m) => ratio(m.bytes, m.fetches)],
-  [`${F}records_lag`, 'Records behind the position.', byPartition('lag')],
+  [`${F}records_lag`, 'Consumer lag of the partition, in records.', byPartition('lag')],
   [`${F}records_lag_max`, 'The largest lag of a partition.', (m) => extreme(byPartition('lag')(m), Math.max)],
   [`${F}records_lead`, 'Records before the position.', byPartition('lead')],
   [
     `${F}records_lead_min`,
-    'The least lead of a partition.',
+    'The smallest lead of a partition.',
     (m) => extreme(byPartition('lead')(m), Math.min),
   ],
   [`${F}preferred_read_replica`, 'The follower that is read from.', byPartition('preferredReplica')],
   [`${C}assigned_partitions`, 'Partitions that are read.', (m) => m.partitions.length],
   [`${C}rebalance_total`, 'Rebalances.', (m) => m.rebalances],
   [`${C}commit_total`, 'Commits of offsets.', (m) => m.commits],
-  ['streamkeeper_consumer_buffered_bytes', 'Bytes that wait to be handed out.', (m) => m.bufferedBytes],
+  ['streamkeeper_consumer_buffered_bytes', 'Bytes fetched but not yet consumed.', (m) => m.bufferedBytes],
 ];
 
 const S = 'kafka_consumer_consumer_share_fetch_manager_metrics_';
 export const OF_SHARE_CONSUMERS: readonly ClientFamily<ShareConsumerMetrics>[] = [
-  [`${S}records_consumed_total`, 'Records handed out.', (m) => m.records],
+  [`${S}records_consumed_total`, 'Records consumed.', (m) => m.records],
   [`${S}bytes_consumed_total`, 'Bytes fetched.', (m) => m.bytes],
   [`${S}acknowledgements_send_total`, 'Acknowledgements of records.', (m) => m.acknowledgementsSent],
   [`${S}acknowledgements_error_total`, 'Acknowledgements that failed.', (m) => m.acknowledgementsFailed],
@@ -79,7 +79,7 @@ export const OF_SHARE_CONSUMERS: readonly ClientFamily<ShareConsumerMetrics>[] =
 /** Java's ZooKeeper client has no metrics, so these names have no equivalent. */
 export const OF_ZOOKEEPER_CLIENTS: readonly ClientFamily<ZooKeeperClientMetrics>[] = [
   ['zookeeper_client_connected', '1 while a server has the session.', (m) => Number(m.isConnected)],
-  ['zookeeper_client_requests_total', 'Operations asked for.', (m) => m.requests],
+  ['zookeeper_client_requests_total', 'Operations requested.', (m) => m.requests],
   ['zookeeper_client_connects_total', 'Times that a server accepted the session.', (m) => m.connects],
   ['zookeeper_client_disconnects_total', 'Connections lost.', (m) => m.disconnects],
 ];

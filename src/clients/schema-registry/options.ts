@@ -92,7 +92,7 @@ export function settingsOf(options: SchemaRegistryOptions, log: Log): Settings {
     const mistake = url.protocol === 'https:' ? mistakeInSsl(ssl) : 'ssl needs a URL that begins with https';
     if (mistake !== undefined) throw invalid(mistake);
   }
-  if (auth !== undefined && !isAuth(auth)) throw invalid('auth is { username, password } or { token }');
+  if (auth !== undefined && !isAuth(auth)) throw invalid('auth must be { username, password } or { token }');
   if (!Object.entries(headers).every(([name, value]) => /^[\w-]+$/.test(name) && fitsHeader(value)))
     throw invalid('headers have names of letters, digits and hyphens, and values of printable ASCII');
   const numbers = { ...DEFAULTS };
@@ -100,7 +100,7 @@ export function settingsOf(options: SchemaRegistryOptions, log: Log): Settings {
     const value = options[name] ?? DEFAULTS[name];
     const min = MAY_BE_ZERO.includes(name) ? 0 : 1;
     if (!Number.isInteger(value) || value < min || value > MAX_VALUE)
-      throw invalid(`${name} is a whole number from ${min} to ${MAX_VALUE}`);
+      throw invalid(`${name} must be a whole number from ${min} to ${MAX_VALUE}`);
     numbers[name] = value;
   }
   return { url: url.origin + url.pathname.replace(/\/+$/, ''), auth, headers, ssl, ...numbers };

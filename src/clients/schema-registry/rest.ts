@@ -72,7 +72,7 @@ export class Rest {
       throw this.error(
         'BAD_ANSWER',
         path,
-        "the answer is not one of a schema registry: check the URL's path",
+        "the response is not from a schema registry: check the URL's path",
       );
     } finally {
       const next = this.waiting.shift();
@@ -153,7 +153,7 @@ export class Rest {
       // Never send credentials, headers or the client certificate to another origin.
       if (next?.origin !== url.origin)
         throw this.error('REFUSED', path, "it redirects to another server: give that one's URL", status);
-      if (redirects === MAX_REDIRECTS) throw this.error('REFUSED', path, 'it redirects without end', status);
+      if (redirects === MAX_REDIRECTS) throw this.error('REFUSED', path, 'too many redirects', status);
       url = next;
     }
   }
@@ -163,7 +163,7 @@ export class Rest {
     if (auth === undefined) return { secrets: [] };
     if ('token' in auth) {
       const token = typeof auth.token === 'string' ? auth.token : await this.tokenOf(auth.token, path);
-      if (!fitsHeader(token)) throw invalid('auth.token has to give a text of printable ASCII');
+      if (!fitsHeader(token)) throw invalid('auth.token must be or return a string of printable ASCII');
       return { authorization: `Bearer ${token}`, secrets: [token] };
     }
     const pair = Buffer.from(`${auth.username}:${auth.password}`).toString('base64');

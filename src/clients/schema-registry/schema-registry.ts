@@ -37,7 +37,7 @@ const COMPILERS: Readonly<Record<SchemaType, () => Promise<Compile>>> = {
 function subjectPath(subject: string): string {
   // URLs treat `.` and `..` as path segments even when escaped, and cannot contain a lone surrogate.
   if (typeof subject !== 'string' || /^\.{0,2}$|\p{Surrogate}/u.test(subject))
-    throw invalid('a subject is a text other than "", "." and ".."');
+    throw invalid('a subject must be a string other than "", "." and ".."');
   return `/subjects/${encodeURIComponent(subject)}`;
 }
 

@@ -148,7 +148,7 @@ class RegistrySerde<T> implements AsyncSerde<T> {
     if (typeof subject === 'function') {
       const given: unknown = subject({ topic, part });
       if (typeof given === 'string') return given;
-      throw invalid(`the function for subjects gave ${typeof given} where a text is expected`);
+      throw invalid(`the subject function returned ${typeof given} where a string is expected`);
     }
     if (this.recordName === undefined || subject === 'record') return this.recordName;
     return `${topic}-${this.recordName}`;

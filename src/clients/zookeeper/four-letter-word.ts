@@ -35,7 +35,7 @@ export async function fourLetterWord(
         timer.cancel();
         const text = Buffer.concat(parts).toString();
         const wantsTls = text.startsWith(TLS_ALERT);
-        if (wantsTls) refused(new TlsError('mismatch', 'this port takes nothing else'));
+        if (wantsTls) refused(new TlsError('mismatch', 'this port requires TLS'));
         settle(text === '' || wantsTls ? undefined : text);
       },
     });

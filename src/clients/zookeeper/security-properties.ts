@@ -173,7 +173,7 @@ async function renewingHandshake(env: Env, properties: Properties): Promise<Load
         current = await readHandshake(env, properties);
       } catch (error) {
         if (!(error instanceof ConfigError)) throw error;
-        env.log.warn(`TLS to ZooKeeper goes on with the stores as they were: ${error.message}`);
+        env.log.warn(`TLS to ZooKeeper keeps using the previously loaded stores: ${error.message}`);
       }
     }
     return current.shakeHands(connection, to);

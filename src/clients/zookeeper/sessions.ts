@@ -50,7 +50,7 @@ export async function keepSessions(env: Env, options: SessionsOptions, work: Ses
       const session = { id: client.sessionId, password: client.sessionPassword };
       const why = await workIn(client, signal, work);
       if (isOver()) return;
-      env.log.warn('the ZooKeeper session is given up, and another is begun', { why });
+      env.log.warn('abandoning the ZooKeeper session and starting a new one', { why });
       if (env.clock.monotonicMs() - startMs > retryBackoffMaxMs) backoffMs = retryBackoffMs;
       if (client.state !== 'expired') await ensureSessionClosed(env, { ...ofClient, session }, signal);
       // Jitter keeps clients that lost their sessions together from reconnecting together.

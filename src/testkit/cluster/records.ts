@@ -56,11 +56,13 @@ export function bytesOf(content: Content | undefined): Uint8Array | null {
 
 /** Rejects values that JSON would encode as `{}` regardless of their content. */
 function rejectNonJson(_key: string, value: unknown): unknown {
-  if (types.isPromise(value)) throw new TypeError('a promise is no content: await it');
+  if (types.isPromise(value)) throw new TypeError('cannot use a promise as content: await it');
   if (types.isMap(value) || types.isSet(value))
-    throw new TypeError(`JSON cannot tell ${shown(value)}: give an object or a list`);
+    throw new TypeError(`cannot serialize ${shown(value)} as JSON: give an object or an array`);
   if (types.isRegExp(value))
-    throw new TypeError(`JSON cannot tell ${value}: a pattern stands for the whole of what is expected`);
+    throw new TypeError(
+      `cannot serialize ${value} as JSON: a RegExp can only match a whole key, value or header`,
+    );
   return value;
 }
 

@@ -35,7 +35,9 @@ function verdictOf(given: unknown): boolean {
   // The TypeError below reports the mistake, so the promise's outcome is ignored.
   if (given instanceof Promise) given.catch(() => undefined);
   const what = given instanceof Promise ? 'a promise' : shown(given);
-  throw new TypeError(`the function of shouldHave gave ${what}: give true or false, and do not wait`);
+  throw new TypeError(
+    `the function passed to shouldHave returned ${what}: return true or false synchronously`,
+  );
 }
 
 /** A handle to a topic, which need not exist. */
@@ -84,7 +86,7 @@ export class TestTopic {
     const { producer, waiting } = this.#inspector();
     // Auto-creation would hide a mistyped topic name, and a test that expects no effect from the records
     // would pass.
-    await waiting.until(`topic ${this.name} should be made before it is written to`, () =>
+    await waiting.until(`topic ${this.name} should be created before it is written to`, () =>
       this.exists ? undefined : this.#absence(),
     );
     return producer.sendMany(sent);

@@ -55,7 +55,7 @@ export class Inspector {
   async inZooKeeper<T>(work: (client: ZooKeeperClient) => Promise<T>): Promise<T> {
     const { blueprint } = this.nodes;
     const serving = blueprint.layout.zookeeperIds.find((id) => this.nodes.modeOf(id) !== undefined);
-    if (serving === undefined) throw new Error('no server of ZooKeeper serves: start enough of them first');
+    if (serving === undefined) throw new Error('no ZooKeeper server is serving: start a quorum first');
     const connectString = blueprint.addressOf({ role: 'zookeeper', id: serving });
     const client = await ZooKeeperClient.connect(this.env, { connectString });
     try {
@@ -101,7 +101,7 @@ export class Inspector {
    */
   private requireBroker(): ClusterImage {
     const [image] = this.nodes.images();
-    if (image === undefined) throw new Error('no broker runs: start one first');
+    if (image === undefined) throw new Error('no broker is running: start one first');
     return image;
   }
 }

@@ -63,7 +63,7 @@ class Node<S extends { close(): Promise<void> }> {
     const { incarnation: life, name } = this;
     this.incarnation = undefined;
     this.machines.kill(name);
-    if (life !== undefined) life.ended.abort(new Error(`${name.role} ${name.id} was ended while it started`));
+    if (life !== undefined) life.ended.abort(new Error(`${name.role} ${name.id} was stopped during startup`));
   }
 
   private begin(): Incarnation<S> {

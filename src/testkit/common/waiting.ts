@@ -35,7 +35,7 @@ export class Waiting {
     const endMs = clock.monotonicMs() + withinMs;
     const late = new AbortController();
     const timer = timers.after(Math.max(withinMs, MIN_CHECK_MS), () => late.abort());
-    let seen: string | undefined = 'the cluster has not answered';
+    let seen: string | undefined = 'the cluster has not responded';
     try {
       for (let checks = 1; ; checks++) {
         seen = await unlessAborted(Promise.resolve(check(late.signal)), late.signal).catch(passing);
@@ -63,6 +63,6 @@ export class Waiting {
 
 /** Treats retriable errors, such as a temporarily missing leader, as a reason to keep waiting. */
 function passing(error: unknown): string {
-  if (error instanceof KafkaError && isRetriable(error)) return `the cluster says: ${error.message}`;
+  if (error instanceof KafkaError && isRetriable(error)) return `the cluster reports: ${error.message}`;
   throw error;
 }

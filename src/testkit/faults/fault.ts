@@ -98,8 +98,8 @@ export class LiveFault implements Fault {
         else reject(error);
       };
       const miss = (why: string): void => {
-        const spared = this.#spare > 0 ? `, after ${this.#passed} of ${this.#spare} had gone by` : '';
-        const message = `the fault ${this.#description} has struck ${this.hits} of ${count} times${spared}: ${why}`;
+        const spared = this.#spare > 0 ? `, after skipping ${this.#passed} of ${this.#spare}` : '';
+        const message = `the fault ${this.#description} has triggered ${this.hits} of ${count} times${spared}: ${why}`;
         settle(new AssertionError({ message }));
       };
       const check = (): void => {
@@ -107,7 +107,7 @@ export class LiveFault implements Fault {
         else if (this.#failure !== undefined) settle(this.#failure);
         else if (this.hits >= count) return;
         else if (this.#isLifted) miss('it has been lifted');
-        else if (count > this.#limit) miss(`it is set to strike ${this.#limit} times`);
+        else if (count > this.#limit) miss(`it is set to trigger ${this.#limit} times`);
       };
       const timer = timers.after(timeoutMs, () => miss(`${timeoutMs} ms have passed`));
       this.#waiters.add(check);

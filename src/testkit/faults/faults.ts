@@ -93,7 +93,7 @@ export class Faults {
       if (effect.kind === 'moveLeader' && this.#host.brokerIds.length === 1)
         throw new TypeError('moveLeader needs a second replica: start the cluster with brokers: 2 or more');
       if (isAboutSession(effect) && rolesIn(filter).length > 0)
-        throw new TypeError('this error is about a whole fetch session: choose it by clientId or broker');
+        throw new TypeError('this error applies to a whole fetch session: filter by clientId or broker');
       const unfit = listOf(filter.api, 'api').find((name) => !canStrike(effect, apiNamed(name)));
       if (unfit === undefined) return this.#registry.addKafka(filter, effect);
       if (effect.kind === 'error') throw new TypeError(`only a Fetch has a fetch session: ${unfit} has none`);
@@ -122,7 +122,7 @@ export class Faults {
       const needsSession = effect.kind === 'error' || effect.kind === 'expireSession';
       if (needsSession && listOf(filter.operation, 'operation').includes('connect')) {
         throw new TypeError(
-          `${effect.kind} needs a session, which connect has not yet: delay it, or disconnect`,
+          `${effect.kind} needs a session, which does not exist yet during connect: use delay or disconnect`,
         );
       }
       return this.#registry.addZooKeeper(filter, effect);
@@ -135,7 +135,7 @@ export class Faults {
     if (Object.keys(machine).length !== 1)
       throw new TypeError('diskFull takes { broker: 1 } or { zookeeper: 1 }');
     if ('broker' in machine) checkChoice('broker', machine.broker, this.#host.brokerIds);
-    else checkChoice('server of ZooKeeper', machine.zookeeper, this.#host.zookeeperIds);
+    else checkChoice('ZooKeeper server', machine.zookeeper, this.#host.zookeeperIds);
     return this.#registry.addFullDisk({ ...machine });
   }
 
@@ -155,7 +155,7 @@ export class Faults {
       await expireMembers(this.#brokers, owner);
     } else {
       throw new TypeError(
-        "expireSession takes { group: 'name' }, { broker: 1 }, a client of ZooKeeper or { sessionId: 1n }",
+        "expireSession takes { group: 'name' }, { broker: 1 }, a ZooKeeper client or { sessionId: 1n }",
       );
     }
   }
@@ -194,5 +194,5 @@ function whenOf(effect: string, options: Timing = {}): When {
 function checkShare({ share = 1, seed = 0 }: Share): void {
   wholeNumber('seed', seed, 0, Number.MAX_SAFE_INTEGER);
   if (typeof share === 'number' && share >= 0 && share <= 1) return;
-  throw new TypeError(`share is a number from 0 to 1, not ${inspect(share)}`);
+  throw new TypeError(`share must be a number from 0 to 1, not ${inspect(share)}`);
 }

@@ -56,7 +56,9 @@ export async function expireMembers(brokers: BrokerInternals, choice: MemberChoi
   for (const response of await Promise.all(chosen.map((member) => member.leave()))) {
     const code = response?.errorCode ?? ErrorCode.UNSUPPORTED_VERSION;
     if (code === ErrorCode.NONE || code === ErrorCode.UNKNOWN_MEMBER_ID) continue;
-    throw new Error(`the coordinator of group ${choice.group} lets no member go: ${errorOf(code).name}`);
+    throw new Error(
+      `the coordinator of group ${choice.group} could not remove a member: ${errorOf(code).name}`,
+    );
   }
 }
 

@@ -83,19 +83,18 @@ export function checkOperationFilter(
   checkTexts(filter.path, 'path');
   for (const path of listOf(filter.path, 'path')) {
     if (typeof path === 'string' && !path.startsWith('/'))
-      throw new TypeError(`a path begins with /, unlike '${path}'`);
+      throw new TypeError(`a path must begin with /, unlike '${path}'`);
   }
   const pathless = listOf(filter.operation, 'operation').find((name) => !WITH_PATHS.includes(name));
   if (filter.path !== undefined && pathless !== undefined)
-    throw new TypeError(`${pathless} cannot be chosen by path, but by sessionId, server`);
-  for (const server of listOf(filter.server, 'server'))
-    checkChoice('server of ZooKeeper', server, zookeeperIds);
+    throw new TypeError(`${pathless} cannot be filtered by path, only by sessionId, server`);
+  for (const server of listOf(filter.server, 'server')) checkChoice('ZooKeeper server', server, zookeeperIds);
   for (const broker of listOf(filter.broker, 'broker')) checkChoice('broker', broker, brokerIds);
   if (filter.sessionId !== undefined && typeof filter.sessionId !== 'bigint') {
-    throw new TypeError('sessionId is a bigint');
+    throw new TypeError('sessionId must be a bigint');
   }
   if (filter.where !== undefined && typeof filter.where !== 'function') {
-    throw new TypeError('where is a function that takes an operation and says true or false');
+    throw new TypeError('where must be a function that takes an operation and returns true or false');
   }
 }
 

@@ -10,7 +10,7 @@ const MAX_LISTED = 30;
 export function listOf<T>(given: T | readonly T[] | undefined, what: string): readonly T[] {
   if (given === undefined) return [];
   if (!Array.isArray(given)) return [given as T];
-  if (given.length === 0) throw new TypeError(`${what} is an empty list, which nothing fits`);
+  if (given.length === 0) throw new TypeError(`${what} is an empty list, which matches nothing`);
   return given;
 }
 
@@ -27,13 +27,13 @@ export function fitsWhere<Seen>(where: ((seen: Seen) => boolean) | undefined, se
   if (!(verdict instanceof Promise)) return Boolean(verdict);
   // The TypeError below reports the mistake, so the promise's outcome is ignored.
   verdict.catch(() => undefined);
-  throw new TypeError('where gave a promise: give true or false, and do not wait');
+  throw new TypeError('where returned a promise: return true or false synchronously');
 }
 
 export function checkTexts(filter: TextFilter | undefined, what: string): void {
   for (const each of listOf(filter, what)) {
     if (typeof each === 'string' || each instanceof RegExp) continue;
-    throw new TypeError(`${what} is a text or a regular expression, not ${inspect(each)}`);
+    throw new TypeError(`${what} must be a string or a regular expression, not ${inspect(each)}`);
   }
 }
 

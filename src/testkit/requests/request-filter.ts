@@ -65,7 +65,7 @@ export function checkFilter(filter: RequestFilter, brokerIds: readonly number[])
     const lacking = rolesIn(filter).find((role) => !roles.has(role));
     if (lacking === undefined) continue;
     const others = [...roles, 'clientId', 'broker'].join(', ');
-    throw new TypeError(`${name} cannot be chosen by ${lacking}, but by ${others}`);
+    throw new TypeError(`${name} cannot be filtered by ${lacking}, only by ${others}`);
   }
   for (const name of ['topic', 'group', 'transactionalId', 'clientId'] as const)
     checkTexts(filter[name], name);
@@ -74,7 +74,7 @@ export function checkFilter(filter: RequestFilter, brokerIds: readonly number[])
   for (const broker of listOf(filter.broker, 'broker')) checkChoice('broker', broker, brokerIds);
   for (const sender of listOf(filter.from, 'from')) checkChoice('sender', sender, SENDERS);
   if (filter.where !== undefined && typeof filter.where !== 'function') {
-    throw new TypeError('where is a function that takes a request and says true or false');
+    throw new TypeError('where must be a function that takes a request and returns true or false');
   }
 }
 
@@ -82,7 +82,9 @@ export function checkFilter(filter: RequestFilter, brokerIds: readonly number[])
 export function checkSenders({ api, from }: RequestFilter): void {
   const name = listOf(api, 'api').find((each) => ONLY_OF_BROKERS.has(each));
   if (name !== undefined && from === undefined)
-    throw new TypeError(`${name} is sent by brokers, which are left out unless chosen: add from: 'brokers'`);
+    throw new TypeError(
+      `${name} is sent by brokers, whose requests are excluded by default: add from: 'brokers'`,
+    );
 }
 
 const isAmong = <T>(wanted: T | readonly T[] | undefined, value: T): boolean =>

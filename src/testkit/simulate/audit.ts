@@ -16,7 +16,7 @@ export class Audit {
   begin(evidence: EvidenceByRule): void {
     for (const [rule, { seen }] of evidence) {
       if (seen.length === 0 || !this.formerLists.has(seen)) continue;
-      throw new TypeError(`the list of '${rule}' has the items of a former run: make it within program`);
+      throw new TypeError(`the list of '${rule}' has items from a previous run: create it inside program`);
     }
   }
 

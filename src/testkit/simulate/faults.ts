@@ -87,7 +87,7 @@ export class Paths {
 const MAX_DELAY_MS = 500;
 
 const kill: Fault['strike'] = async ({ victim, lastsMs, tell }, lasting) => {
-  tell(`${victim.name} is killed, and stays away for ${seconds(lastsMs)}`);
+  tell(`${victim.name} is killed, and stays down for ${seconds(lastsMs)}`);
   victim.kill();
   await lasting();
   victim.bringUp();
@@ -99,10 +99,10 @@ const stop: Fault['strike'] = ({ victim, tell }) => {
 };
 
 const pause: Fault['strike'] = async ({ victim, lastsMs, tell }, lasting) => {
-  tell(`${victim.name} stands still for ${seconds(lastsMs)}`);
+  tell(`${victim.name} is paused for ${seconds(lastsMs)}`);
   const resume = victim.host.suspend();
   await lasting();
-  tell(`${victim.name} goes on`);
+  tell(`${victim.name} resumes`);
   resume();
 };
 
@@ -110,12 +110,12 @@ const cutOff: Fault['strike'] = async ({ victim, paths, lastsMs, tell }, lasting
   tell(`${victim.name} is cut off from the network for ${seconds(lastsMs)}`);
   const open = paths.block(victim.name, 'both');
   await lasting();
-  tell(`${victim.name} is reached again`);
+  tell(`${victim.name} is reachable again`);
   open();
 };
 
 const loseAnswers: Fault['strike'] = async ({ victim, paths, lastsMs, tell }, lasting) => {
-  tell(`answers to ${victim.name} are lost for ${seconds(lastsMs)}, while its requests arrive`);
+  tell(`responses to ${victim.name} are lost for ${seconds(lastsMs)}, while its requests arrive`);
   const open = paths.block(victim.name, 'inward');
   await lasting();
   tell(`the connections of ${victim.name} break`);

@@ -78,12 +78,13 @@ export function planOf<S>(options: SimulateOptions<S>): Plan<S> {
   refuseUnknown('simulate', options, OPTIONS);
   const { program, rules = () => ({}), faults = FAULT_KINDS, inject, seed } = options;
   if (typeof program !== 'function') throw new TypeError('simulate needs program: (world) => ...');
-  if (typeof rules !== 'function') throw new TypeError('rules is a function: (state) => ({ name: rule })');
+  if (typeof rules !== 'function')
+    throw new TypeError('rules must be a function: (state) => ({ name: rule })');
   if (inject !== undefined && typeof inject !== 'function')
-    throw new TypeError('inject is a function: (faults) => ...');
+    throw new TypeError('inject must be a function: (faults) => ...');
   checkFaults(faults);
   if (options.brokers === 0 && faults.length > 0 && faults.every((kind) => FAULTS[kind].aimsAt === 'broker'))
-    throw new TypeError(`no fault would strike: ${faults.join(', ')} needs brokers, and brokers is 0`);
+    throw new TypeError(`no fault would be injected: ${faults.join(', ')} needs brokers, and brokers is 0`);
   const firstSeed = wholeNumber(
     seed === undefined ? 'firstSeed' : 'seed',
     seed ?? options.firstSeed ?? 1,
@@ -107,7 +108,7 @@ export function planOf<S>(options: SimulateOptions<S>): Plan<S> {
 
 function checkFaults(faults: readonly FaultKind[]): void {
   const all = FAULT_KINDS.join(', ');
-  if (!Array.isArray(faults)) throw new TypeError(`faults is a list of some of ${all}`);
+  if (!Array.isArray(faults)) throw new TypeError(`faults must be a list with any of ${all}`);
   for (const kind of faults) {
     if (FAULT_KINDS.includes(kind)) continue;
     const meant = closestWord(String(kind), FAULT_KINDS);

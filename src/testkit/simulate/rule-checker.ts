@@ -19,7 +19,7 @@ export class RuleChecker {
 
   constructor(rules: Readonly<Record<string, Rule>>) {
     if (typeof rules !== 'object' || rules === null || rules instanceof Promise || rules instanceof Map) {
-      throw new TypeError('rules has to give an object with a rule under each name');
+      throw new TypeError('rules must return an object with a rule under each name');
     }
     for (const [name, rule] of Object.entries(rules)) {
       const parts = Object.entries(typeof rule === 'object' ? (rule ?? {}) : {});
@@ -27,7 +27,9 @@ export class RuleChecker {
         ([when, check]) => /^(always|eventually)$/.test(when) && typeof check === 'function',
       );
       if (parts.length === 0 || !isRule) {
-        throw new TypeError(`'${name}' is no rule: write { always: () => ... } or { eventually: () => ... }`);
+        throw new TypeError(
+          `'${name}' is not a rule: write { always: () => ... } or { eventually: () => ... }`,
+        );
       }
       if (rule.always !== undefined) this.always.push([name, rule.always]);
       if (rule.eventually !== undefined) this.eventually.push([name, rule.eventually]);
@@ -60,7 +62,9 @@ function firstFailing(checks: Checks): Breakage | undefined {
     if (verdict === false) return { rule, detail: 'it does not hold' };
     if (typeof verdict === 'string') return { rule, detail: verdict };
     const given = verdict instanceof Promise ? 'a promise' : `a ${typeof verdict}`;
-    throw new TypeError(`the rule '${rule}' gave ${given}: give true, false or a complaint, and do not wait`);
+    throw new TypeError(
+      `the rule '${rule}' returned ${given}: return true, false or a failure message synchronously`,
+    );
   }
   return undefined;
 }

@@ -55,7 +55,7 @@ export function nothingLost<S, T>(
     const missing = sent.map(idOf).filter((id) => !found.has(id));
     if (missing.length === 0) return true;
     const more = missing.length > SHOWN ? ', ...' : '';
-    return `${missing.length} of ${length} never came: ${missing.slice(0, SHOWN).join(', ')}${more}`;
+    return `${missing.length} of ${length} never arrived: ${missing.slice(0, SHOWN).join(', ')}${more}`;
   };
   EVIDENCE.set(eventually, { seen, judged: sent });
   return { eventually };
@@ -69,7 +69,7 @@ export function noDuplicates<T>(seen: readonly T[], options: ItemOptions<T> = {}
   const always: Check = () => {
     for (const item of news()) {
       const id = idOf(item);
-      if (found.has(id)) return `${id} came twice`;
+      if (found.has(id)) return `${id} arrived twice`;
       found.add(id);
     }
     return true;
@@ -103,11 +103,11 @@ export function orderPerKey<S, T>(
       if (found.has(id)) continue;
       found.add(id);
       const sending = places.get(id);
-      if (sending === undefined) return `${id} came and is not among what was sent`;
+      if (sending === undefined) return `${id} arrived but was never sent`;
       const { key, place } = sending;
       const last = latest.get(key);
       if (last !== undefined && last.place > place)
-        return `${id} came after ${last.id}, which was sent later`;
+        return `${id} arrived after ${last.id}, which was sent later`;
       latest.set(key, { id, place });
     }
     return true;
@@ -147,7 +147,7 @@ function identity<T>(rule: string, { id }: ItemOptions<T>, ...lists: unknown[]):
     const isBlank = own === undefined || (typeof own === 'object' && text === '{}');
     if (isBlank)
       throw new TypeError(
-        `${rule} cannot tell items apart by ${inspect(own)}: give { id: (item) => ... } with a text or a number`,
+        `${rule} cannot tell items apart by ${inspect(own)}: give { id: (item) => ... } that returns a string or a number`,
       );
     return text;
   };

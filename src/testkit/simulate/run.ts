@@ -22,10 +22,10 @@ const CHECK_INTERVAL_MS = 250;
 const QUIET_MS = 2000;
 const YEAR_MS = 365 * 24 * 60 * 60_000;
 const REMEDIES: Readonly<Record<Reach, string>> = {
-  timer: 'Wait by sleep() of the process',
+  timer: 'Use sleep() of the process',
   clock: 'Use now() of the process',
   randomness: 'Use random() or uuid() of the process',
-  'I/O': 'Put an object in memory in its place, and import and read what is needed before simulate is called',
+  'I/O': 'Replace it with an in-memory object, and import modules and read files before calling simulate',
 };
 
 export interface Outcome {
@@ -165,7 +165,8 @@ export class Run<S> {
     await this.servers.start();
     this.beganAtMs = sim.nowMs;
     const patience = sim.schedule(plan.settleWithinMs, 'the program is late', () => {
-      const detail = 'program has not returned: it sets a run up, and leaves the waiting to what it spawns';
+      const detail =
+        'program has not returned: it should only set up the run, and leave waiting to the processes that it spawns';
       this.fail({ rule: 'no mistake in the program', detail });
     });
     const state = await plan.program(world);

@@ -27,7 +27,7 @@ type RunOf = (options: Omit<RunOptions, 'audit'>) => Promise<Outcome>;
 const NOT_REPEATED: Breakage = {
   rule: 'the same seed gives the same run',
   detail:
-    'this one ran in two ways. Make all state within program, for what is kept outside goes from run to run, and take nothing from the real machine',
+    'two runs of this seed differed. Create all state inside program, because outside state carries over between runs, and use nothing from the real machine',
 };
 
 /**
@@ -65,7 +65,7 @@ export async function simulate<S>(options: SimulateOptions<S>): Promise<Simulati
   const { idleRules } = audit;
   for (const rule of isQuiet ? [] : idleRules)
     nodeConsole.error(
-      `simulate: '${rule}' had nothing to judge in any seed. Is its list the one to which the program adds?`,
+      `simulate: '${rule}' had nothing to check in any seed. Does the program add to the list that this rule was given?`,
     );
   return {
     seeds,

@@ -87,7 +87,7 @@ export function simulatedProcess(
   };
   const located = <O extends object>(options: O | undefined) => {
     if (bootstrapServers === '')
-      throw new TypeError('a client of Kafka needs brokers, and simulate has brokers: 0');
+      throw new TypeError('a Kafka client needs brokers, and simulate has brokers: 0');
     return { clientId: name, ...(options as O), bootstrapServers };
   };
   const log = (text: string): void => story.tell(`${name}: ${text}`, 'output');
@@ -95,7 +95,7 @@ export function simulatedProcess(
     if (isAlive()) return;
     stage.fail({
       rule: 'processes keep to themselves',
-      detail: `a former life of ${name} is still used. Make clients anew in each life, and wait for promises of other processes by wait()`,
+      detail: `a previous incarnation of ${name} is still in use. Create new clients after each restart, and use wait() to await promises of other processes`,
     });
   };
 

@@ -12,7 +12,7 @@ export class SimulationFailure extends Error {
     const lines = [
       `seed ${seed} breaks '${rule}': ${detail}`,
       ...story,
-      `To run it alone, give simulate { seed: ${seed} }; with { verbose: true } it tells all.`,
+      `To run only this seed, pass { seed: ${seed} } to simulate; add { verbose: true } for the full log.`,
     ];
     super(lines.join('\n'), cause === undefined ? {} : { cause });
     // Not enumerable, because printing the error would otherwise show `story` twice.

@@ -82,7 +82,9 @@ export class RunWorld implements World {
     }
     refuseUnknown('spawn', options, ['count', 'faults']);
     if (typeof (options.faults ?? true) !== 'boolean')
-      throw new TypeError('faults of spawn is true or false: kinds are chosen by faults of simulate');
+      throw new TypeError(
+        'the faults option of spawn must be true or false: choose fault kinds with the faults option of simulate',
+      );
     const count = wholeNumber('count', options.count ?? 1, 1, MAX_PROCESSES);
     for (let number = 1; number <= count; number++) {
       const own = options.count === undefined ? name : `${name}-${number}`;

@@ -46,8 +46,8 @@ export class Activity {
     return () => {
       if (clock.monotonicMs() < endMs) return;
       throw new Error(
-        `time cannot be advanced: the cluster has not come to rest within ${IDLE_TIMEOUT_MS / 1000} s. ` +
-          'Stop the loop that sends or asks without a pause before calling advance()',
+        `time cannot be advanced: the cluster did not become idle within ${IDLE_TIMEOUT_MS / 1000} s. ` +
+          'Stop any loop that sends requests continuously before calling advance()',
       );
     };
   }

@@ -39,7 +39,7 @@ export class ClientMachines {
       if (made.clients.length === 1) return made;
       throw new TypeError(
         `this is one of ${made.clients.length} clients of one Kafka, which freeze and die together: ` +
-          'give that Kafka to mean them all, or make this one by a cluster.kafkajs() of its own',
+          'pass that Kafka to affect them all, or create this client from a separate cluster.kafkajs()',
       );
     }
     return client;
@@ -49,8 +49,8 @@ export class ClientMachines {
     const entry = this.entries.get(client);
     if (entry !== undefined) return entry;
     throw new TypeError(
-      'this is no client of this cluster: give one that consumer(), producer(), zookeeperClient() or the like ' +
-        'has made since the last reset. Brokers are killed by cluster.broker(id).kill()',
+      'this is not a client of this cluster: pass one created by consumer(), producer(), zookeeperClient() or similar ' +
+        'since the last reset. To kill a broker, use cluster.broker(id).kill()',
     );
   }
 }

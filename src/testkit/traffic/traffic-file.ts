@@ -77,15 +77,15 @@ export function decodeRecording(content: Buffer, path: string): Recording {
   const lines = linesOf(content);
   const head = parsed(lines[0]);
   if (head?.format !== FORMAT)
-    throw new Error(`${path} is no recording of traffic: such a file is made by traffic.save()`);
+    throw new Error(`${path} is not a traffic recording: create one with traffic.save()`);
   if (head.version !== VERSION) {
     const version = JSON.stringify(head.version)?.slice(0, 20);
     throw new Error(
-      `${path} has version ${version} of the format, and this Streamkeeper reads ${VERSION}: update it, or record anew`,
+      `${path} has version ${version} of the format, and this Streamkeeper reads ${VERSION}: update it, or record again`,
     );
   }
   const damaged = (why: string, cause?: unknown) =>
-    new Error(`${path} is damaged: ${why}. Restore it, or record anew`, { cause });
+    new Error(`${path} is damaged: ${why}. Restore it, or record again`, { cause });
   const sha256 = parsed(lines.pop())?.sha256;
   if (sha256 === undefined) throw damaged('its end is missing');
   const newline = Buffer.from('\n');
@@ -132,7 +132,7 @@ function recordedOf(line: Struct, recording: Recording): Recorded {
   const outcome = OUTCOMES.find((each) => each === line.outcome);
   const from = (['clients', 'brokers', 'kit'] as const).find((each) => each === line.from);
   if (outcome === undefined || from === undefined)
-    throw new TypeError('the outcome or the sender is none that there is');
+    throw new TypeError('the outcome or the sender is unknown');
   const done = line.done as Struct | undefined;
   const recorded: Recorded = {
     api: textOf(line.api) as ApiName,
@@ -165,7 +165,7 @@ function numberOf(value: unknown): number {
 
 function textOf(value: unknown): string {
   if (typeof value === 'string') return value;
-  throw new TypeError('a text is missing');
+  throw new TypeError('a string is missing');
 }
 
 const bytesOf = (value: unknown): Buffer | undefined =>

@@ -173,7 +173,9 @@ export class TrafficLog {
     try {
       return fitsWhere(where, seen);
     } catch (cause) {
-      this.#failure = new Error(`the where of traffic.record has failed: ${errorMessage(cause)}`, { cause });
+      this.#failure = new Error(`the where function of traffic.record threw: ${errorMessage(cause)}`, {
+        cause,
+      });
       this.stop();
       return false;
     }

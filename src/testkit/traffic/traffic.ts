@@ -122,9 +122,9 @@ export class Traffic {
     refuseUnknown('traffic.replay', options, ['speed', 'commits']);
     const { speed = Number.POSITIVE_INFINITY, commits = true } = options;
     if (typeof speed !== 'number' || !(speed > 0))
-      throw new TypeError(`speed is a number above 0, not ${inspect(speed)}`);
+      throw new TypeError(`speed must be a number above 0, not ${inspect(speed)}`);
     if (typeof commits !== 'boolean')
-      throw new TypeError(`commits is true or false, not ${inspect(commits)}`);
+      throw new TypeError(`commits must be true or false, not ${inspect(commits)}`);
     const recording = source instanceof Traffic ? source.#log.recording : this.#read(source);
     if (recording.dropped > 0) {
       throw new Error(
@@ -139,7 +139,7 @@ export class Traffic {
     const { files } = this.#host;
     const stat = files.stat(path);
     if (stat?.kind !== 'file')
-      throw new Error(`there is no file ${path}: a recording is made by traffic.save()`);
+      throw new Error(`there is no file ${path}: create a recording with traffic.save()`);
     if (stat.size > MAX_FILE_BYTES)
       throw new Error(`${path} has ${stat.size} bytes, and a recording at most 1 GiB`);
     return decodeRecording(files.readFile(path), path);

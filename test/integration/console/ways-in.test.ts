@@ -35,7 +35,7 @@ it("a mistake in the registry's options is refused before anything is started or
   const storage = { directory: join(workspace.path, 'never') };
   for (const [schemaRegistry, message] of [
     [{ url: '127.0.0.1:8081' }, /^console\.schemaRegistry: the URL of a schema registry is http/],
-    [{ url: 'http://127.0.0.1:8081', retries: -1 }, /retries is a whole number/],
+    [{ url: 'http://127.0.0.1:8081', retries: -1 }, /retries must be a whole number/],
     ['http://127.0.0.1:8081' as never, /is an object: \{ url \}/],
   ] as const) {
     const started = start({ ...FREE, storage, console: { schemaRegistry } }).then(({ close }) => close());

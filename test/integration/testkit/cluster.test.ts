@@ -119,8 +119,8 @@ describe('a cluster for tests', () => {
 
   it('takes nothing but true for a yes of a function', async () => {
     await orders.shouldHave((records) => records.length === 0);
-    await assert.rejects(orders.shouldHave((async () => false) as never), /gave a promise/);
-    await assert.rejects(orders.shouldHave((() => []) as never), /gave \[\]: give true or false/);
+    await assert.rejects(orders.shouldHave((async () => false) as never), /returned a promise/);
+    await assert.rejects(orders.shouldHave((() => []) as never), /returned \[\]: return true or false/);
   });
 
   it('refuses mistyped options of its clients, and does not wait for brokers that are all down', async () => {
@@ -128,8 +128,8 @@ describe('a cluster for tests', () => {
     assert.throws(() => cluster.consumer({ groupID: 'g' } as never), /did you mean groupId/);
     await assert.rejects(cluster.group('g').lag({ topics: 'orders' as never }), /a list of names/);
     await cluster.broker(1).kill();
-    await assert.rejects(orders.produce('a'), /no broker runs/);
-    await assert.rejects(cluster.group('g').offsets(), /no broker runs/);
+    await assert.rejects(orders.produce('a'), /no broker is running/);
+    await assert.rejects(cluster.group('g').offsets(), /no broker is running/);
   });
 
   it('has consumers that commit by themselves within the patience of an assertion', async () => {
@@ -242,7 +242,7 @@ it('refuses wrong options, and holds nothing after a start that has failed', asy
 });
 
 it('stands in for a container', async () => {
-  assert.throws(() => new KafkaContainer().withKraft(), /cannot be served/);
+  assert.throws(() => new KafkaContainer().withKraft(), /is not supported without a container/);
   assert.throws(() => new KafkaContainer().withEnvironment({ KAFKA_LISTENERS: 'x' }), /leave it out/);
   await using container = await new KafkaContainer('confluentinc/cp-kafka:7.9.1')
     .withExposedPorts(9093)

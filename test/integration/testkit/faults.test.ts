@@ -118,7 +118,7 @@ describe('errors', () => {
     assert.equal((await produce(client, topic, 'e', [1])).offset, 2);
     await assert.rejects(
       fault.hit(3),
-      /has struck 2 of 3 times, after 1 of 1 had gone by: it is set to strike 2 times/,
+      /has triggered 2 of 3 times, after skipping 1 of 1: it is set to trigger 2 times/,
     );
   });
 
@@ -426,14 +426,14 @@ test('what could never strike is refused, with the nearest name', async () => {
     [() => on({ topics: 'a' }), /did you mean topic\?/],
     [
       () => on({ api: 'Fetch', group: 'g' }),
-      /Fetch cannot be chosen by group, but by topic, partition, clientId, broker/,
+      /Fetch cannot be filtered by group, only by topic, partition, clientId, broker/,
     ],
     [() => on({ broker: 3 }), /no broker 3: there are 1, 2/],
     [() => on({ topic: [] }), /empty list/],
     [() => on({ api: 'UpdateMetadata' }), /sent by brokers.*add from: 'brokers'/],
-    [() => on({ topic: 'a' }).error('INVALID_FETCH_SESSION_EPOCH'), /about a whole fetch session/],
+    [() => on({ topic: 'a' }).error('INVALID_FETCH_SESSION_EPOCH'), /applies to a whole fetch session/],
     [() => on({ api: 'Produce' }).error('FETCH_SESSION_ID_NOT_FOUND'), /Produce has none/],
-    [() => faults.onZooKeeper({ operation: 'ping', path: '/a' }), /ping cannot be chosen by path/],
+    [() => faults.onZooKeeper({ operation: 'ping', path: '/a' }), /ping cannot be filtered by path/],
     [() => on({ share: 50 }), /from 0 to 1/],
     [() => on({}).error('NOT_LEADER_FOR_PARTITION' as never), /did you mean NOT_LEADER_OR_FOLLOWER\?/],
     [() => on({}).error('NONE' as never), /no error 'NONE'/],
@@ -444,18 +444,18 @@ test('what could never strike is refused, with the nearest name', async () => {
     [() => faults.onZooKeeper({ operation: 'getdata' as never }), /did you mean getData\?/],
     [() => faults.onZooKeeper().error('NO_NODE' as never), /did you mean NONODE\?/],
     [() => faults.onZooKeeper({ operation: 'connect' }).error('NOAUTH'), /needs a session/],
-    [() => faults.diskFull({ zookeeper: 2 }), /no server of ZooKeeper 2/],
+    [() => faults.diskFull({ zookeeper: 2 }), /no ZooKeeper server 2/],
   ];
   for (const [call, message] of table) assert.throws(call, message);
   await assert.rejects(
     on({ api: 'EndTxn' }).disconnect().hit(1, { within: 1 }),
-    /disconnect on { api: 'EndTxn' } has struck 0 of 1/,
+    /disconnect on { api: 'EndTxn' } has triggered 0 of 1/,
   );
   const throwing = faults.on({ where: () => assert.fail('a bug') }).disconnect();
   const waiting = on({ where: async () => false }).delay(0);
   await admin.describeCluster();
   await assert.rejects(throwing.hit(), /has failed: a bug/);
-  await assert.rejects(waiting.hit(), /where gave a promise/);
+  await assert.rejects(waiting.hit(), /where returned a promise/);
 });
 
 describe('servers', () => {

@@ -83,7 +83,7 @@ it('clients of one Kafka are killed together, and not by naming one of them', as
   const producer = kafka.producer();
   await producer.connect();
   await member(kafka);
-  await assert.rejects(cluster.kill(producer), /give that Kafka to mean them all/);
+  await assert.rejects(cluster.kill(producer), /pass that Kafka to affect them all/);
   await cluster.kill(kafka);
   await assert.rejects(producer.send({ topic: 'orders', messages: [{ value: 'late' }] }));
   await cluster.advance('1 min');

@@ -247,7 +247,7 @@ test('what cannot be done is refused with the remedy', async (t) => {
   const cluster = await started(t);
   await assert.rejects(cluster.advance('7 dyas'), /is '7 dyas', which is no duration/);
   await assert.rejects(cluster.advance('6000 weeks'), /100 years in all/);
-  assert.throws(() => cluster.freeze({ close: async () => undefined }), /no client of this cluster/);
+  assert.throws(() => cluster.freeze({ close: async () => undefined }), /not a client of this cluster/);
   const thenMs = cluster.now();
   await Promise.all([cluster.advance('1 h'), cluster.advance('1 h')]);
   assert.equal(Math.floor((cluster.now() - thenMs) / 60_000), 120);

@@ -142,8 +142,8 @@ test('a damaged file is refused before anything is replayed', async () => {
   };
   const other = join(directory, 'other');
   for (const [content, message] of [
-    ['', /is no recording of traffic/],
-    ['\0\u{1f600}', /is no recording of traffic/],
+    ['', /is not a traffic recording/],
+    ['\0\u{1f600}', /is not a traffic recording/],
     [good.replace('"version":1', '"version":2'), /has version 2 of the format/],
     [good.slice(0, good.length / 2), /is damaged: its end is missing/],
     [good.replace('"broker":1', '"broker":2'), /is damaged: it has changed since it was saved/],
@@ -199,10 +199,10 @@ test('a where that says nothing chooses nothing; one that throws or waits is tol
   source.traffic.record({ api: 'Produce' });
   await producer.send({ topic: 'old', value: 'a' });
   assert.deepEqual(source.traffic.requests({ where: (() => undefined) as never }), []);
-  assert.throws(() => source.traffic.requests({ where: (async () => false) as never }), /gave a promise/);
+  assert.throws(() => source.traffic.requests({ where: (async () => false) as never }), /returned a promise/);
   source.traffic.record({ api: 'Produce', where: () => assert.fail('a bug') });
   await producer.send({ topic: 'old', value: 'b' });
-  assert.throws(() => source.traffic.requests(), /where of traffic.record has failed: a bug/);
+  assert.throws(() => source.traffic.requests(), /where function of traffic.record threw: a bug/);
   assert.throws(() => source.traffic.record({ api: 'LeaderAndIsr' }), /add from: 'brokers'/);
 });
 

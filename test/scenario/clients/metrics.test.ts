@@ -52,6 +52,6 @@ describe('the metrics of clients', () => {
 
   it('are refused for what is no client', () => {
     const metrics = new ClientMetrics({ timers: { soon: setImmediate } });
-    assert.throws(() => metrics.add({} as Producer), /add a producer, a consumer/);
+    assert.throws(() => metrics.add({} as Producer), /add a producer, consumer/);
   });
 });

@@ -118,7 +118,7 @@ describe('a broker on a secured ZooKeeper', () => {
       await using producer = await ZooKeeperProducer.connect(zk.sim.host('producer').env, options);
       await zk.boot({ password: 'other-secret' });
       await zk.sim.advance(4000);
-      assert.match(zk.logged, /the ZooKeeper session is given up: no login by SASL at zk:2181/);
+      assert.match(zk.logged, /the ZooKeeper session is given up: SASL authentication failed at zk:2181/);
       await zk.boot();
       await zk.sim.advance(10_000);
       await live(zk, 'more');

@@ -150,7 +150,7 @@ describe('simulate', () => {
     const seen: string[] = [];
     const rules = () => ({ 'all come': nothingLost(['order'], seen) });
     const { message } = await failureOf(alone(() => seen.push('order'), { rules }));
-    assert.match(message, /the list of 'all come' has the items of a former run/);
+    assert.match(message, /the list of 'all come' has items from a previous run/);
   });
 
   it('names the rules that had nothing to judge in any seed', async () => {
@@ -177,13 +177,13 @@ describe('simulate', () => {
       [{ seeds: 0 }, /seeds is 0/],
       [{ faults: ['kill-proces'] }, /kill-proces.*kill-process/],
       [{ firstSeed: 2 ** 32 - 1, seeds: 2 }, /seeds is 2/],
-      [{ faults: ['kill-broker'] }, /no fault would strike/],
+      [{ faults: ['kill-broker'] }, /no fault would be injected/],
       [{ program: (world: World) => world.spawn('app', () => {}, { faults: [] as never }) }, /true or false/],
       [{ rules: () => new Map([['never', { always: () => false }]]) }, /an object with a rule/],
       [{ topics: { orders: 1 } }, /brokers/],
       [{ program: () => {} }, /spawned no process/],
-      [{ rules: () => ({ odd: { allways: () => true } }) }, /'odd' is no rule/],
-      [{ rules: () => ({ late: { eventually: async () => true } }) }, /'late' gave a promise/],
+      [{ rules: () => ({ odd: { allways: () => true } }) }, /'odd' is not a rule/],
+      [{ rules: () => ({ late: { eventually: async () => true } }) }, /'late' returned a promise/],
     ];
     for (const [options, expected] of refused)
       await assert.rejects(

@@ -115,7 +115,7 @@ const REFUSALS: [string, (bed: ClientBed) => ClusterOptions, string, RegExp][] =
     'a login at a plain port',
     (bed) => ({ ...bed.at('PLAINTEXT'), sasl: SCRAM }),
     'ILLEGAL_SASL_STATE',
-    /takes no SASL/,
+    /does not use SASL/,
   ],
   ['an authority that it does not know', (bed) => ({ ...bed.as(ALICE), ssl: true }), SSL, /ssl\.ca/],
   [
@@ -145,12 +145,16 @@ async function allAreRefused(bed: ClientBed, options: ClusterOptions, expected: 
 }
 
 const MISMATCHES: [string, (bed: ClientBed) => ClusterOptions, RegExp][] = [
-  ['a plain client at a TLS port', (bed) => bed.at('SSL'), /this port (speaks|may speak) TLS/],
-  ['a plain client at a SASL port', (bed) => bed.at('SASL_PLAINTEXT'), /this port may want a SASL login/],
+  ['a plain client at a TLS port', (bed) => bed.at('SSL'), /this port (requires|may require) TLS/],
+  [
+    'a plain client at a SASL port',
+    (bed) => bed.at('SASL_PLAINTEXT'),
+    /this port may require SASL authentication/,
+  ],
   [
     'a TLS client at a plain port',
     (bed) => ({ ...bed.at('PLAINTEXT'), ssl: true }),
-    /this port may speak no TLS/,
+    /this port may not use TLS/,
   ],
 ];
 

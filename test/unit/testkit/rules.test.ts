@@ -8,14 +8,14 @@ describe('ready-made rules', () => {
   it('nothingLost names what is missing, whatever form the items have', () => {
     const seen: unknown[] = [{ value: Buffer.from('b1') }];
     const { eventually } = nothingLost(sent, seen);
-    assert.equal(eventually?.(), '2 of 3 never came: a1, a2');
+    assert.equal(eventually?.(), '2 of 3 never arrived: a1, a2');
     seen.push('a1', 'a2');
     assert.equal(eventually?.(), true);
   });
 
   it('tells bytes apart that are no text', () => {
     const [one, other] = [Buffer.of(0xfe), Buffer.of(0xff)];
-    assert.equal(nothingLost([one, other], [one]).eventually?.(), '1 of 2 never came: ff');
+    assert.equal(nothingLost([one, other], [one]).eventually?.(), '1 of 2 never arrived: ff');
     assert.equal(noDuplicates([one, other]).always?.(), true);
   });
 
@@ -39,13 +39,13 @@ describe('ready-made rules', () => {
     const { always } = noDuplicates(seen, { id: ({ id }) => id });
     assert.equal(always?.(), true);
     seen.push({ id: 1, attempt: 2 });
-    assert.equal(always?.(), '1 came twice');
+    assert.equal(always?.(), '1 arrived twice');
   });
 
   it('orderPerKey allows repetitions and other keys in between', () => {
     const verdictOf = (...seen: string[]) => orderPerKey(sent, seen).always?.();
     assert.equal(verdictOf('a1', 'a2', 'b1', 'a1', 'a2'), true);
-    assert.equal(verdictOf('a2', 'a1'), 'a1 came after a2, which was sent later');
-    assert.equal(verdictOf('c1'), 'c1 came and is not among what was sent');
+    assert.equal(verdictOf('a2', 'a1'), 'a1 arrived after a2, which was sent later');
+    assert.equal(verdictOf('c1'), 'c1 arrived but was never sent');
   });
 });

@@ -388,5 +388,5 @@ async function mapAsync<K, T, U>(
 }
 
 function missingFromResponse(key: unknown): KafkaError {
-  return new KafkaError('MALFORMED', `the broker's answer says nothing of ${key}`);
+  return new KafkaError('MALFORMED', `the broker's response has no result for ${key}`);
 }

@@ -74,7 +74,7 @@ export function describeQuorum(call: AdminCall): Promise<MetadataQuorum> {
     const topic = response.topics.find(({ topicName }) => topicName === METADATA_TOPIC);
     const partition = topic?.partitions.find(({ partitionIndex }) => partitionIndex === 0);
     if (partition === undefined) {
-      throw new KafkaError('MALFORMED', `the broker's answer says nothing of ${METADATA_TOPIC}`);
+      throw new KafkaError('MALFORMED', `the broker's response has no result for ${METADATA_TOPIC}`);
     }
     throwIfError(partition.errorCode, 'metadata quorum', partition.errorMessage);
     return {

@@ -429,7 +429,7 @@ export class Cluster {
     const withinMs = Math.max(timeoutMs, isPausing ? 2 * this.settings.reconnectBackoffMaxMs : 0);
     return new Promise<OpenConnection>((resolve, reject) => {
       const timer = this.env.timers.after(withinMs, () =>
-        reject(new NetworkError('timed-out', `broker ${nodeId} has not answered within ${withinMs} ms`)),
+        reject(new NetworkError('timed-out', `broker ${nodeId} did not respond within ${withinMs} ms`)),
       );
       connecting.finally(() => timer.cancel()).then(resolve, reject);
     });

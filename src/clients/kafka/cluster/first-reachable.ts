@@ -41,7 +41,7 @@ export function firstReachable(
       headStart?.cancel();
       const { done, value: way } = candidates.next();
       if (done) {
-        const text = `no broker of bootstrapServers answers: ${failures.join('; ')}`;
+        const text = `no broker of bootstrapServers is reachable: ${failures.join('; ')}`;
         if (pending === 0) reject(new NetworkError('unreachable', text));
         return;
       }

@@ -96,7 +96,8 @@ export function jsonSerde<T>(check?: (value: unknown) => T): Serde<T> {
   return {
     serialize(value) {
       const text: string | undefined = JSON.stringify(value);
-      if (text === undefined) throw new KafkaError('SERIALIZATION', `${typeof value} cannot be said in JSON`);
+      if (text === undefined)
+        throw new KafkaError('SERIALIZATION', `cannot serialize ${typeof value} as JSON`);
       return Buffer.from(text, 'utf8');
     },
     deserialize(bytes) {

@@ -81,7 +81,7 @@ export function securityWarnings(given: Properties): string[] {
   );
   return [
     ...(hasTls ? [] : unused(ssl, 'nothing is encrypted', wanted)),
-    ...(hasSasl ? [] : unused(sasl, 'nobody logs in', wanted)),
+    ...(hasSasl ? [] : unused(sasl, 'the client does not authenticate', wanted)),
     ...(unknown.length > 0
       ? [`These are not known and not used: ${unknown.join(', ')}. Check their spelling.`]
       : []),
@@ -113,7 +113,11 @@ function verifiesOf(settings: Properties): TlsConnectOptions['verifies'] {
     throw invalidValue(VERIFICATION, verification, 'Expected value to be either true or false');
   const algorithm = settings.get(IDENTIFICATION) ?? 'https';
   if (!/^(https|ldaps?|none|)$/i.test(algorithm))
-    throw invalidValue(IDENTIFICATION, algorithm, 'use https, or nothing for no check of host names');
+    throw invalidValue(
+      IDENTIFICATION,
+      algorithm,
+      'use https, or an empty value to disable host name verification',
+    );
   if (verification.toLowerCase() === 'false') return 'nothing';
   return /^(none|)$/i.test(algorithm) ? 'chain' : 'host';
 }

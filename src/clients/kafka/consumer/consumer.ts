@@ -327,7 +327,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   seek(partition: TopicPartition, offset: number): void {
     this.checkOpen();
     if (!Number.isSafeInteger(offset) || offset < 0) {
-      throw new KafkaError('INVALID_ARGUMENT', `offset is ${inspect(offset)}: give a whole number from 0 on`);
+      throw new KafkaError('INVALID_ARGUMENT', `offset is ${inspect(offset)}: give an integer of at least 0`);
     }
     this.subscription.sought(partition).jump(offset);
     this.moved();
@@ -596,5 +596,5 @@ function plain({ topic, partition }: TopicPartition | AssignedPartition): TopicP
 }
 
 function mixed(before: string): KafkaError {
-  return new KafkaError('INVALID_STATE', `${before} is in force: call unsubscribe first`);
+  return new KafkaError('INVALID_STATE', `${before} is in effect: call unsubscribe first`);
 }

@@ -75,10 +75,12 @@ export class Positions {
     partition.topicId = topicId;
     if (!isAnother || !partition.hasPosition) return;
     const { env } = this.context.cluster;
-    env.log.info('a topic was deleted and made anew: it is read from its start', { topic: partition.topic });
+    env.log.info('a topic was deleted and recreated: reading it from the beginning', {
+      topic: partition.topic,
+    });
     partition.committed = -1;
     if (this.context.settings.autoOffsetReset === 'none')
-      this.resetByPolicy(partition, 'the topic was deleted and made anew');
+      this.resetByPolicy(partition, 'the topic was deleted and recreated');
     else partition.reset('earliest');
   }
 
@@ -142,7 +144,7 @@ export class Positions {
         partition.leaderEpoch = -1;
         partition.committed = known.offset;
         partition.committedMetadata = known.metadata;
-      } else this.resetByPolicy(partition, 'the group has no offset of it');
+      } else this.resetByPolicy(partition, 'the group has no committed offset');
     }
     this.failed(failures);
   }
@@ -184,7 +186,7 @@ export class Positions {
     const { position } = partition;
     partition.outOfRange = false;
     this.context.onOutOfRange?.(partition);
-    this.resetByPolicy(partition, `offset ${position} is not there, or not any more`);
+    this.resetByPolicy(partition, `offset ${position} is out of range`);
   }
 
   private policyOf({ topic }: AssignedPartition): OffsetReset {
@@ -202,7 +204,7 @@ export class Positions {
     this.context.fail(
       new KafkaError(
         'OFFSET_OUT_OF_RANGE',
-        `${partition}: ${why}, and autoOffsetReset is none: seek to where to go on`,
+        `${partition}: ${why}, and autoOffsetReset is none: call seek() to set a position`,
       ),
     );
   }
@@ -218,7 +220,7 @@ export class Positions {
       this.context.fail(
         new KafkaError(
           'OFFSET_OUT_OF_RANGE',
-          `${partition}: the log was truncated${endOffset === undefined ? '' : ` to offset ${endOffset}`}, below position ${partition.position}: seek to where to go on`,
+          `${partition}: the log was truncated${endOffset === undefined ? '' : ` to offset ${endOffset}`}, below position ${partition.position}: call seek() to set a position`,
         ),
       );
     } else if (endOffset === undefined) partition.reset(autoOffsetReset);

@@ -39,11 +39,11 @@ export class DeadLetterWriter {
     for (;;) {
       try {
         await this.producer.send(letter, { signal });
-        env.log.warn(`put aside in ${letter.topic}: ${what}`);
+        env.log.warn(`sent to dead letter topic ${letter.topic}: ${what}`);
         return;
       } catch (error) {
         if (!(error instanceof KafkaError)) throw error;
-        const message = `${what} could not be put aside in ${letter.topic}: ${error.message}`;
+        const message = `${what} could not be sent to dead letter topic ${letter.topic}: ${error.message}`;
         if (!isRetriable(error)) throw new KafkaError(error.code, message, { cause: error });
         env.log.warn(message);
         await pause(env.timers, cluster.settings.retryBackoffMaxMs, signal);

@@ -306,8 +306,7 @@ export class HandlerRun<K, V> implements Run, ActiveHandlers, Caller {
     await waitUntil(settings.maxPollIntervalMs);
     this.finishing--;
     const left = backlogs.filter(isBusy).map(({ partition }) => String(partition));
-    if (left.length > 0)
-      cluster.env.log.warn(`handlers have not returned, and are left behind: ${left.join()}`);
+    if (left.length > 0) cluster.env.log.warn(`abandoning handlers that have not returned: ${left.join()}`);
   }
 
   /** Rewinds each partition to its oldest unfinished record, for the next reader. */

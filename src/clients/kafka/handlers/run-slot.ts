@@ -34,7 +34,7 @@ export class RunSlot<R extends StoppableRun> {
   outside(end: Promise<void>): Promise<void> {
     if (this.current?.isCalling !== true) return end;
     // A second call from outside the handler gets the error.
-    end.catch((error: unknown) => this.log.warn('the consumer has not ended well', { error }));
+    end.catch((error: unknown) => this.log.warn('the consumer stopped with an error', { error }));
     return Promise.resolve();
   }
 

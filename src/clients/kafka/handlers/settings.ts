@@ -96,7 +96,8 @@ export function stalledAfterMs(options: StatusOptions): number {
 }
 
 export function checkHandler(handler: unknown): void {
-  if (typeof handler !== 'function') throw invalid('the handler is no function: give it before the options');
+  if (typeof handler !== 'function')
+    throw invalid('the handler is not a function: pass it before the options');
 }
 
 function parallel(
@@ -118,7 +119,7 @@ function parallel(
 function handling(options: HandlingOptions, consumer: OfConsumer, size: number): HandlingSettings {
   const { then: deadLetters, signal, retry = 1 } = options;
   if (deadLetters !== undefined && typeof deadLetters?.topicOf !== 'function') {
-    throw invalid('then takes what deadLetters() gives; for anything else catch the error in the handler');
+    throw invalid('then takes the result of deadLetters(); for anything else catch the error in the handler');
   }
   if (signal && typeof signal.addEventListener !== 'function') {
     throw invalid('signal is not an AbortSignal: pass the signal property of an AbortController');
@@ -143,7 +144,7 @@ function handling(options: HandlingOptions, consumer: OfConsumer, size: number):
 function retrySettings(options: RetryOptions): RetrySettings {
   checkNames('retry', options, Object.keys(RETRY));
   const { attempts = 5, backoff = 100, when = () => true } = options;
-  if (typeof when !== 'function') throw invalid('retry.when is no function');
+  if (typeof when !== 'function') throw invalid('retry.when is not a function');
   const backoffMs = timeOf('retry.backoff', backoff);
   return {
     attempts: attempts === Number.POSITIVE_INFINITY ? attempts : countOf('retry.attempts', 1, attempts),
@@ -165,7 +166,7 @@ function checkNames(who: string, options: object, known: readonly string[]): voi
 
 function countOf(name: string, min: number, value: number): number {
   if (Number.isSafeInteger(value) && value >= min) return value;
-  throw invalid(`${name} is ${inspect(value)}: give a whole number from ${min} on`);
+  throw invalid(`${name} is ${inspect(value)}: give an integer of at least ${min}`);
 }
 
 function timeOf(name: string, duration: Duration): number {

@@ -69,7 +69,7 @@ function whyStalled(
       return `offset ${offset} of ${partition} is not finished after ${held}${why}`;
     }
     const silence = tooLong(partition.wantedSinceMs);
-    return silence === undefined ? undefined : `no broker has answered for ${partition} in ${silence}`;
+    return silence === undefined ? undefined : `no broker has responded for ${partition} in ${silence}`;
   };
   for (const partition of context.subscription.partitions) {
     const reason = partition.paused ? undefined : ofPartition(partition);

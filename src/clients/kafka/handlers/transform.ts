@@ -393,14 +393,17 @@ export class Transform<A, B, K, V> implements Run, Caller {
       this.troubles.set(placeOf(record), { partition, error, attempts, isHopeless });
     this.aborts++;
     this.lastError = error;
-    if (isHopeless) cluster.env.log.warn(`to be put aside: ${placeOf(record)} (${reasonOf(error)})`);
+    if (isHopeless)
+      cluster.env.log.warn(
+        `a record will be sent to the dead letter topic: ${placeOf(record)} (${reasonOf(error)})`,
+      );
     else await this.rest(backoffMs(cluster.env.random, retry.backoffMs, retry.maxBackoffMs, attempts));
   }
 
   private async backOff(error: unknown): Promise<void> {
     const { env, settings } = this.feed.context.cluster;
     this.lastError = error;
-    env.log.warn(`a transaction is tried again: ${reasonOf(error)}`);
+    env.log.warn(`retrying a transaction: ${reasonOf(error)}`);
     const firstMs = Math.max(1, settings.retryBackoffMs);
     await this.rest(backoffMs(env.random, firstMs, settings.retryBackoffMaxMs, ++this.aborts));
   }

@@ -79,5 +79,5 @@ export function versionToRetry(
 export function versionsIn(response: Infer<typeof ApiVersionsResponse>): BrokerApiVersions {
   const error = errorOf(response.errorCode);
   if (error.code === ErrorCode.NONE) return new BrokerApiVersions(response);
-  throw new NetworkError('unsupported', `the broker does not tell its versions: ${error.name}`);
+  throw new NetworkError('unsupported', `the broker's ApiVersions response has an error: ${error.name}`);
 }

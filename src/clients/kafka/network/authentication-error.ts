@@ -49,9 +49,9 @@ export function isRefusal(error: unknown): boolean {
 
 const REMEDIES: Readonly<Partial<Record<TlsError['kind'], string>>> = {
   certificate:
-    "trust the authority that has signed the broker's certificate (ssl.ca, ssl.truststore.location), and connect by a name that the certificate has",
+    "trust the CA that signed the broker's certificate (ssl.ca, ssl.truststore.location), and connect with a host name that is in the certificate",
   refused:
-    'show a certificate that the broker trusts (ssl.cert and ssl.key, ssl.keystore.location), with a version and cipher that it allows',
+    'present a certificate that the broker trusts (ssl.cert and ssl.key, ssl.keystore.location), with a version and cipher that it allows',
   mismatch:
     'compare security.protocol, ssl.enabled.protocols and ssl.cipher.suites with those of the listener',
 };

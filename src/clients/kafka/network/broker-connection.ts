@@ -347,7 +347,7 @@ export class BrokerConnection {
     }
     const { security, requestTimeoutMs } = this.#options;
     const timeoutMs = security?.loginTimeoutMs ?? requestTimeoutMs;
-    const late = () => this.end('timed-out', `the SASL login has not ended within ${timeoutMs} ms`);
+    const late = () => this.end('timed-out', `SASL authentication did not complete within ${timeoutMs} ms`);
     const mutedMs = Math.max(0, Math.ceil(this.throttledUntilMs - this.env.clock.monotonicMs()));
     this.login = {
       timer: this.env.timers.after(mutedMs + timeoutMs, late),
@@ -456,12 +456,12 @@ export class BrokerConnection {
   private take(answer: Buffer): void {
     const reader = new ByteReader(answer);
     const request = this.inFlight[0];
-    if (request === undefined) throw new MalformedError('an answer to no request');
+    if (request === undefined) throw new MalformedError('a response with no request in flight');
     const { api, version, correlationId } = request;
     const header = ResponseHeader.at(api.responseHeaderVersion(version)).read(reader);
     if (header.correlationId !== correlationId) {
       throw new MalformedError(
-        `the answer to request ${header.correlationId}, not to ${api.name} request ${correlationId}`,
+        `the response to request ${header.correlationId}, not to ${api.name} request ${correlationId}`,
       );
     }
     request.answer(reader);
@@ -498,7 +498,7 @@ export class BrokerConnection {
       const { api, deadlineMs } = request;
       if (deadlineMs <= nowMs) {
         this.#options.observer?.onTimeout(this.observed(request));
-        this.end('timed-out', `no answer to ${api.name} came in time`);
+        this.end('timed-out', `the ${api.name} request timed out`);
         return;
       }
       next = Math.min(next, deadlineMs);
@@ -544,15 +544,15 @@ export class BrokerConnection {
     const { tls, login } = this.#options.security ?? {};
     if (this.inFlight.length === 0) return undefined;
     if (tls === undefined && this.progress === 'alert')
-      return 'this port speaks TLS (ssl, security.protocol)';
+      return 'this port requires TLS (ssl, security.protocol)';
     if (
       tls === undefined &&
       this.progress === 'nothing' &&
       this.inFlight[0]?.api.request === ApiVersionsRequest
     )
-      return 'this port may speak TLS (ssl, security.protocol)';
+      return 'this port may require TLS (ssl, security.protocol)';
     if (login === undefined && this.progress === 'versions')
-      return 'this port may want a SASL login (sasl, security.protocol)';
+      return 'this port may require SASL authentication (sasl, security.protocol)';
     return undefined;
   }
 

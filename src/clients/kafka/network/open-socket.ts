@@ -36,7 +36,7 @@ export async function openSocket(
     return await tls.context.connect(connection, { host, timeoutMs, verifies: tls.verifies, reconnect });
   } catch (cause) {
     if (!(cause instanceof TlsError)) throw cause;
-    const text = `cannot connect to ${host}:${port}: ${cause.message}; this port may speak no TLS (ssl, security.protocol)`;
+    const text = `cannot connect to ${host}:${port}: ${cause.message}; this port may not use TLS (ssl, security.protocol)`;
     throw refusalOfTls(`${host}:${port}`, cause) ?? new OtherProtocolError('unreachable', text, { cause });
   } finally {
     signal?.removeEventListener('abort', giveUp);

@@ -138,7 +138,7 @@ export class SaslSession {
       remedy:
         this.logins > 1
           ? undefined
-          : 'this port takes no SASL login: connect to one that does, or without SASL (security.protocol)',
+          : 'this port does not use SASL: connect to one that does, or without SASL (security.protocol)',
     });
   }
 

@@ -181,7 +181,7 @@ export class Admission {
     if (this.forTopic.get(topic) !== list) return;
     cluster.refresh().then(
       () => this.release(topic, list),
-      (error: unknown) => env.log.debug('metadata could not be had', { error }),
+      (error: unknown) => env.log.debug('metadata refresh failed', { error }),
     );
     const waitMs = backoffMs(
       env.random,
@@ -271,14 +271,14 @@ function failOne({ record }: Waiting, error: Error): void {
 }
 
 function noMetadata({ topic }: PreparedRecord, { maxBlockMs }: ProducerSettings, cause: string): KafkaError {
-  const text = `no metadata of topic ${topic} within ${maxBlockMs} ms: no broker answers${cause}`;
+  const text = `no metadata of topic ${topic} within ${maxBlockMs} ms: no broker responds${cause}`;
   return new KafkaError('TIMED_OUT', text, { retriable: true });
 }
 
 function bufferFull({ topic }: PreparedRecord, { maxBlockMs, bufferBytes }: ProducerSettings): KafkaError {
   return new BufferFullError(
-    `a record for topic ${topic} found no room within ${maxBlockMs} ms: the buffer of ${bufferBytes} bytes is full, ` +
-      'as brokers take less than is sent',
+    `a record for topic ${topic} could not be buffered within ${maxBlockMs} ms: the buffer of ${bufferBytes} bytes is full, ` +
+      'because records are sent faster than the brokers accept them',
   );
 }
 

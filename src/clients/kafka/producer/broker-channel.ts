@@ -249,7 +249,7 @@ function outcomes(
 }
 
 function missing(batch: ProducerBatch): KafkaError {
-  return new KafkaError('MALFORMED', `the answer does not mention ${batch.topic}-${batch.partition}`);
+  return new KafkaError('MALFORMED', `the response has no result for ${batch.topic}-${batch.partition}`);
 }
 
 function failed(error: unknown): ProduceOutcome {

@@ -503,10 +503,10 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     if (typeof topic !== 'string' || topic === '') throw invalid('topic is empty: name one');
     // This is the kafkajs call shape. Without a value it would be sent as a tombstone.
     if (record.value === undefined && 'messages' in record) {
-      throw invalid('a record has a value, no messages: give several records to sendMany');
+      throw invalid('send() takes one record { topic, value }, without messages: use sendMany() for several');
     }
     if (partition !== -1 && !(Number.isInteger(partition) && partition >= 0)) {
-      throw invalid(`partition is ${partition}: give a number from 0 on, or none`);
+      throw invalid(`partition is ${partition}: give a number of at least 0, or leave it out`);
     }
     const timestamp = timestampOf(record.exactTimestamp ?? record.timestamp ?? this.env.clock.nowMs());
     return { topic, partition, timestamp, compression };
@@ -531,7 +531,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
 
   private refresh(): void {
     this.cluster.refresh().catch((error: unknown) => {
-      this.env.log.debug('metadata could not be had', { error });
+      this.env.log.debug('metadata refresh failed', { error });
     });
   }
 

@@ -382,7 +382,7 @@ export class Sender {
         },
         (error: unknown) => {
           this.refreshFailures++;
-          env.log.debug('metadata could not be had', { error });
+          env.log.debug('metadata refresh failed', { error });
           if (error instanceof AuthenticationError)
             for (const queue of this.leaderless()) this.giveUpAll(queue, error);
         },

@@ -100,7 +100,7 @@ export class Transactions {
       this.abandoned = this.unreported;
       throw new KafkaError(
         'TIMED_OUT',
-        `the commit is not done within ${timeoutMs} ms and may still succeed: ${ASK_FOR_OUTCOME}`,
+        `the commit did not complete within ${timeoutMs} ms and may still succeed: ${ASK_FOR_OUTCOME}`,
       );
     }
   }
@@ -326,7 +326,7 @@ export class Transactions {
     const { env } = this.options;
     return new Promise((resolve, reject) => {
       const timer = env.timers.after(timeoutMs, () => {
-        const message = `${operation} is not done within ${timeoutMs} ms: call it again to wait for it`;
+        const message = `${operation} did not complete within ${timeoutMs} ms: call it again to wait for it`;
         reject(new KafkaError('TIMED_OUT', message, { retriable: true }));
       });
       done.then(resolve, reject).finally(() => timer.cancel());
@@ -335,5 +335,8 @@ export class Transactions {
 }
 
 function stillPending(operation: string, other: string): KafkaError {
-  return new KafkaError('INVALID_STATE', `${operation} while ${other} is under way: wait for that first`);
+  return new KafkaError(
+    'INVALID_STATE',
+    `cannot call ${operation} while ${other} is in progress: wait for that first`,
+  );
 }

@@ -39,7 +39,7 @@ export function securitySource(
   }
   if (ssl === undefined && config === undefined && REVEALING.has(login?.mechanism ?? '')) {
     env.log.warn(
-      `sasl without ssl sends the secret of ${login?.mechanism} in the clear: give ssl, or ssl: false where that is meant`,
+      `sasl without ssl sends the secret of ${login?.mechanism} in the clear: set ssl, or ssl: false if that is intended`,
     );
   }
   const create = async () => ({ ...config?.times, tls: tls ?? (await config?.tls?.(env)), login });
@@ -60,7 +60,7 @@ function checkConfig({ protocol, tls, login }: SecurityConfig, ssl: ClientSecuri
   if (tls === undefined && login === undefined) {
     throw new KafkaError(
       'INVALID_ARGUMENT',
-      'securityConfig has lost its content, as it does in JSON: parse the properties where the client is made',
+      'securityConfig has lost its content, as it does in JSON: parse the properties where the client is created',
     );
   }
   if (ssl === false && tls !== undefined)

@@ -40,11 +40,12 @@ export function loginOf(env: Env, sasl: SaslOptions): ClientLogin {
   const text = (name: 'username' | 'password'): string => {
     const value = given[name];
     if (typeof value === 'string' && value !== '') return value;
-    throw invalid(`sasl.${name} is ${typeof value === 'string' ? 'empty' : typeof value}: give a text`);
+    throw invalid(`sasl.${name} is ${typeof value === 'string' ? 'empty' : typeof value}: give a string`);
   };
   const user = { username: text('username'), password: text('password') };
   const isToken = given.tokenAuth === true;
   if (scram !== undefined) return scramLogin(env, scram, { ...user, isToken });
-  if (isToken) throw invalid('a delegation token does not go with plain: use scram-sha-256 or scram-sha-512');
+  if (isToken)
+    throw invalid('a delegation token cannot be used with plain: use scram-sha-256 or scram-sha-512');
   return plainLogin(user);
 }

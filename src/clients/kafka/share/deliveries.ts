@@ -215,7 +215,7 @@ export class Deliveries<K, V> {
     if (this.hasWarnedOfLateRecords) return;
     this.hasWarnedOfLateRecords = true;
     this.cluster.env.log.warn(
-      "records waited here for longer than their locks last, and are delivered again: lower maxPollRecords with acquireMode 'record_limit', or have longer locks (share.record.lock.duration.ms)",
+      "buffered records outlasted their locks and will be redelivered: lower maxPollRecords with acquireMode 'record_limit', or raise share.record.lock.duration.ms",
       { groupId: this.settings.groupId, lockTimeoutMs: this.lockTimeoutMs },
     );
   }

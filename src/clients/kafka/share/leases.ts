@@ -55,14 +55,17 @@ export class Leases<K, V> {
   acknowledge(position: RecordPosition, type: AcknowledgeType): void {
     if (!ACKNOWLEDGE_TYPES.includes(type)) {
       const known = ACKNOWLEDGE_TYPES.join(', ');
-      throw new KafkaError('INVALID_ARGUMENT', `${String(type)} is no acknowledgement: give one of ${known}`);
+      throw new KafkaError(
+        'INVALID_ARGUMENT',
+        `${String(type)} is not an acknowledgement type: give one of ${known}`,
+      );
     }
     const lease = this.given.get(keyOf(position));
     if (lease === undefined || ('deliveryCount' in position && position !== lease.record)) {
       const { topic, partition, offset } = position;
       throw new KafkaError(
         'INVALID_STATE',
-        `${topic}-${partition} at offset ${offset} cannot be acknowledged: it is not in hand, or was acknowledged and sent already`,
+        `${topic}-${partition} at offset ${offset} cannot be acknowledged: this consumer does not hold it, or its acknowledgement was already sent`,
       );
     }
     lease.type = type;

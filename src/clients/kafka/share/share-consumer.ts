@@ -183,7 +183,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     } catch (error) {
       if (!(error instanceof KafkaError) || !error.retriable) throw error;
       // The coordinator removes the member anyway when its session times out.
-      this.env.log.info(`could not say that group ${this.settings.groupId} is left: ${error.message}`);
+      this.env.log.info(`could not leave group ${this.settings.groupId}: ${error.message}`);
     }
   }
 
@@ -252,7 +252,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
       if (this.leases.hasRenewals || this.leases.isRenewalAsked) {
         throw new KafkaError(
           'INVALID_STATE',
-          'renewed records are in hand: poll and acknowledge them before run',
+          'the consumer still holds renewed records: poll and acknowledge them before run',
         );
       }
       this.beginReading();
@@ -352,7 +352,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
 
   private beginReading(): void {
     this.ensureOpen();
-    if (this.isPolling) throw new KafkaError('INVALID_STATE', 'another call asks for records at the moment');
+    if (this.isPolling) throw new KafkaError('INVALID_STATE', 'another call is already waiting for records');
     if (this.topics.length === 0)
       throw new KafkaError('INVALID_STATE', 'nothing is subscribed to: call subscribe');
     this.finishPrevious();
@@ -454,7 +454,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
       await this.within(this.closeGracefully(), timeoutMs, 'the brokers');
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
-      this.env.log.warn('a share consumer has closed without having said so to all brokers', {
+      this.env.log.warn('a share consumer closed without notifying all brokers', {
         error: error.message,
       });
     } finally {
@@ -478,7 +478,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     } catch (error) {
       if (!isKafkaError(error, 'UNSUPPORTED')) throw error;
       const remedy =
-        "add share to the brokers' group.coordinator.rebalance.protocols; Apache's serve it from 4.2 on";
+        "add share to the brokers' group.coordinator.rebalance.protocols; Apache Kafka supports it from 4.2";
       throw new KafkaError('UNSUPPORTED', `${error.message}: ${remedy}`, { cause: error });
     }
   }
@@ -487,7 +487,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     const done = new AbortController();
     const late = pause(this.env.timers, Math.min(MAX_TIMER_MS, Math.max(0, timeoutMs)), done.signal).then(
       () => {
-        throw new KafkaError('TIMED_OUT', `no answer of ${what} in ${timeoutMs} ms`, { retriable: true });
+        throw new KafkaError('TIMED_OUT', `no response from ${what} in ${timeoutMs} ms`, { retriable: true });
       },
     );
     try {

@@ -265,7 +265,7 @@ export class ShareRun<K, V> implements StoppableRun, Caller {
     for (const { parcel, record } of left) deliveries.inbox.finished(parcel, record.offset);
     if (left.length === 0) return;
     cluster.env.log.warn(
-      `handlers have not returned, and are left behind: ${left.map(({ record }) => placeOf(record)).join()}`,
+      `abandoning handlers that have not returned: ${left.map(({ record }) => placeOf(record)).join()}`,
     );
   }
 

@@ -9,7 +9,10 @@ const CHECK_DELAY_MS = 10_000;
 
 const REMEDIES: ReadonlyMap<number, string> = new Map([
   [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, 'there is no such topic: create it, or correct the name'],
-  [ErrorCode.TOPIC_AUTHORIZATION_FAILED, 'this user may not describe it: allow him to read it'],
+  [
+    ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+    'this user may not describe it: grant the user Read permission on it',
+  ],
   [
     ErrorCode.INVALID_TOPIC_EXCEPTION,
     "no topic can have this name: take up to 249 letters, digits, '.', '_' and '-'",
@@ -37,7 +40,7 @@ export function checkSubscriptionLater(
       }
       if (!member.isJoining) return;
       log.warn(
-        'a share consumer still waits for the coordinator of its group: see that there are as many brokers as offsets.topic.replication.factor says',
+        'a share consumer still waits for the coordinator of its group: check that there are at least offsets.topic.replication.factor brokers',
         { groupId },
       );
     } catch (error) {

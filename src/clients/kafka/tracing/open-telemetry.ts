@@ -26,10 +26,7 @@ export interface Tracing extends Disposable {
  */
 export function traceWithOpenTelemetry(api: OpenTelemetryApi): Tracing {
   if (typeof api?.trace?.getTracer !== 'function' || api.ROOT_CONTEXT === undefined) {
-    throw new KafkaError(
-      'INVALID_ARGUMENT',
-      "give all of the API: import * as api from '@opentelemetry/api'",
-    );
+    throw new KafkaError('INVALID_ARGUMENT', "pass the whole API: import * as api from '@opentelemetry/api'");
   }
   const spans = new Spans(api);
   const sends = tracingChannel<unknown, SendTrace>(SEND_CHANNEL);

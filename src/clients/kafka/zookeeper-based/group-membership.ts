@@ -117,7 +117,7 @@ export class GroupMembership {
       await this.giveUp([...this.owned.keys()]);
     } catch (error) {
       if (!(error instanceof ZooKeeperError)) throw error;
-      this.context.env.log.warn('partitions could not be given up', { error: error.message });
+      this.context.env.log.warn('partitions could not be released', { error: error.message });
     }
   }
 

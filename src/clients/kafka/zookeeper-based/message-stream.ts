@@ -63,7 +63,7 @@ export class MessageStream implements AsyncIterableIterator<ClassicMessage, unde
   next(): Promise<IteratorResult<ClassicMessage, undefined>> {
     if (this.waiter !== undefined) {
       const problem =
-        'somebody waits for the next record already: read a stream in one loop, or ask for more';
+        'another call is already waiting for the next record: read a stream in one loop, or create more streams';
       return Promise.reject(new KafkaError('INVALID_STATE', problem));
     }
     this.consume();

@@ -36,7 +36,7 @@ export function topicFilter(expression: string): (topic: string) => boolean {
   } catch {
     throw new KafkaError(
       'INVALID_ARGUMENT',
-      `${expression} is no pattern of topics: write a regular expression`,
+      `${expression} is not a valid topic pattern: write a regular expression`,
     );
   }
 }

@@ -133,13 +133,13 @@ export class ZooKeeperConsumer implements AsyncDisposable {
    * INVALID_ARGUMENT.
    */
   static async connect(env: Env, options: ZooKeeperConsumerOptions): Promise<ZooKeeperConsumer> {
-    warnOfUnknown(env.log, 'a consumer by ZooKeeper', options, OPTIONS);
+    warnOfUnknown(env.log, 'a ZooKeeper-based consumer', options, OPTIONS);
     const { groupId, consumerId = 'a' } = options;
     for (const [name, value] of Object.entries({ groupId, consumerId })) {
       if (value !== '' && !value.includes('/')) continue;
       throw new KafkaError(
         'INVALID_ARGUMENT',
-        `${name} is "${value}": it names a node, so it is not empty and has no /`,
+        `${name} is "${value}": it names a znode, so it must not be empty or contain /`,
       );
     }
     let self: ZooKeeperConsumer | undefined;
@@ -209,7 +209,7 @@ export class ZooKeeperConsumer implements AsyncDisposable {
 
   private createStreams(what: string, count: number): MessageStream[] {
     if (!Number.isInteger(count) || count < 1) {
-      throw new KafkaError('INVALID_ARGUMENT', `${count} streams of ${what}: give a number from 1 on`);
+      throw new KafkaError('INVALID_ARGUMENT', `${count} streams of ${what}: give a number of at least 1`);
     }
     return threadNames('', count).map(() => new MessageStream(() => this.membership?.roomCame()));
   }
@@ -221,7 +221,7 @@ export class ZooKeeperConsumer implements AsyncDisposable {
   ): Promise<void> {
     this.closing.signal.throwIfAborted();
     if (this.subscription !== undefined) {
-      throw new KafkaError('INVALID_STATE', 'this consumer has its streams already: make another one');
+      throw new KafkaError('INVALID_STATE', 'this consumer has its streams already: create another consumer');
     }
     this.subscription = subscription;
     this.allStreams = all;

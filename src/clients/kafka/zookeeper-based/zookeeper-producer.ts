@@ -118,7 +118,7 @@ export class ZooKeeperProducer implements AsyncDisposable {
 
   /** Opens a session. Rejects with a {@link ZooKeeperError}. */
   static async connect(env: Env, options: ZooKeeperProducerOptions): Promise<ZooKeeperProducer> {
-    warnOfUnknown(env.log, 'a producer by ZooKeeper', options, OPTIONS);
+    warnOfUnknown(env.log, 'a ZooKeeper-based producer', options, OPTIONS);
     return new ZooKeeperProducer(env, options, await openZooKeeperSession(env, options, () => undefined));
   }
 

@@ -16,7 +16,7 @@ export const compileAvro: Compile = (text, referred, maxValues) => {
   const read = (reader: ByteReader, isJson: boolean): unknown => {
     budget.renew();
     const value = new AvroReader(reader, budget, isJson).read(typeFor(reader.remaining));
-    if (reader.remaining > 0) throw new Error(`${reader.remaining} bytes are left behind its end`);
+    if (reader.remaining > 0) throw new Error(`${reader.remaining} bytes are left after its end`);
     return value;
   };
   const write = (writer: ByteWriter, value: unknown, form: Form): void => {

@@ -149,7 +149,7 @@ export class AvroWriter {
     if (!isPlain(value)) throw this.misfit(`has to be an object with the fields of ${type.name}`);
     // Reject unknown fields, or a misspelled name would silently be replaced by the default.
     const unknown = Object.keys(value).find((key) => !type.fieldNames.has(key) && value[key] !== undefined);
-    if (unknown !== undefined) throw this.misfit(`is no field of ${type.name}`, unknown);
+    if (unknown !== undefined) throw this.misfit(`is not a field of ${type.name}`, unknown);
     for (const { name, type: inner, default: otherwise } of type.fields) {
       const given = Object.hasOwn(value, name) ? value[name] : undefined;
       if (given !== undefined) this.within(name, inner, given, form);

@@ -19,7 +19,7 @@ export const compileJsonSchema: Compile = (text, referred, maxValues) => {
     } catch (error) {
       validator = failure(
         'INVALID_SCHEMA',
-        'nothing can be checked by this JSON Schema (validate: false does without)',
+        'this JSON Schema cannot be used for validation (set validate: false to skip it)',
         error,
       );
     }

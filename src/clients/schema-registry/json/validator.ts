@@ -58,7 +58,7 @@ export function validatorOf(
   for (const { name, text } of referred)
     ajv.addSchema(parseJson(text) as AnySchema, ajv.opts.uriResolver.resolve(base, name));
   const validate = ajv.compile(schema as AnySchema);
-  if ('$async' in validate) throw new Error('$async is no keyword of JSON Schema');
+  if ('$async' in validate) throw new Error('$async is not a JSON Schema keyword');
   return (value) => {
     budget.renew();
     if (!validate(value)) throw new Error(ajv.errorsText(validate.errors?.slice(0, 5), { dataVar: 'value' }));

@@ -65,7 +65,7 @@ export function checkMessage(type: protobuf.Type, value: unknown, path: Path): v
     Object.hasOwn(value, name) && value[name] !== undefined && value[name] !== null;
   for (const name of Object.keys(value).filter(has)) {
     const field = Object.hasOwn(type.fields, name) ? type.fields[name] : undefined;
-    if (field === undefined) throw misfit([...path, name], `is no field of ${type.name}`);
+    if (field === undefined) throw misfit([...path, name], `is not a field of ${type.name}`);
     checkField(field, value[name], [...path, name]);
   }
   const missing = type.fieldsArray.find(({ required, name }) => required && !has(name));

@@ -25,12 +25,12 @@ export function toBytes(path: string, data: DataInput | undefined): Buffer | nul
   if (typeof data === 'string') return Buffer.from(data);
   if (Buffer.isBuffer(data)) return data;
   if (data instanceof Uint8Array) return Buffer.from(data.buffer, data.byteOffset, data.byteLength);
-  return refuse(path, `data is ${shown(data)}: give a Buffer or text, JSON.stringify() makes one`);
+  return refuse(path, `data is ${shown(data)}: give a Buffer or a string, for example from JSON.stringify()`);
 }
 
 export function toAuth({ scheme, auth }: { scheme: string; auth: Uint8Array | string }): Auth {
   if (typeof scheme !== 'string')
-    return refuse('', `the scheme of an identity is ${shown(scheme)}: give text`);
+    return refuse('', `the scheme of an identity is ${shown(scheme)}: give a string`);
   return { scheme, auth: toBytes('', auth) ?? refuse('', `identity of scheme ${scheme}: it is missing`) };
 }
 

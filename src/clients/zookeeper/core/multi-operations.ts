@@ -142,7 +142,7 @@ export function fromMultiResults(
         return { op: 'check' };
       default:
         throw new ZooKeeperError('DATAINCONSISTENCY', operations[index]?.path ?? '', {
-          text: `answer of type ${result.type} to an operation of a multi`,
+          text: `unexpected result of type ${result.type} for an operation of a multi`,
         });
     }
   });

@@ -4,7 +4,7 @@ import { ZooKeeperError } from './zookeeper-error.ts';
 /** Throws BADARGUMENTS for an invalid path (org.apache.zookeeper.common.PathUtils). */
 export function checkPath(path: string): void {
   if (typeof path !== 'string') {
-    throw new ZooKeeperError('BADARGUMENTS', '', { text: `a path is text, not a ${typeof path}` });
+    throw new ZooKeeperError('BADARGUMENTS', '', { text: `a path must be a string, not a ${typeof path}` });
   }
   const problem = pathProblem(path);
   if (problem !== undefined) throw new ZooKeeperError('BADARGUMENTS', path, { text: `bad path: ${problem}` });

@@ -48,7 +48,7 @@ export function hostOrAddressHandshake(env: Env, settings: TlsSettings, looksUpN
 
 export function loginOf(env: Env, { username, password }: UserAndPassword): ZooKeeperSecurity['logIn'] {
   if (typeof username !== 'string' || username === '' || typeof password !== 'string') {
-    throw new ConfigError('sasl needs a username and a password, both as text', 'sasl');
+    throw new ConfigError('sasl needs a username and a password, both as strings', 'sasl');
   }
   const login = digestLogin(env, ZOOKEEPER_CLIENT_PORT, { username, password });
   return () => login.start();

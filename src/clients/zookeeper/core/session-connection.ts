@@ -112,7 +112,7 @@ export class SessionConnection {
     this.security = options.security;
     this.frames = new FrameAssembler(options.maxFrameBytes, checkResponseLength);
     this.timer = env.timers.after(options.timeoutMs, () => {
-      const reason = `${this.name} did not answer within ${options.timeoutMs} ms`;
+      const reason = `${this.name} did not respond within ${options.timeoutMs} ms`;
       this.lose(
         reason,
         this.isInHandshake ? { text: `${reason} in the TLS handshake`, isLasting: false } : undefined,
@@ -200,7 +200,7 @@ export class SessionConnection {
       return { text: `no TLS with ${this.name}: ${error.message}${hint}`, isLasting };
     }
     const wish = this.security.shakeHands === undefined ? 'TLS' : 'another certificate';
-    const text = `${this.name} closed the connection without an answer (it may not be serving, or want ${wish})`;
+    const text = `${this.name} closed the connection without a response (it may not be serving, or may require ${wish})`;
     return { text, isLasting: false };
   }
 
@@ -227,7 +227,7 @@ export class SessionConnection {
     const isFirst = !this.hasReceived;
     this.hasReceived = true;
     if (isFirst && this.security.shakeHands === undefined && isTlsAlert(bytes)) {
-      const text = `${this.name} wants TLS (ssl, zookeeper.client.secure, zookeeper.ssl.client.enable)`;
+      const text = `${this.name} requires TLS (ssl, zookeeper.client.secure, zookeeper.ssl.client.enable)`;
       this.lose(text, { text, isLasting: true });
       return;
     }
@@ -274,7 +274,7 @@ export class SessionConnection {
   private loseMalformed(error: unknown): void {
     if (!(error instanceof MalformedError)) throw error;
     const reason = `${this.name} sent a malformed packet: ${error.message}`;
-    const text = `${reason} (it may want TLS, or be no client port of ZooKeeper)`;
+    const text = `${reason} (it may require TLS, or not be a ZooKeeper client port)`;
     this.lose(reason, this.hasConnectResponse ? undefined : { text, isLasting: false });
   }
 
@@ -317,17 +317,18 @@ export class SessionConnection {
     // SASL requests do not refresh the session on the server, so they do not advance `confirmedAtMs`.
     this.inFlightSentMs.shift();
     if (header.err !== ErrorCode.OK) {
-      this.refuse('it does not take this user name and password');
+      this.refuse('it does not accept this user name and password');
       return;
     }
     const { token } = SetSASLResponse.read(reader);
     if (token !== null) this.stepLogin(steps, response, token);
-    else this.refuse('it has no SASL (no JAAS section Server), or does not take this user name and password');
+    else
+      this.refuse('it has no SASL (no JAAS section Server), or does not accept this user name and password');
   }
 
   private refuse(why: string): void {
     this.drop();
-    this.handler.refused(`no login by SASL at ${this.name}: ${why}`);
+    this.handler.refused(`SASL authentication failed at ${this.name}: ${why}`);
   }
 
   /**
@@ -349,7 +350,7 @@ export class SessionConnection {
     const nowMs = this.env.clock.monotonicMs();
     const silentMs = nowMs - this.lastReceivedMs;
     if (silentMs >= limits.silenceMs) {
-      this.lose(`nothing came from ${this.name} for ${Math.round(silentMs)} ms`);
+      this.lose(`received nothing from ${this.name} for ${Math.round(silentMs)} ms`);
       return;
     }
     if (nowMs - this.lastSentMs >= limits.pingMs) this.ping();

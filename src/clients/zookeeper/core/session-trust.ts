@@ -28,7 +28,8 @@ export class SessionTrust {
   /** Checks the clock directly, because timers have not fired yet just after a process pause. */
   checkClock(): void {
     const overMs = this.client.env.clock.monotonicMs() - this.client.sessionAliveUntilMs;
-    if (overMs >= 0) this.lose('nothing was heard of the session for its whole timeout: it may have expired');
+    if (overMs >= 0)
+      this.lose('no server responded for the whole session timeout: the session may have expired');
   }
 
   stop(): void {

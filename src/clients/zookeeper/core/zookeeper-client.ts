@@ -74,7 +74,7 @@ export class ZooKeeperClient {
 
   private constructor(env: Env, options: ZooKeeperClientOptions, onRefusedByAll = nothing) {
     this.env = env;
-    warnOfUnknown(env.log, 'a client of ZooKeeper', options, CLIENT_OPTIONS);
+    warnOfUnknown(env.log, 'a ZooKeeper client', options, CLIENT_OPTIONS);
     const { servers, chroot } = parseConnectString(options.connectString);
     this.chroot = new Chroot(chroot);
     this.onEvent = options.onEvent ?? (() => undefined);

@@ -184,7 +184,7 @@ export class CachedNodes {
       this.onChange(change);
     } catch (error) {
       const { path } = change.node;
-      this.client.env.log.error('onChange of a cache failed; the cache goes on', { error, path });
+      this.client.env.log.error('onChange of a cache failed; the cache keeps running', { error, path });
     }
   }
 

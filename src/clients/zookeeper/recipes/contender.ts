@@ -95,7 +95,10 @@ export function takePlace(
 /** Deletes a place in the background. This fails only if the session ends, which deletes the node too. */
 export function leavePlace(client: ZooKeeperClient, path: string): void {
   deleteForSure(client, path).catch((error: unknown) => {
-    client.env.log.debug('a node goes with its session', { path, error: String(error) });
+    client.env.log.debug('could not delete an ephemeral node; it will be removed when its session ends', {
+      path,
+      error: String(error),
+    });
   });
 }
 

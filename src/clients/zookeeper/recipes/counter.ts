@@ -45,7 +45,7 @@ export class Counter {
       const { value, version } = await this.read();
       const sum = value + delta;
       if (!Number.isSafeInteger(sum)) {
-        throw new ZooKeeperError('BADARGUMENTS', path, { text: `${value} + ${delta} is no exact integer` });
+        throw new ZooKeeperError('BADARGUMENTS', path, { text: `${value} + ${delta} is not a safe integer` });
       }
       const data = Buffer.from(String(sum));
       try {
@@ -93,6 +93,6 @@ export class Counter {
       if (isZooKeeperError(error, 'NONODE')) return { value: 0, version: 0 };
       throw error;
     }
-    throw new RecipeError('FOREIGN_DATA', path, 'its data is no integer');
+    throw new RecipeError('FOREIGN_DATA', path, 'its data is not an integer');
   }
 }

@@ -27,7 +27,7 @@ export class DoubleBarrier {
 
   constructor(client: ZooKeeperClient, path: string, parties: number) {
     if (!Number.isSafeInteger(parties) || parties < 1) {
-      const text = `${parties} parties: a barrier has a whole number of them, from 1 on`;
+      const text = `${parties} parties: a barrier needs an integer of at least 1`;
       throw new ZooKeeperError('BADARGUMENTS', path, { text });
     }
     this.client = client;

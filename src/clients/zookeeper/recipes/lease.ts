@@ -42,7 +42,7 @@ function parseTerms(data: Buffer | null, path: string): Terms | undefined {
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
   }
-  throw new RecipeError('FOREIGN_DATA', path, 'its data is no lease');
+  throw new RecipeError('FOREIGN_DATA', path, 'its data is not a lease');
 }
 
 /**
@@ -194,11 +194,11 @@ export class HeldLease {
   private endInTime(): Timer {
     const { clock, timers } = this.client.env;
     const leftMs = Math.max(0, this.endsAtMs - clock.monotonicMs());
-    return timers.after(leftMs, () => this.lose('it has run out'));
+    return timers.after(leftMs, () => this.lose('it has expired'));
   }
 
   private checkClock(): void {
-    if (this.client.env.clock.monotonicMs() >= this.endsAtMs) this.lose('it has run out');
+    if (this.client.env.clock.monotonicMs() >= this.endsAtMs) this.lose('it has expired');
   }
 
   private async renew(): Promise<void> {
@@ -208,7 +208,7 @@ export class HeldLease {
     try {
       const stat = await writeTerms(client, path, { terms, data: encode(terms), version });
       if (stat === undefined) {
-        this.lose('somebody else has it');
+        this.lose('another owner holds it');
         return;
       }
       this.version = stat.version;

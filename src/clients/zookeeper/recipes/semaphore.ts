@@ -16,7 +16,7 @@ export class Semaphore {
 
   constructor(client: ZooKeeperClient, path: string, permits: number) {
     if (!Number.isSafeInteger(permits) || permits < 1) {
-      const text = `${permits} permits: a semaphore has a whole number of them, from 1 on`;
+      const text = `${permits} permits: a semaphore needs an integer of at least 1`;
       throw new ZooKeeperError('BADARGUMENTS', path, { text });
     }
     this.client = client;

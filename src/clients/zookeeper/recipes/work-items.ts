@@ -79,7 +79,10 @@ export class TakenItem {
   private deleteClaimInBackground(): void {
     const { client, claim } = this;
     deleteClaim(client, claim).catch((error: unknown) => {
-      client.env.log.debug('a claim goes with its session', { path: claim.path, error: String(error) });
+      client.env.log.debug('could not delete a claim; it will be removed when its session ends', {
+        path: claim.path,
+        error: String(error),
+      });
     });
   }
 

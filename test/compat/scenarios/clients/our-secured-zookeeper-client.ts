@@ -37,8 +37,8 @@ async function ofClient(zk: SecuredApacheZooKeeper): Promise<void> {
   assert.deepEqual(await whoIs(connect(zk, { security })), ['x509:CN=own']);
   const connectTimeoutMs = 5000;
   const wrong: [Partial<ZooKeeperClientOptions>, RegExp][] = [
-    [{ ssl, sasl: { ...ANN, password: 'wrong' } }, /AUTHFAILED: no login by SASL/],
-    [{ ssl, sasl: { ...ANN, username: 'nobody' } }, /AUTHFAILED: no login by SASL/],
+    [{ ssl, sasl: { ...ANN, password: 'wrong' } }, /AUTHFAILED: SASL authentication failed/],
+    [{ ssl, sasl: { ...ANN, username: 'nobody' } }, /AUTHFAILED: SASL authentication failed/],
     [{ ssl: true }, /accepted a session: no TLS with .*certificate/],
     [{ ssl: { ...ssl, servername: 'elsewhere.invalid' } }, /accepted a session: no TLS with .*elsewhere/],
     [{ ssl: sslOf(pki) }, /accepted a session: no TLS with .*certificate/],
@@ -62,7 +62,7 @@ async function ofCommands(zk: SecuredApacheZooKeeper): Promise<void> {
   await shows(
     shell(['-client-configuration', file], zk.loginFlag('bad-secret')),
     1,
-    /no login by SASL.*= AuthFailed/s,
+    /SASL authentication failed.*= AuthFailed/s,
   );
   await shows(shell([], '-Dzookeeper.client.secure=true'), 1, /no TLS with .*= ConnectionLoss/s);
   await shows(shell([], ''), 1, /wants? TLS/);

@@ -124,7 +124,7 @@ describe('consumer.run', () => {
       world.servers.kill(1);
       await world.sim.advance(4000);
       const { isHealthy, reason } = consumer.status({ stalledAfter: '2 s' });
-      assert.match(`${isHealthy} ${reason}`, /^false no broker has answered for in-\d/);
+      assert.match(`${isHealthy} ${reason}`, /^false no broker has responded for in-\d/);
     },
   );
 

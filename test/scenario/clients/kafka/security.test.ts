@@ -138,7 +138,7 @@ describe('clients of a secured broker', () => {
       retry: { retries: 0 },
     };
     const admin = new CompatKafka(env, config, () => () => undefined).admin();
-    await assert.rejects(admin.connect(), /the SASL login has not ended within 700 ms/);
+    await assert.rejects(admin.connect(), /SASL authentication did not complete within 700 ms/);
   });
 
   for (const [what, options, expected] of [
@@ -159,12 +159,8 @@ describe('clients of a secured broker', () => {
       { ...bed.at('PLAINTEXT'), ssl: true },
       /^problem .*speaks PLAINTEXT, and this client SSL/,
     ],
-    ['a missing certificate', { ...bed.at('SSL'), ssl: { ca: bed.ca } }, /^problem .*show a certificate/],
-    [
-      'an unknown authority',
-      { ...bed.as(ALICE), ssl: true },
-      /^problem .*trust the authority.*\nok .*CN=Test CA/,
-    ],
+    ['a missing certificate', { ...bed.at('SSL'), ssl: { ca: bed.ca } }, /^problem .*present a certificate/],
+    ['an unknown authority', { ...bed.as(ALICE), ssl: true }, /^problem .*trust the CA.*\nok .*CN=Test CA/],
     ['a wrong password', bed.as({ ...ALICE, password: 'x' }), /^problem .*Invalid username or password/],
     ['a password in the clear', { ...bed.at('SASL_PLAINTEXT'), sasl: ALICE }, /^warning .*in the clear/],
   ] as const) {

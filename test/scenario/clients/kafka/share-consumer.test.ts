@@ -102,7 +102,7 @@ describe('a share consumer of mode implicit', () => {
           await sim.advance(900);
           if (++count === 6) break;
         }
-        assert.equal(told.filter((text) => /^records waited here for longer/.test(text)).length, 1);
+        assert.equal(told.filter((text) => /^buffered records outlasted their locks/.test(text)).length, 1);
       },
       { maxVersion: 1 },
     );

@@ -234,17 +234,14 @@ for (const isNew of [false, true]) {
           coordinator.script('produce', ErrorCode.INVALID_PRODUCER_EPOCH);
           producer.beginTransaction();
           await coordinator.sim.advance(6000);
-          await assert.rejects(send(), isNew ? /goes on after abortTransaction/ : /is to be closed/);
+          await assert.rejects(send(), isNew ? /can continue after abortTransaction/ : /must be closed/);
           if (!isNew) return;
           await producer.abortTransaction();
           producer.beginTransaction();
           await send();
           await coordinator.sim.advance(6000);
           coordinator.script('end', ErrorCode.INVALID_TXN_STATE);
-          await assert.rejects(
-            producer.commitTransaction(),
-            /transactionTimeoutMs \(5000\).*is to be closed/,
-          );
+          await assert.rejects(producer.commitTransaction(), /transactionTimeoutMs \(5000\).*must be closed/);
         },
         { transactionTimeoutMs: 5000 },
       );
@@ -321,7 +318,7 @@ it('a program for kafkajs begins the next transaction when the abort of one was 
     const first = await producer.transaction();
     await first.send({ topic: 'orders', messages });
     coordinator.script('end', ...Array<number>(500).fill(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS));
-    await assert.rejects(first.abort(), /not done within/);
+    await assert.rejects(first.abort(), /did not complete within/);
     coordinator.script('end');
     const second = await producer.transaction();
     await second.send({ topic: 'orders', messages });
@@ -360,7 +357,7 @@ describe('a record that reaches no batch', () => {
       coordinator.script('produce', ...Array<number>(6).fill(ErrorCode.NOT_ENOUGH_REPLICAS));
       const record = { topic: 'orders', value: Buffer.alloc(15_000) };
       producer.beginTransaction();
-      await assert.rejects(producer.sendMany([record, record]), /no room/);
+      await assert.rejects(producer.sendMany([record, record]), /could not be buffered/);
       await assert.rejects(producer.commitTransaction(), withCode('TRANSACTION_ABORTABLE'));
     };
     await tell(false, story, { bufferBytes: 20_000, maxBlockMs: 300 });

@@ -48,7 +48,8 @@ describe('a client of ZooKeeper that logs in', () => {
       await zk.boot({ settings });
       await assert.rejects(zk.connect({ sasl: { username: 'ann', password: 'wrong-secret' } }), {
         code: 'AUTHFAILED',
-        message: /^AUTHFAILED: no login by SASL at zk:2181: .*does not take this user name and password$/,
+        message:
+          /^AUTHFAILED: SASL authentication failed at zk:2181: .*does not accept this user name and password$/,
       });
     }
   });
@@ -59,7 +60,7 @@ describe('a client of ZooKeeper that logs in', () => {
     await client.exists('/a', ({ type }) => events.push(type));
     await zk.boot({ password: 'new-secret' });
     await zk.sim.runUntil(() => client.state === 'authFailed');
-    await assert.rejects(client.getData('/'), { code: 'AUTHFAILED', message: /no login by SASL/ });
+    await assert.rejects(client.getData('/'), { code: 'AUTHFAILED', message: /SASL authentication failed/ });
     assert.deepEqual(events, ['sessionEnded']);
   });
 });
@@ -104,7 +105,7 @@ describe('a client of ZooKeeper with TLS', () => {
 
   story('names the other kind of port', async (zk) => {
     const beganMs = zk.sim.nowMs;
-    await assert.rejects(zk.connect({ connectString: SECURE }), /zk:2281 wants TLS/);
+    await assert.rejects(zk.connect({ connectString: SECURE }), /zk:2281 requires TLS/);
     assert.ok(zk.sim.nowMs - beganMs < 1000);
     await assert.rejects(zk.connect({ ssl: true, connectTimeoutMs: 2000 }), /no TLS with zk:2181/);
   });
@@ -152,7 +153,7 @@ describe('the properties of a client of ZooKeeper', () => {
       };
       pki.write('/c.key.pem', 'half written');
       assert.deepEqual(await afterBreak(), ['sasl:ann', 'x509:CN=old']);
-      assert.match(zk.logged, /goes on with the stores as they were/);
+      assert.match(zk.logged, /keeps using the previously loaded stores/);
       pki.writeKeyStore('/c.key.pem', pki.client('CN=new'));
       assert.deepEqual(await afterBreak(), ['sasl:ann', 'x509:CN=new']);
     },

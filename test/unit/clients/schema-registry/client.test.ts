@@ -141,7 +141,7 @@ story(
     await assert.rejects(registry.subjects(), /another server/);
     assert.deepEqual(other.requests, []);
     mock.intercept = () => to('/subjects');
-    await assert.rejects(registry.subjects(), /without end/);
+    await assert.rejects(registry.subjects(), /too many redirects/);
     mock.intercept = ({ path }) => (path === '/subjects' ? to('/moved') : jsonAnswer(200, ['b']));
     assert.deepEqual(await registry.subjects(), ['b']);
     await assert.rejects(

@@ -45,7 +45,7 @@ describe('Avro', () => {
     ]);
     for (const [value, message] of [
       [{}, /a is missing/],
-      [{ a: [], b: 1 }, /b is no field of R/],
+      [{ a: [], b: 1 }, /b is not a field of R/],
       [{ a: [1] }, /a\.0 has to be one of int, long, map, written/],
       [{ a: [{ int: 2 ** 31 }] }, /32 bits/],
       [{ a: [{ x: 2 ** 60 }] }, /a\.0\.x .* as a bigint/],
@@ -120,7 +120,7 @@ describe('Protobuf', () => {
       [{ e: 'toString' }, /e has to be one of X/],
       [{ b: true, c: true }, /only one of b, c/],
       [{ m: { x: {} } }, /m\.x is a key/],
-      [{ m: { 1: { z: 1 } } }, /m\.1\.z is no field/],
+      [{ m: { 1: { z: 1 } } }, /m\.1\.z is not a field/],
     ] as const)
       assert.throws(() => schema.encode(value), { code: 'INVALID_VALUE', message });
     assert.throws(() => schema.encode({}, { message: 'B' }), /one of \[A\]/);

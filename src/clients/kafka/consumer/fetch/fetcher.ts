@@ -449,12 +449,15 @@ function chunkOf(
     // Deliver the batches before the corrupt one; the next fetch starts at it.
     if (endOffset <= fromOffset) return corrupt(partition, fromOffset, error.message);
   }
-  if (endOffset <= fromOffset) return corrupt(partition, fromOffset, 'no whole batch came');
+  if (endOffset <= fromOffset) return corrupt(partition, fromOffset, 'the response has no complete batch');
   return { fromOffset, endOffset, leaderEpoch, bytes, abortedTransactions };
 }
 
 function corrupt(partition: AssignedPartition, offset: number, why: string): KafkaError {
-  return new KafkaError('CORRUPT_MESSAGE', `${partition} at offset ${offset}: ${why}: seek past it to go on`);
+  return new KafkaError(
+    'CORRUPT_MESSAGE',
+    `${partition} at offset ${offset}: ${why}: seek past it to continue`,
+  );
 }
 
 function byTopic<T>(partitions: readonly WantedPartition[], make: (partition: WantedPartition) => T) {

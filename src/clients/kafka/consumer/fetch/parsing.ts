@@ -85,10 +85,10 @@ export class Parsing<K, V> {
   /** The error for a record that missed the deadline. */
   timeoutError({ raw, part, trouble }: Parse<K, V>): KafkaError {
     const what = `the ${part} of ${raw.topic}-${raw.partition} at offset ${raw.offset}`;
-    const why = trouble instanceof Error ? trouble.message : 'the deserializer has given no answer';
+    const why = trouble instanceof Error ? trouble.message : 'the deserializer has not returned';
     return new KafkaError(
       'TIMED_OUT',
-      `${what} was not deserialized within ${this.cluster.settings.apiTimeoutMs} ms: ${why}; read on to try it again`,
+      `${what} was not deserialized within ${this.cluster.settings.apiTimeoutMs} ms: ${why}; poll again to retry`,
       { cause: trouble, retriable: true },
     );
   }
@@ -153,7 +153,7 @@ export class Parsing<K, V> {
     const { env, settings } = this.cluster;
     if (this.retries++ === 0) {
       const fields = { topic, partition, offset, error: trouble };
-      env.log.warn('a record cannot be deserialized at the moment, and is tried again', fields);
+      env.log.warn('a record cannot be deserialized at the moment; retrying', fields);
     }
     const waitMs = backoffMs(env.random, settings.retryBackoffMs, settings.retryBackoffMaxMs, this.retries);
     return this.timers.after(Math.max(1, Math.ceil(waitMs)), () => {

@@ -132,7 +132,7 @@ export class RecordDecoder<R> {
       const { topic, partition } = this.source;
       throw new KafkaError(
         'CORRUPT_MESSAGE',
-        `${topic}-${partition} at offset ${this.nextOffset}: ${error.message}: seek past it to go on`,
+        `${topic}-${partition} at offset ${this.nextOffset}: ${error.message}: seek past it to continue`,
         { cause: error },
       );
     }

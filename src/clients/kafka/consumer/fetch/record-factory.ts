@@ -84,7 +84,7 @@ export function refused(raw: RawRecord, part: 'key' | 'value', cause: unknown): 
   const why = errorMessage(cause);
   const error = new KafkaError(
     'SERIALIZATION',
-    `the ${part} of ${topic}-${partition} at offset ${offset} does not parse: ${why}; seek past it to go on, or set onUnparsable`,
+    `the ${part} of ${topic}-${partition} at offset ${offset} does not parse: ${why}; seek past it to continue, or set onUnparsable`,
     { cause },
   );
   return { topic, partition, offset, part, error, key, value };

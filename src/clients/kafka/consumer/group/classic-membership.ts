@@ -366,7 +366,7 @@ export class ClassicMembership implements GroupMembership {
       if (this.cooperative && revoked.length > 0) await this.host.revoke(revoked);
     } finally {
       // Even if a listener throws, take the assignment and rejoin, so that others get the revoked partitions.
-      if (this.cooperative && revoked.length > 0) this.rejoin('partitions have been given up for others');
+      if (this.cooperative && revoked.length > 0) this.rejoin('partitions were revoked');
       if (!this.lost) await this.host.assign(partitions);
     }
   }
@@ -430,7 +430,7 @@ export class ClassicMembership implements GroupMembership {
   private async leaveOnPollTimeout(): Promise<void> {
     const { identity } = this;
     const { maxPollIntervalMs } = this.options;
-    const reason = `no record was asked for within maxPollIntervalMs (${maxPollIntervalMs} ms)`;
+    const reason = `the consumer did not poll within maxPollIntervalMs (${maxPollIntervalMs} ms)`;
     if (this.hooks === undefined) this.cluster.env.log.warn(`left group ${identity.groupId}: ${reason}`);
     else this.hooks.onPollTimeout();
     this.attempt++;
@@ -443,7 +443,7 @@ export class ClassicMembership implements GroupMembership {
     try {
       await this.requests.leave(identity, reason, this.options.sessionTimeoutMs);
     } catch (error) {
-      this.cluster.env.log.info(`could not say that group ${identity.groupId} is left: ${String(error)}`);
+      this.cluster.env.log.info(`could not leave group ${identity.groupId}: ${String(error)}`);
     }
   }
 

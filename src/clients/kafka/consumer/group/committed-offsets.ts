@@ -218,7 +218,7 @@ export class CommittedOffsets {
       throw new BrokerError(
         ErrorCode.REBALANCE_IN_PROGRESS,
         `commit of group ${groupId} in ${topic}-${partition}`,
-        'the partition was given up in a rebalance meanwhile',
+        'the partition was revoked in a rebalance',
       );
     }
     const response = await cluster.request(

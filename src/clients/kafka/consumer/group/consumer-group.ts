@@ -117,8 +117,8 @@ export class ConsumerGroup implements MembershipHost {
     if (this.isStreamed && this.subscription.usesGroup && !this.hasWarnedOfStream) {
       this.hasWarnedOfStream = true;
       this.context.cluster.env.log.warn(
-        'groupMetadata() with stream(): partitions may change hands while a record is worked on, and transactions ' +
-          'then write it twice: read by records(), batches() or poll()',
+        'groupMetadata() with stream(): a partition may be reassigned while a record is being processed, and transactions ' +
+          'then write it twice: use records(), batches() or poll()',
       );
     }
     return this.reader;

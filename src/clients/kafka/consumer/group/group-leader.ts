@@ -97,7 +97,7 @@ export class GroupLeader {
         if (owner === undefined || owner === memberId) continue;
         throw new KafkaError(
           'INVALID_STATE',
-          `assignor ${name} gives ${topic}-${partition} to ${memberId} while ${owner} has it: leave it out until the rebalance after, or be eager`,
+          `assignor ${name} gives ${topic}-${partition} to ${memberId} while ${owner} has it: leave it unassigned until the next rebalance, or use the eager protocol`,
         );
       }
     }

@@ -154,9 +154,7 @@ export class ModernMembership implements GroupMembership {
 
   /** Not supported: with this protocol only the coordinator starts a rebalance. */
   enforceRebalance(reason: string): void {
-    this.cluster.env.log.warn(
-      `a member of a group of the new protocol cannot ask for a rebalance: ${reason}`,
-    );
+    this.cluster.env.log.warn(`enforceRebalance is not supported with groupProtocol 'consumer': ${reason}`);
   }
 
   async settled(): Promise<GroupMetadata> {
@@ -186,7 +184,7 @@ export class ModernMembership implements GroupMembership {
       await this.ask(body);
     } catch (error) {
       // The coordinator removes the member anyway when its session times out.
-      this.cluster.env.log.info(`could not say that group ${this.options.groupId} is left: ${String(error)}`);
+      this.cluster.env.log.info(`could not leave group ${this.options.groupId}: ${String(error)}`);
     }
   }
 

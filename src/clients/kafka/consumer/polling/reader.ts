@@ -74,10 +74,16 @@ export class Reader {
   check(): void {
     if (this.isClosed) throw new KafkaError('CLOSED', 'the consumer is closed');
     if (this.reading) {
-      throw new KafkaError('INVALID_STATE', 'records are waited for already: one reader at a time');
+      throw new KafkaError(
+        'INVALID_STATE',
+        'another call is already waiting for records: one reader at a time',
+      );
     }
     if (this.parts.context.subscription.kind === 'none') {
-      throw new KafkaError('INVALID_STATE', 'nothing is read: call subscribe or assign first');
+      throw new KafkaError(
+        'INVALID_STATE',
+        'the consumer has no subscription or assignment: call subscribe or assign first',
+      );
     }
   }
 

@@ -141,7 +141,7 @@ export class RecordSource<K, V> {
     this.hasLoggedRedelivery = true;
     const { log } = this.context.cluster.env;
     log.info(
-      'the last loop was left at a record that comes again now: commit() before leaving says it is done',
+      'redelivering the record at which the previous loop exited: call commit() before exiting to mark it as processed',
       {
         topic,
         partition,

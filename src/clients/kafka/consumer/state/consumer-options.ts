@@ -247,7 +247,7 @@ function checkProtocol<K, V>(options: ConsumerOptions<K, V>): 'classic' | 'consu
   if (given === undefined) return groupProtocol;
   throw new KafkaError(
     'INVALID_ARGUMENT',
-    `${given} means nothing where groupProtocol is ${groupProtocol}: leave it out`,
+    `${given} does not apply when groupProtocol is ${groupProtocol}: leave it out`,
   );
 }
 

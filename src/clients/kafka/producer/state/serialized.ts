@@ -82,7 +82,7 @@ export function serialized<T>(
   if (serializer === undefined || (serializer as unknown) === stringSerde) {
     // Text is written into the batch directly, without a buffer of its own.
     if (typeof value === 'string' || (value instanceof Uint8Array && serializer === undefined)) return value;
-    if (serializer !== undefined) throw wrong(context, `${typeof value} is no string`);
+    if (serializer !== undefined) throw wrong(context, `${typeof value} is not a string`);
     throw wrong(context, `${typeof value} is neither string nor bytes: give a ${context.part}Serializer`);
   }
   let bytes: Uint8Array;
@@ -120,8 +120,8 @@ function inBytes(key: Part): Uint8Array | null {
 
 function checked(bytes: unknown, context: SerdeContext): Uint8Array {
   if (bytes instanceof Uint8Array) return bytes;
-  if (isThenable(bytes)) throw wrong(context, 'serialize gave a promise: name the method serializeAsync');
-  throw wrong(context, `the serializer gave ${typeof bytes} where bytes are expected`);
+  if (isThenable(bytes)) throw wrong(context, 'serialize returned a promise: name the method serializeAsync');
+  throw wrong(context, `the serializer returned ${typeof bytes} where bytes are expected`);
 }
 
 function refusal(context: SerdeContext, cause: unknown, retriable: boolean): KafkaError {

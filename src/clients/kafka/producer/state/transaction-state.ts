@@ -152,7 +152,7 @@ export class TransactionState implements BatchWatcher {
       : (REMEDIES[this.current] ?? 'await the previous call first');
     return new KafkaError(
       'INVALID_STATE',
-      `${operation} while the transactions are ${this.current}: ${remedy}`,
+      `cannot call ${operation} in transaction state ${this.current}: ${remedy}`,
     );
   }
 
@@ -212,7 +212,7 @@ export class TransactionState implements BatchWatcher {
     if (!FENCED.has(errorCode)) return undefined;
     const goesOn = this.isNew && errorCode === ErrorCode.INVALID_PRODUCER_EPOCH;
     return goesOn
-      ? this.timedOut('the producer goes on after abortTransaction()')
+      ? this.timedOut('the producer can continue after abortTransaction()')
       : this.explainFatal(errorCode);
   }
 
@@ -220,7 +220,7 @@ export class TransactionState implements BatchWatcher {
   explainFatal(errorCode: number): string | undefined {
     const isLateCommit =
       this.isNew && this.current === 'committing' && errorCode === ErrorCode.INVALID_TXN_STATE;
-    return FENCED.has(errorCode) || isLateCommit ? this.timedOut('this producer is to be closed') : undefined;
+    return FENCED.has(errorCode) || isLateCommit ? this.timedOut('this producer must be closed') : undefined;
   }
 
   private timedOut(consequence: string): string | undefined {
@@ -246,7 +246,7 @@ export class TransactionState implements BatchWatcher {
   sequencesLost(): void {
     const error = new KafkaError(
       'TRANSACTION_ABORTABLE',
-      'records may be written or not, and cannot be sent again',
+      'records may or may not have been written, and cannot be retried',
     );
     this.failAbortableIfPossible(error);
   }

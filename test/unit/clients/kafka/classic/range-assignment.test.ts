@@ -70,7 +70,7 @@ describe('the nodes of clients of 0.8', () => {
     ];
     assert.deepEqual(names('white_list', 'a, b2'), ['a', 'b2']);
     assert.deepEqual(names('black_list', 'b.*'), ['a']);
-    assert.throws(() => names('white_list', '('), /no pattern/);
+    assert.throws(() => names('white_list', '('), /not a valid topic pattern/);
   });
 });
 

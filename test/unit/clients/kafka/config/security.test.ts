@@ -24,10 +24,13 @@ const ssl = (more: Record<string, string>) => optionsOf({ 'security.protocol': '
 
 describe('the security of a client', () => {
   for (const [properties, expected] of [
-    [{ 'sasl.jaas.config': JAAS }, /nobody logs in .*: sasl.jaas.config. Set it to SASL_PLAINTEXT/],
+    [
+      { 'sasl.jaas.config': JAAS },
+      /the client does not authenticate .*: sasl.jaas.config. Set it to SASL_PLAINTEXT/,
+    ],
     [
       { 'sasl.password': 'hush', 'ssl.ca.location': 'ca' },
-      /nothing is encrypted.*SASL_SSL.\n.*nobody logs in/,
+      /nothing is encrypted.*SASL_SSL.\n.*the client does not authenticate/,
     ],
     [
       { 'security.protocol': 'SASL_PLAINTEXT', 'ssl.truststore.location': 'a' },
