@@ -21,7 +21,7 @@ export function millisecondsOf(duration: Duration, what: string): number {
   const ms = isText ? (isoDurationMs(duration) ?? sumOfParts(duration)) : duration;
   if (typeof ms === 'number' && ms >= 0 && ms <= Number.MAX_SAFE_INTEGER) return ms;
   throw new RangeError(
-    `${what} is ${isText ? `'${duration}'` : String(duration)}, which is no duration: give milliseconds from 0 on, ` +
+    `${what} is ${isText ? `'${duration}'` : String(duration)}, which is not a duration: use a non-negative number of milliseconds, ` +
       `or text such as '500 ms', '30 s', '5 min', '2 h' or '7 days'`,
   );
 }

@@ -244,11 +244,11 @@ function requireAdvertisedHost(
   if (securing?.namedHost !== undefined) return;
   if (securing !== undefined) {
     throw new StartError(
-      `clients cannot dial ${host}: name this machine for them with --certificate-host NAME (in a program: security.hosts)`,
+      `clients cannot connect to ${host}: set this machine's host name with --certificate-host NAME (in a program: security.hosts)`,
     );
   }
   throw new StartError(
-    `clients cannot dial ${host}: name this machine for them with --override ` +
+    `clients cannot connect to ${host}: set this machine's host name with --override ` +
       `advertised.listeners=PLAINTEXT://NAME:${port} (in a program: kafka.config)`,
   );
 }
@@ -258,7 +258,7 @@ function makeDirectory(env: Env, directory: string): void {
     env.disk.makeDirectory(directory);
   } catch (error) {
     throw new StartError(
-      `${directory} cannot be written (${codeOf(error)}): choose another with --data, or change its rights`,
+      `${directory} cannot be written (${codeOf(error)}): choose another with --data, or change its permissions`,
     );
   }
 }

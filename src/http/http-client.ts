@@ -68,9 +68,7 @@ function sendAndReceive(
   const reader = new HttpResponseReader(mostAnswerBytes);
   let timer: Timer | undefined;
   return new Promise<IncomingResponse>((resolve, reject) => {
-    timer = timers.after(timeoutMs, () =>
-      reject(new Error(`no whole answer has come within ${timeoutMs} ms`)),
-    );
+    timer = timers.after(timeoutMs, () => reject(new Error(`no complete response within ${timeoutMs} ms`)));
     const read = (step: () => IncomingResponse | undefined): void => {
       try {
         const response = step();

@@ -27,7 +27,7 @@ export class HttpResponseReader {
   take(bytes: Buffer): IncomingResponse | undefined {
     this.size += bytes.length;
     if (this.size > this.maxBytes)
-      throw new MalformedError(`the answer has more than ${this.maxBytes} bytes`);
+      throw new MalformedError(`the response has more than ${this.maxBytes} bytes`);
     this.rest += bytes.toString('latin1');
     return this.reading.next().value;
   }
@@ -37,14 +37,14 @@ export class HttpResponseReader {
     this.hasEnded = true;
     const response = this.reading.next().value;
     if (response === undefined)
-      throw new MalformedError('the connection was closed before the answer was whole');
+      throw new MalformedError('the connection was closed before the response was complete');
     return response;
   }
 
   private *response(): Reading<IncomingResponse> {
     for (;;) {
       const status = Number(/^HTTP\/1\.[01] ([1-9]\d\d)(?: |$)/.exec(yield* this.line())?.[1]);
-      if (Number.isNaN(status)) throw new MalformedError('the answer is not one of HTTP');
+      if (Number.isNaN(status)) throw new MalformedError('the response is not HTTP');
       const headers = new Map<string, string>();
       for (let line = yield* this.line(); line !== ''; line = yield* this.line()) {
         const at = line.indexOf(':');
@@ -60,7 +60,7 @@ export class HttpResponseReader {
     if (headers.get('transfer-encoding')?.toLowerCase() === 'chunked') return yield* this.chunks();
     const length = headers.get('content-length');
     if (length !== undefined) {
-      if (!/^\d+$/.test(length)) throw new MalformedError('the answer has a length that is no number');
+      if (!/^\d+$/.test(length)) throw new MalformedError('the response has an invalid Content-Length');
       return yield* this.counted(Number(length));
     }
     while (!this.hasEnded) yield;
@@ -70,12 +70,12 @@ export class HttpResponseReader {
   private *chunks(): Reading<string> {
     for (let body = ''; ; ) {
       const size = /^([\da-f]+)[ \t]*(?:;|$)/i.exec(yield* this.line())?.[1];
-      if (size === undefined) throw new MalformedError('the answer has a chunk without a size');
+      if (size === undefined) throw new MalformedError('the response has a chunk without a size');
       const length = Number.parseInt(size, 16);
       if (length === 0) return body;
       body += yield* this.counted(length);
       if ((yield* this.line()) !== '')
-        throw new MalformedError('the answer has a chunk that is longer than it says');
+        throw new MalformedError('the response has a chunk that is longer than its declared size');
     }
   }
 

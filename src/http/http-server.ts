@@ -277,7 +277,7 @@ class HttpConnection {
       this.endAfter(idleTimeoutMs);
     } catch (error) {
       // The status was already sent, so ending the response early is the only way to signal the error.
-      if (!this.isClosed) this.options.env.log.error('an answer over HTTP could not be completed', { error });
+      if (!this.isClosed) this.options.env.log.error('an HTTP response could not be completed', { error });
       this.destroy();
     }
   }

@@ -22,18 +22,14 @@ export class ProcessMetrics implements MetricSource {
   *metrics(): Iterable<MetricFamily> {
     const usage = this.process.usage();
     yield counter('process_cpu_seconds_total', 'CPU time, user and system.', usage.cpuSeconds);
-    yield gauge('process_start_time_seconds', 'When the process began.', usage.startedAtMs / 1000);
+    yield gauge('process_start_time_seconds', 'Start time of the process.', usage.startedAtMs / 1000);
     yield gauge('process_open_fds', 'Open file descriptors.', usage.openFiles);
     yield gauge('process_max_fds', 'The limit of open file descriptors.', usage.maxFiles);
     yield gauge('process_resident_memory_bytes', 'Resident memory.', usage.residentBytes);
     yield gauge('nodejs_heap_size_used_bytes', 'Heap in use.', usage.heapUsedBytes);
     yield gauge('nodejs_heap_size_total_bytes', 'Heap taken from the system.', usage.heapTotalBytes);
     const idle = this.process.idleSeconds?.();
-    yield counter(
-      'nodejs_eventloop_idle_seconds_total',
-      'Time in which the event loop had nothing to do.',
-      idle,
-    );
+    yield counter('nodejs_eventloop_idle_seconds_total', 'Time the event loop was idle.', idle);
     if (this.delays === undefined) return;
     const { now, ...spread } = this.delays;
     yield gauge('nodejs_eventloop_lag_seconds', 'How long this scrape waited for the next turn.', now);

@@ -25,19 +25,19 @@ const EXPECTED: ReadonlySet<string> = new Set([
 
 /** Remedies for system errors that can occur at startup, by error code. */
 const REMEDIES: Readonly<Record<string, string>> = {
-  EACCES: 'give this user the right, or name another place',
+  EACCES: 'grant this user permission, or choose another path',
   EADDRINUSE: 'the port is taken: stop the program that has it, or choose another port',
-  EADDRNOTAVAIL: 'this machine has no such address: name one of its own',
-  EDQUOT: 'the quota of this user is used up: free some space, or name another place',
+  EADDRNOTAVAIL: 'this machine has no such address: use one of its local addresses',
+  EDQUOT: "this user's disk quota is exceeded: free some space, or choose another path",
   EISDIR: 'a directory is where a file should be: name a file',
   EMFILE: 'too many open files: raise the limit (ulimit -n)',
-  ENAMETOOLONG: 'the path is too long: name another place',
-  ENOENT: 'there is no such place: check the path',
-  ENOSPC: 'the disk is full: free some space, or name another place',
-  ENOTDIR: 'a file is where a directory should be: move it away, or name another place',
-  ENOTFOUND: 'no such host is known: check the name',
-  EPERM: 'give this user the right, or name another place',
-  EROFS: 'the file system is read-only: name another place',
+  ENAMETOOLONG: 'the path is too long: choose a shorter one',
+  ENOENT: 'the path does not exist: check it',
+  ENOSPC: 'the disk is full: free some space, or choose another path',
+  ENOTDIR: 'a file is where a directory should be: move it, or choose another path',
+  ENOTFOUND: 'unknown host: check the name',
+  EPERM: 'grant this user permission, or choose another path',
+  EROFS: 'the file system is read-only: choose another path',
 };
 
 /**
@@ -69,7 +69,7 @@ export function describeFailure(error: unknown): string {
   if (EXPECTED.has(error.name)) return error.message;
   if (error.name === 'ZooKeeperError') {
     if (/^(NOAUTH|SESSIONCLOSEDREQUIRESASLAUTH)/.test(error.message)) {
-      return `${error.message}: log in to ZooKeeper as one who may, by the JAAS section Client or a certificate`;
+      return `${error.message}: authenticate to ZooKeeper as an authorized user, with the JAAS Client section or a certificate`;
     }
     const isLost = /^(CONNECTIONLOSS|SESSIONEXPIRED)/.test(error.message);
     return isLost ? `${error.message}: check the address, and that ZooKeeper runs there` : error.message;

@@ -13,7 +13,7 @@ export function collectOverride(
 /** Parses a port from 0 (pick a free port) to 65535. */
 export function parsePort(text: string): number {
   if (!/^\d{1,5}$/.test(text) || Number(text) > 65_535) {
-    throw new CliError(`${text} is no port: give a number from 0 (any free one) to 65535`);
+    throw new CliError(`${text} is not a valid port: use a number from 0 (any free port) to 65535`);
   }
   return Number(text);
 }

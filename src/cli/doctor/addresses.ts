@@ -21,8 +21,8 @@ export async function reach(env: Env, { host, port }: Address): Promise<Unreacha
     found = await env.net.resolve(host);
   } catch (error) {
     return {
-      reason: `the name ${host} is not known here (${codeOf(error)})`,
-      remedy: `put ${host} into DNS or the hosts file of this machine, or use a name that is known here`,
+      reason: `cannot resolve ${host} (${codeOf(error)})`,
+      remedy: `add ${host} to DNS or this machine's hosts file, or use a name that resolves`,
     };
   }
   try {
@@ -50,12 +50,12 @@ export function unreachableText({ host, port }: Address, error: unknown): string
 function remedyOf(error: unknown): string {
   switch (codeOf(error)) {
     case 'ECONNREFUSED':
-      return 'nothing listens there: start the server, or check port and interface of its listeners';
+      return 'nothing listens there: start the server, or check the port and interface of its listeners';
     case 'ETIMEDOUT':
       return 'packets are dropped on the way: check firewalls, security groups and the port mapping of containers';
     case 'EHOSTUNREACH':
     case 'ENETUNREACH':
-      return 'there is no route to that network: the address is one of another network, such as that of containers';
+      return 'there is no route to that network: the address may be internal to a container network';
     default:
       return 'check address, network and firewalls';
   }

@@ -40,12 +40,14 @@ async function checkBroker(
   if (unreachable !== undefined) {
     const isHidden = isLoopback(broker.host) && !bootstrap.some(({ host }) => isLoopback(host));
     const remedy = isHidden
-      ? `advertised.listeners of broker ${broker.id} names its own machine: set it to an address that clients can reach`
+      ? `advertised.listeners of broker ${broker.id} is a loopback address: set it to an address that clients can reach`
       : `${unreachable.remedy}; advertised.listeners of broker ${broker.id} must name an address that clients can reach`;
     return [{ check: 'brokers', verdict: 'problem', message: `${name}: ${unreachable.reason}`, remedy }];
   }
   const foreign = await checkIdentity(env, options, broker, clusterId);
-  return [foreign ?? { check: 'brokers', verdict: 'ok', message: `${name}, answers as that broker` }];
+  return [
+    foreign ?? { check: 'brokers', verdict: 'ok', message: `${name}, responds with the expected broker ID` },
+  ];
 }
 
 /** Returns a finding if a broker's address leads to another broker or cluster. */
@@ -80,10 +82,10 @@ async function checkIdentity(
     if (error.code === 'INVALID_REQUEST')
       return problem(`${address} is another broker: ${error.message}`, check);
     if (error.code.endsWith('AUTHORIZATION_FAILED')) {
-      const message = `broker ${broker.id}: ${address} answers, but this user may not ask who it is`;
+      const message = `broker ${broker.id}: ${address} responds, but this user is not authorized to verify its broker ID`;
       return { check: 'brokers', verdict: 'unknown', message };
     }
-    return problem(`${address} connects and does not answer: ${error.message}`, check);
+    return problem(`${address} accepts connections but does not respond: ${error.message}`, check);
   }
 }
 
@@ -112,9 +114,8 @@ export function checkController(metadata: ClusterMetadata): Finding {
     check: 'controller',
     verdict: 'problem',
     message:
-      'no broker is the controller: topics cannot be created, and no leader is elected when a broker goes',
-    remedy:
-      'look into the logs of the brokers for their connection to ZooKeeper, and at the node /controller there',
+      'no broker is the controller: topics cannot be created, and no leader is elected when a broker fails',
+    remedy: 'check the broker logs for ZooKeeper connection errors, and check the /controller znode',
   };
 }
 
@@ -155,7 +156,7 @@ async function versionsOf(cluster: Cluster, id: number): Promise<Map<number, str
 
 export function compareVersions(served: ReadonlyMap<number, ReadonlyMap<number, string>>): Finding {
   if (served.size === 0) {
-    return { check: 'versions', verdict: 'unknown', message: 'no broker tells which APIs it serves' };
+    return { check: 'versions', verdict: 'unknown', message: 'no broker reported its API versions' };
   }
   const keys = new Set([...served.values()].flatMap((versions) => [...versions.keys()]));
   const mixed = [...keys].filter(
@@ -170,7 +171,6 @@ export function compareVersions(served: ReadonlyMap<number, ReadonlyMap<number, 
     check: 'versions',
     verdict: 'warning',
     message: `brokers serve different versions of ${shortList(names)}`,
-    remedy:
-      'bring all brokers to the same version, and set inter.broker.protocol.version to it when all run it',
+    remedy: 'upgrade all brokers to the same version, then set inter.broker.protocol.version to that version',
   };
 }

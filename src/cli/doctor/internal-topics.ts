@@ -39,7 +39,7 @@ export async function checkInternalTopics(admin: Admin, brokerIds: readonly numb
       {
         check: 'partitions',
         verdict: 'warning',
-        message: `${users} cannot be used: ${topic} is to have ${entry.value} replicas, more than there are brokers`,
+        message: `${users} cannot be used: ${topic} needs ${entry.value} replicas, more than there are brokers`,
         remedy: `start more brokers, or set ${key}=${brokerIds.length}`,
       },
     ];

@@ -6,11 +6,10 @@ import { type Finding, shortList } from './finding.ts';
 
 const REMEDIES: Readonly<Record<PartitionTrouble, string>> = {
   offline:
-    'start the brokers that hold replicas of them; nothing can be written or read until one in sync is back',
-  'under-min-isr':
-    'producers with acks=all are refused: start the missing brokers, or look why they lag behind',
+    'start the brokers that hold their replicas; these partitions are unavailable until an in-sync replica is back',
+  'under-min-isr': 'producers with acks=all are refused: start the missing brokers, or check why they lag',
   'under-replicated':
-    'start the missing brokers, or look into their logs for why they do not catch up (disk, network)',
+    'start the missing brokers, or check their logs for why they do not catch up (disk, network)',
 };
 
 const WORDS: Readonly<Record<PartitionTrouble, string>> = {
@@ -66,8 +65,8 @@ export function missingBrokers(
   return [...counts].map(([id, count]) => ({
     check: 'brokers',
     verdict: 'problem',
-    message: `broker ${id} is not there, and holds replicas of ${count} partitions`,
-    remedy: 'start it; or, when it will not come back, move them with kafka-reassign-partitions.sh',
+    message: `broker ${id} is offline and holds replicas of ${count} partitions`,
+    remedy: 'start it, or if it will not come back, move its replicas with kafka-reassign-partitions.sh',
   }));
 }
 
@@ -107,7 +106,7 @@ export function fragileTopics(
     findings.push({
       check: 'partitions',
       verdict: 'warning',
-      message: `${single.length} topics have one replica, and go with their broker: ${shortList(single)}`,
+      message: `${single.length} topics have one replica and become unavailable if their broker fails: ${shortList(single)}`,
       remedy: 'raise their replication factor with kafka-reassign-partitions.sh',
     });
   }
@@ -116,7 +115,7 @@ export function fragileTopics(
       check: 'partitions',
       verdict: 'warning',
       message: `${strict.length} topics need all their replicas for acks=all: ${shortList(strict)}`,
-      remedy: 'lower min.insync.replicas below the replication factor, so that one broker may be away',
+      remedy: 'lower min.insync.replicas below the replication factor, so that one broker can be down',
     });
   }
   return findings;

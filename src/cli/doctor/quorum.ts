@@ -52,17 +52,17 @@ async function queryServer(env: Env, server: Address, security: ZooKeeperSecurit
     return without(`no TLS: ${refusal}`, 'check the port, and the stores in --zookeeper-config');
   if (response === undefined)
     return without(
-      'connects, and does not answer',
-      'see whether it is a server of ZooKeeper; one with TLS needs --zookeeper-config',
+      'accepts connections but does not respond',
+      'check that it is a ZooKeeper server; a TLS port needs --zookeeper-config',
     );
   const facts = parseServer(response);
   if (facts === undefined) {
     if (response.includes('whitelist')) {
       const remedy = 'allow srvr and mntr in 4lw.commands.whitelist of its zoo.cfg';
-      return without('does not allow the word srvr', remedy, 'unknown');
+      return without('does not allow the srvr command', remedy, 'unknown');
     }
     return without(
-      `serves nobody: ${response.trim()}`,
+      `is not serving requests: ${response.trim()}`,
       'it has no quorum: start the other servers of the ensemble',
     );
   }
@@ -103,7 +103,7 @@ export function checkQuorum(statuses: readonly ServerStatus[]): Finding[] {
     findings.push(
       problem(
         `${alone.join(', ')} run${alone.length === 1 ? 's' : ''} standalone: not part of one ensemble`,
-        'give all servers the same server.N lines in zoo.cfg and each its myid, and start them anew',
+        'give all servers the same server.N lines in zoo.cfg and a unique myid, and restart them',
       ),
     );
     return findings;
@@ -116,13 +116,16 @@ export function checkQuorum(statuses: readonly ServerStatus[]): Finding[] {
     serving.length === statuses.length
   ) {
     findings.push(
-      problem('no server is the leader', 'an election may be going on: ask again; else see their logs'),
+      problem('no server is the leader', 'an election may be in progress: retry, then check the server logs'),
     );
   }
   if (leaders.length > 1) {
     const names = leaders.map(({ name }) => name).join(' and ');
     findings.push(
-      problem(`${names} both lead: they are of different ensembles`, 'correct --zookeeper or the zoo.cfg'),
+      problem(
+        `${names} are both leaders: they belong to different ensembles`,
+        'correct --zookeeper or the zoo.cfg',
+      ),
     );
   }
   findings.push(...leaders.flatMap((leader) => followersOf(leader)));
@@ -132,7 +135,7 @@ export function checkQuorum(statuses: readonly ServerStatus[]): Finding[] {
 
 function followersOf({ name, syncedFollowers, followers }: ServerStatus): Finding[] {
   if (syncedFollowers === undefined || followers === undefined || syncedFollowers >= followers) return [];
-  const remedy = 'they are catching up, or too slow: look at their disks and at zk_pending_syncs of mntr';
+  const remedy = 'they are catching up or too slow: check their disks and zk_pending_syncs in mntr';
   const message = `${followers - syncedFollowers} of ${followers} followers of ${name} are not in sync`;
   return [{ check: 'quorum', verdict: 'warning', message, remedy }];
 }
@@ -150,7 +153,7 @@ function evenEnsemble(statuses: readonly ServerStatus[]): Finding[] {
       check: 'quorum',
       verdict: 'warning',
       message,
-      remedy: 'make their number odd, unless one is an observer',
+      remedy: 'use an odd number of servers, unless one is an observer',
     },
   ];
 }

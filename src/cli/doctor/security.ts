@@ -126,15 +126,16 @@ class Probe {
       if (error instanceof AuthenticationError)
         return this.finding('problem', `${error.reason} (${error.code})`, error.remedy);
       if (!(error instanceof NetworkError)) throw error;
-      const remedy = 'see the log of the broker: it may not take the certificate of this client, or miss one';
-      return this.finding('problem', `ends the connection: ${error.message}`, tls && remedy);
+      const remedy =
+        "check the broker log: the broker may require a client certificate, or may not trust this client's";
+      return this.finding('problem', `closes the connection: ${error.message}`, tls && remedy);
     }
-    const lets = `lets this client in by ${protocol}${login === undefined ? '' : ` with ${login.mechanism}`}`;
+    const lets = `accepts this client over ${protocol}${login === undefined ? '' : ` with ${login.mechanism}`}`;
     if (tls === undefined && login?.mechanism.startsWith('SCRAM') === false)
       return this.finding(
         'warning',
-        `${lets}, whose secret travels in the clear`,
-        'use a listener of SASL_SSL',
+        `${lets}, which sends credentials unencrypted`,
+        'use a SASL_SSL listener',
       );
     if (tls === undefined || tls.verifies === 'host') return this.finding('ok', lets);
     return tls.verifies === 'chain'
@@ -145,7 +146,7 @@ class Probe {
         )
       : this.finding(
           'warning',
-          `${lets}, which takes any certificate`,
+          `${lets}, which accepts any certificate`,
           'remove enable.ssl.certificate.verification',
         );
   }
@@ -155,7 +156,7 @@ class Probe {
     const { subject = '', issuer = '', subjectAltName, validTo } = new X509Certificate(own);
     const endMs = Date.parse(validTo);
     const line = (name: string) => name.split('\n').reverse().join(',');
-    const shows = `shows by ${version} the certificate ${line(subject)} for ${subjectAltName ?? 'no other names'}, signed by ${line(issuer)}`;
+    const shows = `uses ${version} with the certificate ${line(subject)} for ${subjectAltName ?? 'no other names'}, signed by ${line(issuer)}`;
     const until = `${shows}, valid until ${new Date(endMs).toISOString().slice(0, 10)}`;
     const isEnding = endMs - this.env.clock.nowMs() < SOON_DAYS * DAY_MS;
     return [

@@ -20,12 +20,12 @@ export async function compareWithZooKeeper(
   const findings: Finding[] = [];
   const clusterId = await json(client, '/cluster/id', 'id');
   if (clusterId === undefined) {
-    const remedy = 'give the chroot of zookeeper.connect behind the servers, such as host:2181/kafka';
-    const message = 'there is no Kafka below this place in ZooKeeper (/cluster/id)';
+    const remedy = 'append the chroot from zookeeper.connect to the server list, such as host:2181/kafka';
+    const message = 'there is no Kafka cluster at this ZooKeeper path (/cluster/id is missing)';
     return [{ check: 'brokers', verdict: 'problem', message, remedy }];
   }
   if (clusterId !== metadata.clusterId) {
-    const message = `ZooKeeper knows cluster ${String(clusterId)}, the brokers are of ${metadata.clusterId}`;
+    const message = `ZooKeeper has cluster ID ${String(clusterId)}, but the brokers report ${metadata.clusterId}`;
     return [
       { check: 'brokers', verdict: 'problem', message, remedy: 'correct --zookeeper or --bootstrap-server' },
     ];
@@ -35,13 +35,13 @@ export async function compareWithZooKeeper(
   const stale = [...metadata.brokers.keys()].filter((id) => !registered.includes(id));
   if (missing.length + stale.length > 0) {
     const message = `ZooKeeper has brokers ${registered.join(', ')}, metadata has ${[...metadata.brokers.keys()].join(', ')}`;
-    const remedy = 'brokers may be starting or going: ask again; else restart the controller';
+    const remedy = 'brokers may be starting or stopping: retry, and restart the controller if this persists';
     findings.push({ check: 'brokers', verdict: 'warning', message, remedy });
   }
   const controller = await json(client, '/controller', 'brokerid');
   if (controller !== undefined && controller !== metadata.controllerId) {
-    const message = `ZooKeeper has broker ${String(controller)} as controller, the brokers ${metadata.controllerId}`;
-    const remedy = 'the controller may be moving: ask again';
+    const message = `ZooKeeper has broker ${String(controller)} as controller, but the brokers report ${metadata.controllerId}`;
+    const remedy = 'a controller election may be in progress: retry';
     findings.push({ check: 'controller', verdict: 'warning', message, remedy });
   }
   return findings;

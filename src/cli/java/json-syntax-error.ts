@@ -55,7 +55,7 @@ class Scan {
     const isText = this.take(STRING);
     const text = this.text.slice(at, Math.min(this.at, at + MAX_SHOWN));
     this.at = at;
-    return isText ? `there is ${text}` : 'there is a text that is not closed or not escaped rightly';
+    return isText ? `there is ${text}` : 'there is an unterminated or incorrectly escaped string';
   }
 
   /** Consumes the next token. Returns false if it is invalid. */

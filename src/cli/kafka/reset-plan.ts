@@ -65,6 +65,6 @@ function csvMistake(text: string, isOld: boolean): string {
   if (/partition/i.test(text) && !/\d/.test(text)) return 'this is a heading: remove the line';
   const other = [';', '\t'].find((separator) => text.includes(separator));
   if (other !== undefined && !text.includes(','))
-    return `the fields are not parted by commas: write ${example}`;
-  return `"${shortened(text)}" is no offset to set: write ${example}`;
+    return `the fields are not separated by commas: write ${example}`;
+  return `"${shortened(text)}" is not a valid offset entry: write ${example}`;
 }

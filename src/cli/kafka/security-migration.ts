@@ -52,7 +52,7 @@ export async function migrateSecurity(
     return 0;
   } catch (error) {
     if (isZooKeeperError(error, 'NOAUTH')) {
-      throw new CliError(`${error.message}: run the command as whom the brokers are known to ZooKeeper`);
+      throw new CliError(`${error.message}: run the command with the brokers' ZooKeeper credentials`);
     }
     if (isZooKeeperError(error, 'NONODE')) throw new CliError(`${connectString}: there is no such chroot`);
     throw error;

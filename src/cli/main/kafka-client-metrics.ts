@@ -2,5 +2,5 @@ import { reportUnsupportedTool } from '../argparse/unsupported-tool.ts';
 
 reportUnsupportedTool(
   'kafka-client-metrics',
-  'it sets up the metrics that clients push (KIP-714), which brokers with ZooKeeper do not take',
+  'it configures client metrics subscriptions (KIP-714), which brokers in ZooKeeper mode do not support',
 );

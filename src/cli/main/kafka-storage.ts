@@ -8,7 +8,7 @@ await runTool(async (args) => {
   const [verb] = args;
   if (verb === 'format' || verb === 'info') {
     throw new CliError(
-      `kafka-storage ${verb} is for clusters without ZooKeeper (KRaft): a broker of this system makes its log directories by itself when it starts`,
+      `kafka-storage ${verb} is for clusters without ZooKeeper (KRaft): a Streamkeeper broker creates its log directories when it starts`,
     );
   }
   parseArgs(kafkaStorageOptions, args);

@@ -11,6 +11,7 @@ import {
   declareStart,
   declareZooKeeperVerbs,
 } from '../verbs/declare.ts';
+import { addExamples } from '../verbs/examples.ts';
 import { createOutput, EXIT } from '../verbs/verb.ts';
 
 /** The `streamkeeper` command. Without a subcommand, it runs `start`. */
@@ -21,7 +22,7 @@ function createProgram(json: boolean): Command {
     .exitOverride()
     // With --json, usage errors are printed as JSON too.
     .configureOutput({ outputError: (text, write) => (json ? undefined : write(withHint(text))) });
-  if (!json) program.showHelpAfterError('(--help behind the verb tells what it takes)');
+  if (!json) program.showHelpAfterError('(add --help after the subcommand for usage)');
   declareStart(program);
   declareAdminVerbs(program);
   declareRecordVerbs(program);
@@ -29,6 +30,7 @@ function createProgram(json: boolean): Command {
   declareConsole(program);
   declareDoctor(program);
   declareCompletion(program);
+  addExamples(program);
   return program;
 }
 

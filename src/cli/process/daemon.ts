@@ -15,5 +15,5 @@ export async function startDaemon(args: readonly string[], outputName: string): 
   const output = join(process.env['LOG_DIR'] ?? 'logs', outputName);
   const child = startDetached(process.argv[1] ?? '', args, output);
   if ((await child.settled(START_LIMIT_MS)) !== 'ended') return 0;
-  throw new CliError(child.lastLine() ?? `the server has ended: see ${output}`);
+  throw new CliError(child.lastLine() ?? `the server exited: see ${output}`);
 }

@@ -16,7 +16,7 @@ export function startPauseMonitor(env: Env): void {
     lastMs = nowMs;
     if (stoodStillMs < WARN_THRESHOLD_MS) return;
     env.log.warn(
-      'this process stood still, and others may have taken it for dead: was it stopped, or is its machine short of memory or processors?',
+      'process pause detected, sessions may have expired: check whether the process was suspended or the host is short of memory or CPU',
       { stoodStillMs },
     );
   });

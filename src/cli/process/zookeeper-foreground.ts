@@ -26,7 +26,7 @@ export async function serveZooKeeper(
     (error) => env.log.error('the server could not be closed cleanly', { error }),
   );
   server.failure.then((error) => {
-    env.log.error('the server has failed and ends', { error });
+    env.log.error('the server has failed and is exiting', { error });
     process.exit(1);
   });
   startPauseMonitor(env);

@@ -117,7 +117,7 @@ function addressesIn(
   line: string | undefined,
   index: number,
 ): Pick<AdditionalBroker, 'bootstrapServers' | 'metricsUrl'> {
-  if (line === undefined) throw new Error(`broker ${index} has ended before it served: its log says why`);
+  if (line === undefined) throw new Error(`broker ${index} exited during startup: see its log for the cause`);
   const said = JSON.parse(line) as {
     bootstrapServers?: string;
     metricsUrl?: string;

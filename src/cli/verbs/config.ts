@@ -49,7 +49,7 @@ export async function describeConfig(context: Context): Promise<number> {
     readOnly: isReadOnly,
   }));
   output.result({ ...resource, configs }, () => {
-    if (configs.length === 0) output.remark('nothing is set: --all shows what holds by default');
+    if (configs.length === 0) output.remark('nothing is set: --all shows the defaults');
     else {
       const rows = configs.map(({ name, value, source, sensitive }) => [
         name,

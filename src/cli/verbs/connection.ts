@@ -54,7 +54,7 @@ function refuseShownSecrets(properties: ReadonlyMap<string, string>, shown: read
   const secret = shown.find((key) => REGISTRY_SECRET.test(key) || (isSecured && isSecretKey(key)));
   if (secret === undefined) return;
   throw new ConfigError(
-    `${secret} would stand in the list of processes: put it into a file, and name that by --command-config`,
+    `${secret} would be visible in the process list: put it in a file and pass that with --command-config`,
     secret,
   );
 }
@@ -67,7 +67,7 @@ export function printConfigNotes(output: Output, notes: readonly ConfigNote[]): 
 /** Returns a client environment that warns about unreachable servers while the client retries. */
 export function clientEnv({ env, output }: Pick<VerbContext<unknown>, 'env' | 'output'>): Env {
   return reportingUnreachable(env, (address, error) => {
-    output.warn(`${unreachableText(address, error)}. Trying on`);
+    output.warn(`${unreachableText(address, error)}. Retrying`);
   });
 }
 
@@ -79,10 +79,10 @@ export function connectionWarnings(
   output: Pick<Output, 'warn'>,
   { commandConfig }: Pick<ConnectionFlags, 'commandConfig'>,
 ): Pick<ClusterOptions, 'onConnectionTrouble'> {
-  const remedy = commandConfig === undefined ? ': name a file with these settings by --command-config' : '';
+  const remedy = commandConfig === undefined ? ': pass a file with these settings to --command-config' : '';
   return {
     onConnectionTrouble: (error) =>
-      error.retriable ? output.warn(`${error.message}${remedy}. Trying on`) : undefined,
+      error.retriable ? output.warn(`${error.message}${remedy}. Retrying`) : undefined,
   };
 }
 

@@ -37,8 +37,8 @@ export function takeRegistry(
   const [inFile, userInfo, token] = ['url', 'basic.auth.user.info', 'bearer.auth.token'].map(take);
   for (const kind of ['basic', 'bearer']) take(`${kind}.auth.credentials.source`);
   if (flag?.includes('@')) {
-    const remedy = `give it by ${VARIABLE}, or to console as basic.auth.user.info in --command-config`;
-    throw new UsageError(`a password in --schema-registry would stand in the list of processes: ${remedy}`);
+    const remedy = `set ${VARIABLE}, or for the console subcommand set basic.auth.user.info in --command-config`;
+    throw new UsageError(`a password in --schema-registry would be visible in the process list: ${remedy}`);
   }
   const url = flag ?? inFile?.split(',')[0]?.trim();
   if (!url) return undefined;

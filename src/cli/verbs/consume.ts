@@ -76,7 +76,7 @@ async function explained(context: Context, error: unknown): Promise<unknown> {
   await using admin = connectAdmin(context, { isSecond: true });
   const found = (await admin.describeShareGroups([flags.group], { signal }).settled()).get(flags.group);
   if (found === undefined || found instanceof KafkaError) return error;
-  const remedy = 'take another group, or read with kafka-console-share-consumer.sh';
+  const remedy = 'use another group, or read with kafka-console-share-consumer.sh';
   return new KafkaError(error.code, `${flags.group} is a share group: ${remedy}`, { cause: error });
 }
 

@@ -7,30 +7,31 @@ import { action, collected, keyValue, streamingAction, wholeNumber } from './ver
 /** Adds the options common to all Kafka subcommands. */
 function kafka(command: Command): Command {
   return command
-    .option('-b, --bootstrap-server <host:port,...>', 'brokers to begin with (else KAFKA_BOOTSTRAP_SERVERS)')
-    .option('--command-config <file>', 'a properties file with settings of the client')
-    .option('-X, --set <key=value>', "a setting of the client under Apache's name", keyValue)
-    .option('--timeout <ms>', 'how long a call is tried', wholeNumber(1))
+    .option('-b, --bootstrap-server <host:port,...>', 'bootstrap brokers (default: KAFKA_BOOTSTRAP_SERVERS)')
+    .option('--command-config <file>', 'client properties file')
+    .option('-X, --set <key=value>', 'set a Kafka client property', keyValue)
+    .option('--timeout <ms>', 'timeout of each call, including retries', wholeNumber(1))
     .option('--json', 'print JSON');
 }
 
 const ZOOKEEPER_CONFIG = [
   '--zookeeper-config <file>',
-  "properties of ZooKeeper's client: TLS, the JAAS file",
+  'ZooKeeper client properties file (TLS, JAAS)',
 ] as const;
 
 const REGISTRY = [
   '--schema-registry <url>',
-  'for the console to read and write Avro, Protobuf and JSON Schema',
+  'schema registry for Avro, Protobuf and JSON Schema records in the console',
 ] as const;
 
-const TOKEN_FILE = "the console's token (else STREAMKEEPER_CONSOLE_TOKEN, or made where one is needed)";
+const TOKEN_FILE =
+  'file with the console token (default: STREAMKEEPER_CONSOLE_TOKEN, or generated if required)';
 
 function zookeeper(command: Command): Command {
   return command
-    .option('-z, --zookeeper <host:port,...>', 'servers of ZooKeeper, with a chroot if there is one')
+    .option('-z, --zookeeper <host:port,...>', 'ZooKeeper servers, with an optional chroot')
     .option(...ZOOKEEPER_CONFIG)
-    .option('--timeout <ms>', 'session timeout, and how long to wait for a connection', wholeNumber(1))
+    .option('--timeout <ms>', 'session and connection timeout', wholeNumber(1))
     .option('--json', 'print JSON');
 }
 
@@ -54,42 +55,49 @@ export function declareStart(program: Command): void {
   program
     .command('start')
     .description('run ZooKeeper and a broker in one process (the default)')
-    .option('--zookeeper-port <port>', 'port of ZooKeeper; 0 takes a free one', orUsage(parsePort), 2181)
-    .option('--kafka-port <port>', 'port of the broker; 0 takes a free one', orUsage(parsePort), 9092)
-    .option('--brokers <n>', 'brokers, each further one in a process of its own', wholeNumber(1), 1)
+    .option('--zookeeper-port <port>', 'ZooKeeper port; 0 picks a free port', orUsage(parsePort), 2181)
+    .option('--kafka-port <port>', 'broker port; 0 picks a free port', orUsage(parsePort), 9092)
+    .option(
+      '--brokers <n>',
+      'number of brokers; each additional broker runs in its own process',
+      wholeNumber(1),
+      1,
+    )
     .option('--host <address>', 'interface to bind and advertise', '127.0.0.1')
     .option('--data <directory>', 'data directory', './data')
     .option('--memory', 'keep everything in memory')
-    .option('--zookeeper-connect <host:port>', 'use a ZooKeeper that runs elsewhere')
+    .option('--zookeeper-connect <host:port>', 'use an external ZooKeeper')
     .addOption(
-      new Option('--secure [protocol]', 'TLS, logins and ACLs, with files for clients (SASL_SSL)').choices([
-        'SASL_SSL',
-        'SASL_PLAINTEXT',
-        'SSL',
-      ]),
+      new Option(
+        '--secure [protocol]',
+        'enable TLS, authentication and ACLs, and write client config files (default: SASL_SSL)',
+      ).choices(['SASL_SSL', 'SASL_PLAINTEXT', 'SSL']),
     )
     .option('--user <name>', 'with --secure: a user besides admin (default: app)', collected)
     .option(
       '--certificate-host <name>',
-      "with --secure: a further name for the servers' certificate",
+      'with --secure: an additional host name for the server certificate',
       collected,
     )
-    .option('--secure-from <directory>', 'with --zookeeper-connect: join secured servers by their files')
-    .option('--no-console', 'serve no console for browsers')
-    .option('--console-port <port>', 'port of the console (default: 9480, or a free one)', orUsage(parsePort))
-    .option('--console-host <address>', 'interface of the console (default: 127.0.0.1)')
-    .option('--console-read-only', 'the console refuses every change')
+    .option(
+      '--secure-from <directory>',
+      'with --zookeeper-connect: join a secured cluster using its security directory',
+    )
+    .option('--no-console', 'disable the web console')
+    .option('--console-port <port>', 'console port (default: 9480, or a free port)', orUsage(parsePort))
+    .option('--console-host <address>', 'console bind address (default: 127.0.0.1)')
+    .option('--console-read-only', 'make the console read-only')
     .option('--console-token-file <file>', TOKEN_FILE)
     .option(...REGISTRY)
-    .option('--override <key=value>', 'a key of server.properties', orUsage(collectOverride))
-    .option('--zookeeper-override <key=value>', 'a key of zoo.cfg', orUsage(collectOverride))
+    .option('--override <key=value>', 'set a server.properties key', orUsage(collectOverride))
+    .option('--zookeeper-override <key=value>', 'set a zoo.cfg key', orUsage(collectOverride))
     .option(
       '--metrics-port <port>',
       'port of /metrics, /health and /ready on 127.0.0.1 (default: 9404, or a free one)',
       orUsage(parsePort),
     )
-    .option('--metrics-host <address>', 'another interface for them')
-    .option('--no-metrics', 'open no port for them')
+    .option('--metrics-host <address>', 'bind address of the metrics port')
+    .option('--no-metrics', 'disable the metrics port')
     .option('--log-level <level>', 'trace, debug, info, warn, error or silent', logLevel, 'warn')
     .option('--json', 'print JSON')
     .action(action(async () => (await import('./start.ts')).startServers));
@@ -102,64 +110,68 @@ export function declareAdminVerbs(program: Command): void {
     program.command('group').description('list, describe, reset and delete consumer groups and share groups'),
   );
   declareConfig(program.command('config').description('show and change configurations'));
-  kafka(program.command('cluster').description('brokers, controller and topics of the cluster')).action(
+  kafka(program.command('cluster').description('show the brokers, controller and topic count')).action(
     action(async () => (await import('./cluster.ts')).describeCluster),
   );
 }
 
 function declareTopic(topic: Command): void {
-  kafka(topic.command('list').alias('ls').description('names and sizes of all topics'))
-    .option('--internal', "also the brokers' own topics")
+  kafka(topic.command('list').alias('ls').description('list topics and their sizes'))
+    .option('--internal', 'include internal topics')
     .action(action(async () => (await import('./topic.ts')).listTopics));
   kafka(topic.command('create').argument('<name...>').description('create topics'))
-    .option('-p, --partitions <n>', "number of partitions (default: the brokers')", wholeNumber(1))
+    .option('-p, --partitions <n>', 'number of partitions (default: the broker setting)', wholeNumber(1))
     .option(
       '-r, --replication-factor <n>',
-      "copies of each partition (default: the brokers')",
+      'replicas per partition (default: the broker setting)',
       wholeNumber(1),
     )
-    .option('-c, --config <key=value>', 'a configuration of the topic', keyValue)
-    .option('--if-not-exists', 'leave topics that are there alone')
-    .option('--dry-run', 'check only')
+    .option('-c, --config <key=value>', 'set a topic configuration', keyValue)
+    .option('--if-not-exists', 'skip topics that already exist')
+    .option('--dry-run', 'validate without applying')
     .action(action(async () => (await import('./topic.ts')).createTopics));
-  kafka(topic.command('describe').argument('[name...]').description('partitions, leaders and replicas'))
+  kafka(topic.command('describe').argument('[name...]').description('show partitions, leaders and replicas'))
     .addOption(
-      new Option('--only <which>', 'only partitions that are so').choices([
+      new Option('--only <which>', 'show only partitions in this state').choices([
         'under-replicated',
         'under-min-isr',
         'offline',
       ]),
     )
-    .option('--internal', "also the brokers' own topics, when none is named")
+    .option('--internal', 'include internal topics when no topic is named')
     .action(action(async () => (await import('./topic.ts')).describeTopics));
   kafka(topic.command('alter').argument('<name...>').description('add partitions, change configurations'))
-    .option('-p, --partitions <n>', 'how many there shall be', wholeNumber(1))
+    .option('-p, --partitions <n>', 'new total number of partitions', wholeNumber(1))
     .option('-c, --config <key=value>', 'set a configuration', keyValue)
     .option('-d, --delete-config <key>', 'set a configuration back to its default', collected)
-    .option('--dry-run', 'check only')
+    .option('--dry-run', 'validate without applying')
     .action(action(async () => (await import('./topic.ts')).alterTopics));
   kafka(topic.command('delete').alias('rm').argument('<name...>').description('delete topics'))
-    .option('--if-exists', 'do not mind topics that are not there')
+    .option('--if-exists', 'skip topics that do not exist')
     .action(action(async () => (await import('./topic.ts')).deleteTopics));
   kafka(topic.command('trim').argument('<name>').description('delete the records before an offset'))
     .option('-p, --partition <n>', 'one partition (default: all)', wholeNumber(0))
-    .requiredOption('--before <offset>', 'the first offset that stays; -1 for the end', wholeNumber(-1))
+    .requiredOption('--before <offset>', 'first offset to keep; -1 deletes all records', wholeNumber(-1))
     .action(action(async () => (await import('./topic.ts')).trimTopic));
 }
 
 function declareGroup(group: Command): void {
-  kafka(group.command('list').alias('ls').description('all groups'))
+  kafka(group.command('list').alias('ls').description('list groups'))
     .option('--state <state>', 'only groups in this state, such as Stable or Empty', collected)
-    .option('--type <type>', 'only groups of this kind: classic, consumer or share', collected)
+    .option('--type <type>', 'only groups of this type: classic, consumer or share', collected)
     .action(action(async () => (await import('./group.ts')).listGroups));
-  kafka(group.command('describe').argument('<group...>').description('members, offsets and lag')).action(
+  kafka(group.command('describe').argument('<group...>').description('show members, offsets and lag')).action(
     action(async () => (await import('./describe-group.ts')).describeGroups),
   );
-  kafka(group.command('reset').argument('<group>').description('set where a group without members goes on'))
-    .requiredOption('--to <where>', 'earliest, latest, an offset, or @ and a time')
-    .option('-t, --topic <topic[:partitions]>', 'one topic (default: all that it has offsets of)', collected)
-    .option('--share', 'a group that does not exist yet becomes a share group')
-    .option('--dry-run', 'show the offsets only')
+  kafka(group.command('reset').argument('<group>').description('reset the offsets of an inactive group'))
+    .requiredOption('--to <where>', 'earliest, latest, an offset, or @TIME')
+    .option(
+      '-t, --topic <topic[:partitions]>',
+      'topic to reset (default: all topics with committed offsets)',
+      collected,
+    )
+    .option('--share', 'create the group as a share group if it does not exist')
+    .option('--dry-run', 'show the new offsets without applying them')
     .action(action(async () => (await import('./group.ts')).resetGroup));
   kafka(group.command('delete').alias('rm').argument('<group...>').description('delete groups')).action(
     action(async () => (await import('./group.ts')).deleteGroups),
@@ -171,22 +183,22 @@ export function declareRecordVerbs(program: Command): void {
   kafka(program.command('produce').argument('<topic>').argument('[value...]'))
     .description('send values, or each line of standard input')
     .option('-k, --key <key>', 'key of all records')
-    .option('-H, --header <name=value>', 'a header of all records', collected)
-    .option('-p, --partition <n>', 'to this partition (default: by key)', wholeNumber(0))
-    .option('-K, --key-delimiter <text>', 'what stands between key and value of a line')
+    .option('-H, --header <name=value>', 'add a header to every record', collected)
+    .option('-p, --partition <n>', 'target partition (default: chosen by key)', wholeNumber(0))
+    .option('-K, --key-delimiter <text>', 'delimiter between the key and the value in each line')
     .option('-z, --compression <codec>', 'none, gzip, snappy, lz4 or zstd')
     .option('-a, --acks <n>', 'all, 1 or 0')
     .option('--tombstone', 'send the key without a value')
     .action(streamingAction(async () => (await import('./produce.ts')).produce));
   kafka(program.command('consume').argument('<topic...>').description('print records'))
     .option('-p, --partition <n>', 'only this partition', numbers)
-    .option('-o, --offset <where>', 'beginning, end, stored, N, -N (the last N), or s@ and a time')
-    .option('-n, --count <n>', 'end after so many records', wholeNumber(0))
-    .option('-e, --exit', 'end when the last record has been read')
+    .option('-o, --offset <where>', 'beginning, end, stored, N, -N (the last N), or s@TIME')
+    .option('-n, --count <n>', 'exit after this many records', wholeNumber(0))
+    .option('-e, --exit', 'exit after the last record')
     .option('-g, --group <id>', 'read as a member of this group')
-    .option('-f, --format <format>', 'such as "%t-%p@%o %k: %s %T %h\\n"')
-    .option('-K, --key-delimiter <text>', 'print keys, with this behind them')
-    .option('-D, --delimiter <text>', 'what stands behind each record (default: a line feed)')
+    .option('-f, --format <format>', 'output format, such as "%t-%p@%o %k: %s %T %h\\n"')
+    .option('-K, --key-delimiter <text>', 'print keys, followed by this delimiter')
+    .option('-D, --delimiter <text>', 'delimiter after each record (default: newline)')
     .option('--isolation <level>', 'read_uncommitted or read_committed')
     .action(streamingAction(async () => (await import('./consume.ts')).consume));
 }
@@ -198,62 +210,66 @@ const RESOURCES = 'topic, broker, broker-logger, group or client-metrics';
 
 function declareConfig(config: Command): void {
   const resource = (command: Command) =>
-    kafka(command.argument('<type>', RESOURCES).argument('<name>', 'its name or id; "" for all brokers'));
+    kafka(
+      command.argument('<type>', RESOURCES).argument('<name>', 'resource name or ID; "" for all brokers'),
+    );
   resource(config.command('describe').alias('get'))
-    .description('configurations and where they come from')
-    .option('--all', 'also what was not set')
+    .description('show configurations and their sources')
+    .option('--all', 'include defaults')
     .action(action(async () => (await import('./config.ts')).describeConfig));
   resource(config.command('set'))
     .argument('<key=value...>')
     .description('set configurations')
-    .option('--dry-run', 'check only')
+    .option('--dry-run', 'validate without applying')
     .action(action(async () => (await import('./config.ts')).setConfig));
   resource(config.command('unset'))
     .argument('<key...>')
     .description('set configurations back to their defaults')
-    .option('--dry-run', 'check only')
+    .option('--dry-run', 'validate without applying')
     .action(action(async () => (await import('./config.ts')).unsetConfig));
 }
 
 /** Declares the `zk` subcommands. */
 export function declareZooKeeperVerbs(program: Command): void {
-  const zk = program.command('zk').description('look at and change the nodes of ZooKeeper');
+  const zk = program.command('zk').description('read and change znodes, and show ZooKeeper server status');
   const path = (command: Command) => zookeeper(command.argument('[path]', 'default /'));
-  path(zk.command('ls').description('children of a node'))
-    .option('-R, --recursive', 'all nodes below')
-    .option('-l, --long', 'with their sizes and versions')
+  path(zk.command('ls').description('list the children of a znode'))
+    .option('-R, --recursive', 'list all descendants')
+    .option('-l, --long', 'include sizes and versions')
     .action(action(async () => (await import('./zk.ts')).list));
-  path(zk.command('get').description('data of a node'))
+  path(zk.command('get').description('print the data of a znode'))
     .option('--base64', 'print the data in base64')
     .action(action(async () => (await import('./zk.ts')).get));
-  path(zk.command('stat').description('what ZooKeeper knows of a node')).action(
+  path(zk.command('stat').description('print the stat of a znode')).action(
     action(async () => (await import('./zk.ts')).stat),
   );
-  zookeeper(zk.command('set').argument('<path>').argument('<data>').description('change the data of a node'))
+  zookeeper(zk.command('set').argument('<path>').argument('<data>').description('set the data of a znode'))
     .option('-v, --version <n>', 'only if it has this version', wholeNumber(0))
     .action(action(async () => (await import('./zk.ts')).set));
-  zookeeper(zk.command('create').argument('<path>').argument('[data]').description('create a node'))
-    .option('-e, --ephemeral', 'gone with this session, at once')
-    .option('-s, --sequential', 'with a number behind the name')
-    .option('--parents', 'its parents too')
+  zookeeper(zk.command('create').argument('<path>').argument('[data]').description('create a znode'))
+    .option('-e, --ephemeral', 'create an ephemeral znode, which is deleted when this command exits')
+    .option('-s, --sequential', 'append a sequence number to the name')
+    .option('--parents', 'create missing parents')
     .action(action(async () => (await import('./zk.ts')).create));
-  zookeeper(zk.command('delete').alias('rm').argument('<path>').description('delete a node'))
+  zookeeper(zk.command('delete').alias('rm').argument('<path>').description('delete a znode'))
     .option('-v, --version <n>', 'only if it has this version', wholeNumber(0))
-    .option('-R, --recursive', 'with all below it')
+    .option('-R, --recursive', 'also delete all descendants')
     .action(action(async () => (await import('./zk.ts')).remove));
-  zookeeper(zk.command('status').description('role and state of each server')).action(
+  zookeeper(zk.command('status').description('show the role and state of each server')).action(
     action(async () => (await import('./zk.ts')).status),
   );
 }
 
 export function declareConsole(program: Command): void {
   kafka(
-    program.command('console').description('look at topics, groups and znodes of any cluster in a browser'),
+    program
+      .command('console')
+      .description('browse the topics, groups and znodes of any cluster in a web console'),
   )
-    .option('-z, --zookeeper <host:port,...>', 'servers of ZooKeeper, with a chroot if there is one')
+    .option('-z, --zookeeper <host:port,...>', 'ZooKeeper servers, with an optional chroot')
     .option(...ZOOKEEPER_CONFIG)
-    .option('--port <port>', 'port of the console; 0 takes a free one', orUsage(parsePort), 9480)
-    .option('--host <address>', 'interface to bind; any but loopback needs a token', '127.0.0.1')
+    .option('--port <port>', 'console port; 0 picks a free port', orUsage(parsePort), 9480)
+    .option('--host <address>', 'bind address; a non-loopback address requires a token', '127.0.0.1')
     .option('--token-file <file>', TOKEN_FILE)
     .option('--read-only', 'refuse every change')
     .option(...REGISTRY)
@@ -261,10 +277,10 @@ export function declareConsole(program: Command): void {
 }
 
 export function declareDoctor(program: Command): void {
-  kafka(program.command('doctor').description('look for what is wrong with the cluster, and say what to do'))
-    .option('-z, --zookeeper <host:port,...>', 'servers of ZooKeeper, for quorum and clocks')
+  kafka(program.command('doctor').description('diagnose cluster problems and suggest fixes'))
+    .option('-z, --zookeeper <host:port,...>', 'ZooKeeper servers, for the quorum and clock checks')
     .option(...ZOOKEEPER_CONFIG)
-    .option('--probe-clock', "compare clocks by an ephemeral node, where ZooKeeper's words do not tell")
+    .option('--probe-clock', 'compare clocks using an ephemeral znode if the cons command is not allowed')
     .action(action(async () => (await import('./doctor.ts')).examine));
 }
 
@@ -272,7 +288,7 @@ export function declareDoctor(program: Command): void {
 export function declareCompletion(program: Command): void {
   program
     .command('completion')
-    .description('print what makes a shell complete verbs and options')
+    .description('print a shell completion script')
     .addArgument(new Argument('<shell>').choices(SHELLS))
     .action((shell: Shell) => {
       process.stdout.write(completionScript(program, shell));

@@ -60,7 +60,7 @@ function noResponseFinding(error: KafkaError): Finding {
   return {
     check: 'brokers',
     verdict: 'problem',
-    message: `no broker answers: ${error.message}`,
+    message: `no broker responds: ${error.message}`,
     remedy: 'start the brokers, or correct --bootstrap-server',
   };
 }
@@ -114,7 +114,7 @@ async function examineZooKeeper(context: Context, metadata: ClusterMetadata | un
   const { env, flags } = context;
   const connectString = flags.zookeeper ?? process.env['ZOOKEEPER_CONNECT'];
   if (connectString === undefined) {
-    const message = 'quorum and clocks were not looked at';
+    const message = 'quorum and clocks were not checked';
     return [{ check: 'quorum', verdict: 'unknown', message, remedy: 'give --zookeeper host:port,...' }];
   }
   const { servers } = parseConnectString(connectString);
@@ -151,7 +151,7 @@ async function examineZooKeeper(context: Context, metadata: ClusterMetadata | un
       verdict: 'problem',
       message,
       remedy: isShutOut
-        ? 'name a JAAS file with a section Client, or a key store, in --zookeeper-config'
+        ? 'set a JAAS file with a Client section, or a key store, in --zookeeper-config'
         : 'see the findings about its servers',
     });
   } finally {

@@ -123,7 +123,7 @@ async function isShareGroup(admin: Admin, groupId: string, { flags, signal }: Co
   const found = (await findGroups(admin, [groupId], signal)).get(groupId);
   if (found === undefined || found instanceof KafkaError || isMissing(found)) return flags.share === true;
   if (flags.share === true && found.type !== 'Share') {
-    throw new UsageError(`${groupId} is a consumer group: leave --share out, or take another name`);
+    throw new UsageError(`${groupId} is a consumer group: omit --share, or use another name`);
   }
   return found.type === 'Share';
 }

@@ -19,7 +19,9 @@ export function securityOfFlags(flags: SecureFlags): SecurityOptions | JoinOptio
   const { secure, secureFrom, user: users, certificateHost: hosts = [] } = flags;
   if (secureFrom !== undefined) {
     if (typeof secure !== 'string' && users === undefined) return { join: secureFrom, hosts };
-    throw new UsageError('--secure-from has protocol and users of the servers that it joins: leave them out');
+    throw new UsageError(
+      '--secure-from uses the protocol and users of the cluster that it joins: do not specify them',
+    );
   }
   if (secure === undefined) {
     if (users === undefined && hosts.length === 0) return false;

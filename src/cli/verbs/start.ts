@@ -111,7 +111,9 @@ async function startAdditionalBrokers(
       ...{ brokers, zookeeperConnect, host, directory, logLevel, port, settings, secured },
       metrics: flags,
       onEnd: (broker, how, again) =>
-        output.warn(`broker ${broker} has ended (${how}), the others go on. To start it again: ${again}`),
+        output.warn(
+          `broker ${broker} exited (${how}); the other brokers keep running. To start it again: ${again}`,
+        ),
     });
   } catch (error) {
     await servers.close();

@@ -61,7 +61,7 @@ export async function createTopics(context: Context): Promise<number> {
     'topics',
     ignoringError(outcomes, flags.ifNotExists === true ? 'TOPIC_ALREADY_EXISTS' : undefined),
     (name, created) => {
-      if (created === undefined) return `topic ${name} is there already`;
+      if (created === undefined) return `topic ${name} already exists`;
       return validateOnly ? `topic ${name} could be created` : `created topic ${name}`;
     },
   );

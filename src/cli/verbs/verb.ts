@@ -149,7 +149,7 @@ export function wholeNumber(min: number): (text: string) => number {
   return (text) => {
     const value = Number(text);
     if (/^[+-]?\d+$/.test(text) && Number.isSafeInteger(value) && value >= min) return value;
-    throw new InvalidArgumentError(`Give a whole number from ${min} on.`);
+    throw new InvalidArgumentError(`Expected an integer of at least ${min}.`);
   };
 }
 

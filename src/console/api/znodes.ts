@@ -109,7 +109,7 @@ export interface SearchProgress {
 const text = (max: number) => v.pipe(v.string(), v.maxLength(max));
 const path = text(8192);
 const data = v.nullable(
-  v.pipe(text(Math.ceil(MAX_DATA_BYTES / 3) * 4), v.regex(/^[A-Za-z0-9+/]*={0,2}$/, 'is no Base64')),
+  v.pipe(text(Math.ceil(MAX_DATA_BYTES / 3) * 4), v.regex(/^[A-Za-z0-9+/]*={0,2}$/, 'is not valid Base64')),
 );
 /**
  * Identifies the znode as the page saw it. `czxid` is needed because a recreated znode also starts at version

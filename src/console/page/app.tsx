@@ -10,7 +10,7 @@ const t = texts({
   needsToken: ["Streamkeeper's console needs its token", 'Streamkeeper 控制台需要令牌'],
   token: ['Token', '令牌'],
   where: [
-    'It is in the file that the command named when it started. A token that was made at random is new at each start.',
+    'The token is in the file whose path was printed at startup. A generated token changes on every start.',
     '令牌在命令启动时给出的文件中。随机生成的令牌在每次启动时都会改变。',
   ],
   refused: ['The last token was refused.', '上一个令牌被拒绝。'],

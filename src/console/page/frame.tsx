@@ -19,9 +19,12 @@ const t = texts({
   light: ['Light', '浅色'],
   dark: ['Dark', '深色'],
   unknown: ['There is no such page', '没有这个页面'],
-  kafka: ['This console knows no brokers: start it with -b.', '此控制台未连接 Broker：请使用 -b 启动。'],
+  kafka: [
+    'This console has no brokers configured: start it with -b.',
+    '此控制台未连接 Broker：请使用 -b 启动。',
+  ],
   zookeeper: [
-    'This console knows no ZooKeeper: start it with -z.',
+    'This console has no ZooKeeper configured: start it with -z.',
     '此控制台未连接 ZooKeeper：请使用 -z 启动。',
   ],
   home: ['To the overview', '返回概览'],

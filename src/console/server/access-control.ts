@@ -31,7 +31,7 @@ export function checkToken(host: string, token: string | undefined): void {
   if (token === undefined) {
     if (!isLoopback(host)) throw new ConsoleError('NO_TOKEN', `a console on ${host} needs a token`);
   } else if (!/^[\w.~+/=-]{16,512}$/.test(token))
-    throw new ConsoleError('BAD_TOKEN', 'a token has 16 to 512 letters, digits and signs of _.~+/=-');
+    throw new ConsoleError('BAD_TOKEN', 'a token must be 16 to 512 characters: letters, digits and _.~+/=-');
 }
 
 /** Throws for a cross-site request or a missing token. */

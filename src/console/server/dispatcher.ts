@@ -48,7 +48,7 @@ export class Dispatcher {
     if (call.kind === 'change' && this.parts.options.isReadOnly)
       throw new ConsoleError(
         'READ_ONLY',
-        'this console is read-only: start it without that to change things',
+        'this console is read-only: restart it without the read-only option to make changes',
         403,
       );
     this.countBody(request);
@@ -83,7 +83,7 @@ export class Dispatcher {
     // Small calls are never limited. Oversized ones are rejected when the body is read.
     if (!(bytes > SMALL_BODY_BYTES && bytes <= MAX_BODY_BYTES)) return;
     if (this.bodyBytes + bytes > MAX_TOTAL_BODY_BYTES)
-      throw new ConsoleError('BUSY', 'too many large requests are under way: try again', 429);
+      throw new ConsoleError('BUSY', 'too many large requests are in progress: try again', 429);
     this.bodyBytes += bytes;
     signal.addEventListener('abort', () => (this.bodyBytes -= bytes), { once: true });
   }
@@ -91,7 +91,11 @@ export class Dispatcher {
   private countStream(signal: AbortSignal): void {
     signal.throwIfAborted();
     if (this.streams >= MAX_STREAMS)
-      throw new ConsoleError('BUSY', `${MAX_STREAMS} live views and exports are under way: end some`, 429);
+      throw new ConsoleError(
+        'BUSY',
+        `${MAX_STREAMS} live views and exports are in progress: close some`,
+        429,
+      );
     this.streams += 1;
     signal.addEventListener('abort', () => this.streams--, { once: true });
   }

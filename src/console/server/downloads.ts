@@ -31,7 +31,11 @@ export class Downloads {
     const found = this.waiting.get(ticket);
     this.waiting.delete(ticket);
     if (found === undefined || found.untilMs < this.env.clock.monotonicMs())
-      throw new ConsoleError('NO_DOWNLOAD', 'this address was good once, for a minute: export again', 404);
+      throw new ConsoleError(
+        'NO_DOWNLOAD',
+        'this download link was already used or is more than a minute old: export again',
+        404,
+      );
     const { fileName, contentType } = found.download;
     const name = fileName.replace(/[^\w.-]/g, '_').slice(-200);
     return {

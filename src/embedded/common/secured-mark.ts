@@ -14,7 +14,7 @@ export function markPath(directory: string): string {
 export function refuseSecured(disk: Disk, directory: string): void {
   if (disk.stat(markPath(directory)) === undefined) return;
   throw new StartError(
-    `${directory} is the data of secured servers, and would be open to everybody: add --secure (in a program: security), ` +
-      'or choose another with --data',
+    `${directory} holds the data of a secured cluster, which would start without access control: add --secure (in a program: security), ` +
+      'or choose another directory with --data',
   );
 }

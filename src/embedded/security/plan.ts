@@ -48,15 +48,13 @@ export function refuseUnknown(what: string, options: object, known: readonly str
 
 export function listOf<T>(option: string, list: readonly T[]): readonly T[] {
   if (Array.isArray(list)) return list;
-  throw new StartError(`security.${option} is no list: write it as [...]`);
+  throw new StartError(`security.${option} must be an array`);
 }
 
 function oneOf<T extends string>(what: string, given: string, known: readonly T[]): T {
   const found = known.find((word) => word === String(given).toUpperCase());
   if (found !== undefined) return found;
-  throw new StartError(
-    `${shortened(String(given))} is no ${what} of secured servers: take ${known.join(', ')}`,
-  );
+  throw new StartError(`${shortened(String(given))} is not a supported ${what}: use ${known.join(', ')}`);
 }
 
 function mechanismsOf(protocol: SecureProtocol, { mechanisms }: SecurityOptions): Mechanism[] {
@@ -65,7 +63,7 @@ function mechanismsOf(protocol: SecureProtocol, { mechanisms }: SecurityOptions)
   if ((protocol === 'SSL') === (named.size === 0)) return [...named];
   throw new StartError(
     protocol === 'SSL'
-      ? 'the protocol SSL has no mechanisms, for clients show certificates: leave them out, or take SASL_SSL'
+      ? 'the SSL protocol uses client certificates, not SASL mechanisms: omit the mechanisms, or use SASL_SSL'
       : `security.mechanisms is empty: name some of ${MECHANISMS.join(', ')}`,
   );
 }
@@ -80,7 +78,7 @@ function usersOf(given: NonNullable<SecurityOptions['users']>): Map<string, stri
     // The error omits the name, which may be NAME:PASSWORD.
     if (typeof name !== 'string' || !USER_NAME.test(name))
       throw new StartError(
-        'the name of a user is up to 64 letters, digits and . _ @ -, and begins with none of the last',
+        'a user name must be up to 64 letters, digits and . _ @ -, and start with a letter or digit',
       );
     // Some file systems are case-insensitive.
     const folded = name.toLowerCase();
@@ -88,7 +86,7 @@ function usersOf(given: NonNullable<SecurityOptions['users']>): Map<string, stri
       throw new StartError(`the name ${name} is taken: give the user another`);
     if (password !== undefined && (typeof password !== 'string' || !/^(?!\s)\P{Cc}+(?<!\s)$/u.test(password)))
       throw new StartError(
-        `the password of ${name} has to be text, without control characters and blanks at its ends`,
+        `the password of ${name} must be a string without control characters or leading or trailing whitespace`,
       );
     taken.add(folded);
     users.set(name, password);

@@ -27,7 +27,7 @@ export function readProvided(disk: Disk, directory: string): Provided | undefine
   const provided = parse(textOfFile(disk.readFile(path)));
   if (provided !== undefined) return provided;
   throw new StartError(
-    `${path} is damaged: put it back, or remove it and look over the ACLs and users after the start`,
+    `${path} is damaged: restore it, or remove it and review the ACLs and users after startup`,
   );
 }
 

@@ -85,7 +85,7 @@ export function serverIdentity(
 function caFor(env: SecretsEnv, kept: TlsIdentity | undefined): TlsIdentity {
   if (kept !== undefined && staysValid(env, kept)) return kept;
   if (kept !== undefined)
-    env.log.warn('the certificate authority has run out and is replaced: give clients the new files');
+    env.log.warn('the certificate authority has expired and is being replaced: give clients the new files');
   const subject = `CN=Streamkeeper ${env.random.bytes(4).toString('hex')},OU=development and tests`;
   return makeAuthority(env, { subject, validForMs: CA_VALIDITY_MS });
 }

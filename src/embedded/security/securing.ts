@@ -132,8 +132,8 @@ export class Securing {
     if (this.#provided === undefined) writeProvided(env.disk, directory, NOTHING_PROVIDED);
     if (!this.#wasOpen) return;
     env.log.warn(
-      `${directory} was open to everybody so far, and starts only secured from now on. Users of SCRAM, ACLs and settings ` +
-        'that were stored meanwhile count: look them over with kafka-configs and kafka-acls',
+      `${directory} was unsecured until now, and can only be started secured from now on. Existing SCRAM users, ACLs and settings ` +
+        'remain in effect: review them with kafka-configs and kafka-acls',
     );
   }
 
@@ -149,7 +149,7 @@ export class Securing {
         const user = secrets.users.find((each) => each.name === name);
         if (user === undefined) throw new RangeError(`there is no user ${name}, only ${users.join(', ')}`);
         if (mechanism !== undefined && !mechanisms.includes(mechanism))
-          throw new RangeError(`${mechanism} is not served: name it in security.mechanisms`);
+          throw new RangeError(`${mechanism} is not enabled: add it to security.mechanisms`);
         return userAccess(real.clock, secrets, user, { bootstrapServers, mechanism });
       },
       zookeeper: () => ({
@@ -185,7 +185,7 @@ export class Securing {
     const { mechanisms, users, brokerPassword } = this.#secrets;
     const before = this.#provided ?? NOTHING_PROVIDED;
     for (const name of before.users.filter((each) => !plan.users.has(each))) {
-      env.log.warn(`the user ${name} is not named any more, and is removed`);
+      env.log.warn(`the user ${name} is no longer configured and is being removed`);
       await setScramPassword(env.random, configs, { name, password: undefined, mechanisms });
       if (this.#files !== undefined) removeUserFiles(real.disk, this.#files, name);
     }
@@ -199,21 +199,21 @@ export class Securing {
 function refuseForeignZooKeeper({ hasOwnZooKeeper }: SecuringPlace): void {
   if (hasOwnZooKeeper) return;
   throw new StartError(
-    'a ZooKeeper that runs elsewhere cannot be secured from here, and would be a way round the ACLs: leave ' +
-      '--zookeeper-connect out, or join secured servers by --secure-from DIRECTORY (in a program: security.join)',
+    'an external ZooKeeper cannot be secured from here, and would let clients bypass the ACLs: omit ' +
+      '--zookeeper-connect, or join a secured cluster with --secure-from DIRECTORY (in a program: security.join)',
   );
 }
 
 function joined({ real, hasOwnZooKeeper }: SecuringPlace, other: ClusterSecurity | string): Secrets {
   if (hasOwnZooKeeper)
     throw new StartError(
-      'who joins secured servers uses their ZooKeeper: add --zookeeper-connect (in a program: zookeeper.connect)',
+      'joining a secured cluster requires its ZooKeeper: add --zookeeper-connect (in a program: zookeeper.connect)',
     );
   const secrets = typeof other === 'string' ? readSecrets(real.disk, other) : secretsOf.get(other);
   if (secrets !== undefined) return secrets;
   throw new StartError(
     typeof other === 'string'
-      ? `${other} has no secrets: name the directory security of the servers that are to be joined`
+      ? `${other} has no secrets: specify the security directory of the cluster to join`
       : 'security.join takes the security that start has returned, or its directory',
   );
 }

@@ -40,7 +40,7 @@ export function readSecrets(disk: Disk, directory: string): Secrets | undefined 
   const secrets = parseSecrets(textOfFile(disk.readFile(path)));
   if (secrets !== undefined) return secrets;
   throw new StartError(
-    `${path} is damaged, or of a later version: put it back, or remove it to have new passwords and a new authority`,
+    `${path} is damaged or from a newer version: restore it, or remove it to generate new passwords and a new CA`,
   );
 }
 

@@ -36,7 +36,7 @@ export function brokerSettings(secrets: Secrets, identity: TlsIdentity, settings
   const [own] = protocols.find(([, each]) => each === protocol) ?? [];
   if (own === undefined) {
     throw new StartError(
-      `no listener speaks ${protocol}: write listeners and advertised.listeners as ${protocol}://HOST:PORT`,
+      `no listener uses ${protocol}: write listeners and advertised.listeners as ${protocol}://HOST:PORT`,
     );
   }
   if ((settings['authorizer.class.name'] ?? ACL_AUTHORIZER).trim() === '') {
@@ -105,7 +105,7 @@ export function keeperSecurity(
 ): SecurityConfig {
   if (adminEnabled === true) {
     throw new StartError(
-      "ZooKeeper's AdminServer answers without the login of secured servers: leave admin.enableServer out, or start " +
+      "ZooKeeper's AdminServer would accept unauthenticated requests: omit admin.enableServer, or start " +
         'ZooKeeper from a zoo.cfg with admin.forceHttps and admin.needClientAuth',
     );
   }

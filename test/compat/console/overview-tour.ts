@@ -18,7 +18,7 @@ export const overviewTour: Tour = {
     const shown = page.locator('.chart strong').first().getByText(/[1-9]/).waitFor();
     await Promise.all([load(), shown.finally(() => (isWaiting = false))]);
     if (zookeeperConnect === undefined)
-      await page.getByRole('table', { name: 'Quorum of KRaft' }).getByText('leader').waitFor();
+      await page.getByRole('table', { name: 'KRaft quorum' }).getByText('leader').waitFor();
     else {
       await page.getByRole('table', { name: 'ZooKeeper' }).getByText('standalone').waitFor();
       const link = await page.getByRole('link', { name: '/controller' }).getAttribute('href');

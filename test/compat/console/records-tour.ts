@@ -40,7 +40,7 @@ export const recordsTour: Tour = {
       await route.fulfill({ response, body });
     });
     await open(`topic?name=${topic}`);
-    await page.getByText('Left out because no leader answers: partition 2.').waitFor();
+    await page.getByText('Skipped because no leader is available: partition 2.').waitFor();
     await page.unrouteAll({ behavior: 'wait' });
 
     await page.reload();

@@ -68,7 +68,7 @@ async function browseAndEdit({ page, open, look }: Stage, zk: ZooKeeperClient): 
   await button('Save').click();
   await dialog.getByText('BADVERSION').waitFor();
   await look('znodes-conflict');
-  await submit('Let mine replace it');
+  await submit('Overwrite with mine');
   assert.equal((await zk.getData('/shop/binary')).data?.toString('hex'), 'ff000d0a01');
 
   await button('Edit ACL').click();
@@ -97,7 +97,7 @@ async function browseAndEdit({ page, open, look }: Stage, zk: ZooKeeperClient): 
   await page.getByRole('treeitem', { name: 'binary' }).click();
   await page.getByRole('heading', { name: /binary/ }).waitFor();
   await button('Delete').click();
-  await dialog.getByText('below it go too: 1.').waitFor();
+  await dialog.getByText('will also be deleted: 1.').waitFor();
   await submit('Delete');
   await page.getByRole('treeitem', { name: 'binary' }).waitFor({ state: 'detached' });
 }
@@ -108,7 +108,7 @@ async function locksAndKafka({ page, open, look }: Stage, zk: ZooKeeperClient): 
   const second = lock.acquire({ data: Buffer.from('billing-2') });
   await open('znodes?path=/shop&tab=search&by=contenders');
   await page.getByRole('link', { name: '/shop/locks/orders' }).click();
-  await page.getByRole('heading', { name: 'Who holds it' }).waitFor();
+  await page.getByRole('heading', { name: 'Holders and waiters' }).waitFor();
   await page.getByRole('row', { name: 'waits lock billing-2' }).waitFor();
   await look('znodes-lock');
   await first.release();

@@ -266,7 +266,7 @@ describe('the launchers', { timeout: 120_000 }, () => {
       [
         'an address that this machine has not',
         () => [`dataDir=${dir('elsewhere')}`, 'clientPort=0', 'clientPortAddress=192.0.2.1'],
-        /^EADDRNOTAVAIL: cannot listen on 192\.0\.2\.1:0: .* name one of its own$/,
+        /^EADDRNOTAVAIL: cannot listen on 192\.0\.2\.1:0: .* use one of its local addresses$/,
         1,
       ],
       [

@@ -67,7 +67,7 @@ describe('several brokers by one command', { timeout: 60_000 }, () => {
     const [line] = (await said) as [string];
     assert.match(
       line,
-      /broker [12] has ended \(SIGKILL\), the others go on\. To start it again: streamkeeper start /,
+      /broker [12] exited \(SIGKILL\); the other brokers keep running\. To start it again: streamkeeper start /,
     );
     await using admin = createAdmin({ bootstrapServers });
     assert.ok((await admin.listTopics()).has('orders'));

@@ -177,7 +177,7 @@ describe('streamkeeper', () => {
     assert.equal(mistyped.code, 2);
     assert.match(mistyped.stderr, /unknown command 'tpoic'\n\(Did you mean topic\?\)/);
     const tooMany = await run('group', 'reset', 'readers', 'orders', '--to', 'latest');
-    assert.match(tooMany.stderr, /too many arguments for 'reset'.*\n\(--help behind the verb/);
+    assert.match(tooMany.stderr, /too many arguments for 'reset'.*\n\(add --help after the subcommand/);
     assert.deepEqual(await json('topic', 'list', '--nope'), {
       code: 2,
       value: { error: { code: 'USAGE', message: "unknown option '--nope'" } },
@@ -185,6 +185,7 @@ describe('streamkeeper', () => {
     assert.equal((await run('topic', 'alter', 'x')).code, 2);
     assert.equal((await run('topic', 'list', '-X', 'request.timeout.ms=soon')).code, 2);
     assert.equal((await run('--help')).code, 0);
+    assert.match((await run('topic', 'create', '--help')).stdout, /Example:\n {2}streamkeeper topic create /);
     assert.match((await run('--version')).stdout, /^\d+\.\d+\.\d+\n$/);
   });
 });

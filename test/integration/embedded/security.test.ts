@@ -86,7 +86,7 @@ describe('secured servers in the process', { timeout: 120_000 }, () => {
     const session = { id, password: sessionPassword(id) };
     await assert.rejects(read({ session }), { code: 'SESSIONEXPIRED' });
     assert.throws(() => security.user('nobody'), /only admin, app/);
-    assert.throws(() => security.user('app', 'OAUTHBEARER'), /name it in security.mechanisms/);
+    assert.throws(() => security.user('app', 'OAUTHBEARER'), /add it to security.mechanisms/);
   });
 
   for (const way of [
@@ -123,14 +123,14 @@ describe('secured servers in the process', { timeout: 120_000 }, () => {
     [{ security: 'yes' }, /true, false or an object/],
     [{ security: null }, /true, false or an object/],
     [{ security: { acl: [] } }, /no option acl: it takes acls/],
-    [{ security: { protocol: 'PLAINTEXT' } }, /take SASL_SSL, SASL_PLAINTEXT, SSL/],
-    [{ security: { mechanisms: ['GSSAPI'] } }, /GSSAPI is no mechanism/],
-    [{ security: { protocol: 'SSL', mechanisms: ['PLAIN'] } }, /SSL has no mechanisms/],
-    [{ security: { users: 'alice' } }, /security.users is no list/],
-    [{ security: { users: ['../alice'] } }, /the name of a user is/],
+    [{ security: { protocol: 'PLAINTEXT' } }, /use SASL_SSL, SASL_PLAINTEXT, SSL/],
+    [{ security: { mechanisms: ['GSSAPI'] } }, /GSSAPI is not a supported mechanism/],
+    [{ security: { protocol: 'SSL', mechanisms: ['PLAIN'] } }, /SSL protocol uses client certificates/],
+    [{ security: { users: 'alice' } }, /security.users must be an array/],
+    [{ security: { users: ['../alice'] } }, /a user name must be/],
     [{ security: { users: ['alice', 'Alice'] } }, /Alice is taken/],
     [{ security: { users: ['broker'] } }, /broker is taken/],
-    [{ security: { users: [{ name: 'a', password: '' }] } }, /the password of a has to be/],
+    [{ security: { users: [{ name: 'a', password: '' }] } }, /the password of a must be/],
     [
       { security: { acls: [{ principal: 'User:a', operation: 'Eat' }] } },
       /acls\[0\]: operation is one of ALL,/,
@@ -142,7 +142,7 @@ describe('secured servers in the process', { timeout: 120_000 }, () => {
     [{ security: true, zookeeper: { port: 0, config: { 'admin.enableServer': 'true' } } }, /AdminServer/],
     [
       { security: true, kafka: { config: { listeners: 'PLAINTEXT://127.0.0.1:0' } } },
-      /no listener speaks SASL_SSL/,
+      /no listener uses SASL_SSL/,
     ],
   ];
   it('refuse what is wrong in the options, with the remedy', async () => {
@@ -231,7 +231,7 @@ describe('a data directory', { timeout: 120_000 }, () => {
   });
 
   it('never starts open again, be its secrets damaged or gone', async () => {
-    await assert.rejects(start(onDisk), /would be open to everybody: add --secure/);
+    await assert.rejects(start(onDisk), /would start without access control: add --secure/);
     writeFileSync(secrets, readFileSync(secrets).subarray(0, 500));
     await assert.rejects(start({ ...onDisk, security: true }), /secrets.json is damaged/);
     rmSync(join(directory, 'security'), { recursive: true });

@@ -102,7 +102,10 @@ describe('an embedded start that cannot be', () => {
   it('asks for a name where it would listen on every interface', async () => {
     await assert.rejects(start({ ...quiet, zookeeper: { port: 0 }, host: '0.0.0.0' }), (error) => {
       assert.ok(error instanceof StartError);
-      assert.match(error.message, /^clients cannot dial 0\.0\.0\.0: .* advertised\.listeners=PLAINTEXT:/);
+      assert.match(
+        error.message,
+        /^clients cannot connect to 0\.0\.0\.0: .* advertised\.listeners=PLAINTEXT:/,
+      );
       return true;
     });
   });

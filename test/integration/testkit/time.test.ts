@@ -245,7 +245,7 @@ test('clients on real clocks keep their sessions, and their records are of the p
 
 test('what cannot be done is refused with the remedy', async (t) => {
   const cluster = await started(t);
-  await assert.rejects(cluster.advance('7 dyas'), /is '7 dyas', which is no duration/);
+  await assert.rejects(cluster.advance('7 dyas'), /is '7 dyas', which is not a duration/);
   await assert.rejects(cluster.advance('6000 weeks'), /100 years in all/);
   assert.throws(() => cluster.freeze({ close: async () => undefined }), /not a client of this cluster/);
   const thenMs = cluster.now();

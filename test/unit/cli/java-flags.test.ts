@@ -119,9 +119,9 @@ describe('JVM flags', () => {
 describe('a failure', () => {
   const system = (code: string) => Object.assign(new Error(`${code}: no, open '/x'`), { code });
   for (const [code, remedy] of [
-    ['EACCES', /^EACCES: no, open '\/x': give this user the right, or name another place$/],
-    ['ENOSPC', /the disk is full: free some space, or name another place$/],
-    ['EROFS', /the file system is read-only: name another place$/],
+    ['EACCES', /^EACCES: no, open '\/x': grant this user permission, or choose another path$/],
+    ['ENOSPC', /the disk is full: free some space, or choose another path$/],
+    ['EROFS', /the file system is read-only: choose another path$/],
   ] as const) {
     it(`of the system (${code}) is one line with the remedy`, () => {
       assert.match(describeFailure(system(code)), remedy);

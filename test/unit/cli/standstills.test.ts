@@ -16,7 +16,7 @@ it('a server that stood still says so itself, once, and not when it was only a l
   }
   const [line, ...others] = simulation.logLines;
   assert.equal(others.length, 0);
-  assert.match(line?.text ?? '', /^this process stood still/);
+  assert.match(line?.text ?? '', /^process pause detected/);
   const stoodStillMs = Number(line?.fields['stoodStillMs']);
   assert.ok(stoodStillMs > 18_000 && stoodStillMs <= 20_000, `${stoodStillMs} ms`);
 });

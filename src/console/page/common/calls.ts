@@ -11,7 +11,7 @@ export type Input<Name extends keyof AllCalls> = Sent<AllCalls[Name]>;
 export type Output<Name extends keyof AllCalls> = Given<AllCalls[Name]>;
 
 const t = texts({
-  unreachable: ['The console does not answer. Is it still running?', '控制台没有响应。它还在运行吗？'],
+  unreachable: ['The console is not responding. Is it still running?', '控制台没有响应。它还在运行吗？'],
 });
 
 export class CallError extends Error {

@@ -23,7 +23,7 @@ const t = texts({
   save: ['Save', '保存'],
   reset: ['Use default', '恢复默认'],
   resetText: [
-    'The value set here is removed, and the default counts again.',
+    'The override is removed, and the default applies again.',
     '将删除此处设置的值，恢复使用默认值。',
   ],
   own: ['set here', '在此设置'],

@@ -75,7 +75,7 @@ export async function resetGroup(
   if (group.members.length > 0)
     throw new ConsoleError(
       'NON_EMPTY_GROUP',
-      'the group has members, who would commit over the reset: stop them first',
+      'the group has members, whose commits would overwrite the reset: stop them first',
       409,
     );
   const positions = await positionsByKey(admin, group, signal);

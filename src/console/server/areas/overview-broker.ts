@@ -11,7 +11,7 @@ export function brokerHandlers({ clusters }: AreaDependencies): Handlers<Calls> 
     const admin = clusters.admin();
     const { brokers } = await admin.describeCluster({ signal });
     if (brokers.some((broker) => broker.id === id)) return admin;
-    throw new ConsoleError('NO_BROKER', `no broker ${id} serves in this cluster`, 404);
+    throw new ConsoleError('NO_BROKER', `broker ${id} is not online in this cluster`, 404);
   };
   return {
     async brokerLogDirectories({ id }, signal) {

@@ -32,7 +32,7 @@ export function recordsHandlers(parts: AreaDependencies): Handlers<typeof record
     if (log.leaderless.length > 0)
       throw new ConsoleError(
         'LEADER_NOT_AVAILABLE',
-        `${topic}-${partition} has no leader that answers: try again later`,
+        `${topic}-${partition} has no available leader: try again later`,
         409,
       );
     const lanes = (await partitionScansAt(log, { offset })).map((lane) => ({

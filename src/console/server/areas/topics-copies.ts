@@ -59,7 +59,7 @@ export class Copies {
     const { source, target } = order;
     this.parts.closing.throwIfAborted();
     if (this.jobs.has(target))
-      throw new ConsoleError('TOPIC_ALREADY_EXISTS', `topic ${target} is there already`);
+      throw new ConsoleError('TOPIC_ALREADY_EXISTS', `topic ${target} already exists`);
     if ([...this.jobs.values()].filter(({ copy }) => copy.state === 'running').length >= MAX_RUNNING)
       throw new ConsoleError('BUSY', `${MAX_RUNNING} topics are being copied: wait for one, or stop it`, 429);
     for (const name of this.jobs.keys()) if (this.jobs.size >= MAX_KEPT) this.forgetEnded(name);
@@ -174,7 +174,7 @@ export class Copies {
       if (env.clock.monotonicMs() - movedAtMs > STUCK_AFTER_MS)
         throw new ConsoleError(
           'TIMED_OUT',
-          `${source.name} has given no record for a minute: is it still served?`,
+          `${source.name} has returned no records for a minute: check that its partitions are online`,
         );
     }
   }

@@ -49,7 +49,7 @@ export function topicHandlers(parts: AreaDependencies): Handlers<typeof topicCal
     if (!topic.isInternal) return topic;
     throw new ConsoleError(
       'INTERNAL_TOPIC',
-      `the brokers keep their own state in ${name}: it is left to them`,
+      `${name} is an internal topic that holds broker state: the console does not change it`,
     );
   };
 

@@ -56,7 +56,7 @@ export function znodeHandlers(parts: AreaDependencies): Handlers<typeof znodeCal
     },
     async exportZnodes(input, signal) {
       if (input.withSecrets && options.isReadOnly)
-        throw new ConsoleError('READ_ONLY', 'a console that is read-only gives no secrets away', 403);
+        throw new ConsoleError('READ_ONLY', 'a read-only console does not export secrets', 403);
       await treeWith(input.path, signal);
       return {
         fileName: `znodes${input.path === '/' ? '' : input.path.replaceAll('/', '-')}.${input.format}`,

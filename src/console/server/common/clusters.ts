@@ -35,7 +35,7 @@ export class Clusters {
     this.refuseClosed();
     const { kafka } = this.addresses;
     if (kafka === undefined)
-      throw new ConsoleError('NO_KAFKA', 'this console knows no brokers: start it with -b');
+      throw new ConsoleError('NO_KAFKA', 'this console has no brokers configured: start it with -b');
     return { clientId: 'streamkeeper-console', apiTimeoutMs: TIMEOUT_MS, isImpatient: true, ...kafka };
   }
 
@@ -49,7 +49,7 @@ export class Clusters {
     this.refuseClosed();
     const { zookeeper } = this.addresses;
     if (zookeeper === undefined)
-      throw new ConsoleError('NO_ZOOKEEPER', 'this console knows no ZooKeeper: start it with -z');
+      throw new ConsoleError('NO_ZOOKEEPER', 'this console has no ZooKeeper configured: start it with -z');
     if (this.session !== undefined) return this.session;
     const forget = (): void => {
       if (this.session === session) this.session = undefined;

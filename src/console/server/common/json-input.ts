@@ -9,6 +9,6 @@ export function parseInput(name: string, text: string): unknown {
   try {
     return parseJson(text, MAX_CONTAINERS);
   } catch (error) {
-    throw new ConsoleError('BAD_INPUT', `${name} is no JSON: ${(error as Error).message}`);
+    throw new ConsoleError('BAD_INPUT', `${name} is not valid JSON: ${(error as Error).message}`);
   }
 }

@@ -220,7 +220,7 @@ describe('consumer.run', () => {
       [{ concurency: 2 }, /did you mean concurrency/],
       [{ concurrency: 0 }, /from 1 on/],
       [{ order: 'keys' }, /one of partition, key, none/],
-      [{ retry: { backoff: 'soon' } }, /no duration/],
+      [{ retry: { backoff: 'soon' } }, /not a duration/],
       [{ finishWithin: '1 h' }, /below maxPollIntervalMs/],
       [Object.fromEntries([['then', () => {}]]), /deadLetters\(\)/],
     ] as const) {

@@ -162,7 +162,11 @@ describe('clients of a secured broker', () => {
     ['a missing certificate', { ...bed.at('SSL'), ssl: { ca: bed.ca } }, /^problem .*present a certificate/],
     ['an unknown authority', { ...bed.as(ALICE), ssl: true }, /^problem .*trust the CA.*\nok .*CN=Test CA/],
     ['a wrong password', bed.as({ ...ALICE, password: 'x' }), /^problem .*Invalid username or password/],
-    ['a password in the clear', { ...bed.at('SASL_PLAINTEXT'), sasl: ALICE }, /^warning .*in the clear/],
+    [
+      'a password in the clear',
+      { ...bed.at('SASL_PLAINTEXT'), sasl: ALICE },
+      /^warning .*credentials unencrypted/,
+    ],
   ] as const) {
     story(`hear from the doctor of ${what}`, async () => {
       const findings = await checkSecurity(env, options);

@@ -63,7 +63,10 @@ describe('quorum', () => {
 
   it('two leaders, none, and followers that lag', () => {
     const three = (...modes: string[]) => modes.map((mode, index) => server(`s${index}`, mode));
-    assert.match(verdicts(three('leader', 'leader', 'follower'))[0] ?? '', /^problem: s0 and s1 both lead/);
+    assert.match(
+      verdicts(three('leader', 'leader', 'follower'))[0] ?? '',
+      /^problem: s0 and s1 are both leaders/,
+    );
     assert.match(
       verdicts(three('follower', 'follower', 'follower'))[0] ?? '',
       /^problem: no server is the leader/,
@@ -126,13 +129,13 @@ describe('partitions', () => {
     ]);
     const messages = fragileTopics(topics, minIsr, 3).map(({ message }) => message);
     assert.deepEqual(messages, [
-      '1 topics have one replica, and go with their broker: single',
+      '1 topics have one replica and become unavailable if their broker fails: single',
       '1 topics need all their replicas for acks=all: strict',
     ]);
     assert.deepEqual(fragileTopics(topics, minIsr, 1), []);
     assert.deepEqual(
       missingBrokers(topics, [1, 2]).map(({ message }) => message),
-      ['broker 3 is not there, and holds replicas of 1 partitions'],
+      ['broker 3 is offline and holds replicas of 1 partitions'],
     );
     assert.deepEqual(missingBrokers(topics, [1, 2, 3]), []);
   });

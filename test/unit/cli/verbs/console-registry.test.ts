@@ -36,11 +36,11 @@ test("a registry's keys are taken out of a client's properties, and the flag cou
 test('a password on the command line is refused, and not repeated', () => {
   assert.throws(
     () => takeRegistry('http://user:secret@127.0.0.1:1'),
-    ({ message }: Error) => message.includes('list of processes') && !message.includes('secret'),
+    ({ message }: Error) => message.includes('process list') && !message.includes('secret'),
   );
 });
 
 test('so is a login of the registry given by -X, also where the brokers are plain', () => {
   const set = { 'basic.auth.user.info': 'user:secret' };
-  assert.throws(() => clientProperties(createNodeEnv({ logLevel: 'silent' }), { set }), /list of processes/);
+  assert.throws(() => clientProperties(createNodeEnv({ logLevel: 'silent' }), { set }), /process list/);
 });

@@ -25,7 +25,7 @@ it('at a secured port --command-config is named to who has left it out', () => {
   for (const flags of [{}, { commandConfig: 'client.properties' }])
     connectionWarnings({ warn: (text) => told.push(text) }, flags).onConnectionTrouble?.(trouble);
   assert.deepEqual(told, [
-    'this port speaks TLS: name a file with these settings by --command-config. Trying on',
-    'this port speaks TLS. Trying on',
+    'this port speaks TLS: pass a file with these settings to --command-config. Retrying',
+    'this port speaks TLS. Retrying',
   ]);
 });

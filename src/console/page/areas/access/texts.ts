@@ -11,7 +11,7 @@ export const t = texts({
     'The brokers have no authorizer, so everybody may do everything. Set authorizer.class.name on them to use ACLs.',
     'Broker 未配置授权器，任何人都可以执行任何操作。要使用 ACL，请在 Broker 上设置 authorizer.class.name。',
   ],
-  notServed: ['These brokers do not serve this.', '这些 Broker 不支持此功能。'],
+  notServed: ['These brokers do not support this feature.', '这些 Broker 不支持此功能。'],
   notAllowed: [
     "The console's user may not see this: it needs a permission on the cluster.",
     '控制台所用的用户无权查看：需要集群级别的权限。',
@@ -32,16 +32,17 @@ export const t = texts({
   patternType: ['Pattern', '匹配方式'],
   host: ['Host', '主机'],
   starHint: ['* for all', '* 表示全部'],
-  noUsers: ['No SCRAM users yet. Set a password to make one.', '还没有 SCRAM 用户。设置密码即可创建。'],
+  noUsers: ['No SCRAM users yet. Set a password to create one.', '还没有 SCRAM 用户。设置密码即可创建。'],
   user: ['User', '用户'],
   mechanism: ['Mechanism', '机制'],
   iterations: ['Iterations', '迭代次数'],
   password: ['Password', '密码'],
   setPassword: ['Set password', '设置密码'],
   newPassword: ['New password', '新密码'],
-  userHint: ['A user who is there gets the new password.', '如果用户已存在，其密码将被替换。'],
+  userHint: ['If the user exists, its password is replaced.', '如果用户已存在，其密码将被替换。'],
   deleteUser: [
-    (mechanism: string) => `The user can no longer log in by ${mechanism}. Its ACLs and quotas stay.`,
+    (mechanism: string) =>
+      `The user can no longer authenticate with ${mechanism}. Its ACLs and quotas are kept.`,
     (mechanism: string) => `该用户将无法再通过 ${mechanism} 登录，其 ACL 和配额会保留。`,
   ],
   noQuotas: [

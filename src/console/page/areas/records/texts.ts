@@ -17,7 +17,7 @@ export const t = texts({
   headerHint: ['name or name=value', '名称 或 名称=值'],
   expression: ['JavaScript expression', 'JavaScript 表达式'],
   expressionHint: [
-    'Knows key, value (parsed where they are JSON), keyText, valueText, headers, partition, offset, timestamp.',
+    'Variables: key, value (parsed if JSON), keyText, valueText, headers, partition, offset, timestamp.',
     '可用变量：key、value（JSON 会被解析）、keyText、valueText、headers、partition、offset、timestamp。',
   ],
   moreFilters: ['More filters', '更多筛选'],
@@ -42,7 +42,7 @@ export const t = texts({
     '还没有消息。可以发送一条，或点击“实时”等待。',
   ],
   noneHere: [
-    'No records here. Begin elsewhere, or loosen the filter.',
+    'No records here. Choose another starting point, or loosen the filter.',
     '这里没有消息。请换一个起点，或放宽筛选条件。',
   ],
   searching: ['Reading…', '读取中…'],
@@ -64,11 +64,11 @@ export const t = texts({
     (some: string) => `表达式在 ${some} 条消息上抛出错误，这些消息未显示。第一个错误：`,
   ],
   leaderless: [
-    (some: string) => `Left out because no leader answers: ${partitions(some)}.`,
+    (some: string) => `Skipped because no leader is available: ${partitions(some)}.`,
     (some: string) => `以下分区没有可用的 leader，未包含在内：${some}。`,
   ],
   awaitsLeader: [
-    (some: string) => `No leader answers for ${partitions(some)}. Reading goes on as soon as one does.`,
+    (some: string) => `No leader is available for ${partitions(some)}. Reading resumes when one is.`,
     (some: string) => `以下分区暂无可用的 leader：${some}。leader 恢复后将继续读取。`,
   ],
   asBytes: [
@@ -88,7 +88,7 @@ export const t = texts({
   send: ['Send', '发送'],
   again: ['Send again', '重新发送'],
   againHint: [
-    'Key, value and headers go byte for byte, with the time of now.',
+    'The key, value and headers are sent unchanged, with the current timestamp.',
     '键、值和消息头按原始字节发送，时间戳为当前时间。',
   ],
   edit: ['Edit and send', '编辑后发送'],

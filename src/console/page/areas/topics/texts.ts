@@ -16,7 +16,7 @@ export const t = texts({
   id: ['Topic ID', '主题 ID'],
   partitions: ['Partitions', '分区'],
   partition: ['Partition', '分区'],
-  noPartitions: ['The brokers name no partitions yet.', 'Broker 尚未报告分区。'],
+  noPartitions: ['The brokers report no partitions yet.', 'Broker 尚未报告分区。'],
   replicas: ['Replicas', '副本'],
   records: ['Records', '消息'],
   size: ['Size', '大小'],
@@ -40,13 +40,16 @@ export const t = texts({
   create: ['Create', '创建'],
   byDefault: ["the brokers' default", 'Broker 默认值'],
   configHint: [
-    'One key=value a line, such as retention.ms=86400000',
+    'One key=value per line, such as retention.ms=86400000',
     '每行一个 key=value，例如 retention.ms=86400000',
   ],
-  badLine: [(line: string) => `"${line}" is no key=value`, (line: string) => `“${line}”不是 key=value 格式`],
+  badLine: [
+    (line: string) => `"${line}" is not in key=value format`,
+    (line: string) => `“${line}”不是 key=value 格式`,
+  ],
   addPartitions: ['Add partitions', '增加分区'],
   add: ['Add', '增加'],
-  total: ['Partitions in all', '分区总数'],
+  total: ['Total partitions', '分区总数'],
   addHint: [
     'Partitions cannot be removed again, and keys will go to other partitions than before.',
     '分区增加后无法减少，且相同的键可能被分到与之前不同的分区。',
@@ -54,7 +57,7 @@ export const t = texts({
   empty: ['Empty', '清空'],
   emptyText: [
     (name: string) =>
-      `All records of ${name} are deleted for good. The topic, its settings and the offsets of groups stay.`,
+      `All records of ${name} will be permanently deleted. The topic, its settings and group offsets are kept.`,
     (name: string) => `${name} 的所有消息将被永久删除。主题、配置和消费组偏移量会保留。`,
   ],
   emptyCompacted: [
@@ -64,7 +67,7 @@ export const t = texts({
   delete: ['Delete', '删除'],
   deleteText: [
     (name: string) =>
-      `The topic ${name} is deleted for good, with its records, its settings and the offsets of groups in it.`,
+      `The topic ${name} will be permanently deleted, with its records, settings and group offsets.`,
     (name: string) => `主题 ${name} 及其消息、配置和消费组偏移量将被永久删除。`,
   ],
   clone: ['Clone', '克隆'],

@@ -29,7 +29,7 @@ const meanings = texts({
     '担任控制器的 broker；其他 broker 监听此节点。',
   ],
   epoch: [
-    'Counts the controllers. Its version guards each of their writes.',
+    'The controller epoch. Every controller write is conditional on its version.',
     '控制器的任期计数。其版本号保护控制器的每次写入。',
   ],
   settled: [
@@ -37,18 +37,18 @@ const meanings = texts({
     '控制器已处理过的 broker 注册。',
   ],
   cluster: ["The cluster's id, which its log directories have too.", '集群 ID，日志目录中也保存着它。'],
-  topicConfig: ['The settings in which a topic departs from the defaults.', '主题不同于默认值的配置。'],
+  topicConfig: ["The topic's configuration overrides.", '主题不同于默认值的配置。'],
   brokerConfig: [
-    'Settings of brokers that were changed while they ran, with encoded passwords.',
+    'Dynamic broker configuration, with encoded passwords.',
     'Broker 的动态配置，包含加密后的密码。',
   ],
-  users: ['Credentials of SCRAM and quotas of users.', '用户的 SCRAM 凭据和配额。'],
+  users: ['SCRAM credentials and user quotas.', '用户的 SCRAM 凭据和配额。'],
   quotas: ['Quotas of clients or addresses.', '客户端或地址的配额。'],
   config: ['Settings that can be changed while brokers run.', '可在 broker 运行时修改的配置。'],
-  changes: ['Notifications: brokers watch these to hear of changes.', '通知：broker 通过监听它们得知变更。'],
+  changes: ['Change notifications, which brokers watch.', '通知：broker 通过监听它们得知变更。'],
   deletions: ['Topics that wait to be deleted.', '等待删除的主题。'],
   admin: [
-    'Orders for the controller, which removes them when they are done.',
+    'Admin requests for the controller, which removes them when they are done.',
     '给控制器的指令，完成后由控制器删除。',
   ],
   acls: ["Kafka's ACLs, by kind and name of the resource.", 'Kafka 的 ACL，按资源类型和名称存放。'],
@@ -59,7 +59,7 @@ const meanings = texts({
   ],
   feature: ['Features that all brokers have agreed on.', '所有 broker 已确定的特性。'],
   consumers: [
-    'Groups and offsets of consumers that live by ZooKeeper.',
+    'Groups and offsets of ZooKeeper-based consumers.',
     '依赖 ZooKeeper 的消费者的消费组和偏移量。',
   ],
   migration: ['How far a migration to KRaft has come.', '迁移到 KRaft 的进度。'],

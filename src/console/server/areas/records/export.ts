@@ -84,7 +84,7 @@ export async function partitionScansToExport(
   const [starts, ends] = [new Map(givenCursor(log, from)), until && new Map(until)];
   const missing = log.leaderless.filter((one) => !ends || (ends.get(one) ?? 0) > (starts.get(one) ?? 0));
   if (missing.length > 0) {
-    const text = `${missing.length} partitions have no leader that answers and would be missing: wait, or export the others one by one`;
+    const text = `${missing.length} partitions have no available leader and would be missing: wait, or export the others one by one`;
     throw new ConsoleError('LEADER_NOT_AVAILABLE', text, 409);
   }
   return (await partitionScansAt(log, from)).map((lane) => {

@@ -23,12 +23,15 @@ export async function bytesOf(
   if (content.form === 'hex') {
     const bytes = bytesOfHex(content.text);
     if (bytes !== undefined) return Buffer.from(bytes);
-    throw new ConsoleError('BAD_INPUT', `${name} is no hex: give two of 0-9 and a-f for each byte`);
+    throw new ConsoleError('BAD_INPUT', `${name} is not valid hex: use two digits (0-9, a-f) for each byte`);
   }
   parseInput(name, content.text);
   if (content.form !== 'schema') return Buffer.from(content.text);
   if (registry === undefined)
-    throw new ConsoleError('NO_REGISTRY', 'this console knows no schemas: start it with --schema-registry');
+    throw new ConsoleError(
+      'NO_REGISTRY',
+      'this console has no schema registry: start it with --schema-registry',
+    );
   const { subject, text, message } = content;
   return registry.encodeJson({ subject }, text, { message }).catch(refusedByRegistry);
 }

@@ -52,7 +52,7 @@ export class Readings {
 
   private startSandbox(signal: AbortSignal): Sandbox {
     if (this.sandboxes >= MAX_SANDBOXES)
-      throw new ConsoleError('BUSY', `${MAX_SANDBOXES} expressions are at work: stop one`, 429);
+      throw new ConsoleError('BUSY', `${MAX_SANDBOXES} expressions are already running: stop one`, 429);
     this.sandboxes++;
     signal.addEventListener('abort', () => this.sandboxes--, { once: true });
     return new Sandbox(signal);

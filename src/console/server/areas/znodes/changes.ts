@@ -84,7 +84,10 @@ export async function deleteNode(tree: Tree, input: Input<'deleteZnode'>): Promi
   if (path === '/' || BUILT_IN.includes(chroot + path))
     throw new ConsoleError('BUILT_IN', `${path} cannot be deleted: delete what is below it`);
   if (descendants > MAX_DELETED)
-    throw new ConsoleError('TOO_MANY', `at most ${MAX_DELETED} nodes go at once: use deleteall of zkCli`);
+    throw new ConsoleError(
+      'TOO_MANY',
+      `at most ${MAX_DELETED} nodes can be deleted at once: use deleteall in zkCli`,
+    );
   const { stat } = await zk.getACL(path);
   checkSeen(input, stat, stat.version);
   const paths: string[] = [];

@@ -68,7 +68,7 @@ export class Listings {
       (error: unknown) => {
         // An oversized response closes the connection that all pages share, so this failure is cached too.
         if (isZooKeeperError(error, 'CONNECTIONLOSS')) {
-          const text = `the connection ended while ${numChildren} children were listed, whose names may exceed the 64 MiB of an answer: try again in a minute, or open a child by its path`;
+          const text = `the connection ended while ${numChildren} children were listed, whose names may exceed the 64 MiB response limit: try again in a minute, or open a child by its path`;
           throw new ZooKeeperError('CONNECTIONLOSS', path, { text });
         }
         this.forget(path, listing);

@@ -1,0 +1,46 @@
+import type { Command } from 'commander';
+
+/** Example arguments for each subcommand, by its path. */
+const EXAMPLES: Readonly<Record<string, string>> = {
+  start: '--memory --brokers 3',
+  'topic list': '-b localhost:9092',
+  'topic create': 'orders --partitions 3 --config retention.ms=86400000',
+  'topic describe': '--only under-replicated',
+  'topic alter': 'orders --partitions 6',
+  'topic delete': 'orders --if-exists',
+  'topic trim': 'orders --partition 0 --before 100',
+  'group list': '--state Stable',
+  'group describe': 'billing',
+  'group reset': 'billing --topic orders --to earliest --dry-run',
+  'group delete': 'billing',
+  'config describe': 'topic orders --all',
+  'config set': 'topic orders retention.ms=86400000',
+  'config unset': 'topic orders retention.ms',
+  cluster: '-b localhost:9092',
+  produce: 'orders hello --key customer-1',
+  consume: 'orders --offset beginning --exit',
+  'zk ls': '/brokers --recursive',
+  'zk get': '/controller',
+  'zk stat': '/controller',
+  'zk set': '/app/mode standby',
+  'zk create': '/app/mode active --parents',
+  'zk delete': '/app --recursive',
+  'zk status': '-z zk1:2181,zk2:2181,zk3:2181',
+  console: '-b localhost:9092 -z localhost:2181 --read-only',
+  doctor: '-b localhost:9092 -z localhost:2181',
+  completion: 'bash',
+};
+
+/** Adds an example to the help of each subcommand. A parent such as `topic` shows those of its children. */
+export function addExamples(parent: Command, prefix = ''): void {
+  for (const command of parent.commands) {
+    const path = prefix + command.name();
+    command.addHelpText('after', () => {
+      const lines = Object.entries(EXAMPLES)
+        .filter(([name]) => `${name} `.startsWith(`${path} `))
+        .map(([name, args]) => `  streamkeeper ${name} ${args}`);
+      return [lines.length === 1 ? '\nExample:' : '\nExamples:', ...lines].join('\n');
+    });
+    addExamples(command, `${path} `);
+  }
+}
