@@ -180,7 +180,7 @@ function requestError(
   if (producer !== 'several') return undefined;
   return failure(
     ErrorCode.INVALID_PRODUCER_ID_MAPPING,
-    'The records of a request are those of one producer in one epoch',
+    'All records of a request must have the same producer id and epoch',
   );
 }
 
@@ -245,7 +245,8 @@ function refuse(
 
 /** The rules of `ProduceRequest.validateRecords`: which formats and codecs a version may carry. */
 function checkFormat(version: number, records: Buffer | null): void {
-  if (records === null) throw new RecordsRejectedError('INVALID_RECORD', 'a partition comes without records');
+  if (records === null)
+    throw new RecordsRejectedError('INVALID_RECORD', 'a partition in the request has no records');
   if (version < MAGIC_2_VERSION) return;
   const batch = batchAt(records, 0);
   const invalid = (what: string) =>

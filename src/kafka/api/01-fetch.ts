@@ -253,7 +253,7 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
         return failedFetch(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE);
       }
       if (!(error instanceof MalformedError)) throw error;
-      dependencies.env.log.error('records cannot be rewritten for an old client', {
+      dependencies.env.log.error('cannot down-convert records for an old client', {
         topic: target.topic,
         partition: target.asked.partition,
         reason: error.message,

@@ -133,7 +133,7 @@ function toResult(
     validateOnly,
   }: { result: CreatedTopic | ApiError | undefined; isLate: boolean; validateOnly: boolean },
 ): TopicResult {
-  assert(result !== undefined, `nothing became of topic ${name}`);
+  assert(result !== undefined, `no result for topic ${name}`);
   if (isApiError(result)) return { name, ...result, configs: [] };
   const topicId = validateOnly || result.topicId === null ? {} : { topicId: result.topicId };
   if (isLate) return { name, ...topicId, ...apiError(ErrorCode.REQUEST_TIMED_OUT), configs: [] };

@@ -28,7 +28,7 @@ const NOT_KNOWN = apiError(
 /** Apache returns the same error code, without a message. */
 const IS_FILTER = apiError(
   ErrorCode.UNKNOWN_SERVER_ERROR,
-  'ANY and MATCH are for filters: no ACL of the request is created',
+  'ANY and MATCH are only valid in filters: no ACL in the request was created',
 );
 
 /** CreateAcls: any broker can handle it. `acls` is undefined without an authorizer. */

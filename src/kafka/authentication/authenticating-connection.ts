@@ -71,7 +71,7 @@ export class AuthenticatingConnection implements Client, UnauthenticatedConnecti
     const { limiter, loginTimeoutMs } = this.options;
     limiter.enter(this);
     this.after(loginTimeoutMs, () => {
-      this.warn('closing a connection: it has not logged in in time', {
+      this.warn('closing a connection: it did not authenticate in time', {
         'streamkeeper.login.timeout.ms': loginTimeoutMs,
       });
       this.destroy();
@@ -102,7 +102,7 @@ export class AuthenticatingConnection implements Client, UnauthenticatedConnecti
   }
 
   evict(reason: string): void {
-    this.warn('closing a connection that has not logged in, to make room', { reason });
+    this.warn('closing an unauthenticated connection to admit a new one', { reason });
     this.destroy();
   }
 
@@ -129,7 +129,9 @@ export class AuthenticatingConnection implements Client, UnauthenticatedConnecti
   private serveByCertificate(): void {
     const user = this.options.authenticator.userOf(this.connection.tls);
     if (user === undefined) {
-      this.warn('refused a login', { reason: 'none of ssl.principal.mapping.rules fits its certificate' });
+      this.warn('refused a login', {
+        reason: 'no rule in ssl.principal.mapping.rules matches the client certificate',
+      });
       this.destroy();
       return;
     }
@@ -190,7 +192,7 @@ export class AuthenticatingConnection implements Client, UnauthenticatedConnecti
     this.timer?.cancel();
     this.timer = undefined;
     limiter.loggedIn(this);
-    client.env.log.debug('a client has logged in', { principal: this.info.principal, ...this.where() });
+    client.env.log.debug('a client authenticated', { principal: this.info.principal, ...this.where() });
     const { connection } = this;
     const served = new ClientConnection({
       ...client,
@@ -217,7 +219,7 @@ export class AuthenticatingConnection implements Client, UnauthenticatedConnecti
         if (route === 'serve') return dispatcher.dispatch(bytes, info, room, trace);
         if (closing !== undefined) return closing;
         if (route === 'expired') {
-          this.warn('closing a connection: its session has ended, and the client has not logged in again', {
+          this.warn('closing a connection: its session expired and the client did not re-authenticate', {
             principal: info.principal,
           });
           return closeConnection;
@@ -254,9 +256,9 @@ export class AuthenticatingConnection implements Client, UnauthenticatedConnecti
       return;
     }
     if (error instanceof MalformedError) {
-      this.warn('refused a login', { reason: `its certificate cannot be read: ${error.message}` });
+      this.warn('refused a login', { reason: `cannot parse the client certificate: ${error.message}` });
     } else {
-      this.warn('closing a connection: its login met an unexpected error', {
+      this.warn('closing a connection: unexpected error during authentication', {
         error: error instanceof Error ? error.stack : String(error),
       });
     }

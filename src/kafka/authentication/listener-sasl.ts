@@ -41,7 +41,7 @@ export function listenerSasl(env: Env, source: ListenerSource, parts: SaslDepend
     const problem =
       names.length === 0 ? 'no mechanism' : 'GSSAPI (Kerberos, the default), which is not supported';
     throw new ConfigError(
-      `listener ${listener} has ${problem}: set ${source.nameOf(ENABLED)} to some of ${KAFKA_MECHANISMS.join(', ')}`,
+      `listener ${listener} has ${problem}: set ${source.nameOf(ENABLED)} to one or more of ${KAFKA_MECHANISMS.join(', ')}`,
       ENABLED,
     );
   }

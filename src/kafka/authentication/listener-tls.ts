@@ -65,7 +65,7 @@ export async function loadListenerTls(
   const settings = await settingsOf('server');
   if (settings.identity === undefined) {
     throw new ConfigError(
-      `listener ${source.listenerName} speaks TLS and has no key: set ssl.keystore.location, or ssl.keystore.key and ssl.keystore.certificate.chain`,
+      `listener ${source.listenerName} uses TLS but has no key: set ssl.keystore.location, or ssl.keystore.key and ssl.keystore.certificate.chain`,
     );
   }
   const asClient = linksBrokers && (await settingsOf('client'));
@@ -99,12 +99,12 @@ export function tlsWarnings({ source, clientAuth, trustsSystem }: ListenerTls): 
   const { listenerName } = source;
   if (clientAuth === 'none' && source.setting(CLIENT_AUTH) !== 'none') {
     return [
-      `${CLIENT_AUTH} does not hold for SASL_SSL: set ${source.prefixed(CLIENT_AUTH)} to ask clients of ${listenerName} for certificates`,
+      `${CLIENT_AUTH} does not apply to SASL_SSL: set ${source.prefixed(CLIENT_AUTH)} to ask clients of ${listenerName} for certificates`,
     ];
   }
   if (clientAuth === 'none' || !trustsSystem) return [];
   return [
-    `listener ${listenerName} takes the certificates of clients from every authority that this system trusts: set ssl.truststore.location`,
+    `listener ${listenerName} accepts client certificates from every CA that this system trusts: set ssl.truststore.location`,
   ];
 }
 
@@ -146,7 +146,7 @@ export async function checkStoreReplacement(env: Env, old: ListenerTls, next: Li
   const failure = (await tryHandshake(env, old, next)) ?? (await tryHandshake(env, next, old));
   if (failure === undefined) return;
   refuse(
-    `brokers with the old and with the new stores could not connect to each other (${failure}): have the trust stores of all brokers take the new authority first`,
+    `brokers with the old and with the new stores could not connect to each other (${failure}): add the new CA to the trust stores of all brokers first`,
   );
 }
 
@@ -155,7 +155,7 @@ export async function checkOwnHandshake(env: Env, tls: ListenerTls): Promise<voi
   const failure = await tryHandshake(env, tls, tls);
   if (failure === undefined) return;
   throw new ConfigError(
-    `listener ${tls.source.listenerName} links the brokers, and a client with its settings cannot connect to a server with them (${failure}): let its trust store have the authority of its key store${storeFilesOf(tls.source)}`,
+    `listener ${tls.source.listenerName} is the inter-broker listener, but brokers with its settings cannot connect to each other (${failure}): add the CA of its key store to its trust store${storeFilesOf(tls.source)}`,
   );
 }
 

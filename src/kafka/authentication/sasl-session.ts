@@ -140,13 +140,14 @@ export class SaslSession {
     } catch (error) {
       if (!(error instanceof MalformedError)) throw error;
       // Omit the error's message, which may quote a password sent instead of a request.
-      return failure('what came in is no request that can be served', { isDelayed: false });
+      return failure('the request is malformed or unsupported', { isDelayed: false });
     }
   }
 
   private advance(state: State, bytes: Buffer): LoginStep {
     if (bytes.length > this.parts.sasl.maxFrameBytes) return oversized(bytes, this.parts.sasl);
-    if (++this.frames > MAX_FRAMES) return failure('it takes too many requests', { isDelayed: false });
+    if (++this.frames > MAX_FRAMES)
+      return failure('too many requests during authentication', { isDelayed: false });
     switch (state.name) {
       case 'greeting':
       case 'handshake':
@@ -158,7 +159,7 @@ export class SaslSession {
           `SASL mechanism '${state.mechanism}' requested by client is not supported for re-authentication of mechanism '${this.first?.mechanism}'`,
         );
       default:
-        return failure('no login is under way');
+        return failure('no authentication is in progress');
     }
   }
 
@@ -168,13 +169,15 @@ export class SaslSession {
       request = requestOf(bytes);
     } catch (error) {
       if (!(error instanceof MalformedError) || this.frames > 1) throw error;
-      return failure('its first frame is no request: GSSAPI without a handshake is not supported');
+      return failure('the first frame is not a Kafka request: GSSAPI without a handshake is not supported');
     }
     if (request.api.key === ApiKey.SaslHandshake) return this.shakeHands(request);
     if (request.api.key !== ApiKey.ApiVersions) {
-      return failure(`it asks for ${request.api.name} before a login: set the client's security.protocol`);
+      return failure(
+        `the client sent ${request.api.name} before authenticating: set the client's security.protocol`,
+      );
     }
-    if (state.name === 'handshake') return failure('it asks for ApiVersions twice', { isDelayed: false });
+    if (state.name === 'handshake') return failure('the client sent ApiVersions twice', { isDelayed: false });
     const isServed = servesApiVersions(request.version);
     const draft = isServed
       ? this.parts.apiVersions(bodyOf(request, ApiVersionsRequest), request.version, this.parts.info)
@@ -206,7 +209,7 @@ export class SaslSession {
     if (request.api.key === ApiKey.SaslAuthenticate) {
       return this.exchange(state, bodyOf(request, SaslAuthenticateRequest).authBytes, request);
     }
-    return failure(`it asks for ${request.api.name} in the middle of a login`, {
+    return failure(`the client sent ${request.api.name} during authentication`, {
       answer: illegalStateResponse(request),
     });
   }
@@ -226,7 +229,7 @@ export class SaslSession {
     }
     if (step.kind === 'done' && first !== undefined && first.user !== step.identity.name) {
       return refuse(
-        `${shownName(first.user)} wants to go on as ${shownName(step.identity.name)}`,
+        `${shownName(first.user)} tried to re-authenticate as ${shownName(step.identity.name)}`,
         `Cannot change principals during re-authentication from User.${first.user}: User.${step.identity.name}`,
       );
     }
@@ -258,7 +261,7 @@ export function oversized(start: Buffer, { maxFrameBytes }: ListenerSasl): Login
   const speaksTls = start.length >= 2 && start.readUInt16BE(0) === 0x1603;
   return failure(
     speaksTls
-      ? "it speaks TLS, and this listener does not: set the client's security.protocol"
+      ? "the client uses TLS, but this listener does not: set the client's security.protocol"
       : `a frame is longer than sasl.server.max.receive.size (${maxFrameBytes})`,
   );
 }

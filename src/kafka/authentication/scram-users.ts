@@ -34,7 +34,7 @@ export class ScramUsers {
       if (credential === undefined) this.credentials.delete(`${mechanism} ${user}`);
       else this.credentials.set(`${mechanism} ${user}`, credential);
       if (text === undefined || credential !== undefined) continue;
-      this.log.error('a SCRAM credential in ZooKeeper is damaged: set it anew with kafka-configs', {
+      this.log.error('a SCRAM credential in ZooKeeper is damaged: set it again with kafka-configs', {
         user,
         mechanism,
       });

@@ -53,7 +53,7 @@ export class SecuredListeners {
     this.limiter = new PreAuthLimiter(
       parts.env,
       config.streamkeeperLoginMaxConnections,
-      'more wait to log in than streamkeeper.login.max.connections',
+      'unauthenticated connections exceed streamkeeper.login.max.connections',
     );
     this.refusals = new RefusalLog(parts.env);
   }
@@ -97,7 +97,7 @@ export class SecuredListeners {
   /** Accepts a connection. {@link SecuredListeners.isReadyFor} must be true for its listener. */
   receive(client: ClientConnectionOptions, apiVersions: ApiVersionsResponder, onLogin: () => void): Client {
     const authenticator = this.authenticators.get(client.info.listenerName);
-    assert(authenticator !== undefined, 'a secured listener has a guard');
+    assert(authenticator !== undefined, 'a secured listener has an authenticator');
     return new AuthenticatingConnection({
       client,
       authenticator,
@@ -115,13 +115,13 @@ export class SecuredListeners {
    */
   async connect(listenerName: string, options: BrokerConnectionOptions): Promise<BrokerConnection> {
     const authenticator = this.authenticators.get(listenerName);
-    assert(authenticator !== undefined, 'a secured listener has a guard');
+    assert(authenticator !== undefined, 'a secured listener has an authenticator');
     let logged: unknown;
     // A certificate may be rejected after the handshake, and a session on reauthentication.
     const onClose = (error: unknown): void => {
       if (!(error instanceof AuthenticationError) || error === logged) return;
       logged = error;
-      this.refusals.warn('this broker and another do not accept each other', {
+      this.refusals.warn('inter-broker authentication failed', {
         broker: error.broker,
         listener: listenerName,
         reason: error.reason,
@@ -160,7 +160,10 @@ export class SecuredListeners {
     if (keys === undefined) return this.add(config, endpoint);
     if (keys.length > 0) {
       const listener = endpoint.listenerName;
-      this.parts.env.log.warn('changed settings of a listener hold from the next start', { listener, keys });
+      this.parts.env.log.warn('the changed listener settings take effect after a restart', {
+        listener,
+        keys,
+      });
     }
     return this.exchange(config, endpoint, false);
   }
@@ -178,10 +181,13 @@ export class SecuredListeners {
   private orKeep({ listenerName: listener }: Endpoint, change: Promise<void>): Promise<void> {
     return change.catch((error: unknown) => {
       if (!(error instanceof ConfigError)) throw error;
-      this.parts.env.log.error('the changed settings of a listener cannot be used; what was before holds', {
-        listener,
-        reason: error.message,
-      });
+      this.parts.env.log.error(
+        'the changed listener settings are invalid; the previous settings stay in effect',
+        {
+          listener,
+          reason: error.message,
+        },
+      );
     });
   }
 
@@ -214,12 +220,12 @@ function securedEndpoints({ resolvedListeners }: BrokerConfig): Endpoint[] {
 
 function remedyFor({ code }: AuthenticationError, listenerName: string, mechanism: string): string {
   if (code === 'SSL_AUTHENTICATION_FAILED') {
-    return "the trust store of each broker needs the authority of the other's key store, and each certificate the host of advertised.listeners";
+    return "each broker's trust store must contain the CA of the other's key store, and each certificate must name the host in advertised.listeners";
   }
   if (code !== 'SASL_AUTHENTICATION_FAILED') {
     return `the listener needs the same security protocol on all brokers, and ${mechanism} in sasl.enabled.mechanisms`;
   }
   const entry = `${listenerPrefix(listenerName)}${mechanism.toLowerCase()}.sasl.jaas.config`;
-  const making = mechanism.startsWith('SCRAM') ? '; kafka-configs --zookeeper makes users of SCRAM' : '';
-  return `the other broker has to know the user of ${entry}, or of the section KafkaServer of the JAAS file${making}`;
+  const making = mechanism.startsWith('SCRAM') ? '; create SCRAM users with kafka-configs --zookeeper' : '';
+  return `the other broker must know the user in ${entry}, or in the KafkaServer section of the JAAS file${making}`;
 }

@@ -165,7 +165,7 @@ export class AclAdmin {
         const pauseMs = BACKOFF_MS + env.random.below(JITTER_MS);
         await new Promise<void>((resolve) => void env.timers.after(pauseMs, resolve));
       }
-      return failed('Others keep changing the ACLs of this resource: try again.');
+      return failed('The ACLs of this resource are being changed concurrently: try again.');
     } catch (error) {
       if (!(error instanceof ZooKeeperError || error instanceof TooManyAclsError)) throw error;
       return failed(shortened(error.message));

@@ -51,7 +51,7 @@ export class AclMirror {
     const { resourceType, patternType, resourceName } = pattern;
     if (stored.damage !== undefined && !this.table.get(resourceType, patternType, resourceName)?.isDamaged) {
       this.#env.log.error(
-        'ACLs cannot be read, and only super users get at what they are about: remove all ACLs of that resource, then add them anew',
+        "cannot parse a resource's ACLs, so only super users can access it: delete its ACLs and add them again",
         { znode: aclPath(pattern), reason: stored.damage },
       );
     }

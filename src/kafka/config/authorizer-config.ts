@@ -24,20 +24,20 @@ export function authorizerSettings(given: ReadonlyMap<string, string>): Authoriz
   if (className !== ACL_AUTHORIZER) {
     const why =
       className === KRAFT_AUTHORIZER
-        ? `that class keeps ACLs in the log of KRaft, and this broker has ZooKeeper: write ${ACL_AUTHORIZER}, which goes by the same rules and settings`
-        : `classes of Java cannot be loaded here: write ${ACL_AUTHORIZER}, the only authorizer of this broker`;
+        ? `that class requires KRaft, and this broker uses ZooKeeper: use ${ACL_AUTHORIZER}, which has the same rules and settings`
+        : `Java classes cannot be loaded: use ${ACL_AUTHORIZER}, the only supported authorizer`;
     throw new ConfigError(`${CLASS_KEY}: ${why}`, CLASS_KEY);
   }
   const elsewhere = text(OTHER_ZOOKEEPER);
   if (elsewhere !== undefined && elsewhere !== text('zookeeper.connect')) {
     throw new ConfigError(
-      `${OTHER_ZOOKEEPER}: ACLs in another ZooKeeper than that of zookeeper.connect are not supported: copy them there, and remove it`,
+      `${OTHER_ZOOKEEPER}: a separate ZooKeeper for ACLs is not supported: copy the ACLs to the one in zookeeper.connect, and remove this setting`,
       OTHER_ZOOKEEPER,
     );
   }
   const everyone = text(ALLOW_EVERYONE)?.toLowerCase() ?? 'false';
   if (everyone !== 'true' && everyone !== 'false') {
-    throw new ConfigError(`${ALLOW_EVERYONE}: give true or false`, ALLOW_EVERYONE);
+    throw new ConfigError(`${ALLOW_EVERYONE}: must be true or false`, ALLOW_EVERYONE);
   }
   return { superUsers: superUsersOf(text(SUPER_USERS) ?? ''), allowsWithoutAcls: everyone === 'true' };
 }
@@ -50,7 +50,7 @@ function superUsersOf(text: string): Set<string> {
   const odd = principals.find((principal) => !principal.includes(':'));
   if (odd === undefined) return new Set(principals);
   throw new ConfigError(
-    `${SUPER_USERS}: a principal is TYPE:NAME, such as User:${shortened(odd)}; semicolons stand between several`,
+    `${SUPER_USERS}: a principal is TYPE:NAME, such as User:${shortened(odd)}; separate principals with semicolons`,
     SUPER_USERS,
   );
 }
@@ -58,8 +58,8 @@ function superUsersOf(text: string): Set<string> {
 /** Returns a warning if one of {@link authorizerKeys} is probably misconfigured. */
 export function authorizerWarning(key: string, given: ReadonlyMap<string, string>): string | undefined {
   if ((given.get(CLASS_KEY)?.trim() ?? '') === '')
-    return `${key} has no effect, and everybody may do everything, without ${CLASS_KEY}=${ACL_AUTHORIZER}`;
+    return `${key} has no effect, and all operations are allowed, without ${CLASS_KEY}=${ACL_AUTHORIZER}`;
   if (key === SUPER_USERS && /,\s*User:/.test(given.get(key) ?? ''))
-    return `${key}: a comma is part of a name; semicolons stand between several`;
+    return `${key}: a comma is part of a name; separate principals with semicolons`;
   return undefined;
 }

@@ -192,11 +192,9 @@ function dynamicProblem(key: string, value: string | undefined, isDefault: boole
     return `${key} cannot be decoded: start the broker with the password.encoder.secret that it was set with`;
   const definition = definitionOf(key);
   if (definition === undefined) return undefined;
-  if (Object.hasOwn(allBrokerDefs, key) && !isDynamic(key))
-    return `${key} cannot be changed while brokers run`;
-  if (needsListenerPrefix(key))
-    return `${key} can be set for single listeners only: listener.name.NAME.${key}`;
-  if (isDefault && isPerBroker(key)) return `${key} can be set for single brokers only`;
+  if (Object.hasOwn(allBrokerDefs, key) && !isDynamic(key)) return `${key} cannot be changed dynamically`;
+  if (needsListenerPrefix(key)) return `${key} can only be set per listener: listener.name.NAME.${key}`;
+  if (isDefault && isPerBroker(key)) return `${key} can only be set per broker`;
   try {
     checkValue(key, definition, value);
     return undefined;
@@ -360,7 +358,7 @@ function warningsOf({ layers }: BrokerConfig, places: ReadonlyMap<string, string
     }
     if (isQuoted(value)) warnings.push(`${where}: the quotes belong to the value of ${key}: leave them out`);
     if (/^listener\.name\.[^.]*[A-Z][^.]*\.(?:.*\.)?(?:ssl|sasl|reauth)\./.test(key)) {
-      warnings.push(`${where}: ${key} has no effect: write the listener's name in small letters`);
+      warnings.push(`${where}: ${key} has no effect: write the listener's name in lowercase`);
     } else if (authorizerKeys.includes(key)) {
       const warning = authorizerWarning(key, layers.static);
       if (warning !== undefined) warnings.push(`${where}: ${warning}`);

@@ -70,7 +70,7 @@ async function byAddress(
     }
     const addresses = await net.resolve(host).catch((cause: unknown) => {
       throw new ConfigError(
-        `max.connections.per.ip.overrides: the address of ${host} cannot be found (${String(cause)}): correct it or give the address`,
+        `max.connections.per.ip.overrides: cannot resolve ${host} (${String(cause)}): correct the name or use an IP address`,
         'max.connections.per.ip.overrides',
       );
     });

@@ -19,18 +19,18 @@ export const groupDefs = {
     'consumer.session.timeout.ms',
     45_000,
     1,
-    'After how long without a heartbeat a member of the consumer protocol is removed.',
+    'Time without a heartbeat after which a member of the consumer protocol is removed.',
   ),
   'share.auto.offset.reset': string('latest', {
     valid: shareStart,
     synonyms: [{ name: 'streamkeeper.share.auto.offset.reset' }],
-    doc: 'Where a share group begins in a partition that it has never read.',
+    doc: 'Where a share group starts in a partition that it has never read.',
   }),
   'share.delivery.count.limit': inherited(
     'share.delivery.count.limit',
     5,
     2,
-    'How often a record is delivered before it is given up.',
+    'Maximum number of delivery attempts for a record.',
   ),
   'share.heartbeat.interval.ms': inherited(
     'share.heartbeat.interval.ms',
@@ -46,20 +46,20 @@ export const groupDefs = {
     'share.partition.max.record.locks',
     2000,
     100,
-    'Most records of one partition that are in flight.',
+    'Maximum number of in-flight records per partition.',
   ),
   'share.record.lock.duration.ms': inherited(
     'share.record.lock.duration.ms',
     30_000,
     1000,
-    'How long a member has a record before it is delivered again.',
+    'How long a member holds the lock on a record before it is redelivered.',
   ),
   'share.renew.acknowledge.enable': bool(true, { doc: 'Whether members may renew their locks.' }),
   'share.session.timeout.ms': inherited(
     'share.session.timeout.ms',
     45_000,
     1,
-    'After how long without a heartbeat a member of a share group is removed.',
+    'Time without a heartbeat after which a member of a share group is removed.',
   ),
 };
 

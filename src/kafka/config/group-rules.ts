@@ -50,7 +50,9 @@ export function hasGroupConfigs({ groupCoordinatorRebalanceProtocols: served }: 
 export function groupWarnings(config: BrokerValues, checked: Checked): string[] {
   const warnings = groupBounds.flatMap((bounded) => outOfBounds(bounded, checked) ?? []);
   if (!config.groupCoordinatorRebalanceProtocols.includes('classic'))
-    warnings.push('group.coordinator.rebalance.protocols should have classic: such groups are always served');
+    warnings.push(
+      'group.coordinator.rebalance.protocols should include classic: that protocol is always enabled',
+    );
   for (const kind of heartbeatKinds) {
     const [session, heartbeat] = [`group.${kind}.session.timeout.ms`, `group.${kind}.heartbeat.interval.ms`];
     if (numberAt(checked, session) > numberAt(checked, heartbeat)) continue;
@@ -62,7 +64,7 @@ export function groupWarnings(config: BrokerValues, checked: Checked): string[] 
   for (const name of Array.isArray(named) ? named : []) {
     if (isAssignor(name)) continue;
     warnings.push(
-      `group.consumer.assignors: ${name} is left out, for classes are not loaded: there are ${ASSIGNORS.join(' and ')}`,
+      `group.consumer.assignors: ${name} is ignored because Java classes cannot be loaded: the available assignors are ${ASSIGNORS.join(' and ')}`,
     );
   }
   return warnings;

@@ -10,17 +10,17 @@ export const topicDefs = {
   'cleanup.policy': list('delete', {
     valid: oneOf('compact', 'delete'),
     synonyms: [{ name: 'log.cleanup.policy' }],
-    doc: 'What happens to old segments: delete drops them by age and size, compact keeps the latest record of every key; both may be given.',
+    doc: 'Retention policy: delete removes old segments by age and size, compact keeps the latest record of every key; both may be set.',
   }),
   'compression.gzip.level': int(-1, {
     valid: levelOrDefault(1, 9),
     synonyms: [{ name: 'compression.gzip.level' }],
-    doc: "Level of gzip where compression.type makes the broker compress; -1 is the library's default.",
+    doc: "The gzip level, if compression.type makes the broker compress; -1 is the library's default.",
   }),
   'compression.lz4.level': int(9, {
     valid: between(1, 17),
     synonyms: [{ name: 'compression.lz4.level' }],
-    doc: 'Level of lz4 where compression.type makes the broker compress.',
+    doc: 'The lz4 level, if compression.type makes the broker compress.',
   }),
   'compression.type': string('producer', {
     valid: oneOf('uncompressed', 'zstd', 'lz4', 'snappy', 'gzip', 'producer'),
@@ -30,12 +30,12 @@ export const topicDefs = {
   'compression.zstd.level': int(3, {
     valid: between(-131_072, 22),
     synonyms: [{ name: 'compression.zstd.level' }],
-    doc: 'Level of zstd where compression.type makes the broker compress.',
+    doc: 'The zstd level, if compression.type makes the broker compress.',
   }),
   'delete.retention.ms': long(86_400_000, {
     valid: atLeast(0),
     synonyms: [{ name: 'log.cleaner.delete.retention.ms' }],
-    doc: 'How long deletion markers and transaction markers stay in a compacted log; a reader from the start has this long to see them.',
+    doc: 'How long tombstones and transaction markers stay in a compacted log; a consumer that reads from the start has this long to see them.',
   }),
   'file.delete.delay.ms': long(60000, {
     valid: atLeast(0),
@@ -59,7 +59,7 @@ export const topicDefs = {
   'index.interval.bytes': int(4096, {
     valid: atLeast(0),
     synonyms: [{ name: 'log.index.interval.bytes' }],
-    doc: 'How many bytes of records lie between two entries of the offset index.',
+    doc: 'Bytes of records between two entries of the offset index.',
   }),
   'leader.replication.throttled.replicas': list('', {
     valid: throttledReplicas,
@@ -78,12 +78,12 @@ export const topicDefs = {
   'max.compaction.lag.ms': long(MAX_LONG, {
     valid: atLeast(1),
     synonyms: [{ name: 'log.cleaner.max.compaction.lag.ms' }],
-    doc: 'The longest time that a record may stay out of compaction.',
+    doc: 'Maximum time that a record stays ineligible for compaction.',
   }),
   'max.message.bytes': int(1_048_588, {
     valid: atLeast(0),
     synonyms: [{ name: 'message.max.bytes' }],
-    doc: 'Largest record batch, as it is after compression.',
+    doc: 'Maximum size of a record batch, after compression.',
   }),
   'message.downconversion.enable': bool(true, {
     importance: 'LOW',
@@ -113,26 +113,26 @@ export const topicDefs = {
   'message.timestamp.type': string('CreateTime', {
     valid: oneOf('CreateTime', 'LogAppendTime'),
     synonyms: [{ name: 'log.message.timestamp.type' }],
-    doc: 'Whose time a record carries: its creation (CreateTime) or its arrival at the broker (LogAppendTime).',
+    doc: "Whether a record's timestamp is its creation time (CreateTime) or the time the broker appended it (LogAppendTime).",
   }),
   'min.cleanable.dirty.ratio': double(0.5, {
     valid: between(0, 1),
     synonyms: [{ name: 'log.cleaner.min.cleanable.ratio' }],
-    doc: 'Share of a compacted log that must be uncleaned before cleaning starts.',
+    doc: 'Fraction of a compacted log that must be uncleaned before cleaning starts.',
   }),
   'min.compaction.lag.ms': long(0, {
     valid: atLeast(0),
     synonyms: [{ name: 'log.cleaner.min.compaction.lag.ms' }],
-    doc: 'The shortest time that a record stays out of compaction.',
+    doc: 'Minimum time that a record stays uncompacted.',
   }),
   'min.insync.replicas': int(1, {
     valid: atLeast(1),
     synonyms: [{ name: 'min.insync.replicas' }],
-    doc: 'How many replicas must have a write before acks=all is answered; with fewer in sync the write fails.',
+    doc: 'Minimum number of replicas that must have a write before it is acknowledged with acks=all; with fewer in sync the write fails.',
   }),
   preallocate: bool(false, {
     synonyms: [{ name: 'log.preallocate' }],
-    doc: 'Whether a new segment file gets its full size at once.',
+    doc: 'Whether new segment files are preallocated at their full size.',
   }),
   'remote.log.copy.disable': bool(false, { doc: 'Makes tiered data read-only.' }),
   'remote.log.delete.on.disable': bool(false, {
@@ -141,7 +141,7 @@ export const topicDefs = {
   'remote.storage.enable': bool(false, { doc: 'Whether the topic uses tiered storage.' }),
   'retention.bytes': long(-1, {
     synonyms: [{ name: 'log.retention.bytes' }],
-    doc: 'Size of a partition beyond which old segments are dropped, with cleanup policy delete; -1 is no limit.',
+    doc: 'Partition size above which old segments are deleted, with cleanup policy delete; -1 means no limit.',
   }),
   'retention.ms': long(604_800_000, {
     valid: atLeast(-1),
@@ -150,7 +150,7 @@ export const topicDefs = {
       { name: 'log.retention.minutes', unitMs: MINUTE_MS },
       { name: 'log.retention.hours', unitMs: HOUR_MS },
     ],
-    doc: 'Age beyond which segments are dropped, with cleanup policy delete; -1 is no limit.',
+    doc: 'Age at which segments are deleted, with cleanup policy delete; -1 means no limit.',
   }),
   'segment.bytes': int(1_073_741_824, {
     valid: atLeast(14),
@@ -165,15 +165,15 @@ export const topicDefs = {
   'segment.jitter.ms': long(0, {
     valid: atLeast(0),
     synonyms: [{ name: 'log.roll.jitter.ms' }, { name: 'log.roll.jitter.hours', unitMs: HOUR_MS }],
-    doc: 'Random part by which rolling by time comes earlier, so that segments do not roll all at once.',
+    doc: 'Maximum random jitter subtracted from segment.ms, so that segments do not all roll at once.',
   }),
   'segment.ms': long(604_800_000, {
     valid: atLeast(1),
     synonyms: [{ name: 'log.roll.ms' }, { name: 'log.roll.hours', unitMs: HOUR_MS }],
-    doc: 'Age at which a segment is rolled although it is not full.',
+    doc: 'Age at which a segment is rolled even if it is not full.',
   }),
   'unclean.leader.election.enable': bool(false, {
     synonyms: [{ name: 'unclean.leader.election.enable' }],
-    doc: 'Whether a replica that is not in sync may become leader as a last resort, at the price of lost records.',
+    doc: 'Whether a replica that is not in sync may become leader as a last resort, which can lose records.',
   }),
 };

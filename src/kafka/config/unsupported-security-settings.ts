@@ -23,13 +23,9 @@ export function rejectUnsupportedSecuritySettings(config: BrokerConfig): void {
       refuseForeignClasses(config, listenerName);
   }
   const settings = [
-    ['create.topic.policy.class.name', config.createTopicPolicyClassName !== null, 'rules for new topics'],
-    [
-      'alter.config.policy.class.name',
-      config.alterConfigPolicyClassName !== null,
-      'rules for configurations',
-    ],
-    ['client.quota.callback.class', config.clientQuotaCallbackClass !== null, 'quotas of a class of yours'],
+    ['create.topic.policy.class.name', config.createTopicPolicyClassName !== null, 'a topic creation policy'],
+    ['alter.config.policy.class.name', config.alterConfigPolicyClassName !== null, 'a configuration policy'],
+    ['client.quota.callback.class', config.clientQuotaCallbackClass !== null, 'a custom quota callback'],
   ] as const;
   for (const [key, isAskedFor, what] of settings) {
     if (isAskedFor)
@@ -66,7 +62,10 @@ function refuseForeignClasses(config: BrokerConfig, listenerName: string): void 
     if (!value || value === securityDefs[key].defaultText) continue;
     const name = own.has(key) ? listenerPrefix(listenerName) + key : key;
     throw new ConfigError(
-      `${name} names ${shortened(value)}, which is not supported, as no classes of Java are loaded: remove it` +
+      `${name} names ${shortened(value)}, which is not supported because Java classes cannot be loaded: remove it` +
+        (key === 'security.providers'
+          ? ''
+          : '; use ssl.principal.mapping.rules to map certificates to users') +
         (key === 'security.providers' ? '' : '; ssl.principal.mapping.rules makes users of certificates'),
       name,
     );

@@ -129,7 +129,7 @@ class CommandQueue {
         if (this.#closed) return null;
         // A dead broker soon disappears from ZooKeeper, so log only the first failure.
         if (tries === 1) {
-          this.#env.log.warn('the controller does not reach a broker; trying again until it is gone', {
+          this.#env.log.warn('the controller cannot reach a broker; retrying while it is registered', {
             broker: this.#brokerId,
             command: command.kind,
             reason: errorMessage(error),

@@ -25,10 +25,13 @@ export async function shutDownBroker(
   const known = context.brokers.get(brokerId);
   if (known === undefined) return { errorCode: ErrorCode.BROKER_NOT_AVAILABLE, remaining: [] };
   if (brokerEpoch !== unknownBrokerEpoch && brokerEpoch < known.epoch) {
-    log.info('refused the controlled shutdown of an earlier registration', { broker: brokerId, brokerEpoch });
+    log.info('rejected a controlled shutdown request with a stale broker epoch', {
+      broker: brokerId,
+      brokerEpoch,
+    });
     return { errorCode: ErrorCode.STALE_BROKER_EPOCH, remaining: [] };
   }
-  log.info('a broker shuts down', { broker: brokerId });
+  log.info('a broker is shutting down', { broker: brokerId });
   context.shuttingDown.add(brokerId);
   const led: PartitionContext[] = [];
   const followed: PartitionContext[] = [];

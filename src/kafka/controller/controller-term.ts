@@ -384,7 +384,7 @@ export class ControllerTerm {
     await this.#replicas.move(replicas, 'online');
     await this.#partitions.electForOffline();
     // Deferred, because other brokers that stopped or restarted at the same time are still in ISRs.
-    this.#parts.enqueue('moves go on', () => this.#reassignments.brokersStarted(ids));
+    this.#parts.enqueue('resume reassignments', () => this.#reassignments.brokersStarted(ids));
     await this.#deletion.resume(new Set(replicas.map(({ partition }) => partition.topic)));
   }
 
@@ -522,7 +522,7 @@ export class ControllerTerm {
       return stored;
     } catch (error) {
       if (!(error instanceof MalformedError)) throw error;
-      this.#parts.log.error('ignoring a topic until its znode is put right', { topic: name, error });
+      this.#parts.log.error('ignoring a topic until its znode is fixed', { topic: name, error });
       return null;
     }
   }
@@ -576,10 +576,10 @@ export class ControllerTerm {
     const { channel, enqueue } = this.#parts;
     batch.send((brokerId, command, done) => channel.send(brokerId, command, done), {
       leaderAndIsrDone: (brokerId, result) =>
-        enqueue('LeaderAndIsr answered', () => this.#leaderAndIsrDone(brokerId, result)),
+        enqueue('LeaderAndIsr response', () => this.#leaderAndIsrDone(brokerId, result)),
       replicasDeleted: (brokerId, result) => {
         if (result.partitions.length === 0) return;
-        enqueue('StopReplica answered', () => this.#deletion.replicasDeleted(brokerId, result));
+        enqueue('StopReplica response', () => this.#deletion.replicasDeleted(brokerId, result));
       },
     });
   }

@@ -357,7 +357,7 @@ export class Controller {
       try {
         await this.#options.store.election.resign(term.context.epochZkVersion);
       } catch (error) {
-        this.#log.error('cannot give up /controller', { error });
+        this.#log.error('cannot release /controller', { error });
       }
     }
     this.#retry?.cancel();

@@ -32,7 +32,7 @@ export async function alterIsrs(
   const { context, log } = machines;
   const { brokerId, brokerEpoch } = command;
   if (context.brokers.get(brokerId)?.epoch !== brokerEpoch) {
-    log.info('refused AlterPartition of an unknown or earlier registration', {
+    log.info('rejected AlterPartition with an unknown or stale broker epoch', {
       broker: brokerId,
       brokerEpoch,
     });
@@ -50,7 +50,7 @@ export async function alterIsrs(
     known.push(partition);
     const verdict = validate(context, partition, brokerId, asked);
     if ('errorCode' in verdict) {
-      log.info('refused a change of an ISR', {
+      log.info('rejected an ISR change', {
         partition: partitionName(partition),
         leader: brokerId,
         errorCode: verdict.errorCode,
@@ -174,9 +174,9 @@ async function write(
       return;
     }
     const errorCode = isConflict ? ErrorCode.INVALID_UPDATE_VERSION : ErrorCode.UNKNOWN_SERVER_ERROR;
-    log.info('a change of an ISR was not written', {
+    log.info('an ISR change was not written', {
       partition: partitionName(partition),
-      reason: result?.kind === 'failed' ? result.reason : 'its state has another version',
+      reason: result?.kind === 'failed' ? result.reason : 'the partition state has a different version',
     });
     responses.set(asked, toResponse(asked, { errorCode }, partition));
   });

@@ -65,7 +65,7 @@ export class LeaderElections {
       request = await this.#admin.preferredElection(watch);
     } catch (error) {
       if (!(error instanceof MalformedError)) throw error;
-      log.error('dropping a request for preferred leaders that cannot be read', { error });
+      log.error('dropping a malformed preferred leader election request', { error });
       await this.#admin.removePreferredElection(context.epochZkVersion);
       return;
     }
@@ -76,7 +76,7 @@ export class LeaderElections {
       ({ errorCode }) => errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.ELECTION_NOT_NEEDED,
     );
     if (failed.length > 0)
-      log.warn('preferred leaders were not elected as asked for in ZooKeeper', { failed });
+      log.warn('the preferred leader election requested in ZooKeeper failed for some partitions', { failed });
     await this.#admin.removePreferredElection(context.epochZkVersion);
   }
 
@@ -101,7 +101,7 @@ export class LeaderElections {
       if (elsewhere.length * 100 <= partitions.length * percentage) continue;
       const able = elsewhere.filter((partition) => this.#canPreferredLead(partition));
       if (able.length === 0) continue;
-      log.info('giving leaderships back to their preferred broker', { broker, partitions: able.length });
+      log.info('moving leadership back to the preferred replica', { broker, partitions: able.length });
       await states.moveOnline(able, { kind: 'preferred' });
     }
   }

@@ -150,7 +150,7 @@ export class PartitionStates {
       const elected = firstLeadership(context.onlineReplicas(partition));
       if (elected === null) {
         const replicas = partition.assignment.replicas.join(', ');
-        failures.set(partition, `no replica of the new partition is alive, of ${replicas}`);
+        failures.set(partition, `none of the new partition's replicas (${replicas}) is alive`);
       } else candidates.push({ partition, elected, recipients: elected.isr });
     });
     const results = await topics.createPartitionStates(candidates.map(this.#toWrite), context.epochZkVersion);
@@ -207,7 +207,7 @@ export class PartitionStates {
         else failures.set(candidate.partition, result?.reason ?? 'no result');
       });
       if (conflicts.length > 0)
-        log.info('electing again: states changed meanwhile', { count: conflicts.length });
+        log.info('retrying the election: partition states changed concurrently', { count: conflicts.length });
       remaining = conflicts;
     }
     return elected;
@@ -298,7 +298,7 @@ export class PartitionStates {
   }
 
   #logFailure(partition: PartitionContext, reason: string): void {
-    this.#parts.log.error('a partition did not change its state', {
+    this.#parts.log.error('partition state change failed', {
       partition: partitionName(partition),
       phase: partition.phase,
       reason,

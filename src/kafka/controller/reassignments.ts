@@ -100,7 +100,7 @@ export class Reassignments {
     const outcomes = await this.#takeUp(request.partitions);
     const failed = outcomes.filter(({ errorCode }) => errorCode !== ErrorCode.NONE);
     if (failed.length > 0) {
-      log.warn('replicas cannot be moved as asked for in ZooKeeper', { failed });
+      log.warn('the reassignment requested in ZooKeeper failed for some partitions', { failed });
       await this.#removeRequest((item) =>
         failed.some(({ topic, partition }) => topic === item.topic && partition === item.partition),
       );
@@ -193,10 +193,7 @@ export class Reassignments {
     const isr = (await topics.partitionState(partition.topic.name, partition.partition))?.isr ?? [];
     const going = isr.filter(goes);
     if (going.length === 0 || isr.some((id) => !goes(id) && context.isOnline(id, partition))) return null;
-    return (
-      `Only the replicas on [${going.join(', ')}], which would go, are in sync: wait until another one has ` +
-      'caught up, or keep one of them.'
-    );
+    return `Only the replicas on [${going.join(', ')}], which would be removed, are in sync: wait until another one has caught up, or keep one of them.`;
   }
 
   /** The assignment that a request leads to; null when there is nothing to cancel. */
@@ -240,7 +237,7 @@ export class Reassignments {
       return true;
     } catch (error) {
       if (!(error instanceof ReassignmentError)) throw error;
-      this.#machines.log.error('a reassignment came to a stop', {
+      this.#machines.log.error('a reassignment stopped', {
         partition: partitionName(partition),
         reason: error.message,
       });
@@ -383,7 +380,7 @@ export class Reassignments {
     const { topic } = partition;
     for (;;) {
       const stored = await topics.assignment(topic.name);
-      if (stored === null) throw new ReassignmentError('the topic has gone from ZooKeeper');
+      if (stored === null) throw new ReassignmentError('the topic no longer exists in ZooKeeper');
       const partitions = new Map(stored.partitions);
       for (const other of topic.partitions.values()) partitions.set(other.partition, other.assignment);
       partitions.set(partition.partition, assignment);
@@ -409,7 +406,7 @@ export class Reassignments {
       return await this.#admin.reassignment(watch);
     } catch (error) {
       if (!(error instanceof MalformedError)) throw error;
-      this.#machines.log.error('dropping a request to move replicas that cannot be read', { error });
+      this.#machines.log.error('dropping a malformed reassignment request', { error });
       await this.#admin.removeReassignment(this.#machines.context.epochZkVersion);
       return null;
     }

@@ -152,7 +152,7 @@ export class ReplicaStates {
   }
 
   #logFailure(replica: Replica, reason: string): void {
-    this.#parts.log.error('a replica did not change its state', {
+    this.#parts.log.error('replica state change failed', {
       partition: partitionName(replica.partition),
       broker: replica.brokerId,
       phase: replicaPhase(replica),

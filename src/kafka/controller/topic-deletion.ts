@@ -34,7 +34,7 @@ export class TopicDeletion {
     for (const topic of topics) {
       if (topic.deletion === 'none' || topic.deletionIneligible) continue;
       topic.deletionIneligible = true;
-      this.#parts.log.info('the deletion of a topic has to wait', { topic: topic.name, reason });
+      this.#parts.log.info('topic deletion is postponed', { topic: topic.name, reason });
     }
   }
 

@@ -66,7 +66,10 @@ export class UnseenRestarts {
     if (findings.length === 0) return;
     const staying = findings.flatMap((finding) => finding.staying);
     this.#leaving = findings.flatMap((finding) => finding.leaving);
-    log.info('replicas restarted unseen', { leaving: this.#leaving.length, alone: staying.length });
+    log.info('found replicas that restarted without a controller noticing', {
+      leaving: this.#leaving.length,
+      alone: staying.length,
+    });
     for (const { brokerId, partition } of this.#leaving) context.setOnFailedDir(brokerId, partition, true);
     const led = staying.filter(({ brokerId, partition }) => partition.leadership?.leader === brokerId);
     await partitions.reelect(led.map(({ partition }) => partition));

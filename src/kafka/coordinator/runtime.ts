@@ -261,7 +261,7 @@ export class CoordinatorRuntime<R, T, S extends CoordinatorShard<R, T>> {
         if (!isLoading()) return;
         if ('error' in chunk) {
           if (chunk.error !== ErrorCode.KAFKA_STORAGE_ERROR) {
-            this.fail(partition, `reading the log gives error ${chunk.error}`);
+            this.fail(partition, `reading the log failed with error ${chunk.error}`);
             return;
           }
           this.loadAgainFrom(partition, offset);
@@ -295,7 +295,7 @@ export class CoordinatorRuntime<R, T, S extends CoordinatorShard<R, T>> {
    */
   private loadAgainFrom(partition: Partition<R, T, S>, offset: number | undefined): void {
     const { log, timers } = this.options;
-    log.warn('reading a coordinator partition again in a moment', { partition: partition.index, offset });
+    log.warn('will retry loading a coordinator partition', { partition: partition.index, offset });
     timers.after(READ_RETRY_MS, () => {
       if (partition.status === 'loading') void this.loadInOrder(partition, offset);
     });

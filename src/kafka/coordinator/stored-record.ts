@@ -23,7 +23,7 @@ export function valueReader(buffer: Buffer, schema: Message): { reader: ByteRead
   const reader = new ByteReader(buffer);
   const version = reader.int16();
   if (!hasVersion(schema.versions, version)) {
-    throw new MalformedError(`${schema.name} has version ${version}, which is not known here`);
+    throw new MalformedError(`${schema.name} has unsupported version ${version}`);
   }
   return { reader, version };
 }

@@ -21,7 +21,8 @@ const KEEP_RECORDS: Settings = new Map([
   ['log.retention.ms', '-1'],
   ['log.retention.bytes', '-1'],
 ]);
-const ZNODE_REMEDY = "write the znode anew with zookeeper-shell, or delete it to go by the broker's file";
+const ZNODE_REMEDY =
+  "rewrite the znode with zookeeper-shell, or delete it to use the broker's properties file";
 
 /** Applies a change of the broker's configuration. */
 export type ConfigChangeListener = (config: BrokerConfig, before: BrokerConfig) => void | Promise<void>;
@@ -80,8 +81,8 @@ export class DynamicConfig {
         throw new ConfigError(`in ZooKeeper below /config/brokers: ${error.message}${remedy}`, error.key);
       }
       const instead = isStarting
-        ? 'nothing is removed by retention until it is mended'
-        : 'what was before holds';
+        ? 'retention is suspended until it is fixed'
+        : 'the previous configuration stays in effect';
       this.log.error(`dynamic configuration cannot be used; ${instead}`, { reason: error.message });
       if (!isStarting) return;
       this.config = withDynamicConfig(before, KEEP_RECORDS, KEEP_RECORDS).config;
@@ -95,13 +96,13 @@ export class DynamicConfig {
     const reason = stored.message;
     if (this.isStarting && isSecured(this.config)) {
       throw new ConfigError(
-        `${reason}, and a secured broker does not start without the settings that stood there: ${ZNODE_REMEDY}`,
+        `${reason}, and a secured broker does not start without the settings stored there: ${ZNODE_REMEDY}`,
       );
     }
     const text =
       otherwise === KEEP_RECORDS
-        ? 'the configuration of brokers cannot be read: nothing is removed by retention until it is written anew'
-        : 'the configuration of brokers cannot be read: what was before holds, but not beyond a restart';
+        ? 'the dynamic broker configuration cannot be read: retention is suspended until it is rewritten'
+        : 'the dynamic broker configuration cannot be read: the previous configuration stays in effect until a restart';
     this.log.error(text, { reason, remedy: ZNODE_REMEDY });
     return otherwise;
   }

@@ -96,7 +96,7 @@ export class FollowedConfigs implements Followed<ConfigChange> {
   private async pairsOf(user: string): Promise<string[]> {
     const clients = await this.configs.clientsOf(user).catch((error: unknown) => {
       if (!isZooKeeperError(error, 'NOAUTH')) throw error;
-      this.log.error('the quotas of the clients of a user cannot be read', { user });
+      this.log.error("cannot read the quotas of a user's clients", { user });
       return [];
     });
     return clients.map((client) => `${user}/clients/${client}`);
@@ -106,7 +106,8 @@ export class FollowedConfigs implements Followed<ConfigChange> {
     const config = await this.configs.get(type, entity).catch((error: unknown) => {
       // Also clear the config on NOAUTH: an old password must not stay valid.
       if (!(error instanceof MalformedError) && !isZooKeeperError(error, 'NOAUTH')) throw error;
-      const text = 'the configuration of an entity cannot be read: it has none until it is written anew';
+      const text =
+        'the configuration of an entity cannot be read: it is treated as empty until it is rewritten';
       this.log.error(text, { type, entity, reason: error.message });
       return new Map<string, string>();
     });

@@ -40,9 +40,12 @@ export class GroupConfigs {
 
   /** Logs an invalid group config, which was written to ZooKeeper directly. */
   setUnusable(groupId: string, reason: string): void {
-    this.log.error('the configuration of a group cannot be used: what was before holds until it is mended', {
-      groupId,
-      reason,
-    });
+    this.log.error(
+      'the configuration of a group cannot be used: the previous configuration stays in effect until it is fixed',
+      {
+        groupId,
+        reason,
+      },
+    );
   }
 }

@@ -31,7 +31,7 @@ export async function renewStoredPasswords(
     change.entity,
     new Map([...stored, ...asStored(env.random, config, opened)]),
   );
-  env.log.info('encoded passwords with the new secret: password.encoder.old.secret can go', {
+  env.log.info('encoded passwords with the new secret: password.encoder.old.secret can be removed', {
     keys: [...opened.keys()],
   });
 }

@@ -63,7 +63,7 @@ export class TopicConfigs {
    */
   setUnusable(topic: string, reason: string): void {
     this.log.error(
-      'the configuration of a topic cannot be used: nothing of it is removed until it is mended',
+      'the configuration of a topic cannot be used: none of its records are deleted until it is fixed',
       {
         topic,
         reason,

@@ -87,7 +87,7 @@ export class BrokerCommands implements CommandTarget {
       const own = replicas.lookup(state);
       if (isRefused(own) || own.leaderEpoch >= state.leaderEpoch) continue;
       const { topic, partition } = state;
-      log.info('other brokers have the replicas of a partition by now', { topic, partition });
+      log.info('a partition has been reassigned to other brokers', { topic, partition });
       replicas.abandon(state);
     }
   }
@@ -98,7 +98,7 @@ export class BrokerCommands implements CommandTarget {
     partitions: readonly object[],
   ): void {
     const { log } = this.parts;
-    log.debug(`carrying out ${name}`, { controllerId, controllerEpoch, partitions: partitions.length });
+    log.debug(`handling ${name}`, { controllerId, controllerEpoch, partitions: partitions.length });
     if (!log.isEnabled('trace')) return;
     for (const state of partitions) log.trace(`${name} of a partition`, { controllerEpoch, ...state });
   }
@@ -112,7 +112,7 @@ export class BrokerCommands implements CommandTarget {
       // A larger epoch can arrive before this broker has seen the result of its new registration.
       if (brokerEpoch !== NO_BROKER_EPOCH && brokerEpoch < current) {
         const from = { controllerId, controllerEpoch, brokerEpoch, current };
-        this.parts.log.info('refused a command for an earlier registration of this broker', from);
+        this.parts.log.info('rejected a controller request with a stale broker epoch', from);
         return refused(ErrorCode.STALE_BROKER_EPOCH);
       }
       return apply();

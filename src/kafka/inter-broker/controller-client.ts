@@ -72,7 +72,7 @@ export class ControllerClient {
   async alterPartition(command: AlterPartitionCommand): Promise<AlterPartitionResult> {
     for (;;) {
       const result = await this.tryAlterPartition(command);
-      if (this.closed) throw new ControllerClientClosedError('the broker stops');
+      if (this.closed) throw new ControllerClientClosedError('the broker is stopping');
       if (result !== null && result.errorCode !== ErrorCode.NOT_CONTROLLER) return result;
       await this.sleep(RETRY_MS);
     }
@@ -121,7 +121,7 @@ export class ControllerClient {
       const response = await this.link.request(messages, version, encodeAlterPartition(command, version));
       return decodeAlterPartitionResult(response, command);
     } catch (error) {
-      this.env.log.info('the controller did not answer AlterPartition; trying again', {
+      this.env.log.info('the controller did not respond to AlterPartition; retrying', {
         error: String(error),
       });
       return null;
@@ -145,7 +145,9 @@ export class ControllerClient {
       });
       return { errorCode, remaining: remainingPartitions.length };
     } catch (error) {
-      this.env.log.warn('the controller did not answer the controlled shutdown', { error: String(error) });
+      this.env.log.warn('the controller did not respond to the controlled shutdown request', {
+        error: String(error),
+      });
       return { errorCode: ErrorCode.NETWORK_EXCEPTION, remaining: 0 };
     }
   }

@@ -60,7 +60,7 @@ export async function remoteHighWatermarks(
         await endsAt(parts, broker, led.slice(at, at + MAX_PARTITIONS_PER_REQUEST), ends);
       }
     } catch (error) {
-      parts.log.info('the lag of a group is not known: a leader does not answer', {
+      parts.log.info('cannot compute the lag of a group: a leader is not responding', {
         broker,
         error: String(error),
       });

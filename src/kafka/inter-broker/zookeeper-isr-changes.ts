@@ -81,7 +81,7 @@ export class ZooKeeperIsrChanges implements IsrChanges {
       (error: unknown) => {
         this.isReporting = false;
         this.unreported = new Map([...reported, ...this.unreported]);
-        this.env.log.warn('the controller cannot be told of changed ISRs yet', { error });
+        this.env.log.warn('cannot notify the controller of ISR changes yet', { error });
       },
     );
   }

@@ -86,10 +86,12 @@ export class LogDirectory {
       disk.syncDirectory(path.slice(0, path.lastIndexOf('/')) || '/');
     }
     if (disk.stat(path)?.kind !== 'directory') {
-      throw new LogDirectoryError(`${path} in log.dirs is no directory: name another one, or move it away`);
+      throw new LogDirectoryError(
+        `${path} in log.dirs is not a directory: choose another path, or move the file away`,
+      );
     }
     this.lock = disk.lock(path, () => {
-      const reason = 'another server has taken it over, while this one stood still';
+      const reason = 'another server took it over while this process was paused';
       context.failures.fail(path, 'keep the lock', new Error(reason));
     });
     if (this.lock === undefined) {
@@ -201,11 +203,11 @@ export class LogDirectory {
       const parsed = parseDirectoryName(name);
       if (parsed === undefined) {
         log.warn(
-          `Leaving ${path} alone: it is not named like the log of a partition (topic-partition). Move it away, as ` +
-            'log.dirs are for logs alone',
+          `Ignoring ${path}: it is not named like the log of a partition (topic-partition). Move it away, as ` +
+            'log.dirs should contain only logs',
         );
       } else if (parsed.kind === 'delete') this.removeLater(path, 0);
-      else if (parsed.kind === 'stray') log.warn(`Leaving ${path} alone: it is marked as ${parsed.kind}`);
+      else if (parsed.kind === 'stray') log.warn(`Ignoring ${path}: it is marked as ${parsed.kind}`);
       else found.push({ name, key: topicPartitionKey(parsed.topicPartition), parsed });
     }
     return found;

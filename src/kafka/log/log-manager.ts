@@ -275,7 +275,7 @@ export class LogManager {
     const offline = this.offlineLogDirs;
     if (!isNew && offline.length > 0) {
       throw storageError(
-        `no log is created for ${key}: its data may lie in ${offline.join(', ')}, offline now`,
+        `no log is created for ${key}: its data may be in ${offline.join(', ')}, offline now`,
       );
     }
     let failure: unknown;
@@ -390,7 +390,8 @@ export class LogManager {
     const { fileDeleteDelayMs } = this.options.configFor(topicPartition.topic);
     if (await this.unreadable.remove(key, this.directories.values(), fileDeleteDelayMs)) return;
     const offline = this.offlineLogDirs;
-    if (offline.length > 0) throw storageError(`the log of ${key} may lie in ${offline.join(', ')}, offline`);
+    if (offline.length > 0)
+      throw storageError(`the log of ${key} may be in an offline log directory: ${offline.join(', ')}`);
   }
 
   /** Marks the log of a deleted topic as stray. */
@@ -405,7 +406,7 @@ export class LogManager {
     log.rename(asideDirectoryName(log.topicPartition, 'stray', this.env.random));
     forget();
     log.abandon();
-    this.env.log.warn(`${log.directory} is not in use any more: remove it when nobody misses its records`);
+    this.env.log.warn(`${log.directory} is not in use any more: remove it if you do not need its data`);
     await this.afterLogRenamed(log);
   }
 
@@ -415,7 +416,7 @@ export class LogManager {
     forget();
     log.abandon();
     this.env.log.info(
-      `Log of ${topicPartitionKey(log.topicPartition)} is ${log.directory} until it is removed`,
+      `Log of ${topicPartitionKey(log.topicPartition)} is renamed to ${log.directory} and scheduled for deletion`,
     );
     await this.afterLogRenamed(log);
     // Only once the rename is durable: a power failure would otherwise restore the log with files missing.

@@ -88,7 +88,7 @@ export class LogTasks {
   }
 
   private removeExpiredProducers(): Promise<void> {
-    return this.forEachLog('forget idle producers', (log) => log.removeExpiredProducers());
+    return this.forEachLog('expire idle producers', (log) => log.removeExpiredProducers());
   }
 
   /**

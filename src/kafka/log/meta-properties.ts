@@ -32,7 +32,7 @@ export function readMetaProperties(disk: Disk, logDir: string): MetaProperties |
   const brokerId = values.get('broker.id');
   if (brokerId !== undefined && !/^\d+$/.test(brokerId)) {
     throw new MetaPropertiesError(
-      `${path} has broker.id=${brokerId}, which is no number: correct or remove it`,
+      `${path} has broker.id=${brokerId}, which is not a number: correct or remove it`,
     );
   }
   return {
@@ -66,7 +66,7 @@ export function checkMetaProperties(
     const meta = readMetaProperties(disk, logDir);
     if (meta?.clusterId !== undefined && meta.clusterId !== expected.clusterId) {
       throw new MetaPropertiesError(
-        `log directory ${logDir} belongs to cluster ${meta.clusterId}, and ZooKeeper is that of cluster ` +
+        `log directory ${logDir} belongs to cluster ${meta.clusterId}, but ZooKeeper has cluster id ` +
           `${expected.clusterId}: check zookeeper.connect, or use another log.dirs`,
       );
     }

@@ -37,7 +37,7 @@ export function* openLog(context: LogContext, options: OpenLogOptions): FileComp
   disk.makeDirectory(directory);
   const log = context.env.log.child({ partition: topicPartitionKey(topicPartition) });
   const topicId = new TopicIdOfLog(disk, readPartitionMetadata(disk, directory), (work) =>
-    context.failures.guardRepeatableAsync(logDir, `name the topic of ${directory}`, () =>
+    context.failures.guardRepeatableAsync(logDir, `write the topic id of ${directory}`, () =>
       context.smallWrites(logDir).run(work),
     ),
   );

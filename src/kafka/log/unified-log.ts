@@ -256,7 +256,9 @@ export class UnifiedLog {
     checkSize(analyzed, origin, this.config.segmentBytes);
     return this.guard('append', () => {
       if (this.epochs?.appended(analyzed.batches) === true)
-        this.log.warn(`Data of an old format came for ${this.directory}: its leader epochs are forgotten`);
+        this.log.warn(
+          `Records in an old format were appended to ${this.directory}: clearing its leader epoch cache`,
+        );
       const { active } = this.local.segments;
       const next = this.nextSegmentFor(analyzed);
       const positionInSegment = next === undefined ? active.sizeBytes : 0;
@@ -389,7 +391,7 @@ export class UnifiedLog {
     const { logStartOffset, logEndOffset } = this;
     const { segments } = this.local;
     const nowMs = this.context.env.clock.nowMs();
-    return this.guard('look at segments', () =>
+    return this.guard('list segments', () =>
       segmentStartsBefore({ segments, logStartOffset, logEndOffset, nowMs }, timestamp, maxOffsets),
     );
   }
@@ -499,7 +501,7 @@ export class UnifiedLog {
     if (deletable.length === segments.count) this.roll();
     const next = segments.higher(last.baseOffset);
     if (next !== undefined)
-      this.maybeIncrementLogStartOffset(next.baseOffset, `segments went because ${reason}`);
+      this.maybeIncrementLogStartOffset(next.baseOffset, `segments were deleted because ${reason}`);
     this.local.discard(deletable);
     this.removeSnapshotsOf(deletable);
     return deletable.length;

@@ -19,8 +19,8 @@ export class UnreadableLogs {
   add(log: UnreadableLog): void {
     const { topicPartition, directory, isFuture, error } = log;
     if (!isFuture) this.logs.set(topicPartitionKey(topicPartition), log);
-    const fate = isFuture ? 'the copy is given up' : 'the partition is offline here';
-    this.env.log.error(`Cannot load the log in ${directory}, which stays as it is: ${fate}`, { error });
+    const fate = isFuture ? 'the future replica is abandoned' : 'the partition is offline on this broker';
+    this.env.log.error(`Cannot load the log in ${directory}, which is left unchanged: ${fate}`, { error });
   }
 
   has(key: string): boolean {

@@ -150,8 +150,7 @@ export function decodeLeaderAndIsrResult(
   const names = new Map(command.partitions.map(({ topic, topicId }) => [topicId, topic]));
   const nameOf = (topicId: string): string => {
     const name = names.get(topicId);
-    if (name === undefined)
-      throw new MalformedError(`LeaderAndIsr is answered for unknown topic id ${topicId}`);
+    if (name === undefined) throw new MalformedError(`LeaderAndIsr response has unknown topic id ${topicId}`);
     return name;
   };
   return {

@@ -52,10 +52,13 @@ export class AcceptGate {
     };
     this.queues.set(listenerName, queue);
     if (queue.waiting.length >= MAX_HELD) {
-      this.refusals.warn('refused a connection: too many wait for max.connection.creation.rate already', {
-        client: connection.remoteHost,
-        listener: listenerName,
-      });
+      this.refusals.warn(
+        'refused a connection: too many are already throttled by max.connection.creation.rate',
+        {
+          client: connection.remoteHost,
+          listener: listenerName,
+        },
+      );
       connection.destroy();
       return;
     }
@@ -101,7 +104,7 @@ export class AcceptGate {
       first.accept();
       return;
     }
-    this.refusals.warn('refused a connection: its address is beyond its connection_creation_rate', {
+    this.refusals.warn('refused a connection: its address exceeds its connection_creation_rate', {
       client: connection.remoteHost,
       listener: listenerName,
     });

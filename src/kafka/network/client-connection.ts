@@ -326,7 +326,7 @@ export class ClientConnection implements Client, ConnectionHandler {
     if (this.closed) return;
     const { clientHost: client, listenerName: listener } = this.info;
     const reason = errorMessage(error);
-    this.options.refusals.warn('closing a connection: the rest of an answer cannot be read', {
+    this.options.refusals.warn('closing a connection: the rest of a response cannot be read', {
       client,
       listener,
       reason,
@@ -354,12 +354,12 @@ export class ClientConnection implements Client, ConnectionHandler {
     const { listenerName: listener, clientHost, clientPort } = this.info;
     const where = { listener, client: `${clientHost}:${clientPort}` };
     if (error instanceof MalformedError) {
-      this.options.refusals.warn('closing a connection: what came in is no request that can be served', {
+      this.options.refusals.warn('closing a connection: the request is malformed or unsupported', {
         ...where,
         reason: error.message,
       });
     } else {
-      log.error('closing a connection: its request met an unexpected error', {
+      log.error('closing a connection: unexpected error while handling a request', {
         ...where,
         error: error instanceof Error ? error.stack : String(error),
       });

@@ -80,12 +80,12 @@ export class RequestDispatcher {
     const { requestApiKey: apiKey, requestApiVersion: apiVersion } = header;
     const handler = this.table.get(apiKey);
     if (api === undefined || handler === undefined) {
-      throw new MalformedError(`API ${api?.name ?? apiKey} version ${apiVersion} is not served here`);
+      throw new MalformedError(`API ${api?.name ?? apiKey} version ${apiVersion} is not supported`);
     }
     if (apiVersion < handler.minVersion || apiVersion > handler.maxVersion) {
       if (apiKey === ApiKey.ApiVersions)
         return this.encode(api, handler, header, unsupportedApiVersions(), 0);
-      throw new MalformedError(`${api.name} version ${apiVersion} is not served here`);
+      throw new MalformedError(`${api.name} version ${apiVersion} is not supported`);
     }
     const request = handler.request.at(apiVersion).read(reader);
     const { correlationId, clientId } = header;

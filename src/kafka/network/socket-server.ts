@@ -231,7 +231,7 @@ export class SocketServer {
     const waiting = this.waiting.filter(({ info }) => info.listenerName === listenerName).length;
     if (waiting < Math.max(1, this.options.backlog)) return undefined;
     const limit = { 'max.connections': this.quotas.limitOfListener(listenerName), waiting };
-    return { text: 'refused a connection: there are too many, and others wait already', limit };
+    return { text: 'refused a connection: the connection limit is reached and the backlog is full', limit };
   }
 
   private serve(client: Client): void {
@@ -274,7 +274,7 @@ export class SocketServer {
       if (longest === undefined || client.idleMs(nowMs) > longest.idleMs(nowMs)) longest = client;
     }
     if (longest === undefined) return false;
-    this.refusals.warn('closing the connection that was idle for longest: there are too many', {
+    this.refusals.warn('closing the connection that was idle longest: the connection limit is reached', {
       client: longest.info.clientHost,
       'max.connections': this.quotas.limits.maxConnections,
     });

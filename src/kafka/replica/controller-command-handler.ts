@@ -239,7 +239,10 @@ export class ControllerCommandHandler {
     } catch (error) {
       if (!(error instanceof LogError)) throw error;
       const { message: reason } = error;
-      env.log.error('the log of a deleted topic is in the way', { ...topicPartition, reason });
+      env.log.error('cannot set aside the log of a deleted topic with the same name', {
+        ...topicPartition,
+        reason,
+      });
       return ErrorCode[error.error];
     }
   }

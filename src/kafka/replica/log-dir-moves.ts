@@ -318,7 +318,7 @@ function follow(future: UnifiedLog, log: UnifiedLog): void {
   future.updateHighWatermark(Math.min(log.highWatermark, future.logEndOffset));
   const logStart = Math.min(log.logStartOffset, future.highWatermark);
   if (logStart > future.logStartOffset)
-    future.maybeIncrementLogStartOffset(logStart, 'the log that it copies starts here');
+    future.maybeIncrementLogStartOffset(logStart, "the source log's start offset increased");
 }
 
 /** A future log from before a restart may have records that the log has since lost. */

@@ -163,7 +163,7 @@ function checkBatch(batch: RecordBatch, first: RecordBatch, options: ValidationO
   if (options.magic < 2 && (batch.hasProducerId || batch.isTransactional)) {
     throw new RecordsRejectedError(
       'UNSUPPORTED_FOR_MESSAGE_FORMAT',
-      `magic ${options.magic} knows no idempotent or transactional producers`,
+      `magic ${options.magic} does not support idempotent or transactional producers`,
     );
   }
   const { count = 0, lastOffsetDelta } = batch;

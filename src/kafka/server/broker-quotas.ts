@@ -78,7 +78,8 @@ export class BrokerQuotas {
         this.applyAddresses();
       },
       (error: unknown) => {
-        const text = 'a connection_creation_rate is for a host that cannot be found: set it for the address';
+        const text =
+          'cannot resolve the host of a connection_creation_rate quota: set the quota for its IP address';
         this.env.log.error(text, { host, error });
       },
     );
@@ -98,7 +99,7 @@ export class BrokerQuotas {
     if (text === undefined) return undefined;
     const limit = text.trim() === '' ? Number.NaN : Number(text);
     if (!Number.isNaN(limit)) return limit === Number.POSITIVE_INFINITY ? undefined : limit;
-    this.env.log.error('a quota is no number and does not hold until it is set anew', { entity, key, text });
+    this.env.log.error('a quota is not a number and is ignored until it is set again', { entity, key, text });
     return undefined;
   }
 }

@@ -397,7 +397,7 @@ class BrokerServer implements Broker {
       controller,
       groups,
     });
-    env.log.info('the broker serves', { brokerId, bootstrapServers: this.bootstrapServers });
+    env.log.info('the broker is ready', { brokerId, bootstrapServers: this.bootstrapServers });
   }
 
   private openLogs(): LogManager {
@@ -408,7 +408,7 @@ class BrokerServer implements Broker {
       onLogDirFailure: (logDir, partitions) => this.logDirFailed(logDir, partitions),
       onAllLogDirsFailed: () =>
         this.options.onFatal?.(
-          'all log directories have failed: free or repair the disk that the lines above name, then start the broker again',
+          'all log directories have failed: free space on or repair the disk named above, then restart the broker',
         ),
     });
     this.logs = logs;
@@ -420,7 +420,7 @@ class BrokerServer implements Broker {
     // Before registration, the controller learns of the failure from the replicas that fail to open.
     if (this.brokerEpoch < 0 || this.stores === undefined) return;
     this.stores.notifications.logDirFailed(this.brokerId).catch((error: unknown) => {
-      this.env.log.error('cannot tell the controller of a failed log directory', { logDir, error });
+      this.env.log.error('cannot notify the controller of a failed log directory', { logDir, error });
     });
   }
 
@@ -576,7 +576,7 @@ class BrokerServer implements Broker {
     });
     if (isDone !== false) return;
     env.log.warn(
-      'stopping although no other broker can lead some partitions: these are away until this one is back',
+      'controlled shutdown is incomplete: some partitions have no other eligible leader and will be offline until this broker restarts',
     );
   }
 
@@ -592,7 +592,7 @@ class BrokerServer implements Broker {
     const first = await Promise.race([stopped.then(() => channel?.idle()), late]);
     timer?.cancel();
     if (first !== 'late') return;
-    env.log.warn('ZooKeeper or a disk does not answer: leaving ZooKeeper before the logs are closed');
+    env.log.warn('ZooKeeper or a disk is not responding: closing the ZooKeeper session before the logs');
     await this.zk?.close();
     await stopped;
   }

@@ -65,7 +65,7 @@ export function createReplication(parts: ReplicationDependencies): Replication {
     // are online.
     askController() {
       stores.notifications.logDirFailed(brokerId).catch((error: unknown) => {
-        env.log.error('cannot ask the controller to tell of the replicas again', { error });
+        env.log.error('cannot ask the controller to resend the replica states', { error });
       });
     },
     guards: { ...REPLICATION_GUARDS, ...parts.guards },
@@ -110,7 +110,7 @@ function selectionOf({ replicaSelectorClass }: BrokerConfig): ReplicaSelection {
   if (replicaSelectorClass === null || replicaSelectorClass === '') return 'leader';
   if (replicaSelectorClass === RACK_AWARE_SELECTOR) return 'rack-aware';
   throw new ConfigError(
-    `replica.selector.class: there is no ${replicaSelectorClass} here, only ${RACK_AWARE_SELECTOR}; leave it out to read from leaders`,
+    `replica.selector.class: ${replicaSelectorClass} is not supported, only ${RACK_AWARE_SELECTOR}; leave it out to read from leaders`,
     'replica.selector.class',
   );
 }

@@ -105,7 +105,10 @@ export class SharePartitions {
     if ('errorCode' in replica) return replica;
     return (
       this.find(groupId, id)?.acknowledge(memberId, batches) ??
-      problem(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, 'The group has fetched nothing of this partition here.')
+      problem(
+        ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+        'The group has not fetched from this partition on this broker.',
+      )
     );
   }
 

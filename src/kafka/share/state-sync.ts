@@ -117,7 +117,7 @@ export class StateSync {
     this.step()
       .then((answer) => this.stepped(answer))
       .catch((error: unknown) => {
-        env.log.error('a share partition met an unexpected error', { ...key, error });
+        env.log.error('unexpected error in a share partition', { ...key, error });
         onLost(problem(ErrorCode.UNKNOWN_SERVER_ERROR));
       });
   }
@@ -134,7 +134,7 @@ export class StateSync {
     if (this.isStopped || answer === undefined) return;
     const { env, key, onLost } = this.parts;
     if (isCoordinatorUnavailable(answer)) {
-      env.log.warn('the coordinator of a share partition does not answer', {
+      env.log.warn('the share coordinator is not responding', {
         ...key,
         reason: answer.errorMessage,
       });
@@ -170,7 +170,7 @@ export class StateSync {
       // The state is beyond the log end. SharePartition (4.3) would skip the new records that get those
       // offsets.
       const endOffset = parts.logEndOffset();
-      parts.env.log.warn('a share group is beyond the end of a log, and goes back', {
+      parts.env.log.warn('a share group is beyond the log end offset and is reset to it', {
         ...parts.key,
         endOffset,
       });

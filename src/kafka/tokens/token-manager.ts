@@ -98,7 +98,11 @@ export class TokenManager {
       const isMade = await this.#store.create(info);
       isThere = (await this.#refresh(tokenId)) !== undefined || isMade;
     }
-    this.#env.log.info('made a delegation token', { tokenId, owner: info.owner, requester: info.requester });
+    this.#env.log.info('created a delegation token', {
+      tokenId,
+      owner: info.owner,
+      requester: info.requester,
+    });
     return this.cache.withSecret(info);
   }
 
@@ -159,7 +163,7 @@ export class TokenManager {
       if (!(error instanceof MalformedError) && !isZooKeeperError(error, 'NOAUTH')) throw error;
       const fields = { znode: tokenPath(tokenId), reason: error.message };
       this.#env.log.error(
-        'a delegation token cannot be read, and nobody logs in by it: remove its znode',
+        'a delegation token cannot be read, so it cannot be used to authenticate: remove its znode',
         fields,
       );
     }

@@ -88,7 +88,7 @@ export class ChangeFollower<Key> {
     } catch (error) {
       if (this.#isStopped) return;
       const { what } = this.#followed;
-      this.#env.log.error(`cannot read changed ${what}; trying again`, { error, retryMs: RETRY_MS });
+      this.#env.log.error(`cannot read changed ${what}; retrying`, { error, retryMs: RETRY_MS });
       this.#due = 'all';
       this.#retry = this.#env.timers.after(RETRY_MS, () => void this.#work());
     }

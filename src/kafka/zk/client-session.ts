@@ -39,7 +39,7 @@ async function connect(
   more: Partial<ZooKeeperClientOptions> = {},
 ): Promise<ZooKeeperClient> {
   const timer = env.timers.after(SILENT_MS, () => {
-    env.log.warn('waiting for ZooKeeper: check that it runs, and the address in zookeeper.connect', {
+    env.log.warn('waiting for ZooKeeper: check that it is running and that zookeeper.connect is correct', {
       connectString,
       connectTimeoutMs,
     });
@@ -66,7 +66,7 @@ export function clientSessions(env: Env, options: ZooKeeperOptions): OpenSession
         if (event === 'disconnected') listener.disconnected();
         if (event === 'expired') listener.expired();
         if (event === 'authFailed' && established) {
-          env.log.error(`the ZooKeeper session is given up: ${client.trouble}`);
+          env.log.error(`abandoning the ZooKeeper session: ${client.trouble}`);
           listener.expired();
         }
         if (event === 'connected' && established) listener.reconnected();

@@ -143,7 +143,7 @@ export class ConfigStore {
 
   #assertUnchanged(path: string, found: Znode | null, before: ReadonlyMap<string, string>): void {
     if (isDeepStrictEqual(decodeEntityConfig(path, found?.data ?? null), before)) return;
-    throw new ConfigChangedError(`${path} has been changed by somebody else`);
+    throw new ConfigChangedError(`${path} was changed concurrently`);
   }
 
   /** Returns whether the znode is gone; it stays if it has children. */
@@ -155,7 +155,7 @@ export class ConfigStore {
       if (isZooKeeperError(error, 'NOTEMPTY')) return false;
       if (isZooKeeperError(error, 'NONODE')) return true;
       if (isZooKeeperError(error, 'BADVERSION')) {
-        throw new ConfigChangedError(`${path} has been changed by somebody else`);
+        throw new ConfigChangedError(`${path} was changed concurrently`);
       }
       throw error;
     }

@@ -206,7 +206,7 @@ export class ControllerStore {
       if (isZooKeeperError(error, 'NONODE')) return null;
       if (!(error instanceof MalformedError)) throw error;
       // A corrupt znode must not prevent the election.
-      this.#env.log.warn('writing anew what is known of restarted brokers', { error });
+      this.#env.log.warn('the record of broker restarts is malformed and will be rewritten', { error });
       return { controllerEpoch: -1, brokerEpochs: null };
     }
   }

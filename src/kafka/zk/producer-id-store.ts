@@ -24,7 +24,7 @@ export class ProducerIdStore {
       const first = data === null ? 0n : decodeProducerIdBlock(data).last + 1n;
       const block = { brokerId, first, last: first + blockSize - 1n };
       if (block.last > lastProducerId) {
-        throw new Error(`all producer ids have been used: ${producerIdBlockPath} has come to its end`);
+        throw new Error(`all producer ids have been used: ${producerIdBlockPath} is exhausted`);
       }
       try {
         const encoded = encodeProducerIdBlock(block);

@@ -56,7 +56,7 @@ export function decodeInitialMessage(
     return { message: { serverId: serverIdFrom(first), addresses: undefined }, byteLength: LONG_BYTES };
   }
   if (first !== BigInt(ElectionProtocol.V1) && first !== BigInt(ElectionProtocol.V2)) {
-    throw new MalformedError(`${first} is no protocol version of election connections`);
+    throw new MalformedError(`${first} is not a known election protocol version`);
   }
   if (reader.remaining < LONG_BYTES + 4) return undefined;
   const serverId = serverIdFrom(reader.bigint64());

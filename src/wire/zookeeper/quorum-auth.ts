@@ -30,11 +30,12 @@ export function beginsWithAuthPacket(received: Buffer): boolean | undefined {
 export function decodeAuthPacket(
   received: Buffer,
 ): { status: number; token: Buffer; rest: Buffer } | undefined {
-  if (beginsWithAuthPacket(received) === false) throw new MalformedError('what came is no packet of a login');
+  if (beginsWithAuthPacket(received) === false)
+    throw new MalformedError('the received data is not an authentication packet');
   if (received.length < HEAD_BYTES) return undefined;
   const length = received.readInt32BE(HEAD_BYTES - 4);
   if (length < -1 || length > MAX_TOKEN_BYTES)
-    throw new MalformedError(`a token of ${length} bytes in a login`);
+    throw new MalformedError(`an authentication token of ${length} bytes`);
   const end = HEAD_BYTES + Math.max(length, 0);
   if (received.length < end) return undefined;
   const status = received.readInt32BE(MAGIC_BYTES);

@@ -407,7 +407,7 @@ describe('the launchers', { timeout: 120_000 }, () => {
           write('k4/meta.properties', `broker.id=${brokerId}`, 'version=0', 'cluster.id=another');
           return [`log.dirs=${dir('k4')}`];
         },
-        /k4 belongs to cluster another, and ZooKeeper is that of cluster .*: check zookeeper\.connect/,
+        /k4 belongs to cluster another, but ZooKeeper has cluster id .*: check zookeeper\.connect/,
       ],
       [
         'a log directory of another broker',

@@ -39,7 +39,7 @@ describe('commands whose servers do not answer', { timeout: 60_000 }, () => {
     [
       'streamkeeper',
       ['start', '--memory', '--kafka-port', '0', '--zookeeper-connect', NOBODY],
-      /"level":"warn".*"text":"waiting for ZooKeeper: check that it runs, and the address in zookeeper\.connect"/,
+      /"level":"warn".*"text":"waiting for ZooKeeper: check that it is running and that zookeeper\.connect is correct"/,
     ],
     [
       'kafka-topics.sh',

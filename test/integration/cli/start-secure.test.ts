@@ -91,7 +91,7 @@ it('start --secure shows no secret anywhere but in files that are its user’s a
     shown.set(path, readFileSync(path, 'utf8'));
   await daemon.stop();
   shown.set('the log', readFileSync(logFile, 'utf8'));
-  assert.match(String(shown.get('the log')), /made a delegation token/);
+  assert.match(String(shown.get('the log')), /created a delegation token/);
 
   const keys = [kept.authority, ...kept.users.map(({ identity }) => identity)].map(
     ({ key }) => key.split('\n')[2] ?? '',

@@ -152,7 +152,7 @@ describe('three brokers under load', () => {
       await Promise.all([1, 2, 3].map((id) => cluster.stop(id)));
       assert.ok(sim.nowMs - beganMs < 6000, `${sim.nowMs - beganMs} ms`);
       assert.deepEqual(
-        sim.logLines.filter(({ text }) => text.startsWith('stopping although')),
+        sim.logLines.filter(({ text }) => text.startsWith('controlled shutdown is incomplete')),
         [],
       );
     },

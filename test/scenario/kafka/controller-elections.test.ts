@@ -112,7 +112,7 @@ controllerScenario(
     await settle();
     assert.equal(leaderOf(story)[0], 2);
   },
-  ['a partition did not change its state'],
+  ['partition state change failed'],
 );
 
 controllerScenario(
@@ -134,7 +134,7 @@ controllerScenario(
     await settle();
     assert.deepEqual([leaderOf(story)[0], leaderOf(story, 1)[0]], [-1, 3]);
   },
-  ['a partition did not change its state'],
+  ['partition state change failed'],
 );
 
 controllerScenario('leaderships go back to their preferred brokers by themselves', async (story) => {
@@ -195,7 +195,7 @@ controllerScenario(
     const accepted = await alterIsr(story, 't', [3, 1, 2]);
     assert.equal(accepted.partitions[0]?.errorCode, ErrorCode.NONE);
   },
-  ['a partition did not change its state'],
+  ['partition state change failed'],
 );
 
 controllerScenario(
@@ -207,7 +207,7 @@ controllerScenario(
     const { remaining } = await one.controller.controlledShutdown(2, brokerEpoch(story, 2));
     assert.deepEqual(remaining, [{ topic: 't', partition: 0 }]);
   },
-  ['a partition did not change its state'],
+  ['partition state change failed'],
 );
 
 controllerScenario('an ISR changes as its leader asks, when it may', async (story) => {

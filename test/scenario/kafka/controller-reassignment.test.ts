@@ -135,7 +135,7 @@ for (const [name, replicas] of [
         partition: 0,
         errorCode: ErrorCode.INVALID_REPLICA_ASSIGNMENT,
         errorMessage:
-          'Only the replicas on [3], which would go, are in sync: wait until another one has caught up, or keep one of them.',
+          'Only the replicas on [3], which would be removed, are in sync: wait until another one has caught up, or keep one of them.',
       },
     ]);
     await settle();
@@ -234,7 +234,7 @@ controllerScenario(
     assert.deepEqual(await one.controller?.listReassignments(null), []);
     assert.equal(story.cluster.broker(3).replicas.size, 0);
   },
-  ['dropping a request to move replicas that cannot be read'],
+  ['dropping a malformed reassignment request'],
 );
 
 controllerScenario('only the controller moves replicas', async (story) => {

@@ -214,7 +214,7 @@ scenario(
     assert.deepEqual(cluster.broker(2).replicas.get('t-0'), { leader: 3, leaderEpoch: 1, isr: [3, 1] });
     assert.deepEqual(cluster.broker(2).metadata.image.partition('t', 0)?.offlineReplicas, []);
   },
-  ['a partition did not change its state'],
+  ['partition state change failed'],
 );
 
 scenario(
@@ -232,7 +232,7 @@ scenario(
     assert.deepEqual(one.replicas.get('t-0'), { leader: 1, leaderEpoch: 2, isr: [1] });
     assert.deepEqual(one.metadata.image.partition('t', 0)?.offlineReplicas, []);
   },
-  ['a partition did not change its state'],
+  ['partition state change failed'],
 );
 
 scenario(

@@ -85,10 +85,7 @@ describe('a secured broker', () => {
         await overwrite(cluster, entity, damage);
         await assert.rejects(cluster.startBroker(1), (error: Error) => {
           assert.equal(error.name, 'ConfigError');
-          assert.match(
-            error.message,
-            new RegExp(`^znode /config/brokers/${entity} .*: write the znode anew`),
-          );
+          assert.match(error.message, new RegExp(`^znode /config/brokers/${entity} .*: rewrite the znode`));
           assert.doesNotMatch(error.message, /secret-of/);
           return true;
         });
@@ -114,8 +111,7 @@ describe('a secured broker', () => {
     await cluster.stop(1);
     await assert.rejects(cluster.startBroker(1, { 'inter.broker.listener.name': 'PLAINTEXT' }), {
       name: 'ConfigError',
-      message:
-        /below \/config\/brokers: inter.broker.listener.name .*correct the file, or write the znode anew/,
+      message: /below \/config\/brokers: inter.broker.listener.name .*correct the file, or rewrite the znode/,
     });
   });
 
@@ -129,7 +125,10 @@ describe('a secured broker', () => {
     await replace(cluster, '1', late);
     await overwrite(cluster, '1', '{');
     await assertBobAlone(cluster, 9094);
-    assert.match(JSON.stringify(cluster.sim.logLines), /what was before holds.*znode \/config\/brokers\/1 /);
+    assert.match(
+      JSON.stringify(cluster.sim.logLines),
+      /previous configuration stays in effect.*znode \/config\/brokers\/1 /,
+    );
     await replace(cluster, '1', late);
     await cluster.stop(1);
     await cluster.startBroker(1);
@@ -209,7 +208,7 @@ describe('a broker without security', () => {
         responses.map(({ errorCode }) => errorCode),
         [-1, -1, 0],
       );
-      assert.match(responses[0]?.errorMessage ?? '', /^znode \/config\/brokers\/1 .*: write the znode anew/);
+      assert.match(responses[0]?.errorMessage ?? '', /^znode \/config\/brokers\/1 .*: rewrite the znode/);
     },
   );
 

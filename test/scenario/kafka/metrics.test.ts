@@ -235,7 +235,7 @@ story('a broker is not ready while it recovers, another has its id, or it stops'
   const says = (reason: string | undefined) => sim.runUntil(() => status?.whyNotReady() === reason);
   const starting = cluster.startBroker(2, {}, { onObserved });
   await says('the broker is recovering its logs');
-  await says('the broker is waiting to be registered and told of the cluster');
+  await says('the broker is waiting for its registration and the cluster metadata');
   await starting;
   assert.equal(await get(cluster, 2, '/ready'), 'ready\n');
 
@@ -249,7 +249,7 @@ story('a broker is not ready while it recovers, another has its id, or it stops'
   await says(undefined);
 
   const stopping = cluster.stop(2);
-  await says('the broker is stopping, and hands its partitions over');
+  await says('the broker is in controlled shutdown');
   await says('the broker is stopping');
   await stopping;
 });

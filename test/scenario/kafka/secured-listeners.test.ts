@@ -106,7 +106,7 @@ describe('a listener of SSL', () => {
     }
     await assert.rejects(userOf({}));
     assert.equal(logged(cluster, /a TLS handshake has failed/).length, 3);
-    assert.equal(logged(cluster, /none of ssl.principal.mapping.rules/).length, 1);
+    assert.equal(logged(cluster, /no rule in ssl.principal.mapping.rules/).length, 1);
   });
 
   story('exchanges its stores while connections stay', ['SSL'], async (cluster) => {
@@ -331,7 +331,7 @@ describe('a broker that cannot reach another', () => {
     const controller = await cluster.controllerId();
     cluster.kill(controller);
     await cluster.stop(3 - controller);
-    const lines = logged(cluster, /did not answer the controlled shutdown/);
+    const lines = logged(cluster, /did not respond to the controlled shutdown/);
     assert.ok(lines.length > 0);
     for (const { fields } of lines) assert.equal(typeof fields.error, 'string');
   });
@@ -385,7 +385,7 @@ describe('strangers', () => {
     slow.send(handshake);
     await cluster.sim.advance(2000);
     assert.deepEqual([open().length, slow.isClosed, member.isOpen], [0, true, true]);
-    assert.equal(logged(cluster, /to make room/).length, 10);
+    assert.equal(logged(cluster, /to admit a new one/).length, 10);
   });
 
   story(
@@ -440,7 +440,7 @@ describe('brokers', () => {
         async () => (await cluster.partitions('t'))[0]?.isr.length === 2,
       );
       assert.deepEqual([...seen].sort(), ['CONTROL User:CN=broker-1', 'SECURED User:broker']);
-      assert.deepEqual(logged(cluster, /session has ended|do not accept|refused a login/), []);
+      assert.deepEqual(logged(cluster, /did not re-authenticate|authentication failed|refused a login/), []);
     },
   );
 
@@ -452,7 +452,10 @@ describe('brokers', () => {
       void cluster.startBroker(2);
       await cluster.sim.advance(1000);
       assert.ok(
-        logged(cluster, /do not accept each other.*kafka-configs --zookeeper makes users/).length > 0,
+        logged(
+          cluster,
+          /inter-broker authentication failed.*create SCRAM users with kafka-configs --zookeeper/,
+        ).length > 0,
       );
     },
   );
@@ -464,8 +467,8 @@ describe('brokers', () => {
       [{ 'sasl.enabled.mechanisms': 'GSSAPI' }, /GSSAPI .*set sasl.enabled.mechanisms to some of PLAIN/],
       [{ 'sasl.mechanism.inter.broker.protocol': 'GSSAPI' }, /must be included in sasl.enabled.mechanisms/],
       [{ [`${OWN}.ssl.client.auth`]: 'yes' }, /yes for configuration listener.name.secured.ssl.client.auth/],
-      [{ 'ssl.keystore.location': '' }, /speaks TLS and has no key/],
-      [{ 'ssl.truststore.location': foreign }, /cannot connect to a server with them/],
+      [{ 'ssl.keystore.location': '' }, /uses TLS but has no key/],
+      [{ 'ssl.truststore.location': foreign }, /brokers with its settings cannot connect to each other/],
       [{ 'config.providers': 'env', 'ssl.key.password': `$\{env:KEY}` }, /key.password: cannot resolve/],
       [
         { 'config.providers': 'env', 'delegation.token.secret.key': `$\{env:KEY}` },

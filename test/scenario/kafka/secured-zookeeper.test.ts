@@ -118,7 +118,7 @@ describe('a broker on a secured ZooKeeper', () => {
       await using producer = await ZooKeeperProducer.connect(zk.sim.host('producer').env, options);
       await zk.boot({ password: 'other-secret' });
       await zk.sim.advance(4000);
-      assert.match(zk.logged, /the ZooKeeper session is given up: SASL authentication failed at zk:2181/);
+      assert.match(zk.logged, /abandoning the ZooKeeper session: SASL authentication failed at zk:2181/);
       await zk.boot();
       await zk.sim.advance(10_000);
       await live(zk, 'more');
@@ -130,7 +130,7 @@ describe('a broker on a secured ZooKeeper', () => {
   story('does not start as nobody, with a wrong password, or where it may not write', async (zk) => {
     await assert.rejects(brokerOf(zk, SETS_ACLS, {}), {
       name: 'ConfigError',
-      message: /^zookeeper\.set\.acl is true, but ZooKeeper would not know this broker/,
+      message: /^zookeeper\.set\.acl is true, but this broker has no ZooKeeper credentials/,
     });
     await (await brokerOf(zk, SETS_ACLS)).close();
     await assert.rejects(brokerOf(zk, {}, {}), { code: 'NOAUTH' });

@@ -72,7 +72,7 @@ describe("the JVM's trust store", () => {
     await using _ = await brokerOf(zk, settings, jvmFlags(zk));
     await requestMetadata(zk, zk.pki.client());
     await assert.rejects(requestMetadata(zk, zk.pki.foreign()), { code: 'SSL_AUTHENTICATION_FAILED' });
-    assert.doesNotMatch(zk.logged, /every authority/);
+    assert.doesNotMatch(zk.logged, /every CA/);
   });
 
   story('adds nothing to the trust store of a listener', async (zk) => {

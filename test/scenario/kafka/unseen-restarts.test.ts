@@ -177,7 +177,7 @@ controllerScenario(
     const [leader, , isr] = leadership(story);
     assert.deepEqual([leader, isr], [2, [2]]);
   },
-  ['a partition did not change its state'],
+  ['partition state change failed'],
 );
 
 controllerScenario('a move deletes nothing when its target has restarted meanwhile', async (story) => {
@@ -303,5 +303,5 @@ controllerScenario(
       [2, -1],
     );
   },
-  ['a partition did not change its state'],
+  ['partition state change failed'],
 );

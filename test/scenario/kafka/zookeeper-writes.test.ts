@@ -204,7 +204,7 @@ controllerScenario(
     await sim.advance(5000);
     assert.equal(JSON.parse(zooKeeper.data(statePath) ?? '{}').leader, 2);
   },
-  ['the controller failed', 'cannot give up /controller'],
+  ['the controller failed', 'cannot release /controller'],
 );
 
 controllerScenario('a topic is created although the folders of topics have been removed', async (story) => {

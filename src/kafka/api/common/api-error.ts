@@ -21,7 +21,7 @@ export function withText(errorCode: ErrorCode): ApiError {
 
 /** Used where Apache's message repeats the request and says that it is not authorized. */
 export function clusterAuthorizationError(operation: Operation): ApiError {
-  const text = `The request is not authorized: it takes ${pascalCase(operation)} on the cluster.`;
+  const text = `The request is not authorized: it requires ${pascalCase(operation)} on the cluster.`;
   return apiError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, text);
 }
 

@@ -43,7 +43,7 @@ export class CommandOrder {
       return false;
     }
     const client = `${connection.clientHost}:${connection.clientPort}`;
-    this.#log.warn('refused a command that the controller had sent before its last one', {
+    this.#log.warn('rejected a controller request that arrived out of order', {
       controllerId,
       controllerEpoch,
       client,

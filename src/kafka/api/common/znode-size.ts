@@ -9,6 +9,6 @@ export function configSizeError(configs: ReadonlyMap<string, string>): ApiError 
   if (bytes <= MAX_ZNODE_BYTES) return null;
   return apiError(
     ErrorCode.INVALID_CONFIG,
-    `A configuration of ${bytes} bytes does not fit into a znode of ${MAX_ZNODE_BYTES}: make its values shorter.`,
+    `A configuration of ${bytes} bytes does not fit into a znode of ${MAX_ZNODE_BYTES}: shorten its values.`,
   );
 }

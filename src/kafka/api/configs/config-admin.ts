@@ -205,10 +205,7 @@ export class ConfigAdmin {
  */
 function ofDamagedZnode(error: unknown): ApiError {
   if (!(error instanceof MalformedError)) throw error;
-  return apiError(
-    ErrorCode.UNKNOWN_SERVER_ERROR,
-    `${error.message}: write the znode anew with zookeeper-shell`,
-  );
+  return apiError(ErrorCode.UNKNOWN_SERVER_ERROR, `${error.message}: rewrite the znode with zookeeper-shell`);
 }
 
 /**

@@ -165,7 +165,7 @@ export class ClientQuotaAdmin {
     if (ip !== undefined) {
       if (names.size > 1) return invalid('An ip cannot have quotas together with user or client-id.');
       if (!(await this.#isAddress(ip)))
-        return invalid(`${ip} is no address, and no host of that name is known.`);
+        return invalid(`${ip} is not an IP address or a resolvable host name.`);
       return { type: 'ips', entity: ip, keys: ipQuotaKeys };
     }
     if (user !== undefined && clientId !== undefined) {
@@ -195,7 +195,7 @@ class BadQuotaError extends Error {
 function readQuota(key: string, text: string): number {
   const value = Number(text);
   if (text.trim() === '' || Number.isNaN(value)) {
-    throw new BadQuotaError(`The quota ${key} in ZooKeeper is no number: ${text}`);
+    throw new BadQuotaError(`The quota ${key} in ZooKeeper is not a number: ${text}`);
   }
   return value;
 }

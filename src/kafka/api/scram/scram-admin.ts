@@ -123,7 +123,7 @@ export class ScramAdmin {
       throw error;
     }
     if (before === undefined)
-      log.warn('replaced the damaged configuration of a user: set its quotas anew', { user });
+      log.warn('replaced the damaged configuration of a user: set its quotas again', { user });
     log.info('changed SCRAM credentials', { user });
     return done;
   }
@@ -133,7 +133,7 @@ export class ScramAdmin {
 const done: ApiError = { errorCode: ErrorCode.NONE, errorMessage: '' };
 
 function damaged(user: string, what: string): UserCredentials {
-  const text = `The ${what} in ZooKeeper is damaged: set the credential anew.`;
+  const text = `The ${what} in ZooKeeper is damaged: set the credential again.`;
   return { user, ...apiError(ErrorCode.UNKNOWN_SERVER_ERROR, text), credentialInfos: [] };
 }
 

@@ -42,7 +42,7 @@ export function planAssignment(spec: AssignmentSpec, random: Random): { replicas
   if (!fitsIntoZnode((spec.startPartition ?? 0) + partitions, replicationFactor)) {
     return apiError(
       ErrorCode.INVALID_PARTITIONS,
-      `An assignment of ${partitions} partitions does not fit into a znode: make topics of fewer partitions.`,
+      `An assignment of ${partitions} partitions does not fit into a znode: use fewer partitions per topic.`,
     );
   }
   const request = {

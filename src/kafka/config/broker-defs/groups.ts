@@ -15,7 +15,7 @@ export const groupsDefs = {
   'group.consumer.migration.policy': string('bidirectional', {
     valid: oneOfAnyCase('DISABLED', 'DOWNGRADE', 'UPGRADE', 'BIDIRECTIONAL'),
     internal: true,
-    doc: 'Whether groups with members change between the classic and the consumer protocol.',
+    doc: 'Whether non-empty groups can migrate between the classic and the consumer protocol.',
   }),
   'group.consumer.min.heartbeat.interval.ms': int(5000, { valid: atLeast(1) }),
   'group.consumer.min.session.timeout.ms': int(45000, { valid: atLeast(1) }),
@@ -24,7 +24,7 @@ export const groupsDefs = {
   'group.coordinator.new.enable': bool(false, { internal: true, inert: true }),
   'group.coordinator.rebalance.protocols': list('classic,consumer,share', {
     valid: oneOf('consumer', 'classic', 'share', 'unknown'),
-    doc: "Kinds of groups that are served. `classic` alone in a cluster with Apache's brokers.",
+    doc: "Enabled group protocols. Use only `classic` in a cluster with Apache's brokers.",
   }),
   'group.coordinator.threads': int(1, { valid: atLeast(1), inert: true }),
   'group.initial.rebalance.delay.ms': int(3000, {
@@ -33,7 +33,7 @@ export const groupsDefs = {
   'group.max.session.timeout.ms': int(1_800_000, {
     doc: 'Longest session timeout that members may ask for.',
   }),
-  'group.max.size': int(2_147_483_647, { valid: atLeast(1), doc: 'Most members of a group.' }),
+  'group.max.size': int(2_147_483_647, { valid: atLeast(1), doc: 'Maximum number of members in a group.' }),
   'group.min.session.timeout.ms': int(6000, { doc: 'Shortest session timeout that members may ask for.' }),
   'group.share.delivery.count.limit': int(5, { valid: between(2, 10) }),
   'group.share.enable': bool(false, { internal: true, inert: true }),
@@ -77,6 +77,6 @@ export const groupsDefs = {
 export const ownGroupsDefs = {
   'streamkeeper.share.auto.offset.reset': string('latest', {
     valid: shareStart,
-    doc: 'share.auto.offset.reset of groups that do not set it.',
+    doc: 'Default share.auto.offset.reset for groups that do not set it.',
   }),
 };

@@ -54,21 +54,21 @@ export const logDefs = {
   'log.retention.bytes': long(-1, {
     importance: 'HIGH',
     update: 'cluster-wide',
-    doc: 'Size of a partition beyond which old segments are dropped; -1 is no limit.',
+    doc: 'Partition size above which old segments are deleted; -1 means no limit.',
   }),
   'log.retention.check.interval.ms': long(300_000, { valid: atLeast(1) }),
   'log.retention.hours': int(168, {
     importance: 'HIGH',
-    doc: 'Age beyond which segments are dropped, when neither ms nor minutes is set.',
+    doc: 'Age at which segments are deleted, if neither log.retention.ms nor log.retention.minutes is set.',
   }),
   'log.retention.minutes': int(null, {
     importance: 'HIGH',
-    doc: 'Age beyond which segments are dropped; comes before hours.',
+    doc: 'Age at which segments are deleted; overrides log.retention.hours.',
   }),
   'log.retention.ms': long(null, {
     importance: 'HIGH',
     update: 'cluster-wide',
-    doc: 'Age beyond which segments are dropped; comes before minutes and hours; -1 is no limit.',
+    doc: 'Age at which segments are deleted; overrides log.retention.minutes and log.retention.hours; -1 means no limit.',
   }),
   'log.roll.hours': int(168, { valid: atLeast(1), importance: 'HIGH' }),
   'log.roll.jitter.hours': int(0, { valid: atLeast(0), importance: 'HIGH' }),
@@ -76,7 +76,7 @@ export const logDefs = {
   'log.roll.ms': long(null, {
     importance: 'HIGH',
     update: 'cluster-wide',
-    doc: 'Age at which a segment is rolled; comes before hours.',
+    doc: 'Age at which a segment is rolled; overrides log.roll.hours.',
   }),
   'log.segment.bytes': int(1_073_741_824, {
     valid: atLeast(14),
@@ -93,7 +93,7 @@ export const logDefs = {
     valid: atLeast(0),
     importance: 'HIGH',
     update: 'cluster-wide',
-    doc: 'Largest record batch, as it is after compression.',
+    doc: 'Maximum size of a record batch, after compression.',
   }),
   'num.recovery.threads.per.data.dir': int(1, {
     valid: atLeast(1),

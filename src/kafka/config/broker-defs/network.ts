@@ -6,7 +6,7 @@ export const networkDefs = {
   'advertised.listeners': string(null, {
     importance: 'HIGH',
     update: 'per-broker',
-    doc: 'Listeners as clients reach them, when that is not what listeners says.',
+    doc: 'Addresses that clients use to reach the listeners, if they differ from listeners.',
   }),
   'background.threads': int(10, {
     valid: atLeast(1),
@@ -16,7 +16,7 @@ export const networkDefs = {
   }),
   'connections.max.idle.ms': long(600_000, { doc: 'How long a connection may be idle before it is closed.' }),
   'control.plane.listener.name': string(null, { importance: 'HIGH' }),
-  'inter.broker.listener.name': string(null, { doc: 'Listener that brokers use among each other.' }),
+  'inter.broker.listener.name': string(null, { doc: 'Listener used for communication between brokers.' }),
   'listener.security.protocol.map': string(
     'SASL_SSL:SASL_SSL,PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT',
     { importance: 'LOW', update: 'per-broker', doc: 'Security protocol of each listener name.' },
@@ -40,7 +40,7 @@ export const networkDefs = {
     inert: true,
   }),
   'queued.max.request.bytes': long(-1, {
-    doc: 'Memory for requests that are coming in, wait or are being answered; -1 for no limit.',
+    doc: 'Memory limit for requests that are being received, queued or processed; -1 means no limit.',
   }),
   'queued.max.requests': int(500, { valid: atLeast(1), importance: 'HIGH', inert: true }),
   'request.timeout.ms': int(30000, { importance: 'HIGH' }),
@@ -51,7 +51,7 @@ export const networkDefs = {
   'socket.request.max.bytes': int(104_857_600, {
     valid: atLeast(1),
     importance: 'HIGH',
-    doc: 'Largest request.',
+    doc: 'Maximum size of a request.',
   }),
   'socket.send.buffer.bytes': int(102_400, { importance: 'HIGH', inert: true }),
 };

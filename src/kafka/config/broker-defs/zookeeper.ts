@@ -6,7 +6,7 @@ export const zookeeperDefs = {
   'zookeeper.clientCnxnSocket': string(null, { inert: true }),
   'zookeeper.connect': string(null, {
     importance: 'HIGH',
-    doc: 'Addresses of ZooKeeper, host:port comma-separated, with an optional chroot path behind the last.',
+    doc: 'Comma-separated host:port addresses of ZooKeeper, with an optional chroot path after the last.',
   }),
   'zookeeper.connection.timeout.ms': int(null, {
     importance: 'HIGH',
@@ -15,7 +15,7 @@ export const zookeeperDefs = {
   'zookeeper.max.in.flight.requests': int(10, { valid: atLeast(1), importance: 'HIGH', inert: true }),
   'zookeeper.session.timeout.ms': int(18000, {
     importance: 'HIGH',
-    doc: 'Session timeout towards ZooKeeper.',
+    doc: 'ZooKeeper session timeout.',
   }),
   'zookeeper.set.acl': bool(false, { importance: 'HIGH' }),
   'zookeeper.ssl.cipher.suites': list(null, { importance: 'LOW' }),

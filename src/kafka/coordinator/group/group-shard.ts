@@ -137,7 +137,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
       if (group.size > this.config.maxSize) {
         // The maximum was lowered. A rebalance lets members commit before some are rejected. No member has
         // rejoined yet, so `prepare` returns nothing to write.
-        this.rebalancer.prepare(group, `${group.size} members are over the maximum`);
+        this.rebalancer.prepare(group, `${group.size} members exceed the maximum group size`);
       }
       for (const member of group.members) this.rebalancer.touch(group, member);
       yield 1 + group.size;
@@ -192,7 +192,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
     // If the write fails, the member's timeout restarts.
     const whenWritten = (result: unknown): void => {
       if (result instanceof Refusal)
-        this.log.warn('could not write that a member is gone', {
+        this.log.warn('could not write the removal of a member', {
           group: groupId,
           memberId,
           error: result.error,

@@ -76,7 +76,7 @@ export class ShareShard implements CoordinatorShard<ShareRecord, ShareTimer> {
       negativePartition(key) ??
       (stateEpoch !== UNSET && stateEpoch < knownEpoch ? fencedState(knownEpoch) : undefined) ??
       this.unknownPartition(key) ??
-      (startOffset < UNSET ? invalid('A start offset is -1 or more.') : undefined);
+      (startOffset < UNSET ? invalid('The start offset must be at least -1.') : undefined);
     if (refusal !== undefined) return replyWith(reply, refusal);
     // A duplicate request must not erase the deliveries made in between, as it does in ShareCoordinatorShard
     // (4.3).
@@ -296,12 +296,14 @@ function fenced(kept: Kept, { leaderEpoch, stateEpoch }: StateWrite): StateAnswe
 
 function malformed({ state }: Kept, { stateBatches, startOffset }: StateWrite): StateAnswer | undefined {
   if (!stateBatches.every(isWellFormed))
-    return invalid('A state batch has offsets or a state that cannot be.');
+    return invalid('A state batch has invalid offsets or an invalid state.');
   const isTooMuch =
     stateBatches.length > MAX_STATE_BATCHES ||
     (state.stateBatches.length + 2 * stateBatches.length > MAX_STATE_BATCHES &&
       combineBatches(state.stateBatches, stateBatches, startOffset).length > MAX_STATE_BATCHES);
-  return isTooMuch ? invalid(`A share partition has ${MAX_STATE_BATCHES} state batches at most.`) : undefined;
+  return isTooMuch
+    ? invalid(`A share partition can have at most ${MAX_STATE_BATCHES} state batches.`)
+    : undefined;
 }
 
 function negativePartition({ partition }: ShareKey): StateAnswer | undefined {

@@ -396,8 +396,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     }
     const { log } = this.options;
     return this.fence({ transactionalId, why: 'given up' }, transaction, (error) => {
-      if (error === ErrorCode.NONE)
-        log.info('aborted a transaction whose time was over', { transactionalId });
+      if (error === ErrorCode.NONE) log.info('aborted a transaction that timed out', { transactionalId });
       else if (this.isActive) again();
     });
   }

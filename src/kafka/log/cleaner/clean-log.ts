@@ -171,7 +171,7 @@ export class LogCleaning {
         } catch (error) {
           if (!(error instanceof SegmentOverflowError)) throw error;
           yield* log.split(segment);
-          throw new CleaningAbortedError(`${error.message}: it was split, the next cleaning begins anew`);
+          throw new CleaningAbortedError(`${error.message}: it was split, and the next cleaning starts over`);
         }
       }
       cleaned.seal('soon');

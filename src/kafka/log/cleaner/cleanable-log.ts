@@ -130,9 +130,7 @@ export class CleanableLog {
       return;
     }
     for (const piece of pieces) this.discardCleaned(piece);
-    throw new CorruptBatchError(
-      `segment ${segment.baseOffset} has ${lostBytes} bytes behind a damaged batch`,
-    );
+    throw new CorruptBatchError(`segment ${segment.baseOffset} has ${lostBytes} bytes after a damaged batch`);
   }
 
   /**
@@ -150,12 +148,12 @@ export class CleanableLog {
    */
   *replace(segments: readonly LogSegment[], old: readonly LogSegment[]): Cleaning<void> {
     const { local } = this;
-    const what = 'put cleaned segments';
+    const what = 'swap in cleaned segments';
     let isDecided = false;
     try {
       yield { kind: 'wait', what, work: () => local.syncNames() };
       if (old.some((segment) => !local.segments.all.includes(segment))) {
-        throw new CleaningAbortedError(`segments of ${this.directory} are gone meanwhile`);
+        throw new CleaningAbortedError(`segments of ${this.directory} were deleted during the cleaning`);
       }
       isDecided = true;
     } finally {

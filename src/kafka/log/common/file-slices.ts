@@ -66,7 +66,7 @@ export class FileSlice implements LateBytes {
   }
 
   private check(): void {
-    if (this.isTruncated) throw new SliceGoneError(`${this.owner.file.path} was truncated meanwhile`);
+    if (this.isTruncated) throw new SliceGoneError(`${this.owner.file.path} was truncated during the read`);
   }
 }
 

@@ -26,7 +26,7 @@ export class NamedFile implements ReadableFile {
 
   async readAsync(target: Uint8Array, position: number): Promise<number> {
     const count = await this.useAsync('read', (file) => file.readAsync(target, position));
-    if (count === undefined) throw new SegmentGoneError(`${this.path} has left its log`);
+    if (count === undefined) throw new SegmentGoneError(`${this.path} has been removed from its log`);
     return count;
   }
 

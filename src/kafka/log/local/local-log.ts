@@ -162,7 +162,7 @@ export class LocalLog {
       return this.replaceActive(baseOffset);
     }
     assert(baseOffset > active.baseOffset, `segment ${baseOffset} would be before the active one`);
-    return this.context.failures.guardRepeatable(this.logDir, `begin a segment of ${this.path}`, () => {
+    return this.context.failures.guardRepeatable(this.logDir, `create a segment of ${this.path}`, () => {
       this.removeLeftovers(baseOffset);
       // Recovery does not rebuild indexes below the recovery point, so write them now if the segment may end
       // up there without another flush.

@@ -363,8 +363,8 @@ export class LogLoader {
       else if (segment.baseOffset < options.recoveryPoint) (last ?? segment).syncIndexesNow();
       if (truncatedBytes === 0 && !this.isTailLost(last ?? segment, end, rest[0])) continue;
       options.log.warn(
-        `Cut ${truncatedBytes} bytes from segment ${segment.baseOffset} of ${options.directory}, which ends at offset ` +
-          `${end} now, and dropped ${rest.length} segments behind it`,
+        `Truncated ${truncatedBytes} bytes from segment ${segment.baseOffset} of ${options.directory}, which ends at offset ` +
+          `${end} now, and deleted ${rest.length} later segments`,
       );
       this.drop(rest);
       for (const _ of rest) options.onSegmentRecovered();

@@ -12,7 +12,7 @@ export function readPartitionMetadata(disk: Disk, directory: string): string | u
   const match = /^version:\s*(\S+)\s*\n\s*topic_id:\s*(\S+)\s*$/.exec(text);
   if (match === null)
     throw new MalformedError(
-      `${path} does not hold a version and a topic id: remove it if the topic is still the same, and it is written anew`,
+      `${path} does not hold a version and a topic id: if the topic is still the same, remove the file and it will be recreated`,
     );
   if (match[1] !== '0') throw new MalformedError(`${path} has version ${match[1]}; 0 is known`);
   const topicId = match[2] ?? '';
@@ -57,7 +57,7 @@ export class TopicIdOfLog {
     if (this.known !== undefined) {
       throw new LogError(
         'INCONSISTENT_TOPIC_ID',
-        `the log belongs to topic id ${this.known}, not ${topicId}: the topic was deleted and made anew meanwhile`,
+        `the log belongs to topic id ${this.known}, not ${topicId}: the topic was deleted and recreated`,
       );
     }
     this.known = topicId;

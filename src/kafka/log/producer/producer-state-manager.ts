@@ -186,7 +186,7 @@ export class ProducerStateManager {
       completed = append.append(batch);
     } catch (error) {
       if (!(error instanceof MalformedError)) throw error;
-      this.log.warn(`Passing over a control batch at offset ${batch.baseOffset}: ${error.message}`);
+      this.log.warn(`Skipping a control batch at offset ${batch.baseOffset}: ${error.message}`);
       return undefined;
     }
     this.update([append]);
@@ -258,7 +258,7 @@ export class ProducerStateManager {
         break;
       } catch (error) {
         if (!(error instanceof MalformedError)) throw error;
-        log.warn(`Passing over damaged producer snapshot ${snapshots.path(at)}: ${error.message}`);
+        log.warn(`Skipping damaged producer snapshot ${snapshots.path(at)}: ${error.message}`);
       }
     }
     return state;

@@ -104,9 +104,9 @@ export class OffsetIndex {
 
   /** Checks the file's length and last entry. Returns the problem, or undefined. */
   damage(): string | undefined {
-    if (this.index.hasPartialEntry) return 'its length is no multiple of its entries';
+    if (this.index.hasPartialEntry) return 'its length is not a multiple of the entry size';
     if (this.index.entries > 0 && this.lastOffset < this.baseOffset)
-      return 'its last entry is before its base';
+      return 'its last entry is before its base offset';
     return undefined;
   }
 

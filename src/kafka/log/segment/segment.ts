@@ -342,7 +342,7 @@ export class LogSegment {
     try {
       yield* scanBatches(this.file, { from: 0, to: this.sizeBytes }, (batch, position) => {
         if (cuts !== 'damage' && !batch.isValid()) {
-          onDamage(position, new CorruptBatchError('its checksum is wrong, and it stays as it was'));
+          onDamage(position, new CorruptBatchError('its checksum is wrong; the batch is left unchanged'));
           validBytes = position + batch.sizeInBytes;
           return true;
         }

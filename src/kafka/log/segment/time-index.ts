@@ -95,11 +95,11 @@ export class TimeIndex {
 
   /** Checks the file's length and its first and last entries. Returns the problem, or undefined. */
   damage(): string | undefined {
-    if (this.index.hasPartialEntry) return 'its length is no multiple of its entries';
+    if (this.index.hasPartialEntry) return 'its length is not a multiple of the entry size';
     if (this.index.entries === 0) return undefined;
     const last = this.lastEntry;
     if (last.timestamp < this.entry(0).timestamp) return 'its last timestamp is before its first';
-    if (last.offset < this.baseOffset) return 'its last entry is before its base';
+    if (last.offset < this.baseOffset) return 'its last entry is before its base offset';
     return undefined;
   }
 }

@@ -102,10 +102,10 @@ export class TransactionIndex {
 
   /** Checks the entries. Returns the problem, or undefined. */
   damage(nextBaseOffset = Number.POSITIVE_INFINITY): string | undefined {
-    if (this.index?.hasPartialEntry === true) return 'its length is no multiple of its entries';
+    if (this.index?.hasPartialEntry === true) return 'its length is not a multiple of the entry size';
     try {
       for (const entry of this.all()) {
-        if (entry.lastOffset < this.baseOffset) return 'a transaction ends before its base';
+        if (entry.lastOffset < this.baseOffset) return 'a transaction ends before its base offset';
         if (entry.lastOffset >= nextBaseOffset) return 'a transaction ends beyond its segment';
       }
     } catch (error) {

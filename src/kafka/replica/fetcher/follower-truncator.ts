@@ -43,7 +43,7 @@ export class FollowerTruncator {
     return this.inSteps(partition, isWanted, async (log) => {
       // Not for compacted logs: the cleaner may be reading the segments, and only a truncation aborts it.
       if (log.minQuickTruncationOffset !== undefined && !log.config.compact) {
-        log.maybeIncrementLogStartOffset(log.highWatermark, "the leader's has risen");
+        log.maybeIncrementLogStartOffset(log.highWatermark, "the leader's log start offset increased");
         if (log.deleteOldSegments() > 0) return false;
       }
       partition.startAt(offset);

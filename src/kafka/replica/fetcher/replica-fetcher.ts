@@ -368,7 +368,7 @@ export class ReplicaFetcher {
     }
     // An unclean election chose a leader with a shorter log.
     this.env.log.warn(
-      `The log of ${entry.key} is cut from ${log.logEndOffset} to its leader's end, ${offset}`,
+      `Truncating the log of ${entry.key} from ${log.logEndOffset} to the leader's log end offset, ${offset}`,
     );
     this.truncateLog(entry, { offset, complete: true });
   }
@@ -456,7 +456,7 @@ export class ReplicaFetcher {
       const isSessions =
         errorCode === ErrorCode.FETCH_SESSION_ID_NOT_FOUND ||
         errorCode === ErrorCode.INVALID_FETCH_SESSION_EPOCH;
-      if (!isSessions) this.pause(`a fetch was answered by ${errorOf(errorCode).name}`);
+      if (!isSessions) this.pause(`a fetch failed with ${errorOf(errorCode).name}`);
       return;
     }
     for (const { topic: name, topicId, partitions } of response.responses) {
@@ -503,7 +503,7 @@ export class ReplicaFetcher {
     if (log === undefined) return;
     if (log.logEndOffset !== entry.fetchOffset) {
       this.env.log.error(
-        `The log of ${entry.key} ends at ${log.logEndOffset}, not at ${entry.fetchOffset}: looking again where it stands`,
+        `The log of ${entry.key} ends at ${log.logEndOffset}, not at ${entry.fetchOffset}: resetting the fetch position`,
       );
       this.resetPosition(entry);
       return;

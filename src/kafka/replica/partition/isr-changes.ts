@@ -103,7 +103,7 @@ export class AlterPartitionQueue implements IsrChanges {
     this.controller.alterPartition({ brokerId, brokerEpoch: brokerEpoch(), partitions }).then(
       (result) => this.onResponse(asked, result),
       (error: unknown) => {
-        this.env.log.debug('a change of ISRs has no answer, and is sent again', { error: String(error) });
+        this.env.log.debug('no response to an ISR change; retrying', { error: String(error) });
         this.scheduleNext(RETRY_MS);
       },
     );
@@ -112,7 +112,7 @@ export class AlterPartitionQueue implements IsrChanges {
   private onResponse(asked: readonly Pending[], { errorCode, partitions }: AlterPartitionResult): void {
     if (errorCode !== ErrorCode.NONE) {
       const error = errorOf(errorCode).name;
-      this.env.log.info('the controller does not take changes of ISRs now, they are sent again', {
+      this.env.log.info('the controller is not accepting ISR changes; retrying', {
         error: String(error),
       });
       this.scheduleNext(RETRY_MS);

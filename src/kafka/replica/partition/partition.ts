@@ -373,7 +373,8 @@ export class Partition {
       this.listener.highWatermarkMoved(this);
     }
     const logStart = Math.min(leader.logStartOffset, log.highWatermark);
-    if (logStart > log.logStartOffset) log.maybeIncrementLogStartOffset(logStart, "the leader's has risen");
+    if (logStart > log.logStartOffset)
+      log.maybeIncrementLogStartOffset(logStart, "the leader's log start offset increased");
     return info;
   }
 
@@ -406,7 +407,7 @@ export class Partition {
     if (offset < log.highWatermark) {
       const { topic, partition } = this.topicPartition;
       this.context.log.warn(
-        `${topic}-${partition} is cut to ${offset}, below its high watermark ${log.highWatermark}`,
+        `Truncating ${topic}-${partition} to ${offset}, below its high watermark ${log.highWatermark}`,
       );
     }
     if (log.truncateTo(offset)) this.onTruncated(log);

@@ -66,6 +66,6 @@ function checkEncodable(key: string, scope: BrokerScope): void {
   if (isDynamicPassword(key)) {
     if (scope === 'default') throw new ConfigError('Password config can be defined only at broker level');
   } else if (definitionOf(key)?.type === 'PASSWORD') {
-    throw new ConfigError(`${key} would stand in ZooKeeper for all to read: set it in server.properties`);
+    throw new ConfigError(`${key} would be stored in ZooKeeper in plain text: set it in server.properties`);
   }
 }

@@ -17,9 +17,9 @@ const importServingMetrics = lazyImport(() => import('./serving-metrics.ts'));
 const PHASES = {
   starting: { state: 1, whyNotReady: 'the broker is starting' },
   recovering: { state: 2, whyNotReady: 'the broker is recovering its logs' },
-  joining: { state: 1, whyNotReady: 'the broker is waiting to be registered and told of the cluster' },
+  joining: { state: 1, whyNotReady: 'the broker is waiting for its registration and the cluster metadata' },
   serving: { state: 3, whyNotReady: undefined },
-  leaving: { state: 6, whyNotReady: 'the broker is stopping, and hands its partitions over' },
+  leaving: { state: 6, whyNotReady: 'the broker is in controlled shutdown' },
   stopping: { state: 7, whyNotReady: 'the broker is stopping' },
 } as const;
 
@@ -80,9 +80,9 @@ export class BrokerStatus implements Observed, MetricSource {
     const { zk, registrar, metadata, brokerId } = this.parts;
     if (!zk.isConnected) return 'the broker has no connection to ZooKeeper';
     if (!registrar.isRegistered)
-      return 'the broker is fenced: its session has expired, and it is not registered again';
+      return 'the broker is fenced: its session has expired, and it has not registered again';
     if (metadata.image.broker(brokerId) === undefined)
-      return 'the broker is fenced: the controller does not count it';
+      return 'the broker is fenced: the controller does not list it as live';
     return undefined;
   }
 
@@ -98,7 +98,7 @@ export class BrokerStatus implements Observed, MetricSource {
   }
 
   *metrics(): Iterable<MetricFamily> {
-    const help = '1 starting, 2 recovering, 3 running, 6 handing partitions over, 7 stopping.';
+    const help = '1 starting, 2 recovering, 3 running, 6 in controlled shutdown, 7 stopping.';
     yield gauge('kafka_server_kafkaserver_brokerstate', help, PHASES[this.phase].state);
     if (this.serving !== undefined) yield* this.serving.metrics();
   }

@@ -5,17 +5,17 @@ import { each, partitionLabels } from './series.ts';
 
 const OF_EACH: readonly (readonly [name: string, help: string, (of: PartitionImage) => number | boolean])[] =
   [
-    ['leader', 'The broker that leads it; -1 for none.', ({ leader }) => leader],
+    ['leader', 'Id of the partition leader; -1 for none.', ({ leader }) => leader],
     [
       'leader_is_preferred',
-      'Whether its first replica leads.',
+      'Whether the preferred replica is the leader.',
       ({ leader, replicas }) => leader === replicas[0],
     ],
-    ['replicas', 'Its replicas.', ({ replicas }) => replicas.length],
-    ['in_sync_replica', 'Its replicas that are in sync.', ({ isr }) => isr.length],
+    ['replicas', 'Number of replicas of the partition.', ({ replicas }) => replicas.length],
+    ['in_sync_replica', 'Number of in-sync replicas of the partition.', ({ isr }) => isr.length],
     [
       'under_replicated_partition',
-      'Whether a replica is not in sync.',
+      'Whether the partition is under-replicated.',
       (of) => of.isr.length < of.replicas.length,
     ],
   ];
@@ -65,7 +65,7 @@ export function* leaderMetrics(replicas: readonly Partition[]): Iterable<MetricF
   );
   yield gauge(
     'kafka_topic_partition_oldest_offset',
-    'The first offset.',
+    'The log start offset.',
     each(replicas, labels, (replica) => ledLog(replica)?.logStartOffset),
   );
 }

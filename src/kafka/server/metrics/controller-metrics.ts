@@ -30,7 +30,7 @@ const GAUGES: readonly (readonly [
   ['offlinepartitionscount', 'Partitions without a leader.', (all) => countOf(all.partitions(), isOffline)],
   [
     'preferredreplicaimbalancecount',
-    'Partitions that their first replica does not lead.',
+    'Partitions not led by their preferred replica.',
     (all) => countOf(all.partitions(), isImbalanced),
   ],
   [
@@ -45,7 +45,11 @@ export function* controllerMetrics({ context, counts, queuedEvents }: Controller
   for (const [name, help, read] of GAUGES) {
     yield gauge(`kafka_controller_kafkacontroller_${name}`, help, context === undefined ? 0 : read(context));
   }
-  yield gauge('kafka_controller_controllereventmanager_eventqueuesize', 'Events that wait.', queuedEvents);
+  yield gauge(
+    'kafka_controller_controllereventmanager_eventqueuesize',
+    'Events in the controller queue.',
+    queuedEvents,
+  );
   yield counter(
     'kafka_controller_controllerstats_uncleanleaderelections_total',
     'Leaders that were elected from outside the ISR.',
@@ -53,7 +57,7 @@ export function* controllerMetrics({ context, counts, queuedEvents }: Controller
   );
   yield* histogram(
     'kafka_controller_controllerstats_leaderelectionrateandtimems',
-    'Milliseconds that the controller takes when brokers have come or gone.',
+    'Milliseconds that the controller takes to handle brokers joining or leaving.',
     [{ summary: counts.electionMs }],
   );
 }

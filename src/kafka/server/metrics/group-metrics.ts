@@ -93,10 +93,14 @@ function* findLags(
 export function* groupMetrics({ groups, progress }: GroupSnapshot): Iterable<MetricFamily> {
   const offsets = progress.reduce((sum, { partitions }) => sum + partitions.length, 0);
   yield gauge(`${MANAGER}_numgroups`, 'Groups that this broker coordinates.', groups.length);
-  yield gauge(`${MANAGER}_numoffsets`, 'Their committed offsets.', offsets);
+  yield gauge(
+    `${MANAGER}_numoffsets`,
+    'Committed offsets of the groups that this broker coordinates.',
+    offsets,
+  );
   for (const state of STATES) {
     const count = countOf(groups, (group) => group.state === state);
-    yield gauge(`${MANAGER}_numgroups${state.toLowerCase()}`, `Those in the state ${state}.`, count);
+    yield gauge(`${MANAGER}_numgroups${state.toLowerCase()}`, `Groups in the state ${state}.`, count);
   }
   const members = each(
     groups,
@@ -111,10 +115,14 @@ export function* groupMetrics({ groups, progress }: GroupSnapshot): Iterable<Met
   );
   yield gauge(
     'kafka_consumergroup_current_offset_sum',
-    'Their sum in a topic.',
+    'Sum of the committed offsets in a topic.',
     ofTopics(progress, 'offset'),
   );
-  yield gauge('kafka_consumergroup_lag', 'From there to the high watermark.', ofPartitions(progress, 'lag'));
+  yield gauge(
+    'kafka_consumergroup_lag',
+    'Offsets from the committed offset to the high watermark.',
+    ofPartitions(progress, 'lag'),
+  );
   yield gauge('kafka_consumergroup_lag_sum', 'The sum of the lags in a topic.', ofTopics(progress, 'lag'));
 }
 

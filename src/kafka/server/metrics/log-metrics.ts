@@ -45,20 +45,20 @@ function* cleanerMetrics(logs: LogManager, nowMs: number): Iterable<MetricFamily
   const manager = 'kafka_log_logcleanermanager';
   const sum = (values: readonly number[]) => values.reduce((all, value) => all + value, 0);
   const within = (path: string) => uncleanable.filter(({ logDir }) => logDir === path);
-  yield gauge(`${manager}_max_dirty_percent`, 'Dirty share of the dirtiest log.', 100 * maxDirtyRatio);
+  yield gauge(`${manager}_max_dirty_percent`, 'Dirty percentage of the dirtiest log.', 100 * maxDirtyRatio);
   yield gauge(
     `${manager}_time_since_last_run_ms`,
-    'Since the cleaner has looked for work.',
+    'Milliseconds since the cleaner last checked for work.',
     nowMs - lastRunMs,
   );
   yield gauge(
     `${manager}_uncleanable_partitions_count`,
-    'Logs that the cleaner has given up on.',
+    'Logs marked as uncleanable.',
     each(logs.liveLogDirs, ofDirectory, (path) => within(path).length),
   );
   yield gauge(
     `${manager}_uncleanable_bytes`,
-    'Bytes that the cleaner has given up on.',
+    'Uncleanable bytes.',
     each(logs.liveLogDirs, ofDirectory, (path) => sum(within(path).map(({ bytes }) => bytes))),
   );
   const cleaner = 'kafka_log_logcleaner';
@@ -66,18 +66,22 @@ function* cleanerMetrics(logs: LogManager, nowMs: number): Iterable<MetricFamily
     lastCleanings.map((stats) => stats[which]);
   yield gauge(
     `${cleaner}_max_buffer_utilization_percent`,
-    'Share of its memory that the last cleaning has used.',
+    'Percentage of the dedupe buffer that the last cleaning used.',
     100 * Math.max(0, ...last('bufferUtilization')),
   );
   yield gauge(
     `${cleaner}_cleaner_recopy_percent`,
-    'Share of what the last cleaning has read that it has written again.',
+    'Bytes written by the last cleaning, as a percentage of bytes read.',
     (100 * sum(last('bytesWritten'))) / Math.max(1, sum(last('bytesRead'))),
   );
   yield gauge(
     `${cleaner}_max_clean_time_secs`,
-    'Of the last cleaning.',
+    'Duration of the last cleaning, in seconds.',
     Math.max(0, ...last('elapsedMs')) / 1000,
   );
-  yield gauge(`${cleaner}_max_compaction_delay_secs`, 'Beyond max.compaction.lag.ms.', maxOverdueMs / 1000);
+  yield gauge(
+    `${cleaner}_max_compaction_delay_secs`,
+    'Seconds by which compaction is overdue, beyond max.compaction.lag.ms.',
+    maxOverdueMs / 1000,
+  );
 }

@@ -12,10 +12,10 @@ const TRAFFIC: readonly (readonly [TrafficCount, name: string, help: string])[] 
   ['bytesIn', 'bytesin', 'Bytes that were appended as the leader.'],
   ['bytesOut', 'bytesout', 'Bytes of records that consumers have fetched.'],
   ['bytesRejected', 'bytesrejected', 'Bytes of batches that were too large.'],
-  ['produces', 'totalproducerequests', 'Appends to a partition that were asked for.'],
-  ['failedProduces', 'failedproducerequests', 'Appends to a partition that have failed.'],
-  ['fetches', 'totalfetchrequests', 'Reads of a partition that were asked for.'],
-  ['failedFetches', 'failedfetchrequests', 'Reads of a partition that have failed.'],
+  ['produces', 'totalproducerequests', 'Produce requests, counted per partition.'],
+  ['failedProduces', 'failedproducerequests', 'Failed produce requests, counted per partition.'],
+  ['fetches', 'totalfetchrequests', 'Fetch requests, counted per partition.'],
+  ['failedFetches', 'failedfetchrequests', 'Failed fetch requests, counted per partition.'],
 ];
 
 const isUnderReplicated = ({ leadership }: Partition) => leadership?.isUnderReplicated === true;
@@ -26,13 +26,21 @@ const COUNTS: readonly (readonly [name: string, help: string, counts: (partition
   [
     ['partitioncount', 'Replicas on this broker.', () => true],
     ['leadercount', 'Partitions that this broker leads.', ({ isLeader }) => isLeader],
-    ['underreplicatedpartitions', 'Led here, with a replica that is not in sync.', isUnderReplicated],
-    ['underminisrpartitioncount', 'Led here, with fewer in sync than min.insync.replicas.', isUnderMinIsr],
-    ['atminisrpartitioncount', 'Led here, with just min.insync.replicas in sync.', isAtMinIsr],
+    ['underreplicatedpartitions', 'Under-replicated partitions that this broker leads.', isUnderReplicated],
+    [
+      'underminisrpartitioncount',
+      'Partitions that this broker leads with an ISR smaller than min.insync.replicas.',
+      isUnderMinIsr,
+    ],
+    [
+      'atminisrpartitioncount',
+      'Partitions that this broker leads with an ISR of exactly min.insync.replicas.',
+      isAtMinIsr,
+    ],
     ['offlinereplicacount', 'Replicas in log directories that have failed.', ({ isOffline }) => isOffline],
     [
       'reassigningpartitions',
-      'Led here, and being moved.',
+      'Partitions that this broker leads and that are being reassigned.',
       ({ leadership }) => leadership?.isReassigning === true,
     ],
   ];
@@ -40,9 +48,21 @@ const COUNTS: readonly (readonly [name: string, help: string, counts: (partition
 type Reading = (partition: Partition) => number | boolean | undefined;
 
 const OF_EACH: readonly (readonly [name: string, help: string, read: Reading])[] = [
-  ['underreplicated', 'Whether it is led here and a replica is not in sync.', isUnderReplicated],
-  ['underminisr', 'Whether it is led here with fewer in sync than min.insync.replicas.', isUnderMinIsr],
-  ['atminisr', 'Whether it is led here with just min.insync.replicas in sync.', isAtMinIsr],
+  [
+    'underreplicated',
+    'Whether this broker leads the partition and it is under-replicated.',
+    isUnderReplicated,
+  ],
+  [
+    'underminisr',
+    'Whether this broker leads the partition with an ISR smaller than min.insync.replicas.',
+    isUnderMinIsr,
+  ],
+  [
+    'atminisr',
+    'Whether this broker leads the partition with an ISR of exactly min.insync.replicas.',
+    isAtMinIsr,
+  ],
   ['insyncreplicascount', 'Replicas in sync; 0 on followers.', ({ leadership }) => leadership?.isr.size ?? 0],
   [
     'replicascount',
@@ -67,13 +87,9 @@ export function* replicaMetrics(replicas: ReplicaManager): Iterable<MetricFamily
   yield counter(`${TOPICS}_replicationbytesout_total`, 'Bytes to followers.', counts.replicationBytesOut);
   for (const [name, help, isCounted] of COUNTS)
     yield gauge(`${MANAGER}_${name}`, help, countOf(partitions, isCounted));
-  yield counter(`${MANAGER}_isrshrinks_total`, 'ISRs that this leader has made smaller.', counts.isrShrinks);
-  yield counter(`${MANAGER}_isrexpands_total`, 'ISRs that this leader has made larger.', counts.isrExpands);
-  yield counter(
-    `${MANAGER}_failedisrupdates_total`,
-    'Changes of ISRs that were refused.',
-    counts.failedIsrUpdates,
-  );
+  yield counter(`${MANAGER}_isrshrinks_total`, 'ISR shrinks by this leader.', counts.isrShrinks);
+  yield counter(`${MANAGER}_isrexpands_total`, 'ISR expansions by this leader.', counts.isrExpands);
+  yield counter(`${MANAGER}_failedisrupdates_total`, 'Rejected ISR updates.', counts.failedIsrUpdates);
   for (const [name, help, read] of OF_EACH) {
     const samples = each(partitions, ({ topicPartition }) => partitionLabels(topicPartition), read);
     yield gauge(`kafka_cluster_partition_${name}`, help, samples);
@@ -83,8 +99,16 @@ export function* replicaMetrics(replicas: ReplicaManager): Iterable<MetricFamily
   const waiting = Object.entries({ Produce: produces, Fetch: fetches, DeleteRecords: deletes }).map(
     ([delayedOperation, value]) => ({ value, labels: { delayedOperation } }),
   );
-  yield gauge('kafka_server_delayedoperationpurgatory_purgatorysize', 'Requests that wait.', waiting);
-  yield gauge('kafka_server_delayedoperationpurgatory_numdelayedoperations', 'Requests that wait.', waiting);
+  yield gauge(
+    'kafka_server_delayedoperationpurgatory_purgatorysize',
+    'Delayed requests in the purgatory.',
+    waiting,
+  );
+  yield gauge(
+    'kafka_server_delayedoperationpurgatory_numdelayedoperations',
+    'Delayed requests in the purgatory.',
+    waiting,
+  );
 }
 
 function* traffic({ topics, retired }: ReplicaCounts, which: TrafficCount): Iterable<Sample> {
@@ -98,7 +122,7 @@ function* followerMetrics(replicas: ReplicaManager): Iterable<MetricFamily> {
   const lags = [...replicas.followerLags()];
   yield gauge(
     'kafka_server_replicafetchermanager_maxlag',
-    'Offsets by which a follower here is behind, at most.',
+    'Maximum lag of a follower on this broker, in offsets.',
     [{ value: lags.reduce((most, { lag }) => Math.max(most, lag), 0), labels: { clientId: 'Replica' } }],
   );
   yield gauge(

@@ -6,13 +6,21 @@ import { countOf, each, histogram } from './series.ts';
 const PREFIX = 'kafka_network_requestmetrics';
 
 const HISTOGRAMS = [
-  ['total', 'totaltimems', 'Milliseconds from reading a request until the socket has its answer.'],
-  ['requestQueue', 'requestqueuetimems', 'Milliseconds from reading a request until its handler begins.'],
+  [
+    'total',
+    'totaltimems',
+    'Milliseconds from reading a request until its response is written to the socket.',
+  ],
+  ['requestQueue', 'requestqueuetimems', 'Milliseconds from reading a request until its handler starts.'],
   ['local', 'localtimems', 'Milliseconds in the first turn of the handler.'],
   ['remote', 'remotetimems', 'Milliseconds of waiting for replicas, records, members, ZooKeeper or a disk.'],
-  ['responseQueue', 'responsequeuetimems', 'Milliseconds behind earlier answers of the connection.'],
-  ['responseSend', 'responsesendtimems', 'Milliseconds until the socket has taken the answer.'],
-  ['throttle', 'throttletimems', 'Milliseconds for which quotas hold the client back.'],
+  [
+    'responseQueue',
+    'responsequeuetimems',
+    'Milliseconds spent waiting for earlier responses on the connection.',
+  ],
+  ['responseSend', 'responsesendtimems', 'Milliseconds spent writing the response to the socket.'],
+  ['throttle', 'throttletimems', 'Milliseconds for which quotas throttle the client.'],
   ['bytes', 'requestbytes', 'Size of requests.'],
 ] as const;
 
@@ -20,7 +28,11 @@ const HISTOGRAMS = [
 export function* requestMetrics(counts: RequestCounts, listeners: readonly string[]): Iterable<MetricFamily> {
   const { kinds } = counts;
   yield counter(`${PREFIX}_requests_total`, 'Requests that have been served.', kinds.flatMap(versionsOf));
-  yield counter(`${PREFIX}_errors_total`, 'Error codes in answers, NONE included.', kinds.flatMap(errorsOf));
+  yield counter(
+    `${PREFIX}_errors_total`,
+    'Error codes in responses, including NONE.',
+    kinds.flatMap(errorsOf),
+  );
   for (const [which, name, help] of HISTOGRAMS) {
     const series = kinds.map((kind) => ({ summary: kind.column(which), labels: { request: kind.name } }));
     yield* histogram(`${PREFIX}_${name}`, help, series);
@@ -30,15 +42,11 @@ export function* requestMetrics(counts: RequestCounts, listeners: readonly strin
     requests += queued.requests;
     responses += queued.responses;
   }
-  yield gauge('kafka_network_requestchannel_requestqueuesize', 'Requests that are read and wait.', requests);
-  yield gauge(
-    'kafka_network_requestchannel_responsequeuesize',
-    'Answers that are ready and wait.',
-    responses,
-  );
+  yield gauge('kafka_network_requestchannel_requestqueuesize', 'Requests waiting to be handled.', requests);
+  yield gauge('kafka_network_requestchannel_responsequeuesize', 'Responses waiting to be sent.', responses);
   yield counter(
     'streamkeeper_slow_requests_total',
-    'Beyond streamkeeper.slow.request.ms.',
+    'Requests slower than streamkeeper.slow.request.ms.',
     counts.slowRequests,
   );
   const byListener = (read: (listener: string) => number) =>
@@ -47,13 +55,13 @@ export function* requestMetrics(counts: RequestCounts, listeners: readonly strin
   for (const name of ['streamkeeper_connections', 'kafka_server_socket_server_metrics_connection_count']) {
     yield gauge(
       name,
-      'Connections that are open, and logged in where that is asked for.',
+      'Open connections; on secured listeners, only authenticated ones.',
       byListener((listener) => countOf(counts.connections, ({ info }) => info.listenerName === listener)),
     );
   }
   yield counter(
     'streamkeeper_connections_accepted_total',
-    'Connections that have come that far.',
+    'Accepted connections; on secured listeners, only authenticated ones.',
     byListener((listener) => counts.accepted.get(listener)?.count ?? 0),
   );
 }

@@ -52,6 +52,6 @@ export function histogram(
   const counts = series.map(({ summary, labels }) => ({ value: summary.count, labels }));
   return [
     gauge(name, help, quantiles()),
-    counter(`${name}_count`, `How many values ${name} has had.`, counts),
+    counter(`${name}_count`, `Number of values recorded in ${name}.`, counts),
   ];
 }

@@ -82,12 +82,12 @@ export class ServingMetrics implements MetricSource {
     const disk = this.process?.diskBytes?.();
     yield gauge(
       'kafka_server_kafkaserver_linux_disk_read_bytes',
-      'Read from disks by the process.',
+      'Bytes that the process has read from disk.',
       disk?.read,
     );
     yield gauge(
       'kafka_server_kafkaserver_linux_disk_write_bytes',
-      'Written to disks by the process.',
+      'Bytes that the process has written to disk.',
       disk?.written,
     );
     yield* replicaMetrics(replicas);
@@ -104,7 +104,7 @@ export class ServingMetrics implements MetricSource {
     const idleSeconds = this.process?.idleSeconds?.();
     if (idleSeconds === undefined) return;
     const share = this.idleShare.at(this.env.clock.monotonicMs(), idleSeconds);
-    const help = 'Share of the latest time in which the event loop was idle, from 0 to 1.';
+    const help = 'Fraction of recent time in which the event loop was idle, from 0 to 1.';
     yield gauge('kafka_network_socketserver_networkprocessoravgidlepercent', help, share);
     // As Strimzi's rules spell them.
     yield gauge('kafka_network_socketserver_networkprocessoravgidle_percent', help, share);
@@ -123,13 +123,17 @@ export class ServingMetrics implements MetricSource {
 
 function* zookeeperMetrics({ counts, isConnected }: ZkConnection): Iterable<MetricFamily> {
   const prefix = 'kafka_server_sessionexpirelistener_zookeeper';
-  yield gauge('streamkeeper_zookeeper_connected', 'Whether the session has a server.', Number(isConnected));
-  yield counter(`${prefix}syncconnects_total`, 'Connections to ZooKeeper that were made.', counts.connects);
+  yield gauge(
+    'streamkeeper_zookeeper_connected',
+    'Whether the broker is connected to ZooKeeper.',
+    Number(isConnected),
+  );
+  yield counter(`${prefix}syncconnects_total`, 'Connections established to ZooKeeper.', counts.connects);
   yield counter(`${prefix}disconnects_total`, 'Connections to ZooKeeper that were lost.', counts.disconnects);
   yield counter(`${prefix}expires_total`, 'Sessions that have expired.', counts.expiries);
   yield* histogram(
     'kafka_server_zookeeperclientmetrics_zookeeperrequestlatencyms',
-    'Milliseconds until ZooKeeper has answered.',
+    'Latency of ZooKeeper requests, in milliseconds.',
     [{ summary: counts.latencyMs }],
   );
 }

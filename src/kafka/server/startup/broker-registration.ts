@@ -71,7 +71,7 @@ export class BrokerRegistrar {
     try {
       sockets.setLimits(await connectionLimits(config, env.net));
     } catch (error) {
-      env.log.error('the limits of connections stay as they were', { error });
+      env.log.error('cannot apply the new connection limits; the previous limits stay in effect', { error });
     }
     const [now, then] = [config.resolvedListeners, before.resolvedListeners];
     try {
@@ -81,7 +81,7 @@ export class BrokerRegistrar {
       if (isDeepStrictEqual(now, then)) return;
       await checkAdvertisedAddresses(env, brokers, this.registration(), 0);
     } catch (error) {
-      const text = 'cannot listen where the changed configuration says; others are told of what was before';
+      const text = 'cannot apply the changed listeners; the previous listeners are still advertised';
       env.log.error(text, { error });
       return;
     }

@@ -56,7 +56,7 @@ export class FeatureWatcher {
       .then(() => this.read())
       .catch((error: unknown) => {
         if (this.stopped) return;
-        this.env.log.error('cannot read the features of the cluster; trying again', {
+        this.env.log.error('cannot read the features of the cluster; retrying', {
           error,
           retryMs: RETRY_MS,
         });

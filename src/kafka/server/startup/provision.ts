@@ -45,7 +45,7 @@ export function storedAclOf(given: Readonly<Record<string, unknown>>): StoredAcl
   const mistakes: string[] = [];
   const word = <T extends string>(field: string, words: readonly T[], otherwise?: T): T | undefined => {
     const found = words.find((each) => each === (given[field] ?? otherwise));
-    if (found === undefined) mistakes.push(`${field} is one of ${words.join(', ')}`);
+    if (found === undefined) mistakes.push(`${field} must be one of ${words.join(', ')}`);
     return found;
   };
   const operation = word('operation', concrete(OPERATIONS));
@@ -53,11 +53,13 @@ export function storedAclOf(given: Readonly<Record<string, unknown>>): StoredAcl
   const patternType = word('patternType', concrete(PATTERN_TYPES), 'LITERAL');
   const permissionType = word('permissionType', concrete(PERMISSION_TYPES), 'ALLOW');
   if (!operation || !resourceType || !patternType || !permissionType) return mistakes.join('; ');
-  if (typeof principal !== 'string' || !/^\w+:./.test(principal)) return 'principal is such as User:alice';
-  if (typeof resourceName !== 'string' || resourceName === '') return 'resourceName is a name, or * for all';
+  if (typeof principal !== 'string' || !/^\w+:./.test(principal))
+    return 'principal must be TYPE:NAME, such as User:alice';
+  if (typeof resourceName !== 'string' || resourceName === '')
+    return 'resourceName must be a name, or * for all';
   if (resourceType === 'CLUSTER' && resourceName !== CLUSTER_NAME)
-    return `the cluster is named ${CLUSTER_NAME}`;
-  if (typeof host !== 'string' || host === '') return 'host is an address, or * for all';
+    return `the cluster resource must be named ${CLUSTER_NAME}`;
+  if (typeof host !== 'string' || host === '') return 'host must be an address, or * for all';
   return { resourceType, resourceName, patternType, principal, host, operation, permissionType };
 }
 

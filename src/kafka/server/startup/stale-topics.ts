@@ -24,7 +24,7 @@ export function removeStaleTopics(
       ({ name, id }) => !names.has(name) && metadata.image.topic(name)?.id === id,
     );
     if (gone.length === 0) return;
-    env.log.info('forgetting topics that are gone', { topics: gone.map(({ name }) => name) });
+    env.log.info('removing deleted topics from the metadata cache', { topics: gone.map(({ name }) => name) });
     const deleted = ({ partitions }: { partitions: ReadonlyMap<number, PartitionImage> }) =>
       Array.from(partitions.values(), (partition) => ({ ...partition, leader: leaderDuringDelete }));
     metadata.apply({ partitions: gone.flatMap(deleted) });
@@ -33,6 +33,6 @@ export function removeStaleTopics(
     const now = { controllerEpoch: image.controllerEpoch, brokerEpoch: brokerEpoch() };
     if (isDeepStrictEqual(now, known) || image.topicCount === 0) return;
     known = now;
-    check(image).catch((error: unknown) => env.log.warn('cannot look which topics are gone', { error }));
+    check(image).catch((error: unknown) => env.log.warn('cannot check for deleted topics', { error }));
   });
 }

@@ -127,7 +127,7 @@ async function optionsOf(
   const { zookeeperConnect: connectString, zookeeperSessionTimeoutMs, zookeeperConnectionTimeoutMs } = config;
   if (connectString === null) {
     throw new ConfigError(
-      'zookeeper.connect is not set: give it host:port of a ZooKeeper server',
+      'zookeeper.connect is not set: set it to the host:port of a ZooKeeper server',
       'zookeeper.connect',
     );
   }
@@ -149,7 +149,7 @@ async function securityOf(env: Env, config: BrokerConfig, systemProperties: Read
   const security = await loadZooKeeperSecurity(env, properties);
   if (config.zookeeperSetAcl && !security.isIdentified) {
     throw new ConfigError(
-      'zookeeper.set.acl is true, but ZooKeeper would not know this broker: give it a JAAS file with a section Client ' +
+      'zookeeper.set.acl is true, but this broker has no ZooKeeper credentials: give it a JAAS file with a Client section ' +
         '(-Djava.security.auth.login.config in KAFKA_OPTS), or zookeeper.ssl.client.enable=true and zookeeper.ssl.keystore.location',
       'zookeeper.set.acl',
     );
@@ -165,6 +165,6 @@ function ifDiskAllows({ log }: Env, change: () => void): void {
     change();
   } catch (error) {
     if (!isDiskError(error)) throw error;
-    log.warn(`the note of the ZooKeeper session is out of date: ${describeDiskError(error)}`);
+    log.warn(`cannot update the saved ZooKeeper session: ${describeDiskError(error)}`);
   }
 }

@@ -57,15 +57,16 @@ function wordReader<Word extends string>(words: readonly Word[], what: string) {
   const known = new Map(words.map((word) => [plain(word), word]));
   return (path: string, text: string): Word => {
     const word = known.get(plain(text));
-    if (word === undefined) throw new MalformedError(`znode ${path}: "${shortened(text)}" is no ${what}`);
+    if (word === undefined)
+      throw new MalformedError(`znode ${path}: "${shortened(text)}" is not a valid ${what}`);
     return word;
   };
 }
 
 const readOperation = wordReader(concrete(OPERATIONS), 'operation');
 const readPermission = wordReader(concrete(PERMISSION_TYPES), 'permission');
-const readResourceType = wordReader(concrete(RESOURCE_TYPES), 'type of resource');
-const readPatternType = wordReader(concrete(PATTERN_TYPES), 'type of pattern');
+const readResourceType = wordReader(concrete(RESOURCE_TYPES), 'resource type');
+const readPatternType = wordReader(concrete(PATTERN_TYPES), 'pattern type');
 
 /**
  * Throws MalformedError even for entries that `AclEntry.fromBytes` (3.9) skips, because an unreadable entry

@@ -54,7 +54,7 @@ export function decodeToken(tokenId: string, data: Buffer | null): TokenInfo {
   const principal = (text: string): string => {
     const name = desanitize(text);
     if (name.includes(':')) return name;
-    throw new MalformedError(`znode ${path}: ${JSON.stringify(name)} is no principal`);
+    throw new MalformedError(`znode ${path}: ${JSON.stringify(name)} is not a principal`);
   };
   return {
     tokenId,

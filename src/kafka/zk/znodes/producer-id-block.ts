@@ -34,7 +34,7 @@ export function decodeProducerIdBlock(data: Buffer): ProducerIdBlock {
 function int64(text: string): bigint {
   const value = /^-?\d{1,19}$/.test(text) ? BigInt(text) : null;
   if (value === null || BigInt.asIntN(64, value) !== value) {
-    throw new MalformedError(`znode ${producerIdBlockPath}: ${JSON.stringify(text)} is no 64-bit integer`);
+    throw new MalformedError(`znode ${producerIdBlockPath}: ${JSON.stringify(text)} is not a 64-bit integer`);
   }
   return value;
 }

@@ -11,7 +11,7 @@ export class DecompressionLimitError extends DecompressionError {
   readonly limitBytes: number;
 
   constructor(limitBytes: number) {
-    super(`compressed records unpack to more than ${limitBytes} bytes`);
+    super(`records decompress to more than ${limitBytes} bytes`);
     this.limitBytes = limitBytes;
   }
 }

@@ -46,7 +46,7 @@ function endOfHeader(bytes: Buffer, start: number): number {
   for (const text of [Flag.name, Flag.comment]) {
     if ((flags & text) === 0) continue;
     const end = bytes.indexOf(0, at);
-    if (end < 0) throw new DecompressionError('gzip header is cut short');
+    if (end < 0) throw new DecompressionError('gzip header is truncated');
     at = end + 1;
   }
   if ((flags & Flag.headerChecksum) !== 0) at += 2;
@@ -54,5 +54,5 @@ function endOfHeader(bytes: Buffer, start: number): number {
 }
 
 function need(bytes: Buffer, at: number, length: number): void {
-  if (length > bytes.length - at) throw new DecompressionError('gzip stream is cut short');
+  if (length > bytes.length - at) throw new DecompressionError('gzip stream is truncated');
 }

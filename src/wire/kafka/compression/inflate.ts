@@ -170,7 +170,7 @@ export class Inflate {
   private copyStored(): void {
     const { input, out, position } = this;
     const length = Math.min(this.storedLeft, out.length - MAX_MATCH_BYTES - this.outAt);
-    if (length > input.length - position) throw damaged('it is cut short');
+    if (length > input.length - position) throw damaged('it is truncated');
     input.copy(out, this.outAt, position, position + length);
     this.position += length;
     this.outAt += length;
@@ -197,7 +197,7 @@ export class Inflate {
         continue;
       }
       // Past its end, the input reads as zeros, which could decode as matches forever.
-      if (position - (held >> 3) > input.length) throw damaged('it is cut short');
+      if (position - (held >> 3) > input.length) throw damaged('it is truncated');
       if (symbol === END_OF_BLOCK) {
         this.block = 'none';
         break;
@@ -215,12 +215,11 @@ export class Inflate {
       const distance = (DISTANCE_BASES[far >> 4] ?? 0) + (hold & ((1 << distanceBits) - 1));
       hold >>>= distanceBits;
       held -= distanceBits;
-      if (far === 0 || distance === 0 || length === 0 || distance > outAt)
-        throw damaged('a match from nowhere');
+      if (far === 0 || distance === 0 || length === 0 || distance > outAt) throw damaged('an invalid match');
       copyMatch(out, outAt, distance, length);
       outAt += length;
     }
-    if (position - (held >> 3) > input.length) throw damaged('it is cut short');
+    if (position - (held >> 3) > input.length) throw damaged('it is truncated');
     this.position = position;
     this.hold = hold;
     this.held = held;
@@ -249,7 +248,7 @@ export class Inflate {
   private drop(bits: number): void {
     this.hold >>>= bits;
     this.held -= bits;
-    if (this.position - (this.held >> 3) > this.input.length) throw damaged('it is cut short');
+    if (this.position - (this.held >> 3) > this.input.length) throw damaged('it is truncated');
   }
 
   /** Returns whole bytes from the bit buffer to the input. */

@@ -145,7 +145,7 @@ function readHeader(bytes: Buffer): FrameHeader {
     throw new DecompressionError(`LZ4 frame with flags ${flags} and block descriptor ${descriptor}`);
   }
   const checksumAt = 6 + ((flags & CONTENT_SIZE) === 0 ? 0 : 8);
-  if (bytes.length <= checksumAt) throw new DecompressionError('LZ4 frame header is cut short');
+  if (bytes.length <= checksumAt) throw new DecompressionError('LZ4 frame header is truncated');
   return { flags, maxBlockBytes, checksumAt };
 }
 

@@ -66,7 +66,7 @@ function blockAt(bytes: Buffer, at: number): Buffer {
   const left = bytes.length - at - 4;
   const length = left < 0 ? -1 : bytes.readInt32BE(at);
   if (length < 0 || length > left) {
-    throw new DecompressionError(`snappy block at ${at} is cut short or has a bad length`);
+    throw new DecompressionError(`snappy block at ${at} is truncated or has a bad length`);
   }
   return bytes.subarray(at + 4, at + 4 + length);
 }

@@ -99,7 +99,7 @@ class FrameReader {
     const { count, modesAt } = countSequences(block, this.literals.read(block));
     let literalsAt = 0;
     if (count > 0) literalsAt = this.runSequences(count, block.subarray(modesAt));
-    else if (modesAt !== block.length) throw new DecompressionError('zstd block with bytes behind its end');
+    else if (modesAt !== block.length) throw new DecompressionError('zstd block with trailing bytes');
     this.copyLiterals(literalsAt, this.literals.length - literalsAt, this.outAt + MAX_BLOCK_BYTES);
   }
 
@@ -113,7 +113,7 @@ class FrameReader {
       literalsAt += literalLength;
       const offset = this.offsets.offsetOf(offsetValue, literalLength);
       if (offset === 0 || offset > this.outAt || matchLength > end - this.outAt) {
-        throw new DecompressionError('zstd match from nowhere');
+        throw new DecompressionError('zstd match is invalid');
       }
       copyMatch(out, this.outAt, offset, matchLength);
       this.outAt += matchLength;

@@ -127,5 +127,5 @@ function readContentSize(bytes: Buffer, at: number, length: number): number | un
 }
 
 function need(bytes: Buffer, at: number, length: number): void {
-  if (length > bytes.length - at) throw new DecompressionError('zstd frame is cut short');
+  if (length > bytes.length - at) throw new DecompressionError('zstd frame is truncated');
 }

@@ -43,7 +43,7 @@ export class ZstdLiterals {
     const { type, size, packedSize, start } = header;
     const end = start + packedSize;
     if (size > MAX_BLOCK_BYTES || end > block.length)
-      throw new DecompressionError('zstd literals are cut short');
+      throw new DecompressionError('zstd literals are truncated');
     this.length = size;
     if (type === LiteralsType.raw) block.copy(this.bytes, 0, start, end);
     else if (type === LiteralsType.repeated) this.bytes.fill(block[start] ?? 0, 0, size);
@@ -64,7 +64,7 @@ export class ZstdLiterals {
       this.decode(codes, compressed.subarray(at), 0, size);
       return;
     }
-    if (compressed.length - at < 6) throw new DecompressionError('zstd literals are cut short');
+    if (compressed.length - at < 6) throw new DecompressionError('zstd literals are truncated');
     const each = (size + 3) >> 2;
     let from = at + 6;
     for (let stream = 0; stream < 4; stream++) {
@@ -124,7 +124,7 @@ function readCodes(compressed: Buffer): { table: HuffmanTable; end: number } {
   const head = compressed[0] ?? 0;
   if (head < 128) {
     const end = 1 + head;
-    if (end > compressed.length) throw new DecompressionError('zstd codes are cut short');
+    if (end > compressed.length) throw new DecompressionError('zstd codes are truncated');
     return { table: huffmanTable(decodeWeights(compressed.subarray(1, end))), end };
   }
   const weights = Array.from({ length: head - 127 }, (_, index) => {

@@ -40,7 +40,7 @@ export function readEndTransactionMarker(record: LogRecord): EndTransactionMarke
   if (type !== 'COMMIT' && type !== 'ABORT') return undefined;
   const value = record.value;
   if (value === null || value.length < 6)
-    throw new MalformedError('an end-of-transaction marker is cut short');
+    throw new MalformedError('an end-of-transaction marker is truncated');
   const version = value.readInt16BE(0);
   if (version < 0) throw new MalformedError(`end-of-transaction marker of version ${version}`);
   return { type, coordinatorEpoch: value.readInt32BE(2) };

@@ -140,7 +140,7 @@ function fieldWriter(field: Field, state: FieldState): Write {
     if (value === null) {
       // Null is a valid value only if the field is nullable in some version.
       if (field.options.nullable !== undefined) {
-        throw new UnsupportedVersionError(`${state.place.path}: this version can't say null`);
+        throw new UnsupportedVersionError(`${state.place.path}: this version does not allow null`);
       }
       assert(false, `${state.place.path} is null`);
     }
@@ -246,7 +246,7 @@ function uuidBytes(text: string, path: string): Buffer {
 function writeString(writer: ByteWriter, value: string, place: Place): void {
   const length = Buffer.byteLength(value, 'utf8');
   if (length > MAX_STRING_BYTES) {
-    throw new UnencodableError(place.path, `a string of ${length} bytes, ${MAX_STRING_BYTES} are the most`);
+    throw new UnencodableError(place.path, `a string of ${length} bytes, the maximum is ${MAX_STRING_BYTES}`);
   }
   if (place.flexible) writer.uvarint(length + 1);
   else writer.int16(length);

@@ -177,7 +177,7 @@ const mixedPair: Scenario = {
       for (const login of logins) await login();
       assert.doesNotMatch(
         readFileSync(cluster.logFile(ours, context.which), 'utf8'),
-        /secret-of|store-secret|do not accept/,
+        /secret-of|store-secret|inter-broker authentication failed/,
       );
       return '200 records by SASL_SSL and SSL; either controller; both replaced by the other make';
     } finally {

@@ -134,8 +134,8 @@ describe('the settings of the authorizer', () => {
       /com\.example\.Mine: classes of Java.*write kafka\.security/,
     ],
     ['super.users', 'User:a;b', /such as User:b/],
-    ['allow.everyone.if.no.acl.found', 'yes', /=yes: give true or false/],
-    ['authorizer.zookeeper.url', 'other:2181', /another ZooKeeper/],
+    ['allow.everyone.if.no.acl.found', 'yes', /=yes: must be true or false/],
+    ['authorizer.zookeeper.url', 'other:2181', /separate ZooKeeper/],
   ] as const) {
     it(`stop the start for ${key}=${value}`, () => {
       assert.throws(() => load({ [key]: value }), { name: 'ConfigError', message });
@@ -149,7 +149,7 @@ describe('the settings of the authorizer', () => {
     assert.match(load({ 'super.user': 'User:a' }).warnings.join(), /did you mean super\.users/);
     assert.match(
       load({ ...good, 'authorizer.class.name': '' }).warnings.join(),
-      /everybody may do everything/,
+      /all operations are allowed/,
     );
   });
 });

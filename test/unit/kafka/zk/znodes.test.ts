@@ -111,7 +111,7 @@ test('damaged znodes are refused with their path', () => {
         decodeProducerIdBlock(
           Buffer.from('{"broker":1,"block_start":"0","block_end":"9223372036854775808"}'),
         ),
-      /no 64-bit integer/,
+      /not a 64-bit integer/,
     ],
     [() => decodeConfigChange('/n', Buffer.from('{"version":2,"entity_path":"nothing"}')), /names no entity/],
     [

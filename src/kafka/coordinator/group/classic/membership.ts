@@ -199,7 +199,7 @@ export class Membership {
     const { groupInstanceId } = request;
     const formerLeader = group.leaderId ?? '';
     const member = group.replaceStaticMember(groupInstanceId, oldMemberId, newMemberId);
-    this.log.info('static member is back', {
+    this.log.info('static member rejoined', {
       group: group.groupId,
       groupInstanceId,
       oldMemberId,
@@ -215,11 +215,14 @@ export class Membership {
     group.update(member, request, respond);
     if (group.is('CompletingRebalance')) {
       // The leader may be assigning partitions to the old member id right now.
-      return this.rebalancer.prepare(group, `static member ${groupInstanceId} is back`);
+      return this.rebalancer.prepare(group, `static member ${groupInstanceId} rejoined`);
     }
     if (!group.is('Stable')) return this.rebalancer.checkJoin(group);
     if (group.selectProtocol() !== group.protocolName) {
-      return this.rebalancer.prepare(group, `static member ${groupInstanceId} is back with other protocols`);
+      return this.rebalancer.prepare(
+        group,
+        `static member ${groupInstanceId} rejoined with different protocols`,
+      );
     }
     const { generation } = group;
     const assignments = new Map(group.members.map((each) => [each.memberId, each.assignment]));

@@ -187,7 +187,7 @@ export class Rebalancer {
     }
     if (!group.electJoinedLeader() && group.size > 0) {
       // Only static members remain, and none has rejoined. Wait until they do or their sessions expire.
-      this.log.warn('no member rejoined, the rebalance is drawn out', { group: group.groupId });
+      this.log.warn('no member rejoined; extending the rebalance', { group: group.groupId });
       group.inInitialDelay = false;
       this.setJoin(group, REDO_MIN_MS);
       return undefined;
@@ -221,7 +221,7 @@ export class Rebalancer {
       committed: (error) => {
         // If the broker fails now, the previous generation is reloaded and its sessions time out.
         if (error !== ErrorCode.NONE) {
-          this.log.warn('could not write that the group is empty', {
+          this.log.warn('could not write the metadata of the empty group', {
             group: group.groupId,
             error: groupWriteError(error),
           });
@@ -250,7 +250,7 @@ export class Rebalancer {
   onSessionTimeout(group: ClassicGroup, memberId: string): GroupResult {
     if (group.is('Dead')) return undefined;
     if (group.pendingMembers.has(memberId)) {
-      this.log.info('an id given out was not used for joining', { group: group.groupId, memberId });
+      this.log.info('a pending member did not join in time', { group: group.groupId, memberId });
       group.remove(memberId);
       return this.checkJoin(group);
     }

@@ -36,9 +36,12 @@ export function checkMember(
   if (instanceId === null) return group.members.has(memberId) ? undefined : unknownMember(group, memberId);
   const holder = group.staticMemberId(instanceId, memberId);
   if (holder === undefined)
-    return new Refusal(ErrorCode.UNKNOWN_MEMBER_ID, `No member is instance ${instanceId}.`);
+    return new Refusal(ErrorCode.UNKNOWN_MEMBER_ID, `No member has instance id ${instanceId}.`);
   if (holder === memberId) return undefined;
-  return new Refusal(ErrorCode.FENCED_INSTANCE_ID, `Member ${holder} is instance ${instanceId} now.`);
+  return new Refusal(
+    ErrorCode.FENCED_INSTANCE_ID,
+    `Instance id ${instanceId} now belongs to member ${holder}.`,
+  );
 }
 
 /** Transfers a static member's partitions and target assignment to its new member id. */
@@ -137,7 +140,7 @@ export class ConsumerGroups {
     if (holder === memberId && !isAway) return undefined;
     const isIdTaken = holder !== memberId && group.members.has(memberId);
     if (isIdTaken || (!isAway && group.members.get(holder)?.classic === null)) {
-      const message = `Member ${holder} is instance ${instanceId}, and has not left.`;
+      const message = `Instance id ${instanceId} belongs to member ${holder}, which has not left.`;
       return new Refusal(ErrorCode.UNRELEASED_INSTANCE_ID, message);
     }
     takeOver(draft, holder, memberId);
@@ -147,7 +150,7 @@ export class ConsumerGroups {
   private checkPattern(pattern: string | null): Refusal | undefined {
     const mistake = pattern === null || pattern === '' ? undefined : this.parts.patterns.mistakeIn(pattern);
     if (mistake === undefined) return undefined;
-    const message = `The subscription cannot be used as a regular expression of RE2: ${mistake.slice(0, 500)}.`;
+    const message = `The subscription is not a usable RE2 regular expression: ${mistake.slice(0, 500)}.`;
     return new Refusal(ErrorCode.INVALID_REGULAR_EXPRESSION, message);
   }
 

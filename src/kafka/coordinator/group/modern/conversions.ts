@@ -171,12 +171,12 @@ export class Conversions {
   private convertsOf(classic: ClassicGroup): Convert[] | string {
     const { config, store, image } = this.parts;
     if (!config.mayUpgrade) return 'group.consumer.migration.policy forbids it';
-    if (classic.protocolType !== CONSUMER_PROTOCOL_TYPE) return 'they are no consumers';
-    if (classic.size > config.consumerMaxSize) return 'they are more than group.consumer.max.size';
+    if (classic.protocolType !== CONSUMER_PROTOCOL_TYPE) return 'they do not use the consumer protocol type';
+    if (classic.size > config.consumerMaxSize) return 'their number exceeds group.consumer.max.size';
     // The log still has the last assignments while a rebalance has cleared them in memory.
     const last = store.groups.get(classic.groupId)?.members ?? [];
     if (last.some(({ assignment }) => readAssignment(assignment, image())?.hasUserData))
-      return 'their assignor tells them more than their partitions';
+      return 'their assignor puts user data in the assignments';
     const converts: Convert[] = [];
     for (const member of classic.members) {
       const { memberId, protocols, sessionTimeoutMs, clientId, clientHost, rebalanceTimeoutMs } = member;
@@ -184,7 +184,7 @@ export class Conversions {
       const subscription = readSubscription(protocol?.metadata ?? NO_BYTES, image());
       const assignment = readAssignment(member.assignment, image());
       if (subscription === undefined || assignment === undefined)
-        return 'what they tell each other cannot be read';
+        return 'their subscriptions or assignments cannot be parsed';
       const { topicNames, rackId, owned } = subscription;
       const own = {
         clientId,
@@ -227,7 +227,7 @@ export class Conversions {
       classic.become(value);
       if (!group.members.has(goneId)) classic.remove(goneId);
       for (const member of classic.members) rebalancer.touch(classic, member);
-      rebalancer.prepare(classic, 'the last member of the consumer protocol has gone');
+      rebalancer.prepare(classic, 'the last member of the consumer protocol left');
     };
     return [...draft.base.members.keys()];
   }

@@ -16,7 +16,8 @@ const TOKEN = /\{(\d+)(?:,(\d*))?\}|\\Q.*?(?:\\E|$)|\\.|\[\^?\]?(?:\[:\w+:\]|\\.
 
 /** Estimates, without compiling, whether a pattern is too expensive. Returns the reason, or undefined. */
 export function excessOf(pattern: string): string | undefined {
-  if ((pattern.match(WIDE)?.length ?? 0) > MAX_WIDE) return 'it has many letters that no name of a topic has';
+  if ((pattern.match(WIDE)?.length ?? 0) > MAX_WIDE)
+    return 'it has too many characters that cannot occur in a topic name';
   const outer: number[] = [];
   let size = 0;
   let last = 0;

@@ -33,7 +33,7 @@ export function notOfKind(groupId: string, kind: string, isThere: boolean): Refu
 
 /** The error for a group id that is used by a group of another type. */
 export function idTaken(groupId: string, kind: string): Refusal {
-  const message = `Group ${groupId} is not a ${kind} group. Take another group id, or delete that group.`;
+  const message = `Group ${groupId} is not a ${kind} group. Use another group id, or delete that group.`;
   return new Refusal(ErrorCode.GROUP_ID_NOT_FOUND, message);
 }
 
@@ -115,11 +115,8 @@ export function validateShareHeartbeat(request: ShareHeartbeat): Refusal | undef
     return new Refusal(ErrorCode.INVALID_REQUEST);
   return firstViolation([
     ...commonRules(request, true),
-    [
-      memberEpoch === JOIN_EPOCH && !subscribedTopicNames?.length,
-      'A member that joins has to name its topics.',
-    ],
-    [memberEpoch < LEAVE_EPOCH, `There is no member epoch ${memberEpoch}.`],
+    [memberEpoch === JOIN_EPOCH && !subscribedTopicNames?.length, 'A joining member must list its topics.'],
+    [memberEpoch < LEAVE_EPOCH, `Invalid member epoch ${memberEpoch}.`],
   ]);
 }
 
@@ -136,20 +133,20 @@ export function validateConsumerHeartbeat(
       isTooLong(instanceId) || isTooLong(subscribedTopicRegex),
       `A name has more than ${MAX_TEXT_BYTES} bytes.`,
     ],
-    [joins && request.rebalanceTimeoutMs === -1, 'A member that joins has to give its rebalance timeout.'],
+    [joins && request.rebalanceTimeoutMs === -1, 'A joining member must set its rebalance timeout.'],
     [
       joins && request.topicPartitions?.length !== 0,
-      'A member that joins has to say that it owns no partitions.',
+      'A joining member must send an empty list of owned partitions.',
     ],
     [
       joins && request.subscribedTopicNames === null && subscribedTopicRegex === null,
-      'A member that joins has to give topics or a regular expression.',
+      'A joining member must set topics or a regular expression.',
     ],
     [
       memberEpoch === AWAY_EPOCH && instanceId === null,
-      'Only a member with an instance id can leave for a while.',
+      'Only a member with an instance id can leave temporarily.',
     ],
-    [memberEpoch < AWAY_EPOCH, `There is no member epoch ${memberEpoch}.`],
+    [memberEpoch < AWAY_EPOCH, `Invalid member epoch ${memberEpoch}.`],
   ]);
   if (mistake !== undefined || serverAssignor === null || assignors.includes(serverAssignor)) return mistake;
   const message = `There is no assignor ${serverAssignor.slice(0, 100)}; the broker has ${assignors.join(', ')}.`;

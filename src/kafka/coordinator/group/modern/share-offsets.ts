@@ -151,7 +151,7 @@ export class ShareOffsets {
 
   private inBackground(groupId: string, work: () => Promise<unknown>): void {
     this.inOrder(groupId, false, work).catch((error: unknown) => {
-      this.log.error('work on the state of a share group has failed', { group: groupId, error });
+      this.log.error('an operation on share group state failed', { group: groupId, error });
     });
   }
 

@@ -69,7 +69,7 @@ export function bindCoordinator(
       if (!isOurs(partition)) return;
       const index = partition.topicPartition.partition;
       coordinator.elect(index, partition.leaderEpoch).catch((error: unknown) => {
-        env.log.error('what a partition keeps for its coordinator cannot be loaded', {
+        env.log.error('cannot load the coordinator state of a partition', {
           ...partition.topicPartition,
           error,
         });

@@ -36,7 +36,7 @@ export function forgetDeletedTopics({
   };
   const timer = env.timers.every(intervalMs, () => {
     sweep().catch((error: unknown) => {
-      env.log.warn('cannot look which topics with share state are gone', { error });
+      env.log.warn('cannot check for deleted topics that have share state', { error });
     });
   });
   const stopListening = metadata.listen((image, before) => {

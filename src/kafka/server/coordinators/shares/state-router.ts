@@ -123,6 +123,6 @@ export class StateRouter implements StateKeeper {
 function noCoordinator(): StateAnswer {
   return emptyResponse(
     ErrorCode.COORDINATOR_NOT_AVAILABLE,
-    `${shareGroupStateTopic} has no leader: are as many brokers running as share.coordinator.state.topic.replication.factor says?`,
+    `${shareGroupStateTopic} has no leader: check that at least share.coordinator.state.topic.replication.factor brokers are running`,
   );
 }

@@ -81,7 +81,7 @@ export class MarkerSender implements TransactionMarkers {
       if (fenced !== undefined) {
         const { transactionalId, producerId, producerEpoch } = ended;
         const error = errorOf(errors.get(topicPartitionKey(fenced)) ?? ErrorCode.NONE).name;
-        this.env.log.info('the end of a transaction comes too late', {
+        this.env.log.info('a transaction marker was fenced', {
           ...{ transactionalId, producerId, producerEpoch, ...fenced, error },
         });
         return false;
@@ -125,7 +125,7 @@ export class MarkerSender implements TransactionMarkers {
       for (const topic of new Set(unknown.map((each) => each.topic)))
         present.set(topic, await this.options.partitionsOf(topic));
     } catch (error) {
-      this.env.log.info('cannot look whether partitions of a transaction are still there', { error });
+      this.env.log.info('cannot check whether the partitions of a transaction still exist', { error });
       return [];
     }
     return unknown.filter(({ topic, partition }) => present.get(topic)?.has(partition) !== true);
@@ -167,7 +167,7 @@ export class MarkerSender implements TransactionMarkers {
       const response = await link.request(messages, version, { markers });
       return new Map(response.markers.map((each) => [each.producerId, each]));
     } catch (error) {
-      this.env.log.info('a broker could not be told of the end of transactions', {
+      this.env.log.info('could not send transaction markers to a broker', {
         broker: leader,
         error: String(error),
       });

@@ -121,7 +121,7 @@ export class TransactionVerifier {
       if (response.errorCode !== ErrorCode.NONE) return toAll(() => response.errorCode);
       return new Map(response.resultsByTransaction.map((each) => [each.transactionalId, errorsIn(each)]));
     } catch (error) {
-      this.env.log.info('the coordinator of a transaction does not answer', {
+      this.env.log.info('the transaction coordinator is not responding', {
         broker: brokerId,
         error: String(error),
       });

@@ -92,7 +92,7 @@ describe('broker configuration', () => {
 
   test('settings of listeners and plug-ins are left alone', () => {
     assert.deepEqual(load('listener.name.internal.foo=1\nrsm.config.bucket=b').warnings, []);
-    assert.match(load('listener.name.OUT.ssl.client.auth=required').warnings[0] ?? '', /in small letters/);
+    assert.match(load('listener.name.OUT.ssl.client.auth=required').warnings[0] ?? '', /in lowercase/);
   });
 });
 

@@ -105,7 +105,7 @@ describe('the configuration of a group', () => {
 
 describe("the broker's keys of groups", () => {
   for (const [key, value, complaint] of [
-    ['group.coordinator.rebalance.protocols', 'share', /should have classic/],
+    ['group.coordinator.rebalance.protocols', 'share', /should include classic/],
     [
       'group.consumer.heartbeat.interval.ms',
       '1000',

@@ -124,8 +124,5 @@ test('connections are limited in all, by listener and by address', async () => {
     protectedListener: 'INSIDE',
   });
   const unknown = { resolve: () => Promise.reject(new Error('ENOTFOUND')) };
-  await assert.rejects(
-    connectionLimits(config, unknown),
-    /overrides: the address of localhost cannot be found/,
-  );
+  await assert.rejects(connectionLimits(config, unknown), /overrides: cannot resolve localhost/);
 });
