@@ -92,7 +92,7 @@ export function faultOfDates(certificate: X509Certificate, nowMs: number): strin
 function faultOfIssuer({ certificate, fields, isAnchor, below }: PathEntry): string | undefined {
   // `ca` covers the key usage keyCertSign too. A root of version 1 has no extensions.
   const isCa = certificate.ca || (isAnchor && fields.isVersion1 && isSelfIssued(certificate));
-  if (!isCa) return 'may not sign certificates: have an authority sign it';
+  if (!isCa) return 'may not sign certificates: use a CA certificate as the issuer';
   const length = below.slice(0, -1).filter((each) => !isSelfIssued(each)).length;
   return length > (fields.maxPathLength ?? length)
     ? `has a path length limit of ${fields.maxPathLength}: use fewer intermediate CAs below it`

@@ -70,8 +70,8 @@ function validate(
 ): TlsError | undefined {
   if (path === undefined) {
     const issuer = own.issuer === own.subject ? 'itself' : oneLine(own.issuer);
-    const remedy = `trust its signer, or have the ${role} show the whole chain`;
-    return badCertificate(role, own, `is not signed by anything trusted, but by ${issuer}: ${remedy}`);
+    const remedy = `trust its issuer, or have the ${role} send the full certificate chain`;
+    return badCertificate(role, own, `is not signed by a trusted CA, but by ${issuer}: ${remedy}`);
   }
   for (const [at, certificate] of path.entries()) {
     let problem: string | undefined;

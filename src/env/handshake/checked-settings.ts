@@ -53,7 +53,7 @@ function chainOf(identity: TlsIdentity): X509Certificate[] {
   if (!own.checkPrivateKey(readKey(identity.key))) {
     throw new TlsError(
       'settings',
-      `the private key does not belong to the certificate ${nameOf(own)}: give the key's own certificate first, then those that sign it`,
+      `the private key does not belong to the certificate ${nameOf(own)}: put the key's own certificate first, then its issuers`,
     );
   }
   return chain;
@@ -63,7 +63,7 @@ function readKey(pem: string): KeyObject {
   try {
     return createPrivateKey(pem);
   } catch (cause) {
-    throw new TlsError('settings', 'the private key cannot be read: give it as PEM, not encrypted', {
+    throw new TlsError('settings', 'the private key cannot be read: provide it as unencrypted PEM', {
       cause,
     });
   }
@@ -76,7 +76,7 @@ function readCertificates(texts: readonly string[], what: string): X509Certifica
     try {
       return (blocks ?? [text]).map((block) => new X509Certificate(block));
     } catch (cause) {
-      throw new TlsError('settings', `${what} cannot be read: give it as X.509 in PEM`, { cause });
+      throw new TlsError('settings', `${what} cannot be read: provide it as X.509 in PEM`, { cause });
     }
   });
 }

@@ -15,13 +15,13 @@ const ALERTS_ON_CERTIFICATES = new Map([
 ]);
 
 export function noIdentity(): TlsError {
-  return new TlsError('settings', 'a server needs a private key and its certificate for TLS: give it both');
+  return new TlsError('settings', 'a server needs a private key and its certificate for TLS: configure both');
 }
 
 export function noCertificate(peer: Role): TlsError {
   return new TlsError(
     'certificate',
-    `the ${peer} has shown no certificate: give it one that is signed by something trusted here`,
+    `the ${peer} sent no certificate: configure it with one signed by a CA that is trusted here`,
   );
 }
 
@@ -35,8 +35,8 @@ export function withTrustStore(
 }
 
 export function speaksNoTls(peer: Role): TlsError {
-  const remedy = peer === 'client' ? 'switch TLS on there' : 'connect to its port for TLS, or without TLS';
-  return new TlsError('mismatch', `the ${peer} speaks no TLS: ${remedy}`);
+  const remedy = peer === 'client' ? 'enable TLS on the client' : 'connect to its TLS port, or disable TLS';
+  return new TlsError('mismatch', `the ${peer} does not use TLS: ${remedy}`);
 }
 
 export function nothingCommon(peer: Role, what: 'version' | 'cipher'): TlsError {
@@ -44,7 +44,7 @@ export function nothingCommon(peer: Role, what: 'version' | 'cipher'): TlsError 
     what === 'version'
       ? 'allow TLSv1.2 or TLSv1.3 on both sides'
       : "allow one on both sides that suits the server's key";
-  return new TlsError('mismatch', `no ${what} of TLS is common with the ${peer}: ${remedy}`);
+  return new TlsError('mismatch', `no TLS ${what} in common with the ${peer}: ${remedy}`);
 }
 
 /** `isFirst` means that the alert is the peer's first message, so the peer has not seen a certificate yet. */
@@ -55,8 +55,8 @@ export function alerted(peer: Role, alert: number, isFirst: boolean): TlsError {
   const name = isFailure ? 'handshake_failure' : ALERTS_ON_CERTIFICATES.get(alert);
   const remedy =
     name === undefined
-      ? 'its log says why'
-      : 'it wants a certificate that is valid and signed by something that it trusts';
+      ? 'see its log for the reason'
+      : 'it requires a valid certificate signed by a CA that it trusts';
   const isPresented = peer === 'server' && alert === ALERT.certificateUnknown;
   const alternative = isPresented ? '; if client certificates are optional there, remove the key store' : '';
   return new TlsError(
@@ -66,7 +66,7 @@ export function alerted(peer: Role, alert: number, isFirst: boolean): TlsError {
 }
 
 function noResponseHint(peer: Role, isSilent: boolean): string {
-  return peer === 'server' && isSilent ? ': check that this port is one for TLS' : '';
+  return peer === 'server' && isSilent ? ': check that this is a TLS port' : '';
 }
 
 export function closedEarly(peer: Role, isSilent: boolean, cause?: Error): TlsError {

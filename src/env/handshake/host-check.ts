@@ -50,7 +50,7 @@ export function faultOfHost(
   return badCertificate(
     'server',
     certificate,
-    `names ${named} but not ${host}: connect by a name that it has, or have one made with the alternative name ${entry}`,
+    `names ${named} but not ${host}: connect using one of its names, or reissue it with the subject alternative name ${entry}`,
   );
 }
 

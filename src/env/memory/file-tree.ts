@@ -90,7 +90,7 @@ export class FileTree<F extends TreeFile> {
   list(path: string): string[] {
     const node = this.node(path);
     if (node === undefined) throw new FileSystemError('ENOENT', `no directory ${path}`);
-    if (!isDirectory(node)) throw new FileSystemError('ENOTDIR', `${path} is no directory`);
+    if (!isDirectory(node)) throw new FileSystemError('ENOTDIR', `${path} is not a directory`);
     return [...node.entries.keys()].sort();
   }
 
@@ -152,7 +152,7 @@ export class FileTree<F extends TreeFile> {
     if (moved === undefined) throw new FileSystemError('ENOENT', `no file ${from}`);
     if (isDirectory(moved) && `${canonical(to)}/`.startsWith(`${canonical(from)}/`)) {
       if (canonical(to) === canonical(from)) return;
-      throw new FileSystemError('EINVAL', `${to} lies in ${from}`);
+      throw new FileSystemError('EINVAL', `${to} is inside ${from}`);
     }
     const [target, targetName] = this.place(to);
     const replaced = target.entries.get(targetName);
@@ -200,7 +200,7 @@ export class FileTree<F extends TreeFile> {
     if (name === undefined) throw new FileSystemError('EINVAL', 'the root cannot be changed');
     const directory = this.walk(names);
     if (directory === undefined) throw new FileSystemError('ENOENT', `no directory ${parentOf(path)}`);
-    if (!isDirectory(directory)) throw new FileSystemError('ENOTDIR', `${parentOf(path)} is no directory`);
+    if (!isDirectory(directory)) throw new FileSystemError('ENOTDIR', `${parentOf(path)} is not a directory`);
     return [directory, name];
   }
 }

@@ -131,7 +131,7 @@ export function unusable(cause: unknown): TlsError {
   const remedy = remedyForWeakness(reason);
   const problem =
     remedy === undefined
-      ? `the settings of TLS cannot be used: ${reason}`
+      ? `the TLS settings cannot be used: ${reason}`
       : `the key store is rejected (${reason}): ${remedy}`;
   return new TlsError('settings', problem, { cause });
 }
@@ -150,7 +150,7 @@ function remedyForWeakness(reason: string): string | undefined {
 function failureOf(socket: TLSSocket, peer: Role, bytesRead: number, cause: Error | undefined): TlsError {
   // Node verified the certificate itself, using the user's options.
   if (cause !== undefined && socket.authorizationError) {
-    return new TlsError('certificate', `the ${peer}'s certificate is not taken: ${cause.message}`, { cause });
+    return new TlsError('certificate', `the ${peer}'s certificate is rejected: ${cause.message}`, { cause });
   }
   const known = cause && translate(cause, peer, bytesRead <= PLAIN_ALERT_BYTES);
   return known ?? closedEarly(peer, bytesRead === 0, cause);
@@ -173,7 +173,7 @@ function verifyPeer(side: Side, socket: TLSSocket): { certificates: Buffer[]; fa
     return { certificates, fault: side.faultOf(socket, certificates) };
   } catch (cause) {
     // These bytes come from an untrusted peer, and Node throws on some certificates that OpenSSL accepts.
-    const message = `the ${side.peer}'s certificate cannot be read (${reasonOf(cause)}): have it made anew`;
+    const message = `the ${side.peer}'s certificate cannot be read (${reasonOf(cause)}): reissue it`;
     return { certificates: [], fault: new TlsError('certificate', message, { cause }) };
   }
 }

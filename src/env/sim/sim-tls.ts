@@ -183,7 +183,7 @@ function certificatesOf({ chain = [] }: Flight): X509Certificate[] | undefined {
 function settingsOf(options: NodeOptions): TlsSettings {
   for (const [name, value] of Object.entries(options)) {
     if (value === undefined || SIMULATED_OPTIONS.includes(name)) continue;
-    throw new TlsError('settings', `the option ${name} of TLS is not simulated: use the real environment`);
+    throw new TlsError('settings', `the TLS option ${name} is not simulated: use the real environment`);
   }
   const { ca, cert, key, passphrase } = options;
   return {

@@ -62,7 +62,7 @@ export class PreAuthLimiter {
     this.bytes += bytes;
     while (this.bytes > MAX_BYTES && this.connections.size > 1) {
       const [heaviest] = largest(this.sent, ([, sent]) => sent) ?? [];
-      heaviest?.evict('those who wait to log in have sent too much, and this one the most');
+      heaviest?.evict('unauthenticated connections have sent too much data, and this one sent the most');
     }
   }
 

@@ -103,11 +103,11 @@ function violation(
 ): string | undefined {
   const missing = ['username', 'nonce', 'cnonce', 'response'].find((name) => !given.has(name));
   if (missing !== undefined) return `has no ${missing}`;
-  if ((given.get('charset') ?? 'utf-8') !== 'utf-8') return 'has another charset than utf-8';
+  if ((given.get('charset') ?? 'utf-8') !== 'utf-8') return 'has a charset other than utf-8';
   if (given.get('realm') !== service.realm) return `is not for the realm ${service.realm}`;
-  if (given.get('nonce') !== nonce) return 'has another nonce';
-  if (!/^0*1$/.test(given.get('nc') ?? '1')) return 'has another nonce count than 1';
-  if ((given.get('qop') ?? 'auth') !== 'auth') return 'asks for another qop than auth';
+  if (given.get('nonce') !== nonce) return 'has the wrong nonce';
+  if (!/^0*1$/.test(given.get('nc') ?? '1')) return 'has a nonce count other than 1';
+  if ((given.get('qop') ?? 'auth') !== 'auth') return 'requests a qop other than auth';
   if (given.get('digest-uri')?.toLowerCase() !== service.uri)
     return `is not for the digest-uri ${service.uri}`;
   return undefined;
@@ -125,7 +125,7 @@ export function digestServer(
     const nonce = nonceOf(env.random);
     const challenge = `realm=${quoted(realm)},nonce=${quoted(nonce)},charset=utf-8,algorithm=md5-sess`;
     const given = parseDirectives(yield { kind: 'challenge', bytes: bytesOf(challenge) }, 'client');
-    if (given === undefined) return failed('the response is not one of DIGEST-MD5');
+    if (given === undefined) return failed('the response is not valid DIGEST-MD5');
     const wrong = violation(given, service, nonce);
     if (wrong !== undefined) return failed(`the response ${wrong}`);
     const value = (name: string) => given.get(name) ?? '';
@@ -136,7 +136,7 @@ export function digestServer(
     const { ofClient, ofServer } = proofs({ password: password ?? '', ...session });
     const isProven = isSameSecret(value('response'), ofClient);
     if (password === undefined) return failed(`unknown user ${shownName(username)}`);
-    if (!isProven) return failed(`wrong password of ${shownName(username)}`);
+    if (!isProven) return failed(`wrong password for ${shownName(username)}`);
     if (!service.ignoresAuthorizationId && authzid !== undefined && fromUtf8(authzid) !== username) {
       return failed(`${shownName(username)} may not act as ${shownName(fromUtf8(authzid))}`);
     }
@@ -157,7 +157,7 @@ export function digestLogin(
     const offer = parseDirectives(yield { kind: 'send', bytes: NO_BYTES }, 'server');
     const nonce = offer?.get('nonce');
     if (offer?.get('algorithm') !== 'md5-sess' || nonce === undefined) {
-      return failed('the challenge is not one of DIGEST-MD5');
+      return failed('the challenge is not valid DIGEST-MD5');
     }
     if (!(offer.get('qop') ?? 'auth').split(/[\s,]+/).includes('auth')) {
       return failed('the server does not offer the qop auth');

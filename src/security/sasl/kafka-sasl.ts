@@ -106,7 +106,7 @@ function classOf(settings: SaslSettings, key: keyof typeof CLASSES, family: Fami
   const isForAll = settings.exact(settings.prefix + key) === undefined;
   if (isForAll && family !== 'OAUTHBEARER' && Object.values(CLASSES[key]).flat().includes(name)) return '';
   throw new ConfigError(
-    `${key} names ${shortened(name)}, which is not supported for ${family}, as no classes of Java are loaded: leave it out, or use ${CLASSES[key][family].join(' or ')}`,
+    `${key} names ${shortened(name)}, which is not supported for ${family}, because Java classes cannot be loaded: remove it, or use ${CLASSES[key][family].join(' or ')}`,
     key,
   );
 }
@@ -128,7 +128,7 @@ function jaasOf({ listener, jaasFile }: KafkaSaslOptions, settings: SaslSettings
   if (!entries) {
     const wanted = sections.toReversed().map((candidate) => `'${candidate}'`);
     throw new ConfigError(
-      `Could not find a ${wanted.join(' or ')} entry in the JAAS configuration: set ${key}, or name a file with such a section by -D${JAAS_FILE_PROPERTY}`,
+      `Could not find a ${wanted.join(' or ')} entry in the JAAS configuration: set ${key}, or set -D${JAAS_FILE_PROPERTY} to a file with such a section`,
       key,
     );
   }
@@ -193,7 +193,7 @@ export function kafkaServerMechanism(
   if (JWKS_VALIDATORS.includes(handler)) return jwksServer(env, entries[0], settings);
   const validate = unsecuredValidator(env.clock, entries[0]);
   const key = `listener.name.${options.listener.toLowerCase()}.${settings.prefix}sasl.server.callback.handler.class`;
-  const warning = `OAUTHBEARER takes unsecured tokens, by which anybody can log in under any name: beyond development set ${key}=${JWKS_VALIDATORS[0]} and ${JWKS_URL}`;
+  const warning = `OAUTHBEARER accepts unsecured tokens, so anyone can authenticate as any user: outside development, set ${key}=${JWKS_VALIDATORS[0]} and ${JWKS_URL}`;
   return {
     name: family,
     prepare: async () => env.log.warn(warning),

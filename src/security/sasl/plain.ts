@@ -44,7 +44,7 @@ function check(response: Buffer, passwords: ReadonlyMap<string, string>): Server
   const expected = passwords.get(name);
   // No password is empty here, so unknown users fail in the same time as known ones.
   if (!isSameSecret(password, expected ?? '')) {
-    const reason = `${expected === undefined ? 'unknown user' : 'wrong password of'} ${shownName(name)}`;
+    const reason = `${expected === undefined ? 'unknown user' : 'wrong password for'} ${shownName(name)}`;
     return failed(reason, 'Authentication failed: Invalid username or password');
   }
   if (authorizationId !== '' && authorizationId !== name) return rejected(OTHER_AUTHORIZATION_ID);

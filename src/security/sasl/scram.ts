@@ -62,7 +62,7 @@ export function scramServer(
 ): ServerMechanism {
   function* steps(response: Buffer): ServerSteps {
     const first = parseClientFirst(response);
-    if (first === undefined) return failed('the first message is not one of SCRAM');
+    if (first === undefined) return failed('the first message is not valid SCRAM');
     const tokenauth = first.extensions.get('tokenauth');
     const isToken = tokenauth?.toLowerCase() === 'true';
     const who = `${isToken ? 'token' : 'user'} ${shownName(first.name)}`;
@@ -77,20 +77,20 @@ export function scramServer(
     const { salt, iterations, storedKey, serverKey } = account.credential;
     if (iterations < MIN_ITERATIONS) {
       return failed(
-        `the credential of ${who} has ${iterations} iterations: set it anew with ${MIN_ITERATIONS} or more`,
+        `the credential of ${who} has ${iterations} iterations: recreate it with ${MIN_ITERATIONS} or more`,
       );
     }
     const nonce = first.nonce + nonceOf(env.random);
     const challenge = `r=${nonce},s=${salt.toString('base64')},i=${iterations}`;
 
     const final = parseClientFinal(yield { kind: 'challenge', bytes: Buffer.from(challenge) });
-    if (final === undefined) return failed(`the final message of ${who} is not one of SCRAM`);
+    if (final === undefined) return failed(`the final message of ${who} is not valid SCRAM`);
     // Older versions of librdkafka prepend their own nonce a second time.
-    if (!final.nonce.endsWith(nonce)) return failed(`${who} answers with another nonce`);
+    if (!final.nonce.endsWith(nonce)) return failed(`${who} responded with the wrong nonce`);
     const signed = `${first.bare},${challenge},${final.withoutProof}`;
     const clientKey = xor(final.proof, hmac(mechanism, storedKey, signed));
     if (!isSameSecret(storedKeyOf(mechanism, clientKey), storedKey))
-      return failed(`wrong password of ${who}`);
+      return failed(`wrong password for ${who}`);
     const extensions = new Map(tokenauth === undefined ? [] : [['tokenauth', tokenauth]]);
     return {
       kind: 'done',
@@ -133,7 +133,7 @@ export function scramLogin(
     }
     if (first.iterations > MAX_CLIENT_ITERATIONS) {
       return failed(
-        `${asked} is more than the maximum ${MAX_CLIENT_ITERATIONS}: set the credential anew with fewer`,
+        `${asked} is more than the maximum ${MAX_CLIENT_ITERATIONS}: recreate the credential with fewer`,
       );
     }
     const secret = salted(first.salt, first.iterations);

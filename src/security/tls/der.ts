@@ -45,9 +45,10 @@ export class Der {
       parsed = fromBER(bytes, LIMITS);
     } catch (cause) {
       // The library throws on some strings and times.
-      throw new MalformedError('no ASN.1', { cause });
+      throw new MalformedError('invalid ASN.1', { cause });
     }
-    if (parsed.offset < 0 || parsed.offset > bytes.length) throw new MalformedError('no ASN.1, or cut short');
+    if (parsed.offset < 0 || parsed.offset > bytes.length)
+      throw new MalformedError('invalid or truncated ASN.1');
     return new Der(parsed.result);
   }
 
@@ -73,7 +74,7 @@ export class Der {
 
   at(index: number): Der {
     const item = this.items[index];
-    if (item === undefined) throw new MalformedError('a structure of ASN.1 lacks a part');
+    if (item === undefined) throw new MalformedError('an ASN.1 structure lacks an element');
     return item;
   }
 
@@ -98,7 +99,7 @@ export class Der {
   }
 
   private isNo(what: string): MalformedError {
-    return new MalformedError(`an element of ASN.1 with tag ${this.tag} is no ${what}`);
+    return new MalformedError(`an ASN.1 element with tag ${this.tag} is not a valid ${what}`);
   }
 }
 

@@ -27,7 +27,7 @@ const sha1 = (...parts: Buffer[]): Buffer => hash('sha1', Buffer.concat(parts), 
 export function readJks(bytes: Buffer, password: string | undefined): Store {
   const reader = new ByteReader(bytes, 4);
   const version = reader.int32();
-  if (version !== 1 && version !== 2) throw new MalformedError(`JKS has no version ${version}`);
+  if (version !== 1 && version !== 2) throw new MalformedError(`unknown JKS version ${version}`);
   const certificate = (): X509Certificate => {
     if (version === 2) reader.skip(reader.uint16());
     return certificateOf(reader.bytes(reader.int32()));
@@ -45,7 +45,7 @@ export function readJks(bytes: Buffer, password: string | undefined): Store {
       const [own, ...issuers] = Array.from({ length: reader.checkCount(reader.int32(), 4) }, certificate);
       if (own !== undefined)
         keys.push({ alias, chain: [own, ...issuers], open: (word) => openKey(info, word) });
-    } else throw new MalformedError(`JKS has no entries of kind ${kind}`);
+    } else throw new MalformedError(`unknown JKS entry type ${kind}`);
   }
   if (password !== undefined) {
     const actual = sha1(utf16be(password), DIGEST_WORDS, bytes.subarray(0, bytes.length - reader.remaining));
@@ -67,7 +67,7 @@ function openKey(info: Buffer, password: string): KeyObject {
   const parsed = Der.parse(info);
   const sealed = parsed.at(1).octets;
   if (parsed.at(0).at(0).oid !== KEY_PROTECTOR || sealed.length <= 2 * DIGEST_BYTES) {
-    throw new MalformedError('a key is not protected as JKS does it');
+    throw new MalformedError('a key does not use JKS key protection');
   }
   const secret = utf16be(password);
   const plain = Buffer.from(sealed.subarray(DIGEST_BYTES, -DIGEST_BYTES));

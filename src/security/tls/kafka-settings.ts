@@ -71,7 +71,7 @@ export async function kafkaTlsSettings(
   // CAs.
   const empty =
     side === 'server' && trust.trusted === undefined && TRUST_KEYS.find((name) => source(name) === '');
-  if (empty) throw settingError(get(empty), 'is empty: set it, or remove it to believe whom the system does');
+  if (empty) throw settingError(get(empty), "is empty: set it, or remove it to trust the system's CAs");
   return { identity, versions, ciphers, ...trust };
 }
 
@@ -103,7 +103,7 @@ function checkStore({ location, type, password, keyPassword }: StoreSettings, in
   if (isPem(type) && password.value !== undefined) {
     throw settingError(
       password,
-      `does not go with PEM: remove it (an encrypted key takes ${keyPassword.name})`,
+      `cannot be used with PEM: remove it (for an encrypted key, set ${keyPassword.name})`,
     );
   }
 }

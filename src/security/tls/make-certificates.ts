@@ -136,7 +136,7 @@ function nameOf(subject: string): Buffer {
     if (type === undefined) {
       const keywords = [...NAME_KEYWORDS.values()].join(', ');
       throw new ConfigError(
-        `${subject} is no subject: write it as CN=alice,O=Example, with any of ${keywords}`,
+        `${subject} is not a valid subject: write it as CN=alice,O=Example, with any of ${keywords}`,
       );
     }
     const tag = keyword === 'C' ? TAG.printable : keyword === 'DC' ? TAG.ia5 : TAG.utf8;
@@ -148,7 +148,7 @@ function nameOf(subject: string): Buffer {
 function hostName(host: string): Buffer {
   // The URL parser validates and normalizes addresses.
   const name = domainToASCII(host.includes(':') && !host.startsWith('[') ? `[${host}]` : host);
-  if (name === '') throw new ConfigError(`${host} is neither the name of a host nor an address: correct it`);
+  if (name === '') throw new ConfigError(`${host} is neither a host name nor an IP address: correct it`);
   if (/^[\d.]+$/.test(name)) return element(TAG.implicit + 7, Buffer.from(name.split('.').map(Number)));
   if (!name.startsWith('[')) return element(TAG.implicit + 2, Buffer.from(name));
   const [head = '', tail = ''] = name

@@ -53,7 +53,7 @@ export class IterationBudget {
     if (this.left >= 0) return iterations;
     throw new StoreError(
       'content',
-      `asks for more than ${MAX_ROUNDS} rounds of hashing: write it anew with fewer`,
+      `requires more than ${MAX_ROUNDS} hash iterations: recreate it with fewer`,
     );
   }
 }
@@ -63,7 +63,7 @@ export function algorithmOf<T>(known: ReadonlyMap<string, T>, id: string): T {
   if (found !== undefined) return found;
   throw new StoreError(
     'content',
-    `is protected by algorithm ${id.slice(0, 64)}, which is not supported: write it anew with PBKDF2, AES and SHA-256`,
+    `is protected by algorithm ${id.slice(0, 64)}, which is not supported: recreate it with PBKDF2, AES and SHA-256`,
   );
 }
 
@@ -123,7 +123,7 @@ export function pbkdf2Key(
   const parameters = derivation.at(1);
   const hmac = parameters.items.slice(2).find((item) => item.tag === TAG.sequence);
   const keyBytes = length ?? parameters.at(2).count;
-  if (keyBytes < 16 || keyBytes > 64) throw new MalformedError(`a key of ${keyBytes} bytes is asked for`);
+  if (keyBytes < 16 || keyBytes > 64) throw new MalformedError(`unsupported key length of ${keyBytes} bytes`);
   const digest = hmac === undefined ? 'sha1' : hmacDigest(hmac);
   return pbkdf2Sync(
     password,
@@ -164,7 +164,7 @@ function attemptsAt(algorithm: Der, password: string, budget: IterationBudget): 
 
 function decipher([[name, , blockBytes], key, iv]: Attempt, encrypted: Buffer): Buffer | undefined {
   if (iv.length !== blockBytes || encrypted.length === 0 || encrypted.length % blockBytes !== 0) {
-    throw new MalformedError('what is encrypted does not fit its cipher');
+    throw new MalformedError('the length of the encrypted data or IV does not match the cipher');
   }
   const padded =
     name === 'rc2'

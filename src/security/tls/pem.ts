@@ -22,7 +22,7 @@ function blocksOf(text: string): Block[] {
     else if (edge === 'END' && open?.label === label) {
       blocks.push({ label, body: text.slice(open.start, index) });
       open = undefined;
-    } else throw new MalformedError('its BEGIN and END lines do not pair');
+    } else throw new MalformedError('its BEGIN and END lines do not match');
   }
   if (open !== undefined) throw new MalformedError('its last END line is missing');
   return blocks;
@@ -31,7 +31,7 @@ function blocksOf(text: string): Block[] {
 function bytesOf(body: string): Buffer {
   const base64 = body.replace(/[\s-]/g, '');
   if (/[^A-Za-z0-9+/=]/.test(base64))
-    throw new MalformedError('there is more than Base64 between BEGIN and END');
+    throw new MalformedError('the text between BEGIN and END is not Base64');
   return Buffer.from(base64, 'base64');
 }
 
@@ -73,7 +73,7 @@ function olderKey(kind: string, body: string, passphrase: string): KeyObject {
   if (header === null) {
     throw new StoreError(
       'content',
-      'has a key under a cipher that is not supported: convert it by openssl pkcs8 -topk8',
+      'has a key encrypted with an unsupported cipher: convert it with openssl pkcs8 -topk8',
     );
   }
   const base64 = bytesOf(body.slice(header.index + header[0].length)).toString('base64');

@@ -103,7 +103,7 @@ function openSafe(safe: Der, password: string, budget: IterationBudget): Der[] |
 function bagOf(bag: Der): Bag {
   const attributes = new Map(bag.items[2]?.items.map((item) => [item.at(0).oid, item.at(1)]));
   const name = attributes.get(PKCS12_OID.friendlyName)?.at(0).octets;
-  if (name !== undefined && name.length % 2 !== 0) throw new MalformedError('an alias is cut short');
+  if (name !== undefined && name.length % 2 !== 0) throw new MalformedError('an alias is truncated');
   return {
     type: bag.at(0).oid,
     value: bag.at(1).at(0),

@@ -29,7 +29,7 @@ export function principalMapper(
     if (!/^\s*(?:,|$)/.test(rest.slice(text.length))) {
       refuse(
         rest,
-        'which is none: write DEFAULT or RULE:pattern/replacement/[LU], with commas between rules',
+        'which is invalid: write DEFAULT or RULE:pattern/replacement/[LU], with commas between rules',
       );
     }
     if (parts !== null) mappers.push(ruleOf(parts, (problem) => refuse(text, problem)));
@@ -137,7 +137,7 @@ function compile(source: string, refuse: Refuse): RE2JS {
     const isClass = token.startsWith('[');
     // RE2 would read these as literal characters.
     if (isClass && /&&|\[/.test(token.slice(1).replace(/\\./gs, '_'))) {
-      refuse('whose classes within classes are not supported: list the characters');
+      refuse('whose nested character classes are not supported: list the characters');
     }
     return token.replace(ESCAPE, (escaped) => translateEscape(escaped, isClass));
   };

@@ -18,7 +18,7 @@ function withStoreErrors<T>(read: () => T): T {
     return read();
   } catch (error) {
     if (!(error instanceof MalformedError)) throw error;
-    throw new StoreError('content', `is damaged (${error.message}): copy or write it anew`);
+    throw new StoreError('content', `is damaged (${error.message}): copy it again or recreate it`);
   }
 }
 
@@ -32,14 +32,14 @@ function readStore(bytes: Buffer, password: string | undefined): Store {
   if (magic === JCEKS_MAGIC) {
     throw new StoreError(
       'content',
-      'is JCEKS, which is not supported: convert it to PKCS12 by keytool -importkeystore',
+      'is JCEKS, which is not supported: convert it to PKCS12 with keytool -importkeystore',
     );
   }
   if (bytes[0] === TAG.sequence) return readPkcs12(bytes, password);
   if (textOfFile(bytes).includes('---BEGIN')) throw new StoreError('type', 'is PEM');
   throw new StoreError(
     'content',
-    'is neither JKS nor PKCS12: name a store as keytool or openssl pkcs12 writes it',
+    'is neither JKS nor PKCS12: use a store created by keytool or openssl pkcs12',
   );
 }
 
@@ -91,7 +91,7 @@ export function readTrustStore(
     const all = [...trusted, ...(trustsOwn ? keys.map((key) => key.chain[0]) : [])];
     // An empty list would mean the system's CAs.
     if (all.length > 0) return all.map(String);
-    throw new StoreError('content', 'has no trusted certificate: add one by keytool -importcert');
+    throw new StoreError('content', 'has no trusted certificate: add one with keytool -importcert');
   });
 }
 

@@ -26,13 +26,13 @@ export interface SslOptions {
 /** Detects mistakes that Node ignores, after which the handshake would fail with a misleading error. */
 export function mistakeInSsl(ssl: true | SslOptions): string | undefined {
   if (ssl === true) return undefined;
-  if (typeof ssl !== 'object') return `ssl is a ${typeof ssl}: give true, or { ca, cert, key }`;
+  if (typeof ssl !== 'object') return `ssl is a ${typeof ssl}: pass true, or { ca, cert, key }`;
   for (const name of ['ca', 'cert', 'key'] as const) {
     const isText = (one: unknown) => typeof one === 'string' || Buffer.isBuffer(one);
     if ([ssl[name]].flat().some((one) => isText(one) && !String(one).includes('-----BEGIN '))) {
-      return `ssl.${name} is not PEM: give what the file holds, not its path`;
+      return `ssl.${name} is not PEM: pass the contents of the file, not its path`;
     }
   }
   const isHalf = (ssl.cert === undefined) !== (ssl.key === undefined);
-  return isHalf ? 'ssl has only one of cert and key: give both or neither' : undefined;
+  return isHalf ? 'ssl has only one of cert and key: pass both or neither' : undefined;
 }

@@ -54,7 +54,7 @@ export function isPem(type: Setting): boolean {
 
 /** Matches what remains of `C:\kafka` in a properties file, where a backslash is an escape. */
 const LOST_SLASH = /^[a-z]:[^/\\]/i;
-const SLASHES = ', and write / or \\\\ for each \\ in a file of properties';
+const SLASHES = ', and write / or \\\\ for each \\ in a properties file';
 
 export async function readNamedFile(disk: Disk, location: Setting): Promise<Buffer> {
   const path = location.value ?? '';
@@ -76,7 +76,7 @@ export async function readNamedFile(disk: Disk, location: Setting): Promise<Buff
   } catch (error) {
     const code = (error as { code?: unknown } | null)?.code;
     if (typeof code !== 'string') throw error;
-    throw refusal(`cannot be read (${code}): check the path and who may read it`);
+    throw refusal(`cannot be read (${code}): check the path and its permissions`);
   }
 }
 

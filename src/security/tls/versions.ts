@@ -11,7 +11,7 @@ export function versionsOfContext(protocol: Setting): readonly TlsVersion[] {
   if (['TLS', 'SSL', 'TLSV1.3'].includes(name)) return SERVED;
   if (name === 'TLSV1.2') return ['TLSv1.2'];
   if (['SSLV3', 'TLSV1', 'TLSV1.1'].includes(name)) return [];
-  throw settingError(protocol, `is ${protocol.value}, which is no protocol: use TLSv1.3 or TLSv1.2`);
+  throw settingError(protocol, `is ${protocol.value}, which is not a known protocol: use TLSv1.3 or TLSv1.2`);
 }
 
 /** The usable versions in `enabled`. `protocol`, if given, sets the highest. */
@@ -19,7 +19,7 @@ export function versionsOf(enabled: Setting, protocol?: Setting): readonly TlsVe
   const names = listOf(enabled) ?? SERVED;
   const unknown = names.find((name) => ![...SERVED, ...RETIRED].includes(name));
   if (unknown !== undefined)
-    throw settingError(enabled, `has ${unknown}, which is no protocol: use ${SERVED}`);
+    throw settingError(enabled, `has ${unknown}, which is not a known protocol: use ${SERVED}`);
   const versions = SERVED.filter((version) => names.includes(version));
   if (versions.length === 0) throw settingError(enabled, `has only protocols that are unsafe: use ${SERVED}`);
   if (protocol === undefined) return versions;

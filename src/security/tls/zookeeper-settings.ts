@@ -66,13 +66,13 @@ export async function zooKeeperTlsSettings(
 function refuseUnserved(get: Settings): void {
   for (const check of [get('crl'), get('ocsp')]) {
     if (check.value?.trim().toLowerCase() !== 'true') continue;
-    throw settingError(check, 'is true, but looking for revoked certificates is not supported: remove it');
+    throw settingError(check, 'is true, but certificate revocation checking is not supported: remove it');
   }
   const supplier = get('context.supplier.class');
   if (supplier.value !== undefined) {
     throw settingError(
       supplier,
-      'names a class of Java, which is not supported: name a key store and a trust store',
+      'names a Java class, which is not supported: configure a key store and a trust store',
     );
   }
 }

@@ -257,7 +257,7 @@ export class FastLeaderElection {
       return config.version > this.peer.config.version && this.ports.adoptConfig(config);
     } catch (error) {
       if (!(error instanceof QuorumConfigError)) throw error;
-      this.log.error('a notification carries a configuration that cannot be read', {
+      this.log.error('cannot parse the configuration in an election notification', {
         from,
         error: error.message,
       });
@@ -267,7 +267,7 @@ export class FastLeaderElection {
 
   private handleVote(from: number, notification: Notification): void {
     if (!this.isVoter(notification.leader)) {
-      this.log.warn('a vote for a server that has none is passed over', {
+      this.log.warn('ignoring a vote for a server that is not a voting member', {
         from,
         leader: notification.leader,
       });

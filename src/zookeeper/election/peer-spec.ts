@@ -22,7 +22,7 @@ export interface PeerSpec {
 }
 
 const FORM =
-  'give host:port:port[:participant|observer][;[host:]clientPort], several addresses separated by |';
+  'use host:port:port[:participant|observer][;[host:]clientPort], several addresses separated by |';
 export const MAX_SERVER_ID = 255;
 
 /** The N of `server.N`; undefined for other keys. Throws BadValue. */
@@ -32,7 +32,7 @@ export function serverIdOf(key: string): number | undefined {
   if (key === 'server.principal' || key === 'server.realm') return undefined;
   const id = key.slice('server.'.length);
   if (!isServerId(id)) {
-    throw new BadValue(`has no server id in its name: give server.N with N from 0 to ${MAX_SERVER_ID}`);
+    throw new BadValue(`has no server id in its name: use server.N with N from 0 to ${MAX_SERVER_ID}`);
   }
   return Number(id);
 }
@@ -102,15 +102,16 @@ export function electionAddressesOf(peer: PeerSpec): { host: string; port: numbe
 function parseAddress(address: string): PeerAddress & { role: PeerRole | undefined } {
   const [host, quorum, election, role, ...more] = splitHost(address.trim());
   if (host === undefined || quorum === undefined || election === undefined || more.length > 0) {
-    throw new BadValue(`has no such form: ${FORM}`);
+    throw new BadValue(`has an invalid format: ${FORM}`);
   }
   checkHost(host);
   const quorumPort = portOf(quorum);
   const electionPort = portOf(election);
-  if (quorumPort === electionPort) throw new BadValue('uses one port for quorum and election: give two');
+  if (quorumPort === electionPort)
+    throw new BadValue('uses one port for quorum and election: use two different ports');
   const lower = role?.trim().toLowerCase();
   if (lower !== undefined && lower !== 'participant' && lower !== 'observer') {
-    throw new BadValue(`has the role ${role}: give participant or observer`);
+    throw new BadValue(`has the role ${role}: use participant or observer`);
   }
   return { host, quorumPort, electionPort, role: lower };
 }
@@ -118,7 +119,7 @@ function parseAddress(address: string): PeerAddress & { role: PeerRole | undefin
 function parseClient(client: string): { host: string; port: number } {
   const parts = splitHost(client.trim());
   const [first = '', second] = parts;
-  if (parts.length > 2) throw new BadValue(`has no such form: ${FORM}`);
+  if (parts.length > 2) throw new BadValue(`has an invalid format: ${FORM}`);
   if (second === undefined) return { host: '0.0.0.0', port: portOf(first) };
   checkHost(first);
   return { host: first, port: portOf(second) };

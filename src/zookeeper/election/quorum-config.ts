@@ -17,12 +17,12 @@ export class QuorumLines {
       return true;
     }
     if (key.startsWith('group.')) {
-      const group = numberIn(key.slice('group.'.length), 'has no group number in its name: give group.N');
+      const group = numberIn(key.slice('group.'.length), 'has no group number in its name: use group.N');
       this.groups.set(group, value.split(':').map(memberId));
       return true;
     }
     if (!key.startsWith('weight.')) return false;
-    const weight = numberIn(value.trim(), 'is no weight: give a whole number, 0 or more');
+    const weight = numberIn(value.trim(), 'is not a valid weight: use a whole number, 0 or more');
     this.weights.set(memberId(key.slice('weight.'.length)), weight);
     return true;
   }
@@ -47,7 +47,7 @@ export function parseQuorumConfig(text: string, name: string): QuorumVerifier {
       try {
         if (lines.add(key.trim(), value.trim())) continue;
         if (key.trim() === 'version') version = parseConfigVersion(value.trim());
-        else throw new BadValue('is unknown: give server.N, group.N, weight.N and version');
+        else throw new BadValue('is unknown: use server.N, group.N, weight.N and version');
       } catch (error) {
         if (error instanceof BadValue) throw new QuorumConfigError(`${where} ${error.message}`);
         throw error;
@@ -64,14 +64,15 @@ export function parseQuorumConfig(text: string, name: string): QuorumVerifier {
 function parseConfigVersion(text: string): number {
   const version = Number.parseInt(text, 16);
   if (!/^[0-9a-f]+$/i.test(text) || !Number.isSafeInteger(version)) {
-    throw new BadValue('is no version: give a hexadecimal number');
+    throw new BadValue('is not a valid version: use a hexadecimal number');
   }
   return version;
 }
 
 function memberId(text: string): number {
   const id = text.trim();
-  if (!isServerId(id)) throw new BadValue(`names "${id}", which is no server id: give numbers from 0 to 255`);
+  if (!isServerId(id))
+    throw new BadValue(`names "${id}", which is not a server id: use numbers from 0 to 255`);
   return Number(id);
 }
 

@@ -114,7 +114,7 @@ class HierarchicalQuorums implements QuorumVerifier {
       const weight = this.weights.get(id);
       if (weight === undefined) {
         throw new QuorumConfigError(
-          `group.${group} names server ${id}, which is no participant: add its server.${id} line or take it out`,
+          `group.${group} names server ${id}, which is not a participant: add its server.${id} line or remove it from the group`,
         );
       }
       this.groupWeights.set(group, (this.groupWeights.get(group) ?? 0) + weight);

@@ -85,10 +85,13 @@ export class DigestCheck {
     // A received tree can include later transactions of the leader that sent it, but none of the next leader.
     const isAhead = this.isEndUnknown && first !== undefined && epochOf(first.zxid) === epochOf(lastZxid);
     if (awaited !== undefined || isAhead) {
-      this.log.warn('the log ends before the last transaction that the snapshot may have something of', {
-        lastZxid,
-        digestZxid: awaited?.zxid,
-      });
+      this.log.warn(
+        'the transaction log ends before the last transaction that the fuzzy snapshot may include',
+        {
+          lastZxid,
+          digestZxid: awaited?.zxid,
+        },
+      );
       return;
     }
     for (const mismatch of early.first) this.report(mismatch);

@@ -31,7 +31,7 @@ export class HoleCheck {
     // Apache's server logs an unparsable request with the zxid of the previous transaction.
     if (last !== undefined && zxid > last && !follows(last, zxid)) {
       throw new PersistenceError(
-        `${path} goes on with transaction ${hex(zxid)} after ${hex(last)}: what was between is in no log. ${REMEDY}`,
+        `${path} continues with transaction ${hex(zxid)} after ${hex(last)}: the transactions in between are missing. ${REMEDY}`,
       );
     }
     for (let due = damaged.at(-1); due !== undefined && due <= zxid; due = damaged.at(-1)) {
@@ -50,6 +50,6 @@ export class HoleCheck {
 
 function lost(due: number): PersistenceError {
   return new PersistenceError(
-    `the snapshot of transaction ${hex(due)} is damaged, and the logs do not have all that it held. ${REMEDY}`,
+    `the snapshot of transaction ${hex(due)} is damaged, and the logs do not contain all of its transactions. ${REMEDY}`,
   );
 }

@@ -121,7 +121,7 @@ async function loadSnapshot(
   const snapshots = listSnapshots(env.disk, options.snapDirectory);
   for (const snapshot of snapshots) {
     if (!(await looksComplete(env.disk, snapshot))) {
-      env.log.warn('skipping a snapshot that was not written to its end', { path: snapshot.path });
+      env.log.warn('skipping an incomplete snapshot', { path: snapshot.path });
       continue;
     }
     try {
@@ -142,7 +142,7 @@ function checkNoneIsNeeded(snapshots: readonly SnapshotFile[], options: Recovery
   const needed = snapshots.find((snapshot) => snapshot.zxid > 0);
   if (needed === undefined) return;
   throw new PersistenceError(
-    `no snapshot in ${options.snapDirectory} is whole (${snapshots.length} tried, the newest is ${needed.path}). ` +
+    `no snapshot in ${options.snapDirectory} is valid (${snapshots.length} tried, the newest is ${needed.path}). ` +
       'Restore one from a backup, or empty the data directory of this server if the other servers of its ' +
       'ensemble have the data',
   );
@@ -157,9 +157,12 @@ function checkLogsWithoutSnapshot(env: Pick<Env, 'disk' | 'log'>, options: Recov
         'Restore the snapshots, or set snapshot.trust.empty=true to replay the logs alone if they are complete',
     );
   }
-  env.log.warn('replaying logs without any snapshot: right only if no log has ever been purged', {
-    directory: options.logDirectory,
-  });
+  env.log.warn(
+    'replaying logs without any snapshot: the data is complete only if no log has ever been purged',
+    {
+      directory: options.logDirectory,
+    },
+  );
 }
 
 interface Replay {
@@ -181,7 +184,7 @@ async function replay(
       holes.pass(logged.zxid, logged.path);
       const entry = decode(logged);
       if (logged.zxid < tree.lastProcessedZxid) {
-        env.log.error('the log goes back', {
+        env.log.error('the transaction log has a zxid out of order', {
           path: logged.path,
           from: hex(tree.lastProcessedZxid),
           to: hex(logged.zxid),
@@ -259,7 +262,7 @@ function dropDeadEphemerals(
   const gone = [...tree.sessionsWithEphemerals()].map(([id]) => id).filter((id) => !sessions.has(id));
   if (gone.some(isTtlOwner)) {
     env.log.warn(
-      'there are nodes with a TTL, which stay for ever: set extendedTypesEnabled=true to have them expire',
+      'there are nodes with a TTL, which will never expire: set extendedTypesEnabled=true to have them expire',
     );
   }
   for (const id of gone.filter((each) => !isTtlOwner(each))) {

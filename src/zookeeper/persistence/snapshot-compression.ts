@@ -109,7 +109,7 @@ async function* unsnappy(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> 
 
 function uncompressBlock(block: Buffer): Buffer {
   const size = uncompressedBytes(block);
-  if (size > MAX_SNAPPY_BLOCK_BYTES) throw new MalformedError(`snappy block unpacks to ${size} bytes`);
+  if (size > MAX_SNAPPY_BLOCK_BYTES) throw new MalformedError(`snappy block decompresses to ${size} bytes`);
   try {
     return uncompressSync(block, { asBuffer: true }) as Buffer;
   } catch (cause) {

@@ -303,7 +303,7 @@ class SnapshotWriter {
     const reason = errorMessage(cause);
     const failure = new PersistenceError(
       `cannot write the snapshot ${this.path}: ${reason}. ` +
-        'The server goes on with the older ones; free or repair the disk',
+        'The server continues with the older snapshots; free or repair the disk',
       { cause },
     );
     try {

@@ -183,7 +183,7 @@ export class Store {
     sessions: Iterable<readonly [id: bigint, timeoutMs: number]>,
     { isAheadOfLog = false } = {},
   ): Promise<SnapshotInfo> {
-    assert(!this.snapshotInProgress, 'a snapshot is under way');
+    assert(!this.snapshotInProgress, 'a snapshot is in progress');
     this.checkHeld();
     this.snapshotInProgress = true;
     try {
@@ -268,14 +268,14 @@ export class Store {
 
   private async removeAfter(zxid: number): Promise<void> {
     const { disk } = this.env;
-    assert(!this.snapshotInProgress, 'a snapshot is under way');
+    assert(!this.snapshotInProgress, 'a snapshot is in progress');
     const snapshots = listSnapshots(disk, this.snapDirectory);
     const later = await this.snapshotsBeyond(zxid, snapshots);
     const kept = await this.firstComplete(snapshots.filter((snapshot) => !later.includes(snapshot)));
     if (kept === undefined) {
       throw new CannotTruncateError(
-        `${this.snapDirectory} has no snapshot that goes back to 0x${zxid.toString(16)}: what is later cannot be ` +
-          'taken back. Empty the data directory of this server; it gets the data from its leader',
+        `${this.snapDirectory} has no snapshot that goes back to 0x${zxid.toString(16)}, so later transactions cannot be ` +
+          'truncated. Empty the data directory of this server; it gets the data from its leader',
       );
     }
     await this.checkLogged(kept.zxid, zxid);
@@ -309,7 +309,7 @@ export class Store {
       throw new CannotTruncateError(cause.message, { cause });
     }
     throw new CannotTruncateError(
-      `${this.logDirectory} does not have all transactions from ${hex(from)} to ${hex(to)}: some came with the tree of a ` +
+      `${this.logDirectory} does not have all transactions from ${hex(from)} to ${hex(to)}: some came in a snapshot from a ` +
         'leader. Empty the data directory of this server; it gets the data from its leader',
     );
   }
@@ -353,7 +353,7 @@ export class Store {
     sessions: Iterable<readonly [id: bigint, timeoutMs: number]>,
   ): Promise<void> {
     return this.removals.run(async () => {
-      assert(!this.snapshotInProgress, 'a snapshot is under way');
+      assert(!this.snapshotInProgress, 'a snapshot is in progress');
       this.checkHeld();
       const zxid = tree.lastProcessedZxid;
       await this.openLog?.close();
@@ -454,7 +454,7 @@ export class Store {
     }
     if (!this.options.autoCreateDirectories) {
       throw new PersistenceError(
-        `${directory} does not exist, and zookeeper.datadir.autocreate=false forbids to make it. Create it by hand`,
+        `${directory} does not exist, and zookeeper.datadir.autocreate=false is set. Create it by hand`,
       );
     }
     try {
@@ -491,8 +491,8 @@ export class Store {
     const isMarked = disk.stat(marker) !== undefined;
     if (!isMarked && !this.options.autoCreateDatabase) {
       throw new PersistenceError(
-        `${this.snapDirectory} is empty, and zookeeper.db.autocreate=false forbids to begin a new database. ` +
-          `Restore the data, or create the file ${marker} if this server is to begin empty`,
+        `${this.snapDirectory} is empty, and zookeeper.db.autocreate=false prevents creating a new database. ` +
+          `Restore the data, or create the file ${marker} to start this server empty`,
       );
     }
     await this.takeSnapshot(tree, []);
@@ -501,7 +501,7 @@ export class Store {
 
   private lose(directory: string): void {
     this.lostTo ??= new PersistenceError(
-      `another server has taken ${directory} over while this one stood still: nothing more is written to it`,
+      `another server has taken ${directory} over while this process was paused: this server no longer writes to it`,
     );
     this.openLog?.abort(this.lostTo);
     this.resolveLost(this.lostTo);

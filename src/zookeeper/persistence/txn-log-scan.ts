@@ -69,7 +69,9 @@ async function openLog(
         'Restore the file from a backup, or move it away if a snapshot contains what it held',
     );
   }
-  env.log.warn('ignoring an empty transaction log, begun when the server went down', { path: log.path });
+  env.log.warn('ignoring an empty transaction log, created just before the server stopped', {
+    path: log.path,
+  });
   return undefined;
 }
 

@@ -28,7 +28,7 @@ export const MultiResponse: Pick<FieldType<readonly MultiResult[]>, 'write'> & F
   name: 'MultiResponse',
   minBytes: 0,
   read() {
-    throw new MalformedError('a server does not read the answer to a multi');
+    throw new MalformedError('a server does not read multi responses');
   },
   write: (writer, value) => writeMultiResponse(writer, value as readonly MultiResult[]),
 };

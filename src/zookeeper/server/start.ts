@@ -140,7 +140,7 @@ async function serve(given: Omit<ServerDependencies, 'failed'>): Promise<Running
     fail = resolve;
   });
   const failed = (error: unknown): void => {
-    env.log.error('the server has stopped, for its data cannot be written', { error: String(error) });
+    env.log.error('the server has stopped because its data cannot be written', { error: String(error) });
     hasFailed = true;
     fail(error);
   };

@@ -203,7 +203,7 @@ export class Leader implements LearnerMaster {
     const historyEpoch = this.ports.takeVotedEpoch(handler.id);
     if (this.phase === 'broadcast' && this.excludes(handler, acceptedEpoch, historyEpoch)) {
       // The next leader, possibly this server, learns this epoch from a quorum and chooses a higher one.
-      const reason = `server ${handler.id} has accepted epoch ${acceptedEpoch}, and can follow in later ones alone`;
+      const reason = `server ${handler.id} has accepted epoch ${acceptedEpoch}, and can follow only in a later epoch`;
       this.ports.acceptEpoch(acceptedEpoch, () => this.end(reason));
       return;
     }
@@ -235,7 +235,7 @@ export class Leader implements LearnerMaster {
   private replace(old: LearnerHandler, handler: LearnerHandler): void {
     const isSame = old.link.remoteHost === handler.link.remoteHost;
     if (isSame || old.silentMs > 2 * this.options.tickMs) {
-      old.close('it has connected anew');
+      old.close('it has reconnected');
       return;
     }
     throw this.duplicate(handler, old.link.remote);
@@ -243,7 +243,7 @@ export class Leader implements LearnerMaster {
 
   private duplicate({ id, link }: LearnerHandler, other: string): ProtocolError {
     const { remote } = link;
-    this.log.error('a second server follows with the id of another: give each server a myid of its own', {
+    this.log.error('two followers have the same server id: give each server a myid of its own', {
       id,
       remote,
       other,
@@ -540,15 +540,13 @@ export class Leader implements LearnerMaster {
       // Ping synced learners so that they do not time out while waiting for the others.
       for (const handler of this.handlers) handler.ping(makeZxid(this.chosenEpoch ?? 0, 0));
       if (this.monotonicMs() - this.phaseSinceMs > this.initTimeoutMs) {
-        this.end(
-          `no quorum of servers has come and been brought up to date within initLimit (${this.phase})`,
-        );
+        this.end(`no quorum of servers connected and synchronized within initLimit (${this.phase})`);
       }
       return;
     }
     this.halfTicks++;
     if (this.halfTicks % 2 === 0 && !this.hasQuorum()) {
-      this.end('not enough followers answer');
+      this.end('not enough followers respond');
       return;
     }
     this.ping();

@@ -208,7 +208,7 @@ export class LearnerHandler {
         this.serve(packet);
         return;
       default:
-        throw unexpected(type, 'nothing before the leader has answered');
+        throw unexpected(type, "no packet before the leader's response");
     }
   }
 
@@ -363,7 +363,7 @@ export class LearnerHandler {
     const nowMs = master.monotonicMs();
     const limitMs = this.isServing ? master.syncTimeoutMs : master.initTimeoutMs;
     const oldest = this.isServing ? this.unacked[this.unackedHead] : undefined;
-    if (this.silentMs > limitMs) this.close(`nothing heard for ${limitMs} ms`);
+    if (this.silentMs > limitMs) this.close(`nothing received for ${limitMs} ms`);
     else if (oldest !== undefined && nowMs - Math.max(oldest.sentMs, this.syncedMs) > limitMs) {
       this.close(`proposal 0x${oldest.zxid.toString(16)} not acknowledged for ${limitMs} ms`);
     }

@@ -172,7 +172,7 @@ export class Learner {
   receive(packet: QuorumPacket): void {
     switch (this.state) {
       case 'new':
-        throw new ProtocolError(`${packetName(packet.type)} before anything was said`);
+        throw new ProtocolError(`${packetName(packet.type)} before the handshake started`);
       case 'discovery':
         this.discover(packet);
         return;

@@ -290,7 +290,7 @@ describe('the launchers', { timeout: 120_000 }, () => {
       [
         'a bad value',
         () => [`dataDir=${dir('bad')}`, 'tickTime=soon'],
-        /line 3: tickTime=soon .* give 1 to/,
+        /line 3: tickTime=soon .* use 1 to/,
         2,
       ],
       [
@@ -311,7 +311,7 @@ describe('the launchers', { timeout: 120_000 }, () => {
           write('unknown/myid', '7');
           return [`dataDir=${dir('unknown')}`, 'clientPort=0', ...ensembleLines('127.0.0.1')];
         },
-        /unknown\/myid says 7, but there are lines for the servers 1, 2 alone: correct it, or add/,
+        /unknown\/myid says 7, but only the servers 1, 2 are configured: correct it, or add/,
         2,
       ],
       [

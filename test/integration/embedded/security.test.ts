@@ -135,7 +135,7 @@ describe('secured servers in the process', { timeout: 120_000 }, () => {
       { security: { acls: [{ principal: 'User:a', operation: 'Eat' }] } },
       /acls\[0\]: operation is one of ALL,/,
     ],
-    [{ security: { hosts: ['no host'] } }, /neither the name of a host nor an address/],
+    [{ security: { hosts: ['no host'] } }, /neither a host name nor an IP address/],
     [{ security: true, host: '0.0.0.0' }, /--certificate-host NAME/],
     [{ security: true, zookeeper: { connect: '127.0.0.1:0' } }, /cannot be secured from here/],
     [{ security: { join: '/nowhere' } }, /add --zookeeper-connect/],

@@ -108,7 +108,7 @@ const ACCEPTED: Record<string, Issued> = {
   'signed with SHA-1 by a root of version 1': leaf(version1, { hash: 'sha1' }),
 };
 
-const UNTRUSTED = /is not signed by anything trusted/;
+const UNTRUSTED = /is not signed by a trusted CA/;
 const REJECTED: Record<string, [Issued, RegExp]> = {
   'of an untrusted CA with a trusted subject': [leaf(untrusted), UNTRUSTED],
   'that presents that untrusted CA': [leaf({ ...untrusted }), UNTRUSTED],
@@ -193,7 +193,7 @@ for (const [name, inWorld] of Object.entries({ simulated, real: REAL_WORLDS.real
         const [server, client] = await world.plainPair();
         const accepting = world.accept(server, { server: { identity: leaf(untrusted) } }).catch(String);
         const connecting = world.connect(client, { client: { trusted, trustStore: 'location=/ca.pem' } });
-        await assert.rejects(connecting, /trust its signer.* \(trust store: location=\/ca.pem\)$/);
+        await assert.rejects(connecting, /trust its issuer.* \(trust store: location=\/ca.pem\)$/);
         await accepting;
       }));
 

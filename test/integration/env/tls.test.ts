@@ -16,7 +16,7 @@ const VERSIONS = ['TLSv1.2', 'TLSv1.3'] as const;
 const EC_128 = 'TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256';
 const EC_256 = 'TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384';
 const RSA_128 = 'TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256';
-const UNTRUSTED = /is not signed by anything trusted/;
+const UNTRUSTED = /is not signed by a trusted CA/;
 
 /** What is shown (its own first), what is trusted, and what speaks against it. */
 const CHAINS: [string, [string, ...string[]], string[], RegExp?][] = [
@@ -201,7 +201,7 @@ for (const [name, inWorld] of Object.entries({ simulated, ...REAL_WORLDS })) {
       story(`tells both sides that no ${what} is common with ${Object.values(server)}`, async (world) => {
         const ends = await world.plainPair();
         const handshakes = [world.accept(ends[0], { server }), world.connect(ends[1], { client })];
-        await Promise.all(handshakes.map((each) => fails(each, 'mismatch', new RegExp(`^no ${what}`))));
+        await Promise.all(handshakes.map((each) => fails(each, 'mismatch', new RegExp(`^no TLS ${what}`))));
       });
     }
 
@@ -248,7 +248,7 @@ for (const [name, inWorld] of Object.entries({ simulated, ...REAL_WORLDS })) {
       });
 
       story(`alerts a client of ${version} that has no certificate`, (world) =>
-        refusesClient(world, needing, /shown no certificate/, /bad_certificate/),
+        refusesClient(world, needing, /sent no certificate/, /bad_certificate/),
       );
     }
 
@@ -273,7 +273,7 @@ for (const [name, inWorld] of Object.entries({ simulated, ...REAL_WORLDS })) {
       const [server, client] = await world.plainPair();
       const heard = new Heard(client);
       client.write([Buffer.of(0, 0, 0, 1, 0)]);
-      await fails(world.accept(server), 'mismatch', /the client speaks no TLS/);
+      await fails(world.accept(server), 'mismatch', /the client does not use TLS/);
       await heard.closed();
       assert.equal(Buffer.concat(heard.chunks).toString('hex'), '15030300020250');
     });
@@ -285,7 +285,7 @@ for (const [name, inWorld] of Object.entries({ simulated, ...REAL_WORLDS })) {
       ] as const) {
         const [server, client] = await world.plainPair();
         const heard = new Heard(server);
-        const failed = fails(world.connect(client), kind, /port .*for TLS/);
+        const failed = fails(world.connect(client), kind, /TLS port/);
         await heard.until(() => heard.count > 0);
         assert.equal(heard.text[0], '\x16');
         server.write([Buffer.from(answer)]);

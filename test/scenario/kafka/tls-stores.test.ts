@@ -132,7 +132,7 @@ describe("the JVM's trust store", () => {
     const context = tlsContext(env, { identity: zk.pki.client(), trusted: zk.pki.trusted });
     const socket = await env.net.connect({ host: 'client', port: 8443 });
     await context.connect(socket, { host: 'localhost', verifies: 'host', timeoutMs: 1000 });
-    assert.doesNotMatch(zk.logged, /any public authority/);
+    assert.doesNotMatch(zk.logged, /any public CA/);
     await accepted;
     security.close();
   });
@@ -219,7 +219,7 @@ describe('host name verification of a ZooKeeper client', () => {
     const stores = zk.pki.zooKeeperProperties('/c', zk.pki.client(), 'PEM', 'zookeeper.ssl.');
     await assert.rejects(
       connectToZooKeeper(zk, stores, `${zk.host.address}:2281`),
-      /connect by a name that it has/,
+      /connect using one of its names/,
     );
     const allowed = { ...stores, 'zookeeper.ssl.allowReverseDnsLookup': 'true' };
     await connectToZooKeeper(zk, allowed, `${zk.host.address}:2281`);

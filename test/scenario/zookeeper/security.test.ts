@@ -128,7 +128,7 @@ describe('TLS for the clients of a ZooKeeper server', () => {
       await assert.rejects(zk.session(pki.client(), SECURE, { versions: ['TLSv1.2'] }), { name: 'TlsError' });
       assert.doesNotMatch(await said(zk.raw(SECURE), 'ruok'), /imok/);
       assert.match(await said(zk.byTls(pki.client()), 'mntr'), /^zk_unsuccessful_handshake\t6$/m);
-      assert.match(zk.logged, /handshake of TLS failed/);
+      assert.match(zk.logged, /TLS handshake failed/);
     },
   );
 
@@ -191,7 +191,7 @@ describe('TLS for the clients of a ZooKeeper server', () => {
     zk.pki.write('/conf/clients.key.pem', 'half');
     await zk.sim.advance(2000);
     await zk.session(zk.pki.client());
-    assert.match(zk.logged, /those of before stay in use/);
+    assert.match(zk.logged, /the previous ones stay in use/);
     const next = new Pki(zk.serverHost.env, 'CN=Next CA');
     next.zooKeeperProperties('/conf/clients', next.server(['server']), 'PEM');
     await zk.sim.advance(2000);
@@ -453,10 +453,10 @@ describe('the start of a ZooKeeper server', () => {
       { ...TLS, 'ssl.keyStore.location': '/none.pem' },
       /ssl.keyStore.location names \/none.pem, which does not exist/,
     ],
-    [{ ...TLS, 'ssl.crl': 'true' }, /ssl.crl is true, but looking for revoked/],
+    [{ ...TLS, 'ssl.crl': 'true' }, /ssl.crl is true, but certificate revocation checking/],
     [{ ...TLS, 'ssl.ocsp': 'true' }, /ssl.ocsp is true/],
     [{ ...TLS, 'ssl.authProvider': 'own' }, /ssl.authProvider=own is not supported/],
-    [{ ...TLS, 'ssl.clientAuth': 'yes' }, /give need or want or none/],
+    [{ ...TLS, 'ssl.clientAuth': 'yes' }, /use need or want or none/],
     [{ ...TLS, 'ssl.ciphersuites': 'ROT13' }, /ROT13/],
     [{ secureClientPortAddress: 'server' }, /but secureClientPort is not/],
     [{ 'admin.forceHttps': 'true' }, /add ssl.quorum.keyStore.location/],
@@ -465,10 +465,13 @@ describe('the start of a ZooKeeper server', () => {
     [{ sessionRequireClientSASLAuth: 'true' }, /add authProvider.1=.*SASLAuthenticationProvider/],
     [{ 'quorum.auth.serverRequireSasl': 'true' }, /needs quorum.auth.learnerRequireSasl=true/],
     [{ 'quorum.auth.learnerRequireSasl': 'true' }, /needs quorum.auth.enableSasl=true/],
-    [{ 'DigestAuthenticationProvider.superDigest': 'super:a-secret' }, /superDigest=\[hidden\] is no digest/],
+    [
+      { 'DigestAuthenticationProvider.superDigest': 'super:a-secret' },
+      /superDigest=\[hidden\] is not a digest/,
+    ],
     [
       {},
-      /-Dzookeeper.sslQuorum protects nothing: write sslQuorum=true into/,
+      /-Dzookeeper.sslQuorum has no effect as a system property: write sslQuorum=true into/,
       { 'zookeeper.sslQuorum': 'true' },
     ],
     [{}, /JAAS file \/none cannot be read/, { 'java.security.auth.login.config': '/none' }],
@@ -492,7 +495,7 @@ describe('the start of a ZooKeeper server', () => {
     zk.jaas = 'Server { com.sun.security.auth.module.Krb5LoginModule required useKeyTab=true; };';
     await assert.rejects(zk.boot(SASL), {
       name: 'ZooKeeperConfigError',
-      message: /GSSAPI \(Kerberos\) is not served/,
+      message: /GSSAPI \(Kerberos\) is not implemented/,
     });
   });
 });

@@ -91,10 +91,10 @@ describe('a server whose directory another one has taken over while it stood sti
     const before = contents(env.disk, '/zk');
     takeOver();
     assert.match((await store.lost).message, /has taken \/zk\/version-2 over/);
-    await assert.rejects(store.log.sync(), /over while this one stood still/);
-    await assert.rejects(store.takeSnapshot(tree, []), /over while this one stood still/);
-    await assert.rejects(store.purge(3), /over while this one stood still/);
-    await assert.rejects(store.close(), /over while this one stood still/);
+    await assert.rejects(store.log.sync(), /over while this process was paused/);
+    await assert.rejects(store.takeSnapshot(tree, []), /over while this process was paused/);
+    await assert.rejects(store.purge(3), /over while this process was paused/);
+    await assert.rejects(store.close(), /over while this process was paused/);
     assert.deepEqual(contents(env.disk, '/zk'), before);
   });
 
@@ -113,7 +113,7 @@ describe('a server whose directory another one has taken over while it stood sti
     const before = contents(env.disk, '/zk');
     assert.ok(before.some((file) => file.includes('unfinished')));
     takeOver();
-    await assert.rejects(snapshot, /over while this one stood still/);
+    await assert.rejects(snapshot, /over while this process was paused/);
     assert.deepEqual(contents(env.disk, '/zk'), before);
   });
 
@@ -137,9 +137,9 @@ describe('a server whose directory another one has taken over while it stood sti
       const first = Store.open({ ...env, disk }, { ...STORE_DEFAULTS, dataDir: '/zk' });
       await first.recover(new DataTree());
       atSync = takeOver;
-      await assert.rejects(write(first), /over while this one stood still/);
+      await assert.rejects(write(first), /over while this process was paused/);
       assert.equal(first.readEpoch('acceptedEpoch'), undefined);
-      await assert.rejects(first.close(), /over while this one stood still/);
+      await assert.rejects(first.close(), /over while this process was paused/);
     }
   });
 
@@ -154,7 +154,7 @@ describe('a server whose directory another one has taken over while it stood sti
     const { store, tree } = await serverWith({ ...env, disk }, 1, 2, 2);
     atRemoval = takeOver;
     const before = env.disk.readFile(`${DIRECTORY}/log.2`);
-    await assert.rejects(store.truncateAfter(2, tree), /over while this one stood still/);
+    await assert.rejects(store.truncateAfter(2, tree), /over while this process was paused/);
     assert.equal(env.disk.stat(`${DIRECTORY}/log.4`), undefined);
     assert.deepEqual(env.disk.readFile(`${DIRECTORY}/log.2`), before);
   });

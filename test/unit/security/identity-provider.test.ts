@@ -143,7 +143,7 @@ story('a listener does not start without its keys', async (world) => {
   for (const [answer, message] of [
     [undefined, /within 20000 ms/],
     [http(404), /status 404/],
-    [http(200, '<html>'), /no JWKS/],
+    [http(200, '<html>'), /not a JWKS/],
     [http(200, OLD.jwks).slice(0, -1), /closed before/],
     [http(302, '', 'Location: /keys\r\n'), /status 302/],
     [http(302, '', 'Location: file:/keys\r\n'), /status 302/],

@@ -39,7 +39,7 @@ test('SCRAM keeps users and tokens apart, and a token stands for its owner', asy
   for (const [options, expected] of [
     ['username=bob password=secret', /^bob undefined$/],
     ['username=id password=secret tokenauth=TRUE', /^ann 5$/],
-    ['username=bob password=other', /^wrong password of user "bob"$/],
+    ['username=bob password=other', /^wrong password for user "bob"$/],
     ['username=id password=secret', /has no credential/],
     ['username=bob password=secret tokenauth=true', /has no credential/],
     ['username=orphan password=secret tokenauth=true', /has no credential/],

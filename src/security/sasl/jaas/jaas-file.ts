@@ -20,12 +20,12 @@ export function readJaasFile(disk: Disk, properties: ReadonlyMap<string, string>
     const path = /^file:/i.test(named) ? fileURLToPath(named) : named;
     const stat = disk.stat(path);
     if (stat?.kind === 'directory') throw new Error('it is a directory');
-    if ((stat?.size ?? 0) > MAX_BYTES) throw new Error('it is too large to be one');
+    if ((stat?.size ?? 0) > MAX_BYTES) throw new Error('it is too large');
     content = disk.readFile(path);
   } catch (error) {
     const why = errorMessage(error);
     throw new ConfigError(
-      `JAAS file ${named} cannot be read (${why}): let -D${JAAS_FILE_PROPERTY} name a file that can`,
+      `JAAS file ${named} cannot be read (${why}): set -D${JAAS_FILE_PROPERTY} to a readable file`,
       JAAS_FILE_PROPERTY,
     );
   }

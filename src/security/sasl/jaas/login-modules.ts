@@ -16,10 +16,10 @@ export function checkModules(entries: readonly JaasEntry[], where: string): void
   if (foreign === undefined) return;
   const name = /^[\w$.]*(?:\.[A-Z]\w*|Module)$/.test(foreign) ? shortened(foreign) : 'that is named';
   const why = foreign.endsWith('Krb5LoginModule')
-    ? 'GSSAPI (Kerberos) is not served'
-    : 'no classes of Java are loaded';
+    ? 'GSSAPI (Kerberos) is not implemented'
+    : 'Java classes cannot be loaded';
   throw new ConfigError(
-    `${where}: the login module ${name} is not supported, for ${why}: use one of ${MODULES.join(', ')}`,
+    `${where}: the login module ${name} is not supported, because ${why}: use one of ${MODULES.join(', ')}`,
   );
 }
 

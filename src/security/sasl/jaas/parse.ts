@@ -51,7 +51,7 @@ export function parseJaasConfig(source: string, key = 'sasl.jaas.config'): JaasE
   }
   const more = next();
   if (more.kind !== 'end')
-    refuse(more, 'there is more behind the ; of the login module', 'give one module alone');
+    refuse(more, 'unexpected text after the ; of the login module', 'specify only one module');
   return { module: module.text, flag, options };
 }
 
@@ -89,7 +89,8 @@ export function parseJaasFile(
       const value = expanded(takeText('a value', QUOTES), properties);
       options.set(
         name,
-        value ?? refuse(place, 'the value names a system property that is not set', 'set it by -Dname=value'),
+        value ??
+          refuse(place, 'the value names a system property that is not set', 'set it with -Dname=value'),
       );
     }
     take();
@@ -104,8 +105,7 @@ export function parseJaasFile(
     while (!isAt('}')) entries.push(entry());
     take();
     takeSign(';', 'end the section with };');
-    if (sections.has(name.text ?? ''))
-      refuse(name, 'a section of this name is there already', 'make one of the two');
+    if (sections.has(name.text ?? '')) refuse(name, 'duplicate section name', 'merge the two sections');
     sections.set(name.text ?? '', entries);
   }
   return new Map([...sections].filter(([name, entries]) => name !== '' && entries.length > 0));

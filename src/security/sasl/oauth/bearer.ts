@@ -58,7 +58,7 @@ function parseFirst(bytes: Buffer) {
 export function bearerServer(validate: TokenValidator): SaslServer {
   return exchangeOf(function* (response): ServerSteps {
     const first = parseFirst(response);
-    if (first === undefined) return failed('the first message is not one of OAUTHBEARER');
+    if (first === undefined) return failed('the first message is not valid OAUTHBEARER');
     const { authorizationId, token, extensions } = first;
     let holder: ReturnType<TokenValidator>;
     try {
@@ -104,7 +104,7 @@ export interface BearerToken {
 export function extensionsProblem(extensions: Readonly<Record<string, string>>): string | undefined {
   for (const [name, value] of Object.entries(extensions)) {
     if (name === 'auth' || !KEY.test(name)) {
-      return `Extension name ${shownName(name)} is invalid: use letters alone, and not "auth"`;
+      return `Extension name ${shownName(name)} is invalid: use only letters, and not "auth"`;
     }
     if (!VALUE.test(value))
       return `The value of the extension ${name} is invalid: use printable ASCII, one character or more`;
@@ -115,7 +115,7 @@ export function extensionsProblem(extensions: Readonly<Record<string, string>>):
 /** Validates a token, which may come from untyped code. Returns the problem, if any. */
 export function tokenProblem(token: BearerToken | undefined): string | undefined {
   if (typeof token?.value !== 'string' || !VALUE.test(token.value)) {
-    return 'it has no value of printable ASCII: give { value: "the token" }';
+    return 'its value must be printable ASCII: use { value: "the token" }';
   }
   return extensionsProblem(token.extensions ?? {});
 }

@@ -42,7 +42,7 @@ class StatusError extends Error {
   constructor({ status, body }: IncomingResponse) {
     // Report only the RFC 6749 error code; descriptions may echo the request.
     const code = /"error"\s*:\s*"([a-z_]{1,40})"/.exec(body.toString('latin1', 0, 4096))?.[1];
-    super(`the answer has the status ${status}${code === undefined ? '' : ` (${code})`}`);
+    super(`the response has the status ${status}${code === undefined ? '' : ` (${code})`}`);
     this.isFinal = FINAL.includes(status);
   }
 }

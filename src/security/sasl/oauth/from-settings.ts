@@ -29,8 +29,8 @@ function urlOf(settings: SaslSettings, key: string): URL {
   const text = settings.text(key) ?? '';
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url === undefined || !['http:', 'https:', 'file:'].includes(url.protocol)) {
-    const problem = text === '' ? 'is not set' : 'is no URL that can be used';
-    throw new ConfigError(`${key} ${problem}: give one that begins with https://, http:// or file:/`, key);
+    const problem = text === '' ? 'is not set' : 'is not a supported URL';
+    throw new ConfigError(`${key} ${problem}: use a URL that begins with https://, http:// or file:/`, key);
   }
   const allowed = settings.systemProperty(ALLOWED_URLS)?.split(',');
   if (allowed?.every((item) => item.trim() !== text)) {
@@ -96,7 +96,7 @@ export function jwksServer(env: Env, entry: JaasEntry, settings: SaslSettings): 
     prepare: () =>
       keys.load().catch((error: unknown) => {
         const problem = `No keys from ${shownUrl(endpoint.url)} (${errorMessage(error)})`;
-        throw new ConfigError(`${problem}: let ${JWKS_URL} name a JWKS that can be fetched`, JWKS_URL);
+        throw new ConfigError(`${problem}: set ${JWKS_URL} to a reachable JWKS`, JWKS_URL);
       }),
     start: () => bearerServer(validate),
     close: () => keys.close(),
@@ -143,14 +143,14 @@ export function endpointTokens(env: Env, entry: JaasEntry, settings: SaslSetting
     try {
       const text = await fetchText(env, endpoint, signal, post);
       const token = post === undefined ? text : parseObject(text)?.get('access_token');
-      if (typeof token !== 'string') throw new Error('the answer has no access_token');
+      if (typeof token !== 'string') throw new Error('the response has no access_token');
       const value = token.trim();
       const { expiresAtMs, issuedAtMs } = checkedClaims(parseJwt(value).claims, claimNames);
       return { value, extensions, expiresAtMs, issuedAtMs };
     } catch (cause) {
       const remedy = `check ${TOKEN_URL}${post === undefined ? '' : ', clientId and clientSecret'}`;
       throw new Error(
-        `${shownUrl(endpoint.url)} gives none that can be used (${errorMessage(cause)}): ${remedy}`,
+        `${shownUrl(endpoint.url)} returned no usable token (${errorMessage(cause)}): ${remedy}`,
         { cause },
       );
     }

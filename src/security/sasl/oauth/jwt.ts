@@ -34,11 +34,11 @@ export function refuse(reason: string): never {
 export function parseJwt(token: string): Jwt {
   const parts = token.split('.', 4);
   if (parts.length !== 3 || !parts.every((part) => /^[\w+/-]*={0,2}$/.test(part))) {
-    refuse('it is no JWT, which has three parts of base64 between dots');
+    refuse('it is not a JWT (three base64 parts separated by dots)');
   }
   const [header = '', claims = '', signature = ''] = parts;
   const object = (part: string, what: string): Members =>
-    parseObject(Buffer.from(part, 'base64').toString()) ?? refuse(`its ${what} is no object of JSON`);
+    parseObject(Buffer.from(part, 'base64').toString()) ?? refuse(`its ${what} is not a JSON object`);
   return {
     header: object(header, 'header'),
     claims: object(claims, 'payload'),
@@ -51,7 +51,7 @@ export function parseJwt(token: string): Jwt {
 export function timeClaim(claims: Members, name: string): number | undefined {
   const value = claims.get(name);
   if (value === undefined || (typeof value === 'number' && Number.isFinite(value))) return value;
-  return refuse(`its claim ${name} is no number`);
+  return refuse(`its claim ${name} is not a number`);
 }
 
 /** Converts seconds to milliseconds, capped at the maximum safe integer. */
@@ -87,7 +87,7 @@ export function checkedClaims(claims: Members, names: ClaimNames) {
   if (expiry < 0 || (issue ?? 0) < 0) refuse('it has a time before 1970');
   const subject = claims.get(names.subject);
   const name = typeof subject === 'string' ? trimmed(subject) : '';
-  if (name === '') refuse(`its claim ${names.subject} names nobody`);
+  if (name === '') refuse(`its claim ${names.subject} is missing, empty or not a string`);
   const issuedAtMs = issue === undefined ? undefined : toMs(Math.trunc(issue));
   return { name, expiresAtMs: toMs(Math.trunc(expiry)), issuedAtMs };
 }

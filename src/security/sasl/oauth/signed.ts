@@ -99,7 +99,7 @@ function keyOf(members: Members, takesSecrets: boolean): KeyObject | undefined {
  */
 export function parseJwks(text: string, takesSecrets: boolean): WebKey[] {
   const listed = parseObject(text)?.get('keys');
-  if (!Array.isArray(listed)) return refuse('it is no JWKS, which is an object of JSON with a list "keys"');
+  if (!Array.isArray(listed)) return refuse('it is not a JWKS (a JSON object with a "keys" array)');
   return listed.flatMap((item: unknown) => {
     const members = membersOf(item);
     const key = members && keyOf(members, takesSecrets);
@@ -145,7 +145,7 @@ export interface Expectations {
 
 function checkParties(claims: Members, { issuer, audiences }: Expectations): void {
   const noText = ['iss', 'sub', 'jti'].find((name) => typeof (claims.get(name) ?? '') !== 'string');
-  if (noText !== undefined) refuse(`its claim ${noText} is no text`);
+  if (noText !== undefined) refuse(`its claim ${noText} is not a string`);
   if (issuer !== undefined && claims.get('iss') !== issuer)
     refuse('its issuer is not sasl.oauthbearer.expected.issuer');
   const audience = claims.get('aud') ?? undefined;
@@ -169,7 +169,7 @@ export function signedValidator(clock: Clock, source: KeySource, expected: Expec
     const [nowMs, skewMs] = [clock.nowMs(), expected.skewSeconds * 1000];
     if (nowMs - skewMs >= expiresAtMs) refuse('it has expired');
     if (nowMs + skewMs < notBeforeMs) refuse('it is not valid yet');
-    if (expiresAtMs < Math.max(issuedAtMs, notBeforeMs)) refuse('it expires before it begins');
+    if (expiresAtMs < Math.max(issuedAtMs, notBeforeMs)) refuse('it expires before it becomes valid');
     return { name, expiresAtMs };
   };
 }

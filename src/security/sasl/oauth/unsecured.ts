@@ -28,7 +28,7 @@ export function unsecuredValidator(clock: Clock, entry: JaasEntry): TokenValidat
   if (!required.every((scope) => /^[!#-[\]-~]+$/.test(scope))) {
     badOption(
       'unsecuredValidatorRequiredScope',
-      'give scopes of printable ASCII without " and \\, with blanks between',
+      'use space-separated scopes of printable ASCII without " and \\',
     );
   }
   const skew = nameOption(entry, 'unsecuredValidatorAllowableClockSkewMs', '0');
@@ -43,7 +43,7 @@ export function unsecuredValidator(clock: Clock, entry: JaasEntry): TokenValidat
     }
     const subject = claims.get(subjectClaim);
     const name = subject === undefined || typeof subject === 'number' ? '' : asText(subject);
-    if (trimmed(name) === '') refuse(`its claim ${subjectClaim} names nobody`);
+    if (trimmed(name) === '') refuse(`its claim ${subjectClaim} is missing, empty or not a string`);
     const scope = claims.get(scopeClaim);
     if (typeof scope === 'number') refuse(`its claim ${scopeClaim} is a number`);
     const expiry = timeClaim(claims, 'exp') ?? refuse('it has no claim exp');
@@ -79,7 +79,7 @@ function claimsOf(entry: JaasEntry): Map<string, unknown> {
   claims.delete('');
   const reserved = ['iat', 'exp'].find((name) => claims.has(name));
   if (reserved !== undefined)
-    badOption(`for the claim ${reserved}`, 'it is set by itself; see unsecuredLoginLifetimeSeconds');
+    badOption(`for the claim ${reserved}`, 'it is set automatically; see unsecuredLoginLifetimeSeconds');
   return claims;
 }
 
@@ -91,12 +91,12 @@ export function unsecuredTokens(clock: Clock, entry: JaasEntry): () => BearerTok
   const subject = claims.get(subjectClaim);
   if (typeof subject !== 'string' || trimmed(subject) === '') {
     throw new ConfigError(
-      `OAUTHBEARER has nobody to log in as: give the JAAS option unsecuredLoginStringClaim_${subjectClaim}="NAME", or for an identity provider set sasl.login.callback.handler.class`,
+      `OAUTHBEARER has no principal: set the JAAS option unsecuredLoginStringClaim_${subjectClaim}="NAME", or for an identity provider set sasl.login.callback.handler.class`,
     );
   }
   const scopeClaim = nameOption(entry, 'unsecuredLoginScopeClaimName', 'scope');
   if (typeof claims.get(scopeClaim) === 'number')
-    badOption(`unsecuredLoginNumberClaim_${scopeClaim}`, 'a scope is a text or a list');
+    badOption(`unsecuredLoginNumberClaim_${scopeClaim}`, 'a scope must be a string or a list');
   const lifetime = entry.options.get('unsecuredLoginLifetimeSeconds') ?? '3600';
   if (!/^[+-]?\d{1,18}$/.test(lifetime)) badOption('unsecuredLoginLifetimeSeconds', 'give whole seconds');
   const part = (members: object): string => Buffer.from(JSON.stringify(members)).toString('base64url');

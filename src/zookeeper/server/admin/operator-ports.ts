@@ -71,7 +71,7 @@ async function tryStart(
 ): Promise<Port | undefined> {
   try {
     const port = await start();
-    env.log.info(`${what} listens`, { port: port.port });
+    env.log.info(`${what} is listening`, { port: port.port });
     return port;
   } catch (error) {
     const reason = errorMessage(error);

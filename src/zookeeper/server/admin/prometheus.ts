@@ -41,7 +41,7 @@ export function observedServer(monitored: Monitored): Observed {
     sources: () => [source],
     whyNotReady() {
       const mode = monitored.core.role?.mode;
-      if (mode === 'read-only') return 'ZooKeeper has no quorum and serves reads alone';
+      if (mode === 'read-only') return 'ZooKeeper has no quorum and is in read-only mode';
       if (mode !== undefined) return undefined;
       return monitored.core.isMember ? 'ZooKeeper has no leader' : 'ZooKeeper has stopped serving';
     },

@@ -17,14 +17,14 @@ export function withImpliedSchemes<T extends SecurityConfig>(config: T): T {
 export function securityProblem(config: Config): string | undefined {
   const { secureClientPort: port } = config;
   if (port !== undefined && !(Number.isInteger(port) && port >= 0 && port <= 65_535)) {
-    return `secureClientPort is ${port}: give 0 to 65535`;
+    return `secureClientPort is ${port}: use 0 to 65535`;
   }
   if (port === undefined && config.secureClientPortAddress !== undefined) {
     return 'secureClientPortAddress is set but secureClientPort is not: add a line such as secureClientPort=2281';
   }
   const isHttps = config.adminForceHttps === true || config.adminPortUnification === true;
   if (config.adminEnabled && config.adminNeedClientAuth === true && !isHttps) {
-    return 'admin.needClientAuth=true keeps nobody out of an AdminServer without TLS: add admin.forceHttps=true';
+    return 'admin.needClientAuth=true has no effect on an AdminServer without TLS: add admin.forceHttps=true';
   }
   return enforcementProblem(config) ?? quorumSaslProblem(config);
 }
@@ -41,7 +41,7 @@ function enforcementProblem(config: Config): string | undefined {
     missing === 'sasl'
       ? 'add authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider'
       : `enforce some of ${served.join(', ')}, or add its authProvider.N`;
-  return `authentication by the scheme ${missing} is enforced, which is not available: ${remedy}`;
+  return `the enforced authentication scheme ${missing} is not available: ${remedy}`;
 }
 
 /** The settings must be enabled in the order of a rolling upgrade. */

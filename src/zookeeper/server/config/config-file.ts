@@ -131,7 +131,9 @@ class ConfigReader {
       );
     }
     if (this.withoutEffect.length > 0) {
-      this.warnings.push(`${this.path}: known, but without effect here: ${this.withoutEffect.join(', ')}`);
+      this.warnings.push(
+        `${this.path}: these known settings have no effect here: ${this.withoutEffect.join(', ')}`,
+      );
     }
     const ensemble = this.ensembleOf(dataDir);
     // Each setting's parser returns the type of its field, which `config-keys.ts` checks.
@@ -215,9 +217,13 @@ class ConfigReader {
       this.set(setting, setting.isGuard ? value : value.trim(), `-D${name}`);
     } else if (FILE_ONLY_RESTRICTING_KEYS.has(key)) {
       if (keysOfFile.has(key) || value.trim().toLowerCase() === FILE_ONLY_RESTRICTING_KEYS.get(key)) return;
-      throw new ZooKeeperConfigError(`-D${name} protects nothing: write ${key}=${value} into ${this.path}`);
+      throw new ZooKeeperConfigError(
+        `-D${name} has no effect as a system property: write ${key}=${value} into ${this.path}`,
+      );
     } else if (FILE_ONLY_OPENING_KEYS.has(key)) {
-      this.warnings.push(`-D${name} changes nothing: write ${key}=${value} into ${this.path}`);
+      this.warnings.push(
+        `-D${name} has no effect as a system property: write ${key}=${value} into ${this.path}`,
+      );
     } else if (OUR_PROPERTIES.test(name)) {
       this.readOther(key, value.trim(), `-D${name}`);
     }
@@ -226,11 +232,11 @@ class ConfigReader {
   private readLine({ key, value, line }: Property, keysOfFile: ReadonlySet<string>): void {
     const where = this.settings === undefined ? `${this.path}, line ${line}: ${key}` : `${this.path}: ${key}`;
     if (isQuoted(value) && !this.strays.has(key))
-      this.warnings.push(`${shown(where, value)}: the quotes belong to the value: leave them out`);
+      this.warnings.push(`${shown(where, value)}: the quotes are treated as part of the value: remove them`);
     const named = BY_NAME.get(key);
     const setting = named ?? BY_PROPERTY.get(key);
     if (setting !== undefined && named === undefined && (setting.isGuard || keysOfFile.has(setting.name))) {
-      this.warnings.push(`${where} changes nothing: in this file the key is ${setting.name}`);
+      this.warnings.push(`${where} has no effect: in this file the key is ${setting.name}`);
     } else if (setting !== undefined) {
       this.set(setting, value, where);
     } else if (this.isEnsembleLine(key, value, where)) {
@@ -249,7 +255,9 @@ class ConfigReader {
       const where = `${path}, line ${line}: ${key}`;
       if (this.isEnsembleLine(key, value, where)) continue;
       const remedy =
-        key === 'version' ? 'it is the ending of the file name' : 'give server.N, group.N and weight.N';
+        key === 'version'
+          ? 'the version is the suffix of the file name'
+          : 'use server.N, group.N and weight.N';
       throw new ZooKeeperConfigError(
         `${path}, line ${line}: ${this.shownKey(key)} does not belong here: ${remedy}`,
       );
@@ -276,7 +284,7 @@ class ConfigReader {
       return parseQuorumConfig(textOfFile(content, 'latin1'), path);
     } catch (error) {
       if (!(error instanceof QuorumConfigError)) throw error;
-      this.warnings.push(`${error.message}: it is passed over, for it had not been agreed on`);
+      this.warnings.push(`${error.message}: ignoring this configuration, which was never committed`);
       return undefined;
     }
   }
@@ -382,7 +390,7 @@ class ConfigReader {
     if (!quorum.members.has(serverId)) {
       const known = [...quorum.members.keys()].join(', ');
       throw new ZooKeeperConfigError(
-        `${dataDir}/myid says ${serverId}, but there are lines for the servers ${known} alone: ` +
+        `${dataDir}/myid says ${serverId}, but only the servers ${known} are configured: ` +
           `correct it, or add a line server.${serverId}`,
       );
     }
@@ -398,7 +406,7 @@ class ConfigReader {
     const peerType = this.ensembleValue('peerType', role);
     if (peerType !== role) {
       this.warnings.push(
-        `${this.path}: peerType is ${peerType}, but the line server.${serverId} says ${role}, which counts`,
+        `${this.path}: peerType is ${peerType}, but the line server.${serverId} says ${role}, which takes precedence`,
       );
     }
   }

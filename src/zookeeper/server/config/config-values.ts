@@ -20,7 +20,7 @@ function numbers(read: (value: string) => number): Numbers {
       const number = read(value);
       if (!(number >= min && number <= max)) {
         const range = max === Number.MAX_SAFE_INTEGER ? `${min} or more` : `${min} to ${max}`;
-        throw new BadValue(`is not a whole number in range: give ${range}`);
+        throw new BadValue(`is not a whole number in range: use ${range}`);
       }
       return number;
     };
@@ -54,7 +54,7 @@ export function orDefault(numbers: Numbers): (value: string) => number | undefin
 export function raisedTo(min: number, numbers: Numbers): (value: string, warn: Warn) => number {
   return (value, warn) => {
     const number = numbers(MIN_INT, MAX_INT)(value);
-    if (number < min) warn(`is too little: ${min} counts`);
+    if (number < min) warn(`is too small: using ${min}`);
     return Math.max(min, number);
   };
 }
@@ -67,7 +67,7 @@ export function kibibytes(value: string): number {
 
 export function trueOrFalse(value: string): boolean {
   const lower = value.toLowerCase();
-  if (lower !== 'true' && lower !== 'false') throw new BadValue('is neither: give true or false');
+  if (lower !== 'true' && lower !== 'false') throw new BadValue('must be true or false');
   return lower === 'true';
 }
 
@@ -79,7 +79,7 @@ function onlyTheWord(word: 'yes' | 'no'): (value: string, warn: Warn) => boolean
   const other = word === 'yes' ? 'no' : 'yes';
   return (value, warn) => {
     if (value !== word && value !== other) {
-      warn(`counts as ${other}: only ${word} would be ${word}, in these very letters`);
+      warn(`is treated as ${other}: only the exact value ${word} means ${word}`);
     }
     return value === word;
   };
@@ -96,7 +96,7 @@ export const noUnlessYes = onlyTheWord('yes');
 export function oneOf<T extends string>(...choices: readonly T[]): (value: string) => T {
   return (value) => {
     const choice = choices.find((choice) => choice === value.toLowerCase());
-    if (choice === undefined) throw new BadValue(`is unknown: give ${choices.join(', ')}`);
+    if (choice === undefined) throw new BadValue(`is unknown: use ${choices.join(', ')}`);
     return choice;
   };
 }
@@ -111,7 +111,7 @@ export function words(value: string): string[] {
 /** `user:base64(hash)`, as returned by `DigestAuthenticationProvider.generateDigest`. */
 export function userDigest(value: string): string {
   if (!/^[^:]+:[A-Za-z0-9+/]+=*$/.test(value)) {
-    throw new BadValue('is no digest: give user:base64(sha1(user:password))');
+    throw new BadValue('is not a digest: use user:base64(sha1(user:password))');
   }
   return value;
 }
@@ -119,7 +119,7 @@ export function userDigest(value: string): string {
 /** Converts a Java hash name to Node's. */
 export function hashName(value: string): string {
   const match = /^sha-?(1|224|256|384|512)$/i.exec(value) ?? /^sha(3-(?:224|256|384|512))$/i.exec(value);
-  if (match === null) throw new BadValue('is unknown: give SHA1, SHA-256, SHA-384, SHA-512 or SHA3-256');
+  if (match === null) throw new BadValue('is unknown: use SHA1, SHA-256, SHA-384, SHA-512 or SHA3-256');
   return `sha${match[1]}`;
 }
 
@@ -127,14 +127,14 @@ export function hashName(value: string): string {
 export function fraction(value: string): number {
   const number = Number(value);
   if (!/^\+?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i.test(value) || number > 1) {
-    throw new BadValue('is no share: give 0 to 1, such as 0.02');
+    throw new BadValue('must be a number from 0 to 1, for example 0.02');
   }
   return number;
 }
 
 /** The URL path of the AdminServer's commands. */
 export function urlPath(value: string): string {
-  if (!/^\/[\w./-]*$/.test(value)) throw new BadValue('is no path: give something like /commands');
+  if (!/^\/[\w./-]*$/.test(value)) throw new BadValue('must be a URL path, for example /commands');
   return value.replace(/\/+$/, '');
 }
 
@@ -147,6 +147,6 @@ const PROVIDERS: ReadonlyMap<string, 'none' | 'prometheus'> = new Map([
 /** The Java class name of a metrics provider. */
 export function metricsProvider(value: string): 'none' | 'prometheus' {
   const provider = PROVIDERS.get(value);
-  if (provider === undefined) throw new BadValue(`is unknown: give ${[...PROVIDERS.keys()].join(' or ')}`);
+  if (provider === undefined) throw new BadValue(`is unknown: use ${[...PROVIDERS.keys()].join(' or ')}`);
   return provider;
 }

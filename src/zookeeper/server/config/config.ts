@@ -209,7 +209,7 @@ function check(config: ZooKeeperServerConfig): void {
   const intervals = ['tickTimeMs', 'containerCheckIntervalMs', 'sessionlessTimeoutMs'] as const;
   for (const key of intervals) {
     if (!Number.isInteger(config[key]) || config[key] < 1 || config[key] > MAX_INTERVAL_MS) {
-      throw new ZooKeeperConfigError(`${key} is ${config[key]}: give 1 to ${MAX_INTERVAL_MS} milliseconds`);
+      throw new ZooKeeperConfigError(`${key} is ${config[key]}: use 1 to ${MAX_INTERVAL_MS} milliseconds`);
     }
   }
   const { minSessionTimeoutMs, maxSessionTimeoutMs, clientPort } = config;
@@ -220,22 +220,22 @@ function check(config: ZooKeeperServerConfig): void {
   }
   if (config.extendedTypesEnabled && config.serverId > MAX_EXTENDED_SERVER_ID) {
     throw new ZooKeeperConfigError(
-      `server id ${config.serverId} cannot be told from the mark of TTL nodes: give ${MAX_EXTENDED_SERVER_ID} or less, ` +
+      `server id ${config.serverId} conflicts with the marker for TTL nodes: use ${MAX_EXTENDED_SERVER_ID} or less, ` +
         'or remove extendedTypesEnabled',
     );
   }
   const minPort = config.secureClientPort === undefined ? 0 : -1;
   if (!Number.isInteger(clientPort) || clientPort < minPort || clientPort > 65_535) {
-    throw new ZooKeeperConfigError(`clientPort is ${clientPort}: give 0 to 65535`);
+    throw new ZooKeeperConfigError(`clientPort is ${clientPort}: use 0 to 65535`);
   }
   if (config.containerMaxPerMinute < 1) {
     throw new ZooKeeperConfigError(
-      `znode.container.maxPerMinute is ${config.containerMaxPerMinute}: give 1 or more`,
+      `znode.container.maxPerMinute is ${config.containerMaxPerMinute}: use 1 or more`,
     );
   }
   const fault = securityProblem(config);
   if (fault !== undefined) throw new ZooKeeperConfigError(fault);
   if (config.snapCount < 2) {
-    throw new ZooKeeperConfigError(`snapCount is ${config.snapCount}: give 2 or more`);
+    throw new ZooKeeperConfigError(`snapCount is ${config.snapCount}: use 2 or more`);
   }
 }

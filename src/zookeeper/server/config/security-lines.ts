@@ -43,14 +43,14 @@ export class SecurityLines {
       this.providers.set(key, PROVIDERS.get(value));
       if (!PROVIDERS.has(value)) {
         warn(
-          "names none of Apache's own providers, and no classes of Java are loaded: nobody can log in by its scheme, " +
-            'or use the nodes that it guards',
+          "is not one of Apache's built-in providers, and Java classes cannot be loaded: no client can authenticate with its scheme " +
+            'or access the nodes that it protects',
         );
       }
     } else if (key === 'superUser' || key.startsWith('superUser.')) {
       this.superUsers.set(key, value);
     } else if (key === 'requireClientAuthScheme') {
-      warn("keeps nobody out, in Apache's server neither: write sessionRequireClientSASLAuth=true");
+      warn('has no effect, here or in Apache ZooKeeper: write sessionRequireClientSASLAuth=true');
     } else {
       return false;
     }

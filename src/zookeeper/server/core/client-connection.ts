@@ -194,7 +194,7 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
       }
     } catch (error) {
       if (!(error instanceof MalformedError)) throw error;
-      this.host.refused(this, 'closing a connection: what came in is no request that can be served', {
+      this.host.refused(this, 'closing a connection: invalid request', {
         reason: error.message,
       });
       this.destroy();
@@ -210,10 +210,10 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
     const [bytes, xid, type] = [head.readInt32BE(0), head.readInt32BE(4), head.readInt32BE(8)];
     if (this.state === 'new' || type === OpCode.auth || type === OpCode.sasl) {
       if (bytes <= MAX_LOGIN_FRAME_BYTES) return true;
-      throw new MalformedError(`a frame of ${bytes} bytes before a login`);
+      throw new MalformedError(`a frame of ${bytes} bytes before authentication`);
     }
     this.countReceived();
-    this.host.refused(this, 'closing a connection: it has not authenticated by a scheme that is enforced');
+    this.host.refused(this, 'closing a connection: it has not authenticated with a required scheme');
     this.send(xid, 0, { error: ErrorCode.SESSIONCLOSEDREQUIRESASLAUTH });
     this.closeAfterReplies();
     return false;
@@ -299,7 +299,7 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
     this.host.stats.authFailures++;
     const text = closes
       ? 'closing a connection: its authentication failed'
-      : 'a client stays whose login failed';
+      : 'a client failed to authenticate; its connection stays open';
     this.host.refused(this, text, failure);
     if (!closes) return;
     this.lingers = this.connection.tls !== undefined;

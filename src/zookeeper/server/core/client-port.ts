@@ -91,7 +91,7 @@ export class ClientPort {
       await old.close();
     } catch (error) {
       this.options.env.log.error(
-        'cannot listen where the new configuration says: free the port, or reconfigure',
+        'cannot listen on the client address of the new configuration: free the port, or reconfigure',
         {
           ...address,
           error: String(error),
@@ -136,17 +136,17 @@ export class ClientPort {
     const { maxClientCnxns, maxCnxns, handshakeLimit = 0 } = config;
     if (maxCnxns > 0 && this.count >= maxCnxns) {
       stats.connectionsRejected++;
-      refusals.warn('too many connections: raise maxCnxns if they are meant', { client, maxCnxns });
+      refusals.warn('too many connections: raise maxCnxns if this is expected', { client, maxCnxns });
     } else if (maxClientCnxns > 0 && (this.countsByAddress.get(client) ?? 0) >= maxClientCnxns) {
       stats.connectionsRejected++;
-      refusals.warn('too many connections from one address: raise maxClientCnxns if they are meant', {
+      refusals.warn('too many connections from one address: raise maxClientCnxns if this is expected', {
         client,
         maxClientCnxns,
       });
     } else if (handshakeLimit > 0 && this.preAuth.size >= handshakeLimit) {
       stats.handshakesExceeded++;
       refusals.warn(
-        'too many handshakes at a time: raise netty.server.outstandingHandshake.limit if they are meant',
+        'too many handshakes at a time: raise netty.server.outstandingHandshake.limit if this is expected',
         {
           client,
           handshakeLimit,
@@ -178,7 +178,7 @@ export class ClientPort {
     stats.handshakesFailed++;
     stats.authFailures++;
     if (this.isClosed || isPlainClose(error)) return;
-    refusals.warn('closing a connection: its handshake of TLS failed', {
+    refusals.warn('closing a connection: its TLS handshake failed', {
       client: `${remoteHost}:${remotePort}`,
       reason: errorMessage(error),
     });

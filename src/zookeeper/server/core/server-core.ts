@@ -363,7 +363,7 @@ export class ServerCore implements ConnectionHost {
     if (!this.throttle.admit(request.sessionId === 0n ? 'global' : 'renew')) {
       this.stats.connectionsRejected++;
       const { connectionThrottleTokens } = this.config;
-      this.refused(connection, 'refusing a client: too many come at a time', {
+      this.refused(connection, 'refusing a client: the connection throttle limit is reached', {
         connection_throttle_tokens: connectionThrottleTokens,
       });
       connection.destroy();
@@ -374,7 +374,7 @@ export class ServerCore implements ConnectionHost {
     // in 3.9 the other servers reject a client that has read from the leader.
     const lastZxid = Math.max(this.tree.lastProcessedZxid, this.firstZxidOfEpoch());
     if (request.lastZxidSeen > lastZxid) {
-      this.refused(connection, 'refusing a client that has seen more than this server', {
+      this.refused(connection, 'refusing a client that has seen a later zxid than this server', {
         seenZxid: `0x${request.lastZxidSeen.toString(16)}`,
         lastZxid: `0x${lastZxid.toString(16)}`,
       });

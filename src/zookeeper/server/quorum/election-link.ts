@@ -51,7 +51,7 @@ export class ElectionLink implements ConnectionHandler {
     try {
       this.assembler.push(bytes);
       for (let frame = this.assembler.next(); frame !== undefined; frame = this.assembler.next()) {
-        if (frame.length === 0) throw new MalformedError('a notification of no bytes');
+        if (frame.length === 0) throw new MalformedError('an empty notification');
         this.events.frame(frame);
         if (!this.isOpen) return;
       }

@@ -123,7 +123,7 @@ export class ElectionListener {
     this.unidentified.add(connection);
     const [oldest] = this.unidentified;
     if (this.unidentified.size > MAX_UNIDENTIFIED && oldest !== undefined) {
-      this.refuse(oldest, `more than ${MAX_UNIDENTIFIED} connections have not said who they are`);
+      this.refuse(oldest, `more than ${MAX_UNIDENTIFIED} connections have not sent a server id`);
     }
     const login = security?.answerLogin?.(connection);
     let received = Buffer.alloc(0);

@@ -218,7 +218,9 @@ export class ElectionPort {
     const addresses = parseAddresses(message.addresses);
     const id = message.serverId ?? this.nextObserverId--;
     if (id > MAX_SERVER_ID || (message.serverId !== undefined && id < 0)) {
-      throw new MalformedError(`${id} is no server id: give each server a myid from 0 to ${MAX_SERVER_ID}`);
+      throw new MalformedError(
+        `${id} is not a server id: give each server a myid from 0 to ${MAX_SERVER_ID}`,
+      );
     }
     if (id === serverId) {
       env.log.error('another server has the id of this one: give each server a myid of its own', {
@@ -250,7 +252,7 @@ export class ElectionPort {
     if (id >= 0) this.callers.set(id, remoteHost);
     if (before === undefined || before === remoteHost || !this.links.has(id)) return;
     this.options.env.log.warn(
-      'a server calls from another address while it is connected: has another server the same myid?',
+      'a connected server also connects from another address: check for a duplicate myid',
       {
         id,
         remoteHost,
@@ -324,7 +326,7 @@ export class ElectionPort {
     try {
       const { state: code, ...vote } = decodeNotification(frame);
       const state = PEER_STATES[code];
-      if (state === undefined) throw new MalformedError(`${code} is no state of a server`);
+      if (state === undefined) throw new MalformedError(`${code} is not a server state`);
       return { ...vote, state };
     } catch (error) {
       if (!(error instanceof MalformedError)) throw error;
@@ -340,7 +342,7 @@ function parseAddresses(text: string | undefined): HostAndPort[] {
   const addresses = text.split('|').map((part) => {
     const [host = '', port = '', ...more] = splitHost(part);
     if (host === '' || !/^\d{1,5}$/.test(port) || Number(port) > 65_535 || more.length > 0) {
-      throw new MalformedError(`"${part}" is no election address`);
+      throw new MalformedError(`"${part}" is not an election address`);
     }
     return { host, port: Number(port) };
   });

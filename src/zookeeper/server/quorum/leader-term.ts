@@ -195,7 +195,7 @@ export class LeaderTerm implements PeerTerm, LeaderPeer {
       failed: (error) => this.host.failed(error),
       closed: (reason) => {
         this.connections.delete(connection);
-        env.log.info('a learner is gone', { id: handler?.id, remote: connection.remote, reason });
+        env.log.info('a learner disconnected', { id: handler?.id, remote: connection.remote, reason });
         if (handler !== undefined) this.views.delete(handler);
         handler?.disconnected();
       },
@@ -311,7 +311,7 @@ export class LeaderTerm implements PeerTerm, LeaderPeer {
       const own = { sessionId, cxid, type, body, identities, client: undefined, owner: learner, receivedMs };
       this.server?.submitForwarded(own);
     } else {
-      env.log.warn('a learner forwarded what is no write', { id: learner.id, type });
+      env.log.warn('a learner forwarded a request that is not a write', { id: learner.id, type });
     }
   }
 

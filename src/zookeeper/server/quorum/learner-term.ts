@@ -168,7 +168,7 @@ export class LearnerTerm implements PeerTerm {
         if (this.isStopped) return;
         if (error instanceof CannotTruncateError) this.host.rejoin(error.message);
         else if (isProtocolError(error))
-          this.host.over(`the leader's tree did not come whole: ${error.message}`);
+          this.host.over(`the snapshot from the leader is incomplete: ${error.message}`);
         else this.host.failed(error);
       },
     );

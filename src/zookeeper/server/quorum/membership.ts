@@ -65,10 +65,10 @@ export class Membership {
       return;
     }
     this.known = remembered;
-    this.log.warn(
-      'the configuration file names the servers of a former time: going on with those that were agreed on since',
-      { version: committed.version.toString(16), members: [...committed.members.keys()].join(',') },
-    );
+    this.log.warn('the configuration file lists outdated servers: using the last committed configuration', {
+      version: committed.version.toString(16),
+      members: [...committed.members.keys()].join(','),
+    });
     this.writeCommitted(committed);
   }
 

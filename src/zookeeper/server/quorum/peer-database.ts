@@ -19,7 +19,7 @@ import { StoreStorage } from '../core/store-storage.ts';
 const LOG_SIZE_FACTOR = 0.33;
 
 const IN_ENSEMBLE =
-  'the data of this server differs from that of the server that made the transaction; if it goes on, stop this ' +
+  'the data of this server differs from that of the server that created the transaction; if this persists, stop this ' +
   'server, empty its data directory and start it again: it gets the data from the others';
 
 export interface PeerDatabaseOptions {
@@ -105,7 +105,7 @@ export class PeerDatabase implements History {
     const release = committedLog.hold();
     const last = committedLog.list()[0]?.zxid ?? this.lastProcessedZxid;
     const txns = await this.readHistory(zxid, last).catch((error: unknown) => {
-      this.options.env.log.warn('cannot read the log for a learner, which gets the tree', {
+      this.options.env.log.warn('cannot read the transaction log for a learner: sending a snapshot instead', {
         error: String(error),
       });
       return [];

@@ -34,7 +34,7 @@ export class PeerEpochs {
       // The server stopped during a sync. Its log is a prefix of a leader's history, so it is safe to vote
       // with. Apache's server refuses to start in this case.
       log.warn(
-        'the data is of a later epoch than the last one joined: a synchronisation did not come to its end',
+        'the data has a later epoch than currentEpoch: a synchronization with the leader was interrupted',
         {
           currentEpoch: this.currentEpoch,
           lastZxid: `0x${lastZxid.toString(16)}`,

@@ -159,7 +159,7 @@ export class QuorumConnection implements ConnectionHandler, Flushable {
     // Do not time out while received data is waiting to be processed.
     const isWaiting = this.waitingBytes > 0 || this.isPaused;
     if (leftMs !== undefined && leftMs <= 0 && !isWaiting) {
-      this.end(`nothing heard for ${limitMs} ms`);
+      this.end(`nothing received for ${limitMs} ms`);
       return;
     }
     const delayMs = Math.max(1, Math.ceil(Math.min(leftMs ?? READ_TIMEOUT_CHECK_MS, READ_TIMEOUT_CHECK_MS)));
@@ -250,7 +250,7 @@ export class QuorumConnection implements ConnectionHandler, Flushable {
     this.output = [];
     this.afterStream = undefined;
     this.readTimer?.cancel();
-    this.tree?.fail(new MalformedError(`the connection ended within the tree: ${reason}`));
+    this.tree?.fail(new MalformedError(`the connection ended during the snapshot transfer: ${reason}`));
   }
 
   close(error?: Error): void {

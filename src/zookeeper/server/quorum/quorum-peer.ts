@@ -406,7 +406,7 @@ export class QuorumPeer implements ElectionPeer, TermHost {
 
   rejoin(reason: string): void {
     if (this.term === undefined) return;
-    this.env.log.warn('asking the leader for its whole tree', { reason });
+    this.env.log.warn('requesting a full snapshot from the leader', { reason });
     this.successor = this.election.vote;
     this.endTerm();
   }

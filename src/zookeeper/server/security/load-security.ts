@@ -62,9 +62,9 @@ async function load(env: Env, config: ZooKeeperServerConfig): Promise<ServerSecu
   const forPeers = ensemble !== undefined && (sslQuorum || (quorumPortUnification && hasKey));
   // Only warn: this setting restricts nothing, and Apache's server also starts with it.
   if (ensemble !== undefined && quorumPortUnification && !forPeers)
-    env.log.warn('portUnification takes no TLS without a key: add ssl.quorum.keyStore.location');
+    env.log.warn('portUnification cannot accept TLS without a key: add ssl.quorum.keyStore.location');
   const forAdmin = config.adminEnabled && (adminForceHttps || config.adminPortUnification === true);
-  const askedBy = forPeers ? (sslQuorum ? 'sslQuorum' : 'portUnification') : 'HTTPS of the AdminServer';
+  const askedBy = forPeers ? (sslQuorum ? 'sslQuorum' : 'portUnification') : 'HTTPS on the AdminServer';
   const asksAdmins = forAdmin && config.adminNeedClientAuth === true;
   const systemProperties = forPeers || asksAdmins ? config.systemProperties : undefined;
   const quorumTls =
@@ -79,13 +79,13 @@ async function load(env: Env, config: ZooKeeperServerConfig): Promise<ServerSecu
       : undefined;
   const asksPeers = forPeers && quorumTls?.checks.clientAuth !== 'none';
   if ((asksPeers || asksAdmins) && quorumTls?.stores.trusted === undefined) {
-    env.log.warn('a certificate of any public authority is believed: add ssl.quorum.trustStore.location');
+    env.log.warn('certificates from any public CA are trusted: add ssl.quorum.trustStore.location');
   }
   const verifiesAdmins = forAdmin && config.authSchemes?.includes('x509') === true;
   const clientTls =
     hasClientTls(config) || verifiesAdmins ? await loadClientTls(env, config, properties) : undefined;
   if (forAdmin && config.adminNeedClientAuth === true && !adminForceHttps) {
-    env.log.warn('admin.needClientAuth does not keep out who speaks plain HTTP: add admin.forceHttps=true');
+    env.log.warn('admin.needClientAuth does not apply to plain HTTP clients: add admin.forceHttps=true');
   }
   // NettyServerCnxnFactory reads the stores for each connection, also without `client.certReload`.
   clientTls?.port.stores.watch();
@@ -108,7 +108,7 @@ async function load(env: Env, config: ZooKeeperServerConfig): Promise<ServerSecu
       const trusted = (clientTls.port.stores.trusted ?? []).map((pem) => new X509Certificate(pem));
       const reason = faultOfUnverifiedChain('client', [own, ...signers], trusted, env.clock.nowMs())?.message;
       if (reason === undefined) return clientTls.subjectOf(own.raw);
-      refusals.warn('a certificate shown to the AdminServer is no identity of x509', {
+      refusals.warn('a client certificate presented to the AdminServer is not accepted as an x509 identity', {
         subject: nameOf(own),
         reason,
       });
@@ -130,9 +130,7 @@ async function loadClientTls(
   const askedBy = hasClientTls(config) ? key : undefined;
   const port = await PortTls.load(env, { prefix: 'ssl.', properties, given: config.clientTls, askedBy });
   if (port.checks.clientAuth !== 'none' && port.stores.trusted?.length === 0) {
-    env.log.warn(
-      'no certificate of a client is believed: add ssl.trustStore.location, or ssl.clientAuth=none',
-    );
+    env.log.warn('no client certificate is trusted: add ssl.trustStore.location, or ssl.clientAuth=none');
   }
   const { subjectOf } = await import('../../../security/tls/certificate-names.ts');
   return { port, subjectOf };
@@ -163,7 +161,7 @@ function clientSasl(
   if (users === undefined) {
     if (enforcedSchemes(config).includes('sasl') || config.saslSection !== undefined) {
       env.log.warn(
-        `nobody can log in by SASL: let -D${JAAS_FILE_PROPERTY} name a file with a section ${saslSection}`,
+        `no client can authenticate with SASL: set -D${JAAS_FILE_PROPERTY} to a file with a section ${saslSection}`,
       );
     }
     return undefined;
@@ -184,7 +182,7 @@ function quorumSasl(
     const entries = jaas?.get(name);
     if (entries !== undefined) return [entries, `the JAAS section ${name}`];
     throw new ConfigError(
-      `quorum.auth.enableSasl=true needs a JAAS section ${name}: let -D${JAAS_FILE_PROPERTY} name a file that has it`,
+      `quorum.auth.enableSasl=true needs a JAAS section ${name}: set -D${JAAS_FILE_PROPERTY} to a file that has it`,
     );
   };
   const {

@@ -41,7 +41,9 @@ export class AcceptorLogin implements PeerLogin {
     this.received = Buffer.concat([this.received, bytes]);
     if (!this.hasBegun && beginsWithAuthPacket(this.received) === false) {
       if (!this.isRequired) return this.received;
-      throw new MalformedError('it does not log in: set quorum.auth.learnerRequireSasl=true there');
+      throw new MalformedError(
+        'the peer did not authenticate: set quorum.auth.learnerRequireSasl=true there',
+      );
     }
     for (let packet = decodeAuthPacket(this.received); packet; packet = decodeAuthPacket(this.received)) {
       this.hasBegun = true;
@@ -49,7 +51,7 @@ export class AcceptorLogin implements PeerLogin {
       const step = this.exchange.step(packet.token);
       if (step.kind === 'failed') {
         this.output.write([encodeAuthPacket(AuthStatus.ERROR, NO_BYTES)]);
-        throw new MalformedError(`its login failed: ${step.reason}`);
+        throw new MalformedError(`the peer failed to authenticate: ${step.reason}`);
       }
       const isDone = step.kind === 'done';
       this.output.write([encodeAuthPacket(isDone ? AuthStatus.SUCCESS : AuthStatus.IN_PROGRESS, step.bytes)]);
@@ -74,7 +76,9 @@ export class InitiatorLogin implements PeerLogin {
   data(bytes: Buffer): Buffer | undefined {
     this.received = Buffer.concat([this.received, bytes]);
     if (beginsWithAuthPacket(this.received) === false) {
-      throw new MalformedError('it does not answer the login: set quorum.auth.enableSasl=true there');
+      throw new MalformedError(
+        'the peer did not respond to SASL authentication: set quorum.auth.enableSasl=true there',
+      );
     }
     for (let packet = decodeAuthPacket(this.received); packet; packet = decodeAuthPacket(this.received)) {
       this.received = packet.rest;
@@ -87,13 +91,14 @@ export class InitiatorLogin implements PeerLogin {
   private step(status: number, token: Buffer): boolean {
     if (status !== AuthStatus.IN_PROGRESS && status !== AuthStatus.SUCCESS) {
       throw new MalformedError(
-        'it refuses the login: its QuorumServer needs the user and password of QuorumLearner',
+        'the peer rejected the credentials: its QuorumServer needs the user and password of QuorumLearner',
       );
     }
     const step = this.exchange.step(token);
     if (step.kind === 'failed') throw new MalformedError(step.reason);
     const isDone = step.kind === 'done';
-    if (isDone !== (status === AuthStatus.SUCCESS)) throw new MalformedError('its login is out of step');
+    if (isDone !== (status === AuthStatus.SUCCESS))
+      throw new MalformedError('the peer sent an unexpected SASL status');
     if (!isDone) this.output.write([encodeAuthPacket(AuthStatus.IN_PROGRESS, step.bytes)]);
     return isDone;
   }

@@ -103,7 +103,7 @@ function afterLogin(
     const login = begin(relay);
     let hasFailed = false;
     const timer = timers.after(timeoutMs, () => {
-      reject(new Error(`no login within ${timeoutMs} ms`));
+      reject(new Error(`authentication did not complete within ${timeoutMs} ms`));
       relay.destroy();
     });
     relay.readBy({
@@ -128,7 +128,10 @@ function afterLogin(
         timer.cancel();
         reject(
           error ??
-            new TlsError('closed', 'it was closed during the login: compare quorum.auth.* and sslQuorum'),
+            new TlsError(
+              'closed',
+              'the connection was closed during authentication: compare quorum.auth.* and sslQuorum',
+            ),
         );
       },
     });

@@ -16,7 +16,7 @@ export class PortPreAuthLimiter {
   private readonly limiter: PreAuthLimiter;
 
   constructor(env: Pick<Env, 'clock' | 'timers'>, capacity: number) {
-    this.limiter = new PreAuthLimiter(env, capacity, 'too many wait');
+    this.limiter = new PreAuthLimiter(env, capacity, 'too many unauthenticated connections');
   }
 
   get size(): number {

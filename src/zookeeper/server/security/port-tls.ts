@@ -75,7 +75,7 @@ export class PortTls {
     throw new TlsError(
       'certificate',
       `the certificate of ${nameOf(certificate)} does not name ` +
-        `${name === undefined ? address : `${address} or ${name}`}: have one made that does, or set ${this.prefix}${key}=false`,
+        `${name === undefined ? address : `${address} or ${name}`}: reissue it with that name, or set ${this.prefix}${key}=false`,
     );
   }
 }
@@ -86,7 +86,7 @@ function checksOf({ prefix, properties, given }: TlsStoresOptions): Checks {
     const chosen = choices.find((each) => each === value?.toLowerCase());
     if (chosen !== undefined || !value) return chosen;
     throw new ConfigError(
-      `${prefix}${word}=${shortened(value)} is not supported: give ${choices.join(' or ')}`,
+      `${prefix}${word}=${shortened(value)} is not supported: use ${choices.join(' or ')}`,
     );
   }
   const flag = (word: string, fallback: boolean): boolean =>

@@ -98,9 +98,9 @@ export class TlsStores {
     this.stamp = stamp;
     try {
       this.loaded = await read(env, options);
-      env.log.info('the stores of TLS have been read anew', { keys: `${options.prefix}*` });
+      env.log.info('reloaded the TLS key store and trust store', { keys: `${options.prefix}*` });
     } catch (error) {
-      env.log.error('the stores of TLS have changed and cannot be used: those of before stay in use', {
+      env.log.error('cannot reload the changed TLS stores: the previous ones stay in use', {
         reason: errorMessage(error),
       });
     }

@@ -339,7 +339,7 @@ describe('Two servers with one id', () => {
         await zk.sim.advance(1000);
         await write(client, `/n-${i}`);
       }
-      assert.notDeepEqual(complaints(zk, /another server the same myid/), []);
+      assert.notDeepEqual(complaints(zk, /check for a duplicate myid/), []);
       assert.equal(double.mode, undefined, 'the double serves');
       assert.equal(double.tree.get('/before'), undefined, 'the double has been given data');
       await double.close();

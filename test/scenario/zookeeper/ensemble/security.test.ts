@@ -117,12 +117,12 @@ describe('a secured ensemble', () => {
     [
       'a wrong password',
       () => ({ quorumLogin: { username: 'peer', password: 'x-secret' } }),
-      /wrong password of/,
+      /wrong password for/,
     ],
     [
       'no login',
       () => ({ quorumLearnerRequireSasl: false, quorumServerRequireSasl: false }),
-      /does not log in/,
+      /did not authenticate/,
     ],
     ['no TLS', () => ({ sslQuorum: false }), /refusing a connection to the election port/],
     [
@@ -179,7 +179,7 @@ describe('a secured ensemble', () => {
       await zk.start(1, 2);
       await zk.serving(1, 2);
       assert.match(zk.logged, /add ssl.quorum.keyStore.location/);
-      assert.match(zk.logged, /any public authority is believed: add ssl.quorum.trustStore.location/);
+      assert.match(zk.logged, /any public CA are trusted: add ssl.quorum.trustStore.location/);
     });
   });
 

@@ -86,7 +86,9 @@ describe('a server that has logged what was never committed', { timeout: 60_000 
         await write(await zk.client(old), '/after');
         await zk.settled();
         zk.assertSameTrees();
-        const asked = zk.sim.logLines.filter(({ text }) => text === 'asking the leader for its whole tree');
+        const asked = zk.sim.logLines.filter(
+          ({ text }) => text === 'requesting a full snapshot from the leader',
+        );
         assert.equal(asked.length, 1);
       });
       zk.assertNoFailures();

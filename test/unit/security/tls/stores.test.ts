@@ -130,13 +130,13 @@ describe("Kafka's settings", () => {
     [keyStore(pki.write('/empty', ''), 'x'), 'keystore.location', /neither JKS nor PKCS12/],
     [keyStore(pki.write('/huge', Buffer.alloc(5 << 20)), 'x'), 'keystore.location', /more than \d+ bytes/],
     [keyStore(pki.write('/cut', pfx.bytes.subarray(0, 500)), 'x'), 'keystore.location', /is damaged/],
-    [keyStore(endless, 'x'), 'keystore.location', /rounds of hashing/],
+    [keyStore(endless, 'x'), 'keystore.location', /hash iterations/],
     [keyStore(golden('keytool.jceks'), 'x'), 'keystore.location', /is JCEKS/],
     [keyStore(golden('keytool-trust.jks'), STORE_PASSWORD), 'keystore.location', /no private key/],
     [keyStore(p12, 'x', 'BCFKS'), 'keystore.type', /BCFKS, which is not supported/],
     [keyStore('NONE', 'x', 'PKCS11'), 'keystore.type', /PKCS11, which is not supported/],
     [keyStore(p12, undefined, 'PEM'), 'keystore.type', /is not PEM/],
-    [keyStore(pem, 'a-secret', 'PEM'), 'keystore.password', /does not go with PEM/],
+    [keyStore(pem, 'a-secret', 'PEM'), 'keystore.password', /cannot be used with PEM/],
     [keyStore(pem, undefined, 'PEM'), 'keystore.location', /no private key/],
     [inline(key, ''), 'keystore.key', /chain is not/],
     [inline('', chain), 'keystore.certificate.chain', /key is not/],
@@ -154,8 +154,12 @@ describe("Kafka's settings", () => {
     [trustStore(pki.write('/altered', altered), STORE_PASSWORD), 'truststore.password', /or is damaged/],
     [trustStore(pki.writeTrustStore('/nobody.p12', [])), 'truststore.location', /no trusted certificate/],
     [trustStore(golden('ec.key'), undefined, 'PEM'), 'truststore.location', /no certificate/],
-    [{ 'ssl.protocol': 'TLSv2' }, 'protocol', /is no protocol/],
-    [{ 'ssl.enabled.protocols': 'TLSv1.2,TLS' }, 'enabled.protocols', /has TLS, which is no protocol/],
+    [{ 'ssl.protocol': 'TLSv2' }, 'protocol', /is not a known protocol/],
+    [
+      { 'ssl.enabled.protocols': 'TLSv1.2,TLS' },
+      'enabled.protocols',
+      /has TLS, which is not a known protocol/,
+    ],
     [{ 'ssl.enabled.protocols': 'TLSv1.1' }, 'enabled.protocols', /unsafe/],
     [{ 'ssl.engine.factory.class': 'org.example.Mine' }, 'engine.factory.class', /not supported/],
   ];
@@ -215,7 +219,7 @@ describe("ZooKeeper's settings", () => {
       /ends in none/,
     );
     await assertRefused(zooKeeper({ 'ssl.keyStore.location': '/a.bcfks' }), 'ssl.keyStore.type', /BCFKS/);
-    await assertRefused(zooKeeper({ 'ssl.ocsp': 'true' }), 'ssl.ocsp', /revoked/);
+    await assertRefused(zooKeeper({ 'ssl.ocsp': 'true' }), 'ssl.ocsp', /revocation/);
     const onlyKey = { 'ssl.trustStore.location': golden('keytool.jks') };
     await assertRefused(zooKeeper(onlyKey), 'ssl.trustStore.location', /no trusted certificate/);
   });
@@ -263,8 +267,8 @@ describe('certificates of our own', () => {
   });
 
   test('are not made for what is no name', () => {
-    assert.throws(() => pki.client('alice'), /alice is no subject/);
+    assert.throws(() => pki.client('alice'), /alice is not a valid subject/);
     for (const host of ['', 'a b', '1.2.3.999', ':::'])
-      assert.throws(() => pki.server([host]), /neither the name/);
+      assert.throws(() => pki.server([host]), /neither a host name/);
   });
 });

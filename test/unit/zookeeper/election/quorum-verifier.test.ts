@@ -72,10 +72,10 @@ describe('hierarchical quorums', () => {
   for (const [lines, message] of [
     [[peer(1), peer(2), 'group.1=1'], /server\.2 is in no group: add it/],
     [[peer(1), 'group.1=1', 'group.2=1'], /server 1 is in group\.1 and group\.2: leave it in one/],
-    [[peer(1), 'group.1=1:7'], /group\.1 names server 7, which is no participant/],
+    [[peer(1), 'group.1=1:7'], /group\.1 names server 7, which is not a participant/],
     [[peer(1), 'group.x=1'], /line 2: group\.x=1 has no group number/],
-    [[peer(1), 'group.1=1:two'], /names "two", which is no server id/],
-    [[peer(1), 'group.1=1', 'weight.1=-1'], /line 3: weight\.1=-1 is no weight/],
+    [[peer(1), 'group.1=1:two'], /names "two", which is not a server id/],
+    [[peer(1), 'group.1=1', 'weight.1=-1'], /line 3: weight\.1=-1 is not a valid weight/],
   ] as const) {
     it(`that make no sense are refused: ${lines.slice(1).join(', ')}`, () => {
       assert.throws(
@@ -112,15 +112,15 @@ describe('the text of a configuration', () => {
   });
 
   for (const [line, message] of [
-    ['server.1=h', /has no such form: give host:port:port/],
+    ['server.1=h', /has an invalid format: use host:port:port/],
     ['server.1=h:1:2:leader', /has the role leader/],
     ['server.1=h:1:1', /one port for quorum and election/],
     ['server.1=h:1:99999', /"99999" where a port should be/],
     ['server.1=h:1:2;3;4', /more than one semicolon/],
     ['server.1=h:1:2:observer|g:1:2:participant', /different roles/],
     ['server.300=h:1:2', /has no server id in its name/],
-    ['version=xyz', /is no version: give a hexadecimal number/],
-    ['clientPort=2181', /is unknown: give server\.N/],
+    ['version=xyz', /is not a valid version: use a hexadecimal number/],
+    ['clientPort=2181', /is unknown: use server\.N/],
     ['server.1=\\u12', /hexadecimal digits/],
   ] as const) {
     it(`names what is wrong with ${line}`, () => {

@@ -59,7 +59,7 @@ describe('a server that goes back', () => {
     const files = server.files();
     await assert.rejects(server.store.truncateAfter(11, server.tree), {
       name: 'CannotTruncateError',
-      message: /log\.a goes on with transaction 0xa after 0x2/,
+      message: /log\.a continues with transaction 0xa after 0x2/,
     });
     assert.deepEqual(server.files(), files);
     await server.store.close();

@@ -93,7 +93,7 @@ describe('recovery', () => {
     const again = await server.restart();
     await assert.rejects(again.recover(), {
       name: 'PersistenceError',
-      message: /no snapshot in .* is whole/,
+      message: /no snapshot in .* is valid/,
     });
   });
 

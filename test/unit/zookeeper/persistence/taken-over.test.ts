@@ -93,7 +93,8 @@ describe('transactions that are missing', () => {
     server.env.disk.remove(`${DIRECTORY}/log.5`);
     await assert.rejects(new StoredServer(server.env).recover(), {
       name: 'PersistenceError',
-      message: /log\.7 goes on with transaction 0x7 after 0x4: what was between is in no log\. Restore/,
+      message:
+        /log\.7 continues with transaction 0x7 after 0x4: the transactions in between are missing\. Restore/,
     });
   });
 
@@ -112,7 +113,8 @@ describe('transactions that are missing', () => {
     server.damage('snapshot.9', 60);
     await assert.rejects(new StoredServer(server.env).recover(), {
       name: 'PersistenceError',
-      message: /the snapshot of transaction 0x9 is damaged, and the logs do not have all that it held/,
+      message:
+        /the snapshot of transaction 0x9 is damaged, and the logs do not contain all of its transactions/,
     });
   });
 });

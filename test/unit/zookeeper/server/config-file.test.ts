@@ -165,7 +165,7 @@ describe('zoo.cfg', () => {
         assert.equal(isProtected([], { [key]: word }), true, `the short name as a property: ${word}`);
         assert.match(
           load(['dataDir=/zk', `zookeeper.${key}=${word}`]).warnings.join(),
-          /changes nothing: in this file/,
+          /has no effect: in this file/,
         );
       }
       for (const word of on) {
@@ -178,11 +178,11 @@ describe('zoo.cfg', () => {
   it('says so where a word leaves a protection on that it may have been meant to take away', () => {
     assert.match(
       load(['dataDir=/zk', 'forceSync=false']).warnings.join(),
-      /forceSync=false counts as yes: only no/,
+      /forceSync=false is treated as yes: only the exact value no/,
     );
     assert.match(
       load(['dataDir=/zk', 'skipACL=true']).warnings.join(),
-      /skipACL=true counts as no: only yes/,
+      /skipACL=true is treated as no: only the exact value yes/,
     );
     assert.deepEqual(load(['dataDir=/zk', 'forceSync=yes', 'skipACL=no']).warnings, []);
   });
@@ -208,15 +208,18 @@ describe('zoo.cfg', () => {
 
   const warnings: [line: string, warning: RegExp][] = [
     ['datadir=/x', /zoo\.cfg, line 2: datadir is unknown and ignored: .* perhaps dataDir$/],
-    ['dataLogDir="/y"', /line 2: dataLogDir="\/y": the quotes belong to the value: leave them out$/],
+    [
+      'dataLogDir="/y"',
+      /line 2: dataLogDir="\/y": the quotes are treated as part of the value: remove them$/,
+    ],
     ['frobnicate=1', /zoo\.cfg, line 2: frobnicate is unknown and ignored: check its spelling$/],
     ['dataDir=/y', /zoo\.cfg, line 2: dataDir replaces that of line 1/],
-    ['admin.httpVersion=11', /without effect here: admin\.httpVersion/],
-    ['metricsProvider.numWorkerThreads=2', /without effect here: metricsProvider\.numWorkerThreads/],
+    ['admin.httpVersion=11', /no effect here: admin\.httpVersion/],
+    ['metricsProvider.numWorkerThreads=2', /no effect here: metricsProvider\.numWorkerThreads/],
     ['largeRequestMaxBytes=-1', /largeRequestMaxBytes=-1 is not positive: the default applies$/],
-    ['snapCount=1', /snapCount=1 is too little: 2 counts$/],
-    ['autopurge.snapRetainCount=1', /snapRetainCount=1 is too little: 3 counts$/],
-    ['nio.numWorkerThreads=4', /without effect here: nio\.numWorkerThreads/],
+    ['snapCount=1', /snapCount=1 is too small: using 2$/],
+    ['autopurge.snapRetainCount=1', /snapRetainCount=1 is too small: using 3$/],
+    ['nio.numWorkerThreads=4', /no effect here: nio\.numWorkerThreads/],
     ['server.1=localhost:2888:3888', /line 2: server\.1 is the only server: it is ignored/],
   ];
   for (const [line, warning] of warnings) {
@@ -235,24 +238,24 @@ describe('zoo.cfg', () => {
   });
 
   const errors: [line: string, error: RegExp][] = [
-    ['tickTime=abc', /^zoo\.cfg, line 2: tickTime=abc is not a whole number in range: give 1 to 2147483647$/],
-    ['clientPort=70000', /^zoo\.cfg, line 2: clientPort=70000 .* give 0 to 65535$/],
-    ['enforceQuota=yes', /^zoo\.cfg, line 2: enforceQuota=yes is neither: give true or false$/],
-    ['snapshot.compression.method=zip', /give gz, snappy$/],
-    ['electionAlg=1', /give 3 to 3$/],
-    ['peerType=leader', /give participant, observer$/],
-    ['DigestAuthenticationProvider.superDigest=super', /is no digest: give user:base64/],
-    ['DigestAuthenticationProvider.digestAlg=MD5', /is unknown: give SHA1/],
+    ['tickTime=abc', /^zoo\.cfg, line 2: tickTime=abc is not a whole number in range: use 1 to 2147483647$/],
+    ['clientPort=70000', /^zoo\.cfg, line 2: clientPort=70000 .* use 0 to 65535$/],
+    ['enforceQuota=yes', /^zoo\.cfg, line 2: enforceQuota=yes must be true or false$/],
+    ['snapshot.compression.method=zip', /use gz, snappy$/],
+    ['electionAlg=1', /use 3 to 3$/],
+    ['peerType=leader', /use participant, observer$/],
+    ['DigestAuthenticationProvider.superDigest=super', /is not a digest: use user:base64/],
+    ['DigestAuthenticationProvider.digestAlg=MD5', /is unknown: use SHA1/],
     ['dataLogDir=', /is empty/],
-    ['secureClientPort=70000', /give 0 to 65535$/],
-    ['sessionRequireClientSASLAuth=yes', /is neither: give true or false$/],
+    ['secureClientPort=70000', /use 0 to 65535$/],
+    ['sessionRequireClientSASLAuth=yes', /must be true or false$/],
     ['snapCount=089', /is not a whole number/],
     ['clientPort=0x10', /is not a whole number/],
-    ['server.x=a:1:2', /server\.x=a:1:2 has no server id in its name: give server\.N/],
-    ['server.1=host', /server\.1=host has no such form: give host:port:port/],
+    ['server.x=a:1:2', /server\.x=a:1:2 has no server id in its name: use server\.N/],
+    ['server.1=host', /server\.1=host has an invalid format: use host:port:port/],
     ['server.1=h:1:1', /uses one port for quorum and election/],
-    ['server.1=h:1:2:boss', /has the role boss: give participant or observer/],
-    ['group.1=1:x', /names "x", which is no server id/],
+    ['server.1=h:1:2:boss', /has the role boss: use participant or observer/],
+    ['group.1=1:x', /names "x", which is not a server id/],
     ['standaloneEnabled=false', /standaloneEnabled=false needs servers that vote/],
     ['x=\\u12', /zoo\.cfg, line 2: \\u needs four hexadecimal digits/],
   ];
@@ -315,7 +318,7 @@ describe('zoo.cfg', () => {
       assert.deepEqual(warn('4', []), []);
       assert.match(
         warn('4', ['peerType=participant']).join(),
-        /the line server\.4 says observer, which counts/,
+        /the line server\.4 says observer, which takes precedence/,
       );
     });
 
@@ -369,7 +372,7 @@ describe('zoo.cfg', () => {
         'a myid without a line',
         lines,
         { '/zk/myid': '7' },
-        /\/zk\/myid says 7, but there are lines for the servers 1, 2, 3, 4 alone: correct it, or add a line server\.7/,
+        /\/zk\/myid says 7, but only the servers 1, 2, 3, 4 are configured: correct it, or add a line server\.7/,
       ],
       [
         'several addresses that are not switched on',
@@ -398,7 +401,7 @@ describe('zoo.cfg', () => {
     assert.equal(completeConfig({ ...options, serverId: 254, extendedTypesEnabled: true }).serverId, 254);
     assert.throws(() => completeConfig({ ...options, extendedTypesEnabled: true }), {
       name: 'ZooKeeperConfigError',
-      message: /^server id 255 cannot be told from the mark of TTL nodes: give 254 or less/,
+      message: /^server id 255 conflicts with the marker for TTL nodes: use 254 or less/,
     });
   });
 
@@ -438,7 +441,7 @@ describe('zoo.cfg', () => {
       const files = { d: servers, 'zoo.cfg.dynamic.next': 'server.1=h', '/zk/myid': '1' };
       const { options, warnings } = load(lines('d'), {}, files);
       assert.equal(completeConfig(options).ensemble?.nextQuorum, undefined);
-      assert.match(warnings.join(), /zoo\.cfg\.dynamic\.next, line 1: .* it is passed over/);
+      assert.match(warnings.join(), /zoo\.cfg\.dynamic\.next, line 1: .* ignoring this configuration/);
     });
 
     for (const [what, zoo, dynamic, message] of [
@@ -446,9 +449,9 @@ describe('zoo.cfg', () => {
         'the version in it',
         [],
         'version=5',
-        /line 1: version does not belong here: it is the ending of the file name/,
+        /line 1: version does not belong here: the version is the suffix of the file name/,
       ],
-      ['another key in it', [], 'clientPort=2181', /line 1: clientPort does not belong here: give server\.N/],
+      ['another key in it', [], 'clientPort=2181', /line 1: clientPort does not belong here: use server\.N/],
       ['servers beside it', ['server.1=a:1:2'], servers, /must be in the file that dynamicConfigFile names/],
     ] as const) {
       it(`is refused with ${what}`, () => {

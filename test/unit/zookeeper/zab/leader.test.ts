@@ -337,7 +337,7 @@ describe('A leader', () => {
         assert.deepEqual([subject.take(), stranded.take()], [[], ['LEADERINFO 5.0']], `epoch ${votedEpoch}`);
         continue;
       }
-      const reason = 'server 2 has accepted epoch 7, and can follow in later ones alone';
+      const reason = 'server 2 has accepted epoch 7, and can follow only in a later epoch';
       assert.deepEqual(subject.take(), ['accept epoch 7', `ended: ${reason}`], `epoch ${votedEpoch}`);
       subject.leader.end('again');
     }
@@ -370,7 +370,7 @@ describe('A leader', () => {
     assert.deepEqual(subject.take(), []);
     second.handler.disconnected();
     subject.halfTicks(2);
-    assert.deepEqual(subject.take(), ['ended: not enough followers answer']);
+    assert.deepEqual(subject.take(), ['ended: not enough followers respond']);
   });
 
   it('drops a follower that answers pings and never acknowledges', () => {
