@@ -50,12 +50,21 @@ export interface TestClusterOptions extends LayoutOptions {
    * Assertion timeout, in real time. Default 4 s, so that an assertion reports its failure before a test
    * runner's 5 s timeout.
    */
+  readonly assertionTimeout?: Duration;
+  /** @deprecated Use `assertionTimeout`. */
   readonly patience?: Duration;
   /** Minimum level that the servers and the cluster's clients log to standard error. Default `error`. */
   readonly logLevel?: LogLevel | 'silent';
 }
 
-export const CLUSTER_OPTIONS = [...LAYOUT_OPTIONS, 'port', 'zookeeperPort', 'patience', 'logLevel'];
+export const CLUSTER_OPTIONS = [
+  ...LAYOUT_OPTIONS,
+  'port',
+  'zookeeperPort',
+  'assertionTimeout',
+  'patience',
+  'logLevel',
+];
 
 const LOG_LEVELS = ['trace', 'debug', 'info', 'warn', 'error', 'silent'] as const;
 
@@ -144,7 +153,10 @@ export class TestCluster implements AsyncDisposable {
     const { logLevel = 'error' } = options;
     checkChoice('logLevel', logLevel, LOG_LEVELS);
     this.#real = { ...createNodeEnv({ logLevel }), ...unfakedTime };
-    const patienceMs = millisecondsOf(options.patience ?? 4000, 'patience');
+    const patienceMs = millisecondsOf(
+      options.assertionTimeout ?? options.patience ?? 4000,
+      'assertionTimeout',
+    );
     this.#waiting = new Waiting(this.#real, patienceMs);
     const generations = { current: () => this.#generation, now: this.#now };
     this.#interference = interferenceOf({

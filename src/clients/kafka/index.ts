@@ -269,13 +269,22 @@ export type { AcknowledgementResult, ShareConsumerOptions } from './share/share-
 export type { AcknowledgeTrace, AcquireTrace, ShareTraceAttributes } from './share/share-traces.ts';
 export { type Tracing, traceWithOpenTelemetry } from './tracing/open-telemetry.ts';
 export type { OpenTelemetryApi } from './tracing/open-telemetry-api.ts';
-export type { ClassicMessage, MessageStream } from './zookeeper-based/message-stream.ts';
+export type {
+  MessageStream,
+  ZooKeeperMessage,
+  /** @deprecated Use `ZooKeeperMessage`. */
+  ZooKeeperMessage as ClassicMessage,
+} from './zookeeper-based/message-stream.ts';
 export type { ZooKeeperConsumerOptions } from './zookeeper-based/zookeeper-consumer.ts';
 export { ZooKeeperConsumer } from './zookeeper-based/zookeeper-consumer.ts';
 export type {
-  ClassicRecord,
-  ClassicReport,
   ZooKeeperProducerOptions,
+  ZooKeeperRecord,
+  /** @deprecated Use `ZooKeeperRecord`. */
+  ZooKeeperRecord as ClassicRecord,
+  ZooKeeperReport,
+  /** @deprecated Use `ZooKeeperReport`. */
+  ZooKeeperReport as ClassicReport,
 } from './zookeeper-based/zookeeper-producer.ts';
 export { ZooKeeperProducer } from './zookeeper-based/zookeeper-producer.ts';
 export type { ClassicSessionOptions } from './zookeeper-based/zookeeper-session.ts';

@@ -22,6 +22,8 @@ export interface SchemaRegistryOptions {
   /** Backoff before the first retry. Doubles each time. Default 200. */
   retryBackoffMs?: number | undefined;
   /** Maximum size of a response, and of a schema with all its references. Default 8 MiB. */
+  maxResponseBytes?: number | undefined;
+  /** @deprecated Use `maxResponseBytes`. */
   maxAnswerBytes?: number | undefined;
   /** Maximum number of cached schemas. Default 1,000. */
   cacheSize?: number | undefined;
@@ -37,7 +39,7 @@ const DEFAULTS = {
   timeoutMs: 10_000,
   retries: 2,
   retryBackoffMs: 200,
-  maxAnswerBytes: 8 << 20,
+  maxResponseBytes: 8 << 20,
   cacheSize: 1000,
   latestTtlMs: 60_000,
   failureTtlMs: 5000,
@@ -54,6 +56,7 @@ const NAMES: OptionNames<SchemaRegistryOptions> = {
   timeoutMs: true,
   retries: true,
   retryBackoffMs: true,
+  maxResponseBytes: true,
   maxAnswerBytes: true,
   cacheSize: true,
   latestTtlMs: true,
@@ -95,9 +98,9 @@ export function settingsOf(options: SchemaRegistryOptions, log: Log): Settings {
   if (auth !== undefined && !isAuth(auth)) throw invalid('auth must be { username, password } or { token }');
   if (!Object.entries(headers).every(([name, value]) => /^[\w-]+$/.test(name) && fitsHeader(value)))
     throw invalid('headers have names of letters, digits and hyphens, and values of printable ASCII');
-  const numbers = { ...DEFAULTS };
+  const numbers = { ...DEFAULTS, maxResponseBytes: options.maxAnswerBytes ?? DEFAULTS.maxResponseBytes };
   for (const name of Object.keys(DEFAULTS) as (keyof typeof DEFAULTS)[]) {
-    const value = options[name] ?? DEFAULTS[name];
+    const value = options[name] ?? numbers[name];
     const min = MAY_BE_ZERO.includes(name) ? 0 : 1;
     if (!Number.isInteger(value) || value < min || value > MAX_VALUE)
       throw invalid(`${name} must be a whole number from ${min} to ${MAX_VALUE}`);

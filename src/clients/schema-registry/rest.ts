@@ -46,14 +46,14 @@ export class Rest {
   private inFlight = 0;
 
   constructor(env: Env, settings: Settings) {
-    const { url, ssl, timeoutMs, maxAnswerBytes } = settings;
+    const { url, ssl, timeoutMs, maxResponseBytes } = settings;
     this.env = env;
     this.#settings = settings;
     this.#route = {
       tls: url.startsWith('https:') ? tlsContext(env, ssl ? { nodeOptions: ssl } : {}) : undefined,
       connectTimeoutMs: timeoutMs,
       readTimeoutMs: timeoutMs,
-      mostAnswerBytes: maxAnswerBytes,
+      mostAnswerBytes: maxResponseBytes,
     };
     setMaxListeners(2 * MAX_CONCURRENT_REQUESTS, this.closing.signal);
   }

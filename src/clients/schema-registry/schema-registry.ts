@@ -63,7 +63,7 @@ function bodyOf({ type, schema, references = [] }: SchemaDefinition): object {
 export class SchemaRegistry {
   /** The registry's URL, without credentials. */
   readonly url: string;
-  private readonly limits: { latestTtlMs: number; maxAnswerBytes: number; maxValues: number };
+  private readonly limits: { latestTtlMs: number; maxResponseBytes: number; maxValues: number };
   private readonly rest: Rest;
   private readonly schemas: ResponseCache<{ schema: Schema; characters: number }>;
   private readonly subjectVersions: ResponseCache<SubjectVersion>;
@@ -71,9 +71,9 @@ export class SchemaRegistry {
 
   constructor(env: Env, options: SchemaRegistryOptions) {
     const settings = settingsOf(options, env.log);
-    const { latestTtlMs, maxAnswerBytes, maxValues, cacheSize } = settings;
+    const { latestTtlMs, maxResponseBytes, maxValues, cacheSize } = settings;
     this.url = settings.url;
-    this.limits = { latestTtlMs, maxAnswerBytes, maxValues };
+    this.limits = { latestTtlMs, maxResponseBytes, maxValues };
     this.rest = new Rest(env, settings);
     this.schemas = new ResponseCache(env.clock, settings, ({ characters }) => characters);
     this.subjectVersions = new ResponseCache(env.clock, settings, ({ schema }) => schema.length);
@@ -182,7 +182,7 @@ export class SchemaRegistry {
   }
 
   private async compile(stored: StoredSchema, what: string): Promise<{ format: Format; characters: number }> {
-    const { maxAnswerBytes, maxValues } = this.limits;
+    const { maxResponseBytes, maxValues } = this.limits;
     const referred: Source[] = [];
     const seen = new Set<string>();
     let characters = stored.schema.length;
@@ -196,8 +196,8 @@ export class SchemaRegistry {
           ? this.version(subject)
           : this.versionAt(`${versionPath(subject, version)}?deleted=true`, Infinity));
         characters += next.schema.length;
-        if (characters > maxAnswerBytes)
-          throw failure('INVALID_SCHEMA', what, `with its references it is longer than maxAnswerBytes`);
+        if (characters > maxResponseBytes)
+          throw failure('INVALID_SCHEMA', what, `with its references it is longer than maxResponseBytes`);
         await gather(next);
         referred.push({ name, text: next.schema });
       }

@@ -19,7 +19,13 @@ export type {
   MultiReadResult,
 } from './core/multi-operations.ts';
 export { OPEN_ACL } from './core/multi-operations.ts';
-export { createProtected, deleteForSure, withRetries } from './core/retry.ts';
+export {
+  createProtected,
+  deleteGuaranteed,
+  /** @deprecated Use `deleteGuaranteed`. */
+  deleteGuaranteed as deleteForSure,
+  withRetries,
+} from './core/retry.ts';
 export type { ZooKeeperSecurity } from './core/security.ts';
 export type { Auth, SessionEvent, SessionState } from './core/session.ts';
 export type { Watch, WatchEvent, WatchEventType, WatcherTypeName } from './core/watches.ts';
@@ -38,13 +44,17 @@ export type { ContendOptions } from './recipes/contender.ts';
 export { Counter } from './recipes/counter.ts';
 export type { BarrierRound } from './recipes/double-barrier.ts';
 export { DoubleBarrier } from './recipes/double-barrier.ts';
-export type { Holding } from './recipes/holding.ts';
 export { LeaderElection } from './recipes/leader-election.ts';
 export type { HeldLease, LeaseOptions } from './recipes/lease.ts';
 export { Lease } from './recipes/lease.ts';
 export { Lock } from './recipes/lock.ts';
 export { Membership } from './recipes/membership.ts';
 export { NodeCache } from './recipes/node-cache.ts';
+export type {
+  Ownership,
+  /** @deprecated Use `Ownership`. */
+  Ownership as Holding,
+} from './recipes/ownership.ts';
 export { PriorityQueue } from './recipes/priority-queue.ts';
 export { Queue } from './recipes/queue.ts';
 export { ReadWriteLock } from './recipes/read-write-lock.ts';

@@ -5,7 +5,7 @@ import { isRetriable, KafkaError } from '../../clients/kafka/common/kafka-error.
 import type { Env } from '../../env/env.ts';
 
 export interface WaitOptions {
-  /** Timeout, in real time. Default: the cluster's `patience` option, 4 s. */
+  /** Timeout, in real time. Default: the cluster's `assertionTimeout` option, 4 s. */
   readonly within?: Duration;
 }
 

@@ -13,7 +13,7 @@ export type CommonEffect =
   | { readonly kind: 'error'; readonly code: number; readonly when: When }
   | { readonly kind: 'delay'; readonly ms: number; readonly when: When }
   | { readonly kind: 'disconnect'; readonly when: When }
-  | { readonly kind: 'loseAnswer' | 'blackHole' | 'expireSession' };
+  | { readonly kind: 'dropResponse' | 'blackHole' | 'expireSession' };
 
 export type KafkaEffect =
   | CommonEffect

@@ -35,6 +35,8 @@ export interface Effects<ErrorName extends string> {
   /** Closes the connection instead of responding. */
   disconnect(options?: Timing): Fault;
   /** Handles the request but drops the response. */
+  dropResponse(): Fault;
+  /** @deprecated Use `dropResponse`. */
   loseAnswer(): Fault;
   /** Drops the request and all later requests on the connection. */
   blackHole(): Fault;
@@ -178,7 +180,8 @@ function commonEffects<Name extends string>(
     delay: (duration, options) =>
       add({ kind: 'delay', ms: millisecondsOf(duration, 'delay'), when: whenOf('delay', options) }),
     disconnect: (options) => add({ kind: 'disconnect', when: whenOf('disconnect', options) }),
-    loseAnswer: () => add({ kind: 'loseAnswer' }),
+    dropResponse: () => add({ kind: 'dropResponse' }),
+    loseAnswer: () => add({ kind: 'dropResponse' }),
     blackHole: () => add({ kind: 'blackHole' }),
     expireSession: () => add({ kind: 'expireSession' }),
   };

@@ -92,7 +92,7 @@ export function strike(hit: Hit): HandlerReturn<unknown> {
     case 'blackHole':
       hit.line.isCut = true;
       return swallowed(hit);
-    case 'loseAnswer':
+    case 'dropResponse':
       return then(next(), (answer) => (answer === noResponse ? completed(hit, answer) : swallowed(hit)));
     case 'killBroker': {
       // The response may arrive after the fault is lifted, when this broker id may belong to the next test.

@@ -7,7 +7,7 @@ import { startCluster } from '../../../src/testkit/index.ts';
 import { ConsoleCaller } from '../../support/console.ts';
 
 it('a page has the records of living leaders, and names the partitions of a dead one that still leads', async (t) => {
-  await using cluster = await startCluster({ brokers: 2, logLevel: 'silent', patience: '30 s' });
+  await using cluster = await startCluster({ brokers: 2, logLevel: 'silent', assertionTimeout: '30 s' });
   const topic = 'orders';
   await cluster.admin().createTopics([{ name: topic, assignments: [[1], [2], [1], [2]] }]);
   await cluster.producer().sendMany([0, 1, 2, 3].map((partition) => ({ topic, partition, value: 'one' })));

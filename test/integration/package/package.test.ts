@@ -97,6 +97,7 @@ const ZOOKEEPER_CLIENT = [
   'connectZooKeeper',
   'createProtected',
   'deleteForSure',
+  'deleteGuaranteed',
   'deleteQuota',
   'deleteSubtree',
   'getQuota',

@@ -57,10 +57,20 @@ const COMPATIBLE_WITH_1 = [
 /** Differences from release 2 that break no program. */
 const COMPATIBLE_WITH_2: string[] = [];
 
+/** Facts carry the name of the declaration. The `export` facts keep the old name, which must still be exported. */
+const RENAMED = new Map([
+  ['ClassicMessage', 'ZooKeeperMessage'],
+  ['ClassicRecord', 'ZooKeeperRecord'],
+  ['ClassicReport', 'ZooKeeperReport'],
+  ['Holding', 'Ownership'],
+  ['deleteForSure', 'deleteGuaranteed'],
+]);
+
 function recordedSurface(release: number): string {
   return ['commands', 'defaults', 'types']
     .map((part) => readFileSync(join(ROOT, `test/golden/releases/${release}/surface/${part}.txt`), 'utf8'))
-    .join('');
+    .join('')
+    .replace(/^export .*|\w+/gm, (text) => RENAMED.get(text) ?? text);
 }
 
 describe('the public surface', () => {

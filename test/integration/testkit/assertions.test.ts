@@ -9,7 +9,7 @@ describe('a mistake in a test', () => {
   const orders = cluster.topic('orders');
 
   it('makes no topic of a mistyped name', async () => {
-    await using hasty = await startCluster({ topics: { orders: 1 }, patience: 0 });
+    await using hasty = await startCluster({ topics: { orders: 1 }, assertionTimeout: 0 });
     await assert.rejects(hasty.topic('order').produce('a'), /no topic order; the cluster has \[ 'orders' \]/);
     assert.equal(hasty.topic('order').exists, false);
   });
@@ -49,7 +49,7 @@ describe('a mistake in a test', () => {
 });
 
 it('reads and counts the records of a transaction as soon as its commit has resolved', async () => {
-  await using cluster = await startCluster({ brokers: 2, patience: '30 s', logLevel: 'silent' });
+  await using cluster = await startCluster({ brokers: 2, assertionTimeout: '30 s', logLevel: 'silent' });
   await cluster.admin().createTopics([{ name: 'orders', assignments: [[1], [2]] }]);
   const orders = cluster.topic('orders');
   await orders.shouldHave([]);
@@ -70,7 +70,7 @@ it('reads and counts the records of a transaction as soon as its commit has reso
 });
 
 it('reads up to an open transaction while a broker is dead and not yet missed', async () => {
-  await using cluster = await startCluster({ brokers: 2, patience: '30 s', logLevel: 'silent' });
+  await using cluster = await startCluster({ brokers: 2, assertionTimeout: '30 s', logLevel: 'silent' });
   await cluster.admin().createTopics([{ name: 'orders', assignments: [[1]] }]);
   await cluster.topic('orders').produce('before');
   const producer = cluster.producer({ transactionalId: 'shop' });

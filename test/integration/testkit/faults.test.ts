@@ -16,7 +16,7 @@ import { sampleRequest } from '../../support/testkit/sample-requests.ts';
 
 const METADATA = { request: MetadataRequest, response: MetadataResponse };
 const { net, clock } = createNodeEnv({ logLevel: 'silent' });
-const cluster = await startCluster({ brokers: 2, logLevel: 'silent', patience: '30 s' });
+const cluster = await startCluster({ brokers: 2, logLevel: 'silent', assertionTimeout: '30 s' });
 const { faults, traffic } = cluster;
 const admin = cluster.admin({ clientId: 'admin' });
 after(() => cluster.close());
@@ -294,7 +294,7 @@ describe('connections', () => {
   for (const [name, set, values] of [
     ['a cut connection', () => faults.on({ api: 'Produce' }).disconnect(), []],
     ['a black hole', () => faults.on({ api: 'Produce' }).blackHole(), []],
-    ['a lost answer', () => faults.on({ api: 'Produce' }).loseAnswer(), ['a', 'b']],
+    ['a lost answer', () => faults.on({ api: 'Produce' }).dropResponse(), ['a', 'b']],
   ] as const) {
     test(`${name} leaves ${values.length} of two records, and neither is answered`, async () => {
       const topic = await newTopic();
@@ -378,7 +378,7 @@ describe('kafkajs', () => {
     const effects: Record<string, () => Fault> = {
       delay: () => on.delay(5),
       throttle: () => on.throttle(5),
-      lost: on.loseAnswer,
+      lost: on.dropResponse,
       hole: on.blackHole,
       moved: on.moveLeader,
     };

@@ -6,7 +6,7 @@ import { startCluster, type TestCluster } from '../../../src/testkit/index.ts';
 const OPTIONS = {
   topics: { orders: 2 },
   config: { 'streamkeeper.share.auto.offset.reset': 'earliest' },
-  patience: '30 s',
+  assertionTimeout: '30 s',
 };
 
 /** It has a clock of its own, and comes through a socket. */
@@ -45,7 +45,7 @@ for (const [kind, api] of [
       await orders.produce('after');
       assert.equal(String((await consumer.poll())[0]?.value), 'after');
 
-      const lost = cluster.faults.on({ api, clientId: 'app' }).loseAnswer().once();
+      const lost = cluster.faults.on({ api, clientId: 'app' }).dropResponse().once();
       await cluster.advance('2 min');
       assert.deepEqual([lost.hits, await group.describe()], [1, before]);
       cluster.faults.on({ api, clientId: 'app' }).blackHole();

@@ -6,7 +6,7 @@ import { startCluster } from '../../../src/testkit/index.ts';
 it('a test cluster runs programs for kafkajs, and a reset ends their clients', {
   timeout: 60_000,
 }, async () => {
-  await using cluster = await startCluster({ topics: { orders: 1 }, patience: '30 s' });
+  await using cluster = await startCluster({ topics: { orders: 1 }, assertionTimeout: '30 s' });
   const kafka = cluster.kafkajs();
   const producer = kafka.producer();
   await producer.connect();
@@ -45,7 +45,7 @@ async function member(kafka: Kafka, work: () => Promise<void> = async () => unde
 it('a consumer of kafkajs that is killed within its handler leaves the record to the next', {
   timeout: 60_000,
 }, async () => {
-  await using cluster = await startCluster({ topics: { orders: 1 }, patience: '30 s' });
+  await using cluster = await startCluster({ topics: { orders: 1 }, assertionTimeout: '30 s' });
   const kafka = cluster.kafkajs();
   let begin = (): void => undefined;
   const begun = new Promise<void>((resolve) => {
@@ -66,7 +66,11 @@ it('a consumer of kafkajs that is killed within its handler leaves the record to
 it('a consumer of kafkajs that is frozen loses its place, and joins again when it is thawed', {
   timeout: 60_000,
 }, async () => {
-  await using cluster = await startCluster({ topics: { orders: 1 }, patience: '30 s', logLevel: 'silent' });
+  await using cluster = await startCluster({
+    topics: { orders: 1 },
+    assertionTimeout: '30 s',
+    logLevel: 'silent',
+  });
   const { consumer, values } = await member(cluster.kafkajs());
   cluster.freeze(consumer);
   await cluster.topic('orders').produce('one');
@@ -78,7 +82,7 @@ it('a consumer of kafkajs that is frozen loses its place, and joins again when i
 });
 
 it('clients of one Kafka are killed together, and not by naming one of them', async () => {
-  await using cluster = await startCluster({ topics: { orders: 1 }, patience: '30 s' });
+  await using cluster = await startCluster({ topics: { orders: 1 }, assertionTimeout: '30 s' });
   const kafka = cluster.kafkajs();
   const producer = kafka.producer();
   await producer.connect();

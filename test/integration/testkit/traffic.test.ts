@@ -8,7 +8,7 @@ import { startCluster } from '../../../src/testkit/index.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'traffic-'));
 const file = join(directory, 'orders.traffic');
-const options = { logLevel: 'silent', patience: '30 s' } as const;
+const options = { logLevel: 'silent', assertionTimeout: '30 s' } as const;
 const source = await startCluster({ ...options, topics: { old: 2 } });
 const target = await startCluster(options);
 const NOW = Date.now();

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { after, afterEach, describe, test } from 'node:test';
 import { startCluster } from '../../../src/testkit/index.ts';
 
-const cluster = await startCluster({ logLevel: 'silent', patience: '30 s' });
+const cluster = await startCluster({ logLevel: 'silent', assertionTimeout: '30 s' });
 const { faults } = cluster;
 after(() => cluster.close());
 afterEach(() => faults.liftAll());
@@ -56,7 +56,8 @@ describe('clients of ZooKeeper', () => {
   for (const [name, set, isDone] of [
     ['lost before', () => faults.onZooKeeper({ operation: 'create' }).disconnect(), false],
     ['lost after', () => faults.onZooKeeper({ operation: 'create' }).disconnect({ when: 'after' }), true],
-    ['without an answer', () => faults.onZooKeeper({ operation: 'create' }).loseAnswer(), true],
+    ['without an answer', () => faults.onZooKeeper({ operation: 'create' }).dropResponse(), true],
+    ['with the deprecated loseAnswer', () => faults.onZooKeeper({ operation: 'create' }).loseAnswer(), true],
     ['in a black hole', () => faults.onZooKeeper({ operation: 'create' }).blackHole(), false],
   ] as const) {
     test(`a connection ${name} leaves ${isDone ? 'the' : 'no'} node`, async () => {

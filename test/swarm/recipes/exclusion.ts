@@ -1,4 +1,4 @@
-import type { Holding } from '../../../src/clients/zookeeper/index.ts';
+import type { Ownership } from '../../../src/clients/zookeeper/index.ts';
 import type { Stage } from './stage.ts';
 import type { Worker } from './worker.ts';
 
@@ -8,7 +8,7 @@ export const GRACE_MS = 15_000;
 export type Mode = 'alone' | 'together';
 
 /** What a recipe hands out. */
-type Held = Pick<Holding, 'fencingNumber' | 'lost'>;
+type Held = Pick<Ownership, 'fencingNumber' | 'lost'>;
 
 interface Holder {
   worker: string;

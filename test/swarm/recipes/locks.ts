@@ -1,7 +1,7 @@
 import {
-  type Holding,
   LeaderElection,
   Lock,
+  type Ownership,
   ReadWriteLock,
   Semaphore,
 } from '../../../src/clients/zookeeper/index.ts';
@@ -15,7 +15,7 @@ abstract class HoldingPlay implements Play {
   abstract readonly name: string;
   protected abstract readonly exclusion: Exclusion;
 
-  protected abstract acquire(worker: Worker): Promise<{ holding: Holding; mode: Mode }>;
+  protected abstract acquire(worker: Worker): Promise<{ holding: Ownership; mode: Mode }>;
 
   async round(worker: Worker): Promise<void> {
     const { holding, mode } = await this.acquire(worker);
@@ -36,7 +36,7 @@ export class LockPlay extends HoldingPlay {
     this.exclusion = new Exclusion(stage, 'the lock');
   }
 
-  protected async acquire({ client, signal }: Worker): Promise<{ holding: Holding; mode: Mode }> {
+  protected async acquire({ client, signal }: Worker): Promise<{ holding: Ownership; mode: Mode }> {
     return { holding: await new Lock(client, '/recipes/lock').acquire({ signal }), mode: 'alone' };
   }
 }
@@ -50,7 +50,7 @@ export class ReadWriteLockPlay extends HoldingPlay {
     this.exclusion = new Exclusion(stage, 'the read/write lock');
   }
 
-  protected async acquire({ client, signal, random }: Worker): Promise<{ holding: Holding; mode: Mode }> {
+  protected async acquire({ client, signal, random }: Worker): Promise<{ holding: Ownership; mode: Mode }> {
     const lock = new ReadWriteLock(client, '/recipes/read-write-lock');
     if (random.chance(0.5)) return { holding: await lock.acquireRead({ signal }), mode: 'together' };
     return { holding: await lock.acquireWrite({ signal }), mode: 'alone' };
@@ -66,7 +66,7 @@ export class SemaphorePlay extends HoldingPlay {
     this.exclusion = new Exclusion(stage, 'the semaphore', 2);
   }
 
-  protected async acquire({ client, signal }: Worker): Promise<{ holding: Holding; mode: Mode }> {
+  protected async acquire({ client, signal }: Worker): Promise<{ holding: Ownership; mode: Mode }> {
     const holding = await new Semaphore(client, '/recipes/semaphore', 2).acquire({ signal });
     return { holding, mode: 'together' };
   }
@@ -83,7 +83,7 @@ export class ElectionPlay extends HoldingPlay {
     this.exclusion = new Exclusion(stage, 'leadership');
   }
 
-  protected async acquire({ client, signal, name }: Worker): Promise<{ holding: Holding; mode: Mode }> {
+  protected async acquire({ client, signal, name }: Worker): Promise<{ holding: Ownership; mode: Mode }> {
     const election = new LeaderElection(client, '/recipes/election');
     const holding = await election.lead({ data: Buffer.from(name), signal });
     const leader = await election.leader();

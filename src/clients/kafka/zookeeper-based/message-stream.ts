@@ -3,7 +3,7 @@ import { KafkaError } from '../common/kafka-error.ts';
 import { timestampFields } from '../common/timestamp-fields.ts';
 
 /** A record returned by a {@link MessageStream}. */
-export interface ClassicMessage {
+export interface ZooKeeperMessage {
   readonly topic: string;
   readonly partition: number;
   readonly offset: number;
@@ -33,7 +33,7 @@ interface Chunk {
 }
 
 interface Waiter {
-  resolve(result: IteratorResult<ClassicMessage, undefined>): void;
+  resolve(result: IteratorResult<ZooKeeperMessage, undefined>): void;
   reject(error: Error): void;
 }
 
@@ -43,7 +43,7 @@ interface Waiter {
  * A record counts as consumed when the next one is requested (in Kafka 0.8: when it was returned). A record
  * in progress when its partition moves is redelivered to the new owner, which gives at-least-once delivery.
  */
-export class MessageStream implements AsyncIterableIterator<ClassicMessage, undefined> {
+export class MessageStream implements AsyncIterableIterator<ZooKeeperMessage, undefined> {
   private readonly chunks: Chunk[] = [];
   private handedOut: { readonly owned: StreamedPartition; readonly offset: number } | undefined;
   private waiter: Waiter | undefined;
@@ -60,7 +60,7 @@ export class MessageStream implements AsyncIterableIterator<ClassicMessage, unde
   }
 
   /** Waits for the next record. Reports `done` after the consumer is closed. */
-  next(): Promise<IteratorResult<ClassicMessage, undefined>> {
+  next(): Promise<IteratorResult<ZooKeeperMessage, undefined>> {
     if (this.waiter !== undefined) {
       const problem =
         'another call is already waiting for the next record: read a stream in one loop, or create more streams';
@@ -74,7 +74,7 @@ export class MessageStream implements AsyncIterableIterator<ClassicMessage, unde
   }
 
   /** Called when a loop exits early. Its last record counts as consumed, and the stream stays usable. */
-  return(): Promise<IteratorResult<ClassicMessage, undefined>> {
+  return(): Promise<IteratorResult<ZooKeeperMessage, undefined>> {
     this.consume();
     return Promise.resolve({ done: true, value: undefined });
   }
@@ -115,7 +115,7 @@ export class MessageStream implements AsyncIterableIterator<ClassicMessage, unde
     this.waiter = undefined;
   }
 
-  private take(): ClassicMessage | undefined {
+  private take(): ZooKeeperMessage | undefined {
     for (let chunk = this.chunks[0]; chunk !== undefined; chunk = this.chunks[0]) {
       const { owned, records } = chunk;
       const record = owned.isRevoked ? undefined : records[chunk.next++];

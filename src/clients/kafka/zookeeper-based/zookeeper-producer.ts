@@ -57,12 +57,12 @@ const OPTIONS: OptionNames<ZooKeeperProducerOptions> = {
   partitioner: true,
 };
 
-export interface ClassicRecord {
+export interface ZooKeeperRecord {
   readonly key?: string | Uint8Array | null;
   readonly value: string | Uint8Array | null;
 }
 
-export interface ClassicReport {
+export interface ZooKeeperReport {
   readonly topic: string;
   readonly partition: number;
   /** Undefined with acks 0. */
@@ -80,7 +80,7 @@ interface View {
 
 interface Placed {
   readonly index: number;
-  readonly record: ClassicRecord;
+  readonly record: ZooKeeperRecord;
 }
 
 /** Added to the broker's timeout to get the client's response timeout. */
@@ -127,9 +127,9 @@ export class ZooKeeperProducer implements AsyncDisposable {
    * are retried up to `messageSendMaxRetries` times with fresh metadata. It then rejects with the last error,
    * and some records may have been written.
    */
-  async send(topic: string, records: readonly ClassicRecord[]): Promise<ClassicReport[]> {
+  async send(topic: string, records: readonly ZooKeeperRecord[]): Promise<ZooKeeperReport[]> {
     const { messageSendMaxRetries: maxRetries = 3, retryBackoffMs = 100 } = this.#options;
-    const reports: ClassicReport[] = [];
+    const reports: ZooKeeperReport[] = [];
     let left = records.map((record, index): Placed => ({ index, record }));
     for (let attempt = 0; ; attempt++) {
       if (this.isClosed) throw new KafkaError('CLOSED', 'the producer is closed');
@@ -156,7 +156,7 @@ export class ZooKeeperProducer implements AsyncDisposable {
   private async attempt(
     topic: string,
     left: readonly Placed[],
-    reports: ClassicReport[],
+    reports: ZooKeeperReport[],
   ): Promise<{ readonly failed: Placed[]; readonly error: unknown }> {
     try {
       const view = await this.currentView();

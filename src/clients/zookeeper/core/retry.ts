@@ -120,7 +120,7 @@ async function findCreated(
 }
 
 /** Deletes a node, retrying for as long as the session is alive. A missing node counts as deleted. */
-export async function deleteForSure(client: ZooKeeperClient, path: string): Promise<void> {
+export async function deleteGuaranteed(client: ZooKeeperClient, path: string): Promise<void> {
   try {
     await writeWithRetries(client, () => client.delete(path));
   } catch (error) {

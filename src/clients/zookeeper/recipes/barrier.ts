@@ -1,4 +1,4 @@
-import { createIfAbsent, deleteForSure, inContainer, parentOf, withRetries } from '../core/retry.ts';
+import { createIfAbsent, deleteGuaranteed, inContainer, parentOf, withRetries } from '../core/retry.ts';
 import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
 import { untilChanged } from './contender.ts';
 
@@ -20,7 +20,7 @@ export class Barrier {
 
   /** Removes the barrier if it is set. */
   remove(): Promise<void> {
-    return deleteForSure(this.client, this.path);
+    return deleteGuaranteed(this.client, this.path);
   }
 
   /** Resolves when the barrier is not set. A barrier set before the call is seen on any server. */

@@ -3,14 +3,14 @@ import type { Stat } from '../../../wire/zookeeper/data.ts';
 import {
   childOf,
   createProtected,
-  deleteForSure,
+  deleteGuaranteed,
   inContainer,
   withQuorum,
   withRetries,
 } from '../core/retry.ts';
 import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
 import { isZooKeeperError } from '../core/zookeeper-error.ts';
-import { Holding } from './holding.ts';
+import { Ownership } from './ownership.ts';
 import { RecipeError } from './recipe-error.ts';
 
 export interface ContendOptions {
@@ -94,7 +94,7 @@ export function takePlace(
 
 /** Deletes a place in the background. This fails only if the session ends, which deletes the node too. */
 export function leavePlace(client: ZooKeeperClient, path: string): void {
-  deleteForSure(client, path).catch((error: unknown) => {
+  deleteGuaranteed(client, path).catch((error: unknown) => {
     client.env.log.debug('could not delete an ephemeral node; it will be removed when its session ends', {
       path,
       error: String(error),
@@ -114,7 +114,7 @@ export async function contend(
   client: ZooKeeperClient,
   queue: Claim & { container: string },
   options: ContendOptions = {},
-): Promise<Holding> {
+): Promise<Ownership> {
   const { container, label } = queue;
   const { signal } = options;
   const { path, stat } = await takePlace(client, container, label, options);
@@ -131,7 +131,7 @@ export async function contend(
       };
       const blocker = blockerAmong(names);
       if (blocker === undefined) {
-        if (client.state === 'connected') return new Holding(client, { path, czxid: stat.czxid });
+        if (client.state === 'connected') return new Ownership(client, { path, czxid: stat.czxid });
         // The list may come from a server without a quorum, so it may be stale.
         await withQuorum(client, signal);
         continue;

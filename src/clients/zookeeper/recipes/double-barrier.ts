@@ -3,7 +3,7 @@ import { isRetriable, withRetries } from '../core/retry.ts';
 import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
 import { isZooKeeperError, ZooKeeperError } from '../core/zookeeper-error.ts';
 import { type ContendOptions, leavePlace, placeOf, placesAmong, takePlace, watchOnce } from './contender.ts';
-import { Holding } from './holding.ts';
+import { Ownership } from './ownership.ts';
 import { RecipeError } from './recipe-error.ts';
 
 /** Lower than every sequence number. */
@@ -49,7 +49,7 @@ export class DoubleBarrier {
         const rounds = parseRounds(data);
         const mine = rounds.find((last) => sequence <= last);
         if (mine !== undefined) {
-          const holding = new Holding(client, { path, czxid: stat.czxid });
+          const holding = new Ownership(client, { path, czxid: stat.czxid });
           return new BarrierRound(client, { container, letIn: mine, madeBy: now.czxid }, holding);
         }
         const letIn = rounds.at(-1) ?? NOBODY;
@@ -99,9 +99,9 @@ interface Round {
 export class BarrierRound {
   private readonly client: ZooKeeperClient;
   private readonly round: Round;
-  private readonly holding: Holding;
+  private readonly holding: Ownership;
 
-  constructor(client: ZooKeeperClient, round: Round, holding: Holding) {
+  constructor(client: ZooKeeperClient, round: Round, holding: Ownership) {
     this.client = client;
     this.round = round;
     this.holding = holding;

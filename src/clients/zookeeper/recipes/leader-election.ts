@@ -2,7 +2,7 @@ import { childOf, withRetries } from '../core/retry.ts';
 import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
 import { isZooKeeperError } from '../core/zookeeper-error.ts';
 import { type Claim, contend, placeInFront, placesAmong } from './contender.ts';
-import type { Holding } from './holding.ts';
+import type { Ownership } from './ownership.ts';
 
 export const LEADERSHIP: Claim = { label: 'candidate', blockerOf: placeInFront };
 
@@ -13,7 +13,7 @@ export interface CandidateOptions {
 }
 
 /**
- * Elects one leader; each candidate watches its predecessor. Leadership is a {@link Holding} and lasts until
+ * Elects one leader; each candidate watches its predecessor. Leadership is an {@link Ownership} and lasts until
  * it is released or lost. The fencing number distinguishes an old leader's commands from a new leader's.
  */
 export class LeaderElection {
@@ -26,7 +26,7 @@ export class LeaderElection {
   }
 
   /** Joins the election and resolves when elected. */
-  lead(options: CandidateOptions = {}): Promise<Holding> {
+  lead(options: CandidateOptions = {}): Promise<Ownership> {
     return contend(this.client, { container: this.path, ...LEADERSHIP }, options);
   }
 

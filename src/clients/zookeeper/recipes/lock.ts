@@ -1,6 +1,6 @@
 import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
 import { type Claim, type ContendOptions, contend, placeInFront } from './contender.ts';
-import type { Holding } from './holding.ts';
+import type { Ownership } from './ownership.ts';
 
 export const LOCK: Claim = { label: 'lock', blockerOf: placeInFront };
 
@@ -23,7 +23,7 @@ export class Lock {
    * Waits for the lock. Rejects with SESSIONEXPIRED if the session ends, and LOST if the waiter's node is
    * deleted.
    */
-  acquire(options: ContendOptions = {}): Promise<Holding> {
+  acquire(options: ContendOptions = {}): Promise<Ownership> {
     return contend(this.client, { container: this.path, ...LOCK }, options);
   }
 }

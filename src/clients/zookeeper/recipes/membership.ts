@@ -3,7 +3,7 @@ import { childOf, childrenIn, inContainer, isRetriable, withRetries } from '../c
 import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
 import { isZooKeeperError } from '../core/zookeeper-error.ts';
 import { watchOnce } from './contender.ts';
-import { Holding } from './holding.ts';
+import { Ownership } from './ownership.ts';
 import { RecipeError } from './recipe-error.ts';
 
 /** Group membership: each member is listed by id for as long as its session is alive. */
@@ -20,7 +20,7 @@ export class Membership {
    * Joins under `id`. Rejects with TAKEN while the id is in use, possibly by the caller's own unexpired
    * earlier session.
    */
-  async join(id: string, data: Buffer | null = null): Promise<Holding> {
+  async join(id: string, data: Buffer | null = null): Promise<Ownership> {
     const { client } = this;
     const path = childOf(this.path, id);
     let mayBeDone = false;
@@ -28,7 +28,7 @@ export class Membership {
       try {
         const create = () => client.create2(path, data, { mode: 'ephemeral' });
         const { stat } = await inContainer(client, this.path, create);
-        return new Holding(client, { path, czxid: stat.czxid });
+        return new Ownership(client, { path, czxid: stat.czxid });
       } catch (error) {
         if (isRetriable(error)) {
           mayBeDone = true;
@@ -37,7 +37,7 @@ export class Membership {
           const stat = await withRetries(client, () => client.exists(path));
           if (stat === null) continue;
           if (mayBeDone && stat.ephemeralOwner === client.sessionId) {
-            return new Holding(client, { path, czxid: stat.czxid });
+            return new Ownership(client, { path, czxid: stat.czxid });
           }
           throw new RecipeError('TAKEN', path, `there is a member ${id} already`);
         } else throw error;

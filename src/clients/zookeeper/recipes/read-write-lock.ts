@@ -1,6 +1,6 @@
 import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
 import { type Claim, type ContendOptions, contend, placeInFront } from './contender.ts';
-import type { Holding } from './holding.ts';
+import type { Ownership } from './ownership.ts';
 
 export const WRITE: Claim = { label: 'write', blockerOf: placeInFront };
 export const READ: Claim = {
@@ -21,12 +21,12 @@ export class ReadWriteLock {
   }
 
   /** Like {@link Lock.acquire}, but shared with other readers. */
-  acquireRead(options: ContendOptions = {}): Promise<Holding> {
+  acquireRead(options: ContendOptions = {}): Promise<Ownership> {
     return contend(this.client, { container: this.path, ...READ }, options);
   }
 
   /** Like {@link Lock.acquire}. The fencing number is greater than that of every earlier reader. */
-  acquireWrite(options: ContendOptions = {}): Promise<Holding> {
+  acquireWrite(options: ContendOptions = {}): Promise<Ownership> {
     return contend(this.client, { container: this.path, ...WRITE }, options);
   }
 }

@@ -1,7 +1,7 @@
 import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
 import { ZooKeeperError } from '../core/zookeeper-error.ts';
 import { type Claim, type ContendOptions, contend } from './contender.ts';
-import type { Holding } from './holding.ts';
+import type { Ownership } from './ownership.ts';
 
 export function permitOf(permits: number): Claim {
   // Any holder can free a permit, so there is no single node to watch.
@@ -25,7 +25,7 @@ export class Semaphore {
   }
 
   /** Waits for a permit, like {@link Lock.acquire}. */
-  acquire(options: ContendOptions = {}): Promise<Holding> {
+  acquire(options: ContendOptions = {}): Promise<Ownership> {
     return contend(this.client, { container: this.path, ...permitOf(this.permits) }, options);
   }
 }

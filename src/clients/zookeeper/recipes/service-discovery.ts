@@ -2,8 +2,8 @@ import { parseJson } from '../../../base/json.ts';
 import { childOf, ensureContainer } from '../core/retry.ts';
 import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
 import { ChildrenCache } from './children-cache.ts';
-import type { Holding } from './holding.ts';
 import { Membership } from './membership.ts';
+import type { Ownership } from './ownership.ts';
 
 /** The address of a service instance. */
 export interface ServiceInstance {
@@ -25,7 +25,7 @@ export class ServiceDiscovery {
   }
 
   /** Rejects with TAKEN while another instance has the id. */
-  register(service: string, instance: ServiceInstance): Promise<Holding> {
+  register(service: string, instance: ServiceInstance): Promise<Ownership> {
     const group = new Membership(this.client, childOf(this.path, service));
     return group.join(instance.id, Buffer.from(JSON.stringify(instance)));
   }

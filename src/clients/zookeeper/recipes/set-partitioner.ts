@@ -2,8 +2,8 @@ import { unlessAborted } from '../../../base/unless-aborted.ts';
 import { childOf, childrenIn } from '../core/retry.ts';
 import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
 import { watchOnce } from './contender.ts';
-import type { Holding } from './holding.ts';
 import { Membership } from './membership.ts';
+import type { Ownership } from './ownership.ts';
 import { RecipeError } from './recipe-error.ts';
 
 export interface SetPartitionerOptions {
@@ -15,7 +15,7 @@ export interface SetPartitionerOptions {
    * Called when this member gets an item. It owns the item exclusively until it is revoked or lost
    * (`holding.lost`).
    */
-  assigned(item: string, holding: Holding): void;
+  assigned(item: string, holding: Ownership): void;
   /**
    * Called before an item is released, and also after a loss. Other members get the item once the promise
    * resolves.
@@ -33,7 +33,7 @@ export class SetPartitioner {
   private readonly options: SetPartitionerOptions;
   private readonly members: string;
   private readonly owners: string;
-  private readonly held = new Map<string, Holding>();
+  private readonly held = new Map<string, Ownership>();
   /** Triggers another rebalance check. */
   private wake: () => void = () => undefined;
 

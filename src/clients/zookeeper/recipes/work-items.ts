@@ -3,7 +3,7 @@ import { childOf, childrenIn, ensureContainer, isRetriable, randomId, withRetrie
 import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
 import { isZooKeeperError } from '../core/zookeeper-error.ts';
 import { leavePlace, type Place, placesAmong, watchOnce } from './contender.ts';
-import { Holding } from './holding.ts';
+import { Ownership } from './ownership.ts';
 import { RecipeError } from './recipe-error.ts';
 
 /** A queue item claimed by this worker. */
@@ -11,10 +11,10 @@ export class TakenItem {
   readonly data: Buffer | null;
   private readonly client: ZooKeeperClient;
   private readonly itemPath: string;
-  private readonly claim: Holding;
+  private readonly claim: Ownership;
   private isCompleting = false;
 
-  constructor(client: ZooKeeperClient, item: { path: string; data: Buffer | null }, claim: Holding) {
+  constructor(client: ZooKeeperClient, item: { path: string; data: Buffer | null }, claim: Ownership) {
     this.client = client;
     this.itemPath = item.path;
     this.data = item.data;
@@ -93,14 +93,14 @@ export class TakenItem {
 }
 
 /** Syncs, then checks that the claim's node exists and has not been recreated by another worker. */
-async function isThere(client: ZooKeeperClient, claim: Holding): Promise<boolean> {
+async function isThere(client: ZooKeeperClient, claim: Ownership): Promise<boolean> {
   await client.sync(claim.path);
   const stat = await client.exists(claim.path);
   return stat?.czxid === claim.fencingNumber;
 }
 
 /** Deletes the claim's node, but never a later claim on the same item. */
-async function deleteClaim(client: ZooKeeperClient, claim: Holding): Promise<void> {
+async function deleteClaim(client: ZooKeeperClient, claim: Ownership): Promise<void> {
   try {
     await withRetries(client, async () => {
       if (await isThere(client, claim)) await client.delete(claim.path);
@@ -110,7 +110,7 @@ async function deleteClaim(client: ZooKeeperClient, claim: Holding): Promise<voi
   }
 }
 
-function releaseClaim(client: ZooKeeperClient, claim: Holding): Promise<void> {
+function releaseClaim(client: ZooKeeperClient, claim: Ownership): Promise<void> {
   return claim.release(() => deleteClaim(client, claim));
 }
 
@@ -197,7 +197,7 @@ export class WorkItems {
     }
   }
 
-  private async createClaim(item: string, path: string): Promise<Holding | undefined> {
+  private async createClaim(item: string, path: string): Promise<Ownership | undefined> {
     const { client } = this;
     const id = randomId(client);
     for (;;) {
@@ -219,11 +219,11 @@ export class WorkItems {
   }
 
   /** Returns the claim if its node holds this id. This also covers a create whose response was lost. */
-  private async ownClaim(path: string, id: string): Promise<Holding | undefined> {
+  private async ownClaim(path: string, id: string): Promise<Ownership | undefined> {
     const { client } = this;
     try {
       const { data, stat } = await withRetries(client, () => client.getData(path));
-      return data?.toString() === id ? new Holding(client, { path, czxid: stat.czxid }) : undefined;
+      return data?.toString() === id ? new Ownership(client, { path, czxid: stat.czxid }) : undefined;
     } catch (error) {
       if (isZooKeeperError(error, 'NONODE')) return undefined;
       throw error;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type {
-  ClassicMessage,
   MessageStream,
+  ZooKeeperMessage,
 } from '../../../../src/clients/kafka/zookeeper-based/message-stream.ts';
 import {
   ZooKeeperConsumer,
@@ -87,7 +87,7 @@ export class ClassicGroup {
   }
 
   async read(stream: MessageStream): Promise<void> {
-    for await (const { topic, partition, offset } of stream as AsyncIterable<ClassicMessage>) {
+    for await (const { topic, partition, offset } of stream as AsyncIterable<ZooKeeperMessage>) {
       const key = `${topic}/${partition}/${offset}`;
       this.seen.set(key, (this.seen.get(key) ?? 0) + 1);
     }

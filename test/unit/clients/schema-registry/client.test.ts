@@ -102,8 +102,10 @@ story('only what may pass is tried again', async ({ mock, client }) => {
   ] as const) {
     mock.requests.length = 0;
     mock.intercept = () => answer;
-    await assert.rejects(client({ maxAnswerBytes: 1000 }).subjects(), { code });
+    await assert.rejects(client({ maxResponseBytes: 1000 }).subjects(), { code });
     assert.equal(mock.requests.length, tries, code);
+    // The deprecated name of the option.
+    await assert.rejects(client({ maxAnswerBytes: 1000 }).subjects(), { code });
   }
   mock.requests.length = 0;
   mock.intercept = () => (mock.requests.length < 3 ? jsonAnswer(429, {}) : undefined);

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
-  type Holding,
   LeaderElection,
   Lease,
   Lock,
+  type Ownership,
   ReadWriteLock,
   Semaphore,
   ZooKeeperClient,
@@ -122,7 +122,7 @@ describe('semaphore', () => {
       const { client } = await cluster.connect('client');
       assert.throws(() => new Semaphore(client, PATH, 0), { code: 'BADARGUMENTS' });
       const semaphore = new Semaphore(client, PATH, 2);
-      const held: Holding[] = [await semaphore.acquire(), await semaphore.acquire()];
+      const held: Ownership[] = [await semaphore.acquire(), await semaphore.acquire()];
       const third = noted(semaphore.acquire());
       await cluster.sim.advance(50);
       assert.equal(third.value, undefined);

@@ -1,6 +1,6 @@
 import { checkedSignal } from '../../../base/checked-signal.ts';
 import { errorMessage } from '../../../base/error-message.ts';
-import { deleteForSure, withRetries } from '../core/retry.ts';
+import { deleteGuaranteed, withRetries } from '../core/retry.ts';
 import { SessionTrust } from '../core/session-trust.ts';
 import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
 import { isZooKeeperError } from '../core/zookeeper-error.ts';
@@ -18,7 +18,7 @@ import { RecipeError } from './recipe-error.ts';
  * The `lost` signal is advisory: a holder that is slow, or has a slow clock, may act after its successor has
  * started. A resource that needs strict exclusion must reject a fencing number lower than one it has seen.
  */
-export class Holding {
+export class Ownership {
   readonly path: string;
   /** The node's `czxid`. Later holders have greater numbers. */
   readonly fencingNumber: number;
@@ -57,7 +57,7 @@ export class Holding {
 
   private async deleteNode(): Promise<void> {
     try {
-      await deleteForSure(this.client, this.path);
+      await deleteGuaranteed(this.client, this.path);
     } catch (error) {
       if (!isZooKeeperError(error, 'SESSIONEXPIRED')) throw error;
     }
