@@ -16,7 +16,7 @@ import { logOptions, socketOptions } from '../config/part-options.ts';
 import { rejectUnsupportedSecuritySettings } from '../config/unsupported-security-settings.ts';
 import { CommandChannel } from '../controller/command-channel.ts';
 import { Controller } from '../controller/controller.ts';
-import { COORDINATOR_GUARDS, type CoordinatorGuards } from '../coordinator/safety-checks.ts';
+import { COORDINATOR_GUARDS } from '../coordinator/safety-checks.ts';
 import { DynamicConfig } from '../dynamic-config/dynamic-config.ts';
 import { EntityConfigs } from '../dynamic-config/entity-configs.ts';
 import { FollowedConfigs } from '../dynamic-config/followed-configs.ts';
@@ -35,9 +35,7 @@ import { MetadataCache } from '../metadata/metadata-cache.ts';
 import { RequestDispatcher, type RequestInterceptor } from '../network/request-dispatcher.ts';
 import { RequestThrottle } from '../network/request-throttle.ts';
 import { type BoundListener, SocketServer } from '../network/socket-server.ts';
-import type { ReplicationGuards } from '../replica/partition/safety-checks.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
-import type { ShareGuards } from '../share/safety-checks.ts';
 import { ChangeFollower } from '../zk/change-follower.ts';
 import { ConfigStore } from '../zk/config-store.ts';
 import type { OpenSession } from '../zk/port.ts';
@@ -51,6 +49,7 @@ import { createHandlers } from './handlers/handlers.ts';
 import { Loggers } from './loggers.ts';
 import { BrokerStatus } from './metrics/broker-status.ts';
 import { createReplication, type Replication } from './replication.ts';
+import { type DisabledChecks, disabledChecksOf, type SafetyCheckOptions } from './safety-check-options.ts';
 import { type Authorization, startAuthorization } from './startup/authorization.ts';
 import { type BrokerIdentity, claimDirectories, establishIdentity } from './startup/broker-identity.ts';
 import { BrokerRegistrar } from './startup/broker-registration.ts';
@@ -68,7 +67,7 @@ const UNCLEAN_ELECTION = 'unclean.leader.election.enable';
 /** How long shutdown waits for the controller's work in progress. */
 const CONTROLLER_STOP_TIMEOUT_MS = 3_000;
 
-export interface BrokerOptions {
+export interface BrokerOptions extends SafetyCheckOptions {
   /** Opens ZooKeeper sessions, instead of connecting to `zookeeper.connect`. */
   readonly zookeeper?: OpenSession;
   /** Java's `-Dname=value` properties. `java.security.auth.login.config` names the JAAS file. */
@@ -94,12 +93,6 @@ export interface BrokerOptions {
   readonly ownZooKeeper?: OwnZooKeeper;
   /** @internal Called after the log directories are claimed, before users are loaded and ports open. */
   readonly provision?: (parts: ProvisionDependencies) => Promise<void>;
-  /** For tests only: disables replication safety checks. */
-  readonly replicationGuards?: Partial<ReplicationGuards>;
-  /** For tests only: disables safety checks of share group delivery. */
-  readonly shareGuards?: Partial<ShareGuards>;
-  /** For tests only: disables safety checks of the group and transaction coordinators. */
-  readonly coordinatorGuards?: Partial<CoordinatorGuards>;
 }
 
 /** A running Kafka broker. */
@@ -150,6 +143,7 @@ class BrokerServer implements Broker {
   private readonly env: Env;
   private readonly loggers: Loggers;
   private readonly options: BrokerOptions;
+  private readonly disabledChecks: DisabledChecks;
   readonly metadata = new MetadataCache();
   private readonly dynamicConfig: DynamicConfig;
   private readonly topicConfigs: TopicConfigs;
@@ -185,6 +179,7 @@ class BrokerServer implements Broker {
     this.env = { ...env, log: this.loggers.log };
     this.dynamicConfig = new DynamicConfig(config, this.env.log);
     this.options = options;
+    this.disabledChecks = disabledChecksOf(options, this.env.log);
     const isScraped = options.onObserved !== undefined || config.streamkeeperMetricsListener !== '';
     this.status = new BrokerStatus(this.env, { isScraped, process: options.process });
     this.status.requests.slowMs = config.streamkeeperSlowRequestMs;
@@ -282,7 +277,7 @@ class BrokerServer implements Broker {
       throttles,
       stores,
       controller: { alterPartition: (command) => this.askController(command) },
-      guards: this.options.replicationGuards,
+      guards: this.disabledChecks,
     });
     this.replication = replication;
     const { replicas } = replication;
@@ -315,8 +310,8 @@ class BrokerServer implements Broker {
       groupConfigs,
       replicas,
       stores,
-      shareGuards: this.options.shareGuards,
-      guards: { ...COORDINATOR_GUARDS, ...this.options.coordinatorGuards },
+      shareGuards: this.disabledChecks,
+      guards: { ...COORDINATOR_GUARDS, ...this.disabledChecks },
     });
     this.coordination = coordination;
     const commands = new BrokerCommands({
@@ -357,7 +352,7 @@ class BrokerServer implements Broker {
       loggers: this.loggers,
       acls: this.authorization?.acls,
       tokens: this.tokens?.manager,
-      guards: this.options.replicationGuards,
+      guards: this.disabledChecks,
     });
     const quotas = new BrokerQuotas(env, this.dynamicConfig, this.entities);
     const table = new HandlerTable(handlers, () => features.features);
@@ -496,7 +491,7 @@ class BrokerServer implements Broker {
       uncleanElectionDefault: () => this.config.uncleanLeaderElectionEnable,
       ...controllerSettings(this.config),
       knownTopicId: (topic) => this.metadata.image.topic(topic)?.id,
-      remembersRestarts: this.options.replicationGuards?.remembersRestarts ?? true,
+      remembersRestarts: this.disabledChecks.remembersRestarts ?? true,
       registerBroker: () => registrar.register(),
     });
   }

@@ -55,7 +55,9 @@ export interface ZooKeeperServerHooks {
   observer?: TxnObserver;
   /** Process information for `mntr`, `envi` and metrics. */
   process?: ProcessFacts;
-  /** For tests only: disables ZAB safety checks. Disabling one can lose acknowledged writes. */
+  /** @internal For tests: disables each safety check that is set to `false`. */
+  unsafeDisabledChecks?: Partial<ZabGuards>;
+  /** @deprecated Disabling a safety check can lose acknowledged writes. Remove this option. */
   guards?: Partial<ZabGuards>;
   /**
    * How fast the tree is serialized, to disk and to learners. Small, delayed chunks let a simulation change a
@@ -74,6 +76,13 @@ export async function startZooKeeperServer(
   options: ZooKeeperServerOptions,
   hooks: ZooKeeperServerHooks = {},
 ): Promise<RunningZooKeeperServer> {
+  if (hooks.guards !== undefined) {
+    env.log.error('this deprecated option disables safety checks and can lose data; remove it', {
+      option: 'guards',
+    });
+    const { guards, ...others } = hooks;
+    return startZooKeeperServer(env, options, { ...others, unsafeDisabledChecks: guards });
+  }
   const config = completeConfig(options);
   const security = await loadSecurity(env, config);
   let store: Store | undefined;
@@ -109,7 +118,7 @@ function emptyTree(env: Env, config: ZooKeeperServerConfig, hooks: ZooKeeperServ
     observer: hooks.observer,
     extendedTypes: config.extendedTypesEnabled,
     digest: config.digestEnabled,
-    deletesSubtrees: hooks.guards?.replayDeletesSubtrees ?? true,
+    deletesSubtrees: hooks.unsafeDisabledChecks?.replayDeletesSubtrees ?? true,
     random: env.random,
   });
 }
@@ -128,7 +137,7 @@ function openStore(env: Env, config: ZooKeeperServerConfig, hooks: ZooKeeperServ
     autoCreateDatabase: config.autoCreateDatabase,
     maxStoredBytes: storedLimitBytes(config.maxBufferBytes, config.maxBufferExtraBytes),
     pace: { ...TREE_PACE, ...hooks.treePace },
-    guards: { ...ZAB_GUARDS, ...hooks.guards },
+    guards: { ...ZAB_GUARDS, ...hooks.unsafeDisabledChecks },
   });
 }
 
@@ -241,7 +250,7 @@ async function standalone({
 
 async function member(dependencies: ServerDependencies, ensemble: EnsembleConfig): Promise<Started> {
   const { env, config, store, security, hooks, failed } = dependencies;
-  const { observer, guards } = hooks;
+  const { observer, unsafeDisabledChecks: guards } = hooks;
   // Keep disk writes off the main thread: the other members continue if this disk stalls, and so must this
   // server's clients.
   for (const directory of [config.dataDir, config.dataLogDir]) env.disk.distrust?.(`${directory}/version-2`);

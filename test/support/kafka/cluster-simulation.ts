@@ -79,7 +79,7 @@ export class ClusterSimulation {
       ...settings,
     };
     const given = Object.entries(properties).map(([key, value]) => ({ key, value, where: 'the test' }));
-    const options = { replicationGuards: this.guards, interceptors: this.interceptors, ...more };
+    const options = { unsafeDisabledChecks: this.guards, interceptors: this.interceptors, ...more };
     const broker = await startBroker(host.env, loadBrokerConfig(given).config, options);
     this.brokers.set(id, broker);
     return broker;

@@ -144,7 +144,7 @@ export class ZkEnsemble {
           },
           {
             ...(this.options.observer === undefined ? {} : { observer: this.options.observer(id) }),
-            ...(this.options.guards === undefined ? {} : { guards: this.options.guards }),
+            ...(this.options.guards === undefined ? {} : { unsafeDisabledChecks: this.options.guards }),
             ...(this.options.treePace === undefined ? {} : { treePace: this.options.treePace }),
           },
         );

@@ -110,7 +110,7 @@ class ZooKeeperRun implements SystemRun {
   readonly faults: SystemRun['faults'];
   private readonly sim: Simulation;
   private readonly topology: Topology;
-  private readonly hooks: Pick<ZooKeeperServerHooks, 'guards' | 'treePace'>;
+  private readonly hooks: Pick<ZooKeeperServerHooks, 'unsafeDisabledChecks' | 'treePace'>;
   private readonly history: History<ZkObservation>;
   private readonly committed = new CommittedHistory();
   private readonly applied = new AppliedTxns();
@@ -135,7 +135,7 @@ class ZooKeeperRun implements SystemRun {
     this.sim = sim;
     this.topology = topology;
     const random = sim.random.fork();
-    this.hooks = { guards, treePace: drawPace(random.branch('tree pace')) };
+    this.hooks = { unsafeDisabledChecks: guards, treePace: drawPace(random.branch('tree pace')) };
     this.history = new History<ZkObservation>(rulesFor(this.committed, topology));
     this.protocol = new ProtocolWatch(sim.logLines, this.history);
     const troubled = sim.random.branch('trouble');

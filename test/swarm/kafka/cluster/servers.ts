@@ -163,9 +163,7 @@ export class Brokers {
         const broker = await startBroker(env, config, {
           ...(prepared && { systemProperties: prepared.systemProperties }),
           onFatal: (reason) => fail(reason),
-          replicationGuards: guards,
-          coordinatorGuards,
-          shareGuards,
+          unsafeDisabledChecks: { ...guards, ...coordinatorGuards, ...shareGuards },
           onReplicas: (replicas) => {
             const tap = new ReplicaTap({ life: { broker: id, life }, replicas, names, compacted, tell });
             this.taps.set(id, { life, tap });
