@@ -1,11 +1,7 @@
-import type { Registry } from 'prom-client';
 import { getOrPut } from '../base/get-or-put.ts';
-import { lazyImport } from '../base/lazy-import.ts';
 import { TimeSlicer } from '../base/time-slicer.ts';
 import type { Timers } from '../env/timers.ts';
 import type { MetricFamily, MetricSource, Sample } from './families.ts';
-
-const importRegistry = lazyImport(() => import('prom-client/lib/registry.js'));
 
 export const EXPOSITION_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
 
@@ -14,8 +10,6 @@ const SLICE = 256;
 const SAMPLE_US = 3;
 /** Large enough that a broker with few partitions fits into one chunk. */
 const CHUNK_CHARACTERS = 64 * 1024;
-/** Without this, prom-client allocates shared labels for each sample and keeps them in a weak map. */
-const NO_SHARED_LABELS = {};
 
 /**
  * Renders `sources` in the Prometheus text format, in chunks. Yields to the event loop during long renders.
@@ -24,22 +18,20 @@ export async function renderMetrics(
   timers: Pick<Timers, 'soon'>,
   sources: readonly MetricSource[],
 ): Promise<Buffer[]> {
-  const { default: Registry } = await importRegistry();
   await Promise.all(sources.map((source) => source.prepareMetrics?.()));
   const byName = new Map<string, MetricFamily[]>();
   for (const source of sources) {
     for (const family of source.metrics()) getOrPut(byName, family.name, () => []).push(family);
   }
-  const registry = new Registry();
   const slicer = new TimeSlicer(timers);
   const chunks: Buffer[] = [];
   let chunk = '';
   for (const families of byName.values()) {
     let isFirst = true;
     for (const { family, samples } of slices(families)) {
-      const text = await render(registry, family, samples);
-      chunk += `${isFirst ? text : withoutHead(text)}\n`;
+      if (isFirst) chunk += formatHeader(family);
       isFirst = false;
+      for (const sample of samples) chunk += formatSample(family.name, sample);
       if (chunk.length >= CHUNK_CHARACTERS) {
         chunks.push(Buffer.from(chunk));
         chunk = '';
@@ -63,24 +55,24 @@ function* slices(families: readonly MetricFamily[]): Iterable<{ family: MetricFa
   }
 }
 
-/**
- * Uses only prom-client's registry, which needs just a name and `get` from a metric. Its counters and gauges
- * would keep a second copy of every series, keyed by a label hash, and render everything in one turn.
- */
-function render(registry: Registry, { name, help, type }: MetricFamily, samples: Sample[]): Promise<string> {
-  const values = samples.map(({ value, labels, suffix }) => ({
-    value,
-    labels,
-    sharedLabels: NO_SHARED_LABELS,
-    metricName: suffix === undefined ? name : name + suffix,
-  }));
-  const metric = { name, get: () => ({ name, help, type, values }) };
-  registry.clear();
-  registry.registerMetric(metric as unknown as Parameters<Registry['registerMetric']>[0]);
-  return registry.getSingleMetricAsString(name);
+function formatHeader({ name, help, type }: MetricFamily): string {
+  return `# HELP ${name} ${escapeText(help)}\n# TYPE ${name} ${type}\n`;
 }
 
-/** Removes the HELP and TYPE lines. */
-function withoutHead(text: string): string {
-  return text.slice(text.indexOf('\n', text.indexOf('\n') + 1) + 1);
+function formatSample(name: string, { value, labels = {}, suffix }: Sample): string {
+  const pairs = Object.entries(labels).map(
+    ([label, text]) => `${label}="${escapeText(String(text)).replaceAll('"', '\\"')}"`,
+  );
+  return `${name}${suffix ?? ''}${pairs.length === 0 ? '' : `{${pairs.join(',')}}`} ${formatValue(value)}\n`;
+}
+
+function formatValue(value: number): string {
+  if (Number.isFinite(value)) return String(value);
+  // Prometheus ignores the case. This is prom-client's spelling.
+  if (Number.isNaN(value)) return 'Nan';
+  return value < 0 ? '-Inf' : '+Inf';
+}
+
+function escapeText(text: string): string {
+  return text.replaceAll('\\', '\\\\').replaceAll('\n', '\\n');
 }

@@ -181,7 +181,6 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
 /** Packages that src may use, and where. */
 const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   pino: ['env/node'],
-  'prom-client': ['metrics/exposition.ts', 'metrics/prom-client.d.ts'],
   commander: ['cli'],
   preact: ['console/page'],
   valibot: ['console/api', 'console/server'],

@@ -9,8 +9,6 @@ const ENTRY_POINTS: readonly string[] = [
   'src/console/page/main.tsx',
   // A thread is started by the name of its bundle.
   'src/env/node/sandbox-worker.ts',
-  // The compiler finds declarations without an import.
-  'src/metrics/prom-client.d.ts',
   // The protocol's schemas are complete, whether or not a part of the broker speaks them yet.
   'src/wire/kafka/catalog.ts',
   // The partitioner of Kafka's clients, kept equal to theirs by golden vectors.
