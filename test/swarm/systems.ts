@@ -1,7 +1,7 @@
-import { COORDINATOR_GUARDS } from '../../src/kafka/coordinator/safety-checks.ts';
-import { REPLICATION_GUARDS } from '../../src/kafka/replica/partition/safety-checks.ts';
-import { SHARE_GUARDS } from '../../src/kafka/share/safety-checks.ts';
-import { ZAB_GUARDS } from '../../src/zookeeper/zab/safety-checks.ts';
+import { COORDINATOR_SAFETY_CHECKS } from '../../src/kafka/coordinator/safety-checks.ts';
+import { REPLICATION_SAFETY_CHECKS } from '../../src/kafka/replica/partition/safety-checks.ts';
+import { SHARE_SAFETY_CHECKS } from '../../src/kafka/share/safety-checks.ts';
+import { ZAB_SAFETY_CHECKS } from '../../src/zookeeper/zab/safety-checks.ts';
 import { clientSystem } from './clients/clients-run.ts';
 import { clientPrograms } from './clients/programs/index.ts';
 import { kafkaCluster } from './kafka/cluster/cluster-run.ts';
@@ -17,10 +17,10 @@ import { changingZooKeeper, standaloneZooKeeper, zooKeeperEnsemble } from './zoo
 
 /** Rules of the servers that a run can go without. */
 export const guardNames: readonly string[] = [
-  ZAB_GUARDS,
-  REPLICATION_GUARDS,
-  COORDINATOR_GUARDS,
-  SHARE_GUARDS,
+  ZAB_SAFETY_CHECKS,
+  REPLICATION_SAFETY_CHECKS,
+  COORDINATOR_SAFETY_CHECKS,
+  SHARE_SAFETY_CHECKS,
 ].flatMap((guards) => Object.keys(guards));
 
 /** Those of `names` that are rules of one kind, taken out. */
@@ -30,10 +30,10 @@ function without(rules: object, names: readonly string[]): Record<string, false>
 
 /** All systems; with names of guards, those that know the guards, without them. */
 export function makeSystems(missingGuards: readonly string[] = []): readonly SimulatedSystem[] {
-  const zab = without(ZAB_GUARDS, missingGuards);
-  const replication = without(REPLICATION_GUARDS, missingGuards);
-  const coordinatorGuards = without(COORDINATOR_GUARDS, missingGuards);
-  const shareGuards = without(SHARE_GUARDS, missingGuards);
+  const zab = without(ZAB_SAFETY_CHECKS, missingGuards);
+  const replication = without(REPLICATION_SAFETY_CHECKS, missingGuards);
+  const coordinatorGuards = without(COORDINATOR_SAFETY_CHECKS, missingGuards);
+  const shareGuards = without(SHARE_SAFETY_CHECKS, missingGuards);
   const lacksOfCoordinators = Object.keys({ ...coordinatorGuards, ...shareGuards }).length > 0;
   const isWhole = missingGuards.length === 0;
   const ofZooKeeper = [standaloneZooKeeper({}, zab), zooKeeperEnsemble(zab), changingZooKeeper(zab)];

@@ -1,5 +1,5 @@
 /** Safety checks of groups and transactions. Only tests disable one, to show that it is needed. */
-export interface CoordinatorGuards {
+export interface CoordinatorSafetyChecks {
   /** A member gets no partition that another member has not yet revoked (KIP-848). */
   readonly waitsForRelease: boolean;
   /** Offsets are not returned while a transaction may change them (KIP-447). */
@@ -12,7 +12,7 @@ export interface CoordinatorGuards {
   readonly marksAborts: boolean;
 }
 
-export const COORDINATOR_GUARDS: CoordinatorGuards = {
+export const COORDINATOR_SAFETY_CHECKS: CoordinatorSafetyChecks = {
   waitsForRelease: true,
   waitsForPendingOffsets: true,
   fencesProducers: true,

@@ -9,7 +9,7 @@ import type { UnifiedLog } from '../log/unified-log.ts';
 import type { PartitionAppend, PartitionAppended, PartitionSource, WorkMeter } from './delayed-produce.ts';
 import { failedAppend, failureOf } from './failed-append.ts';
 import { isRefused, type Partition } from './partition/partition.ts';
-import type { ReplicationGuards } from './partition/safety-checks.ts';
+import type { ReplicationSafetyChecks } from './partition/safety-checks.ts';
 import { findRepeated, isOvertaken } from './repeated-batch.ts';
 import type { TopicSettings } from './topic-settings.ts';
 import { type ValidatedRecords, validateRecords } from './validate-records.ts';
@@ -17,7 +17,7 @@ import { ValidationTurns } from './validation-turns.ts';
 
 export interface AppendsOptions {
   readonly clock: Clock;
-  readonly guards: ReplicationGuards;
+  readonly guards: ReplicationSafetyChecks;
   /** Time slicing for the later validation steps of large batches. */
   readonly pace: TimeSlicer;
   /**

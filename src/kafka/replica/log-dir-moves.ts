@@ -11,7 +11,7 @@ import type { ReplicaQuota } from '../quota/replication-quota.ts';
 import { truncationFor } from './fetcher/truncation.ts';
 import { appendReplicated } from './partition/follower-append.ts';
 import { isRefused, type Partition, type Refused } from './partition/partition.ts';
-import type { ReplicationGuards } from './partition/safety-checks.ts';
+import type { ReplicationSafetyChecks } from './partition/safety-checks.ts';
 
 export interface LogDirMovesOptions {
   readonly logManager: LogManager;
@@ -20,7 +20,7 @@ export interface LogDirMovesOptions {
   /** `replica.fetch.backoff.ms` */
   readonly backoffMs: number;
   readonly quota: ReplicaQuota;
-  readonly guards: ReplicationGuards;
+  readonly guards: ReplicationSafetyChecks;
   lookup(topicPartition: TopicPartition): Partition | Refused;
 }
 

@@ -35,7 +35,7 @@ import type { IsrChanges } from './partition/isr-changes.ts';
 import { isRefused, Partition, type PartitionListener, type Refused } from './partition/partition.ts';
 import type { PartitionContext } from './partition/partition-context.ts';
 import { ReplicaCounts } from './partition/replica-counts.ts';
-import { REPLICATION_GUARDS, type ReplicationGuards } from './partition/safety-checks.ts';
+import { REPLICATION_SAFETY_CHECKS, type ReplicationSafetyChecks } from './partition/safety-checks.ts';
 import { Purgatory } from './purgatory.ts';
 import { type ReplicaSelection, selectReadReplica } from './read-replica.ts';
 import type { TopicSettings } from './topic-settings.ts';
@@ -63,7 +63,7 @@ export interface ReplicaManagerOptions {
   readonly alterLogDirsQuota: ReplicaQuota;
   readonly replicaSelection: ReplicaSelection;
   /** For tests only: disables safety checks. */
-  readonly guards?: ReplicationGuards;
+  readonly guards?: ReplicationSafetyChecks;
 }
 
 export interface AppendParams {
@@ -117,7 +117,7 @@ export class ReplicaManager {
   private readonly commandHandler: ControllerCommandHandler;
 
   constructor(env: Env, options: ReplicaManagerOptions) {
-    const { brokerId, brokerEpoch, fetching, guards = REPLICATION_GUARDS } = options;
+    const { brokerId, brokerEpoch, fetching, guards = REPLICATION_SAFETY_CHECKS } = options;
     this.env = env;
     this.clock = env.clock;
     this.pace = new TimeSlicer(env.timers);
@@ -184,7 +184,7 @@ export class ReplicaManager {
     });
   }
 
-  private createContext(guards: ReplicationGuards): PartitionContext {
+  private createContext(guards: ReplicationSafetyChecks): PartitionContext {
     const { options } = this;
     return {
       brokerId: options.brokerId,

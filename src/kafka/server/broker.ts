@@ -16,7 +16,7 @@ import { logOptions, socketOptions } from '../config/part-options.ts';
 import { rejectUnsupportedSecuritySettings } from '../config/unsupported-security-settings.ts';
 import { CommandChannel } from '../controller/command-channel.ts';
 import { Controller } from '../controller/controller.ts';
-import { COORDINATOR_GUARDS } from '../coordinator/safety-checks.ts';
+import { COORDINATOR_SAFETY_CHECKS } from '../coordinator/safety-checks.ts';
 import { DynamicConfig } from '../dynamic-config/dynamic-config.ts';
 import { EntityConfigs } from '../dynamic-config/entity-configs.ts';
 import { FollowedConfigs } from '../dynamic-config/followed-configs.ts';
@@ -311,7 +311,7 @@ class BrokerServer implements Broker {
       replicas,
       stores,
       shareGuards: this.disabledChecks,
-      guards: { ...COORDINATOR_GUARDS, ...this.disabledChecks },
+      guards: { ...COORDINATOR_SAFETY_CHECKS, ...this.disabledChecks },
     });
     this.coordination = coordination;
     const commands = new BrokerCommands({

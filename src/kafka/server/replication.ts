@@ -10,7 +10,10 @@ import { ZooKeeperIsrChanges } from '../inter-broker/zookeeper-isr-changes.ts';
 import type { LogManager } from '../log/log-manager.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import { type AlterPartitionPort, AlterPartitionQueue } from '../replica/partition/isr-changes.ts';
-import { REPLICATION_GUARDS, type ReplicationGuards } from '../replica/partition/safety-checks.ts';
+import {
+  REPLICATION_SAFETY_CHECKS,
+  type ReplicationSafetyChecks,
+} from '../replica/partition/safety-checks.ts';
 import type { ReplicaSelection } from '../replica/read-replica.ts';
 import { ReplicaManager } from '../replica/replica-manager.ts';
 import type { ZkStores } from '../zk/stores.ts';
@@ -36,7 +39,7 @@ export interface ReplicationDependencies {
   readonly stores: Pick<ZkStores, 'topics' | 'notifications'>;
   readonly controller: AlterPartitionPort;
   /** Safety checks to disable; none by default. */
-  readonly guards: Partial<ReplicationGuards> | undefined;
+  readonly guards: Partial<ReplicationSafetyChecks> | undefined;
 }
 
 export interface Replication {
@@ -68,7 +71,7 @@ export function createReplication(parts: ReplicationDependencies): Replication {
         env.log.error('cannot ask the controller to resend the replica states', { error });
       });
     },
-    guards: { ...REPLICATION_GUARDS, ...parts.guards },
+    guards: { ...REPLICATION_SAFETY_CHECKS, ...parts.guards },
     leaderQuota: throttles.leader,
     alterLogDirsQuota: throttles.alterLogDirs,
     replicaSelection: selectionOf(config),

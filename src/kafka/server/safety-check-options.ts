@@ -1,19 +1,19 @@
 import type { Log } from '../../env/log.ts';
-import type { CoordinatorGuards } from '../coordinator/safety-checks.ts';
-import type { ReplicationGuards } from '../replica/partition/safety-checks.ts';
-import type { ShareGuards } from '../share/safety-checks.ts';
+import type { CoordinatorSafetyChecks } from '../coordinator/safety-checks.ts';
+import type { ReplicationSafetyChecks } from '../replica/partition/safety-checks.ts';
+import type { ShareSafetyChecks } from '../share/safety-checks.ts';
 
-export type DisabledChecks = Partial<ReplicationGuards & ShareGuards & CoordinatorGuards>;
+export type DisabledChecks = Partial<ReplicationSafetyChecks & ShareSafetyChecks & CoordinatorSafetyChecks>;
 
 export interface SafetyCheckOptions {
   /** @internal For tests: disables each safety check that is set to `false`. */
   readonly unsafeDisabledChecks?: DisabledChecks;
   /** @deprecated Disabling a safety check can lose acknowledged records. Remove this option. */
-  readonly replicationGuards?: Partial<ReplicationGuards>;
+  readonly replicationGuards?: Partial<ReplicationSafetyChecks>;
   /** @deprecated Disabling a safety check can lose or repeat deliveries. Remove this option. */
-  readonly shareGuards?: Partial<ShareGuards>;
+  readonly shareGuards?: Partial<ShareSafetyChecks>;
   /** @deprecated Disabling a safety check can break groups and transactions. Remove this option. */
-  readonly coordinatorGuards?: Partial<CoordinatorGuards>;
+  readonly coordinatorGuards?: Partial<CoordinatorSafetyChecks>;
 }
 
 /** Merges the options, and logs an error for each deprecated one that is set. */

@@ -9,7 +9,7 @@ import {
   problem,
 } from './acknowledgements.ts';
 import { type AcquiredRange, type AcquireRequest, Acquisition, type BatchBounds } from './acquisition.ts';
-import type { ShareGuards } from './safety-checks.ts';
+import type { ShareSafetyChecks } from './safety-checks.ts';
 import { type Span, Spans } from './spans.ts';
 
 export type DeliverySettings = Pick<
@@ -45,12 +45,12 @@ export interface Unwritten {
  */
 export class InFlight {
   private readonly spans: Spans;
-  private readonly guards: ShareGuards;
+  private readonly guards: ShareSafetyChecks;
   private lastChange = 0;
   private writtenChange = 0;
 
   /** The batches ascend and do not overlap. */
-  constructor(startOffset: number, batches: readonly StateBatch[], guards: ShareGuards) {
+  constructor(startOffset: number, batches: readonly StateBatch[], guards: ShareSafetyChecks) {
     this.spans = new Spans(startOffset);
     this.guards = guards;
     for (const { firstOffset, lastOffset, deliveryState, deliveryCount } of batches) {

@@ -1,5 +1,5 @@
 /** Safety checks of share group delivery. Only tests disable one, to show that it is needed. */
-export interface ShareGuards {
+export interface ShareSafetyChecks {
   /** An acquired record goes to no other member while its lock is held. */
   readonly locksAcquiredRecords: boolean;
   /** The start offset advances only past finished records, not to the highest accepted one. */
@@ -12,7 +12,7 @@ export interface ShareGuards {
   readonly passesOverAborted: boolean;
 }
 
-export const SHARE_GUARDS: ShareGuards = {
+export const SHARE_SAFETY_CHECKS: ShareSafetyChecks = {
   locksAcquiredRecords: true,
   keepsUnfinishedRecords: true,
   answersWhenDurable: true,

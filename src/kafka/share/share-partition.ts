@@ -10,7 +10,7 @@ import { type AcknowledgementBatch, type Problem, problem } from './acknowledgem
 import type { AcquiredRange, AcquireRequest } from './acquisition.ts';
 import type { Moment } from './in-flight.ts';
 import { bytesBetween } from './read-batches.ts';
-import type { ShareGuards } from './safety-checks.ts';
+import type { ShareSafetyChecks } from './safety-checks.ts';
 import { bytesFrom, firstOffsetOf, type ReadLimits, ShareReader } from './share-reader.ts';
 import { StateSync } from './state-sync.ts';
 
@@ -18,7 +18,7 @@ import { StateSync } from './state-sync.ts';
 export interface ShareContext {
   readonly env: Pick<Env, 'clock' | 'timers' | 'log'>;
   readonly keeper: StateKeeper;
-  readonly guards: ShareGuards;
+  readonly guards: ShareSafetyChecks;
   readonly settingsOf: (groupId: string) => GroupSettings;
 }
 

@@ -10,7 +10,7 @@ import {
 } from '../coordinator/share/state-requests.ts';
 import { NO_PROBLEM, type Problem, problem } from './acknowledgements.ts';
 import { InFlight } from './in-flight.ts';
-import type { ShareGuards } from './safety-checks.ts';
+import type { ShareSafetyChecks } from './safety-checks.ts';
 import { problemOfRead } from './share-reader.ts';
 import { StoredState } from './stored-state.ts';
 
@@ -18,7 +18,7 @@ export interface StateSyncDependencies {
   readonly env: Pick<Env, 'clock' | 'timers' | 'log'>;
   readonly key: ShareKey;
   readonly keeper: StateKeeper;
-  readonly guards: ShareGuards;
+  readonly guards: ShareSafetyChecks;
   readonly leaderEpoch: () => number;
   readonly logEndOffset: () => number;
   /** The offset at which the group starts if it has never read the partition. */

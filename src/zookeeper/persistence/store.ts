@@ -58,10 +58,10 @@ export interface StoreOptions {
   /** TREE_PACE by default. */
   pace?: TreePace | undefined;
   /** Safety checks that protect acknowledged writes. All are enabled by default. */
-  guards?: StoreGuards | undefined;
+  guards?: StoreSafetyChecks | undefined;
 }
 
-export interface StoreGuards {
+export interface StoreSafetyChecks {
   readonly snapshotsTellTheirEnd: boolean;
   readonly historyFromSnapshotOn: boolean;
 }

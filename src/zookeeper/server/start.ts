@@ -9,7 +9,7 @@ import { storedLimitBytes } from '../../wire/jute/limits.ts';
 import { TREE_PACE, type TreePace } from '../persistence/snapshot-writer.ts';
 import { Store } from '../persistence/store.ts';
 import { DataTree, type TxnObserver } from '../tree/data-tree.ts';
-import { ZAB_GUARDS, type ZabGuards } from '../zab/safety-checks.ts';
+import { ZAB_SAFETY_CHECKS, type ZabSafetyChecks } from '../zab/safety-checks.ts';
 import type { MemberView } from './admin/admin-commands.ts';
 import { FourLetterWords } from './admin/four-letter-words.ts';
 import { openOperatorPorts } from './admin/operator-ports.ts';
@@ -56,9 +56,9 @@ export interface ZooKeeperServerHooks {
   /** Process information for `mntr`, `envi` and metrics. */
   process?: ProcessFacts;
   /** @internal For tests: disables each safety check that is set to `false`. */
-  unsafeDisabledChecks?: Partial<ZabGuards>;
+  unsafeDisabledChecks?: Partial<ZabSafetyChecks>;
   /** @deprecated Disabling a safety check can lose acknowledged writes. Remove this option. */
-  guards?: Partial<ZabGuards>;
+  guards?: Partial<ZabSafetyChecks>;
   /**
    * How fast the tree is serialized, to disk and to learners. Small, delayed chunks let a simulation change a
    * small tree mid-snapshot, as real load does with a large one.
@@ -137,7 +137,7 @@ function openStore(env: Env, config: ZooKeeperServerConfig, hooks: ZooKeeperServ
     autoCreateDatabase: config.autoCreateDatabase,
     maxStoredBytes: storedLimitBytes(config.maxBufferBytes, config.maxBufferExtraBytes),
     pace: { ...TREE_PACE, ...hooks.treePace },
-    guards: { ...ZAB_GUARDS, ...hooks.unsafeDisabledChecks },
+    guards: { ...ZAB_SAFETY_CHECKS, ...hooks.unsafeDisabledChecks },
   });
 }
 

@@ -1,5 +1,5 @@
 import { follows } from '../../wire/zookeeper/zxid.ts';
-import { ZAB_GUARDS, type ZabGuards } from './safety-checks.ts';
+import { ZAB_SAFETY_CHECKS, type ZabSafetyChecks } from './safety-checks.ts';
 
 /** An encoded transaction, as stored in the log and sent in proposals. */
 export interface HistoryTxn {
@@ -16,11 +16,11 @@ const DEFAULT_LIMIT = 500;
  */
 export class CommittedLog {
   private readonly limit: number;
-  private readonly guards: ZabGuards;
+  private readonly guards: ZabSafetyChecks;
   private txns: HistoryTxn[] = [];
   private holds = 0;
 
-  constructor(limit = DEFAULT_LIMIT, guards: ZabGuards = ZAB_GUARDS) {
+  constructor(limit = DEFAULT_LIMIT, guards: ZabSafetyChecks = ZAB_SAFETY_CHECKS) {
     this.guards = guards;
     this.limit = limit;
   }

@@ -22,7 +22,7 @@ import {
   requestPacket,
   revalidatePacket,
 } from './packets.ts';
-import { ZAB_GUARDS, type ZabGuards } from './safety-checks.ts';
+import { ZAB_SAFETY_CHECKS, type ZabSafetyChecks } from './safety-checks.ts';
 import type { ZabMetrics } from './zab-metrics.ts';
 
 /** The state of the following or observing server. It changes, so it is read on every use. */
@@ -79,7 +79,7 @@ export interface LearnerOptions {
   peer: LearnerPeer;
   ports: LearnerPorts;
   /** Defaults to all safety checks enabled. */
-  guards?: ZabGuards;
+  guards?: ZabSafetyChecks;
   log: Log;
   metrics: ZabMetrics;
   /** Observers receive only committed transactions, while followers also acknowledge proposals. */
@@ -112,7 +112,7 @@ export class Learner {
   private readonly peer: LearnerPeer;
   private readonly ports: LearnerPorts;
   private readonly options: LearnerOptions;
-  private readonly guards: ZabGuards;
+  private readonly guards: ZabSafetyChecks;
   private state: 'new' | 'discovery' | 'choosing' | 'syncing' | 'synced' | 'serving' = 'new';
   private busy = false;
   private epoch = 0;
@@ -127,7 +127,7 @@ export class Learner {
 
   constructor(options: LearnerOptions) {
     this.options = options;
-    this.guards = options.guards ?? ZAB_GUARDS;
+    this.guards = options.guards ?? ZAB_SAFETY_CHECKS;
     this.peer = options.peer;
     this.ports = options.ports;
   }

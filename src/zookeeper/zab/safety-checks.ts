@@ -2,7 +2,7 @@
  * Safety checks that protect acknowledged writes. The lack of each has caused data loss or an outage in some
  * server. Only tests disable one, to demonstrate its purpose.
  */
-export interface ZabGuards {
+export interface ZabSafetyChecks {
   /** A learner persists the new epoch only after its synced history is durable (ZOOKEEPER-3911, 4643). */
   readonly historyBeforeEpoch: boolean;
   /** A learner acknowledges NEWLEADER only after that history is durable (ZOOKEEPER-3023, 4646, 4785). */
@@ -26,7 +26,7 @@ export interface ZabGuards {
   readonly historyFromSnapshotOn: boolean;
 }
 
-export const ZAB_GUARDS: ZabGuards = {
+export const ZAB_SAFETY_CHECKS: ZabSafetyChecks = {
   historyBeforeEpoch: true,
   historyBeforeAck: true,
   proposalsOutliveNewLeader: true,

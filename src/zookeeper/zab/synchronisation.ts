@@ -1,7 +1,7 @@
 import { follows } from '../../wire/zookeeper/zxid.ts';
 import { counterOf, epochOf } from '../pipeline/zxid.ts';
 import type { HistoryTxn } from './committed-log.ts';
-import type { ZabGuards } from './safety-checks.ts';
+import type { ZabSafetyChecks } from './safety-checks.ts';
 
 /** The leader's transaction history. */
 export interface History {
@@ -10,7 +10,7 @@ export interface History {
   /** The most recent committed transactions, without gaps, oldest first. */
   committed(): readonly HistoryTxn[];
   /** Defaults to all safety checks enabled. */
-  readonly guards?: ZabGuards;
+  readonly guards?: ZabSafetyChecks;
 }
 
 /**

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { ReplicationGuards } from '../../../src/kafka/replica/partition/safety-checks.ts';
+import type { ReplicationSafetyChecks } from '../../../src/kafka/replica/partition/safety-checks.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import type { Draft } from '../../../src/wire/kafka/schema/index.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
@@ -10,7 +10,7 @@ import { ConnectionLostError } from '../../support/kafka/raw-kafka-client.ts';
 /** Two brokers, of which 1 was the controller of epoch 1 and 2 is that of epoch 2; topic `t` is led by 2. */
 async function afterFailover(
   tell: (cluster: ClusterSimulation) => Promise<void>,
-  guards: Partial<ReplicationGuards> = {},
+  guards: Partial<ReplicationSafetyChecks> = {},
 ): Promise<void> {
   const cluster = new ClusterSimulation(3, {}, guards);
   await cluster.sim.run(async () => {

@@ -3,7 +3,7 @@ import type { SimHost } from '../../../src/env/sim/sim-host.ts';
 import { Simulation } from '../../../src/env/sim/simulation.ts';
 import { loadBrokerConfig } from '../../../src/kafka/config/broker-config.ts';
 import type { RequestInterceptor } from '../../../src/kafka/network/request-dispatcher.ts';
-import type { ReplicationGuards } from '../../../src/kafka/replica/partition/safety-checks.ts';
+import type { ReplicationSafetyChecks } from '../../../src/kafka/replica/partition/safety-checks.ts';
 import { type Broker, type BrokerOptions, startBroker } from '../../../src/kafka/server/broker.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import type { MetadataResponse } from '../../../src/wire/kafka/messages/03-metadata.ts';
@@ -29,14 +29,14 @@ export class ClusterSimulation {
   /** Stand before the requests of the brokers that start from now on. */
   readonly interceptors: RequestInterceptor[] = [];
   private readonly settings: Readonly<Record<string, string>>;
-  private readonly guards: Partial<ReplicationGuards>;
+  private readonly guards: Partial<ReplicationSafetyChecks>;
   private readonly hosts = new Map<number, SimHost>();
 
   /** `guards` names rules that its brokers go without. */
   constructor(
     seed: number,
     settings: Readonly<Record<string, string>> = {},
-    guards: Partial<ReplicationGuards> = {},
+    guards: Partial<ReplicationSafetyChecks> = {},
   ) {
     this.sim = new Simulation({ seed });
     this.settings = settings;

@@ -24,8 +24,8 @@ import type { LeaderPort } from '../../../src/kafka/replica/fetcher/leader-port.
 import { AlterPartitionQueue } from '../../../src/kafka/replica/partition/isr-changes.ts';
 import { isRefused, type Partition } from '../../../src/kafka/replica/partition/partition.ts';
 import {
-  REPLICATION_GUARDS,
-  type ReplicationGuards,
+  REPLICATION_SAFETY_CHECKS,
+  type ReplicationSafetyChecks,
 } from '../../../src/kafka/replica/partition/safety-checks.ts';
 import { ReplicaManager } from '../../../src/kafka/replica/replica-manager.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
@@ -45,7 +45,7 @@ const TOPIC_ID = 'Bjv0gMjFRrS1EkfKZmOutg';
 const STEP_MS = 10;
 
 export interface ClusterOptions {
-  readonly guards?: Partial<ReplicationGuards>;
+  readonly guards?: Partial<ReplicationSafetyChecks>;
   /** `inter.broker.protocol.version` */
   readonly protocol?: string;
   readonly minInsyncReplicas?: number;
@@ -135,7 +135,7 @@ export class ReplicaNode {
       },
       replicaLagTimeMaxMs: options.replicaLagTimeMaxMs ?? 10_000,
       isrChanges: new AlterPartitionQueue(env, { brokerId: this.id, brokerEpoch }, controller),
-      guards: { ...REPLICATION_GUARDS, ...options.guards },
+      guards: { ...REPLICATION_SAFETY_CHECKS, ...options.guards },
       leaderQuota: options.leaderQuota ?? defaults.leaderQuota,
       fetching: {
         ...defaults.fetching,

@@ -13,7 +13,7 @@ import type { TreePace } from '../../../src/zookeeper/persistence/snapshot-write
 import { loadServerConfig } from '../../../src/zookeeper/server/config/config-file.ts';
 import type { EnsembleConfig } from '../../../src/zookeeper/server/config/ensemble-config.ts';
 import type { DataTree, TxnObserver } from '../../../src/zookeeper/tree/data-tree.ts';
-import type { ZabGuards } from '../../../src/zookeeper/zab/safety-checks.ts';
+import type { ZabSafetyChecks } from '../../../src/zookeeper/zab/safety-checks.ts';
 import { RawZkClient } from './raw-zk-client.ts';
 
 export interface ZkEnsembleOptions {
@@ -32,7 +32,7 @@ export interface ZkEnsembleOptions {
   /** Sees every transaction that a server applies. */
   observer?: (id: number) => TxnObserver;
   /** Rules of the protocol that the servers go without. */
-  guards?: Partial<ZabGuards>;
+  guards?: Partial<ZabSafetyChecks>;
   /** How servers write their tree out, to disk and to learners. */
   treePace?: TreePace;
 }

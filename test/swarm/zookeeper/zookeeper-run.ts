@@ -10,7 +10,7 @@ import {
 import type { TreePace } from '../../../src/zookeeper/persistence/snapshot-writer.ts';
 import type { ZooKeeperServerHooks } from '../../../src/zookeeper/server/start.ts';
 import type { TxnObserver } from '../../../src/zookeeper/tree/data-tree.ts';
-import type { ZabGuards } from '../../../src/zookeeper/zab/safety-checks.ts';
+import type { ZabSafetyChecks } from '../../../src/zookeeper/zab/safety-checks.ts';
 import {
   brokenConnections,
   brokenDisks,
@@ -66,20 +66,20 @@ const SETTLE_WITHIN_MS = 120_000;
 /** A standalone ZooKeeper server and several clients; `guards` names rules that it goes without. */
 export function standaloneZooKeeper(
   config: Partial<ZooKeeperServerOptions> = {},
-  guards: Partial<ZabGuards> = {},
+  guards: Partial<ZabSafetyChecks> = {},
 ): SimulatedSystem {
   return { name: 'zookeeper-standalone', build: (sim) => new ZooKeeperRun(sim, STANDALONE, config, guards) };
 }
 
 /** Ensembles of three or five, some with observers, and several clients; `guards` names rules that they go without. */
-export function zooKeeperEnsemble(guards: Partial<ZabGuards> = {}): SimulatedSystem {
+export function zooKeeperEnsemble(guards: Partial<ZabSafetyChecks> = {}): SimulatedSystem {
   const build = (sim: Simulation): SystemRun =>
     new ZooKeeperRun(sim, drawTopology(sim.random.fork()), {}, guards);
   return { name: 'zookeeper-ensemble', build };
 }
 
 /** Ensembles whose members leave, join and change their roles; half of them with read-only mode. */
-export function changingZooKeeper(guards: Partial<ZabGuards> = {}): SimulatedSystem {
+export function changingZooKeeper(guards: Partial<ZabSafetyChecks> = {}): SimulatedSystem {
   const build = (sim: Simulation): SystemRun => {
     const random = sim.random.fork();
     const topology = { ...drawTopology(random), isChanging: true, readOnlyMode: random.chance(0.5) };
@@ -130,7 +130,7 @@ class ZooKeeperRun implements SystemRun {
     sim: Simulation,
     topology: Topology,
     config: Partial<ZooKeeperServerOptions>,
-    guards: Partial<ZabGuards> = {},
+    guards: Partial<ZabSafetyChecks> = {},
   ) {
     this.sim = sim;
     this.topology = topology;

@@ -8,7 +8,7 @@ import { randomUuid } from '../../metadata/uuid.ts';
 import { coordinatorPartition } from '../coordinator-partition.ts';
 import type { CoordinatorLog } from '../ports.ts';
 import { CoordinatorRuntime } from '../runtime.ts';
-import { COORDINATOR_GUARDS, type CoordinatorGuards } from '../safety-checks.ts';
+import { COORDINATOR_SAFETY_CHECKS, type CoordinatorSafetyChecks } from '../safety-checks.ts';
 import type { InTransaction, TransactionEnd } from '../shard.ts';
 import type { ShareStates } from '../share/share-states.ts';
 import { memberIds } from './classic/member-ids.ts';
@@ -56,7 +56,7 @@ export interface GroupCoordinatorOptions {
   readonly image: () => ClusterImage;
   readonly settingsOf: (groupId: string) => GroupSettings;
   readonly shareStates: ShareStates;
-  readonly guards?: CoordinatorGuards;
+  readonly guards?: CoordinatorSafetyChecks;
 }
 
 /**
@@ -75,7 +75,7 @@ export class GroupCoordinator {
   constructor(options: GroupCoordinatorOptions) {
     const { env, pace, config, partitionLog, offsetsTopicPartitions, compression } = options;
     const log = env.log.child({ part: 'group-coordinator', logger: 'kafka.coordinator.group' });
-    const { image, settingsOf, guards = COORDINATOR_GUARDS } = options;
+    const { image, settingsOf, guards = COORDINATOR_SAFETY_CHECKS } = options;
     const { clock, random } = env;
     const patterns = new Patterns(clock, pace);
     const targets = new Targets({ clock, image, patterns, assignors: config.assignors });

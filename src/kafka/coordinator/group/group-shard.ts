@@ -4,7 +4,7 @@ import type { Log } from '../../../env/log.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { ClusterImage } from '../../metadata/cluster-image.ts';
 import type { GroupSettings } from '../../metadata/group-settings.ts';
-import type { CoordinatorGuards } from '../safety-checks.ts';
+import type { CoordinatorSafetyChecks } from '../safety-checks.ts';
 import type { CoordinatorShard, RecordPosition, ShardContext } from '../shard.ts';
 import type { TimerTable } from '../timer-table.ts';
 import { Membership } from './classic/membership.ts';
@@ -70,7 +70,7 @@ export interface GroupShardOptions {
   readonly settingsOf: (groupId: string) => GroupSettings;
   readonly patterns: Patterns;
   readonly targets: Targets;
-  readonly guards: CoordinatorGuards;
+  readonly guards: CoordinatorSafetyChecks;
 }
 
 /**

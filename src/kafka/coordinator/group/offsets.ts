@@ -2,7 +2,7 @@ import { addInt64, type Int64 } from '../../../base/int64.ts';
 import type { Clock } from '../../../env/clock.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { ClusterImage } from '../../metadata/cluster-image.ts';
-import type { CoordinatorGuards } from '../safety-checks.ts';
+import type { CoordinatorSafetyChecks } from '../safety-checks.ts';
 import type { InTransaction } from '../shard.ts';
 import type { Membership } from './classic/membership.ts';
 import type { Rebalancer } from './classic/rebalancer.ts';
@@ -55,7 +55,7 @@ export class Offsets {
   private readonly rebalancer: Rebalancer;
   private readonly removal: Pick<OffsetRemoval, 'isForgotten'>;
   private readonly image: () => ClusterImage;
-  private readonly guards: CoordinatorGuards;
+  private readonly guards: CoordinatorSafetyChecks;
 
   constructor(options: {
     config: GroupConfig;
@@ -66,7 +66,7 @@ export class Offsets {
     rebalancer: Rebalancer;
     removal: Pick<OffsetRemoval, 'isForgotten'>;
     image: () => ClusterImage;
-    guards: CoordinatorGuards;
+    guards: CoordinatorSafetyChecks;
   }) {
     this.guards = options.guards;
     this.image = options.image;

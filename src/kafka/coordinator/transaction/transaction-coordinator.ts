@@ -5,7 +5,7 @@ import { TRANSACTION_STATES } from '../../../wire/kafka/transaction-states.ts';
 import { coordinatorPartition } from '../coordinator-partition.ts';
 import type { CoordinatorLog } from '../ports.ts';
 import { CoordinatorRuntime } from '../runtime.ts';
-import { COORDINATOR_GUARDS, type CoordinatorGuards } from '../safety-checks.ts';
+import { COORDINATOR_SAFETY_CHECKS, type CoordinatorSafetyChecks } from '../safety-checks.ts';
 import type { PartitionsByTopic, Transaction, TransactionRecord, TransactionState } from './transaction.ts';
 import { transactionCodec } from './transaction-codec.ts';
 import {
@@ -50,7 +50,7 @@ export interface TransactionCoordinatorOptions {
   readonly statePartitions: () => number;
   readonly producerIds: { next(): Promise<bigint> };
   readonly markers: TransactionMarkers;
-  readonly guards?: CoordinatorGuards;
+  readonly guards?: CoordinatorSafetyChecks;
 }
 
 export interface DescribedTransaction {
@@ -88,7 +88,7 @@ export class TransactionCoordinator {
   private isRunning = true;
 
   constructor(options: TransactionCoordinatorOptions) {
-    const { env, pace, config, partitionLog, guards = COORDINATOR_GUARDS } = options;
+    const { env, pace, config, partitionLog, guards = COORDINATOR_SAFETY_CHECKS } = options;
     const log = env.log.child({ part: 'transaction-coordinator', logger: 'kafka.coordinator.transaction' });
     const { expirationMs, expiryIntervalMs } = config;
     const tell = (ended: EndedTransaction): void => void this.tell(ended);

@@ -3,7 +3,7 @@ import type { Clock } from '../../../env/clock.ts';
 import type { Log } from '../../../env/log.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { NO_PRODUCER_EPOCH } from '../../../wire/kafka/records/batch.ts';
-import type { CoordinatorGuards } from '../safety-checks.ts';
+import type { CoordinatorSafetyChecks } from '../safety-checks.ts';
 import type { CoordinatorResult, CoordinatorShard, ShardContext } from '../shard.ts';
 import type { TimerTable } from '../timer-table.ts';
 import { transactionWriteError } from './append-errors.ts';
@@ -61,7 +61,7 @@ export interface EndedTransaction extends ProducerIdentity {
 export interface TransactionShardOptions {
   readonly clock: Clock;
   readonly log: Log;
-  readonly guards: CoordinatorGuards;
+  readonly guards: CoordinatorSafetyChecks;
   /** `transactional.id.expiration.ms` */
   readonly expirationMs: number;
   /** `transaction.remove.expired.transaction.cleanup.interval.ms` */

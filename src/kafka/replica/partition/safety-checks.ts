@@ -2,7 +2,7 @@
  * Safety checks that protect acknowledged records. Each was missing in some Kafka release and caused data
  * loss. Only tests disable one, to show that it is needed.
  */
-export interface ReplicationGuards {
+export interface ReplicationSafetyChecks {
   /**
    * A follower truncates where its epochs diverge from the leader's, not at its high watermark (KIP-101,
    * KIP-279).
@@ -35,7 +35,7 @@ export interface ReplicationGuards {
   readonly findsRepeatedBatches: boolean;
 }
 
-export const REPLICATION_GUARDS: ReplicationGuards = {
+export const REPLICATION_SAFETY_CHECKS: ReplicationSafetyChecks = {
   truncatesByEpoch: true,
   fencesFetchers: true,
   comparesBrokerEpochs: true,

@@ -7,13 +7,13 @@ import {
 import type { BrokerConfig } from '../../config/broker-config.ts';
 import { shareStatePartitions } from '../../config/share-state-topic.ts';
 import type { GroupCoordinator } from '../../coordinator/group/group-coordinator.ts';
-import type { CoordinatorGuards } from '../../coordinator/safety-checks.ts';
+import type { CoordinatorSafetyChecks } from '../../coordinator/safety-checks.ts';
 import type { GroupConfigs } from '../../dynamic-config/group-configs.ts';
 import type { TopicConfigs } from '../../dynamic-config/topic-configs.ts';
 import type { Dial } from '../../inter-broker/broker-link.ts';
 import type { MetadataCache } from '../../metadata/metadata-cache.ts';
 import type { ReplicaManager } from '../../replica/replica-manager.ts';
-import type { ShareGuards } from '../../share/safety-checks.ts';
+import type { ShareSafetyChecks } from '../../share/safety-checks.ts';
 import type { ZkStores } from '../../zk/stores.ts';
 import { CoordinatorTopic } from './common/coordinator-topic.ts';
 import { createGroupCoordinator } from './common/coordinators.ts';
@@ -41,8 +41,8 @@ export interface CoordinationDependencies {
   readonly groupConfigs: GroupConfigs;
   readonly replicas: ReplicaManager;
   readonly stores: ZkStores;
-  readonly guards: CoordinatorGuards;
-  readonly shareGuards: Partial<ShareGuards> | undefined;
+  readonly guards: CoordinatorSafetyChecks;
+  readonly shareGuards: Partial<ShareSafetyChecks> | undefined;
 }
 
 export async function createCoordination(parts: CoordinationDependencies): Promise<Coordination> {

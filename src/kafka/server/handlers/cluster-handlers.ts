@@ -17,7 +17,10 @@ import type { Controller } from '../../controller/controller.ts';
 import { interBrokerVersions } from '../../inter-broker/inter-broker-versions.ts';
 import type { CommandTarget } from '../../metadata/controller-commands.ts';
 import type { MetadataCache } from '../../metadata/metadata-cache.ts';
-import { REPLICATION_GUARDS, type ReplicationGuards } from '../../replica/partition/safety-checks.ts';
+import {
+  REPLICATION_SAFETY_CHECKS,
+  type ReplicationSafetyChecks,
+} from '../../replica/partition/safety-checks.ts';
 
 export interface ClusterHandlersDependencies {
   readonly env: { readonly timers: Timers; readonly log: Log };
@@ -26,13 +29,13 @@ export interface ClusterHandlersDependencies {
   readonly controller: Controller;
   readonly metadata: MetadataCache;
   /** Safety checks to disable; none by default. */
-  readonly guards: Partial<ReplicationGuards> | undefined;
+  readonly guards: Partial<ReplicationSafetyChecks> | undefined;
 }
 
 /** Creates the handlers for requests from and to the controller. */
 export function clusterHandlers(parts: ClusterHandlersDependencies): Handler[] {
   const { env, config, commands, controller, metadata } = parts;
-  const { refusesLateCommands } = { ...REPLICATION_GUARDS, ...parts.guards };
+  const { refusesLateCommands } = { ...REPLICATION_SAFETY_CHECKS, ...parts.guards };
   const order = new CommandOrder(env.log, refusesLateCommands);
   return [
     leaderAndIsrHandler({ commands, order }),

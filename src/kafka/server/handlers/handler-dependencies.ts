@@ -9,7 +9,7 @@ import type { TopicConfigs } from '../../dynamic-config/topic-configs.ts';
 import type { LogManager } from '../../log/log-manager.ts';
 import type { CommandTarget } from '../../metadata/controller-commands.ts';
 import type { MetadataCache } from '../../metadata/metadata-cache.ts';
-import type { ReplicationGuards } from '../../replica/partition/safety-checks.ts';
+import type { ReplicationSafetyChecks } from '../../replica/partition/safety-checks.ts';
 import type { ReplicaManager } from '../../replica/replica-manager.ts';
 import type { TokenManager } from '../../tokens/token-manager.ts';
 import type { ZkStores } from '../../zk/stores.ts';
@@ -38,5 +38,5 @@ export interface HandlerDependencies {
   /** Undefined without a key for delegation tokens. */
   readonly tokens: TokenManager | undefined;
   /** Replication safety checks to disable; none by default. */
-  readonly guards: Partial<ReplicationGuards> | undefined;
+  readonly guards: Partial<ReplicationSafetyChecks> | undefined;
 }

@@ -10,7 +10,7 @@ import type { Store } from '../../persistence/store.ts';
 import { DataTree, type TxnObserver } from '../../tree/data-tree.ts';
 import { CONFIG_PATH } from '../../tree/path.ts';
 import { CommittedLog, type HistoryTxn } from '../../zab/committed-log.ts';
-import type { ZabGuards } from '../../zab/safety-checks.ts';
+import type { ZabSafetyChecks } from '../../zab/safety-checks.ts';
 import type { History } from '../../zab/synchronisation.ts';
 import type { ZooKeeperServerConfig } from '../config/config.ts';
 import { StoreStorage } from '../core/store-storage.ts';
@@ -27,7 +27,7 @@ export interface PeerDatabaseOptions {
   config: ZooKeeperServerConfig;
   store: Store;
   observer?: TxnObserver | undefined;
-  guards: ZabGuards;
+  guards: ZabSafetyChecks;
   /** The content of /zookeeper/config. */
   configNode(): { text: string; version: number };
 }
@@ -88,7 +88,7 @@ export class PeerDatabase implements History {
     return this.tree.lastProcessedZxid;
   }
 
-  get guards(): ZabGuards {
+  get guards(): ZabSafetyChecks {
     return this.options.guards;
   }
 

@@ -18,7 +18,7 @@ import type { Vote } from '../../election/vote.ts';
 import type { Store } from '../../persistence/store.ts';
 import { makeZxid } from '../../pipeline/zxid.ts';
 import type { TxnObserver } from '../../tree/data-tree.ts';
-import { ZAB_GUARDS, type ZabGuards } from '../../zab/safety-checks.ts';
+import { ZAB_SAFETY_CHECKS, type ZabSafetyChecks } from '../../zab/safety-checks.ts';
 import type { ZooKeeperServerConfig } from '../config/config.ts';
 import { type EnsembleConfig, roleOf } from '../config/ensemble-config.ts';
 import { ServerCore } from '../core/server-core.ts';
@@ -40,7 +40,7 @@ export interface QuorumPeerOptions {
   security: ServerSecurity;
   observer?: TxnObserver | undefined;
   /** For tests only: safety checks to disable. */
-  guards?: Partial<ZabGuards> | undefined;
+  guards?: Partial<ZabSafetyChecks> | undefined;
   /** Called when the server has stopped permanently because it cannot write its data. */
   failed(error: unknown): void;
 }
@@ -134,7 +134,7 @@ export class QuorumPeer implements ElectionPeer, TermHost {
   /** Recovers the data. Throws PersistenceError. */
   static async load(options: QuorumPeerOptions): Promise<QuorumPeer> {
     const { env, config, store, ensemble, observer } = options;
-    const guards = { ...ZAB_GUARDS, ...options.guards };
+    const guards = { ...ZAB_SAFETY_CHECKS, ...options.guards };
     const membership = new Membership({
       env,
       ensemble,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { ReplicationGuards } from '../../../../src/kafka/replica/partition/safety-checks.ts';
+import type { ReplicationSafetyChecks } from '../../../../src/kafka/replica/partition/safety-checks.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import { type ClusterOptions, PARTITION, ReplicaCluster } from '../../../support/kafka/replica-cluster.ts';
 
@@ -16,7 +16,7 @@ interface Story {
 function hole(
   name: string,
   parts: {
-    readonly guard: keyof ReplicationGuards;
+    readonly guard: keyof ReplicationSafetyChecks;
     readonly brokers: number;
     readonly options?: ClusterOptions;
     readonly tell: (cluster: ReplicaCluster) => Promise<Story>;

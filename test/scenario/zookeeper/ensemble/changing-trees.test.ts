@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { OpCode } from '../../../../src/wire/zookeeper/op-codes.ts';
-import type { ZabGuards } from '../../../../src/zookeeper/zab/safety-checks.ts';
+import type { ZabSafetyChecks } from '../../../../src/zookeeper/zab/safety-checks.ts';
 import { mustCall, type Session, write, ZkEnsemble } from '../../../support/zookeeper/zk-ensemble.ts';
 import { setData } from '../../../support/zookeeper/zk-simulation.ts';
 
@@ -16,7 +16,7 @@ const COUNT = 20;
 /** What the second half of them gets is never committed. */
 const COMMITTED = 12;
 
-type Guards = Partial<ZabGuards>;
+type Guards = Partial<ZabSafetyChecks>;
 
 /** Node and child are made anew while server 1 gets the tree. Gives its children there. */
 async function childrenAtLearner(guards: Guards): Promise<string[]> {

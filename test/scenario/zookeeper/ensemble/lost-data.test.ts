@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { OpCode } from '../../../../src/wire/zookeeper/op-codes.ts';
-import type { ZabGuards } from '../../../../src/zookeeper/zab/safety-checks.ts';
+import type { ZabSafetyChecks } from '../../../../src/zookeeper/zab/safety-checks.ts';
 import { write, ZkEnsemble } from '../../../support/zookeeper/zk-ensemble.ts';
 import { create } from '../../../support/zookeeper/zk-simulation.ts';
 
@@ -12,7 +12,7 @@ import { create } from '../../../support/zookeeper/zk-simulation.ts';
  */
 const SEEDS = Array.from({ length: 16 }, (_, index) => index + 1);
 
-type Guards = Partial<ZabGuards>;
+type Guards = Partial<ZabSafetyChecks>;
 
 function setSyncTime(zk: ZkEnsemble, id: number, ms: number): void {
   const { faults } = zk.host(id).disk;

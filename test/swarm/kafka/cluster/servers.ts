@@ -2,11 +2,11 @@ import type { Env } from '../../../../src/env/env.ts';
 import type { Simulation } from '../../../../src/env/sim/simulation.ts';
 import { SupervisedServer } from '../../../../src/env/sim/supervised-server.ts';
 import { loadBrokerConfig } from '../../../../src/kafka/config/broker-config.ts';
-import type { CoordinatorGuards } from '../../../../src/kafka/coordinator/safety-checks.ts';
+import type { CoordinatorSafetyChecks } from '../../../../src/kafka/coordinator/safety-checks.ts';
 import type { RequestInterceptor } from '../../../../src/kafka/network/request-dispatcher.ts';
-import type { ReplicationGuards } from '../../../../src/kafka/replica/partition/safety-checks.ts';
+import type { ReplicationSafetyChecks } from '../../../../src/kafka/replica/partition/safety-checks.ts';
 import { type Broker, startBroker } from '../../../../src/kafka/server/broker.ts';
-import type { ShareGuards } from '../../../../src/kafka/share/safety-checks.ts';
+import type { ShareSafetyChecks } from '../../../../src/kafka/share/safety-checks.ts';
 import { ApiKey } from '../../../../src/wire/kafka/apis.ts';
 import type { LeaderAndIsrRequest } from '../../../../src/wire/kafka/messages/04-leader-and-isr.ts';
 import type { Infer } from '../../../../src/wire/kafka/schema/index.ts';
@@ -36,9 +36,9 @@ export interface BrokerChanges {
   /** They come last. */
   readonly settings?: Readonly<Record<string, string>>;
   /** Rules of replication that they go without. */
-  readonly guards?: Partial<ReplicationGuards>;
-  readonly coordinatorGuards?: Partial<CoordinatorGuards>;
-  readonly shareGuards?: Partial<ShareGuards>;
+  readonly guards?: Partial<ReplicationSafetyChecks>;
+  readonly coordinatorGuards?: Partial<CoordinatorSafetyChecks>;
+  readonly shareGuards?: Partial<ShareSafetyChecks>;
   /** Stands before every request to a life of a broker. */
   readonly listener?: (broker: number, life: number) => RequestInterceptor;
   /** Runs before each start of a broker, and may write the files that its settings name. */

@@ -8,7 +8,7 @@ import {
 } from '../../../../src/kafka/coordinator/share/state-batches.ts';
 import { AcknowledgeType } from '../../../../src/kafka/share/acknowledgements.ts';
 import { InFlight } from '../../../../src/kafka/share/in-flight.ts';
-import { SHARE_GUARDS } from '../../../../src/kafka/share/safety-checks.ts';
+import { SHARE_SAFETY_CHECKS } from '../../../../src/kafka/share/safety-checks.ts';
 
 const settings = {
   shareRecordLockDurationMs: 100,
@@ -64,7 +64,7 @@ test('what compaction has taken is passed over, also when it was delivered befor
   const inFlight = new InFlight(
     0,
     [{ firstOffset: 2, lastOffset: 3, deliveryState: 0, deliveryCount: 1 }],
-    SHARE_GUARDS,
+    SHARE_SAFETY_CHECKS,
   );
   const log = [batch(3, 4), batch(7, 8), batch(5_000_000_000, 5_000_000_001)];
   const ranges = take(inFlight, log, wish('ann', 6));
@@ -79,12 +79,12 @@ test('what compaction has taken is passed over, also when it was delivered befor
 });
 
 test('a batch of very many records is not acquired whole', () => {
-  const [range] = take(new InFlight(0, [], SHARE_GUARDS), [batch(0, 999_999)]);
+  const [range] = take(new InFlight(0, [], SHARE_SAFETY_CHECKS), [batch(0, 999_999)]);
   assert.ok(range !== undefined && range.lastOffset < 20_000);
 });
 
 /** Members fetch and acknowledge at random while locks expire and leaders change; gives the first rule that is broken. */
-function brokenRule(seed: number, guards = SHARE_GUARDS): string | undefined {
+function brokenRule(seed: number, guards = SHARE_SAFETY_CHECKS): string | undefined {
   const { random } = new Simulation({ seed });
   const log = offsets(0, 24).map((at) => batch(4 * at, 4 * at + random.below(4), random.below(6) === 0));
   const aborted = new Set(
@@ -140,6 +140,6 @@ test('no record is acquired by two, delivered after its end or lost, whatever me
 });
 
 test('each guard keeps one of these rules', () => {
-  assert.equal(brokenRule(1, { ...SHARE_GUARDS, locksAcquiredRecords: false }), 'acquired by two');
-  assert.equal(brokenRule(1, { ...SHARE_GUARDS, keepsUnfinishedRecords: false }), 'lost');
+  assert.equal(brokenRule(1, { ...SHARE_SAFETY_CHECKS, locksAcquiredRecords: false }), 'acquired by two');
+  assert.equal(brokenRule(1, { ...SHARE_SAFETY_CHECKS, keepsUnfinishedRecords: false }), 'lost');
 });

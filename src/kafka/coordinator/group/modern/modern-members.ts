@@ -5,7 +5,7 @@ import type { Log } from '../../../../env/log.ts';
 import { ErrorCode } from '../../../../wire/kafka/errors.ts';
 import type { ClusterImage } from '../../../metadata/cluster-image.ts';
 import type { GroupSettings } from '../../../metadata/group-settings.ts';
-import type { CoordinatorGuards } from '../../safety-checks.ts';
+import type { CoordinatorSafetyChecks } from '../../safety-checks.ts';
 import type { TimerTable } from '../../timer-table.ts';
 import { modernWriteError } from '../state/append-errors.ts';
 import type { GroupTable } from '../state/group-table.ts';
@@ -36,7 +36,7 @@ export interface ModernMembersDependencies {
   readonly groups: GroupTable;
   readonly gate: WriteGate;
   readonly targets: Targets;
-  readonly guards: CoordinatorGuards;
+  readonly guards: CoordinatorSafetyChecks;
   readonly image: () => ClusterImage;
   readonly settingsOf: (groupId: string) => GroupSettings;
 }

@@ -1,5 +1,5 @@
 import type { ClusterImage } from '../../../metadata/cluster-image.ts';
-import type { CoordinatorGuards } from '../../safety-checks.ts';
+import type { CoordinatorSafetyChecks } from '../../safety-checks.ts';
 import type { ModernGroup } from '../state/modern-group.ts';
 import type { MemberProgress } from '../state/modern-records.ts';
 import {
@@ -20,7 +20,7 @@ export interface Reconciling {
   /** The partitions that the member reports owning. Null if unchanged. */
   readonly owned: Partitions | null;
   readonly hasSubscriptionChanged: boolean;
-  readonly guards: CoordinatorGuards;
+  readonly guards: CoordinatorSafetyChecks;
 }
 
 /**

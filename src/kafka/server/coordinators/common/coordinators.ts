@@ -8,7 +8,7 @@ import { GroupCoordinator } from '../../../coordinator/group/group-coordinator.t
 import { assignorNames } from '../../../coordinator/group/modern/targets.ts';
 import type { GroupConfig } from '../../../coordinator/group/state/group-config.ts';
 import type { TopicPartitions } from '../../../coordinator/group/state/results.ts';
-import type { CoordinatorGuards } from '../../../coordinator/safety-checks.ts';
+import type { CoordinatorSafetyChecks } from '../../../coordinator/safety-checks.ts';
 import type { ShareStates } from '../../../coordinator/share/share-states.ts';
 import type { GroupConfigs } from '../../../dynamic-config/group-configs.ts';
 import type { TopicConfigs } from '../../../dynamic-config/topic-configs.ts';
@@ -113,7 +113,7 @@ export function createGroupCoordinator(parts: {
   offsetsTopic: CoordinatorTopic;
   shareStates: ShareStates;
   groupConfigs: GroupConfigs;
-  guards: CoordinatorGuards;
+  guards: CoordinatorSafetyChecks;
 }): GroupCoordinator {
   const { env, config, topicConfigs, replicas, metadata, offsetsTopic } = parts;
   const maxBytes = () => topicConfigs.logConfigOf(groupMetadataTopic).maxMessageBytes;

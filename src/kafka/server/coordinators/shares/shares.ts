@@ -12,7 +12,7 @@ import { BrokerLinks } from '../../../inter-broker/broker-links.ts';
 import { partitionEnds } from '../../../inter-broker/partition-ends.ts';
 import type { MetadataCache } from '../../../metadata/metadata-cache.ts';
 import type { ReplicaManager } from '../../../replica/replica-manager.ts';
-import { SHARE_GUARDS, type ShareGuards } from '../../../share/safety-checks.ts';
+import { SHARE_SAFETY_CHECKS, type ShareSafetyChecks } from '../../../share/safety-checks.ts';
 import { SharePartitions } from '../../../share/share-partitions.ts';
 import { ShareSessions } from '../../../share/share-sessions.ts';
 import type { ZkStores } from '../../../zk/stores.ts';
@@ -47,7 +47,7 @@ export interface SharesDependencies {
   readonly stores: ZkStores;
   readonly stateTopic: CoordinatorTopic;
   /** Safety checks to disable; none by default. */
-  readonly shareGuards?: Partial<ShareGuards> | undefined;
+  readonly shareGuards?: Partial<ShareSafetyChecks> | undefined;
 }
 
 /** Time allowed for another broker's response, on top of its write timeout. */
@@ -80,7 +80,7 @@ export function createShares(parts: SharesDependencies): Shares {
   const partitions = new SharePartitions({
     env,
     keeper,
-    guards: { ...SHARE_GUARDS, ...parts.shareGuards },
+    guards: { ...SHARE_SAFETY_CHECKS, ...parts.shareGuards },
     settingsOf,
     metadata,
     replicas,

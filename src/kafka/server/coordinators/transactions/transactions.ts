@@ -4,7 +4,7 @@ import { ProducerIdManager } from '../../../api/common/producer-id-manager.ts';
 import { TransactionGate } from '../../../api/common/transaction-gate.ts';
 import type { BrokerConfig } from '../../../config/broker-config.ts';
 import type { GroupCoordinator } from '../../../coordinator/group/group-coordinator.ts';
-import type { CoordinatorGuards } from '../../../coordinator/safety-checks.ts';
+import type { CoordinatorSafetyChecks } from '../../../coordinator/safety-checks.ts';
 import { TransactionCoordinator } from '../../../coordinator/transaction/transaction-coordinator.ts';
 import type { TopicConfigs } from '../../../dynamic-config/topic-configs.ts';
 import { connectTimeouts, type Dial } from '../../../inter-broker/broker-link.ts';
@@ -40,7 +40,7 @@ export interface TransactionsDependencies {
   readonly groups: GroupCoordinator;
   readonly stores: Pick<ZkStores, 'topics' | 'producerIds'>;
   readonly stateTopic: CoordinatorTopic;
-  readonly guards: CoordinatorGuards;
+  readonly guards: CoordinatorSafetyChecks;
 }
 
 export function createTransactions(parts: TransactionsDependencies): Transactions {
