@@ -464,7 +464,10 @@ describe('brokers', () => {
     await cluster.startZooKeeper();
     const foreign = new Pki(cluster.host(1).env).writeTrustStore('/foreign.pem');
     for (const [wrong, message] of [
-      [{ 'sasl.enabled.mechanisms': 'GSSAPI' }, /GSSAPI .*set sasl.enabled.mechanisms to some of PLAIN/],
+      [
+        { 'sasl.enabled.mechanisms': 'GSSAPI' },
+        /GSSAPI .*set sasl.enabled.mechanisms to one or more of PLAIN/,
+      ],
       [{ 'sasl.mechanism.inter.broker.protocol': 'GSSAPI' }, /must be included in sasl.enabled.mechanisms/],
       [{ [`${OWN}.ssl.client.auth`]: 'yes' }, /yes for configuration listener.name.secured.ssl.client.auth/],
       [{ 'ssl.keystore.location': '' }, /uses TLS but has no key/],

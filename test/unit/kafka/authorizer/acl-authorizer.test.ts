@@ -126,13 +126,9 @@ describe('the settings of the authorizer', () => {
     [
       'authorizer.class.name',
       'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
-      /KRaft.*write kafka\.security/,
+      /KRaft.*use kafka\.security/,
     ],
-    [
-      'authorizer.class.name',
-      'com.example.Mine',
-      /com\.example\.Mine: classes of Java.*write kafka\.security/,
-    ],
+    ['authorizer.class.name', 'com.example.Mine', /com\.example\.Mine: Java classes.*use kafka\.security/],
     ['super.users', 'User:a;b', /such as User:b/],
     ['allow.everyone.if.no.acl.found', 'yes', /=yes: must be true or false/],
     ['authorizer.zookeeper.url', 'other:2181', /separate ZooKeeper/],

@@ -134,7 +134,7 @@ describe("the broker's keys of groups", () => {
     const range = 'org.apache.kafka.coordinator.group.assignor.RangeAssignor';
     const { config, warnings } = load({ 'group.consumer.assignors': `com.example.Sticky,${range},uniform` });
     assert.deepEqual(config.groupConsumerAssignors, [range, 'uniform']);
-    assert.match(warnings.join(), /com.example.Sticky is left out.*uniform and range/);
+    assert.match(warnings.join(), /com.example.Sticky is ignored.*uniform and range/);
     assert.deepEqual(load({ 'group.consumer.assignors': 'x' }).config.groupConsumerAssignors, [
       'uniform',
       'range',
