@@ -442,7 +442,7 @@ describe('the packed package', { timeout: 240_000 }, () => {
       [
         'streamkeeper',
         ['start', '--kafka-port', 'x'],
-        /^error: option '--kafka-port <port>'.*\n\(--help .*\n$/,
+        /^error: option '--kafka-port <port>'.*\n\(add --help .*\n$/,
       ],
     ] as const) {
       const { status, stderr } = command(name, ...args);
