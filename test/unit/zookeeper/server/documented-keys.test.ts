@@ -9,7 +9,10 @@ import {
   WITHOUT_EFFECT_PREFIXES,
 } from '../../../../src/zookeeper/server/config/config-keys.ts';
 
-const page = readFileSync(new URL('../../../../../docs/reference/zookeeper-settings.md', import.meta.url), 'utf8');
+const page = readFileSync(
+  new URL('../../../../../docs/reference/zookeeper-settings.md', import.meta.url),
+  'utf8',
+);
 
 /** The keys of a section's list, as the page has them. */
 function listed(heading: string): string[] {
