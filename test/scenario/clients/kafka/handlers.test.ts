@@ -218,7 +218,7 @@ describe('consumer.run', () => {
     const consumer = world.member();
     for (const [options, message] of [
       [{ concurency: 2 }, /did you mean concurrency/],
-      [{ concurrency: 0 }, /from 1 on/],
+      [{ concurrency: 0 }, /at least 1/],
       [{ order: 'keys' }, /one of partition, key, none/],
       [{ retry: { backoff: 'soon' } }, /not a duration/],
       [{ finishWithin: '1 h' }, /below maxPollIntervalMs/],
