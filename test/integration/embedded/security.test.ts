@@ -133,7 +133,7 @@ describe('secured servers in the process', { timeout: 120_000 }, () => {
     [{ security: { users: [{ name: 'a', password: '' }] } }, /the password of a must be/],
     [
       { security: { acls: [{ principal: 'User:a', operation: 'Eat' }] } },
-      /acls\[0\]: operation is one of ALL,/,
+      /acls\[0\]: operation must be one of ALL,/,
     ],
     [{ security: { hosts: ['no host'] } }, /neither a host name nor an IP address/],
     [{ security: true, host: '0.0.0.0' }, /--certificate-host NAME/],

@@ -33,9 +33,18 @@ describe('a broker that is told to keep somebody out, and cannot, does not start
       },
       /^listener\.name\.b\.principal\.builder\.class names a\.Builder, .*ssl\.principal\.mapping\.rules/,
     ],
-    [{ 'create.topic.policy.class.name': 'a.Policy' }, /^create\.topic\.policy\.class\.name asks for rules/],
-    [{ 'alter.config.policy.class.name': 'a.Policy' }, /^alter\.config\.policy\.class\.name asks for rules/],
-    [{ 'client.quota.callback.class': 'a.Quota' }, /^client\.quota\.callback\.class asks for quotas/],
+    [
+      { 'create.topic.policy.class.name': 'a.Policy' },
+      /^create\.topic\.policy\.class\.name asks for a topic creation policy/,
+    ],
+    [
+      { 'alter.config.policy.class.name': 'a.Policy' },
+      /^alter\.config\.policy\.class\.name asks for a configuration policy/,
+    ],
+    [
+      { 'client.quota.callback.class': 'a.Quota' },
+      /^client\.quota\.callback\.class asks for a custom quota callback/,
+    ],
   ] as const) {
     it(Object.keys(settings).join(', '), async () => {
       const error = await refusal(settings);
