@@ -4,7 +4,7 @@ import { it } from 'node:test';
 
 const source = (path: string) => new URL(`../../../src/${path}.js`, import.meta.url);
 
-it('metrics, TLS stores and the console load after a first use without a free file descriptor', {
+it('metrics need no file descriptor, and TLS stores and the console load once some are free', {
   skip: process.platform === 'win32',
 }, () => {
   const program = `
@@ -47,5 +47,5 @@ it('metrics, TLS stores and the console load after a first use without a free fi
     encoding: 'utf8',
     stdio: 'pipe',
   });
-  assert.equal(output, 'EMFILE EMFILE 500 ok ConfigError 404\n');
+  assert.equal(output, 'ok EMFILE 500 ok ConfigError 404\n');
 });

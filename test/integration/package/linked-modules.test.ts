@@ -10,7 +10,7 @@ const ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
 
 const PROGRAM = `
 import { fstatSync } from 'node:fs';
-import { useZstd } from './wire/kafka/records/zstd-program.js';
+import { useZstd } from './wire/kafka/compression/zstd-program.js';
 fstatSync(1);
 console.log(Buffer.from(useZstd((zstd) => zstd.decompress(zstd.compress(Buffer.from('hello'))))).toString());
 `;
