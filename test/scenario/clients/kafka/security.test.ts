@@ -146,7 +146,7 @@ describe('clients of a secured broker', () => {
     [
       'one that gets in',
       bed.as(ALICE),
-      /^ok .* by SASL_SSL with PLAIN.*\nok .*CN=server for DNS:broker, signed by CN=Test CA/,
+      /^ok .* over SASL_SSL with PLAIN.*\nok .*CN=server for DNS:broker, signed by CN=Test CA/,
     ],
     [
       'a plain client at SASL_SSL',
