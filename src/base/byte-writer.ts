@@ -4,17 +4,17 @@ import { type Int64, writeBigInt64, writeInt64 } from './int64.ts';
 
 /** Slices at least this long are appended by reference instead of being copied. */
 const REFERENCE_BYTES = 1024;
-/** So many characters are copied sooner than the runtime's encoder is called. */
+/** Up to this length, copying characters directly is faster than calling the UTF-8 encoder. */
 const SHORT_TEXT = 64;
 
-/** Bytes that are not in memory yet: who sends them reads them then. */
+/** Bytes that are not in memory yet and are read when they are sent. */
 export interface LateBytes {
   readonly length: number;
-  /** Fills `target` with what begins at `from`. Rejects when the bytes cannot be had any more. */
+  /** Fills `target` with the bytes starting at `from`. Rejects if they are no longer available. */
   readInto(target: Buffer, from: number): Promise<void>;
   /**
-   * Has a connection take what begins at `from` straight from its file: see {@link FileSink.sendFile}. Rejects as
-   * `readInto` does. Undefined where the bytes have to be read.
+   * Sends the bytes starting at `from` directly from their file: see {@link FileSink.sendFile}. Rejects like
+   * `readInto`. Returns undefined if the bytes must be read instead.
    */
   sendTo?(connection: FileSink, from: number): Promise<number> | undefined;
 }
@@ -29,7 +29,7 @@ export class ByteWriter {
   private hasLateBytes = false;
   private doneBytes = 0;
   private buffer: Buffer;
-  /** Where the chunk under way begins in `buffer`. */
+  /** Start of the current chunk in `buffer`. */
   private start = 0;
   private offset = 0;
 
@@ -42,7 +42,7 @@ export class ByteWriter {
     return this.doneBytes + this.offset - this.start;
   }
 
-  private room(length: number): number {
+  private reserve(length: number): number {
     const at = this.offset;
     if (at + length > this.buffer.length) this.grow(length);
     const from = this.offset;
@@ -60,32 +60,32 @@ export class ByteWriter {
   }
 
   int8(value: number): void {
-    const at = this.room(1);
+    const at = this.reserve(1);
     this.buffer.writeInt8(value, at);
   }
 
   uint8(value: number): void {
-    const at = this.room(1);
+    const at = this.reserve(1);
     this.buffer.writeUInt8(value, at);
   }
 
   int16(value: number): void {
-    const at = this.room(2);
+    const at = this.reserve(2);
     this.buffer.writeInt16BE(value, at);
   }
 
   uint16(value: number): void {
-    const at = this.room(2);
+    const at = this.reserve(2);
     this.buffer.writeUInt16BE(value, at);
   }
 
   int32(value: number): void {
-    const at = this.room(4);
+    const at = this.reserve(4);
     this.buffer.writeInt32BE(value, at);
   }
 
   uint32(value: number): void {
-    const at = this.room(4);
+    const at = this.reserve(4);
     this.buffer.writeUInt32BE(value, at);
   }
 
@@ -94,17 +94,17 @@ export class ByteWriter {
       typeof value === 'bigint' || Number.isSafeInteger(value),
       () => `int64 value ${value} is not a safe integer`,
     );
-    const at = this.room(8);
+    const at = this.reserve(8);
     writeInt64(this.buffer, at, value);
   }
 
   bigint64(value: bigint): void {
-    const at = this.room(8);
+    const at = this.reserve(8);
     writeBigInt64(this.buffer, at, value);
   }
 
   float64(value: number): void {
-    const at = this.room(8);
+    const at = this.reserve(8);
     this.buffer.writeDoubleBE(value, at);
   }
 
@@ -137,7 +137,7 @@ export class ByteWriter {
 
   /** Appends bytes that the caller may alter afterwards. */
   copy(value: Uint8Array): void {
-    const at = this.room(value.length);
+    const at = this.reserve(value.length);
     this.buffer.set(value, at);
   }
 
@@ -154,7 +154,7 @@ export class ByteWriter {
     this.doneBytes += value.length;
   }
 
-  /** Appends bytes that are somewhere else: only {@link ByteWriter.parts} gives them. */
+  /** Appends bytes that are not in memory. The result must then be read with {@link ByteWriter.parts}. */
   lateBytes(value: LateBytes): void {
     this.seal();
     this.done.push(value);
@@ -162,18 +162,18 @@ export class ByteWriter {
     this.hasLateBytes = true;
   }
 
-  /** Appends UTF-8 text without any length; returns the bytes written. */
+  /** Appends UTF-8 text without a length prefix. Returns the number of bytes written. */
   utf8(value: string): number {
     if (value.length <= SHORT_TEXT && this.ascii(value)) return value.length;
     const length = Buffer.byteLength(value, 'utf8');
-    const at = this.room(length);
+    const at = this.reserve(length);
     this.buffer.write(value, at, length, 'utf8');
     return length;
   }
 
-  /** False, with nothing written, for other text. */
+  /** Returns false and writes nothing if the text is not ASCII. */
   private ascii(value: string): boolean {
-    const from = this.room(value.length);
+    const from = this.reserve(value.length);
     const { buffer } = this;
     for (let at = 0; at < value.length; at++) {
       const unit = value.charCodeAt(at);
@@ -186,7 +186,7 @@ export class ByteWriter {
     return true;
   }
 
-  /** Ends the chunk under way, so that the next bytes go to a new one. */
+  /** Ends the current chunk, so that the next bytes start a new one. */
   private seal(): void {
     if (this.offset === this.start) return;
     this.done.push(this.buffer.subarray(this.start, this.offset));
@@ -200,7 +200,7 @@ export class ByteWriter {
     return this.parts() as Buffer[];
   }
 
-  /** As {@link ByteWriter.chunks}, with what has to be read yet. */
+  /** Like {@link ByteWriter.chunks}, but includes the parts that are not in memory yet. */
   parts(): (Buffer | LateBytes)[] {
     this.seal();
     return this.done.slice();

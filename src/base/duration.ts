@@ -12,13 +12,16 @@ const UNITS: readonly (readonly [RegExp, number])[] = [
   [/^(?:w|weeks?)$/, 604_800_000],
 ];
 
-/** `what` names the option or argument in the error for what is no duration, a negative one or one without end. */
+/**
+ * Converts a duration to milliseconds. Throws a RangeError that names `what` if it is invalid, negative or
+ * infinite.
+ */
 export function millisecondsOf(duration: Duration, what: string): number {
   const isText = typeof duration === 'string';
   const ms = isText ? (isoDurationMs(duration) ?? sumOfParts(duration)) : duration;
   if (typeof ms === 'number' && ms >= 0 && ms <= Number.MAX_SAFE_INTEGER) return ms;
   throw new RangeError(
-    `${what} is ${isText ? `'${duration}'` : String(duration)}, which is no duration: give milliseconds from 0 on, ` +
+    `${what} is ${isText ? `'${duration}'` : String(duration)}, which is not a duration: use a non-negative number of milliseconds, ` +
       `or text such as '500 ms', '30 s', '5 min', '2 h' or '7 days'`,
   );
 }
@@ -32,6 +35,6 @@ function sumOfParts(text: string): number | undefined {
     if (unitMs === undefined) return undefined;
     sumMs += Number(count) * unitMs;
   } while (part.lastIndex < text.length);
-  // 1.1 s are 1100.0000000000002 ms otherwise.
+  // Round, because 1.1 s would otherwise be 1100.0000000000002 ms.
   return Number(sumMs.toFixed(3));
 }

@@ -2,11 +2,11 @@ import type { Env } from '../env/env.ts';
 import { nodeProcessFacts } from '../env/node/node-process-facts.ts';
 import { type MetricsEndpoint, openMetricsEndpoint } from '../metrics/endpoint.ts';
 import type { Observed } from '../metrics/routes.ts';
-import { StartError } from './start-error.ts';
+import { StartError } from './common/start-error.ts';
 
 const DEFAULT_PORT = 9404;
 
-/** One endpoint for all servers of a start, which join `observed` as they come. */
+/** Opens one metrics endpoint for all servers. Each server is added to `observed` when it starts. */
 export async function serveMetrics(
   env: Env,
   {

@@ -5,73 +5,85 @@ import { MemoryDisk } from '../env/memory/memory-disk.ts';
 import { createNodeEnv } from '../env/node/create-node-env.ts';
 import { nodeConfigSources } from '../env/node/node-config-sources.ts';
 import { nodeProcessFacts } from '../env/node/node-process-facts.ts';
+import { loadBrokerConfig } from '../kafka/config/broker-config.ts';
 import { type Broker, startBroker } from '../kafka/server/broker.ts';
-import { loadBrokerConfig } from '../kafka/server/config/broker-config.ts';
 import type { MetricsEndpoint } from '../metrics/endpoint.ts';
 import type { MetricSource } from '../metrics/families.ts';
 import type { Observed } from '../metrics/routes.ts';
-import { serverConfigOf } from '../zookeeper/server/config-file.ts';
+import { serverConfigOf } from '../zookeeper/server/config/config-file.ts';
 import { type RunningZooKeeperServer, startZooKeeperServer } from '../zookeeper/server/start.ts';
+import { refuseSecured } from './common/secured-mark.ts';
+import { StartError } from './common/start-error.ts';
 import type { ConsoleStartOptions } from './console-types.ts';
-import { refuseSecured } from './secured-mark.ts';
 import type { Securing } from './security/securing.ts';
 import type { ClusterSecurity, JoinOptions, SecurityOptions } from './security/security-types.ts';
 import { localBroker, localKeeper, quickGroupsBeside, texts } from './settings.ts';
-import { StartError } from './start-error.ts';
 
 export interface MetricsOptions {
   port?: number;
   host?: string;
-  /** Shown beside the servers: what `createClientMetrics` of `streamkeeper/clients` gives. */
+  /**
+   * Client metrics to serve with the servers' metrics: the result of `createClientMetrics` from
+   * `streamkeeper/clients`.
+   */
   clients?: MetricSource;
 }
 
 export interface StartOptions {
   /**
-   * Our own server on a port (0: any free one; default 2181) with further keys of zoo.cfg, or the connect string of one that
-   * runs elsewhere.
+   * Either the port (default 2181, 0 picks a free one) and extra zoo.cfg settings of the embedded ZooKeeper
+   * server, or the connect string of an external one.
    */
   zookeeper?: { port?: number; config?: Readonly<Record<string, string>> } | { connect: string };
-  /** The broker's port (0: any free one; default 9092) and further keys of server.properties. */
+  /** The broker's port (default 9092, 0 picks a free one) and extra server.properties settings. */
   kafka?: { port?: number; config?: Readonly<Record<string, string>> };
-  /** `memory` keeps nothing; otherwise the data directory. Default `./data`. */
+  /** The data directory, or `memory` to persist nothing. Default `./data`. */
   storage?: 'memory' | { directory: string };
   /** Interface to bind and to advertise. Default 127.0.0.1. */
   host?: string;
-  /** TLS, logins and ACLs on both servers, with an authority, certificates and users made for them: see docs/security.md. */
+  /**
+   * Enables TLS, authentication and ACLs on both servers, with a generated CA, certificates and users. See
+   * docs/operations/security.md.
+   */
   security?: boolean | SecurityOptions | JoinOptions;
   /**
-   * Serves `/metrics`, `/health` and `/ready` of both servers: see docs/metrics.md. On 127.0.0.1 and, without a port, on 9404
-   * or, if that is taken, a free one. Default false.
+   * Serves `/metrics`, `/health` and `/ready` for both servers. Listens on 127.0.0.1:9404 by default, or on a
+   * free port if 9404 is in use. Default false. See docs/operations/monitoring.md.
    */
   metrics?: boolean | MetricsOptions;
-  /** Serves the console for browsers: see docs/console.md. Default false. */
+  /** Serves the web console. Default false. See docs/operations/web-console.md. */
   console?: boolean | ConsoleStartOptions;
-  /** What is logged to standard error. Default `warn`. */
+  /** Minimum level logged to standard error. Default `warn`. */
   logLevel?: 'trace' | 'debug' | 'info' | 'warn' | 'error' | 'silent';
-  /** Called when a server has failed and cannot go on. */
+  /** Called when a server has failed and cannot continue. */
   onFatal?: (reason: string) => void;
 }
 
-/** ZooKeeper and a broker that serve. */
+/** A running ZooKeeper server and broker. */
 export interface Servers extends AsyncDisposable {
   /** `host:port`, for Kafka clients. */
   readonly bootstrapServers: string;
   /** `host:port[/chroot]`, for ZooKeeper clients. */
   readonly zookeeperConnect: string;
-  /** Absent when everything is in memory. */
+  /** The data directory, or undefined with in-memory storage. */
   readonly directory: string | undefined;
-  /** Of `/metrics`, if they were asked for. */
+  /** URL of `/metrics`, if metrics are enabled. */
   readonly metricsUrl?: string;
-  /** The bearer token for `metricsUrl`, on secured servers. A function, so that printing the servers prints no secret. */
+  /**
+   * Returns the bearer token for `metricsUrl` on secured servers. It is a function so that logging this
+   * object reveals no secret.
+   */
   metricsToken?(): string;
-  /** What clients of secured servers need. */
+  /** Client settings, if security is enabled. */
   readonly security?: ClusterSecurity;
-  /** The address of the console, where one was asked for. */
+  /** URL of the web console, if it is enabled. */
   readonly consoleUrl?: string;
-  /** Where the console needs a token. A function, so that whoever prints the servers prints no secret. */
+  /**
+   * Returns the console's token, if it requires one. It is a function so that logging this object reveals no
+   * secret.
+   */
   consoleToken?(): string;
-  /** Stops the broker, then ZooKeeper, cleanly. */
+  /** Shuts down the broker and then ZooKeeper gracefully. */
   close(): Promise<void>;
 }
 
@@ -79,24 +91,28 @@ export interface SecuredServers extends Servers {
   readonly security: ClusterSecurity;
 }
 
-/** Where and how the servers of one start run. */
+/** State shared by the servers of one `start()` call. */
 interface Place {
   readonly env: Env;
   readonly directory: string;
   readonly host: string;
   /** Undefined without security. */
   readonly securing: Securing | undefined;
-  /** What the endpoint of metrics tells of; each server adds itself. */
+  /** The servers that the metrics endpoint reports on. Each server adds itself. */
   readonly observed: Observed[];
 }
 
-/** Starts both servers; resolves when clients can use them. Rejects with {@link StartError} or a server's own error. */
+/**
+ * Starts ZooKeeper and a broker, and resolves when they accept clients. Rejects with {@link StartError} or a
+ * server's own error.
+ */
 export function start(
   options: StartOptions & { security: true | SecurityOptions | JoinOptions },
 ): Promise<SecuredServers>;
 export function start(options?: StartOptions): Promise<Servers>;
 export async function start(options: StartOptions = {}): Promise<Servers> {
-  // The flag is --secure. Ignored, an option of that name would leave servers open that are thought closed.
+  // The CLI flag is --secure, so this mistake is likely. Ignoring it would silently leave the servers
+  // unsecured.
   if ('secure' in options && options.secure)
     throw new StartError('there is no option secure: write security');
   const inMemory = options.storage === 'memory';
@@ -117,7 +133,7 @@ export async function start(options: StartOptions = {}): Promise<Servers> {
     securing = new late.Securing({ env, real, directory, host, config, hasOwnZooKeeper }, options.security);
   }
   const place: Place = { env, directory, host, securing, observed: [] };
-  refuseNameless(place, options.kafka);
+  requireAdvertisedHost(place, options.kafka);
   makeDirectory(env, directory);
   let zookeeper: RunningZooKeeperServer | undefined;
   let broker: Broker | undefined;
@@ -134,7 +150,7 @@ export async function start(options: StartOptions = {}): Promise<Servers> {
       const guarded = { ...address, token: securing?.metricsToken };
       metrics = await serveMetrics(env, guarded, ports, place.observed, () => broker !== undefined);
     }
-    if (outside === undefined) zookeeper = await startKeeper(place, options);
+    if (outside === undefined) zookeeper = await startZooKeeper(place, options);
     const zookeeperConnect = outside?.connect ?? zookeeper?.address ?? '';
     broker = await startKafka(place, options, zookeeperConnect, zookeeper);
     const secured = securing && { security: securing.publish(broker.bootstrapServers, zookeeperConnect) };
@@ -219,8 +235,8 @@ function running(
   };
 }
 
-/** Who listens on every interface has to say which name clients are to dial. */
-function refuseNameless(
+/** A broker that listens on all interfaces needs an advertised host name. */
+function requireAdvertisedHost(
   { host, securing }: Place,
   { port = 9092, config = {} }: NonNullable<StartOptions['kafka']> = {},
 ) {
@@ -228,11 +244,11 @@ function refuseNameless(
   if (securing?.namedHost !== undefined) return;
   if (securing !== undefined) {
     throw new StartError(
-      `clients cannot dial ${host}: name this machine for them with --certificate-host NAME (in a program: security.hosts)`,
+      `clients cannot connect to ${host}: set this machine's host name with --certificate-host NAME (in a program: security.hosts)`,
     );
   }
   throw new StartError(
-    `clients cannot dial ${host}: name this machine for them with --override ` +
+    `clients cannot connect to ${host}: set this machine's host name with --override ` +
       `advertised.listeners=PLAINTEXT://NAME:${port} (in a program: kafka.config)`,
   );
 }
@@ -242,12 +258,12 @@ function makeDirectory(env: Env, directory: string): void {
     env.disk.makeDirectory(directory);
   } catch (error) {
     throw new StartError(
-      `${directory} cannot be written (${codeOf(error)}): choose another with --data, or change its rights`,
+      `${directory} cannot be written (${codeOf(error)}): choose another with --data, or change its permissions`,
     );
   }
 }
 
-async function startKeeper(
+async function startZooKeeper(
   { env, directory, host, securing, observed }: Place,
   options: StartOptions,
 ): Promise<RunningZooKeeperServer> {
@@ -305,7 +321,7 @@ async function startKafka(
   securing?.claim();
   const secured = securing?.brokerOptions(loaded.config.logDirectories);
   const metrics = options.metrics ? { onObserved: (broker: Observed) => void observed.push(broker) } : {};
-  const told = { process: nodeProcessFacts, ...(fatal && { onFatal: fatal }), ...metrics, ...secured };
+  const baseOptions = { process: nodeProcessFacts, ...(fatal && { onFatal: fatal }), ...metrics, ...secured };
   const own =
     zookeeper?.mode === 'standalone' && loaded.config.zookeeperConnect === zookeeperConnect
       ? {
@@ -315,7 +331,7 @@ async function startKafka(
           },
         }
       : {};
-  return startBroker(env, loaded.config, { ...told, ...own }).catch((error: unknown) => {
+  return startBroker(env, loaded.config, { ...baseOptions, ...own }).catch((error: unknown) => {
     throw portTaken(error, port, host, '--kafka-port');
   });
 }
@@ -332,7 +348,7 @@ function codeOf(error: unknown): string {
   return error instanceof Error && 'code' in error ? String(error.code) : String(error);
 }
 
-/** The network's error about a port as one that names the remedy; any other as it is. */
+/** Converts EADDRINUSE to an error with a remedy. Returns other errors unchanged. */
 function portTaken(error: unknown, port: number, host: string, option: string): unknown {
   if (codeOf(error) !== 'EADDRINUSE') return error;
   return new StartError(

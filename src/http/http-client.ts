@@ -2,33 +2,33 @@ import type { Env } from '../env/env.ts';
 import type { Connection } from '../env/net.ts';
 import type { Timer } from '../env/timers.ts';
 import type { TlsContext } from '../env/tls.ts';
-import { type HttpAnswer, HttpAnswerReader } from './http-answer.ts';
+import { HttpResponseReader, type IncomingResponse } from './http-response-reader.ts';
 
 export interface OutgoingRequest {
   readonly method: string;
   readonly url: URL;
-  /** Written as they are: the caller sees to it that they hold no line ends. */
+  /** Written verbatim. The caller must ensure that they contain no line breaks. */
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: string | undefined;
 }
 
-/** How a server is reached, and how much of it is borne. */
+/** Connection settings and limits for a request. */
 export interface Route {
   /** For https. */
   readonly tls: TlsContext | undefined;
   readonly connectTimeoutMs: number;
-  /** For the whole answer. */
+  /** Timeout for the whole response. */
   readonly readTimeoutMs: number;
   readonly mostAnswerBytes?: number;
 }
 
-/** One request of HTTP/1.1 on a connection of its own, and its answer, whatever the status. */
+/** Sends one HTTP/1.1 request on a new connection. Resolves to the response, whatever its status. */
 export async function exchange(
   env: Env,
   request: OutgoingRequest,
   route: Route,
   signal: AbortSignal,
-): Promise<HttpAnswer> {
+): Promise<IncomingResponse> {
   const { url } = request;
   const { tls, connectTimeoutMs: timeoutMs } = route;
   const host = url.hostname.replace(/^\[|\]$/g, '');
@@ -39,7 +39,7 @@ export async function exchange(
   try {
     signal.throwIfAborted();
     if (tls !== undefined) connection = await tls.connect(connection, { host, verifies: 'host', timeoutMs });
-    return await converse(env, connection, requestText(request), route);
+    return await sendAndReceive(env, connection, requestText(request), route);
   } finally {
     signal.removeEventListener('abort', destroy);
     destroy();
@@ -59,22 +59,20 @@ function requestText({ method, url, headers, body }: OutgoingRequest): string {
   ].join('\r\n');
 }
 
-function converse(
+function sendAndReceive(
   { timers }: Env,
   connection: Connection,
   request: string,
   { readTimeoutMs: timeoutMs, mostAnswerBytes }: Route,
-): Promise<HttpAnswer> {
-  const reader = new HttpAnswerReader(mostAnswerBytes);
+): Promise<IncomingResponse> {
+  const reader = new HttpResponseReader(mostAnswerBytes);
   let timer: Timer | undefined;
-  return new Promise<HttpAnswer>((resolve, reject) => {
-    timer = timers.after(timeoutMs, () =>
-      reject(new Error(`no whole answer has come within ${timeoutMs} ms`)),
-    );
-    const read = (step: () => HttpAnswer | undefined): void => {
+  return new Promise<IncomingResponse>((resolve, reject) => {
+    timer = timers.after(timeoutMs, () => reject(new Error(`no complete response within ${timeoutMs} ms`)));
+    const read = (step: () => IncomingResponse | undefined): void => {
       try {
-        const answer = step();
-        if (answer !== undefined) resolve(answer);
+        const response = step();
+        if (response !== undefined) resolve(response);
       } catch (error) {
         reject(error);
       }

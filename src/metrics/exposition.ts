@@ -1,52 +1,46 @@
-import type { Registry } from 'prom-client';
 import { getOrPut } from '../base/get-or-put.ts';
-import { lazyImport } from '../base/lazy-import.ts';
-import { Pace } from '../base/pace.ts';
+import { TimeSlicer } from '../base/time-slicer.ts';
 import type { Timers } from '../env/timers.ts';
 import type { MetricFamily, MetricSource, Sample } from './families.ts';
 
-const importRegistry = lazyImport(() => import('prom-client/lib/registry.js'));
-
 export const EXPOSITION_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
 
-/** Samples that are rendered in one go, and what each takes. */
+/** Number of samples rendered per step, and the estimated cost of each. */
 const SLICE = 256;
 const SAMPLE_US = 3;
-/** A broker with few partitions is told of in one piece. */
-const PIECE_CHARACTERS = 64 * 1024;
-/** Without them the library makes some for each sample, and keeps them all in a weak map. */
-const NO_SHARED_LABELS = {};
+/** Large enough that a broker with few partitions fits into one chunk. */
+const CHUNK_CHARACTERS = 64 * 1024;
 
-/** Prometheus' text format of what `sources` tell, in pieces. Others have their turns while a long one is made. */
+/**
+ * Renders `sources` in the Prometheus text format, in chunks. Yields to the event loop during long renders.
+ */
 export async function renderMetrics(
   timers: Pick<Timers, 'soon'>,
   sources: readonly MetricSource[],
 ): Promise<Buffer[]> {
-  const { default: Registry } = await importRegistry();
   await Promise.all(sources.map((source) => source.prepareMetrics?.()));
   const byName = new Map<string, MetricFamily[]>();
   for (const source of sources) {
     for (const family of source.metrics()) getOrPut(byName, family.name, () => []).push(family);
   }
-  const registry = new Registry();
-  const pace = new Pace(timers);
-  const pieces: Buffer[] = [];
-  let piece = '';
+  const slicer = new TimeSlicer(timers);
+  const chunks: Buffer[] = [];
+  let chunk = '';
   for (const families of byName.values()) {
     let isFirst = true;
     for (const { family, samples } of slices(families)) {
-      const text = await render(registry, family, samples);
-      piece += `${isFirst ? text : withoutHead(text)}\n`;
+      if (isFirst) chunk += formatHeader(family);
       isFirst = false;
-      if (piece.length >= PIECE_CHARACTERS) {
-        pieces.push(Buffer.from(piece));
-        piece = '';
+      for (const sample of samples) chunk += formatSample(family.name, sample);
+      if (chunk.length >= CHUNK_CHARACTERS) {
+        chunks.push(Buffer.from(chunk));
+        chunk = '';
       }
-      pace.spend(samples.length * SAMPLE_US);
-      if (pace.isSpent) await pace.nextTurn();
+      slicer.spend(samples.length * SAMPLE_US);
+      if (slicer.isSpent) await slicer.nextTurn();
     }
   }
-  return [...pieces, Buffer.from(piece)];
+  return [...chunks, Buffer.from(chunk)];
 }
 
 function* slices(families: readonly MetricFamily[]): Iterable<{ family: MetricFamily; samples: Sample[] }> {
@@ -61,24 +55,24 @@ function* slices(families: readonly MetricFamily[]): Iterable<{ family: MetricFa
   }
 }
 
-/**
- * The library's own counters and gauges would keep a second copy of every series, by a hash of its labels, and render all
- * in one turn. Its registry asks no more of a metric than a name and `get`.
- */
-function render(registry: Registry, { name, help, type }: MetricFamily, samples: Sample[]): Promise<string> {
-  const values = samples.map(({ value, labels, suffix }) => ({
-    value,
-    labels,
-    sharedLabels: NO_SHARED_LABELS,
-    metricName: suffix === undefined ? name : name + suffix,
-  }));
-  const metric = { name, get: () => ({ name, help, type, values }) };
-  registry.clear();
-  registry.registerMetric(metric as unknown as Parameters<Registry['registerMetric']>[0]);
-  return registry.getSingleMetricAsString(name);
+function formatHeader({ name, help, type }: MetricFamily): string {
+  return `# HELP ${name} ${escapeText(help)}\n# TYPE ${name} ${type}\n`;
 }
 
-/** Without the lines HELP and TYPE. */
-function withoutHead(text: string): string {
-  return text.slice(text.indexOf('\n', text.indexOf('\n') + 1) + 1);
+function formatSample(name: string, { value, labels = {}, suffix }: Sample): string {
+  const pairs = Object.entries(labels).map(
+    ([label, text]) => `${label}="${escapeText(String(text)).replaceAll('"', '\\"')}"`,
+  );
+  return `${name}${suffix ?? ''}${pairs.length === 0 ? '' : `{${pairs.join(',')}}`} ${formatValue(value)}\n`;
+}
+
+function formatValue(value: number): string {
+  if (Number.isFinite(value)) return String(value);
+  // Prometheus ignores the case. This is prom-client's spelling.
+  if (Number.isNaN(value)) return 'Nan';
+  return value < 0 ? '-Inf' : '+Inf';
+}
+
+function escapeText(text: string): string {
+  return text.replaceAll('\\', '\\\\').replaceAll('\n', '\\n');
 }

@@ -3,10 +3,10 @@ import type { HttpRequest, HttpResponse } from '../http/http-server.ts';
 import { EXPOSITION_TYPE, renderMetrics } from './exposition.ts';
 import type { MetricSource } from './families.ts';
 
-/** What the routes tell of. */
+/** The server that the routes report on. */
 export interface Observed {
   sources(): readonly MetricSource[];
-  /** Why clients are not served now, in a few words; undefined when they are. */
+  /** Returns a short reason why clients are not being served, or undefined if the server is ready. */
   whyNotReady(): string | undefined;
 }
 
@@ -14,20 +14,23 @@ export function plainText(status: number, text: string): HttpResponse {
   return { status, contentType: 'text/plain; charset=utf-8', body: `${text}\n` };
 }
 
-/** `/metrics`, `/health` and `/ready`. Other paths get undefined, so that a server can put these in front of its own. */
+/**
+ * Handles `/metrics`, `/health` and `/ready`. Returns undefined for other paths, so that a server can fall
+ * back to its own routes.
+ */
 export function metricsRoutes(
   timers: Pick<Timers, 'soon'>,
   observed: Observed,
 ): (request: Pick<HttpRequest, 'method' | 'path'>) => Promise<HttpResponse | undefined> {
-  // Scrapes that overlap get the same answer, so that many cost no more than one.
-  let underWay: Promise<Buffer[]> | undefined;
+  // Overlapping scrapes share one response, so concurrent scrapes cost no more than one.
+  let inProgress: Promise<Buffer[]> | undefined;
   const scrape = async (): Promise<HttpResponse> => {
-    underWay ??= renderMetrics(timers, observed.sources()).finally(() => {
-      underWay = undefined;
+    inProgress ??= renderMetrics(timers, observed.sources()).finally(() => {
+      inProgress = undefined;
     });
-    const pieces = await underWay;
-    const length = pieces.reduce((sum, piece) => sum + piece.length, 0);
-    return { status: 200, contentType: EXPOSITION_TYPE, body: { length, chunks: oneByOne(pieces) } };
+    const chunks = await inProgress;
+    const length = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
+    return { status: 200, contentType: EXPOSITION_TYPE, body: { length, chunks: oneByOne(chunks) } };
   };
   return async ({ method, path }) => {
     if (path !== '/metrics' && path !== '/health' && path !== '/ready') return undefined;
@@ -41,6 +44,6 @@ export function metricsRoutes(
   };
 }
 
-async function* oneByOne(pieces: readonly Buffer[]): AsyncIterable<Buffer> {
-  yield* pieces;
+async function* oneByOne(chunks: readonly Buffer[]): AsyncIterable<Buffer> {
+  yield* chunks;
 }

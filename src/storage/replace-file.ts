@@ -2,49 +2,50 @@ import { dirname } from 'node:path';
 import type { Disk, DiskFile } from '../env/disk.ts';
 import { openAsync, removeAsync, renameAsync, syncDirectoryAsync, writeAsync } from '../env/off-thread.ts';
 
-/** Where the new content waits until it takes the old one's place. */
-function draftPath(path: string): string {
+/** Path of the temporary file that is renamed over `path`. */
+function temporaryPath(path: string): string {
   return `${path}.tmp`;
 }
 
-function openDraft(disk: Disk, path: string, permissions?: number): DiskFile {
-  const draft = draftPath(path);
-  // What an interrupted replacement left behind.
-  disk.remove(draft);
-  return disk.open(draft, 'create', permissions);
+function openTemporary(disk: Disk, path: string, permissions?: number): DiskFile {
+  const temporary = temporaryPath(path);
+  // Remove any leftover from an interrupted replacement.
+  disk.remove(temporary);
+  return disk.open(temporary, 'create', permissions);
 }
 
-function writeDraft(disk: Disk, path: string, content: Uint8Array, permissions?: number): DiskFile {
-  const file = openDraft(disk, path, permissions);
+function writeTemporary(disk: Disk, path: string, content: Uint8Array, permissions?: number): DiskFile {
+  const file = openTemporary(disk, path, permissions);
   try {
     file.write([content], 0);
   } catch (error) {
     file.close();
-    disk.remove(draftPath(path));
+    disk.remove(temporaryPath(path));
     throw error;
   }
   return file;
 }
 
 /**
- * Replaces a file, or creates it, so that at every moment a crash leaves the old content or the new one: the new
- * content is written beside it, synced, renamed over it, and the directory synced. Blocks until it is durable.
+ * Atomically replaces or creates a file, so that a crash leaves either the old or the new content: writes a
+ * temporary file, syncs it, renames it and syncs the directory. Blocks until the result is durable.
  */
 export function replaceFile(disk: Disk, path: string, content: Uint8Array, permissions?: number): void {
-  const file = writeDraft(disk, path, content, permissions);
+  const file = writeTemporary(disk, path, content, permissions);
   try {
     file.syncNow();
   } finally {
     file.close();
   }
-  disk.rename(draftPath(path), path);
+  disk.rename(temporaryPath(path), path);
   disk.syncDirectory(dirname(path));
 }
 
 /**
- * As {@link replaceFile}, waiting for the disk off the main thread. One replacement of a path at a time; `isWanted` is
- * asked before the new content takes its place, which a later one may have done meanwhile, or another directory of that name
- * may be. So that its answer holds, the draft is made and renamed on the main thread.
+ * Like {@link replaceFile}, but writes and syncs off the main thread. Calls for one path must not overlap.
+ * `isWanted` is checked before the rename, because a later write may have superseded this one or another
+ * directory may now have that name. The temporary file is created and renamed on the main thread, so that the
+ * check cannot become stale.
  */
 export async function replaceFileAsync(
   disk: Disk,
@@ -53,13 +54,13 @@ export async function replaceFileAsync(
   isWanted: () => boolean = () => true,
   permissions?: number,
 ): Promise<void> {
-  const file = openDraft(disk, path, permissions);
+  const file = openTemporary(disk, path, permissions);
   try {
     try {
       const written = writeAsync(file, [content], 0);
       if (written !== undefined) await written;
     } catch (error) {
-      if (isWanted()) disk.remove(draftPath(path));
+      if (isWanted()) disk.remove(temporaryPath(path));
       throw error;
     }
     await file.sync();
@@ -67,30 +68,33 @@ export async function replaceFileAsync(
     file.close();
   }
   if (!isWanted()) return;
-  disk.rename(draftPath(path), path);
+  disk.rename(temporaryPath(path), path);
   await syncDirectoryAsync(disk, dirname(path));
 }
 
-/** As {@link replaceFileAsync}, with names changed off the main thread too: for a directory that is never renamed. */
+/**
+ * Like {@link replaceFileAsync}, but also creates and renames off the main thread. Only for directories that
+ * are never renamed.
+ */
 export async function replaceFileAside(
   disk: Disk,
   path: string,
   content: Uint8Array,
   isWanted: () => boolean,
 ): Promise<void> {
-  const draft = draftPath(path);
-  await removeAsync(disk, draft);
-  const file = await openAsync(disk, draft, 'create');
+  const temporary = temporaryPath(path);
+  await removeAsync(disk, temporary);
+  const file = await openAsync(disk, temporary, 'create');
   try {
     await writeAsync(file, [content], 0);
     await file.sync();
   } catch (error) {
-    await removeAsync(disk, draft);
+    await removeAsync(disk, temporary);
     throw error;
   } finally {
     file.close();
   }
   if (!isWanted()) return;
-  await renameAsync(disk, draft, path);
+  await renameAsync(disk, temporary, path);
   await syncDirectoryAsync(disk, dirname(path));
 }

@@ -2,7 +2,7 @@ import { type Duration, millisecondsOf } from '../base/duration.ts';
 import { Admin, type AdminOptions } from '../clients/kafka/admin/admin.ts';
 import { CLUSTER_OPTIONS as ADMIN_OPTIONS } from '../clients/kafka/cluster/cluster-options.ts';
 import { Consumer } from '../clients/kafka/consumer/consumer.ts';
-import { CONSUMER_OPTIONS, type ConsumerOptions } from '../clients/kafka/consumer/consumer-options.ts';
+import { CONSUMER_OPTIONS, type ConsumerOptions } from '../clients/kafka/consumer/state/consumer-options.ts';
 import { Producer } from '../clients/kafka/producer/producer.ts';
 import {
   PRODUCER_OPTIONS,
@@ -17,69 +17,89 @@ import {
 } from '../clients/kafka/share/share-options.ts';
 import type { Kafka } from '../clients/kafkajs/kafkajs.ts';
 import type { KafkaConfig } from '../clients/kafkajs/types/common.ts';
-import { CLIENT_OPTIONS, type ZooKeeperClientOptions } from '../clients/zookeeper/client-options.ts';
-import { ZooKeeperClient } from '../clients/zookeeper/zookeeper-client.ts';
+import { CLIENT_OPTIONS, type ZooKeeperClientOptions } from '../clients/zookeeper/core/client-options.ts';
+import { ZooKeeperClient } from '../clients/zookeeper/core/zookeeper-client.ts';
 import type { Env } from '../env/env.ts';
 import type { LogLevel } from '../env/log.ts';
 import { createNodeEnv } from '../env/node/create-node-env.ts';
 import { unfakedTime } from '../env/node/unfaked-time.ts';
-import { Blueprint } from './blueprint.ts';
-import { refuseUnknown, refuseUnknownOfClient, wholeNumber } from './checks.ts';
-import { Era } from './era.ts';
-import { interferenceOf } from './era-interference.ts';
+import type { Interference } from './cluster/interference.ts';
+import { TestTopic } from './cluster/topic.ts';
+import { ClusterGeneration } from './cluster-generation.ts';
+import { interferenceOf } from './cluster-interference.ts';
+import { Blueprint } from './common/blueprint.ts';
+import { refuseUnknown, refuseUnknownOfClient, wholeNumber } from './common/checks.ts';
+import { QUICK_RETRIES } from './common/inspector.ts';
+import { LAYOUT_OPTIONS, type Layout, type LayoutOptions, layoutOf } from './common/layout.ts';
+import { TrackingKafka } from './common/tracking-kafka.ts';
+import { Waiting } from './common/waiting.ts';
 import type { Faults } from './faults/faults.ts';
 import { TestGroup } from './group.ts';
-import { QUICK_RETRIES } from './inspector.ts';
-import type { Interference } from './interference.ts';
-import { KeptKafka } from './kept-kafka.ts';
-import { LAYOUT_OPTIONS, type Layout, type LayoutOptions, layoutOf } from './layout.ts';
 import { type Disks, LoopbackMachines } from './loopback/loopback-machines.ts';
 import { checkChoice } from './requests/choices.ts';
 import { TestBroker, TestZooKeeper } from './servers.ts';
-import { TestTopic } from './topic.ts';
 import type { Traffic } from './traffic/traffic.ts';
-import { Waiting } from './waiting.ts';
 import { TestZnode } from './znode.ts';
 
 export interface TestClusterOptions extends LayoutOptions {
-  /** Of the first broker; the others take the next ones. Default: free ports. */
+  /** Port of the first broker. Other brokers use the following ports. Default: free ports. */
   readonly port?: number;
-  /** The same for ZooKeeper. */
+  /** Port of the first ZooKeeper server. Other servers use the following ports. Default: free ports. */
   readonly zookeeperPort?: number;
-  /** For how long assertions wait, in real time. Default 4 s: they fail, and say why, before a runner's 5 s are over. */
+  /**
+   * Assertion timeout, in real time. Default 4 s, so that an assertion reports its failure before a test
+   * runner's 5 s timeout.
+   */
+  readonly assertionTimeout?: Duration;
+  /** @deprecated Use `assertionTimeout`. */
   readonly patience?: Duration;
-  /** What servers and the cluster's clients log to standard error. Default `error`. */
+  /** Minimum level that the servers and the cluster's clients log to standard error. Default `error`. */
   readonly logLevel?: LogLevel | 'silent';
 }
 
-export const CLUSTER_OPTIONS = [...LAYOUT_OPTIONS, 'port', 'zookeeperPort', 'patience', 'logLevel'];
+export const CLUSTER_OPTIONS = [
+  ...LAYOUT_OPTIONS,
+  'port',
+  'zookeeperPort',
+  'assertionTimeout',
+  'patience',
+  'logLevel',
+];
 
 const LOG_LEVELS = ['trace', 'debug', 'info', 'warn', 'error', 'silent'] as const;
 
-/** The usual 5 s between commits would outlast the patience of `shouldHaveNoLag`. */
+/** The usual 5 s auto-commit interval would exceed the timeout of `shouldHaveNoLag`. */
 const CONSUMER_DEFAULTS = { autoOffsetReset: 'earliest', autoCommitIntervalMs: 200 } as const;
 
-/** The options of a client, without the address. */
+/** A client's options without the server address. */
 type Own<Options> = Omit<Options, 'bootstrapServers' | 'connectString'>;
 
-/** What `producer`, `consumer`, `shareConsumer`, `admin`, `zookeeperClient` or `kafkajs` has made, or a client of the last. */
+/**
+ * A client created by `producer`, `consumer`, `shareConsumer`, `admin`, `zookeeperClient` or `kafkajs`, or by
+ * the `Kafka` that `kafkajs` returns.
+ */
 type Client = { close(): Promise<void> } | { disconnect(): Promise<void> } | Kafka;
 
-/** Who has set a limit wants to see it kept. */
+/** Advanced time counts toward `maxPollIntervalMs` only if the test sets that option. */
 const pollsOf = (options: { maxPollIntervalMs?: number }) => ({
   mindsPolls: options.maxPollIntervalMs !== undefined,
 });
 
-/** All that a cluster had stored at one moment. It can be restored any number of times, also into others of the same size. */
+/**
+ * A cluster's stored data at one point in time. It can be restored repeatedly, also into another cluster of
+ * the same size.
+ */
 export class Snapshot {
   /** @internal */
   readonly content: {
     readonly disks: Disks;
     readonly layout: Layout;
-    readonly era: number;
+    readonly generation: number;
     readonly leadMs: number;
   };
-  /** @internal In the place of its disks once it has been restored: a start from these is quicker. */
+  /**
+   * @internal Replaces the snapshot's disks after the first restore, because servers start faster from these.
+   */
   tidiedDisks: Disks | undefined;
 
   /** @internal */
@@ -88,7 +108,10 @@ export class Snapshot {
   }
 }
 
-/** Starts ZooKeeper and brokers in this process, in memory, on ports of 127.0.0.1. See docs/testing.md. */
+/**
+ * Starts ZooKeeper and brokers in this process, with in-memory storage, on 127.0.0.1. See
+ * docs/testing/test-kit.md.
+ */
 export async function startCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
   return new TestCluster(options).open();
 }
@@ -106,13 +129,19 @@ export class TestCluster implements AsyncDisposable {
   readonly #machines: LoopbackMachines;
   readonly #interference: Interference;
   #blueprint: Blueprint | undefined;
-  #era: Era | undefined;
-  #eraNumber = -1;
-  /** A client that was made meanwhile would write to a cluster half begun, and into what later resets begin with. */
+  #generation: ClusterGeneration | undefined;
+  #generationNumber = -1;
+  /**
+   * Blocks client creation during a reset. Such a client could write to a half-started cluster, and into the
+   * snapshot that later resets use.
+   */
   #isRenewing = false;
-  /** A lone broker starts quicker from this than from nothing. Several would have to catch up and elect leaders. */
+  /**
+   * The initial state of a single broker, which restores faster than a new start. Several brokers would have
+   * to catch up and elect leaders.
+   */
   #pristine: Snapshot | undefined;
-  /** Starts, resets and the end take their turns. */
+  /** Serializes starts, resets and close. */
   #lastChange: Promise<unknown> = Promise.resolve();
   #closing: Promise<void> | undefined;
 
@@ -124,29 +153,37 @@ export class TestCluster implements AsyncDisposable {
     const { logLevel = 'error' } = options;
     checkChoice('logLevel', logLevel, LOG_LEVELS);
     this.#real = { ...createNodeEnv({ logLevel }), ...unfakedTime };
-    const patienceMs = millisecondsOf(options.patience ?? 4000, 'patience');
+    const patienceMs = millisecondsOf(
+      options.assertionTimeout ?? options.patience ?? 4000,
+      'assertionTimeout',
+    );
     this.#waiting = new Waiting(this.#real, patienceMs);
-    const eras = { current: () => this.#era, now: this.#now };
-    this.#interference = interferenceOf({ real: this.#real, layout: this.#layout, patienceMs, ...eras });
+    const generations = { current: () => this.#generation, now: this.#now };
+    this.#interference = interferenceOf({
+      real: this.#real,
+      layout: this.#layout,
+      patienceMs,
+      ...generations,
+    });
     this.#machines = new LoopbackMachines(this.#real);
   }
 
-  /** `host:port` of all brokers, with commas between them. */
+  /** Comma-separated `host:port` of all brokers. */
   get bootstrapServers(): string {
     return this.#started().bootstrapServers;
   }
 
-  /** The same for ZooKeeper. */
+  /** Comma-separated `host:port` of all ZooKeeper servers. */
   get zookeeperConnect(): string {
     return this.#started().zookeeperConnect;
   }
 
-  /** Errors, delays and worse for chosen requests. See docs/testkit-faults.md. */
+  /** Injects errors, delays and other faults into selected requests. See docs/testing/fault-injection.md. */
   get faults(): Faults {
     return this.#interference.faults;
   }
 
-  /** The requests of clients, once `traffic.record()` has been called. */
+  /** The client requests recorded since `traffic.record()` was called. */
   get traffic(): Traffic {
     return this.#interference.traffic;
   }
@@ -179,7 +216,10 @@ export class TestCluster implements AsyncDisposable {
     return new TestZnode(() => this.#now().inspector, path);
   }
 
-  /** Like all clients that the cluster makes, it is closed by `reset`, `restore` and `close`. It does not linger. */
+  /**
+   * Creates a producer with `lingerMs: 0`. Like all of the cluster's clients, it is closed by `reset`,
+   * `restore` and `close`.
+   */
   producer<K = Sendable, V = Sendable>(options: Own<ProducerOptions<K, V>> = {}): Producer<K, V> {
     refuseUnknownOfClient('a producer', options, PRODUCER_OPTIONS);
     const all = { ...this.#clientOptions(), lingerMs: 0, ...options };
@@ -189,7 +229,7 @@ export class TestCluster implements AsyncDisposable {
     );
   }
 
-  /** It begins at the earliest offset and commits every 200 ms, unless it is told otherwise. */
+  /** Creates a consumer. By default it starts at the earliest offset and commits every 200 ms. */
   consumer<K = Buffer, V = Buffer>(options: Own<ConsumerOptions<K, V>> = {}): Consumer<K, V> {
     refuseUnknownOfClient('a consumer', options, CONSUMER_OPTIONS);
     const all = { ...this.#clientOptions(), ...CONSUMER_DEFAULTS, ...options };
@@ -218,17 +258,17 @@ export class TestCluster implements AsyncDisposable {
     );
   }
 
-  /** What `new Kafka(config)` of `streamkeeper/kafkajs` gives, on the cluster's clock. */
+  /** Like `new Kafka(config)` from `streamkeeper/kafkajs`, but on the cluster's clock. */
   kafkajs(config: Omit<KafkaConfig, 'brokers' | 'socketFactory'> = {}): Kafka {
     const all = { ...config, brokers: this.bootstrapServers.split(',') };
     return this.#now().client(
-      (env) => new KeptKafka(env, all),
+      (env) => new TrackingKafka(env, all),
       (kafka) => kafka.disconnectAll(),
     );
   }
 
   async zookeeperClient(options: Own<ZooKeeperClientOptions> = {}): Promise<ZooKeeperClient> {
-    refuseUnknown('a client of ZooKeeper', options, Object.keys(CLIENT_OPTIONS));
+    refuseUnknown('a ZooKeeper client', options, Object.keys(CLIENT_OPTIONS));
     const all = { connectString: this.zookeeperConnect, ...options };
     return this.#now().client(
       (env) => ZooKeeperClient.connect(env, all),
@@ -236,17 +276,23 @@ export class TestCluster implements AsyncDisposable {
     );
   }
 
-  /** The cluster's `Date.now()`. */
+  /** Like `Date.now()`, on the cluster's clock. */
   now(): number {
     return this.#machines.time.clock.nowMs();
   }
 
-  /** Lets time pass at once: what would have expired has, and what lives stays alive. See docs/testkit-time.md. */
+  /**
+   * Advances the cluster's clock without waiting. Timeouts and retention take effect, and live clients keep
+   * their sessions. See docs/testing/virtual-time.md.
+   */
   advance(duration: Duration): Promise<void> {
     return this.#inTurn(() => this.#machines.time.advance(duration));
   }
 
-  /** A client of this cluster does nothing and hears nothing until `thaw`; its connections stay open. */
+  /**
+   * Pauses a client of this cluster until `thaw`. It sends and receives nothing, but its connections stay
+   * open.
+   */
   freeze(client: Client): void {
     this.#now().clients.machineOf(client).freeze();
   }
@@ -255,17 +301,23 @@ export class TestCluster implements AsyncDisposable {
     this.#now().clients.machineOf(client).thaw();
   }
 
-  /** A client of this cluster ends without a word: its session and its place in a group stay until they run out. */
+  /**
+   * Simulates a crash of a client of this cluster. Its session and group membership remain until they time
+   * out.
+   */
   async kill(client: Client): Promise<void> {
     await this.#now().clients.kill(client);
   }
 
-  /** Makes it as it was at the start, at the same addresses, whatever has happened since. */
+  /** Returns the cluster to its initial state, at the same addresses. */
   reset(): Promise<void> {
     return this.#inTurn(() => this.#renew(this.#pristine));
   }
 
-  /** What all servers have stored, at this very moment. It takes no memory until they change it. */
+  /**
+   * Captures the data stored by all servers. The snapshot is copy-on-write, so it uses no memory until the
+   * data changes.
+   */
   snapshot(): Promise<Snapshot> {
     return this.#inTurn(async () => {
       this.#now();
@@ -273,7 +325,7 @@ export class TestCluster implements AsyncDisposable {
     });
   }
 
-  /** As `reset`, but all servers start with what they had stored then. */
+  /** Like `reset`, but the servers restart with the data in the snapshot. */
   async restore(snapshot: Snapshot): Promise<void> {
     if (!(snapshot instanceof Snapshot)) throw new TypeError('restore takes what snapshot() resolves to');
     const sizeOf = ({ brokerIds, zookeeperIds }: Layout) =>
@@ -283,16 +335,16 @@ export class TestCluster implements AsyncDisposable {
     await this.#inTurn(() => this.#renew(snapshot));
   }
 
-  /** Another cluster, on free ports, with all that this one has stored. It is closed by itself. */
+  /** Starts a copy of this cluster and its data on free ports. The copy must be closed separately. */
   async fork(): Promise<TestCluster> {
     const snapshot = await this.snapshot();
     return new TestCluster({ ...this.#options, port: 0, zookeeperPort: 0 }).open(snapshot);
   }
 
-  /** Ends servers and the cluster's clients, and frees ports and memory. */
+  /** Stops the servers and the cluster's clients, and releases their ports and memory. */
   close(): Promise<void> {
     this.#closing ??= this.#inTurn(async () => {
-      await this.#endEra();
+      await this.#endGeneration();
       this.#machines.replaceDisks(new Map());
       await this.#machines.ports.close();
     });
@@ -329,26 +381,26 @@ export class TestCluster implements AsyncDisposable {
   async #renew(snapshot: Snapshot | undefined): Promise<void> {
     const machines = this.#machines;
     const blueprint = this.#started();
-    // The snapshot with which a fork opens is used once.
-    const kept = this.#eraNumber < 0 ? undefined : snapshot;
+    // A fork's initial snapshot is used only once, so its tidied disks are not cached.
+    const kept = this.#generationNumber < 0 ? undefined : snapshot;
     machines.ports.detain();
     this.#isRenewing = true;
     try {
-      await this.#endEra();
+      await this.#endGeneration();
       machines.time.leadMs = snapshot?.content.leadMs ?? 0;
       machines.replaceDisks(snapshot?.tidiedDisks ?? snapshot?.content.disks ?? new Map());
-      this.#eraNumber = Math.max(this.#eraNumber, snapshot?.content.era ?? -1) + 1;
-      const era = new Era({
+      this.#generationNumber = Math.max(this.#generationNumber, snapshot?.content.generation ?? -1) + 1;
+      const generation = new ClusterGeneration({
         real: this.#real,
         blueprint,
         machines,
         waiting: this.#waiting,
         hooks: this.#interference,
       });
-      this.#era = era;
-      await era.beginZooKeeper(this.#eraNumber);
-      if (kept !== undefined) kept.tidiedDisks ??= await era.tidiedDisks();
-      await era.beginBrokers(snapshot === undefined);
+      this.#generation = generation;
+      await generation.startZooKeeper(this.#generationNumber);
+      if (kept !== undefined) kept.tidiedDisks ??= await generation.tidiedDisks();
+      await generation.startBrokers(snapshot === undefined);
       if (snapshot === undefined && this.#layout.brokerIds.length === 1) this.#pristine = this.#snapshotNow();
     } finally {
       this.#isRenewing = false;
@@ -360,32 +412,32 @@ export class TestCluster implements AsyncDisposable {
     return new Snapshot({
       disks: this.#machines.copyDisks(),
       layout: this.#layout,
-      era: this.#eraNumber,
+      generation: this.#generationNumber,
       leadMs: this.#machines.time.leadMs,
     });
   }
 
-  async #endEra(): Promise<void> {
-    const era = this.#era;
-    this.#era = undefined;
+  async #endGeneration(): Promise<void> {
+    const generation = this.#generation;
+    this.#generation = undefined;
     this.#interference.reset();
-    await era?.end();
+    await generation?.end();
   }
 
   #inTurn<T>(change: () => Promise<T>): Promise<T> {
     if (this.#closing !== undefined) return Promise.reject(new Error('the cluster is closed'));
     const done = this.#lastChange.then(change);
-    // Its failure goes to its own caller.
+    // The caller receives any error through `done`.
     this.#lastChange = done.catch(() => undefined);
     return done;
   }
 
-  readonly #now = (): Era => {
+  readonly #now = (): ClusterGeneration => {
     this.#started();
     if (this.#closing !== undefined) throw new Error('the cluster is closed');
-    if (this.#era === undefined || this.#isRenewing)
+    if (this.#generation === undefined || this.#isRenewing)
       throw new Error('the cluster is being reset: await that first');
-    return this.#era;
+    return this.#generation;
   };
 
   #started(): Blueprint {

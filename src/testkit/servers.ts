@@ -1,37 +1,37 @@
 import type { ClusterImage } from '../kafka/metadata/cluster-image.ts';
-import { refuseUnknown } from './checks.ts';
-import type { Era } from './era.ts';
-import { SERVERS_PATIENCE } from './inspector.ts';
-import type { MachineName } from './machines.ts';
+import type { ClusterGeneration } from './cluster-generation.ts';
+import { refuseUnknown } from './common/checks.ts';
+import { SERVER_TIMEOUT } from './common/inspector.ts';
+import type { MachineName } from './common/machines.ts';
 
-/** One server of a cluster. It keeps its port and its data through all stops. */
+/** One server of a cluster. It keeps its port and data across restarts. */
 export abstract class TestServer {
   readonly id: number;
   /** `host:port` */
   readonly address: string;
   /** @internal */
-  protected readonly era: () => Era;
+  protected readonly generation: () => ClusterGeneration;
   /** @internal */
   protected readonly name: MachineName;
 
   /** @internal */
-  constructor(era: () => Era, name: MachineName) {
-    const { nodes } = era();
-    // Refuses an id that there is not.
+  constructor(generation: () => ClusterGeneration, name: MachineName) {
+    const { nodes } = generation();
+    // Throws for an unknown id.
     nodes.isRunning(name);
     this.id = name.id;
     this.address = nodes.blueprint.addressOf(name);
-    this.era = era;
+    this.generation = generation;
     this.name = name;
   }
 
   get isRunning(): boolean {
-    return this.era().nodes.isRunning(this.name);
+    return this.generation().nodes.isRunning(this.name);
   }
 
   abstract start(): Promise<void>;
 
-  /** In good order, as after SIGTERM. */
+  /** Stops the server gracefully, as on SIGTERM. */
   abstract stop(): Promise<void>;
 
   async restart(): Promise<void> {
@@ -42,23 +42,23 @@ export abstract class TestServer {
 
 export interface KillOptions {
   /**
-   * With `false` the cluster learns of the death as in production, when the broker's session runs out
-   * (`zookeeper.session.timeout.ms`, 18 s). Default: at once.
+   * With `false`, the cluster detects the crash as in production, when the broker's session expires
+   * (`zookeeper.session.timeout.ms`, 18 s). By default it is detected immediately.
    */
   readonly noticed?: boolean;
 }
 
 export class TestBroker extends TestServer {
   get isController(): boolean {
-    return this.isRunning && this.era().inspector.image.controllerId === this.id;
+    return this.isRunning && this.generation().inspector.image.controllerId === this.id;
   }
 
-  /** Resolves when all brokers know it, and it has caught up with the leaders of its partitions. */
+  /** Starts the broker. Resolves when all brokers know it and its replicas have caught up. */
   async start(): Promise<void> {
-    const { nodes, inspector } = this.era();
+    const { nodes, inspector } = this.generation();
     const { id } = this;
     await nodes.start(this.name);
-    const amiss = (image: ClusterImage): string | undefined => {
+    const findProblem = (image: ClusterImage): string | undefined => {
       if (image.broker(id) === undefined) return 'not all brokers know of it';
       for (const { partitions } of image.topics()) {
         for (const { topic, partition, leader, replicas, isr } of partitions.values()) {
@@ -69,84 +69,87 @@ export class TestBroker extends TestServer {
       }
       return undefined;
     };
-    await inspector.agreed(`broker ${id} should be back`, amiss, SERVERS_PATIENCE);
+    await inspector.agreed(`broker ${id} should be back`, findProblem, SERVER_TIMEOUT);
   }
 
-  /** Hands over what it leads, then stops. Resolves when the others know. */
+  /** Performs a controlled shutdown. Resolves when the other brokers know of it. */
   async stop(): Promise<void> {
-    const era = this.era();
-    await era.nodes.stop(this.name);
-    await this.missed(era);
+    const generation = this.generation();
+    await generation.nodes.stop(this.name);
+    await this.awaitFailover(generation);
   }
 
-  /** As `kill -9`. Resolves when others lead in its place, where they can. */
+  /** Kills the broker, like `kill -9`. Resolves when its partitions have new leaders, where possible. */
   async kill(options: KillOptions = {}): Promise<void> {
     refuseUnknown('kill', options, ['noticed']);
-    const era = this.era();
-    era.nodes.kill(this.name);
-    if (options.noticed !== false) await this.missed(era);
+    const generation = this.generation();
+    generation.nodes.kill(this.name);
+    if (options.noticed !== false) await this.awaitFailover(generation);
   }
 
-  private async missed(era: Era): Promise<void> {
-    const { nodes, inspector } = era;
+  private async awaitFailover(generation: ClusterGeneration): Promise<void> {
+    const { nodes, inspector } = generation;
     const { id } = this;
     if (!nodes.hasQuorum) return;
-    await era.endSessionOf(id);
-    const amiss = (image: ClusterImage): string | undefined => {
+    await generation.endSessionOf(id);
+    const findProblem = (image: ClusterImage): string | undefined => {
       const { controllerId } = image;
-      // A controller that has died unnoticed tells nobody anything.
+      // No metadata updates are sent while the controller's crash is undetected.
       const isHeadless =
         controllerId !== null &&
         controllerId !== id &&
         !nodes.isRunning({ role: 'broker', id: controllerId });
       if (isHeadless && image.broker(controllerId) !== undefined) return undefined;
-      if (image.broker(id) !== undefined) return 'not all brokers know';
+      if (image.broker(id) !== undefined) return 'not all brokers have noticed';
       const canLead = (each: number) =>
         image.broker(each) !== undefined && nodes.isRunning({ role: 'broker', id: each });
       for (const { partitions } of image.topics()) {
         for (const { topic, partition, leader, isr } of partitions.values()) {
-          // A new controller first tells that there is no leader, and then elects one.
+          // A new controller first publishes a partition as leaderless and then elects a leader.
           if (leader === id || (leader < 0 && isr.some(canLead)))
             return `no other broker leads ${topic}-${partition}`;
         }
       }
       return undefined;
     };
-    await inspector.agreed(`broker ${id} should be missed`, amiss, SERVERS_PATIENCE);
+    await inspector.agreed(`broker ${id} should be reported as down`, findProblem, SERVER_TIMEOUT);
   }
 }
 
 export class TestZooKeeper extends TestServer {
-  /** Whether it leads its ensemble, or serves alone. */
+  /** Whether the server is the ensemble's leader or is standalone. */
   get isLeader(): boolean {
-    const mode = this.era().nodes.modeOf(this.id);
+    const mode = this.generation().nodes.modeOf(this.id);
     return mode === 'leader' || mode === 'standalone';
   }
 
-  /** Resolves when it serves, if enough servers run for that. */
+  /** Starts the server. Resolves when it serves requests, if enough servers are running for a quorum. */
   async start(): Promise<void> {
-    const era = this.era();
-    await era.nodes.start(this.name);
-    await this.settled(era);
+    const generation = this.generation();
+    await generation.nodes.start(this.name);
+    await this.settled(generation);
   }
 
-  /** Resolves when the others have a leader, if they are enough. */
+  /** Stops the server. Resolves when the remaining servers have a leader, if they form a quorum. */
   async stop(): Promise<void> {
-    const era = this.era();
-    await era.nodes.stop(this.name);
-    await this.settled(era);
+    const generation = this.generation();
+    await generation.nodes.stop(this.name);
+    await this.settled(generation);
   }
 
-  /** As `kill -9`. Resolves when the others have a leader, if they are enough. */
+  /**
+   * Kills the server, like `kill -9`. Resolves when the remaining servers have a leader, if they form a
+   * quorum.
+   */
   async kill(): Promise<void> {
-    const era = this.era();
-    era.nodes.kill(this.name);
-    await this.settled(era);
+    const generation = this.generation();
+    generation.nodes.kill(this.name);
+    await this.settled(generation);
   }
 
-  private settled({ nodes, inspector }: Era): Promise<void> {
+  private settled({ nodes, inspector }: ClusterGeneration): Promise<void> {
     const all = nodes.blueprint.layout.zookeeperIds;
-    const look = (): string | undefined => {
+    const check = (): string | undefined => {
       const modes = all
         .filter((id) => nodes.isRunning({ role: 'zookeeper', id }))
         .map((id) => nodes.modeOf(id));
@@ -154,6 +157,6 @@ export class TestZooKeeper extends TestServer {
       const isSettled = modes.length <= all.length / 2 || (isLed && !modes.includes(undefined));
       return isSettled ? undefined : `its servers are ${modes.map((mode) => mode ?? 'looking').join(', ')}`;
     };
-    return inspector.waiting.until('ZooKeeper should serve', look, SERVERS_PATIENCE);
+    return inspector.waiting.until('ZooKeeper should serve', check, SERVER_TIMEOUT);
   }
 }

@@ -1,16 +1,16 @@
 import { Consumer } from '../../clients/kafka/consumer/consumer.ts';
-import type { ConsumerRecord } from '../../clients/kafka/consumer/consumer-record.ts';
+import type { ConsumerRecord } from '../../clients/kafka/consumer/state/consumer-record.ts';
 import type { Env } from '../../env/env.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
-import { consumerOptionsFor, loadProperties } from '../client-settings.ts';
-import { JavaError } from '../java-error.ts';
-import { javaPattern } from '../java-pattern.ts';
-import { asJavaError } from '../kafka-failure.ts';
-import { keyValueArgs } from '../key-value-args.ts';
-import { logLine } from '../log-line.ts';
-import { withNetworkWarnings } from '../network-warnings.ts';
+import { keyValueArgs } from '../common/key-value-args.ts';
+import { logLine } from '../common/log-line.ts';
+import { JavaError } from '../java/java-error.ts';
+import { javaPattern } from '../java/java-pattern.ts';
+import { asJavaError } from '../java/kafka-failure.ts';
 import type { ConsoleConsumerOptions } from '../options/kafka-console-consumer.ts';
-import { ToolExit } from '../tool.ts';
+import { consumerOptionsFor, loadProperties } from '../tool/client-settings.ts';
+import { withNetworkWarnings } from '../tool/network-warnings.ts';
+import { ToolExit } from '../tool/tool.ts';
 import { chosenFormatter } from './formatter-options.ts';
 import type { MessageFormatter } from './formatters/message-formatter.ts';
 import { type Interruption, interruption } from './interruption.ts';
@@ -20,10 +20,10 @@ const LOGGER = 'org.apache.kafka.tools.consumer.ConsoleConsumer';
 
 type Usage = (message: string) => ToolExit;
 
-/** Where to begin in the partition of `--partition`. */
+/** The start position in the partition given by `--partition`. */
 type Start = 'earliest' | 'latest' | number;
 
-/** Reads and prints until there is enough; gives the exit code. */
+/** Consumes and prints records until a limit is reached. Resolves to the exit code. */
 export async function runConsoleConsumer(options: ConsoleConsumerOptions, usage: Usage): Promise<number> {
   const env = createNodeEnv({ logLevel: 'silent' });
   const properties = consumerProperties(env, options, usage);
@@ -94,16 +94,17 @@ async function consume(
         console.error(known instanceof JavaError ? known.toTrace() : known);
         return true;
       },
-      left: (records) => giveBack(consumer, records),
+      left: (records) => rewind(consumer, records),
     });
-    // All that was handed out and not given back has been printed: the consumer itself would wait for the next poll.
+    // Every record that was not rewound has been printed. Commit now, because auto-commit would wait for the
+    // next poll.
     if (settings.enableAutoCommit === true) await consumer.commit();
   } finally {
     await consumer.close();
   }
 }
 
-/** Says what to read. */
+/** Subscribes to the topics or assigns the partition. */
 function begin(consumer: Consumer, options: ConsoleConsumerOptions, start: Start): void {
   const topic = options.text('topic');
   const partition = options.number('partition');
@@ -120,8 +121,8 @@ function begin(consumer: Consumer, options: ConsoleConsumerOptions, start: Start
   }
 }
 
-/** What was fetched and not printed is not to be committed. */
-function giveBack(consumer: Consumer, records: readonly ConsumerRecord[]): void {
+/** Seeks back to the unprinted records, so that their offsets are not committed. */
+function rewind(consumer: Consumer, records: readonly ConsumerRecord[]): void {
   const seen = new Set<string>();
   for (const { topic, partition, offset } of records) {
     if (seen.has(`${topic}-${partition}`)) continue;
@@ -150,7 +151,7 @@ function consumerProperties(env: Env, options: ConsoleConsumerOptions, usage: Us
   }
   const [group] = groups;
   properties.set('group.id', group ?? `console-consumer-${env.random.below(100_000)}`);
-  // A group that nobody will use again should not fill the coordinator's memory.
+  // Do not commit for a generated group id, which would only use up the coordinator's memory.
   if (group === undefined && !properties.has('enable.auto.commit'))
     properties.set('enable.auto.commit', 'false');
   return properties;

@@ -1,24 +1,24 @@
-import type { RecordMetadata } from '../../clients/kafka/producer/prepared-record.ts';
 import { Producer } from '../../clients/kafka/producer/producer.ts';
 import type { Sendable } from '../../clients/kafka/producer/producer-options.ts';
-import type { ProducerRecord } from '../../clients/kafka/producer/producer-record.ts';
+import type { RecordMetadata } from '../../clients/kafka/producer/state/prepared-record.ts';
+import type { ProducerRecord } from '../../clients/kafka/producer/state/producer-record.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
-import { ByteLines } from '../byte-lines.ts';
-import { loadProperties, producerOptionsFor } from '../client-settings.ts';
-import { JavaError } from '../java-error.ts';
-import { asRecordsError } from '../kafka-failure.ts';
-import { keyValueArgs } from '../key-value-args.ts';
-import { logLine } from '../log-line.ts';
-import { withNetworkWarnings } from '../network-warnings.ts';
+import { ByteLines } from '../common/byte-lines.ts';
+import { keyValueArgs } from '../common/key-value-args.ts';
+import { logLine } from '../common/log-line.ts';
+import { closeProducer, inputUntil, orAborted } from '../common/sending.ts';
+import { JavaError } from '../java/java-error.ts';
+import { asRecordsError } from '../java/kafka-failure.ts';
 import type { ConsoleProducerOptions } from '../options/kafka-console-producer.ts';
-import { closeProducer, inputUntil, orAborted } from '../sending.ts';
+import { loadProperties, producerOptionsFor } from '../tool/client-settings.ts';
+import { withNetworkWarnings } from '../tool/network-warnings.ts';
 import { interruption } from './interruption.ts';
 import { LineMessageReader } from './line-message-reader.ts';
 
 type ConsoleRecord = ProducerRecord<string, string>;
 type Env = ReturnType<typeof createNodeEnv>;
 
-/** Options that set something of the producer, unless its properties have it and the option was not given. */
+/** Options that map to producer properties. An option's default applies only if the property is not set. */
 const MERGED = [
   ['linger.ms', 'timeout', 'integer'],
   ['acks', 'request-required-acks', 'text'],
@@ -38,7 +38,7 @@ const LINE_READERS = [
   'org.apache.kafka.tools.LineMessageReader',
 ];
 
-/** As `ConsoleProducer.producerProps`. */
+/** Follows `ConsoleProducer.producerProps`. */
 function producerProperties(env: Env, options: ConsoleProducerOptions, servers: string): Map<string, string> {
   const file = options.text('producer.config');
   const properties = file === undefined ? new Map<string, string>() : loadProperties(env, file);
@@ -69,7 +69,7 @@ function createReader(env: Env, options: ConsoleProducerOptions): LineMessageRea
   return new LineMessageReader(properties);
 }
 
-/** Sends lines until the input ends; gives the exit code. */
+/** Sends lines until the input ends. Resolves to the exit code. */
 export async function runConsoleProducer(options: ConsoleProducerOptions, servers: string): Promise<number> {
   const env = createNodeEnv({ logLevel: 'silent' });
   const topic = options.required('topic');
@@ -107,7 +107,7 @@ async function sendLines(
     const record = recordOf(line);
     const sent = producer.send(record);
     if (isSync) await orAborted(inTime(sent), signal);
-    else sent.catch((error: unknown) => tellFailure(record, error));
+    else sent.catch((error: unknown) => logSendFailure(record, error));
     if (!producer.hasRoom) await orAborted(producer.room(), signal);
     prompt();
   };
@@ -119,7 +119,7 @@ async function sendLines(
   for (const line of lines.end()) await send(line.toString('utf8'));
 }
 
-/** What `Future.get` throws. */
+/** Awaits a send and wraps its error like Java's `Future.get`. */
 async function inTime(sent: Promise<RecordMetadata>): Promise<void> {
   try {
     await sent;
@@ -130,8 +130,8 @@ async function inTime(sent: Promise<RecordMetadata>): Promise<void> {
   }
 }
 
-/** As `ErrorLoggingCallback`. */
-function tellFailure({ topic, key, value }: ConsoleRecord, error: unknown): void {
+/** Logs a failed send like `ErrorLoggingCallback`. */
+function logSendFailure({ topic, key, value }: ConsoleRecord, error: unknown): void {
   const size = (text: string | null | undefined) =>
     text === null || text === undefined ? 'null' : `${Buffer.byteLength(text)} bytes`;
   const what = `Error when sending message to topic ${topic} with key: ${size(key)}, value: ${size(value)} with error:`;

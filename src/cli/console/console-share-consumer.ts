@@ -1,16 +1,16 @@
-import type { ConsumerRecord } from '../../clients/kafka/consumer/consumer-record.ts';
+import type { ConsumerRecord } from '../../clients/kafka/consumer/state/consumer-record.ts';
 import type { AcknowledgeType } from '../../clients/kafka/share/acknowledge-type.ts';
 import { ShareConsumer } from '../../clients/kafka/share/share-consumer.ts';
 import type { Env } from '../../env/env.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
-import { loadProperties } from '../client-settings.ts';
-import { JavaError } from '../java-error.ts';
-import { asJavaError } from '../kafka-failure.ts';
-import { keyValueArgs } from '../key-value-args.ts';
-import { logLine } from '../log-line.ts';
-import { withNetworkWarnings } from '../network-warnings.ts';
+import { keyValueArgs } from '../common/key-value-args.ts';
+import { logLine } from '../common/log-line.ts';
+import { JavaError } from '../java/java-error.ts';
+import { asJavaError } from '../java/kafka-failure.ts';
 import type { ConsoleShareConsumerOptions } from '../options/kafka-console-share-consumer.ts';
-import type { ToolExit } from '../tool.ts';
+import { loadProperties } from '../tool/client-settings.ts';
+import { withNetworkWarnings } from '../tool/network-warnings.ts';
+import type { ToolExit } from '../tool/tool.ts';
 import { chosenFormatter } from './formatter-options.ts';
 import type { MessageFormatter } from './formatters/message-formatter.ts';
 import { interruption } from './interruption.ts';
@@ -21,7 +21,7 @@ const LOGGER = 'org.apache.kafka.tools.consumer.ConsoleShareConsumer';
 
 type Usage = (message: string) => ToolExit;
 
-/** Reads, prints and acknowledges until there is enough; gives the exit code. */
+/** Consumes, prints and acknowledges records until a limit is reached. Resolves to the exit code. */
 export async function runConsoleShareConsumer(
   options: ConsoleShareConsumerOptions,
   usage: Usage,
@@ -44,14 +44,14 @@ export async function runConsoleShareConsumer(
   try {
     await consume(env, options, { properties, formatter }, interrupted.signal);
   } catch (error) {
-    tell('Unknown error when running consumer: ', error);
+    logError('Unknown error when running consumer: ', error);
     exitCode = 1;
   }
   if (options.has('enable-systest-events')) console.log('shutdown_complete');
   return interrupted.exitCode ?? exitCode;
 }
 
-function tell(message: string, error: unknown): void {
+function logError(message: string, error: unknown): void {
   const known = asJavaError(error);
   logLine('ERROR', message, LOGGER);
   console.error(known instanceof JavaError ? known.toTrace() : known);
@@ -92,7 +92,7 @@ async function consume(
       printed: (record) => consumer.acknowledge(record, type),
       unprintable: (record, error) => {
         if (!options.has('reject-message-on-error')) return false;
-        tell('Error processing message, rejecting this message: ', error);
+        logError('Error processing message, rejecting this message: ', error);
         consumer.acknowledge(record, 'reject');
         return true;
       },

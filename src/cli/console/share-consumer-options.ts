@@ -1,10 +1,10 @@
 import type { ShareConsumerOptions } from '../../clients/kafka/share/share-options.ts';
-import { consumerOptionsFor } from '../client-settings.ts';
+import { consumerOptionsFor } from '../tool/client-settings.ts';
 
 const MODES = ['implicit', 'explicit'] as const;
 const ACQUIRE_MODES = ['batch_optimized', 'record_limit'] as const;
 
-/** The options of a tool's share consumer. Throws JavaError and ConfigError. */
+/** Builds the options of a tool's share consumer. Throws JavaError and ConfigError. */
 export async function shareConsumerOptionsFor(
   properties: ReadonlyMap<string, string>,
 ): Promise<ShareConsumerOptions> {

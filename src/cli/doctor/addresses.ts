@@ -8,21 +8,21 @@ export interface Address {
 
 const CONNECT_LIMIT_MS = 5000;
 
-/** Why an address cannot be reached from here, and what to do; undefined for one that can. */
+/** The reason why an address is unreachable, and the remedy. */
 export interface Unreachable {
   readonly reason: string;
   readonly remedy: string;
 }
 
-/** Looks up and connects to an address. */
+/** Resolves and connects to an address. Returns undefined on success. */
 export async function reach(env: Env, { host, port }: Address): Promise<Unreachable | undefined> {
   let found: readonly string[];
   try {
     found = await env.net.resolve(host);
   } catch (error) {
     return {
-      reason: `the name ${host} is not known here (${codeOf(error)})`,
-      remedy: `put ${host} into DNS or the hosts file of this machine, or use a name that is known here`,
+      reason: `cannot resolve ${host} (${codeOf(error)})`,
+      remedy: `add ${host} to DNS or this machine's hosts file, or use a name that resolves`,
     };
   }
   try {
@@ -42,7 +42,7 @@ export function codeOf(error: unknown): string {
   return error instanceof Error && 'code' in error ? String(error.code) : String(error);
 }
 
-/** One line on an address that does not connect: the cause, and what to do. */
+/** Formats a connection failure as one line with the cause and remedy. */
 export function unreachableText({ host, port }: Address, error: unknown): string {
   return `${host}:${port} does not connect (${codeOf(error)}): ${remedyOf(error)}`;
 }
@@ -50,18 +50,18 @@ export function unreachableText({ host, port }: Address, error: unknown): string
 function remedyOf(error: unknown): string {
   switch (codeOf(error)) {
     case 'ECONNREFUSED':
-      return 'nothing listens there: start the server, or check port and interface of its listeners';
+      return 'nothing listens there: start the server, or check the port and interface of its listeners';
     case 'ETIMEDOUT':
       return 'packets are dropped on the way: check firewalls, security groups and the port mapping of containers';
     case 'EHOSTUNREACH':
     case 'ENETUNREACH':
-      return 'there is no route to that network: the address is one of another network, such as that of containers';
+      return 'there is no route to that network: the address may be internal to a container network';
     default:
       return 'check address, network and firewalls';
   }
 }
 
-/** The bootstrap servers: whether they can be looked up and connected to. */
+/** Checks that the bootstrap servers resolve and accept connections. */
 export async function checkAddresses(env: Env, addresses: readonly Address[]): Promise<Finding[]> {
   return Promise.all(
     addresses.map(async (address): Promise<Finding> => {

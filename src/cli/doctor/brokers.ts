@@ -3,8 +3,8 @@ import { Admin } from '../../clients/kafka/admin/admin.ts';
 import { Cluster } from '../../clients/kafka/cluster/cluster.ts';
 import type { BrokerNode, ClusterMetadata } from '../../clients/kafka/cluster/cluster-metadata.ts';
 import type { ClusterOptions } from '../../clients/kafka/cluster/cluster-options.ts';
-import { KafkaError } from '../../clients/kafka/kafka-error.ts';
-import { askForVersions } from '../../clients/kafka/network/api-versions.ts';
+import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
+import { apiVersionsRequestBody } from '../../clients/kafka/network/api-versions.ts';
 import { AuthenticationError } from '../../clients/kafka/network/authentication-error.ts';
 import type { Env } from '../../env/env.ts';
 import { apis } from '../../wire/kafka/apis.ts';
@@ -14,10 +14,7 @@ import { type Finding, shortList } from './finding.ts';
 
 const addressOf = ({ host, port }: BrokerNode) => `${host}:${port}`;
 
-/**
- * The advertised listeners from here: what metadata tells clients to connect to must connect, and be the broker that it
- * is said to be.
- */
+/** Checks that each advertised listener is reachable from here and leads to the right broker. */
 export async function checkBrokers(
   env: Env,
   options: ClusterOptions,
@@ -43,16 +40,18 @@ async function checkBroker(
   if (unreachable !== undefined) {
     const isHidden = isLoopback(broker.host) && !bootstrap.some(({ host }) => isLoopback(host));
     const remedy = isHidden
-      ? `advertised.listeners of broker ${broker.id} names its own machine: set it to an address that clients can reach`
+      ? `advertised.listeners of broker ${broker.id} is a loopback address: set it to an address that clients can reach`
       : `${unreachable.remedy}; advertised.listeners of broker ${broker.id} must name an address that clients can reach`;
     return [{ check: 'brokers', verdict: 'problem', message: `${name}: ${unreachable.reason}`, remedy }];
   }
-  const foreign = await whoAnswers(env, options, broker, clusterId);
-  return [foreign ?? { check: 'brokers', verdict: 'ok', message: `${name}, answers as that broker` }];
+  const foreign = await checkIdentity(env, options, broker, clusterId);
+  return [
+    foreign ?? { check: 'brokers', verdict: 'ok', message: `${name}, responds with the expected broker ID` },
+  ];
 }
 
-/** A finding when the one who answers at a broker's address is somebody else. */
-async function whoAnswers(
+/** Returns a finding if a broker's address leads to another broker or cluster. */
+async function checkIdentity(
   env: Env,
   options: ClusterOptions,
   broker: BrokerNode,
@@ -72,7 +71,7 @@ async function whoAnswers(
     if (there.clusterId !== clusterId) {
       return problem(`${address} belongs to cluster ${there.clusterId}, not to ${clusterId}`, check);
     }
-    // Only the broker itself tells its configuration: another one refuses the id.
+    // Only the broker itself can describe its config. Any other broker rejects the id.
     const name = String(broker.id);
     await admin.describeConfigs([{ type: 'BROKER', name, keys: ['broker.id'] }]);
     return undefined;
@@ -83,10 +82,10 @@ async function whoAnswers(
     if (error.code === 'INVALID_REQUEST')
       return problem(`${address} is another broker: ${error.message}`, check);
     if (error.code.endsWith('AUTHORIZATION_FAILED')) {
-      const message = `broker ${broker.id}: ${address} answers, but this user may not ask who it is`;
+      const message = `broker ${broker.id}: ${address} responds, but this user is not authorized to verify its broker ID`;
       return { check: 'brokers', verdict: 'unknown', message };
     }
-    return problem(`${address} connects and does not answer: ${error.message}`, check);
+    return problem(`${address} accepts connections but does not respond: ${error.message}`, check);
   }
 }
 
@@ -105,7 +104,7 @@ function duplicateAddresses(brokers: readonly BrokerNode[]): Finding[] {
     }));
 }
 
-/** Whether there is a controller. */
+/** Checks that the cluster has a controller. */
 export function checkController(metadata: ClusterMetadata): Finding {
   const { controllerId, brokers } = metadata;
   if (brokers.has(controllerId)) {
@@ -115,13 +114,12 @@ export function checkController(metadata: ClusterMetadata): Finding {
     check: 'controller',
     verdict: 'problem',
     message:
-      'no broker is the controller: topics cannot be created, and no leader is elected when a broker goes',
-    remedy:
-      'look into the logs of the brokers for their connection to ZooKeeper, and at the node /controller there',
+      'no broker is the controller: topics cannot be created, and no leader is elected when a broker fails',
+    remedy: 'check the broker logs for ZooKeeper connection errors, and check the /controller znode',
   };
 }
 
-/** Whether all brokers serve the same versions of the same APIs, as they do but during an upgrade. */
+/** Checks that all brokers support the same API versions, which should differ only during an upgrade. */
 export async function checkVersions(
   env: Env,
   options: ClusterOptions,
@@ -146,11 +144,11 @@ async function versionsOf(cluster: Cluster, id: number): Promise<Map<number, str
     const { apiKeys } = await cluster.request(
       id,
       { request: ApiVersionsRequest, response: ApiVersionsResponse },
-      askForVersions,
+      apiVersionsRequestBody,
     );
     return new Map(apiKeys.map((api) => [api.apiKey, `${api.minVersion}-${api.maxVersion}`]));
   } catch (error) {
-    // That it cannot be asked is a finding of its own.
+    // An unreachable broker is reported by another check.
     if (error instanceof KafkaError) return undefined;
     throw error;
   }
@@ -158,7 +156,7 @@ async function versionsOf(cluster: Cluster, id: number): Promise<Map<number, str
 
 export function compareVersions(served: ReadonlyMap<number, ReadonlyMap<number, string>>): Finding {
   if (served.size === 0) {
-    return { check: 'versions', verdict: 'unknown', message: 'no broker tells which APIs it serves' };
+    return { check: 'versions', verdict: 'unknown', message: 'no broker reported its API versions' };
   }
   const keys = new Set([...served.values()].flatMap((versions) => [...versions.keys()]));
   const mixed = [...keys].filter(
@@ -173,7 +171,6 @@ export function compareVersions(served: ReadonlyMap<number, ReadonlyMap<number, 
     check: 'versions',
     verdict: 'warning',
     message: `brokers serve different versions of ${shortList(names)}`,
-    remedy:
-      'bring all brokers to the same version, and set inter.broker.protocol.version to it when all run it',
+    remedy: 'upgrade all brokers to the same version, then set inter.broker.protocol.version to that version',
   };
 }

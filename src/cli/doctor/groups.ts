@@ -1,16 +1,16 @@
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import type { GroupListing } from '../../clients/kafka/admin/group-description.ts';
-import { KafkaError } from '../../clients/kafka/kafka-error.ts';
+import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { type Finding, shortList } from './finding.ts';
 
-/** Reports the groups of KIP-848, which need preparation before a move to Apache 3.9. */
+/** Reports KIP-848 groups, which need preparation before a migration to Apache Kafka 3.9. */
 export async function checkGroups(admin: Admin): Promise<Finding[]> {
   const listings = [...(await admin.listGroups().settled()).values()];
-  // A broker that does not respond has a finding of its own.
-  return judgeGroups(listings.flatMap((listing) => (listing instanceof KafkaError ? [] : listing)));
+  // An unresponsive broker is reported by another check.
+  return groupFindings(listings.flatMap((listing) => (listing instanceof KafkaError ? [] : listing)));
 }
 
-export function judgeGroups(groups: readonly GroupListing[]): Finding[] {
+export function groupFindings(groups: readonly GroupListing[]): Finding[] {
   const ids = groups.filter(({ type }) => type?.toLowerCase() === 'consumer').map(({ groupId }) => groupId);
   if (ids.length === 0) return [];
   return [

@@ -1,16 +1,15 @@
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import { minIsrOf, type PartitionTrouble, troubleOf } from '../../clients/kafka/admin/partition-trouble.ts';
 import type { TopicDescription } from '../../clients/kafka/admin/topic-description.ts';
-import { KafkaError } from '../../clients/kafka/kafka-error.ts';
+import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { type Finding, shortList } from './finding.ts';
 
 const REMEDIES: Readonly<Record<PartitionTrouble, string>> = {
   offline:
-    'start the brokers that hold replicas of them; nothing can be written or read until one in sync is back',
-  'under-min-isr':
-    'producers with acks=all are refused: start the missing brokers, or look why they lag behind',
+    'start the brokers that hold their replicas; these partitions are unavailable until an in-sync replica is back',
+  'under-min-isr': 'producers with acks=all are refused: start the missing brokers, or check why they lag',
   'under-replicated':
-    'start the missing brokers, or look into their logs for why they do not catch up (disk, network)',
+    'start the missing brokers, or check their logs for why they do not catch up (disk, network)',
 };
 
 const WORDS: Readonly<Record<PartitionTrouble, string>> = {
@@ -19,7 +18,7 @@ const WORDS: Readonly<Record<PartitionTrouble, string>> = {
   'under-replicated': 'under-replicated',
 };
 
-/** Partitions that are offline or lack replicas, and topics that one broker can take away. */
+/** Reports offline and under-replicated partitions, and topics that cannot tolerate a broker failure. */
 export async function checkPartitions(admin: Admin, brokerIds: readonly number[]): Promise<Finding[]> {
   const topics = [...(await admin.listTopics({ includeInternal: true })).values()];
   const minIsr = await minIsrOfTopics(admin, topics);
@@ -28,7 +27,7 @@ export async function checkPartitions(admin: Admin, brokerIds: readonly number[]
   for (const topic of topics) {
     for (const partition of topic.partitions) {
       count++;
-      // Each partition is named once, under the worst of its troubles.
+      // List each partition once, under its worst problem.
       const worst = troubleOf(partition, minIsr.get(topic.name) ?? 1).at(-1);
       if (worst === undefined) continue;
       const name = `${topic.name}-${partition.partition}`;
@@ -54,7 +53,7 @@ export async function checkPartitions(admin: Admin, brokerIds: readonly number[]
   ];
 }
 
-/** Brokers that hold replicas and are not there. */
+/** Reports brokers that have replicas but are not running. */
 export function missingBrokers(
   topics: readonly Pick<TopicDescription, 'partitions'>[],
   brokerIds: readonly number[],
@@ -66,8 +65,8 @@ export function missingBrokers(
   return [...counts].map(([id, count]) => ({
     check: 'brokers',
     verdict: 'problem',
-    message: `broker ${id} is not there, and holds replicas of ${count} partitions`,
-    remedy: 'start it; or, when it will not come back, move them with kafka-reassign-partitions.sh',
+    message: `broker ${id} is offline and holds replicas of ${count} partitions`,
+    remedy: 'start it, or if it will not come back, move its replicas with kafka-reassign-partitions.sh',
   }));
 }
 
@@ -89,7 +88,7 @@ async function minIsrOfTopics(
   );
 }
 
-/** Topics whose replicas do not survive, or do not serve without, one broker. */
+/** Reports topics that lose data or availability if one broker fails. */
 export function fragileTopics(
   topics: readonly Pick<TopicDescription, 'name' | 'partitions'>[],
   minIsr: ReadonlyMap<string, number>,
@@ -107,7 +106,7 @@ export function fragileTopics(
     findings.push({
       check: 'partitions',
       verdict: 'warning',
-      message: `${single.length} topics have one replica, and go with their broker: ${shortList(single)}`,
+      message: `${single.length} topics have one replica and become unavailable if their broker fails: ${shortList(single)}`,
       remedy: 'raise their replication factor with kafka-reassign-partitions.sh',
     });
   }
@@ -116,7 +115,7 @@ export function fragileTopics(
       check: 'partitions',
       verdict: 'warning',
       message: `${strict.length} topics need all their replicas for acks=all: ${shortList(strict)}`,
-      remedy: 'lower min.insync.replicas below the replication factor, so that one broker may be away',
+      remedy: 'lower min.insync.replicas below the replication factor, so that one broker can be down',
     });
   }
   return findings;

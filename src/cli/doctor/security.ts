@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { type ClusterOptions, clusterSettings } from '../../clients/kafka/cluster/cluster-options.ts';
-import { KafkaError } from '../../clients/kafka/kafka-error.ts';
+import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { AuthenticationError } from '../../clients/kafka/network/authentication-error.ts';
 import { BrokerConnection } from '../../clients/kafka/network/broker-connection.ts';
 import type { BrokerSecurity } from '../../clients/kafka/network/broker-security.ts';
@@ -17,18 +17,21 @@ import type { Finding, Verdict } from './finding.ts';
 
 const LIMIT_MS = 5000;
 const DAY_MS = 86_400_000;
-/** A certificate that ends within so many days is worth a warning. */
+/** Warn about certificates that expire within this many days. */
 const SOON_DAYS = 14;
 const HANDSHAKE = { request: SaslHandshakeRequest, response: SaslHandshakeResponse };
 
-/** What a port asks of its clients, as far as it shows without a login. */
+/** A port's security protocol, as far as it can be detected without authenticating. */
 interface Port {
   readonly hasTls: boolean;
-  /** Undefined where it does not talk to this client; empty without SASL. */
+  /** Undefined if the port rejects this client. Empty if it does not use SASL. */
   readonly mechanisms: readonly string[] | undefined;
 }
 
-/** TLS and SASL at bootstrap servers that connect. Of a plain client at a plain port nothing is said. */
+/**
+ * Checks TLS and SASL on the reachable bootstrap servers. Reports nothing if both client and port use
+ * PLAINTEXT.
+ */
 export async function checkSecurity(env: Env, options: ClusterOptions): Promise<Finding[]> {
   const source = securitySource(env, options);
   try {
@@ -59,7 +62,7 @@ class Probe {
 
   async run(): Promise<Finding[]> {
     const { tls, login } = this.security;
-    const port = await this.lookAtPort();
+    const port = await this.probePort();
     if (port === undefined) return [];
     const { hasTls, mechanisms } = port;
     const hasSasl = mechanisms === undefined ? login !== undefined : mechanisms.length > 0;
@@ -71,31 +74,37 @@ class Probe {
       return [this.finding('problem', `speaks ${spoken}${logins}, and this client ${ours}`, remedy)];
     }
     if (theirs === 'PLAINTEXT') return [];
-    const session = hasTls ? await this.shakeHands() : undefined;
-    return [await this.getIn(ours), ...(session === undefined ? [] : this.judgeCertificate(session))];
+    const session = hasTls ? await this.handshake() : undefined;
+    return [
+      await this.checkAuthentication(ours),
+      ...(session === undefined ? [] : this.checkCertificate(session)),
+    ];
   }
 
-  /** Undefined where no broker seems to be. What this client would speak is tried first: brokers log the other. */
-  private async lookAtPort(): Promise<Port | undefined> {
+  /**
+   * Returns undefined if no broker is detected. The client's own protocol is tried first, because brokers log
+   * mismatches.
+   */
+  private async probePort(): Promise<Port | undefined> {
     const { tls } = this.security;
-    const believing = { context: tls?.context ?? tlsContext(this.env, {}), verifies: 'nothing' } as const;
+    const unverified = { context: tls?.context ?? tlsContext(this.env, {}), verifies: 'nothing' } as const;
     for (const hasTls of [tls !== undefined, tls === undefined]) {
       try {
-        return { hasTls, mechanisms: await this.mechanismsAt(hasTls ? believing : undefined) };
+        return { hasTls, mechanisms: await this.mechanismsAt(hasTls ? unverified : undefined) };
       } catch (error) {
         if (!(error instanceof NetworkError)) throw error;
         const isOfProtocol = error instanceof OtherProtocolError || error instanceof AuthenticationError;
         if (error.kind === 'unreachable' && !isOfProtocol) return undefined;
         const isAlert = error.cause instanceof TlsError && error.cause.kind === 'refused';
         if (isAlert) return { hasTls, mechanisms: undefined };
-        if (hasTls && (await this.shakeHands(believing)) !== undefined)
+        if (hasTls && (await this.handshake(unverified)) !== undefined)
           return { hasTls, mechanisms: undefined };
       }
     }
     return undefined;
   }
 
-  /** A broker names its mechanisms to whoever asks for one that it does not have. */
+  /** A broker lists its mechanisms in the SaslHandshake response, even for an unsupported mechanism. */
   private async mechanismsAt(tls: BrokerSecurity['tls']): Promise<readonly string[]> {
     const connection = await this.connect({ tls });
     try {
@@ -108,7 +117,7 @@ class Probe {
     }
   }
 
-  private async getIn(protocol: string): Promise<Finding> {
+  private async checkAuthentication(protocol: string): Promise<Finding> {
     const { tls, login } = this.security;
     try {
       const connection = await this.connect(this.security);
@@ -117,15 +126,16 @@ class Probe {
       if (error instanceof AuthenticationError)
         return this.finding('problem', `${error.reason} (${error.code})`, error.remedy);
       if (!(error instanceof NetworkError)) throw error;
-      const remedy = 'see the log of the broker: it may not take the certificate of this client, or miss one';
-      return this.finding('problem', `ends the connection: ${error.message}`, tls && remedy);
+      const remedy =
+        "check the broker log: the broker may require a client certificate, or may not trust this client's";
+      return this.finding('problem', `closes the connection: ${error.message}`, tls && remedy);
     }
-    const lets = `lets this client in by ${protocol}${login === undefined ? '' : ` with ${login.mechanism}`}`;
+    const lets = `accepts this client over ${protocol}${login === undefined ? '' : ` with ${login.mechanism}`}`;
     if (tls === undefined && login?.mechanism.startsWith('SCRAM') === false)
       return this.finding(
         'warning',
-        `${lets}, whose secret travels in the clear`,
-        'use a listener of SASL_SSL',
+        `${lets}, which sends credentials unencrypted`,
+        'use a SASL_SSL listener',
       );
     if (tls === undefined || tls.verifies === 'host') return this.finding('ok', lets);
     return tls.verifies === 'chain'
@@ -136,17 +146,17 @@ class Probe {
         )
       : this.finding(
           'warning',
-          `${lets}, which takes any certificate`,
+          `${lets}, which accepts any certificate`,
           'remove enable.ssl.certificate.verification',
         );
   }
 
-  private judgeCertificate({ version, certificates: [own] }: TlsSession): Finding[] {
+  private checkCertificate({ version, certificates: [own] }: TlsSession): Finding[] {
     if (own === undefined) return [];
     const { subject = '', issuer = '', subjectAltName, validTo } = new X509Certificate(own);
     const endMs = Date.parse(validTo);
     const line = (name: string) => name.split('\n').reverse().join(',');
-    const shows = `shows by ${version} the certificate ${line(subject)} for ${subjectAltName ?? 'no other names'}, signed by ${line(issuer)}`;
+    const shows = `uses ${version} with the certificate ${line(subject)} for ${subjectAltName ?? 'no other names'}, signed by ${line(issuer)}`;
     const until = `${shows}, valid until ${new Date(endMs).toISOString().slice(0, 10)}`;
     const isEnding = endMs - this.env.clock.nowMs() < SOON_DAYS * DAY_MS;
     return [
@@ -156,8 +166,8 @@ class Probe {
     ];
   }
 
-  /** Whatever the certificate is; undefined where the handshake fails all the same. */
-  private async shakeHands(tls = this.security.tls): Promise<TlsSession | undefined> {
+  /** Performs a TLS handshake without verifying the certificate. Returns undefined if it still fails. */
+  private async handshake(tls = this.security.tls): Promise<TlsSession | undefined> {
     try {
       const to = { ...this.address, timeoutMs: LIMIT_MS };
       const socket = await openSocket(this.env, to, tls && { context: tls.context, verifies: 'nothing' });

@@ -1,18 +1,18 @@
 import { parseJson } from '../../base/json.ts';
 import type { ClusterMetadata } from '../../clients/kafka/cluster/cluster-metadata.ts';
-import type { ZooKeeperClient } from '../../clients/zookeeper/zookeeper-client.ts';
-import { isZooKeeperError } from '../../clients/zookeeper/zookeeper-error.ts';
+import type { ZooKeeperClient } from '../../clients/zookeeper/core/zookeeper-client.ts';
+import { isZooKeeperError } from '../../clients/zookeeper/core/zookeeper-error.ts';
 import type { Clock } from '../../env/clock.ts';
 import type { Finding } from './finding.ts';
 
 const SLACK_MS = 1000;
 const PROBLEM_MS = 60_000;
-/** Registering takes as long as a busy broker and ensemble need. */
+/** Allows for slow registration on a busy broker or ensemble. */
 const REGISTRATION_SLACK_MS = 5000;
 
 const SYNCHRONISE = 'synchronise the clocks of all machines (NTP, chrony)';
 
-/** What ZooKeeper holds of the cluster must be what the brokers say. */
+/** Checks that the cluster state in ZooKeeper matches the brokers' metadata. */
 export async function compareWithZooKeeper(
   client: ZooKeeperClient,
   metadata: ClusterMetadata,
@@ -20,12 +20,12 @@ export async function compareWithZooKeeper(
   const findings: Finding[] = [];
   const clusterId = await json(client, '/cluster/id', 'id');
   if (clusterId === undefined) {
-    const remedy = 'give the chroot of zookeeper.connect behind the servers, such as host:2181/kafka';
-    const message = 'there is no Kafka below this place in ZooKeeper (/cluster/id)';
+    const remedy = 'append the chroot from zookeeper.connect to the server list, such as host:2181/kafka';
+    const message = 'there is no Kafka cluster at this ZooKeeper path (/cluster/id is missing)';
     return [{ check: 'brokers', verdict: 'problem', message, remedy }];
   }
   if (clusterId !== metadata.clusterId) {
-    const message = `ZooKeeper knows cluster ${String(clusterId)}, the brokers are of ${metadata.clusterId}`;
+    const message = `ZooKeeper has cluster ID ${String(clusterId)}, but the brokers report ${metadata.clusterId}`;
     return [
       { check: 'brokers', verdict: 'problem', message, remedy: 'correct --zookeeper or --bootstrap-server' },
     ];
@@ -35,13 +35,13 @@ export async function compareWithZooKeeper(
   const stale = [...metadata.brokers.keys()].filter((id) => !registered.includes(id));
   if (missing.length + stale.length > 0) {
     const message = `ZooKeeper has brokers ${registered.join(', ')}, metadata has ${[...metadata.brokers.keys()].join(', ')}`;
-    const remedy = 'brokers may be starting or going: ask again; else restart the controller';
+    const remedy = 'brokers may be starting or stopping: retry, and restart the controller if this persists';
     findings.push({ check: 'brokers', verdict: 'warning', message, remedy });
   }
   const controller = await json(client, '/controller', 'brokerid');
   if (controller !== undefined && controller !== metadata.controllerId) {
-    const message = `ZooKeeper has broker ${String(controller)} as controller, the brokers ${metadata.controllerId}`;
-    const remedy = 'the controller may be moving: ask again';
+    const message = `ZooKeeper has broker ${String(controller)} as controller, but the brokers report ${metadata.controllerId}`;
+    const remedy = 'a controller election may be in progress: retry';
     findings.push({ check: 'controller', verdict: 'warning', message, remedy });
   }
   return findings;
@@ -61,8 +61,8 @@ async function json(client: ZooKeeperClient, path: string, key: string): Promise
 }
 
 /**
- * The clock of each broker against that of ZooKeeper: a broker writes its time into its registration, which ZooKeeper
- * stamps with its own. Of the moment at which the broker came; nothing is written for it.
+ * Compares each broker's clock with ZooKeeper's, using the timestamp in its registration and that znode's
+ * ctime. This shows the skew at registration time and needs no write.
  */
 export async function compareBrokerClocks(client: ZooKeeperClient): Promise<Finding[]> {
   const findings: Finding[] = [];
@@ -72,14 +72,14 @@ export async function compareBrokerClocks(client: ZooKeeperClient): Promise<Find
     const stat = await client.exists(path);
     if (stat === null || !Number.isFinite(timestamp)) continue;
     findings.push(
-      judgeClock(`broker ${id}`, 'ZooKeeper', timestamp - Number(stat.ctime), REGISTRATION_SLACK_MS),
+      checkClockSkew(`broker ${id}`, 'ZooKeeper', timestamp - Number(stat.ctime), REGISTRATION_SLACK_MS),
     );
   }
   return findings;
 }
 
 /** `aheadMs` is how far the first clock is ahead of the second. */
-export function judgeClock(a: string, b: string, aheadMs: number, slackMs = SLACK_MS): Finding {
+export function checkClockSkew(a: string, b: string, aheadMs: number, slackMs = SLACK_MS): Finding {
   const apart = Math.abs(aheadMs);
   if (apart <= slackMs)
     return { check: 'clocks', verdict: 'ok', message: `the clocks of ${a} and ${b} agree` };
@@ -92,8 +92,8 @@ export function judgeClock(a: string, b: string, aheadMs: number, slackMs = SLAC
 }
 
 /**
- * Our clock against ZooKeeper's: the word `cons` tells when it took our connection, by its clock. `probe` creates an
- * ephemeral node instead, for servers that do not allow the word.
+ * Compares the local clock with ZooKeeper's, using the connection time from the `cons` command. If `cons` is
+ * not allowed, `probe` creates an ephemeral znode instead.
  */
 export async function compareOwnClock(
   client: ZooKeeperClient,
@@ -102,7 +102,8 @@ export async function compareOwnClock(
 ): Promise<Finding> {
   const { connectedAtMs, cons, probe } = from;
   const established = establishedAtMs(cons ?? '');
-  if (established !== undefined) return judgeClock('this machine', 'ZooKeeper', connectedAtMs - established);
+  if (established !== undefined)
+    return checkClockSkew('this machine', 'ZooKeeper', connectedAtMs - established);
   if (!probe) {
     return {
       check: 'clocks',
@@ -117,10 +118,14 @@ export async function compareOwnClock(
   const afterMs = clock.nowMs();
   const stat = await client.exists(path);
   await client.delete(path);
-  return judgeClock('this machine', 'ZooKeeper', (beforeMs + afterMs) / 2 - Number(stat?.ctime ?? afterMs));
+  return checkClockSkew(
+    'this machine',
+    'ZooKeeper',
+    (beforeMs + afterMs) / 2 - Number(stat?.ctime ?? afterMs),
+  );
 }
 
-/** When the youngest connection with a session began, by the server's clock. */
+/** Returns when the newest connection with a session was established, by the server's clock. */
 export function establishedAtMs(cons: string): number | undefined {
   const times = [...cons.matchAll(/sid=0x[0-9a-f]+,[^)]*?\best=(\d+)/g)].map(([, time]) => Number(time));
   return times.length === 0 ? undefined : Math.max(...times);

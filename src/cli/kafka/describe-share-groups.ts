@@ -12,7 +12,7 @@ import {
 
 const byText = (a: string, b: string): number => Number(a > b) - Number(a < b);
 
-/** Prints share groups by their offsets, by `--members` or by `--state`. */
+/** Prints the offsets, `--members` or `--state` of share groups. */
 export async function describeShareGroups(command: ShareGroupCommand): Promise<void> {
   const { options, admin, timeoutMs } = command;
   const groupIds = options.has('all-groups')
@@ -20,7 +20,7 @@ export async function describeShareGroups(command: ShareGroupCommand): Promise<v
     : [...new Set(options.all('group'))];
   const described = await inFuture(admin.describeShareGroups(groupIds, { timeoutMs }));
   const groups = [...described.values()].sort((a, b) => byText(a.groupId, b.groupId));
-  // The columns of `--verbose` stand before the last ones.
+  // The `--verbose` columns come before the last ones.
   const verbose = <T>(...cells: T[]): T[] => (options.has('verbose') ? cells : []);
   for (const group of groups) {
     if (options.has('members')) printMembers(group, verbose);
@@ -29,10 +29,10 @@ export async function describeShareGroups(command: ShareGroupCommand): Promise<v
   }
 }
 
-/** The cells with `--verbose`, else none. */
+/** Returns the cells with `--verbose`, and none otherwise. */
 type Verbose = <T>(...cells: T[]) => T[];
 
-function sayIfIdle({ groupId, state }: ShareGroupDescription): void {
+function reportIfInactive({ groupId, state }: ShareGroupDescription): void {
   if (state === 'Dead') printError(`Share group '${groupId}' does not exist.`);
   else if (state === 'Empty') console.error(`\nShare group '${groupId}' has no active members.`);
 }
@@ -56,7 +56,7 @@ function printOffsets(groupId: string, offsets: ShareGroupOffset[], verbose: Ver
 }
 
 function printState(group: ShareGroupDescription, verbose: Verbose): void {
-  sayIfIdle(group);
+  reportIfInactive(group);
   const { groupId, state, groupEpoch, assignmentEpoch, members } = group;
   const { host = '', port = -1, id = -1 } = group.coordinator ?? {};
   const coordinator = `${host}:${port}  (${id})`;
@@ -70,7 +70,7 @@ function printState(group: ShareGroupDescription, verbose: Verbose): void {
 }
 
 function printMembers(group: ShareGroupDescription, verbose: Verbose): void {
-  sayIfIdle(group);
+  reportIfInactive(group);
   if (group.members.length === 0) return;
   const members = group.members.toSorted((a, b) => byText(a.memberId, b.memberId));
   const names = (['memberId', 'clientHost', 'clientId'] as const).map((key) =>

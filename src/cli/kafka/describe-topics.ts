@@ -1,10 +1,10 @@
+import { stringHashOrder } from '../../base/java-hash.ts';
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import type { ConfigEntry } from '../../clients/kafka/admin/config-entry.ts';
 import type { OngoingReassignment } from '../../clients/kafka/admin/reassignments.ts';
 import type { PartitionDescription, TopicDescription } from '../../clients/kafka/admin/topic-description.ts';
 import type { TopicSelection } from '../../clients/kafka/admin/topics.ts';
-import { isKafkaError } from '../../clients/kafka/kafka-error.ts';
-import { stringHashOrder } from '../java-hash-order.ts';
+import { isKafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import type { TopicsOptions } from '../options/kafka-topics.ts';
 
 const NO_TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAAAA';
@@ -13,11 +13,11 @@ interface Described {
   readonly topic: TopicDescription;
   readonly entries: readonly ConfigEntry[];
   readonly liveBrokers: ReadonlySet<number>;
-  /** Reassignments under way, by `topic-partition`. */
+  /** Reassignments in progress, by `topic-partition`. */
   readonly reassignments: ReadonlyMap<string, OngoingReassignment>;
 }
 
-/** Prints topics with their partitions, or those of them that the options ask for. */
+/** Prints topics and their partitions, filtered by the options. */
 export async function describeTopics(
   admin: Admin,
   options: TopicsOptions,
@@ -58,14 +58,14 @@ async function ongoingReassignments(
   try {
     return await admin.listPartitionReassignments({ partitions });
   } catch (error) {
-    const isUntold =
+    const isUnavailable =
       isKafkaError(error, 'UNSUPPORTED') || isKafkaError(error, 'CLUSTER_AUTHORIZATION_FAILED');
-    if (!isUntold) throw error;
+    if (!isUnavailable) throw error;
     return new Map();
   }
 }
 
-/** How many replicas the partition shall have: while it is moved, those that are added do not count. */
+/** Returns a partition's replication factor, excluding replicas that a reassignment is adding. */
 function replicationFactor(
   { replicas }: PartitionDescription,
   moving: OngoingReassignment | undefined,

@@ -2,7 +2,7 @@ import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import type { ProducerState, TransactionDescription } from '../../clients/kafka/admin/transactions.ts';
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
-import { isKafkaError, type KafkaError } from '../../clients/kafka/kafka-error.ts';
+import { isKafkaError, type KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import type { Clock } from '../../env/clock.ts';
 import type { ArgValues } from '../argparse/parse-args.ts';
 import { orRefuse, type Refuse, refusal } from './refusal.ts';
@@ -11,12 +11,12 @@ import { printTable } from './table.ts';
 const BATCH = 500;
 const MINUTE_MS = 60_000;
 
-/** A producer that has written to a partition without an end, for longer than transactions may last. */
+/** A transaction that has been open in a partition for longer than the maximum transaction timeout. */
 interface OpenTransaction extends TopicPartition {
   readonly producer: ProducerState;
 }
 
-/** `find-hanging`: transactions that are open in a partition and that no coordinator will end. */
+/** Runs `find-hanging`, which lists open transactions that no coordinator will complete. */
 export async function findHanging(
   admin: Admin,
   values: ArgValues,
@@ -34,10 +34,10 @@ export async function findHanging(
     throw refuse('The --partition argument requires --topic to be provided');
   }
   const search = { admin, refuse, clock, brokerId };
-  const longestMs = Number(values.required('max-transaction-timeout')) * MINUTE_MS;
+  const maxTimeoutMs = Number(values.required('max-transaction-timeout')) * MINUTE_MS;
   const partitions = await partitionsToSearch(search, topic, values.number('partition'));
-  const candidates = await openTransactions(search, partitions, longestMs);
-  const hanging = candidates.length === 0 ? [] : await withoutAnEnd(search, candidates);
+  const candidates = await openTransactions(search, partitions, maxTimeoutMs);
+  const hanging = candidates.length === 0 ? [] : await hangingAmong(search, candidates);
   const headings = [
     'Topic',
     'Partition',
@@ -99,11 +99,11 @@ async function partitionsToSearch(
 async function openTransactions(
   { admin, refuse, clock, brokerId }: Search,
   partitions: readonly TopicPartition[],
-  longestMs: number,
+  maxTimeoutMs: number,
 ): Promise<OpenTransaction[]> {
   const open: OpenTransaction[] = [];
   for (const batch of batches(partitions)) {
-    // As Java prints an Optional.
+    // Formatted like a Java Optional.
     const whom = brokerId === undefined ? 'Optional.empty' : `Optional[${brokerId}]`;
     const what = `Failed to describe producers for ${batch.length} partitions on broker ${whom}`;
     const described = await orRefuse(refuse, { call: 'describeProducers', what }, () =>
@@ -112,7 +112,7 @@ async function openTransactions(
     for (const partition of batch) {
       for (const producer of described.get(partitionKey(partition)) ?? []) {
         const isOpen = producer.currentTransactionStartOffset !== undefined;
-        const isLong = clock.nowMs() - producer.lastTimestampMs > longestMs;
+        const isLong = clock.nowMs() - producer.lastTimestampMs > maxTimeoutMs;
         if (isOpen && isLong) open.push({ ...partition, producer });
       }
     }
@@ -120,8 +120,11 @@ async function openTransactions(
   return open;
 }
 
-/** Those whose coordinator does not know of them, or not of their partition: it will write no marker there. */
-async function withoutAnEnd(
+/**
+ * Returns the transactions whose coordinator does not know them or their partition, and so will write no
+ * marker.
+ */
+async function hangingAmong(
   { admin, refuse }: Search,
   open: readonly OpenTransaction[],
 ): Promise<OpenTransaction[]> {

@@ -1,15 +1,15 @@
+import { hashOrder, partitionHash } from '../../base/java-hash.ts';
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import type { ElectionType } from '../../clients/kafka/admin/reassignments.ts';
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
-import { isKafkaError, KafkaError } from '../../clients/kafka/kafka-error.ts';
+import { isKafkaError, KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
-import { readTextOrThrow } from '../client-settings.ts';
-import { JavaError } from '../java-error.ts';
-import { hashOrder, partitionHash } from '../java-hash-order.ts';
+import { JavaError } from '../java/java-error.ts';
+import { asArray, asObject, integerField, parseJson, textField } from '../java/json.ts';
+import { asJavaError } from '../java/kafka-failure.ts';
 import { OptionError } from '../jopt/option-error.ts';
-import { asArray, asObject, integerField, parseJson, textField } from '../json.ts';
-import { asJavaError } from '../kafka-failure.ts';
 import type { LeaderElectionOptions } from '../options/kafka-leader-election.ts';
+import { readTextOrThrow } from '../tool/client-settings.ts';
 import { noJson } from './reassignment-json.ts';
 import { withAdmin } from './with-admin.ts';
 
@@ -58,7 +58,7 @@ function partitionsOf(options: LeaderElectionOptions): TopicPartition[] | undefi
   return topic === undefined || partition === undefined ? undefined : [{ topic, partition }];
 }
 
-/** Holds the elections and prints what came of them. Throws {@link JavaError} where one failed. */
+/** Runs the elections and prints the results. Throws {@link JavaError} if any fails. */
 export async function electLeaders(options: LeaderElectionOptions): Promise<void> {
   const type = electionTypeOf(options.required('election-type'));
   const partitions = partitionsOf(options);
@@ -93,7 +93,7 @@ async function elected<T>(elect: () => Promise<T>): Promise<T> {
   }
 }
 
-/** Keys of results name partitions: in the order of Java's HashMap of them. */
+/** Sorts `topic-partition` keys in Java's HashMap order. */
 function inOrder(keys: readonly string[]): string[] {
   const partitions = keys.map((key) => {
     const dash = key.lastIndexOf('-');

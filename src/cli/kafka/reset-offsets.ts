@@ -1,15 +1,15 @@
+import { hashOrder, partitionHash, stringHashOrder } from '../../base/java-hash.ts';
 import { pause } from '../../base/pause.ts';
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import { nodeClock } from '../../env/node/node-clock.ts';
-import { readTextOrThrow } from '../client-settings.ts';
-import { illegalArgument, JavaError, runtimeException } from '../java-error.ts';
-import { hashOrder, partitionHash, stringHashOrder } from '../java-hash-order.ts';
-import { parseDurationMs } from '../java-time.ts';
+import { logLine } from '../common/log-line.ts';
+import { illegalArgument, JavaError, runtimeException } from '../java/java-error.ts';
+import { parseDurationMs } from '../java/java-time.ts';
 import type { OptionSpecs } from '../jopt/option-spec.ts';
-import { logLine } from '../log-line.ts';
-import { usageExit } from '../tool.ts';
+import { readTextOrThrow } from '../tool/client-settings.ts';
+import { usageExit } from '../tool/tool.ts';
 import {
   cell,
   chosenGroups,
@@ -23,10 +23,10 @@ import { type NewOffset, type Plan, planFromCsv, planToCsv } from './reset-plan.
 import { dateTimeMs, namedPartitions, offsetsAt, offsetsSince } from './reset-targets.ts';
 
 const LOGGER = 'org.apache.kafka.tools.consumer.group.ConsumerGroupCommand';
-const LEAVING_MS = 1000;
-const ASK_AGAIN_MS = 100;
+const LEAVE_TIMEOUT_MS = 1000;
+const RETRY_MS = 100;
 
-/** Works out the offsets of groups without members, with `--execute` commits them, and prints or exports them. */
+/** Computes new offsets for empty groups, commits them with `--execute`, and prints or exports them. */
 export async function resetOffsets(command: GroupCommand, specs: OptionSpecs): Promise<void> {
   const { options, admin, timeoutMs } = command;
   const groupIds = await chosenGroups(command);
@@ -58,8 +58,9 @@ export async function resetOffsets(command: GroupCommand, specs: OptionSpecs): P
 const isInactive = (state: string | undefined): boolean => state === 'Empty' || state === 'Dead';
 
 /**
- * A group's state, after a moment if it has members: who has just ended its last consumer comes before the coordinator has
- * heard of it. Apache's tool looks once, and leaves the offsets as they are with exit code 0.
+ * Returns a group's state, waiting briefly for it to become empty, because the coordinator may not yet know
+ * that the last consumer has stopped. Apache's tool checks only once, and then exits with 0 without
+ * resetting.
  */
 async function stateToReset(
   command: GroupCommand,
@@ -67,14 +68,17 @@ async function stateToReset(
   first: string | undefined,
 ): Promise<string> {
   let state = first;
-  for (let waitedMs = 0; !isInactive(state) && waitedMs < LEAVING_MS; waitedMs += ASK_AGAIN_MS) {
-    await pause(command.timers, ASK_AGAIN_MS);
+  for (let waitedMs = 0; !isInactive(state) && waitedMs < LEAVE_TIMEOUT_MS; waitedMs += RETRY_MS) {
+    await pause(command.timers, RETRY_MS);
     state = (await inRuntime(describedGroups(command, [groupId]))).get(groupId)?.state;
   }
   return state ?? 'Unknown';
 }
 
-/** A line each, as Apache's before 3.7 and from 4.0 on: those between end no line of this table. */
+/**
+ * Prints one row per line, like Apache's tool before 3.7 and since 4.0. The versions in between omit the line
+ * breaks.
+ */
 function printPlan(plan: Plan): void {
   const format = (group: string, topic: string, partition: string | number, offset: string | number) =>
     `${cell(group, 30)} ${cell(topic, 30)} ${cell(partition, 10)} ${cell(offset, 15)}`;
@@ -86,7 +90,10 @@ function printPlan(plan: Plan): void {
   }
 }
 
-/** What the scope says: `--all-topics` (those with offsets), `--topic`, or nothing where a file says it. */
+/**
+ * Returns the partitions for `--all-topics` (those with offsets) or `--topic`. Empty if only `--from-file` is
+ * given.
+ */
 async function partitionsToReset(
   command: GroupCommand,
   specs: OptionSpecs,
@@ -106,7 +113,7 @@ interface ToReset {
   readonly partitions: readonly TopicPartition[];
 }
 
-/** The offsets of the scenario that was chosen. */
+/** Computes the offsets for the selected reset scenario. */
 async function newOffsets(
   command: GroupCommand,
   specs: OptionSpecs,
@@ -182,7 +189,7 @@ async function current(
   return [...hashOrder(known, partitionHash), ...(await offsetsAt(command, unknown, 'latest'))];
 }
 
-/** Offsets moved into what the partitions hold, with a warning. */
+/** Clamps offsets to each partition's range, with a warning. */
 async function withinRange(
   command: GroupCommand,
   wanted: readonly NewOffset[],

@@ -1,18 +1,18 @@
+import { ZooKeeperClient } from '../../clients/zookeeper/core/zookeeper-client.ts';
+import { isZooKeeperError } from '../../clients/zookeeper/core/zookeeper-error.ts';
 import { loadZooKeeperSecurity } from '../../clients/zookeeper/security-properties.ts';
-import { ZooKeeperClient } from '../../clients/zookeeper/zookeeper-client.ts';
-import { isZooKeeperError } from '../../clients/zookeeper/zookeeper-error.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import { migrateAcls, missingRoots } from '../../kafka/zk/security-migration.ts';
 import { JAAS_FILE_PROPERTY } from '../../security/sasl/jaas/jaas-file.ts';
-import { CliError } from '../failure.ts';
-import { illegalArgument } from '../java-error.ts';
+import { CliError } from '../common/failure.ts';
+import { zooKeeperProperties } from '../common/zookeeper-access.ts';
+import { illegalArgument } from '../java/java-error.ts';
 import type { SecurityMigrationOptions } from '../options/zookeeper-security-migration.ts';
-import type { ToolExit } from '../tool.ts';
-import { zooKeeperProperties } from '../zookeeper-access.ts';
+import type { ToolExit } from '../tool/tool.ts';
 
 const NO_IDENTITY = `ERROR: No JAAS configuration file has been specified and no TLS client certificate has been specified. Please make sure that you set the system property ${JAAS_FILE_PROPERTY} or provide a ZooKeeper client TLS configuration via --zk-tls-config-file <filename> identifying at least zookeeper.ssl.client.enable, zookeeper.clientCnxnSocket, and zookeeper.ssl.keystore.location`;
 
-/** The action of `zookeeper-security-migration`; gives its exit code. */
+/** Runs `zookeeper-security-migration`. Resolves to the exit code. */
 export async function migrateSecurity(
   options: SecurityMigrationOptions,
   usage: () => ToolExit,
@@ -37,7 +37,8 @@ export async function migrateSecurity(
     security,
   });
   try {
-    // Apache's command has changed the ACL of the root before it looks, be the chroot the wrong one or not.
+    // Check before changing anything. Apache's tool changes the root's ACL first, even if the chroot is
+    // wrong.
     const missing = await missingRoots(client);
     if (missing.length > 0) {
       console.log(`Warning: The following secure root paths do not exist in ZooKeeper: ${missing.join(',')}`);
@@ -51,7 +52,7 @@ export async function migrateSecurity(
     return 0;
   } catch (error) {
     if (isZooKeeperError(error, 'NOAUTH')) {
-      throw new CliError(`${error.message}: run the command as whom the brokers are known to ZooKeeper`);
+      throw new CliError(`${error.message}: run the command with the brokers' ZooKeeper credentials`);
     }
     if (isZooKeeperError(error, 'NONODE')) throw new CliError(`${connectString}: there is no such chroot`);
     throw error;

@@ -1,12 +1,12 @@
+import { hashOrder, partitionHash, stringHashOrder } from '../../base/java-hash.ts';
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
-import { isKafkaError, KafkaError } from '../../clients/kafka/kafka-error.ts';
-import { illegalArgument, JavaError } from '../java-error.ts';
-import { hashOrder, partitionHash, stringHashOrder } from '../java-hash-order.ts';
+import { isKafkaError, KafkaError } from '../../clients/kafka/common/kafka-error.ts';
+import { illegalArgument, JavaError } from '../java/java-error.ts';
+import { asJavaError } from '../java/kafka-failure.ts';
 import type { OptionSpecs } from '../jopt/option-spec.ts';
-import { asJavaError } from '../kafka-failure.ts';
 import type { ShareGroupsOptions } from '../options/kafka-share-groups.ts';
-import { ToolExit } from '../tool.ts';
+import { ToolExit } from '../tool/tool.ts';
 import { describeShareGroups } from './describe-share-groups.ts';
 import { cell, choicesOf, inRuntime, printError, printFailure } from './group-command.ts';
 import type { NewOffset } from './reset-plan.ts';
@@ -22,7 +22,7 @@ import { withAdmin } from './with-admin.ts';
 
 const ERRORS = 'org.apache.kafka.common.errors';
 
-/** The action of a `kafka-share-groups` whose options are right (`ShareGroupCommand`, 4.3). */
+/** Runs `kafka-share-groups` with validated options (`ShareGroupCommand`, 4.3). */
 export async function runShareGroups(specs: OptionSpecs, options: ShareGroupsOptions): Promise<void> {
   try {
     const from = {
@@ -121,7 +121,7 @@ async function deleteOffsets({ options, admin, timeoutMs }: ShareGroupCommand): 
   printRows([widest(topics)], [['TOPIC', 'STATUS'], ...rows]);
 }
 
-/** A group that does not exist is made by it. */
+/** Resetting the offsets of a missing group creates it. */
 async function resetOffsets(command: ShareGroupCommand): Promise<void> {
   const { options, admin, timeoutMs } = command;
   const groupId = options.required('group');
@@ -150,7 +150,7 @@ async function resetOffsets(command: ShareGroupCommand): Promise<void> {
   );
 }
 
-/** Offsets of a partition that is not there, or has no leader, would be waited for until the time is up. */
+/** Rejects missing and leaderless partitions, whose offset lookups would otherwise wait until the timeout. */
 async function checkPartitions(
   { admin, timeoutMs }: ShareGroupCommand,
   partitions: readonly TopicPartition[],

@@ -1,14 +1,18 @@
-/** `kafka-configs --zookeeper` for users, past the brokers: those that log in to each other by SCRAM need theirs to start. */
+/**
+ * Implements `kafka-configs --zookeeper` for users. Brokers that use SCRAM between them need credentials
+ * before they can start.
+ */
+
+import { propertiesOrder } from '../../base/java-hash.ts';
 import type { Env } from '../../env/env.ts';
 import { clientSessions } from '../../kafka/zk/client-session.ts';
 import { ConfigStore } from '../../kafka/zk/config-store.ts';
-import { propertiesOrder } from '../../kafka/zk/hash-order.ts';
 import { ZkConnection } from '../../kafka/zk/zk-connection.ts';
 import { defaultEntity, desanitize, sanitize } from '../../kafka/zk/znodes/entity-config.ts';
 import { credentialText, SCRAM, saltPassword } from '../../security/sasl/scram-credential.ts';
-import { illegalArgument } from '../java-error.ts';
+import { securityOfTool } from '../common/zookeeper-access.ts';
+import { illegalArgument } from '../java/java-error.ts';
 import type { ConfigsOptions } from '../options/kafka-configs.ts';
-import { securityOfTool } from '../zookeeper-access.ts';
 import { addedCredentials, type Changes, checkDeleted } from './alter-configs.ts';
 
 const TIMEOUT_MS = 30_000;
@@ -31,7 +35,7 @@ async function withConfigs(env: Env, options: ConfigsOptions, work: (configs: Co
   await work(new ConfigStore(zk, { needsController: false })).finally(() => zk.close());
 }
 
-/** One user, or all that have anything. */
+/** Describes one user, or all users that have configs. */
 export function describeStoredUsers(
   env: Env,
   options: ConfigsOptions,
@@ -47,7 +51,7 @@ export function describeStoredUsers(
   });
 }
 
-/** `changes` are of credentials alone. */
+/** `changes` must contain only SCRAM credentials. */
 export function alterStoredUser(
   env: Env,
   options: ConfigsOptions,

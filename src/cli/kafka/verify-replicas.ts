@@ -1,43 +1,46 @@
 import { getOrPut } from '../../base/get-or-put.ts';
+import { hashOrder, partitionHash } from '../../base/java-hash.ts';
 import { pause } from '../../base/pause.ts';
 import { AdminCall, byTopic } from '../../clients/kafka/admin/admin-call.ts';
 import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import { listOffsets, type OffsetSpec } from '../../clients/kafka/admin/list-offsets.ts';
 import { Cluster } from '../../clients/kafka/cluster/cluster.ts';
 import type { TopicInfo, TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
-import { BrokerError, KafkaError } from '../../clients/kafka/kafka-error.ts';
+import { BrokerError, KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import { FetchRequest, FetchResponse } from '../../wire/kafka/messages/01-fetch.ts';
 import { ZERO_UUID } from '../../wire/kafka/schema/index.ts';
-import { adminOptionsFor } from '../client-settings.ts';
+import { logLine, logTime } from '../common/log-line.ts';
 import { interruption } from '../console/interruption.ts';
-import { illegalArgument, JavaError } from '../java-error.ts';
-import { hashOrder, partitionHash } from '../java-hash-order.ts';
-import { javaPattern } from '../java-pattern.ts';
-import { logLine, logTime } from '../log-line.ts';
-import { withNetworkWarnings } from '../network-warnings.ts';
+import { illegalArgument, JavaError } from '../java/java-error.ts';
+import { javaPattern } from '../java/java-pattern.ts';
 import type { ReplicaVerificationOptions } from '../options/kafka-replica-verification.ts';
-import { ToolExit } from '../tool.ts';
+import { adminOptionsFor } from '../tool/client-settings.ts';
+import { withNetworkWarnings } from '../tool/network-warnings.ts';
+import { ToolExit } from '../tool/tool.ts';
 import { type FetchedReplica, ReplicaComparison } from './replica-comparison.ts';
 import { topicPattern } from './topic-filter.ts';
 import { firstFuture } from './with-admin.ts';
 
 const API = { request: FetchRequest, response: FetchResponse };
 const LOGGER = 'org.apache.kafka.tools.ReplicaVerificationTool';
-/** Whoever fetches by this id may read any replica, and is no follower (`FetchRequest.DEBUGGING_CONSUMER_ID`). */
+/**
+ * This replica id can fetch from any replica without being treated as a follower
+ * (`FetchRequest.DEBUGGING_CONSUMER_ID`).
+ */
 const DEBUGGING_REPLICA = -2;
-/** From here on the replica's id stands in a struct of its own. */
+/** From this version on, the replica id is in the ReplicaState struct. */
 const FIRST_WITH_REPLICA_STATE = 15;
-/** The last version that calls topics by name. */
+/** The last version that identifies topics by name. */
 const LAST_BY_NAME = 12;
 
-/** Where the lines go, and what ends the comparison, which has no end of its own. */
+/** The output of the comparison, and the signal that stops it. */
 export interface Watching {
   readonly print: (line: string) => void;
   readonly signal: AbortSignal;
 }
 
-/** Compares replicas on standard output until SIGINT or SIGTERM; gives the exit code. Throws JavaError and ToolExit. */
+/** Compares replicas until SIGINT or SIGTERM. Resolves to the exit code. Throws JavaError and ToolExit. */
 export async function runVerification(
   options: ReplicaVerificationOptions,
   bootstrapServers: string,
@@ -58,8 +61,8 @@ export async function runVerification(
 }
 
 /**
- * Compares the replicas of the chosen topics again and again; rejects with the signal's reason when that is aborted, with
- * {@link ToolExit} where the offsets of replicas differ. Throws JavaError.
+ * Continuously compares the replicas of the selected topics. Rejects with the signal's reason on abort, with
+ * {@link ToolExit} if replica offsets differ, or with JavaError.
  */
 export async function verifyReplicas(
   cluster: Cluster,
@@ -77,19 +80,19 @@ export async function verifyReplicas(
   );
   const reportIntervalMs = options.number('report-interval-ms') ?? 0;
   const fetchers = fetchersFor(cluster, topics, options);
-  const tell = (text: string) => print(`${logTime(new Date(clock.nowMs()))}: ${text}`);
-  tell('verification process is started');
+  const report = (text: string) => print(`${logTime(new Date(clock.nowMs()))}: ${text}`);
+  report('verification process is started');
   for (let reportedMs = clock.nowMs(); ; ) {
-    const answers = fetchers.map(async (fetcher) => {
+    const responses = fetchers.map(async (fetcher) => {
       return [fetcher.brokerId, await fetcher.fetch(comparison, signal)] as const;
     });
-    for (const { text, isFinal } of comparison.compare(new Map(await Promise.all(answers)))) {
-      tell(text);
+    for (const { text, isFinal } of comparison.compare(new Map(await Promise.all(responses)))) {
+      report(text);
       if (isFinal) throw new ToolExit(1);
     }
     if (clock.nowMs() - reportedMs <= reportIntervalMs) continue;
     const { maxLag, partition, offset } = comparison.lag;
-    tell(
+    report(
       `max lag is ${maxLag} for partition ${partition} at offset ${offset} among ${comparison.size} partitions`,
     );
     reportedMs = clock.nowMs();
@@ -137,7 +140,7 @@ function includePattern(text: string): RegExp {
   return topicPattern(text);
 }
 
-/** `--time` for each partition, in their order. */
+/** Resolves `--time` to an offset for each partition, in order. */
 async function initialOffsets(
   cluster: Cluster,
   partitions: readonly TopicPartition[],
@@ -190,12 +193,12 @@ function fetchersFor(
 
 interface Fetched {
   readonly partitions: readonly TopicPartition[];
-  /** By name. */
+  /** By topic name. */
   readonly topicIds: ReadonlyMap<string, string>;
   readonly limits: { readonly maxBytes: number; readonly maxWaitMs: number };
 }
 
-/** Asks one broker for all of its replicas at once. */
+/** Fetches all of one broker's replicas in a single request. */
 class ReplicaFetcher {
   readonly brokerId: number;
   private readonly cluster: Cluster;
@@ -209,7 +212,10 @@ class ReplicaFetcher {
     this.names = new Map([...what.topicIds].map(([name, id]) => [id, name]));
   }
 
-  /** By `topic-partition`; nothing from a broker that cannot be asked: it is asked again in the next round. */
+  /**
+   * Returns the results by `topic-partition`. An unreachable broker yields none and is retried in the next
+   * round.
+   */
   async fetch(comparison: ReplicaComparison, signal: AbortSignal): Promise<Map<string, FetchedReplica>> {
     const { settings, env } = this.cluster;
     try {

@@ -1,15 +1,15 @@
 import type { ArgSpec, ArgToolSpec } from '../argparse/arg-spec.ts';
-import { KAFKA_VERSION } from '../kafka-version.ts';
+import { KAFKA_VERSION } from '../common/kafka-version.ts';
 
 const topic: ArgSpec = { flags: ['--topic'], help: 'topic name', required: true };
 const partition: ArgSpec = { flags: ['--partition'], help: 'partition number', type: 'Integer' };
 
-/** The verbs of Apache's kafka-transactions.sh 3.9.2, with the words of its help text. */
+/** The subcommands of Apache's kafka-transactions.sh 3.9.2, with the same help text. */
 export const kafkaTransactionsOptions: ArgToolSpec = {
   prog: 'kafka-transactions.sh',
   description:
     'This tool is used to analyze the transactional state of producers in the cluster. It can be used to detect and recover from hanging transactions.',
-  // As Apache's build of that version names itself.
+  // The version string of Apache's build.
   version: `${KAFKA_VERSION} (Commit:5e9866f43ab8e7e4)`,
   args: [
     {

@@ -5,14 +5,14 @@ import { Producer } from '../../clients/kafka/producer/producer.ts';
 import type { Sendable } from '../../clients/kafka/producer/producer-options.ts';
 import type { Env } from '../../env/env.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
+import { illegalArgument, JavaError } from '../java/java-error.ts';
 import {
   adminOptionsFor,
   consumerOptionsFor,
   loadProperties,
   producerOptionsFor,
-} from '../client-settings.ts';
-import { illegalArgument, JavaError } from '../java-error.ts';
-import { withNetworkWarnings } from '../network-warnings.ts';
+} from '../tool/client-settings.ts';
+import { withNetworkWarnings } from '../tool/network-warnings.ts';
 import { fixed } from './latency-stats.ts';
 
 const POLL_TIMEOUT_MS = 60_000;
@@ -37,7 +37,7 @@ export async function measureLatency(args: readonly string[]): Promise<number> {
         'group.id': `test-group-${env.clock.nowMs()}`,
         'enable.auto.commit': 'false',
         'auto.offset.reset': 'latest',
-        // No waiting for more than the one record.
+        // Do not wait for more than the one record.
         'fetch.max.wait.ms': '0',
       }),
     ),
@@ -63,7 +63,7 @@ function javaInteger(text: string): number {
   throw new JavaError('java.lang.NumberFormatException', `For input string: "${text}"`);
 }
 
-/** Goes to the end of all partitions of the topic, which is created when it is not there. */
+/** Assigns all partitions and seeks to their ends. Creates the topic if it is missing. */
 async function assignAll(
   env: Env,
   consumer: Consumer,
@@ -84,7 +84,7 @@ async function assignAll(
   for (const partition of partitions) await consumer.position(partition);
 }
 
-/** Nanoseconds are beyond the clock: milliseconds with a fraction. */
+/** Returns latencies in fractional milliseconds. The clock has no nanosecond API. */
 async function roundTrips(
   env: Env,
   consumer: Consumer,
@@ -98,14 +98,14 @@ async function roundTrips(
     await producer.send({ topic, value: message });
     const records = await consumer.poll({ timeoutMs: POLL_TIMEOUT_MS });
     const elapsedMs = env.clock.monotonicMs() - beginMs;
-    checkAnswer(message, records);
+    checkReceived(message, records);
     if (index % 1000 === 0) console.log(`${index}\t${javaDoubleText(elapsedMs)}`);
     latencies.push(elapsedMs);
   }
   return latencies;
 }
 
-function checkAnswer(message: Buffer, records: readonly { readonly value: Buffer | null }[]): void {
+function checkReceived(message: Buffer, records: readonly { readonly value: Buffer | null }[]): void {
   const failure = (text: string) => new JavaError('java.lang.RuntimeException', text);
   const [first] = records;
   if (first === undefined) {

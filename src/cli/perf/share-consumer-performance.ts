@@ -1,12 +1,12 @@
 import { ShareConsumer } from '../../clients/kafka/share/share-consumer.ts';
 import type { Env } from '../../env/env.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
-import { loadProperties } from '../client-settings.ts';
+import { keyValueArgs } from '../common/key-value-args.ts';
 import { shareConsumerOptionsFor } from '../console/share-consumer-options.ts';
-import { illegalArgument } from '../java-error.ts';
-import { keyValueArgs } from '../key-value-args.ts';
-import { withNetworkWarnings } from '../network-warnings.ts';
+import { illegalArgument } from '../java/java-error.ts';
 import type { ShareConsumerPerfOptions } from '../options/kafka-share-consumer-perf-test.ts';
+import { loadProperties } from '../tool/client-settings.ts';
+import { withNetworkWarnings } from '../tool/network-warnings.ts';
 import { fixed } from './latency-stats.ts';
 import { formatDate } from './simple-date-format.ts';
 
@@ -30,7 +30,7 @@ interface Limits {
   readonly timeoutMs: number;
 }
 
-/** `ShareConsumerPerformance` of 4.3: reads records by several share consumers and prints how fast that went. */
+/** Runs several share consumers and prints their throughput, like `ShareConsumerPerformance` in 4.3. */
 export async function measureShareConsumers(options: ShareConsumerPerfOptions): Promise<number> {
   const env = withNetworkWarnings(
     createNodeEnv({ logLevel: 'silent' }),
@@ -106,7 +106,7 @@ async function read(
   }
 }
 
-/** Lines for each interval and consumer, with `--show-detailed-stats`. */
+/** Prints a line per interval and consumer with `--show-detailed-stats`. */
 class Reports {
   private readonly env: Env;
   private readonly isWanted: boolean;

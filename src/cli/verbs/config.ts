@@ -27,7 +27,7 @@ function resourceOf([typeName = '', name = '']: readonly string[]): ConfigResour
   return { type, name };
 }
 
-/** Whether it was set for this resource: what brokers are started with is a default of topics. */
+/** Whether a config is set on this resource. For a topic, broker configs count as defaults. */
 function isOwn({ type }: ConfigResource, { isDefault, source }: ConfigEntry): boolean {
   return type === 'BROKER' ? !isDefault : /^DYNAMIC_(?!.*BROKER_CONFIG)/.test(source);
 }
@@ -49,7 +49,7 @@ export async function describeConfig(context: Context): Promise<number> {
     readOnly: isReadOnly,
   }));
   output.result({ ...resource, configs }, () => {
-    if (configs.length === 0) output.remark('nothing is set: --all shows what holds by default');
+    if (configs.length === 0) output.remark('nothing is set: --all shows the defaults');
     else {
       const rows = configs.map(({ name, value, source, sensitive }) => [
         name,

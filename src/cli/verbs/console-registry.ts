@@ -1,8 +1,8 @@
 import type { SchemaRegistryOptions } from '../../clients/schema-registry/options.ts';
 import type { Env } from '../../env/env.ts';
 import { withJvmTrustStore } from '../../security/tls/store-settings.ts';
-import { type Environment, javaProperties } from '../java-flags.ts';
-import { providedSettings } from '../provided-settings.ts';
+import { type Environment, javaProperties } from '../common/java-flags.ts';
+import { providedSettings } from '../common/provided-settings.ts';
 import { UsageError } from './verb.ts';
 
 const VARIABLE = 'SCHEMA_REGISTRY_BASIC_AUTH_USER_INFO';
@@ -19,7 +19,10 @@ export async function withRegistryTrustStore(
   return trusted === undefined ? registry : { ...registry, ssl: { ca: [...trusted] } };
 }
 
-/** By `--schema-registry` and the keys of Confluent's clients, which are taken out of `properties`: Kafka's clients know none of them. */
+/**
+ * Builds the registry options from `--schema-registry` and Confluent's client properties. Removes those from
+ * `properties`, because Kafka clients do not know them.
+ */
 export function takeRegistry(
   flag: string | undefined,
   properties = new Map<string, string>(),
@@ -34,8 +37,8 @@ export function takeRegistry(
   const [inFile, userInfo, token] = ['url', 'basic.auth.user.info', 'bearer.auth.token'].map(take);
   for (const kind of ['basic', 'bearer']) take(`${kind}.auth.credentials.source`);
   if (flag?.includes('@')) {
-    const remedy = `give it by ${VARIABLE}, or to console as basic.auth.user.info in --command-config`;
-    throw new UsageError(`a password in --schema-registry would stand in the list of processes: ${remedy}`);
+    const remedy = `set ${VARIABLE}, or for the console subcommand set basic.auth.user.info in --command-config`;
+    throw new UsageError(`a password in --schema-registry would be visible in the process list: ${remedy}`);
   }
   const url = flag ?? inFile?.split(',')[0]?.trim();
   if (!url) return undefined;

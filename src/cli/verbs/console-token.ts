@@ -1,4 +1,4 @@
-/** How the token of a console comes in and goes out: never on a command line, nor where a log might be. */
+/** Reads and writes the console token. It never appears on a command line or in output that may be logged. */
 import { join } from 'node:path';
 import type { Env } from '../../env/env.ts';
 import { makeScratchDirectory } from '../../env/node/scratch-directory.ts';
@@ -14,22 +14,22 @@ export function givenToken({ disk }: Env, file: string | undefined): string | un
   return disk.readFile(file).toString().trim();
 }
 
-export interface ToldConsole {
-  /** Where a token lies that was made at random. */
+export interface ConsoleAnnouncement {
+  /** The file that holds the token, if it was generated. */
   readonly tokenFile: string | undefined;
   readonly lines: readonly string[];
 }
 
-/** Writes a token that was `made` into `directory`, or into one that goes with the process. */
-export function tellConsole(
+/** Writes a generated token to `directory`, or to a temporary directory that is removed on exit. */
+export function announceConsole(
   env: Env,
   url: string,
-  made: string | undefined,
+  generated: string | undefined,
   directory?: string,
-): ToldConsole {
-  if (made === undefined) return { tokenFile: undefined, lines: [`Console    ${url}`] };
+): ConsoleAnnouncement {
+  if (generated === undefined) return { tokenFile: undefined, lines: [`Console    ${url}`] };
   const tokenFile = join(directory ?? makeScratchDirectory('streamkeeper-'), 'console.token');
-  replaceFile(env.disk, tokenFile, Buffer.from(`${made}\n`), 0o600);
-  const address = process.stdout.isTTY ? `${url}#token=${made}` : url;
+  replaceFile(env.disk, tokenFile, Buffer.from(`${generated}\n`), 0o600);
+  const address = process.stdout.isTTY ? `${url}#token=${generated}` : url;
   return { tokenFile, lines: [`Console    ${address}`, `Token      in ${tokenFile}`] };
 }

@@ -1,19 +1,19 @@
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
+import { isKafkaError, KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { Consumer } from '../../clients/kafka/consumer/consumer.ts';
-import type { ConsumerRecord } from '../../clients/kafka/consumer/consumer-record.ts';
 import { recordJson } from '../../clients/kafka/consumer/record-json.ts';
-import { isKafkaError, KafkaError } from '../../clients/kafka/kafka-error.ts';
+import type { ConsumerRecord } from '../../clients/kafka/consumer/state/consumer-record.ts';
 import { parseConsumerConfig } from '../../clients/kafka/node-config.ts';
 import { outputClosed } from '../../env/node/standard-output.ts';
-import { kafkaOpts } from '../client-settings.ts';
-import { OutputBuffer } from '../console/output-buffer.ts';
+import { OutputBuffer } from '../console/formatters/output-buffer.ts';
+import { kafkaOpts } from '../tool/client-settings.ts';
 import {
   type ConnectionFlags,
   clientEnv,
   clientProperties,
   connectAdmin,
-  tellingTrouble,
-  tellNotes,
+  connectionWarnings,
+  printConfigNotes,
 } from './connection.ts';
 import { jsonText } from './output.ts';
 import { recordFormat } from './record-format.ts';
@@ -34,10 +34,10 @@ interface ConsumeFlags extends ConnectionFlags {
 
 type Context = VerbContext<ConsumeFlags>;
 
-/** How long a poll waits before it is looked whether the end has come. */
+/** Poll timeout, after which the end condition is checked again. */
 const POLL_MS = 500;
 
-/** `consume`: prints records of topics, all partitions or some, alone or as a member of a group. */
+/** The `consume` subcommand. Prints records from all or some partitions, optionally as a group member. */
 export async function consume(given: Context): Promise<number> {
   const closed = outputClosed();
   const context = { ...given, signal: AbortSignal.any([given.signal, closed]) };
@@ -51,13 +51,13 @@ export async function consume(given: Context): Promise<number> {
   const print = printer(context);
   const consumer = new Consumer(clientEnv(context), {
     ...consumerOptions(context, begin),
-    ...tellingTrouble(context.output, flags),
+    ...connectionWarnings(context.output, flags),
   });
   try {
     const ends = flags.group === undefined ? await assign(context, consumer, begin) : undefined;
     if (ends === undefined) consumer.subscribe(context.args);
     await readAll(context, consumer, print, flags.exit === true ? ends : undefined);
-    // What nobody has read comes again.
+    // Skip the commit if standard output was closed, so that unread records are delivered again.
     if (flags.group !== undefined && !closed.aborted) await consumer.commit();
   } catch (error) {
     if (error !== context.signal.reason) throw await explained(context, error);
@@ -67,7 +67,7 @@ export async function consume(given: Context): Promise<number> {
   return EXIT.ok;
 }
 
-/** Brokers refuse a consumer in a share group with errors that have other reasons too. */
+/** Improves the error for a share group id, which brokers reject with ambiguous error codes. */
 async function explained(context: Context, error: unknown): Promise<unknown> {
   const { flags, signal } = context;
   if (flags.group === undefined || !(error instanceof KafkaError)) return error;
@@ -76,7 +76,7 @@ async function explained(context: Context, error: unknown): Promise<unknown> {
   await using admin = connectAdmin(context, { isSecond: true });
   const found = (await admin.describeShareGroups([flags.group], { signal }).settled()).get(flags.group);
   if (found === undefined || found instanceof KafkaError) return error;
-  const remedy = 'take another group, or read with kafka-console-share-consumer.sh';
+  const remedy = 'use another group, or read with kafka-console-share-consumer.sh';
   return new KafkaError(error.code, `${flags.group} is a share group: ${remedy}`, { cause: error });
 }
 
@@ -86,13 +86,13 @@ function consumerOptions({ env, flags, output }: Context, begin: Begin) {
   if (flags.isolation !== undefined) properties.set('isolation.level', flags.isolation);
   if (begin === 'beginning') properties.set('auto.offset.reset', 'earliest');
   const { options, notes } = parseConsumerConfig(properties, kafkaOpts());
-  tellNotes(output, notes);
+  printConfigNotes(output, notes);
   return options;
 }
 
 type Ends = ReadonlyMap<TopicPartition, number>;
 
-/** Goes to where reading begins; gives where the partitions end at that moment. */
+/** Assigns the partitions and seeks to the start position. Returns their current end offsets. */
 async function assign(context: Context, consumer: Consumer, begin: Begin): Promise<Ends> {
   const { flags, args, signal } = context;
   await using admin = connectAdmin(context, { isSecond: true });
@@ -137,7 +137,10 @@ function printer({ flags, output }: Context): Print {
   return recordFormat(flags.format ?? `${key}%s${delimiter.replaceAll('%', '%%')}`);
 }
 
-/** Until there are enough, all partitions have come to their `ends`, or somebody interrupts. */
+/**
+ * Prints records until the count is reached, all partitions reach their `ends`, or the command is
+ * interrupted.
+ */
 async function readAll(
   { flags, output, signal }: Context,
   consumer: Consumer,
@@ -152,8 +155,8 @@ async function readAll(
       if (isBeyond(record, ends)) continue;
       print(record, buffer);
       if (--left > 0) continue;
-      // What was fetched and not printed is not to be committed.
-      giveBack(consumer, records.slice(index + 1));
+      // Seek back, so that unprinted records are not committed.
+      rewind(consumer, records.slice(index + 1));
       break;
     }
     output.raw(buffer.take());
@@ -183,7 +186,7 @@ function isBeyond({ topic, partition, offset }: ConsumerRecord, ends: Ends | und
   return false;
 }
 
-function giveBack(consumer: Consumer, records: readonly ConsumerRecord[]): void {
+function rewind(consumer: Consumer, records: readonly ConsumerRecord[]): void {
   const seen = new Set<string>();
   for (const { topic, partition, offset } of records) {
     if (!seen.has(`${topic}-${partition}`)) consumer.seek({ topic, partition }, offset);

@@ -1,14 +1,14 @@
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import { type FoundGroup, findGroups, isMissing } from '../../clients/kafka/admin/find-groups.ts';
 import { consumerPartitions, sharePartitions } from '../../clients/kafka/admin/group-positions.ts';
-import { BrokerError, KafkaError } from '../../clients/kafka/kafka-error.ts';
+import { BrokerError, KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { type ConnectionFlags, connectAdmin } from './connection.ts';
 import { itemError } from './items.ts';
 import type { Output } from './output.ts';
 import { EXIT, type VerbContext } from './verb.ts';
 
-/** `group describe`: where groups of all kinds stand, and who reads what. */
+/** `group describe`: prints the offsets, lag and members of groups of any type. */
 export async function describeGroups(context: VerbContext<ConnectionFlags>): Promise<number> {
   const { output, args, signal } = context;
   await using admin = connectAdmin(context);

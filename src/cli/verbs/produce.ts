@@ -1,16 +1,16 @@
 import { parseProducerConfig } from '../../clients/kafka/node-config.ts';
 import { Producer } from '../../clients/kafka/producer/producer.ts';
 import type { Sendable } from '../../clients/kafka/producer/producer-options.ts';
-import type { ProducerRecord } from '../../clients/kafka/producer/producer-record.ts';
-import { ByteLines } from '../byte-lines.ts';
-import { kafkaOpts } from '../client-settings.ts';
-import { closeProducer, inputUntil, orAborted } from '../sending.ts';
+import type { ProducerRecord } from '../../clients/kafka/producer/state/producer-record.ts';
+import { ByteLines } from '../common/byte-lines.ts';
+import { closeProducer, inputUntil, orAborted } from '../common/sending.ts';
+import { kafkaOpts } from '../tool/client-settings.ts';
 import {
   type ConnectionFlags,
   clientEnv,
   clientProperties,
-  tellingTrouble,
-  tellNotes,
+  connectionWarnings,
+  printConfigNotes,
 } from './connection.ts';
 import { jsonText } from './output.ts';
 import { Progress } from './progress.ts';
@@ -30,18 +30,18 @@ interface ProduceFlags extends ConnectionFlags {
 type Context = VerbContext<ProduceFlags>;
 type Line = ProducerRecord<Sendable, Sendable>;
 
-/** `produce`: sends the values given, or each line of standard input. */
+/** The `produce` subcommand. Sends the given values, or each line of standard input. */
 export async function produce(context: Context): Promise<number> {
   const { env, output, flags, args, signal } = context;
   const [topic = '', ...values] = args;
   const recordOf = recordMaker(topic, flags);
   const producer = new Producer<Sendable, Sendable>(clientEnv(context), {
     ...producerOptions(context),
-    ...tellingTrouble(context.output, flags),
+    ...connectionWarnings(context.output, flags),
   });
   const progress = new Progress(output, env.clock, 'records');
   const counts = { sent: 0, failed: 0 };
-  const told = new Set<string>();
+  const reported = new Set<string>();
   const send = async (record: Line): Promise<void> => {
     producer.send(record).then(
       (metadata) => {
@@ -52,9 +52,9 @@ export async function produce(context: Context): Promise<number> {
       (error: unknown) => {
         counts.failed++;
         const text = failureText(error);
-        // For people one word on each reason is enough, however many records it met.
-        if (output.json || !told.has(text)) output.error(failureCode(error), text);
-        told.add(text);
+        // In text mode, print each distinct error only once.
+        if (output.json || !reported.has(text)) output.error(failureCode(error), text);
+        reported.add(text);
       },
     );
     if (!producer.hasRoom) await orAborted(producer.room(), signal);
@@ -78,7 +78,7 @@ function producerOptions({ env, output, flags }: Context) {
   if (flags.compression !== undefined) properties.set('compression.type', flags.compression);
   if (flags.acks !== undefined) properties.set('acks', flags.acks);
   const { options, notes } = parseProducerConfig(properties, kafkaOpts());
-  tellNotes(output, notes);
+  printConfigNotes(output, notes);
   return options;
 }
 
@@ -92,7 +92,7 @@ function recordMaker(topic: string, flags: ProduceFlags): (line: Buffer) => Line
   const delimiter = flags.keyDelimiter === undefined ? undefined : Buffer.from(unescaped(flags.keyDelimiter));
   const { partition } = flags;
   const given = headers.length === 0 ? undefined : headers;
-  // Each record is written out: there may be millions, and copies of an object made of parts are slow.
+  // Use plain object literals, because spreads are slow for millions of records.
   return (line) => {
     const at = delimiter === undefined ? -1 : line.indexOf(delimiter);
     if (delimiter === undefined || at < 0) {

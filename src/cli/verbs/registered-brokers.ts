@@ -1,20 +1,20 @@
 import { addressOf } from '../../base/address.ts';
-import type { ZooKeeperClientOptions } from '../../clients/zookeeper/client-options.ts';
-import { ZooKeeperClient } from '../../clients/zookeeper/zookeeper-client.ts';
-import { isZooKeeperError } from '../../clients/zookeeper/zookeeper-error.ts';
+import type { ZooKeeperClientOptions } from '../../clients/zookeeper/core/client-options.ts';
+import { ZooKeeperClient } from '../../clients/zookeeper/core/zookeeper-client.ts';
+import { isZooKeeperError } from '../../clients/zookeeper/core/zookeeper-error.ts';
 import type { Env } from '../../env/env.ts';
 import { brokerIdPath, brokerIdsPath, decodeBrokerId } from '../../kafka/zk/znodes/broker-id.ts';
 
-const PATIENCE_MS = 10_000;
+const CONNECT_TIMEOUT_MS = 10_000;
 
-/** `host:port` of each broker in ZooKeeper that has a listener of `protocol`. */
+/** Returns `host:port` for each registered broker that has a listener with `protocol`. */
 export async function registeredBrokers(
   env: Env,
   options: ZooKeeperClientOptions,
   protocol: string,
 ): Promise<string[]> {
   await using client = await ZooKeeperClient.connect(env, {
-    connectTimeoutMs: PATIENCE_MS,
+    connectTimeoutMs: CONNECT_TIMEOUT_MS,
     readOnly: true,
     ...options,
   });

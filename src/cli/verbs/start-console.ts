@@ -1,8 +1,8 @@
-/** The console of `start`: its flags, and what it says. */
+/** The console flags of `start`. */
 import type { ConsoleStartOptions, Servers } from '../../embedded/index.ts';
 import type { Env } from '../../env/env.ts';
 import { takeRegistry, withRegistryTrustStore } from './console-registry.ts';
-import { givenToken, tellConsole } from './console-token.ts';
+import { announceConsole, givenToken } from './console-token.ts';
 
 export interface StartConsoleFlags {
   readonly console: boolean;
@@ -24,11 +24,11 @@ export async function consoleOfFlags(
   );
 }
 
-/** `facts` are for `--json`. */
+/** Returns the console's startup output: `facts` for `--json`, and `lines` for text. */
 export function consoleReport(env: Env, servers: Servers, asked: ConsoleStartOptions | false) {
   const { consoleUrl, directory } = servers;
   if (asked === false || consoleUrl === undefined) return { facts: {}, lines: [] };
-  const made = asked.token === undefined ? servers.consoleToken?.() : undefined;
-  const { tokenFile, lines } = tellConsole(env, consoleUrl, made, directory);
+  const generated = asked.token === undefined ? servers.consoleToken?.() : undefined;
+  const { tokenFile, lines } = announceConsole(env, consoleUrl, generated, directory);
   return { facts: { consoleUrl, consoleTokenFile: tokenFile }, lines };
 }

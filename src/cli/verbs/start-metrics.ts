@@ -1,5 +1,5 @@
 import type { StartOptions } from '../../embedded/index.ts';
-import { portOfFurther } from './broker-settings.ts';
+import { additionalBrokerPort } from './broker-settings.ts';
 
 export interface MetricsFlags {
   readonly metrics: boolean;
@@ -12,14 +12,16 @@ export function metricsOfFlags(flags: MetricsFlags): NonNullable<StartOptions['m
   return metrics && { ...(port !== undefined && { port }), ...(host !== undefined && { host }) };
 }
 
-/** For a further broker: its port counts on from one that is given. */
+/** Returns the metrics flags for an additional broker. An explicit port is offset by `index`. */
 export function metricsArguments(
   index: number,
   { metrics, metricsPort, metricsHost }: MetricsFlags,
 ): string[] {
   if (!metrics) return ['--no-metrics'];
   return [
-    ...(metricsPort === undefined ? [] : ['--metrics-port', String(portOfFurther(index, metricsPort))]),
+    ...(metricsPort === undefined
+      ? []
+      : ['--metrics-port', String(additionalBrokerPort(index, metricsPort))]),
     ...(metricsHost === undefined ? [] : ['--metrics-host', metricsHost]),
   ];
 }

@@ -1,4 +1,6 @@
-/** `start --secure`: its flags, and what it says. Never a secret, only where they are. */
+/**
+ * The flags and output of `start --secure`. The output names the files that hold secrets, never the secrets.
+ */
 import { join } from 'node:path';
 import type { ClusterSecurity, JoinOptions, SecureProtocol, SecurityOptions } from '../../embedded/index.ts';
 import { makeScratchDirectory } from '../../env/node/scratch-directory.ts';
@@ -17,7 +19,9 @@ export function securityOfFlags(flags: SecureFlags): SecurityOptions | JoinOptio
   const { secure, secureFrom, user: users, certificateHost: hosts = [] } = flags;
   if (secureFrom !== undefined) {
     if (typeof secure !== 'string' && users === undefined) return { join: secureFrom, hosts };
-    throw new UsageError('--secure-from has protocol and users of the servers that it joins: leave them out');
+    throw new UsageError(
+      '--secure-from uses the protocol and users of the cluster that it joins: do not specify them',
+    );
   }
   if (secure === undefined) {
     if (users === undefined && hosts.length === 0) return false;
@@ -27,7 +31,7 @@ export function securityOfFlags(flags: SecureFlags): SecurityOptions | JoinOptio
     hosts,
     ...(secure !== true && { protocol: secure }),
     ...(users && { users }),
-    // Clients and further brokers have no other way to the secrets.
+    // Even with in-memory storage, clients and additional brokers need files to get the secrets.
     ...(flags.memory === true && { directory: makeScratchDirectory('streamkeeper-') }),
   };
 }

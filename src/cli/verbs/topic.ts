@@ -2,7 +2,7 @@ import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import type { ConfigChange } from '../../clients/kafka/admin/configs.ts';
 import { minIsrOf, type PartitionTrouble, troubleOf } from '../../clients/kafka/admin/partition-trouble.ts';
 import type { TopicDescription } from '../../clients/kafka/admin/topic-description.ts';
-import { isKafkaError, KafkaError } from '../../clients/kafka/kafka-error.ts';
+import { isKafkaError, KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { type ConnectionFlags, connectAdmin } from './connection.ts';
 import { itemError, reportItems } from './items.ts';
 import { EXIT, UsageError, type VerbContext } from './verb.ts';
@@ -59,9 +59,9 @@ export async function createTopics(context: Context): Promise<number> {
   return reportItems(
     output,
     'topics',
-    forgiving(outcomes, flags.ifNotExists === true ? 'TOPIC_ALREADY_EXISTS' : undefined),
+    ignoringError(outcomes, flags.ifNotExists === true ? 'TOPIC_ALREADY_EXISTS' : undefined),
     (name, created) => {
-      if (created === undefined) return `topic ${name} is there already`;
+      if (created === undefined) return `topic ${name} already exists`;
       return validateOnly ? `topic ${name} could be created` : `created topic ${name}`;
     },
   );
@@ -71,15 +71,15 @@ export async function deleteTopics(context: Context): Promise<number> {
   const { output, flags, args, signal } = context;
   await using admin = connectAdmin(context);
   const outcomes = await admin.deleteTopics(args, { signal }).settled();
-  const forgiven = flags.ifExists === true ? 'UNKNOWN_TOPIC_OR_PARTITION' : undefined;
+  const ignored = flags.ifExists === true ? 'UNKNOWN_TOPIC_OR_PARTITION' : undefined;
   const deleted = new Map([...outcomes].map(([name, outcome]) => [name, outcome ?? true]));
-  return reportItems(output, 'topics', forgiving(deleted, forgiven), (name, isDeleted) =>
+  return reportItems(output, 'topics', ignoringError(deleted, ignored), (name, isDeleted) =>
     isDeleted === undefined ? `there is no topic ${name}` : `deleted topic ${name}`,
   );
 }
 
-/** Outcomes with one error made into `undefined`. */
-function forgiving<V>(
+/** Replaces errors that have the given code with `undefined`. */
+function ignoringError<V>(
   outcomes: ReadonlyMap<string, V | KafkaError>,
   code: 'TOPIC_ALREADY_EXISTS' | 'UNKNOWN_TOPIC_OR_PARTITION' | undefined,
 ): Map<string, V | KafkaError | undefined> {
@@ -113,7 +113,7 @@ export async function alterTopics(context: Context): Promise<number> {
     );
     for (const [topic, outcome] of await grown.settled()) outcomes.set(topic, outcome);
   }
-  // What could not be made larger is left as it is.
+  // Skip the config changes for topics whose partition increase failed.
   const open = args.filter((topic) => !(outcomes.get(topic) instanceof KafkaError));
   if (changes.length > 0 && open.length > 0) {
     const altered = admin.incrementalAlterConfigs(

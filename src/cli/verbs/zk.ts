@@ -1,10 +1,10 @@
-import { parseConnectString } from '../../clients/zookeeper/connect-string.ts';
-import { parseMonitor, parseServer } from '../../clients/zookeeper/four-letter-answers.ts';
+import { parseConnectString } from '../../clients/zookeeper/core/connect-string.ts';
+import { ZooKeeperClient } from '../../clients/zookeeper/core/zookeeper-client.ts';
+import { isZooKeeperError } from '../../clients/zookeeper/core/zookeeper-error.ts';
+import { parseMonitor, parseServer } from '../../clients/zookeeper/four-letter-responses.ts';
 import { fourLetterWord } from '../../clients/zookeeper/four-letter-word.ts';
 import { deleteSubtree, visitSubtree } from '../../clients/zookeeper/subtree.ts';
-import { ZooKeeperClient } from '../../clients/zookeeper/zookeeper-client.ts';
-import { isZooKeeperError } from '../../clients/zookeeper/zookeeper-error.ts';
-import { securityOfVerb } from '../zookeeper-access.ts';
+import { securityOfSubcommand } from '../common/zookeeper-access.ts';
 import { clientEnv } from './connection.ts';
 import { type CommonFlags, EXIT, UsageError, type VerbContext } from './verb.ts';
 
@@ -28,7 +28,7 @@ function connectStringOf({ flags }: Context): string {
   return flags.zookeeper ?? process.env['ZOOKEEPER_CONNECT'] ?? '127.0.0.1:2181';
 }
 
-/** Runs `work` in a session of its own. */
+/** Runs `work` in a new session. */
 async function inSession(
   context: Context,
   work: (client: ZooKeeperClient) => Promise<number>,
@@ -40,7 +40,7 @@ async function inSession(
     sessionTimeoutMs,
     connectTimeoutMs: sessionTimeoutMs,
     readOnly: true,
-    security: await securityOfVerb(context.env, flags.zookeeperConfig),
+    security: await securityOfSubcommand(context.env, flags.zookeeperConfig),
   });
   try {
     return await work(client);
@@ -85,7 +85,7 @@ export function list(context: Context): Promise<number> {
       return EXIT.ok;
     }
     const stats = await Promise.all(paths.map((each) => client.exists(each)));
-    // Gone between the two looks: no longer there to be listed.
+    // Skip znodes that were deleted between the two reads.
     const nodes = stats.flatMap((stat, index) => (stat === null ? [] : [nodeOf(paths[index] ?? '', stat)]));
     output.result({ path, nodes }, () => {
       output.table(
@@ -97,7 +97,7 @@ export function list(context: Context): Promise<number> {
   });
 }
 
-/** `zk get`. Data that is no text comes in base64 with `--json`. */
+/** `zk get`. With `--json`, non-UTF-8 data is printed as base64. */
 export function get(context: Context): Promise<number> {
   const { output, flags } = context;
   const path = pathOf(context);
@@ -198,19 +198,19 @@ export function remove(context: Context): Promise<number> {
   });
 }
 
-/** `zk status`: what the servers of the connect string say of themselves. */
+/** `zk status`: prints the status of each server in the connect string. */
 export async function status(context: Context): Promise<number> {
   const { env, output } = context;
   const { servers } = parseConnectString(connectStringOf(context));
-  const security = await securityOfVerb(env, context.flags.zookeeperConfig);
+  const security = await securityOfSubcommand(env, context.flags.zookeeperConfig);
   const shown = await Promise.all(
     servers.map(async ({ host, port }) => {
       let silence = 'no answer';
-      const answer = await fourLetterWord(env, host, port, 'srvr', security, ({ message }) => {
+      const response = await fourLetterWord(env, host, port, 'srvr', security, ({ message }) => {
         silence = `no TLS: ${message}`;
       });
       const monitor = parseMonitor(await fourLetterWord(env, host, port, 'mntr', security));
-      const server = answer === undefined ? undefined : parseServer(answer);
+      const server = response === undefined ? undefined : parseServer(response);
       return {
         address: `${host}:${port}`,
         mode: server?.mode ?? null,
@@ -219,7 +219,7 @@ export async function status(context: Context): Promise<number> {
         nodes: server?.nodes ?? null,
         connections: server?.connections ?? null,
         syncedFollowers: numberOf(monitor.get('zk_synced_followers')),
-        error: answer === undefined ? silence : server === undefined ? answer.trim() : null,
+        error: response === undefined ? silence : server === undefined ? response.trim() : null,
       };
     }),
   );

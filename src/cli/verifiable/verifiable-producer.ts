@@ -1,22 +1,23 @@
+import { errorMessage } from '../../base/error-message.ts';
 import { javaDoubleText } from '../../base/java-double.ts';
 import { Producer } from '../../clients/kafka/producer/producer.ts';
 import type { Sendable } from '../../clients/kafka/producer/producer-options.ts';
 import type { Env } from '../../env/env.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import type { ArgValues } from '../argparse/parse-args.ts';
-import { loadProperties, producerOptionsFor } from '../client-settings.ts';
+import { closeProducer, orAborted } from '../common/sending.ts';
 import { interruption } from '../console/interruption.ts';
-import { JavaError } from '../java-error.ts';
-import { asJavaError } from '../kafka-failure.ts';
-import { withNetworkWarnings } from '../network-warnings.ts';
+import { JavaError } from '../java/java-error.ts';
+import { asJavaError } from '../java/kafka-failure.ts';
 import { ThroughputThrottler } from '../perf/throughput-throttler.ts';
-import { closeProducer, orAborted } from '../sending.ts';
+import { loadProperties, producerOptionsFor } from '../tool/client-settings.ts';
+import { withNetworkWarnings } from '../tool/network-warnings.ts';
 import { createEvents } from './events.ts';
 
-/** After so many records in one go, answers get their turn. */
+/** Yield to the event loop after this many records, so that responses are processed. */
 const RECORDS_PER_TURN = 100;
 
-/** `VerifiableProducer`: sends numbers, and prints an event for each outcome. */
+/** Sends increasing integers and prints an event for each result, like `VerifiableProducer`. */
 export async function runVerifiableProducer(values: ArgValues): Promise<number> {
   const env = withNetworkWarnings(createNodeEnv({ logLevel: 'silent' }), 'Producer clientId=producer-1');
   const throughput = values.number('throughput') ?? -1;
@@ -43,7 +44,7 @@ export async function runVerifiableProducer(values: ArgValues): Promise<number> 
       (error: unknown) => {
         const known = asJavaError(error);
         const javaClass = known instanceof JavaError ? known.javaClass : 'java.lang.RuntimeException';
-        const message = known instanceof Error ? known.message : String(known);
+        const message = errorMessage(known);
         events.print('producer_send_error', { topic, key, value, exception: `class ${javaClass}`, message });
       },
     );

@@ -1,3 +1,4 @@
+import { errorMessage } from '../../base/error-message.ts';
 import type { WatcherTypeName } from '../../clients/index.ts';
 import { lastOfEachKey, parseProperties } from '../../storage/properties.ts';
 import { textOfFile } from '../../storage/text-file.ts';
@@ -79,7 +80,7 @@ const config: Command = {
   },
 };
 
-/** The configuration's version and where its servers listen for clients (ConfigUtils.getClientConfigStr). */
+/** Returns the config version and the servers' client addresses (ConfigUtils.getClientConfigStr). */
 function clientConfig(text: string): string {
   const lines = parseProperties(text, 'configuration');
   const clients = lines
@@ -146,7 +147,7 @@ function changeOf(line: CommandLine, read: (path: string) => string) {
   };
 }
 
-/** The members that a dynamic configuration file lists, each line checked. */
+/** Reads and validates the members in a dynamic configuration file. */
 function membersOf(path: string, read: (path: string) => string): string {
   try {
     const lines = lastOfEachKey(parseProperties(read(path), path)).filter(({ key }) =>
@@ -159,7 +160,7 @@ function membersOf(path: string, read: (path: string) => string): string {
     if (lines.length === 0) throw new Error(': it lists no server.N');
     return lines.map(({ key, value }) => `${key}=${value}`).join('\n');
   } catch (error) {
-    throw new ShellError(`Error processing ${path}${error instanceof Error ? error.message : String(error)}`);
+    throw new ShellError(`Error processing ${path}${errorMessage(error)}`);
   }
 }
 

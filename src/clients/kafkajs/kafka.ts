@@ -2,18 +2,18 @@ import { getOrPut } from '../../base/get-or-put.ts';
 import type { Env } from '../../env/env.ts';
 import type { SecurityConfig } from '../kafka/security/security-config.ts';
 import { ADMIN_EVENTS, CompatAdmin } from './admin/admin.ts';
-import { CompatCluster, type CompatClusterOptions } from './compat-cluster.ts';
-import { logLevel } from './constants.ts';
+import { CompatCluster, type CompatClusterOptions } from './common/compat-cluster.ts';
+import { Instrumentation } from './common/instrumentation.ts';
+import type { OffsetTable } from './common/offset-table.ts';
 import { CONSUMER_EVENTS, CompatConsumer } from './consumer/consumer.ts';
-import { Instrumentation } from './instrumentation.ts';
 import { type KafkaHost, withSocketFactory } from './kafka-host.ts';
 import { createLogger, intoLog } from './logger.ts';
 import { networkEvents } from './network-events.ts';
-import type { OffsetTable } from './offset-table.ts';
 import { CompatProducer, PRODUCER_EVENTS } from './producer/producer.ts';
 import { securityOf } from './security.ts';
 import type { Admin, AdminConfig } from './types/admin.ts';
 import type { KafkaConfig } from './types/common.ts';
+import { logLevel } from './types/constants.ts';
 import type { Consumer, ConsumerConfig } from './types/consumer.ts';
 import type { Logger, logCreator } from './types/logging.ts';
 import type { Producer, ProducerConfig } from './types/producer.ts';
@@ -22,17 +22,20 @@ const READ_UNCOMMITTED = 0;
 const READ_COMMITTED = 1;
 const DEFAULT_CONSUMER_RETRY = { retries: 5 };
 
-/** kafkajs's `Kafka` in any environment, be it the real one, a test's or a simulated one: makes clients of one configuration. */
+/**
+ * The kafkajs `Kafka` class for any environment: real, test or simulated. Creates clients that share one
+ * configuration.
+ */
 export class CompatKafka {
   private readonly env: Env;
-  /** Without `ssl` and `sasl`, whose secrets `inspect` is not to reach. */
+  /** The configuration without `ssl` and `sasl`, so that `inspect` cannot show their secrets. */
   private readonly config: KafkaConfig;
   private readonly securityConfig: SecurityConfig | undefined;
   private readonly rootLogger: Logger;
-  /** What is known to be committed, by group: shared by the clients that are made here. */
+  /** The offsets that transactions have sent, by group. Shared by all clients of this instance. */
   private readonly committed = new Map<string, OffsetTable>();
 
-  /** Throws a KafkaJSNonRetriableError for a configuration that cannot work. */
+  /** Throws a KafkaJSNonRetriableError for an invalid configuration. */
   constructor(
     env: Env,
     config: KafkaConfig,

@@ -1,18 +1,20 @@
-/** What kafkajs 2.2.4 exports, upon the clients of this package, in this process. */
+/** The exports of kafkajs 2.2.4, implemented with this package's clients. */
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import { connectForeignSocket } from '../../env/node/foreign-socket.ts';
 import { environmentVariable, nodeConsole } from '../../env/node/node-console.ts';
 import { nodeRandom } from '../../env/node/node-random.ts';
-import { cooperativeSticky } from './cooperative-assigner.ts';
+import { cooperativeSticky } from './common/cooperative-assigner.ts';
+import { createPartitioners } from './common/partitioners.ts';
+import { roundRobin } from './common/round-robin-assigner.ts';
 import { CompatKafka } from './kafka.ts';
 import { jsonLines } from './logger.ts';
-import { createPartitioners } from './partitioners.ts';
-import { roundRobin } from './round-robin-assigner.ts';
 import type { KafkaConfig } from './types/common.ts';
 import type { PartitionAssigner } from './types/consumer.ts';
 
-export { AssignerProtocol } from './assigner-protocol.ts';
 export { CompressionCodecs } from './codecs.ts';
+export { AssignerProtocol } from './common/assigner-protocol.ts';
+export type * from './types/admin.ts';
+export type * from './types/common.ts';
 export {
   AclOperationTypes,
   AclPermissionTypes,
@@ -22,17 +24,15 @@ export {
   ConfigSource,
   logLevel,
   ResourcePatternTypes,
-} from './constants.ts';
-export * from './errors.ts';
-export type * from './types/admin.ts';
-export type * from './types/common.ts';
+} from './types/constants.ts';
 export type * from './types/consumer.ts';
+export * from './types/errors.ts';
 export type * from './types/groups.ts';
 export type * from './types/logging.ts';
 export type * from './types/producer.ts';
 export type * from './types/sasl.ts';
 
-/** Makes producers, consumers and admin clients of one configuration. */
+/** Creates producers, consumers and admin clients that share one configuration. */
 export class Kafka extends CompatKafka {
   constructor(config: KafkaConfig) {
     super(createNodeEnv({ logLevel: 'silent' }), config, jsonLines(nodeConsole), {
@@ -46,6 +46,9 @@ export const Partitioners = createPartitioners(nodeRandom);
 
 export const PartitionAssigners: {
   roundRobin: PartitionAssigner;
-  /** Not in kafkajs. As a consumer's only assigner, rebalances leave the partitions at work that stay with it. */
+  /**
+   * Not in kafkajs. When it is a consumer's only assigner, partitions that do not move keep being processed
+   * during a rebalance.
+   */
   cooperativeSticky: PartitionAssigner;
 } = { roundRobin, cooperativeSticky };

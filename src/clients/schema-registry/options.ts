@@ -1,35 +1,37 @@
 import { type OptionNames, warnOfUnknown } from '../../base/unknown-options.ts';
 import type { Log } from '../../env/log.ts';
 import { mistakeInSsl, type SslOptions } from '../../security/tls/ssl-options.ts';
-import { SchemaRegistryError } from './registry-error.ts';
+import { SchemaRegistryError } from './common/registry-error.ts';
 
 export interface SchemaRegistryOptions {
   /** Such as `http://localhost:8081` or `https://user:password@host/apis/ccompat/v7`. */
   url: string;
-  /** A function is asked for the token before every request. */
+  /** Basic or bearer authentication. A token function is called before every request. */
   auth?:
     | { username: string; password: string }
     | { token: string | (() => string | Promise<string>) }
     | undefined;
   /** Sent with every request. */
   headers?: Readonly<Record<string, string>> | undefined;
-  /** For `https`. */
+  /** TLS options for an `https` URL. */
   ssl?: SslOptions | undefined;
-  /** For a token, for a connection and for an answer, each. Default 10,000. */
+  /** Timeout for getting a token, for connecting and for the response, each. Default 10,000. */
   timeoutMs?: number | undefined;
-  /** Further tries after no answer, 408, 429 or 5xx. Default 2. */
+  /** Retries after no response or status 408, 429 or 5xx. Default 2. */
   retries?: number | undefined;
-  /** Before the first of them; doubles. Default 200. */
+  /** Backoff before the first retry. Doubles each time. Default 200. */
   retryBackoffMs?: number | undefined;
-  /** Of an answer, and of a schema with all that it refers to. Default 8 MiB. */
+  /** Maximum size of a response, and of a schema with all its references. Default 8 MiB. */
+  maxResponseBytes?: number | undefined;
+  /** @deprecated Use `maxResponseBytes`. */
   maxAnswerBytes?: number | undefined;
-  /** Schemas that are kept. Default 1,000. */
+  /** Maximum number of cached schemas. Default 1,000. */
   cacheSize?: number | undefined;
-  /** How long the latest version of a subject is taken to be the latest. Default 60,000. */
+  /** How long a subject's latest version is cached. Default 60,000. */
   latestTtlMs?: number | undefined;
-  /** How long a failure to get a schema is repeated without asking. Default 5,000. */
+  /** How long a failed schema lookup is cached. Default 5,000. */
   failureTtlMs?: number | undefined;
-  /** Fields and elements that one record may hold. Default 1,000,000. */
+  /** Maximum number of fields and elements in one record. Default 1,000,000. */
   maxValues?: number | undefined;
 }
 
@@ -37,14 +39,14 @@ const DEFAULTS = {
   timeoutMs: 10_000,
   retries: 2,
   retryBackoffMs: 200,
-  maxAnswerBytes: 8 << 20,
+  maxResponseBytes: 8 << 20,
   cacheSize: 1000,
   latestTtlMs: 60_000,
   failureTtlMs: 5000,
   maxValues: 1_000_000,
 };
 const MAY_BE_ZERO = ['retries', 'retryBackoffMs', 'latestTtlMs', 'failureTtlMs'];
-const MOST = 2 ** 31 - 1;
+const MAX_VALUE = 2 ** 31 - 1;
 
 const NAMES: OptionNames<SchemaRegistryOptions> = {
   url: true,
@@ -54,6 +56,7 @@ const NAMES: OptionNames<SchemaRegistryOptions> = {
   timeoutMs: true,
   retries: true,
   retryBackoffMs: true,
+  maxResponseBytes: true,
   maxAnswerBytes: true,
   cacheSize: true,
   latestTtlMs: true,
@@ -62,7 +65,7 @@ const NAMES: OptionNames<SchemaRegistryOptions> = {
 };
 
 export interface Settings extends Readonly<typeof DEFAULTS> {
-  /** Without credentials, and without a slash at its end. */
+  /** The URL without credentials or a trailing slash. */
   readonly url: string;
   readonly auth: SchemaRegistryOptions['auth'];
   readonly headers: Readonly<Record<string, string>>;
@@ -74,7 +77,7 @@ export const invalid = (text: string) => new SchemaRegistryError('INVALID_ARGUME
 export const fitsHeader = (value: unknown): value is string =>
   typeof value === 'string' && /^[ -~]+$/.test(value);
 
-/** No mistake is told with its value, which may be a secret. */
+/** Validates the options. Errors never quote a value, which may be a secret. */
 export function settingsOf(options: SchemaRegistryOptions, log: Log): Settings {
   warnOfUnknown(log, 'SchemaRegistry', options, NAMES);
   const url = URL.canParse(options.url) ? new URL(options.url) : undefined;
@@ -92,15 +95,15 @@ export function settingsOf(options: SchemaRegistryOptions, log: Log): Settings {
     const mistake = url.protocol === 'https:' ? mistakeInSsl(ssl) : 'ssl needs a URL that begins with https';
     if (mistake !== undefined) throw invalid(mistake);
   }
-  if (auth !== undefined && !isAuth(auth)) throw invalid('auth is { username, password } or { token }');
+  if (auth !== undefined && !isAuth(auth)) throw invalid('auth must be { username, password } or { token }');
   if (!Object.entries(headers).every(([name, value]) => /^[\w-]+$/.test(name) && fitsHeader(value)))
     throw invalid('headers have names of letters, digits and hyphens, and values of printable ASCII');
-  const numbers = { ...DEFAULTS };
+  const numbers = { ...DEFAULTS, maxResponseBytes: options.maxAnswerBytes ?? DEFAULTS.maxResponseBytes };
   for (const name of Object.keys(DEFAULTS) as (keyof typeof DEFAULTS)[]) {
-    const value = options[name] ?? DEFAULTS[name];
-    const least = MAY_BE_ZERO.includes(name) ? 0 : 1;
-    if (!Number.isInteger(value) || value < least || value > MOST)
-      throw invalid(`${name} is a whole number from ${least} to ${MOST}`);
+    const value = options[name] ?? numbers[name];
+    const min = MAY_BE_ZERO.includes(name) ? 0 : 1;
+    if (!Number.isInteger(value) || value < min || value > MAX_VALUE)
+      throw invalid(`${name} must be a whole number from ${min} to ${MAX_VALUE}`);
     numbers[name] = value;
   }
   return { url: url.origin + url.pathname.replace(/\/+$/, ''), auth, headers, ssl, ...numbers };

@@ -1,6 +1,5 @@
 import { lazyImport } from '../../base/lazy-import.ts';
 import type { Env } from '../../env/env.ts';
-import { AnswerCache } from './answer-cache.ts';
 import {
   isId,
   isObject,
@@ -12,22 +11,23 @@ import {
   type SubjectVersion,
   schemaIn,
   versionIn,
-} from './definitions.ts';
-import type { Compile, Format, Source } from './format.ts';
+} from './common/definitions.ts';
+import type { Compile, Format, Source } from './common/format.ts';
+import { failure } from './common/registry-error.ts';
 import { invalid, type SchemaRegistryOptions, settingsOf } from './options.ts';
-import { failure } from './registry-error.ts';
+import { ResponseCache } from './response-cache.ts';
 import { Rest } from './rest.ts';
 import { type Decoded, type DecodedJson, type DecodeOptions, type EncodeOptions, Schema } from './schema.ts';
 import { idNamedBy } from './wire-format.ts';
 
-/** A schema by its id, or by its subject; without a version, the latest. */
+/** Selects a schema by id, or by subject and version (default: the latest). */
 export type SchemaChoice =
   | { readonly id: number }
   | { readonly subject: string; readonly version?: number | 'latest' | undefined };
 
-const MOST_REFERENCES = 500;
+const MAX_REFERENCES = 500;
 
-/** Each with its library, when the first schema of its kind comes. */
+/** Each format's library is loaded with the first schema of that type. */
 const COMPILERS: Readonly<Record<SchemaType, () => Promise<Compile>>> = {
   AVRO: lazyImport(async () => (await import('./avro/avro-format.ts')).compileAvro),
   PROTOBUF: lazyImport(async () => (await import('./protobuf/protobuf-format.ts')).compileProtobuf),
@@ -35,9 +35,9 @@ const COMPILERS: Readonly<Record<SchemaType, () => Promise<Compile>>> = {
 };
 
 function subjectPath(subject: string): string {
-  // A URL takes dots for steps, however they are written; half a surrogate pair it cannot have at all.
+  // URLs treat `.` and `..` as path segments even when escaped, and cannot contain a lone surrogate.
   if (typeof subject !== 'string' || /^\.{0,2}$|\p{Surrogate}/u.test(subject))
-    throw invalid('a subject is a text other than "", "." and ".."');
+    throw invalid('a subject must be a string other than "", "." and ".."');
   return `/subjects/${encodeURIComponent(subject)}`;
 }
 
@@ -53,39 +53,39 @@ function bodyOf({ type, schema, references = [] }: SchemaDefinition): object {
   if (!isSchemaType(type)) throw invalid("the type of a schema is 'AVRO', 'PROTOBUF' or 'JSON'");
   return {
     schema: textOf(schema),
-    // Registries that know Avro alone know neither key.
+    // Avro-only registries accept neither key.
     ...(type === 'AVRO' ? {} : { schemaType: type }),
     ...(references.length === 0 ? {} : { references }),
   };
 }
 
-/** A client of any registry with Confluent's REST API. It holds no connection and no timer between requests. */
+/** A client for any registry with Confluent's REST API. It keeps no connection or timer between requests. */
 export class SchemaRegistry {
-  /** Without credentials. */
+  /** The registry's URL, without credentials. */
   readonly url: string;
-  private readonly limits: { latestTtlMs: number; maxAnswerBytes: number; maxValues: number };
+  private readonly limits: { latestTtlMs: number; maxResponseBytes: number; maxValues: number };
   private readonly rest: Rest;
-  private readonly schemas: AnswerCache<{ schema: Schema; characters: number }>;
-  private readonly subjectVersions: AnswerCache<SubjectVersion>;
-  private readonly registered: AnswerCache<number>;
+  private readonly schemas: ResponseCache<{ schema: Schema; characters: number }>;
+  private readonly subjectVersions: ResponseCache<SubjectVersion>;
+  private readonly registered: ResponseCache<number>;
 
   constructor(env: Env, options: SchemaRegistryOptions) {
     const settings = settingsOf(options, env.log);
-    const { latestTtlMs, maxAnswerBytes, maxValues, cacheSize } = settings;
+    const { latestTtlMs, maxResponseBytes, maxValues, cacheSize } = settings;
     this.url = settings.url;
-    this.limits = { latestTtlMs, maxAnswerBytes, maxValues };
+    this.limits = { latestTtlMs, maxResponseBytes, maxValues };
     this.rest = new Rest(env, settings);
-    this.schemas = new AnswerCache(env.clock, settings, ({ characters }) => characters);
-    this.subjectVersions = new AnswerCache(env.clock, settings, ({ schema }) => schema.length);
-    this.registered = new AnswerCache(env.clock, { cacheSize, failureTtlMs: 0 }, () => 0);
+    this.schemas = new ResponseCache(env.clock, settings, ({ characters }) => characters);
+    this.subjectVersions = new ResponseCache(env.clock, settings, ({ schema }) => schema.length);
+    this.registered = new ResponseCache(env.clock, { cacheSize, failureTtlMs: 0 }, () => 0);
   }
 
-  /** A key or value in Confluent's wire format, by the schema that it names. */
+  /** Decodes a key or value in Confluent's wire format, using the schema whose id it carries. */
   async decode<T = unknown>(bytes: Uint8Array, options?: DecodeOptions): Promise<Decoded<T>> {
     return (await this.schemaOf(bytes)).decode<T>(bytes, options);
   }
 
-  /** As {@link decode}, to JSON text. */
+  /** Like {@link decode}, but returns JSON text. */
   async decodeJson(bytes: Uint8Array, options?: DecodeOptions): Promise<DecodedJson> {
     return (await this.schemaOf(bytes)).decodeJson(bytes, options);
   }
@@ -94,19 +94,19 @@ export class SchemaRegistry {
     return (await this.schema(choice)).encode(value, options);
   }
 
-  /** As {@link encode}, from such text as {@link decodeJson} gives. */
+  /** Like {@link encode}, but takes JSON text in the form that {@link decodeJson} returns. */
   async encodeJson(choice: SchemaChoice, json: string, options?: EncodeOptions): Promise<Buffer> {
     return (await this.schema(choice)).encodeJson(json, options);
   }
 
-  /** Fetched once, with all that it refers to. */
+  /** Fetches a schema with its references, and caches it. */
   async schema(choice: SchemaChoice): Promise<Schema> {
     if (!isObject(choice)) throw invalid('a schema is chosen by { id } or by { subject, version }');
     const found = 'id' in choice ? undefined : await this.version(choice.subject, choice.version);
     const id = 'id' in choice ? choice.id : found?.id;
     if (!isId(id)) throw invalid('the id of a schema is a whole number from 0 to 2147483647');
     const load = async () => {
-      const stored = found ?? (await this.rest.ask(`/schemas/ids/${id}`, schemaIn));
+      const stored = found ?? (await this.rest.request(`/schemas/ids/${id}`, schemaIn));
       const { format, characters } = await this.compile(stored, `schema ${id} cannot be used`);
       return { schema: new Schema(id, stored, format), characters };
     };
@@ -114,14 +114,14 @@ export class SchemaRegistry {
   }
 
   subjects(): Promise<string[]> {
-    return this.rest.ask('/subjects', (answer) =>
-      listIn(answer, (one) => (typeof one === 'string' ? one : undefined)),
+    return this.rest.request('/subjects', (response) =>
+      listIn(response, (one) => (typeof one === 'string' ? one : undefined)),
     );
   }
 
   async versions(subject: string): Promise<number[]> {
-    return this.rest.ask(`${subjectPath(subject)}/versions`, (answer) =>
-      listIn(answer, (one) => (isId(one) ? one : undefined)),
+    return this.rest.request(`${subjectPath(subject)}/versions`, (response) =>
+      listIn(response, (one) => (isId(one) ? one : undefined)),
     );
   }
 
@@ -130,11 +130,14 @@ export class SchemaRegistry {
     return this.versionAt(versionPath(subject, version), ttlMs);
   }
 
-  /** Makes the schema the subject's next version unless it is one already; resolves to its id. Asks once for each. */
+  /**
+   * Registers the schema as the subject's next version, unless it is already registered. Resolves to its id,
+   * which is cached.
+   */
   async register(subject: string, definition: SchemaDefinition): Promise<number> {
     const [path, body] = [`${subjectPath(subject)}/versions`, bodyOf(definition)];
     return this.registered.get(`${path} ${JSON.stringify(body)}`, async () => {
-      const id = await this.rest.ask(
+      const id = await this.rest.request(
         path,
         (said) => (isObject(said) && isId(said.id) ? said.id : undefined),
         body,
@@ -144,34 +147,34 @@ export class SchemaRegistry {
     });
   }
 
-  /** The version of the subject that is this schema, for who may not register. */
+  /** Finds the subject's version that equals this schema. For clients that may not register schemas. */
   async lookUp(subject: string, definition: SchemaDefinition): Promise<SubjectVersion> {
     const [path, body] = [subjectPath(subject), bodyOf(definition)];
     return this.subjectVersions.get(`${path} ${JSON.stringify(body)}`, () =>
-      this.rest.ask(path, versionIn, body),
+      this.rest.request(path, versionIn, body),
     );
   }
 
-  /** Whether the schema may follow the latest version, by the subject's rule. */
+  /** Whether the schema is compatible with the latest version, under the subject's compatibility level. */
   async isCompatible(subject: string, definition: SchemaDefinition): Promise<boolean> {
     const read = (said: unknown) =>
       isObject(said) && typeof said.is_compatible === 'boolean' ? said.is_compatible : undefined;
-    return this.rest.ask(`/compatibility${versionPath(subject, 'latest')}`, read, bodyOf(definition));
+    return this.rest.request(`/compatibility${versionPath(subject, 'latest')}`, read, bodyOf(definition));
   }
 
-  /** @internal As `names` of a {@link Schema}, for one that need not be registered. */
+  /** @internal Like `names` of a {@link Schema}, for a schema that need not be registered. */
   async namesIn({ type, schema, references = [] }: SchemaDefinition): Promise<readonly string[]> {
     const stored = { type, schema: textOf(schema), references };
     return (await this.compile(stored, 'the schema cannot be used')).format.names;
   }
 
-  /** Gives up the requests under way, and makes no more. */
+  /** Aborts requests in flight and rejects new ones. */
   close(): void {
     this.rest.close();
   }
 
   private versionAt(path: string, ttlMs: number): Promise<SubjectVersion> {
-    return this.subjectVersions.get(path, () => this.rest.ask(path, versionIn), ttlMs);
+    return this.subjectVersions.get(path, () => this.rest.request(path, versionIn), ttlMs);
   }
 
   private schemaOf(bytes: Uint8Array): Promise<Schema> {
@@ -179,22 +182,22 @@ export class SchemaRegistry {
   }
 
   private async compile(stored: StoredSchema, what: string): Promise<{ format: Format; characters: number }> {
-    const { maxAnswerBytes, maxValues } = this.limits;
+    const { maxResponseBytes, maxValues } = this.limits;
     const referred: Source[] = [];
     const seen = new Set<string>();
     let characters = stored.schema.length;
     const gather = async ({ references }: StoredSchema): Promise<void> => {
       for (const { name, subject, version } of references) {
         if (seen.has(name)) continue;
-        if (seen.add(name).size > MOST_REFERENCES)
-          throw failure('INVALID_SCHEMA', what, `it refers to more than ${MOST_REFERENCES} others`);
-        // Records outlive the versions that their schemas refer to.
+        if (seen.add(name).size > MAX_REFERENCES)
+          throw failure('INVALID_SCHEMA', what, `it refers to more than ${MAX_REFERENCES} others`);
+        // Include soft-deleted versions: records outlive the versions that their schemas reference.
         const next = await (version === -1
           ? this.version(subject)
           : this.versionAt(`${versionPath(subject, version)}?deleted=true`, Infinity));
         characters += next.schema.length;
-        if (characters > maxAnswerBytes)
-          throw failure('INVALID_SCHEMA', what, `with its references it is longer than maxAnswerBytes`);
+        if (characters > maxResponseBytes)
+          throw failure('INVALID_SCHEMA', what, `with its references it is longer than maxResponseBytes`);
         await gather(next);
         referred.push({ name, text: next.schema });
       }

@@ -1,12 +1,15 @@
 import type { Env } from '../../env/env.ts';
 import { TlsError } from '../../env/tls.ts';
-import { openConnection, type ZooKeeperSecurity } from './security.ts';
+import { openConnection, type ZooKeeperSecurity } from './core/security.ts';
 
 const LIMIT_MS = 5000;
-/** How a port with TLS begins its answer to what is none. */
+/** The first bytes that a TLS port sends in response to plaintext. */
 const TLS_ALERT = '\x15\x03';
 
-/** Asks a ZooKeeper server a four-letter word; undefined when nobody answers. `refused` hears why TLS has failed. */
+/**
+ * Sends a four-letter word to a server. Returns undefined if there is no response. `refused` receives TLS
+ * errors.
+ */
 export async function fourLetterWord(
   env: Env,
   host: string | undefined,
@@ -32,7 +35,7 @@ export async function fourLetterWord(
         timer.cancel();
         const text = Buffer.concat(parts).toString();
         const wantsTls = text.startsWith(TLS_ALERT);
-        if (wantsTls) refused(new TlsError('mismatch', 'this port takes nothing else'));
+        if (wantsTls) refused(new TlsError('mismatch', 'this port requires TLS'));
         settle(text === '' || wantsTls ? undefined : text);
       },
     });

@@ -1,15 +1,15 @@
-/** `streamkeeper/zookeeper-client`: the client of a ZooKeeper ensemble and the recipes built upon it. */
+/** `streamkeeper/zookeeper-client`: the ZooKeeper client and its recipes. */
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
-import type { ZooKeeperClientOptions } from './client-options.ts';
-import type { ZooKeeperSecurity } from './security.ts';
+import type { ZooKeeperClientOptions } from './core/client-options.ts';
+import type { ZooKeeperSecurity } from './core/security.ts';
+import { ZooKeeperClient } from './core/zookeeper-client.ts';
 import { keepSessions, type SessionsOptions, type SessionWork } from './sessions.ts';
-import { ZooKeeperClient } from './zookeeper-client.ts';
 
 export type { SslOptions } from '../../security/tls/ssl-options.ts';
 export type { ACL as NodeAcl } from '../../wire/zookeeper/data.ts';
-export type { DataInput } from './arguments.ts';
-export type { ZooKeeperClientOptions } from './client-options.ts';
-export { ConnectStringError } from './connect-string.ts';
+export type { DataInput } from './core/arguments.ts';
+export type { ZooKeeperClientOptions } from './core/client-options.ts';
+export { ConnectStringError } from './core/connect-string.ts';
 export type {
   CreateModeName,
   CreateOptions,
@@ -17,8 +17,24 @@ export type {
   MultiOperationResult,
   MultiReadOperation,
   MultiReadResult,
-} from './multi-operations.ts';
-export { OPEN_ACL } from './multi-operations.ts';
+} from './core/multi-operations.ts';
+export { OPEN_ACL } from './core/multi-operations.ts';
+export {
+  createProtected,
+  deleteGuaranteed,
+  /** @deprecated Use `deleteGuaranteed`. */
+  deleteGuaranteed as deleteForSure,
+  withRetries,
+} from './core/retry.ts';
+export type { ZooKeeperSecurity } from './core/security.ts';
+export type { Auth, SessionEvent, SessionState } from './core/session.ts';
+export type { Watch, WatchEvent, WatchEventType, WatcherTypeName } from './core/watches.ts';
+export type {
+  NodeData,
+  ZooKeeperOperations,
+} from './core/zookeeper-client.ts';
+export { ZooKeeperClient } from './core/zookeeper-client.ts';
+export { isZooKeeperError, ZooKeeperError } from './core/zookeeper-error.ts';
 export type { Quota, QuotaLimits, StatsTrack } from './quotas.ts';
 export { deleteQuota, getQuota, QuotaConflictError, setQuota } from './quotas.ts';
 export { Barrier } from './recipes/barrier.ts';
@@ -28,13 +44,17 @@ export type { ContendOptions } from './recipes/contender.ts';
 export { Counter } from './recipes/counter.ts';
 export type { BarrierRound } from './recipes/double-barrier.ts';
 export { DoubleBarrier } from './recipes/double-barrier.ts';
-export type { Holding } from './recipes/holding.ts';
 export { LeaderElection } from './recipes/leader-election.ts';
 export type { HeldLease, LeaseOptions } from './recipes/lease.ts';
 export { Lease } from './recipes/lease.ts';
 export { Lock } from './recipes/lock.ts';
 export { Membership } from './recipes/membership.ts';
 export { NodeCache } from './recipes/node-cache.ts';
+export type {
+  Ownership,
+  /** @deprecated Use `Ownership`. */
+  Ownership as Holding,
+} from './recipes/ownership.ts';
 export { PriorityQueue } from './recipes/priority-queue.ts';
 export { Queue } from './recipes/queue.ts';
 export { ReadWriteLock } from './recipes/read-write-lock.ts';
@@ -47,23 +67,14 @@ export type { SetPartitionerOptions } from './recipes/set-partitioner.ts';
 export { SetPartitioner } from './recipes/set-partitioner.ts';
 export { TreeCache } from './recipes/tree-cache.ts';
 export type { TakenItem } from './recipes/work-items.ts';
-export { createProtected, deleteForSure, withRetries } from './retry.ts';
-export type { ZooKeeperSecurity } from './security.ts';
-export type { Auth, SessionEvent, SessionState } from './session.ts';
 export type { SessionsOptions, SessionWork } from './sessions.ts';
 export { keepSessions } from './sessions.ts';
 export { deleteSubtree, listSubtree, visitSubtree } from './subtree.ts';
-export type { Watch, WatchEvent, WatchEventType, WatcherTypeName } from './watches.ts';
-export type {
-  NodeData,
-  ZooKeeperOperations,
-} from './zookeeper-client.ts';
-export { ZooKeeperClient } from './zookeeper-client.ts';
-export { isZooKeeperError, ZooKeeperError } from './zookeeper-error.ts';
 
 /**
- * For the option `security`: reads what the properties of Java's client name, such as `zookeeper.client.secure`,
- * `zookeeper.ssl.trustStore.location` and `java.security.auth.login.config`. One serves any number of clients.
+ * Builds the `security` option from Java client properties such as `zookeeper.client.secure`,
+ * `zookeeper.ssl.trustStore.location` and `java.security.auth.login.config`. Any number of clients can share
+ * the result.
  */
 export async function zooKeeperSecurity(
   properties: Readonly<Record<string, string>>,
@@ -72,13 +83,16 @@ export async function zooKeeperSecurity(
   return loadZooKeeperSecurity(createNodeEnv({ logLevel: 'warn' }), new Map(Object.entries(properties)));
 }
 
-/** A client of this process with a session; see {@link ZooKeeperClient.connect}, which takes another environment. */
+/** Connects a client. To use a different environment, call {@link ZooKeeperClient.connect}. */
 export function connectZooKeeper(options: ZooKeeperClientOptions): Promise<ZooKeeperClient> {
   return ZooKeeperClient.connect(createNodeEnv({ logLevel: 'warn' }), options);
 }
 
-/** Runs `work` in one session after the other, until `options.signal`; see {@link keepSessions}, which takes another environment. */
+/**
+ * Runs `work` in each new session until `options.signal` is aborted. To use a different environment, call
+ * {@link keepSessions}.
+ */
 export function withSessions(options: SessionsOptions, work: SessionWork): Promise<void> {
   return keepSessions(createNodeEnv({ logLevel: 'warn' }), options, work);
 }
-export type { ZooKeeperClientMetrics } from './session-counts.ts';
+export type { ZooKeeperClientMetrics } from './core/session-counts.ts';

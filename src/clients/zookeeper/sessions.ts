@@ -1,44 +1,46 @@
+import { checkedSignal } from '../../base/checked-signal.ts';
 import { ConfigError } from '../../base/config-keys/config-error.ts';
+import { errorMessage } from '../../base/error-message.ts';
 import { pause } from '../../base/pause.ts';
-import { watchfulSignal } from '../../base/watchful-signal.ts';
 import type { Env } from '../../env/env.ts';
-import type { ZooKeeperClientOptions } from './client-options.ts';
+import type { ZooKeeperClientOptions } from './core/client-options.ts';
+import { isRetriable, withQuorum } from './core/retry.ts';
+import { SessionTrust } from './core/session-trust.ts';
+import { ZooKeeperClient } from './core/zookeeper-client.ts';
+import { endsSession, isZooKeeperError, ZooKeeperError } from './core/zookeeper-error.ts';
 import { RecipeError } from './recipes/recipe-error.ts';
-import { isRetriable, withQuorum } from './retry.ts';
-import { SessionTrust } from './session-trust.ts';
-import { ZooKeeperClient } from './zookeeper-client.ts';
-import { endsSession, isZooKeeperError, ZooKeeperError } from './zookeeper-error.ts';
 
 export interface SessionsOptions
   extends Omit<ZooKeeperClientOptions, 'session' | 'readOnly' | 'connectTimeoutMs'> {
-  /** Ends it all. */
+  /** Stops the loop and closes the current session. */
   signal?: AbortSignal;
-  /** The pause between two sessions; it doubles while they are short-lived. Default 100 ms. */
+  /** Backoff between sessions, which doubles while sessions are short-lived. Default 100 ms. */
   retryBackoffMs?: number;
-  /** The longest pause. Default 10 s. */
+  /** Maximum backoff. Default 10 s. */
   retryBackoffMaxMs?: number;
 }
 
-/** What is to be done in each session. `signal` is aborted when the session may be lost, and at the end. */
+/** The work to run in each session. `signal` is aborted when the session may be lost, and on shutdown. */
 export type SessionWork = (client: ZooKeeperClient, signal: AbortSignal) => unknown;
 
-const COMPLAIN_EVERY_MS = 30_000;
-const LONGEST_TIMER_MS = 0x7fff_ffff;
+const WARN_INTERVAL_MS = 30_000;
+const MAX_TIMER_MS = 0x7fff_ffff;
 
 /**
- * Keeps a session, and runs `work` in each new one, never twice at a time:
+ * Maintains a session and runs `work` in each new one, never concurrently:
  *
- *     connecting --a server with a quorum--> working --signal of the options--> ending --work has settled--> closed
- *     working --the session may be lost--> client closed --work has settled--> old session ended for sure --pause--> connecting
+ *     connecting --server with a quorum--> working --options.signal--> ending --work settled--> closed
+ *     working --session may be lost--> client closed --work settled--> old session closed
+ *     old session closed --backoff--> connecting
  *
- * Resolves after the signal of the options, once the session is closed. Rejects with what `work` throws for any other
- * reason than the loss of its session or connection, and with AUTHFAILED.
+ * Resolves after `options.signal` is aborted and the session is closed. Rejects with AUTHFAILED, and with any
+ * error from `work` that is not caused by losing the session or connection.
  */
 export async function keepSessions(env: Env, options: SessionsOptions, work: SessionWork): Promise<void> {
   const { signal, retryBackoffMs = 100, retryBackoffMaxMs = 10_000, ...ofClient } = options;
   for (const [name, value] of Object.entries({ retryBackoffMs, retryBackoffMaxMs })) {
-    if (!(value >= 1 && value <= LONGEST_TIMER_MS))
-      throw new ConfigError(`${name} is ${value}: give milliseconds from 1 to ${LONGEST_TIMER_MS}`, name);
+    if (!(value >= 1 && value <= MAX_TIMER_MS))
+      throw new ConfigError(`${name} is ${value}: give milliseconds from 1 to ${MAX_TIMER_MS}`, name);
   }
   const isOver = (): boolean => signal?.aborted === true;
   try {
@@ -48,10 +50,10 @@ export async function keepSessions(env: Env, options: SessionsOptions, work: Ses
       const session = { id: client.sessionId, password: client.sessionPassword };
       const why = await workIn(client, signal, work);
       if (isOver()) return;
-      env.log.warn('the ZooKeeper session is given up, and another is begun', { why });
+      env.log.warn('abandoning the ZooKeeper session and starting a new one', { why });
       if (env.clock.monotonicMs() - startMs > retryBackoffMaxMs) backoffMs = retryBackoffMs;
-      if (client.state !== 'expired') await endForSure(env, { ...ofClient, session }, signal);
-      // Clients that have lost their sessions together do not come back together.
+      if (client.state !== 'expired') await ensureSessionClosed(env, { ...ofClient, session }, signal);
+      // Jitter keeps clients that lost their sessions together from reconnecting together.
       const waitMs = Math.min(backoffMs, retryBackoffMaxMs) * (0.8 + 0.2 * env.random.float());
       await pause(env.timers, Math.ceil(waitMs), signal);
     }
@@ -60,14 +62,14 @@ export async function keepSessions(env: Env, options: SessionsOptions, work: Ses
   }
 }
 
-/** However long it takes. */
+/** Connects to a server with a quorum, without a timeout. */
 async function connected(
   env: Env,
   options: ZooKeeperClientOptions,
   signal: AbortSignal | undefined,
 ): Promise<ZooKeeperClient> {
   const client = ZooKeeperClient.open(env, options);
-  const complaints = env.timers.every(COMPLAIN_EVERY_MS, () => {
+  const warnings = env.timers.every(WARN_INTERVAL_MS, () => {
     env.log.warn(`no server of ${options.connectString} has accepted a session yet`, {
       trouble: client.trouble,
     });
@@ -79,11 +81,11 @@ async function connected(
     await client.close();
     throw error;
   } finally {
-    complaints.cancel();
+    warnings.cancel();
   }
 }
 
-/** Resolves with the reason of its end, when `work` has settled and the client is closed. */
+/** Resolves with the reason why the session ended, once `work` has settled and the client is closed. */
 async function workIn(
   client: ZooKeeperClient,
   outer: AbortSignal | undefined,
@@ -93,10 +95,10 @@ async function workIn(
   const aborted = new Promise((resolve) => abort.signal.addEventListener('abort', resolve));
   const trust = new SessionTrust(client, (why) => {
     abort.abort(new ZooKeeperError('SESSIONEXPIRED', '', { text: why }));
-    // What waits for an answer or a connection fails now, whether or not it looks at the signal.
+    // Fails all operations that wait for a response or a connection, even if they ignore the signal.
     void client.close();
   });
-  const signal = watchfulSignal(abort, () => trust.askClock());
+  const signal = checkedSignal(abort, () => trust.checkClock());
   const end = (): void => abort.abort(outer?.reason);
   outer?.addEventListener('abort', end);
   try {
@@ -104,7 +106,7 @@ async function workIn(
     await work(client, signal);
     await aborted;
   } catch (error) {
-    if (!comesOfLoss(error, signal)) throw error;
+    if (!isCausedBySessionLoss(error, signal)) throw error;
     abort.abort(error);
   } finally {
     trust.stop();
@@ -112,26 +114,28 @@ async function workIn(
     abort.abort();
     await client.close();
   }
-  return signal.reason instanceof Error ? signal.reason.message : String(signal.reason);
+  return errorMessage(signal.reason);
 }
 
-function comesOfLoss(error: unknown, signal: AbortSignal): boolean {
+function isCausedBySessionLoss(error: unknown, signal: AbortSignal): boolean {
   if (isRetriable(error) || endsSession(error)) return true;
   if (error instanceof RecipeError && error.code === 'LOST') return true;
-  // Node's own functions wrap the reason.
+  // Node's APIs wrap the abort reason in `cause`.
   return (
     signal.aborted && (error === signal.reason || (error instanceof Error && error.cause === signal.reason))
   );
 }
 
-/** A session that was given up may live on, and its ephemeral nodes would be in the way of the next one's. */
-async function endForSure(
+/**
+ * An abandoned session may still be alive, and its ephemeral nodes would conflict with the next session's.
+ */
+async function ensureSessionClosed(
   env: Env,
   options: ZooKeeperClientOptions,
   signal: AbortSignal | undefined,
 ): Promise<void> {
   try {
-    // `close` does not tell whether a server has heard it.
+    // `close` does not report whether a server received it, so repeat until the session has expired.
     for (;;) await (await connected(env, { ...options, onEvent: () => undefined }, signal)).close();
   } catch (error) {
     if (!isZooKeeperError(error, 'SESSIONEXPIRED')) throw error;

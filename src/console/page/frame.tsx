@@ -1,14 +1,14 @@
 import { useEffect, useErrorBoundary, useLayoutEffect, useRef } from 'preact/hooks';
 import type { About } from '../api/about.ts';
-import { type Address, href, useAddress } from './address.ts';
 import { allViews } from './all-views.ts';
-import { failureOf } from './calls.ts';
-import { AboutContext } from './hooks.ts';
-import { texts } from './language.ts';
+import { type Address, href, useAddress } from './common/address.ts';
+import { failureOf } from './common/calls.ts';
+import { AboutContext } from './common/hooks.ts';
+import { texts } from './common/language.ts';
+import type { View } from './common/view.ts';
 import { currentTheme, setTheme, THEMES } from './theme.ts';
 import { Heading } from './ui/layout.tsx';
 import { Trouble } from './ui/notices.tsx';
-import type { View } from './view.ts';
 
 const t = texts({
   otherLanguage: ['中文', 'English'],
@@ -19,9 +19,12 @@ const t = texts({
   light: ['Light', '浅色'],
   dark: ['Dark', '深色'],
   unknown: ['There is no such page', '没有这个页面'],
-  kafka: ['This console knows no brokers: start it with -b.', '此控制台未连接 Broker：请使用 -b 启动。'],
+  kafka: [
+    'This console has no brokers configured: start it with -b.',
+    '此控制台未连接 Broker：请使用 -b 启动。',
+  ],
   zookeeper: [
-    'This console knows no ZooKeeper: start it with -z.',
+    'This console has no ZooKeeper configured: start it with -z.',
     '此控制台未连接 ZooKeeper：请使用 -z 启动。',
   ],
   home: ['To the overview', '返回概览'],
@@ -104,7 +107,7 @@ export function Frame({ about, onLanguage }: { about: About; onLanguage(): void 
       </header>
       <main ref={main} tabIndex={-1}>
         {view && isServed(view, about) ? (
-          <Guarded key={view.name} view={view} address={address} />
+          <ErrorBoundary key={view.name} view={view} address={address} />
         ) : (
           <Unknown needs={view?.needs} />
         )}
@@ -136,8 +139,8 @@ function Unknown({ needs }: { needs: View['needs'] }) {
   );
 }
 
-/** A view that throws leaves the menu standing. */
-function Guarded({ view, address }: { view: View; address: Address }) {
+/** An error boundary, so that the menu keeps working when a view throws. */
+function ErrorBoundary({ view, address }: { view: View; address: Address }) {
   const [error, retry] = useErrorBoundary((thrown) => reportError(thrown));
   useEffect(() => {
     if (error) retry();

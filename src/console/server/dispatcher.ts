@@ -5,26 +5,26 @@ import type { HttpRequest, HttpResponse } from '../../http/http-server.ts';
 import { allCalls } from '../api/all-calls.ts';
 import type { Call, Calls } from '../api/call.ts';
 import { allHandlers } from './all-handlers.ts';
-import { Clusters } from './clusters.ts';
-import { ConsoleError, failureOf, told } from './console-error.ts';
-import type { ConsoleOptions } from './console-options.ts';
+import { Clusters } from './common/clusters.ts';
+import { ConsoleError, failureOf, toFailure } from './common/console-error.ts';
+import type { ConsoleOptions } from './common/console-options.ts';
+import type { AreaDependencies, Download } from './common/handlers.ts';
+import { parseInput } from './common/json-input.ts';
 import { Downloads } from './downloads.ts';
-import type { AreaParts, Download } from './handlers.ts';
-import { json } from './json-answer.ts';
-import { parseInput } from './json-input.ts';
+import { json } from './json-response.ts';
 
-/** A record or a node of some megabytes, in Base64. */
-const MOST_BODY_BYTES = 16 * 1024 * 1024;
-const MOST_BYTES_OF_ALL_BODIES = 4 * MOST_BODY_BYTES;
+/** Enough for a record or znode of several megabytes in Base64. */
+const MAX_BODY_BYTES = 16 * 1024 * 1024;
+const MAX_TOTAL_BODY_BYTES = 4 * MAX_BODY_BYTES;
 const SMALL_BODY_BYTES = 64 * 1024;
-/** Each may have a consumer of its own, with its buffers. */
-const MOST_STREAMS = 32;
+/** Each stream may have its own consumer and buffers. */
+const MAX_STREAMS = 32;
 
 type AnyHandler = (input: unknown, signal: AbortSignal) => unknown;
 
-/** Checks a call, has its area carry it out, and makes an answer of what comes of it. */
+/** Validates a call, runs its handler and builds the response. */
 export class Dispatcher {
-  private readonly parts: AreaParts;
+  private readonly parts: AreaDependencies;
   private readonly calls = new Map(Object.entries(allCalls as Calls));
   private readonly handlers: ReadonlyMap<string, AnyHandler>;
   private readonly downloads: Downloads;
@@ -35,7 +35,7 @@ export class Dispatcher {
   constructor(env: Env, options: ConsoleOptions) {
     const parts = { env, options, clusters: new Clusters(env, options), closing: this.closing.signal };
     this.parts = parts;
-    // A sample asks all brokers at once.
+    // A sample sends requests to all brokers at once, and each adds an abort listener.
     setMaxListeners(0, parts.closing);
     this.handlers = new Map(Object.entries(allHandlers(parts)) as [string, AnyHandler][]);
     this.downloads = new Downloads(parts.env);
@@ -48,13 +48,13 @@ export class Dispatcher {
     if (call.kind === 'change' && this.parts.options.isReadOnly)
       throw new ConsoleError(
         'READ_ONLY',
-        'this console is read-only: start it without that to change things',
+        'this console is read-only: restart it without the read-only option to make changes',
         403,
       );
     this.countBody(request);
     const input = await inputOf(call, request);
     const { signal } = request;
-    // A page of a list is many requests at once, and each of them listens.
+    // One page of a list makes many concurrent requests, and each adds an abort listener.
     setMaxListeners(0, signal);
     if (call.kind === 'stream') {
       this.countStream(signal);
@@ -80,18 +80,22 @@ export class Dispatcher {
   private countBody({ headers, signal }: HttpRequest): void {
     signal.throwIfAborted();
     const bytes = Number(headers.get('content-length'));
-    // Small calls go on whatever others do; what is too large is refused when it is read.
-    if (!(bytes > SMALL_BODY_BYTES && bytes <= MOST_BODY_BYTES)) return;
-    if (this.bodyBytes + bytes > MOST_BYTES_OF_ALL_BODIES)
-      throw new ConsoleError('BUSY', 'too many large requests are under way: try again', 429);
+    // Small calls are never limited. Oversized ones are rejected when the body is read.
+    if (!(bytes > SMALL_BODY_BYTES && bytes <= MAX_BODY_BYTES)) return;
+    if (this.bodyBytes + bytes > MAX_TOTAL_BODY_BYTES)
+      throw new ConsoleError('BUSY', 'too many large requests are in progress: try again', 429);
     this.bodyBytes += bytes;
     signal.addEventListener('abort', () => (this.bodyBytes -= bytes), { once: true });
   }
 
   private countStream(signal: AbortSignal): void {
     signal.throwIfAborted();
-    if (this.streams >= MOST_STREAMS)
-      throw new ConsoleError('BUSY', `${MOST_STREAMS} live views and exports are under way: end some`, 429);
+    if (this.streams >= MAX_STREAMS)
+      throw new ConsoleError(
+        'BUSY',
+        `${MAX_STREAMS} live views and exports are in progress: close some`,
+        429,
+      );
     this.streams += 1;
     signal.addEventListener('abort', () => this.streams--, { once: true });
   }
@@ -103,17 +107,17 @@ export class Dispatcher {
     } catch (error) {
       const failure = failureOf(error);
       if (failure === undefined || signal.aborted) throw error;
-      yield line({ error: told(failure) });
+      yield line({ error: toFailure(failure) });
     }
   }
 }
 
 async function inputOf(call: Call, request: HttpRequest): Promise<unknown> {
   if (request.method !== 'POST') throw new ConsoleError('BAD_REQUEST', 'calls are made by POST', 405);
-  // Another site's form cannot send this type, and its scripts would have to ask first.
+  // CSRF protection: cross-site forms cannot send this type, and cross-site scripts would need a preflight.
   if (!/^application\/json\s*(?:;|$)/i.test(request.headers.get('content-type') ?? ''))
     throw new ConsoleError('BAD_REQUEST', 'calls need Content-Type: application/json', 415);
-  const input = parseInput('the request', `${await request.readBody(MOST_BODY_BYTES)}`);
+  const input = parseInput('the request', `${await request.readBody(MAX_BODY_BYTES)}`);
   const checked = v.safeParse(call.takes, input, { abortEarly: true });
   if (checked.success) return checked.output;
   const [issue] = checked.issues;

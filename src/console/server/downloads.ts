@@ -1,12 +1,15 @@
 import type { Env } from '../../env/env.ts';
 import type { HttpResponse } from '../../http/http-server.ts';
-import { ConsoleError } from './console-error.ts';
-import type { Download } from './handlers.ts';
+import { ConsoleError } from './common/console-error.ts';
+import type { Download } from './common/handlers.ts';
 
-const GOOD_FOR_MS = 60_000;
-const MOST_WAITING = 16;
+const TICKET_LIFETIME_MS = 60_000;
+const MAX_WAITING = 16;
 
-/** A browser saves a file of any size only by following a link, which carries no token: a ticket stands in for it, once. */
+/**
+ * Single-use download tickets. Browsers can save large files only by following a link, which cannot carry the
+ * token.
+ */
 export class Downloads {
   private readonly env: Pick<Env, 'clock' | 'random'>;
   private readonly waiting = new Map<string, { readonly download: Download; readonly untilMs: number }>();
@@ -15,12 +18,12 @@ export class Downloads {
     this.env = env;
   }
 
-  /** Gives its ticket. */
+  /** Registers a download and returns its ticket. */
   offer(download: Download): string {
     const [oldest] = this.waiting.keys();
-    if (oldest !== undefined && this.waiting.size >= MOST_WAITING) this.waiting.delete(oldest);
+    if (oldest !== undefined && this.waiting.size >= MAX_WAITING) this.waiting.delete(oldest);
     const ticket = this.env.random.bytes(24).toString('base64url');
-    this.waiting.set(ticket, { download, untilMs: this.env.clock.monotonicMs() + GOOD_FOR_MS });
+    this.waiting.set(ticket, { download, untilMs: this.env.clock.monotonicMs() + TICKET_LIFETIME_MS });
     return ticket;
   }
 
@@ -28,7 +31,11 @@ export class Downloads {
     const found = this.waiting.get(ticket);
     this.waiting.delete(ticket);
     if (found === undefined || found.untilMs < this.env.clock.monotonicMs())
-      throw new ConsoleError('NO_DOWNLOAD', 'this address was good once, for a minute: export again', 404);
+      throw new ConsoleError(
+        'NO_DOWNLOAD',
+        'this download link was already used or is more than a minute old: export again',
+        404,
+      );
     const { fileName, contentType } = found.download;
     const name = fileName.replace(/[^\w.-]/g, '_').slice(-200);
     return {

@@ -1,4 +1,4 @@
-/** The secrets of secured servers: made once, kept, and renewed where they have to be. */
+/** Generates, reuses and renews the secrets of secured servers. */
 
 import { createHmac, createPrivateKey, X509Certificate } from 'node:crypto';
 import { parseJson } from '../../base/json.ts';
@@ -9,21 +9,24 @@ import { ADMIN, BROKER, MECHANISMS, type Plan, PROTOCOLS, USER_NAME } from './pl
 
 const VERSION = 1;
 const DAY_MS = 86_400_000;
-const AUTHORITY_LIFE_MS = 3650 * DAY_MS;
-/** So long before its end a certificate is renewed: it has to last until the next start. */
+const CA_VALIDITY_MS = 3650 * DAY_MS;
+/** A certificate is renewed this long before it expires, because it must stay valid until the next start. */
 const RENEWAL_MS = 30 * DAY_MS;
 
 export interface UserSecrets {
   readonly name: string;
   readonly password: string;
   readonly identity: TlsIdentity;
-  /** Of its PKCS12 store. */
+  /** Password of the user's PKCS12 keystore. */
   readonly storePassword: string;
 }
 
 const WORDS = ['brokerPassword', 'zookeeperPassword', 'tokenKey', 'encoderSecret'] as const;
 
-/** All that a further broker has to know. `zookeeperPassword` is that of `admin` there. */
+/**
+ * All that an additional broker needs in order to join. `zookeeperPassword` is the ZooKeeper password of
+ * `admin`.
+ */
 export interface Secrets
   extends Pick<Plan, 'protocol' | 'mechanisms'>,
     Record<(typeof WORDS)[number], string> {
@@ -32,7 +35,7 @@ export interface Secrets
   readonly users: readonly UserSecrets[];
 }
 
-type Maker = Pick<Env, 'clock' | 'random' | 'log'>;
+type SecretsEnv = Pick<Env, 'clock' | 'random' | 'log'>;
 
 export const certificateOf = ({ chain }: TlsIdentity): string => chain[0] ?? '';
 
@@ -41,14 +44,14 @@ export function metricsTokenOf({ brokerPassword }: Secrets): string {
   return createHmac('sha256', brokerPassword).update('metrics').digest('hex');
 }
 
-export function secretsFor(env: Maker, plan: Plan, kept: Secrets | undefined): Secrets {
-  // No shell, JAAS or properties file has to quote it, and it begins with no dash.
+export function secretsFor(env: SecretsEnv, plan: Plan, kept: Secrets | undefined): Secrets {
+  // Hex needs no quoting in a shell, JAAS or properties file, and never starts with a dash.
   const word = (): string => env.random.bytes(20).toString('hex');
-  const authority = authorityFor(env, kept?.authority);
+  const authority = caFor(env, kept?.authority);
   const users = Array.from(plan.users, ([name, password]) => {
     const before = kept?.users.find((user) => user.name === name);
     const identity =
-      before !== undefined && authority === kept?.authority && lasts(env, before.identity)
+      before !== undefined && authority === kept?.authority && staysValid(env, before.identity)
         ? before.identity
         : makeCertificate(env, { subject: `CN=${name}`, uses: ['client'] }, authority);
     const storePassword = before?.storePassword ?? word();
@@ -67,28 +70,38 @@ export function secretsFor(env: Maker, plan: Plan, kept: Secrets | undefined): S
   };
 }
 
-/** Made for each start and kept nowhere, so that it neither runs out nor lacks a host. */
-export function serverIdentity(env: Maker, { authority }: Secrets, hosts: readonly string[]): TlsIdentity {
+/**
+ * Creates the server certificate. A new one is issued on every start, so it is never expired or missing a
+ * host.
+ */
+export function serverIdentity(
+  env: SecretsEnv,
+  { authority }: Secrets,
+  hosts: readonly string[],
+): TlsIdentity {
   return makeCertificate(env, { subject: `CN=${BROKER}`, hosts }, authority);
 }
 
-function authorityFor(env: Maker, kept: TlsIdentity | undefined): TlsIdentity {
-  if (kept !== undefined && lasts(env, kept)) return kept;
+function caFor(env: SecretsEnv, kept: TlsIdentity | undefined): TlsIdentity {
+  if (kept !== undefined && staysValid(env, kept)) return kept;
   if (kept !== undefined)
-    env.log.warn('the certificate authority has run out and is replaced: give clients the new files');
+    env.log.warn('the certificate authority has expired and is being replaced: give clients the new files');
   const subject = `CN=Streamkeeper ${env.random.bytes(4).toString('hex')},OU=development and tests`;
-  return makeAuthority(env, { subject, validForMs: AUTHORITY_LIFE_MS });
+  return makeAuthority(env, { subject, validForMs: CA_VALIDITY_MS });
 }
 
-function lasts({ clock }: Maker, identity: TlsIdentity): boolean {
+function staysValid({ clock }: SecretsEnv, identity: TlsIdentity): boolean {
   const { validFrom, validTo } = new X509Certificate(certificateOf(identity));
   return Date.parse(validFrom) <= clock.nowMs() && clock.nowMs() + RENEWAL_MS < Date.parse(validTo);
 }
 
-/** Undefined for what this version has not written. No reason is given, which might quote a secret. */
+/**
+ * Returns undefined for invalid content or another format version. Gives no reason, which might quote a
+ * secret.
+ */
 export function parseSecrets(text: string): Secrets | undefined {
   try {
-    // Whatever is not as its type says is false below, or throws.
+    // The cast is validated below: malformed content fails the check or throws.
     const secrets = parseJson(text) as Secrets;
     const { version, protocol, mechanisms, authority, users } = secrets;
     const words = [

@@ -1,12 +1,16 @@
-/** The part that security has in a start, step by step. To be imported late: it loads all that makes certificates. */
+/** The security steps of `start()`. Import this module lazily: it loads the certificate generation code. */
 import { join, resolve, sep } from 'node:path';
-import { handshakeOf, loginOf } from '../../clients/zookeeper/security.ts';
+import { handshakeOf, loginOf } from '../../clients/zookeeper/core/security.ts';
 import type { Env } from '../../env/env.ts';
 import type { TlsIdentity } from '../../env/tls.ts';
 import type { BrokerOptions } from '../../kafka/server/broker.ts';
-import { changeAcls, type ProvisionParts, setScramPassword } from '../../kafka/server/provision.ts';
-import type { SecurityConfig } from '../../zookeeper/server/security/security-config.ts';
-import { StartError } from '../start-error.ts';
+import {
+  changeAcls,
+  type ProvisionDependencies,
+  setScramPassword,
+} from '../../kafka/server/startup/provision.ts';
+import type { SecurityConfig } from '../../zookeeper/server/config/security-config.ts';
+import { StartError } from '../common/start-error.ts';
 import { ADMIN, BROKER, listOf, type Plan, planOf, refuseUnknown } from './plan.ts';
 import { NOTHING_PROVIDED, type Provided, readProvided, writeProvided } from './provided.ts';
 import { certificateOf, metricsTokenOf, type Secrets, secretsFor, serverIdentity } from './secrets.ts';
@@ -18,33 +22,33 @@ import {
   writeSecrets,
 } from './security-files.ts';
 import type { ClusterSecurity, JoinOptions, SecureProtocol, SecurityOptions } from './security-types.ts';
-import { brokerSettings, hostsIn, KEEPER_SETTINGS, keeperSecurity } from './server-settings.ts';
+import { brokerSettings, hostsIn, keeperSecurity, ZOOKEEPER_SETTINGS } from './server-settings.ts';
 import { userAccess } from './user-access.ts';
 
 export interface SecuringPlace {
-  /** That of the servers, whose disk may be in memory. */
+  /** The servers' environment, whose disk may be in memory. */
   readonly env: Env;
-  /** With the machine's disk, for the files of clients. */
+  /** The environment with the real disk, for client files. */
   readonly real: Env;
   readonly directory: string;
   readonly host: string;
   readonly hasOwnZooKeeper: boolean;
-  /** What is given of server.properties. */
+  /** The user's server.properties settings. */
   readonly config: Readonly<Record<string, string>>;
 }
 
 const LOOPBACK = ['localhost', '127.0.0.1', '::1'];
 const EVERY_INTERFACE = ['0.0.0.0', '::', ''];
 
-/** For brokers that join servers of this process. */
+/** Secrets for brokers that join servers running in this process. */
 const secretsOf = new WeakMap<ClusterSecurity, Secrets>();
 
 export class Securing {
-  readonly keeperSettings = KEEPER_SETTINGS;
-  /** The first of `hosts`. */
+  readonly keeperSettings = ZOOKEEPER_SETTINGS;
+  /** The first entry of `hosts`. */
   readonly namedHost: string | undefined;
   readonly #place: SecuringPlace;
-  /** Undefined for a broker that joins, which changes nothing of the cluster's. */
+  /** Undefined for a joining broker, which does not change the cluster's security settings. */
   readonly #plan: Plan | undefined;
   readonly #files: string | undefined;
   readonly #secrets: Secrets;
@@ -52,7 +56,7 @@ export class Securing {
   readonly #provided: Provided | undefined;
   readonly #wasOpen: boolean;
 
-  /** Reads and checks; writes nothing. Throws StartError. */
+  /** Reads and validates, but writes nothing. Throws StartError. */
   constructor(place: SecuringPlace, given: true | SecurityOptions | JoinOptions) {
     const { env, real, directory } = place;
     if (given !== true && (typeof given !== 'object' || given === null || Array.isArray(given)))
@@ -99,7 +103,7 @@ export class Securing {
     return brokerSettings(this.#secrets, this.#identity, settings);
   }
 
-  /** `logDirs` are those of the broker's configuration. */
+  /** `logDirs` are the broker's configured log directories. */
   brokerOptions(logDirs: readonly string[]): BrokerOptions {
     const { env } = this.#place;
     const { authority, brokerPassword } = this.#secrets;
@@ -109,7 +113,7 @@ export class Securing {
         logIn: loginOf(env, { username: BROKER, password: brokerPassword }),
         isIdentified: true,
       },
-      // Only now the directories are this process's, and a start that is refused has changed nothing in them.
+      // Runs once this process owns the directories, so that a rejected start leaves them unchanged.
       provision: async (parts) => {
         this.#shutDirectories(logDirs);
         await this.#provide(parts);
@@ -117,7 +121,10 @@ export class Securing {
     };
   }
 
-  /** Once ZooKeeper has its directory, and before a broker puts ACLs on its nodes. */
+  /**
+   * Marks the directory as secured. Call after ZooKeeper has its directory and before a broker sets ACLs on
+   * its znodes.
+   */
   claim(): void {
     const { env, real, directory } = this.#place;
     if (this.#plan !== undefined && this.#files !== undefined)
@@ -125,12 +132,12 @@ export class Securing {
     if (this.#provided === undefined) writeProvided(env.disk, directory, NOTHING_PROVIDED);
     if (!this.#wasOpen) return;
     env.log.warn(
-      `${directory} was open to everybody so far, and starts only secured from now on. Users of SCRAM, ACLs and settings ` +
-        'that were stored meanwhile count: look them over with kafka-configs and kafka-acls',
+      `${directory} was unsecured until now, and can only be started secured from now on. Existing SCRAM users, ACLs and settings ` +
+        'remain in effect: review them with kafka-configs and kafka-acls',
     );
   }
 
-  /** What clients need; written down too, where there are files. */
+  /** Returns the client settings, and writes the client files if there is a directory for them. */
   publish(bootstrapServers: string, connectString: string): ClusterSecurity {
     const { real } = this.#place;
     const secrets = this.#secrets;
@@ -142,7 +149,7 @@ export class Securing {
         const user = secrets.users.find((each) => each.name === name);
         if (user === undefined) throw new RangeError(`there is no user ${name}, only ${users.join(', ')}`);
         if (mechanism !== undefined && !mechanisms.includes(mechanism))
-          throw new RangeError(`${mechanism} is not served: name it in security.mechanisms`);
+          throw new RangeError(`${mechanism} is not enabled: add it to security.mechanisms`);
         return userAccess(real.clock, secrets, user, { bootstrapServers, mechanism });
       },
       zookeeper: () => ({
@@ -157,7 +164,10 @@ export class Securing {
     return security;
   }
 
-  /** Records and credentials lie there in the clear. The data directory itself may be shared, as `.` or `/tmp` are. */
+  /**
+   * Makes the server directories private, because they hold unencrypted records and credentials. The data
+   * directory itself may be shared, such as `.` or `/tmp`.
+   */
   #shutDirectories(logDirs: readonly string[]): void {
     const { env, directory, hasOwnZooKeeper } = this.#place;
     const paths = [
@@ -168,14 +178,14 @@ export class Securing {
       makePrivateDirectory(env.disk, path);
   }
 
-  async #provide({ clusterId, configs, acls }: ProvisionParts): Promise<void> {
+  async #provide({ clusterId, configs, acls }: ProvisionDependencies): Promise<void> {
     const plan = this.#plan;
     if (plan === undefined) return;
     const { env, real, directory } = this.#place;
     const { mechanisms, users, brokerPassword } = this.#secrets;
     const before = this.#provided ?? NOTHING_PROVIDED;
     for (const name of before.users.filter((each) => !plan.users.has(each))) {
-      env.log.warn(`the user ${name} is not named any more, and is removed`);
+      env.log.warn(`the user ${name} is no longer configured and is being removed`);
       await setScramPassword(env.random, configs, { name, password: undefined, mechanisms });
       if (this.#files !== undefined) removeUserFiles(real.disk, this.#files, name);
     }
@@ -189,21 +199,21 @@ export class Securing {
 function refuseForeignZooKeeper({ hasOwnZooKeeper }: SecuringPlace): void {
   if (hasOwnZooKeeper) return;
   throw new StartError(
-    'a ZooKeeper that runs elsewhere cannot be secured from here, and would be a way round the ACLs: leave ' +
-      '--zookeeper-connect out, or join secured servers by --secure-from DIRECTORY (in a program: security.join)',
+    'an external ZooKeeper cannot be secured from here, and would let clients bypass the ACLs: omit ' +
+      '--zookeeper-connect, or join a secured cluster with --secure-from DIRECTORY (in a program: security.join)',
   );
 }
 
 function joined({ real, hasOwnZooKeeper }: SecuringPlace, other: ClusterSecurity | string): Secrets {
   if (hasOwnZooKeeper)
     throw new StartError(
-      'who joins secured servers uses their ZooKeeper: add --zookeeper-connect (in a program: zookeeper.connect)',
+      'joining a secured cluster requires its ZooKeeper: add --zookeeper-connect (in a program: zookeeper.connect)',
     );
   const secrets = typeof other === 'string' ? readSecrets(real.disk, other) : secretsOf.get(other);
   if (secrets !== undefined) return secrets;
   throw new StartError(
     typeof other === 'string'
-      ? `${other} has no secrets: name the directory security of the servers that are to be joined`
+      ? `${other} has no secrets: specify the security directory of the cluster to join`
       : 'security.join takes the security that start has returned, or its directory',
   );
 }

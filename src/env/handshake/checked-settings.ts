@@ -3,13 +3,13 @@ import { TlsError, type TlsIdentity, type TlsSettings } from '../tls.ts';
 import { nameOf } from './certificates.ts';
 import { type Cipher, knownCiphers, type ServedVersion } from './ciphers.ts';
 
-/** Settings that have been read and found usable. */
+/** Parsed and validated TLS settings. */
 export interface CheckedSettings {
   /** Empty without an identity. */
   readonly chain: readonly X509Certificate[];
   readonly trusted: readonly X509Certificate[] | undefined;
   readonly trustStore: string | undefined;
-  /** Those for which there is a cipher, the newest first. */
+  /** Allowed versions that have a usable cipher, newest first. */
   readonly versions: readonly ServedVersion[];
   readonly ciphers: readonly Cipher[] | undefined;
 }
@@ -53,7 +53,7 @@ function chainOf(identity: TlsIdentity): X509Certificate[] {
   if (!own.checkPrivateKey(readKey(identity.key))) {
     throw new TlsError(
       'settings',
-      `the private key does not belong to the certificate ${nameOf(own)}: give the key's own certificate first, then those that sign it`,
+      `the private key does not belong to the certificate ${nameOf(own)}: put the key's own certificate first, then its issuers`,
     );
   }
   return chain;
@@ -63,20 +63,20 @@ function readKey(pem: string): KeyObject {
   try {
     return createPrivateKey(pem);
   } catch (cause) {
-    throw new TlsError('settings', 'the private key cannot be read: give it as PEM, not encrypted', {
+    throw new TlsError('settings', 'the private key cannot be read: provide it as unencrypted PEM', {
       cause,
     });
   }
 }
 
-/** A text may hold several. */
+/** Each text may contain several certificates. */
 function readCertificates(texts: readonly string[], what: string): X509Certificate[] {
   return texts.flatMap((text) => {
     const blocks = text.match(/-----BEGIN [A-Z0-9 ]*CERTIFICATE-----[^-]*(?:-----END [A-Z0-9 ]*-----)?/g);
     try {
       return (blocks ?? [text]).map((block) => new X509Certificate(block));
     } catch (cause) {
-      throw new TlsError('settings', `${what} cannot be read: give it as X.509 in PEM`, { cause });
+      throw new TlsError('settings', `${what} cannot be read: provide it as X.509 in PEM`, { cause });
     }
   });
 }

@@ -1,12 +1,14 @@
 import { assert } from '../../base/assert.ts';
 import type { Timer, TimerOptions, Timers } from '../timers.ts';
 
-/** The longest delay that the runtime counts right; a longer one it would take for 1 ms. */
-const LONGEST_DELAY_MS = 0x7fff_ffff;
-/** The runtime counts whole milliseconds, so its timers come up to so much early. Those that a test has faked come far earlier. */
-const MOST_EARLY_MS = 2;
+/** The longest delay that Node supports. It treats longer ones as 1 ms. */
+const MAX_DELAY_MS = 0x7fff_ffff;
+/**
+ * Node counts whole milliseconds, so timers can fire up to this early. Fake timers in tests fire far earlier.
+ */
+const MAX_EARLY_MS = 2;
 
-/** The functions of the runtime. */
+/** The runtime's timer functions. */
 type Runtime = Pick<
   typeof globalThis,
   'setTimeout' | 'clearTimeout' | 'setInterval' | 'clearInterval' | 'setImmediate'
@@ -23,14 +25,14 @@ function after(
   assert(delayMs >= 0, `timer delay ${delayMs} must not be negative`);
   let handle: NodeJS.Timeout;
   const arm = (restMs: number): void => {
-    const stepMs = Math.min(Math.ceil(restMs), LONGEST_DELAY_MS);
-    handle = runtime.setTimeout(() => (restMs > stepMs ? arm(restMs - stepMs) : come()), stepMs);
+    const stepMs = Math.min(Math.ceil(restMs), MAX_DELAY_MS);
+    handle = runtime.setTimeout(() => (restMs > stepMs ? arm(restMs - stepMs) : fire()), stepMs);
     if (inBackground === true) handle.unref();
   };
   const dueMs = runtime.performance.now() + delayMs;
-  let earlyMs = Math.min(delayMs, MOST_EARLY_MS);
-  // Who finds by the clock that it is not time yet would wait for another timer, which nobody has set.
-  const come = (): void => {
+  let earlyMs = Math.min(delayMs, MAX_EARLY_MS);
+  // Do not fire early: a callback that checks the clock would find nothing due and never be called again.
+  const fire = (): void => {
     const leftMs = dueMs - runtime.performance.now();
     if (leftMs > 0 && leftMs < earlyMs) {
       earlyMs = leftMs;
@@ -43,12 +45,12 @@ function after(
 
 function every(runtime: Runtime, intervalMs: number, action: () => void, options: TimerOptions = {}): Timer {
   assert(intervalMs > 0, `timer interval ${intervalMs} must be positive`);
-  if (intervalMs <= LONGEST_DELAY_MS) {
+  if (intervalMs <= MAX_DELAY_MS) {
     const handle = runtime.setInterval(action, intervalMs);
     if (options.inBackground === true) handle.unref();
     return { cancel: () => runtime.clearInterval(handle) };
   }
-  // Intervals that mean "never" (2^63-1 in a configuration) are longer than the runtime can count.
+  // Intervals that mean "never" (2^63-1 in a configuration) exceed the runtime's limit.
   let timer: Timer;
   const arm = (): void => {
     const next = (): void => {

@@ -2,7 +2,7 @@ import { Worker } from 'node:worker_threads';
 import { builtPath } from './package-file.ts';
 
 export type SandboxRequest = { readonly program: string } | { readonly input: string };
-export type SandboxAnswer =
+export type SandboxResponse =
   | { readonly output: string }
   | { readonly error: string; readonly isOfMemory: boolean };
 
@@ -16,30 +16,31 @@ export class SandboxError extends Error {
 }
 
 /**
- * Runs a user's JavaScript function from text to text. `node:vm` is no boundary, so it runs in another engine, QuickJS in WebAssembly,
- * which is given no function of ours; and in a thread, which can be ended whatever it does. One request at a time.
+ * Runs a user's string-to-string JavaScript function, one request at a time. `node:vm` is not a security
+ * boundary, so the code runs in QuickJS compiled to WebAssembly, with no host functions, in a worker thread
+ * that can always be terminated.
  */
 export class Sandbox {
   private readonly worker: Worker;
-  private readonly ready: Promise<SandboxAnswer>;
-  private waiting: { resolve(answer: SandboxAnswer): void; reject(error: unknown): void } | undefined;
+  private readonly ready: Promise<SandboxResponse>;
+  private waiting: { resolve(response: SandboxResponse): void; reject(error: unknown): void } | undefined;
   private ended: { readonly reason: unknown } | undefined;
 
-  /** It ends with `signal`. */
+  /** The sandbox is terminated when `signal` is aborted. */
   constructor(signal: AbortSignal) {
-    // What the engine prints when it gives up is not for the output of a server.
+    // Keeps the engine's abort messages out of the server's output.
     const apart = { env: {}, execArgv: [], stdout: true, stderr: true };
     this.worker = new Worker(builtPath('bundle/sandbox-worker.js'), apart);
-    this.worker.on('message', (answer: SandboxAnswer) => this.waiting?.resolve(answer));
+    this.worker.on('message', (response: SandboxResponse) => this.waiting?.resolve(response));
     this.worker.on('error', (error) => this.end(error));
-    this.ready = this.answer();
-    // Whoever loads a program hears of it.
+    this.ready = this.response();
+    // `load` reports the error.
     this.ready.catch(() => undefined);
     if (signal.aborted) this.end(signal.reason);
     else signal.addEventListener('abort', () => this.end(signal.reason), { once: true });
   }
 
-  /** `program` is an expression that gives the function. Rejects with a {@link SandboxError}. */
+  /** `program` is an expression that evaluates to the function. Rejects with a {@link SandboxError}. */
   async load(program: string, limitMs: number): Promise<void> {
     await this.ready;
     await this.ask({ program }, limitMs);
@@ -52,23 +53,23 @@ export class Sandbox {
 
   private async ask(request: SandboxRequest, limitMs: number): Promise<string> {
     if (this.ended !== undefined) throw this.ended.reason;
-    // An answer that has come while this thread was busy is taken first.
+    // Before timing out, handle a response that arrived while this thread was busy.
     const late = () =>
-      setImmediate(() => isAnswered || this.end(new SandboxError('time', `over ${limitMs} ms`)));
+      setImmediate(() => hasResponse || this.end(new SandboxError('time', `over ${limitMs} ms`)));
     const timer = setTimeout(late, limitMs);
-    let isAnswered = false;
+    let hasResponse = false;
     try {
       this.worker.postMessage(request);
-      const answer = await this.answer();
-      if ('output' in answer) return answer.output;
-      throw new SandboxError(answer.isOfMemory ? 'memory' : 'program', answer.error);
+      const response = await this.response();
+      if ('output' in response) return response.output;
+      throw new SandboxError(response.isOfMemory ? 'memory' : 'program', response.error);
     } finally {
-      isAnswered = true;
+      hasResponse = true;
       clearTimeout(timer);
     }
   }
 
-  private answer(): Promise<SandboxAnswer> {
+  private response(): Promise<SandboxResponse> {
     return new Promise((resolve, reject) => {
       this.waiting = { resolve, reject };
     });

@@ -4,7 +4,7 @@ import {
   badCertificate,
   faultOfChain,
   faultOfUnverifiedChain,
-  LONGEST_CHAIN,
+  MAX_CHAIN_LENGTH,
   type Role,
 } from '../handshake/certificates.ts';
 import type { CheckedSettings } from '../handshake/checked-settings.ts';
@@ -29,17 +29,20 @@ const STRICTER_THAN_JAVA = [
   /(digest algorithm|key) too weak/, // SHA-1, and RSA keys of 1024 bits at security level 2.
 ];
 
-/** What differs between the two sides of a handshake. */
+/** The behavior that differs between the client and server sides of a handshake. */
 export interface Side {
   readonly peer: Role;
   /** Whether the peer is asked for a certificate. */
   readonly asks: boolean;
   open(stream: Carrier['stream']): TLSSocket;
-  /** What speaks against a peer that has proved to own the first of `certificates`, if there is any. */
+  /**
+   * Returns the reason to reject a peer, if any. The peer has proved that it owns the first of
+   * `certificates`.
+   */
   faultOf(socket: TLSSocket, certificates: readonly Buffer[]): TlsError | undefined;
 }
 
-/** The socket is in nobody's hands until its peer has been judged, so no byte of one that is refused reaches anybody. */
+/** The socket is returned only after the peer is verified, so no byte from a rejected peer is delivered. */
 export function shakeHands(connection: Connection, side: Side): Promise<Connection> {
   const { peer } = side;
   return new Promise((resolve, reject) => {
@@ -63,11 +66,11 @@ export function shakeHands(connection: Connection, side: Side): Promise<Connecti
     socket.once(peer === 'client' ? 'secure' : 'secureConnect', () => {
       if (isSettled || socket.destroyed) return;
       isSettled = true;
-      const { certificates, fault } = judge(side, socket);
+      const { certificates, fault } = verifyPeer(side, socket);
       if (fault === undefined) {
         resolve(new TlsConnection(socket, connection, peer, sessionOf(socket, certificates)));
       } else {
-        turnAway(socket, carrier, refusal?.record(alertOnCertificate(certificates.length > 0)));
+        rejectPeer(socket, carrier, refusal?.record(alertOnCertificate(certificates.length > 0)));
         reject(fault);
       }
       refusal?.forget();
@@ -128,12 +131,12 @@ export function unusable(cause: unknown): TlsError {
   const remedy = remedyForWeakness(reason);
   const problem =
     remedy === undefined
-      ? `the settings of TLS cannot be used: ${reason}`
+      ? `the TLS settings cannot be used: ${reason}`
       : `the key store is rejected (${reason}): ${remedy}`;
   return new TlsError('settings', problem, { cause });
 }
 
-/** `reason` is OpenSSL's. Both cases are listed in docs/COMPATIBILITY.md. */
+/** `reason` is OpenSSL's. Both cases are listed in docs/reference/compatibility.md. */
 function remedyForWeakness(reason: string): string | undefined {
   if (/(md|digest algorithm) too weak/.test(reason)) {
     return 'a certificate in the chain is signed with SHA-1 or MD5; reissue it with SHA-256';
@@ -145,32 +148,32 @@ function remedyForWeakness(reason: string): string | undefined {
 }
 
 function failureOf(socket: TLSSocket, peer: Role, bytesRead: number, cause: Error | undefined): TlsError {
-  // Where Node itself judges, by options of its own.
+  // Node verified the certificate itself, using the user's options.
   if (cause !== undefined && socket.authorizationError) {
-    return new TlsError('certificate', `the ${peer}'s certificate is not taken: ${cause.message}`, { cause });
+    return new TlsError('certificate', `the ${peer}'s certificate is rejected: ${cause.message}`, { cause });
   }
   const known = cause && translate(cause, peer, bytesRead <= PLAIN_ALERT_BYTES);
   return known ?? closedEarly(peer, bytesRead === 0, cause);
 }
 
-function turnAway(socket: TLSSocket, carrier: Carrier, alert: Buffer | undefined): void {
+function rejectPeer(socket: TLSSocket, carrier: Carrier, alert: Buffer | undefined): void {
   if (alert === undefined) {
     socket.destroy();
     return;
   }
   carrier.endWith(alert);
-  // To close with bytes unread would reset the connection, and the alert might be lost with it.
+  // Closing with unread bytes would reset the connection and might discard the alert.
   socket.on('end', () => socket.destroy()).resume();
   destroyAfter(socket, LINGER_MS);
 }
 
-function judge(side: Side, socket: TLSSocket): { certificates: Buffer[]; fault: TlsError | undefined } {
+function verifyPeer(side: Side, socket: TLSSocket): { certificates: Buffer[]; fault: TlsError | undefined } {
   try {
     const certificates = side.asks ? certificatesOf(socket) : [];
     return { certificates, fault: side.faultOf(socket, certificates) };
   } catch (cause) {
-    // Strangers make these bytes, and Node throws at some that OpenSSL has read.
-    const message = `the ${side.peer}'s certificate cannot be read (${reasonOf(cause)}): have it made anew`;
+    // These bytes come from an untrusted peer, and Node throws on some certificates that OpenSSL accepts.
+    const message = `the ${side.peer}'s certificate cannot be read (${reasonOf(cause)}): reissue it`;
     return { certificates: [], fault: new TlsError('certificate', message, { cause }) };
   }
 }
@@ -187,7 +190,7 @@ function certificatesOf(socket: TLSSocket): Buffer[] {
   const certificates: Buffer[] = [];
   // Without a certificate this is an empty object, and a root is its own issuer.
   let next: Partial<DetailedPeerCertificate> | undefined = socket.getPeerCertificate(true);
-  while (next?.raw !== undefined && certificates.length < LONGEST_CHAIN) {
+  while (next?.raw !== undefined && certificates.length < MAX_CHAIN_LENGTH) {
     certificates.push(next.raw);
     next = next.issuerCertificate === next ? undefined : next.issuerCertificate;
   }
@@ -221,7 +224,7 @@ function faultOfVerdict(
   if (trusted.length > 0 && STRICTER_THAN_JAVA.some((pattern) => pattern.test(reason))) {
     return faultOfUnverifiedChain(peer, [own, ...signers], trusted, Date.now());
   }
-  // The system's certificates cannot be looked into: where OpenSSL has found its way to one, that is the last.
+  // The system's CAs cannot be listed. If OpenSSL built a path to one, it is the last certificate.
   const isAnchored =
     trusted.length === 0 && !/issuer|self.signed|first certificate/.test(verdict?.message ?? 'issuer');
   const anchors = isAnchored ? [signers.at(-1) ?? own] : trusted;

@@ -6,12 +6,12 @@ import type { SimDisk } from './sim-disk.ts';
 import { SimFile } from './sim-file.ts';
 import type { SimProcess } from './sim-process.ts';
 
-/** Whether a process lets the disk have small writes from its main thread. */
+/** Whether a process still makes small writes on its main thread. */
 interface Trust {
   isLost: boolean;
 }
 
-/** What one process of the host sees of its disk; useless once the process is gone. */
+/** One process's view of its host's disk. Unusable after the process ends. */
 export class SimDiskView implements Disk {
   private readonly disk: SimDisk;
   private readonly process: SimProcess;
@@ -62,7 +62,7 @@ export class SimDiskView implements Disk {
   }
 
   openAsync(path: string, mode: 'read' | 'update' | 'create'): Promise<DiskFile> {
-    return this.aside(`open ${path}`, () => {
+    return this.offThread(`open ${path}`, () => {
       if (mode !== 'update') return this.openFile(path, mode);
       if (this.stat(path) === undefined) throw new FileSystemError('ENOENT', `no file ${path}`);
       return this.openFile(path, 'write');
@@ -83,7 +83,7 @@ export class SimDiskView implements Disk {
   }
 
   statAsync(path: string): Promise<DiskStat | undefined> {
-    return this.aside(`stat ${path}`, () => this.stat(path));
+    return this.offThread(`stat ${path}`, () => this.stat(path));
   }
 
   list(path: string): string[] {
@@ -92,7 +92,7 @@ export class SimDiskView implements Disk {
   }
 
   listAsync(path: string): Promise<string[]> {
-    return this.aside(`list ${path}`, () => this.list(path));
+    return this.offThread(`list ${path}`, () => this.list(path));
   }
 
   makeDirectory(path: string): void {
@@ -120,7 +120,7 @@ export class SimDiskView implements Disk {
   }
 
   renameAsync(from: string, to: string): Promise<void> {
-    return this.aside(`rename ${from}`, () => this.move(from, to));
+    return this.offThread(`rename ${from}`, () => this.move(from, to));
   }
 
   setModified(path: string, modifiedMs: number): void {
@@ -156,14 +156,14 @@ export class SimDiskView implements Disk {
 
   syncDirectory(path: string): void {
     const finish = this.beginSync(path);
-    this.disk.standStill(this.process);
+    this.disk.blockIfStalled(this.process);
     finish();
   }
 
   async syncDirectoryAsync(path: string): Promise<void> {
     const finish = this.beginSync(path);
     await this.disk.inTime(this.process, `sync ${path}`, 'sync', () => {
-      // A directory that was renamed meanwhile is not found.
+      // Fails if the directory was renamed meanwhile.
       this.tree.list(this.resolve(path));
       finish();
     });
@@ -193,12 +193,12 @@ export class SimDiskView implements Disk {
     return { totalBytes, usableBytes: Math.max(0, totalBytes - this.disk.usedBytes()) };
   }
 
-  private aside<T>(label: string, call: () => T): Promise<T> {
+  private offThread<T>(label: string, call: () => T): Promise<T> {
     this.process.check();
     return this.disk.inTime(this.process, label, 'write', call);
   }
 
-  /** The function returned makes durable what is there now. */
+  /** Returns a function that makes the directory's current state durable. */
   private beginSync(given: string): () => void {
     const path = this.resolve(given);
     this.needDescriptor(path);
@@ -226,7 +226,10 @@ export class SimDiskView implements Disk {
       throw new FileSystemError('EMFILE', `too many open files: ${path}`);
   }
 
-  /** A name is about to change, unless the process ends here or may not do it. */
+  /**
+   * Called before a directory entry changes. Throws if the process crashes here or the change is not
+   * permitted.
+   */
   private beginChange(path: string): void {
     this.process.check();
     this.disk.count();
@@ -276,23 +279,23 @@ class SimDiskFile implements DiskFile {
 
   writeAsync(chunks: readonly Uint8Array[], position: number): Promise<void> | undefined {
     this.checkOpen();
-    if (this.disk.writesAside(this.trust.isLost)) return this.writeAside(chunks, position);
+    if (this.disk.writesAside(this.trust.isLost)) return this.writeOffThread(chunks, position);
     this.write(chunks, position);
     return undefined;
   }
 
-  /** Every other time or so, as the real one does only on Linux. */
+  /** Supported for about half of the calls, because the real disk supports it only on Linux. */
   writeDurably(bytes: Uint8Array, position: number): Promise<void> | undefined {
     this.checkOpen();
     if (!this.trust.isLost || position % 2 === 0) return undefined;
     assert(this.file.isSynced, `${this.path} has changes that this write would not sync`);
-    return this.writeAside([bytes], position).then(() => this.syncChanges());
+    return this.writeOffThread([bytes], position).then(() => this.syncChanges());
   }
 
-  private async writeAside(chunks: readonly Uint8Array[], position: number): Promise<void> {
+  private async writeOffThread(chunks: readonly Uint8Array[], position: number): Promise<void> {
     const write = (part: readonly Uint8Array[]) =>
       this.disk.inTime(this.process, `write ${this.path}`, 'write', () => this.put(part, position));
-    // Who is killed meanwhile leaves a part of it, or all of it without having heard so.
+    // A process killed meanwhile leaves a partial write, or a complete one that it never saw finish.
     const share = this.disk.drawPartWritten();
     if (share !== undefined) {
       const bytes = Buffer.concat(chunks);
@@ -340,15 +343,15 @@ class SimDiskFile implements DiskFile {
 
   truncate(length: number): void {
     this.checkOpen();
-    this.cut(length);
+    this.applyTruncate(length);
   }
 
   truncateAsync(length: number): Promise<void> {
     this.checkOpen();
-    return this.disk.inTime(this.process, `cut ${this.path}`, 'write', () => this.cut(length));
+    return this.disk.inTime(this.process, `cut ${this.path}`, 'write', () => this.applyTruncate(length));
   }
 
-  private cut(length: number): void {
+  private applyTruncate(length: number): void {
     this.beginChange();
     this.file.truncate(length);
     this.file.modifiedMs = this.process.clock.nowMs();
@@ -371,7 +374,7 @@ class SimDiskFile implements DiskFile {
   syncNow(): void {
     this.checkOpen();
     this.countCall();
-    this.disk.standStill(this.process);
+    this.disk.blockIfStalled(this.process);
     this.checkWritable();
     this.file.sync(this.file.changeCount);
   }

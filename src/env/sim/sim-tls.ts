@@ -33,7 +33,7 @@ interface Time {
 
 type Pem = string | Buffer;
 
-/** Those of Node's options that mean something here. */
+/** The Node TLS options that the simulation supports. */
 interface NodeOptions {
   readonly ca?: Pem | readonly Pem[];
   readonly cert?: Pem;
@@ -46,12 +46,13 @@ interface NodeOptions {
 const SIMULATED_OPTIONS = ['ca', 'cert', 'key', 'passphrase', 'servername', 'rejectUnauthorized'];
 
 /**
- * TLS without encryption: the two sides tell each other what a handshake would, and judge it. The system trusts nobody.
+ * Simulated TLS without encryption. The two sides exchange and validate the handshake parameters. There are
+ * no system CAs.
  *
- *     client: versions, ciphers    -->
- *                                  <--  server: its choice, its certificates; or an alert
- *     client: its certificates     -->                       a client of TLS 1.3 is done
- *                                  <--  server: yes, or an alert
+ *     client: versions, ciphers -->
+ *         <-- server: its choice and certificates, or an alert
+ *     client: its certificates  -->    (a TLS 1.3 client is done here)
+ *         <-- server: acceptance, or an alert
  */
 export function simTls(time: Time): Tls {
   return { context: (settings) => new SimTlsContext(time, settings) };
@@ -77,7 +78,7 @@ class SimTlsContext implements TlsContext {
     const relay = new Relay(connection, timers);
     const outcome = acceptByFirstByte(relay, options, () => {
       const handshake = new SimHandshake(relay, 'client');
-      handshake.expect((offer) => this.answerOffer(handshake, offer, options));
+      handshake.expect((offer) => this.handleOffer(handshake, offer, options));
       relay.readBy(handshake);
       return handshake.outcome;
     });
@@ -89,12 +90,12 @@ class SimTlsContext implements TlsContext {
     const relay = new Relay(connection, timers);
     const handshake = new SimHandshake(relay, 'server');
     handshake.send({ versions: this.settings.versions, ciphers: this.ciphers.map(({ name }) => name) });
-    handshake.expect((choice) => this.answerChoice(handshake, choice, options));
+    handshake.expect((choice) => this.handleChoice(handshake, choice, options));
     relay.readBy(handshake);
     return inTime(timers, relay, { peer: 'server', timeoutMs: options.timeoutMs }, handshake.outcome);
   }
 
-  private answerOffer(
+  private handleOffer(
     handshake: SimHandshake,
     offer: Flight,
     { clientAuth }: TlsAcceptOptions,
@@ -127,7 +128,7 @@ class SimTlsContext implements TlsContext {
     return undefined;
   }
 
-  private answerChoice(
+  private handleChoice(
     handshake: SimHandshake,
     choice: Flight,
     options: TlsConnectOptions,
@@ -170,7 +171,7 @@ function sessionOf({ version, name }: Cipher, chain: readonly X509Certificate[])
   return { version, cipher: name, certificates: chain.map(({ raw }) => raw) };
 }
 
-/** Undefined where one of them is none. */
+/** Returns undefined if any certificate is invalid. */
 function certificatesOf({ chain = [] }: Flight): X509Certificate[] | undefined {
   try {
     return chain.map((text) => new X509Certificate(Buffer.from(text, 'base64')));
@@ -182,7 +183,7 @@ function certificatesOf({ chain = [] }: Flight): X509Certificate[] | undefined {
 function settingsOf(options: NodeOptions): TlsSettings {
   for (const [name, value] of Object.entries(options)) {
     if (value === undefined || SIMULATED_OPTIONS.includes(name)) continue;
-    throw new TlsError('settings', `the option ${name} of TLS is not simulated: use the real environment`);
+    throw new TlsError('settings', `the TLS option ${name} is not simulated: use the real environment`);
   }
   const { ca, cert, key, passphrase } = options;
   return {

@@ -3,13 +3,13 @@ import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { ListOffsetsRequest, ListOffsetsResponse } from '../../wire/kafka/messages/02-list-offsets.ts';
 import type { Draft, Infer } from '../../wire/kafka/schema/index.ts';
 import { byAccess } from '../authorizer/access.ts';
-import { LogError } from '../log/log-error.ts';
-import { ListOffsetsTimestamp } from '../log/log-types.ts';
+import { LogError } from '../log/common/log-error.ts';
+import { ListOffsetsTimestamp } from '../log/common/log-types.ts';
 import type { UnifiedLog } from '../log/unified-log.ts';
-import { isRefused } from '../replica/partition.ts';
+import { isRefused } from '../replica/partition/partition.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
-import { type Handler, handler } from './handler.ts';
-import { refusedTopics } from './refused-topics.ts';
+import { type Handler, handler } from './common/handler.ts';
+import { refusedTopics } from './common/refused-topics.ts';
 
 type Request = Infer<typeof ListOffsetsRequest>;
 type PartitionRequest = Request['topics'][number]['partitions'][number];
@@ -17,11 +17,11 @@ type Response = Draft<typeof ListOffsetsResponse>;
 type PartitionResponse = NonNullable<Response['topics'][number]['partitions']>[number];
 
 const CONSUMER = -1;
-/** A client that may ask any replica, for debugging. */
+/** Replica id of a debugging client, which may query any replica. */
 const DEBUGGING = -2;
 const READ_COMMITTED = 1;
 
-/** The first version that knows each special timestamp. */
+/** The first version that supports each special timestamp. */
 const SPECIAL_SINCE = new Map<Int64, number>([
   [ListOffsetsTimestamp.LATEST, 1],
   [ListOffsetsTimestamp.EARLIEST, 1],
@@ -30,7 +30,7 @@ const SPECIAL_SINCE = new Map<Int64, number>([
   [ListOffsetsTimestamp.LATEST_TIERED, 9],
 ]);
 
-/** ListOffsets: log start, end, or the first record that is as late as a time. */
+/** ListOffsets: returns the log start, the log end, or the first record at or after a timestamp. */
 export function listOffsetsHandler({ replicas }: { replicas: Pick<ReplicaManager, 'lookup'> }): Handler {
   return handler({
     request: ListOffsetsRequest,
@@ -55,7 +55,7 @@ export function listOffsetsHandler({ replicas }: { replicas: Pick<ReplicaManager
                 return { partitionIndex, errorCode: ErrorCode.INVALID_REQUEST };
               }
               try {
-                return { partitionIndex, ...(await answer(request, apiVersion, name, partition)) };
+                return { partitionIndex, ...(await partitionResponse(request, apiVersion, name, partition)) };
               } catch (error) {
                 if (!(error instanceof LogError)) throw error;
                 return { partitionIndex, errorCode: ErrorCode[error.error] };
@@ -68,7 +68,7 @@ export function listOffsetsHandler({ replicas }: { replicas: Pick<ReplicaManager
     },
   });
 
-  function answer(
+  function partitionResponse(
     request: Request,
     version: number,
     topic: string,
@@ -111,18 +111,18 @@ function isKnownTimestamp(version: number, timestamp: Int64): boolean {
   return since !== undefined && version >= since;
 }
 
-/** The offset that this reader may come to. */
+/** The end of the range that this client may fetch. */
 function fetchableEnd(log: UnifiedLog, request: Request): number {
   if (request.replicaId !== CONSUMER) return log.logEndOffset;
   return request.isolationLevel === READ_COMMITTED ? log.lastStableOffset : log.highWatermark;
 }
 
-/** The field that versions before 4 do not have. */
+/** The leader epoch field exists from version 4. */
 function epochOf(version: number, leaderEpoch: number): { leaderEpoch?: number } {
   return version >= 4 ? { leaderEpoch } : {};
 }
 
-/** A new leader does not know yet up to where its log is committed (KIP-207). */
+/** The error returned while a new leader's high watermark has not caught up (KIP-207). */
 function endUnknown(version: number): ErrorCode {
   return version >= 5 ? ErrorCode.OFFSET_NOT_AVAILABLE : ErrorCode.LEADER_NOT_AVAILABLE;
 }
@@ -142,7 +142,7 @@ async function lookUp(
   return { errorCode: ErrorCode.NONE, timestamp: found.timestamp, offset, ...epoch };
 }
 
-/** Version 0: starts of segments, newest first; consumers see nothing beyond the high watermark. */
+/** Version 0 returns segment base offsets, newest first. Consumers see none above the high watermark. */
 function oldStyle(
   log: UnifiedLog,
   query: PartitionRequest,

@@ -1,13 +1,13 @@
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { MetadataRequest, MetadataResponse } from '../../wire/kafka/messages/03-metadata.ts';
 import type { Draft, Infer } from '../../wire/kafka/schema/index.ts';
+import { isInternalTopic, topicNameError } from '../../wire/kafka/topic-name.ts';
 import { byAccess, may, mayOnCluster } from '../authorizer/access.ts';
 import type { ClusterImage } from '../metadata/cluster-image.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import { zeroUuid } from '../metadata/model.ts';
-import { isInternalTopic, topicNameError } from '../metadata/topic-name.ts';
-import { authorizedOperations, clusterOperations } from './authorized-operations.ts';
-import { type Handler, handler, type RequestContext } from './handler.ts';
+import { authorizedOperations, clusterOperations } from './common/authorized-operations.ts';
+import { type Handler, handler, type RequestContext } from './common/handler.ts';
 import { mutationPermit } from './quotas/mutation-permit.ts';
 import type { AutoTopicCreation } from './topics/auto-topic-creation.ts';
 import { reachableBrokers, topicMetadata, type ViewOptions } from './topics/topic-metadata.ts';
@@ -15,19 +15,22 @@ import { reachableBrokers, topicMetadata, type ViewOptions } from './topics/topi
 type Request = Infer<typeof MetadataRequest>;
 type TopicDraft = Draft<typeof MetadataResponse>['topics'][number];
 
-/** The same whether the topic exists or not. */
+/** Result for an unauthorized topic; it does not reveal whether the topic exists. */
 const HIDDEN = { errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED, isInternal: false, partitions: [] };
 
-export interface MetadataHandlerParts {
+export interface MetadataHandlerDependencies {
   metadata: MetadataCache;
   clusterId: string;
   autoTopicCreation: Pick<AutoTopicCreation, 'create'>;
-  /** `auto.create.topics.enable` as it is now. */
+  /** Current value of `auto.create.topics.enable`. */
   autoCreateTopicsEnable: () => boolean;
 }
 
-/** Metadata: brokers, and topics by name or id, created on the way when the client and the broker want that. */
-export function metadataHandler(parts: MetadataHandlerParts): Handler {
+/**
+ * Metadata: returns brokers, and topics by name or id. Creates missing topics if both the client and the
+ * broker allow it.
+ */
+export function metadataHandler(parts: MetadataHandlerDependencies): Handler {
   return handler({
     request: MetadataRequest,
     response: MetadataResponse,
@@ -36,21 +39,24 @@ export function metadataHandler(parts: MetadataHandlerParts): Handler {
       if (isMalformed(request, context.apiVersion)) return refusal(request);
       const { image } = parts.metadata;
       const { found, missing, refused } = lookUp(image, request, context);
-      const answer = (more: TopicDraft[]) => respond(parts, request, context, [...found, ...more], refused);
+      const responseWith = (more: TopicDraft[]) =>
+        respond(parts, request, context, [...found, ...more], refused);
       const creates = missing.length > 0 && request.allowAutoTopicCreation && parts.autoCreateTopicsEnable();
-      if (!creates) return answer(missing.map(unknownTopic));
+      if (!creates) return responseWith(missing.map(unknownTopic));
       const { allowed, denied } = mayOnCluster(context, 'CREATE', 'allowed')
         ? { allowed: missing, denied: [] }
         : byAccess(context, ['CREATE', 'TOPIC'], missing, (name) => name);
       for (const name of denied) refused.push(withoutPartitions(name, ErrorCode.TOPIC_AUTHORIZATION_FAILED));
       return parts.autoTopicCreation
         .create(allowed, mutationPermit(context))
-        .then((errors) => answer([...errors].map(([name, errorCode]) => withoutPartitions(name, errorCode))));
+        .then((errors) =>
+          responseWith([...errors].map(([name, errorCode]) => withoutPartitions(name, errorCode))),
+        );
     },
   });
 }
 
-/** Names may be null, and ids given, from version 12 on. */
+/** Null names and topic ids are allowed only from version 12. */
 function isMalformed(request: Request, apiVersion: number): boolean {
   return (
     apiVersion < 12 &&
@@ -58,7 +64,7 @@ function isMalformed(request: Request, apiVersion: number): boolean {
   );
 }
 
-/** As `MetadataRequest.getErrorResponse`: names no broker. */
+/** As in `MetadataRequest.getErrorResponse`, the response lists no brokers. */
 function refusal(request: Request): Draft<typeof MetadataResponse> {
   const topics = (request.topics ?? []).map(({ name, topicId }) => ({
     ...withoutPartitions(name ?? '', ErrorCode.INVALID_REQUEST),
@@ -105,7 +111,7 @@ function lookUp(
 }
 
 function respond(
-  { metadata, clusterId }: MetadataHandlerParts,
+  { metadata, clusterId }: MetadataHandlerDependencies,
   request: Request,
   context: RequestContext,
   topics: TopicDraft[],

@@ -3,11 +3,11 @@ import { LeaderAndIsrRequest, LeaderAndIsrResponse } from '../../wire/kafka/mess
 import { mayOnCluster } from '../authorizer/access.ts';
 import { decodeLeaderAndIsr, encodeLeaderAndIsrResult } from '../metadata/command-codec.ts';
 import type { CommandResult, CommandTarget } from '../metadata/controller-commands.ts';
-import type { CommandOrder } from './command-order.ts';
-import { closeConnection, type Handler, handler } from './handler.ts';
-import { refusedCommand } from './refused-command.ts';
+import type { CommandOrder } from './common/command-order.ts';
+import { closeConnection, type Handler, handler } from './common/handler.ts';
+import { refusedCommand } from './common/refused-command.ts';
 
-/** LeaderAndIsr: the controller says what this broker leads and follows. */
+/** LeaderAndIsr: the controller sets which partitions this broker leads and follows. */
 export function leaderAndIsrHandler({
   commands,
   order,
@@ -21,13 +21,14 @@ export function leaderAndIsrHandler({
     versions: [0, 7],
     async handle(request, context) {
       const command = decodeLeaderAndIsr(request);
-      const answer = (result: CommandResult) => encodeLeaderAndIsrResult(result, command, context.apiVersion);
+      const respond = (result: CommandResult) =>
+        encodeLeaderAndIsrResult(result, command, context.apiVersion);
       if (!mayOnCluster(context, 'CLUSTER_ACTION'))
-        return answer(refusedCommand(command, ErrorCode.CLUSTER_AUTHORIZATION_FAILED));
+        return respond(refusedCommand(command, ErrorCode.CLUSTER_AUTHORIZATION_FAILED));
       if (order.isLate(command, context)) return closeConnection;
       const result = await commands.leaderAndIsr(command);
       const isStale = result.errorCode === ErrorCode.STALE_BROKER_EPOCH;
-      return answer(isStale ? refusedCommand(command, ErrorCode.STALE_BROKER_EPOCH) : result);
+      return respond(isStale ? refusedCommand(command, ErrorCode.STALE_BROKER_EPOCH) : result);
     },
   });
 }

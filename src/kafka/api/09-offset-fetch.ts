@@ -3,19 +3,19 @@ import type { Log } from '../../env/log.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { OffsetFetchRequest, OffsetFetchResponse } from '../../wire/kafka/messages/09-offset-fetch.ts';
 import type { Draft, Infer } from '../../wire/kafka/schema/index.ts';
-import { type Asker, byAccess, may } from '../authorizer/access.ts';
+import { byAccess, may, type Requester } from '../authorizer/access.ts';
 import type {
   FetchedOffset,
   FetchingMember,
   OffsetFetchResult,
   TopicPartitions,
-} from '../coordinator/group/results.ts';
-import type { GroupApi } from './group-request.ts';
-import { type Handler, handler, type RequestContext } from './handler.ts';
+} from '../coordinator/group/state/results.ts';
+import type { GroupApi } from './common/group-request.ts';
+import { type Handler, handler, type RequestContext } from './common/handler.ts';
 
-/** Where offsets of version 0 live. */
+/** Reads version 0 offsets from ZooKeeper. */
 export interface ZooKeeperOffsetReader {
-  /** Null when there is none. */
+  /** Returns null if no offset is stored. */
   get(group: string, topic: string, partition: number): Promise<Int64 | null>;
 }
 
@@ -27,7 +27,7 @@ export interface OffsetFetchApi extends GroupApi {
 type Request = Infer<typeof OffsetFetchRequest>;
 type Response = Draft<typeof OffsetFetchResponse>;
 
-interface AskedTopic {
+interface RequestedTopic {
   readonly name: string;
   readonly partitionIndexes: readonly number[];
 }
@@ -35,8 +35,8 @@ interface AskedTopic {
 const NOTHING = { offset: -1, leaderEpoch: -1, metadata: '' };
 
 /**
- * OffsetFetch: one group and, from version 2, all its offsets by null topics; from version 8 several groups. Version 0
- * reads ZooKeeper.
+ * OffsetFetch: returns committed offsets. From version 2, null topics mean all topics; from version 8, a
+ * request can name several groups. Version 0 reads from ZooKeeper.
  */
 export function offsetFetchHandler(api: OffsetFetchApi): Handler {
   return handler({
@@ -58,10 +58,19 @@ export function offsetFetchHandler(api: OffsetFetchApi): Handler {
   });
 }
 
-function batchResponse(api: OffsetFetchApi, asker: Asker, { groups, requireStable }: Request): Response {
+function batchResponse(
+  api: OffsetFetchApi,
+  requester: Requester,
+  { groups, requireStable }: Request,
+): Response {
   return {
     groups: groups.map(({ groupId, topics, memberId, memberEpoch }) => {
-      const result = fetchGroup(api, asker, { groupId, topics, requireStable }, { memberId, memberEpoch });
+      const result = fetchGroup(
+        api,
+        requester,
+        { groupId, topics, requireStable },
+        { memberId, memberEpoch },
+      );
       return { groupId, errorCode: result.error, topics: result.topics.map(topicDraft) };
     }),
   };
@@ -71,38 +80,38 @@ function singleResponse(api: OffsetFetchApi, context: RequestContext, request: R
   const { error, topics } = fetchGroup(api, context, request);
   if (context.apiVersion >= 2 || error === ErrorCode.NONE)
     return { errorCode: error, topics: topics.map(topicDraft) };
-  // Version 1 has no error of its own: every partition carries it.
+  // Version 1 has no top-level error code, so every partition carries it.
   return { topics: refusedWith(error, request.topics ?? []).map(topicDraft) };
 }
 
-function refusedWith(error: number, topics: readonly AskedTopic[]): OffsetFetchResult['topics'] {
+function refusedWith(error: number, topics: readonly RequestedTopic[]): OffsetFetchResult['topics'] {
   return topics.map(({ name, partitionIndexes }) => ({
     topic: name,
     partitions: partitionIndexes.map((partition) => ({ partition, error, ...NOTHING })),
   }));
 }
 
-function asked(topics: readonly AskedTopic[]): TopicPartitions[] {
+function toTopicPartitions(topics: readonly RequestedTopic[]): TopicPartitions[] {
   return topics.map(({ name, partitionIndexes }) => ({ topic: name, partitions: partitionIndexes }));
 }
 
 function fetchGroup(
   { coordinator }: OffsetFetchApi,
-  asker: Asker,
+  requester: Requester,
   { groupId, topics, requireStable }: Pick<Request, 'groupId' | 'topics' | 'requireStable'>,
   member?: FetchingMember,
 ): OffsetFetchResult {
-  if (!may(asker, 'DESCRIBE', 'GROUP', groupId))
+  if (!may(requester, 'DESCRIBE', 'GROUP', groupId))
     return { error: ErrorCode.GROUP_AUTHORIZATION_FAILED, topics: [] };
   if (topics === null) {
     const all = coordinator.fetchOffsets(groupId, null, requireStable, member);
     return {
       error: all.error,
-      topics: all.topics.filter(({ topic }) => may(asker, 'DESCRIBE', 'TOPIC', topic)),
+      topics: all.topics.filter(({ topic }) => may(requester, 'DESCRIBE', 'TOPIC', topic)),
     };
   }
-  const { allowed, denied } = byAccess(asker, ['DESCRIBE', 'TOPIC'], topics, ({ name }) => name);
-  const result = coordinator.fetchOffsets(groupId, asked(allowed), requireStable, member);
+  const { allowed, denied } = byAccess(requester, ['DESCRIBE', 'TOPIC'], topics, ({ name }) => name);
+  const result = coordinator.fetchOffsets(groupId, toTopicPartitions(allowed), requireStable, member);
   if (result.error !== ErrorCode.NONE) return result;
   return {
     error: result.error,
@@ -126,10 +135,10 @@ function topicDraft({ topic, partitions }: OffsetFetchResult['topics'][number]) 
 async function fetchFromZooKeeper(
   api: OffsetFetchApi,
   groupId: string,
-  topics: readonly AskedTopic[],
+  topics: readonly RequestedTopic[],
 ): Promise<OffsetFetchResult['topics']> {
   return Promise.all(
-    asked(topics).map(async ({ topic, partitions }) => ({
+    toTopicPartitions(topics).map(async ({ topic, partitions }) => ({
       topic,
       partitions: await Promise.all(
         partitions.map((partition) => fetchOneFromZooKeeper(api, groupId, topic, partition)),
@@ -144,7 +153,7 @@ async function fetchOneFromZooKeeper(
   topic: string,
   partition: number,
 ): Promise<FetchedOffset> {
-  // A partition that does not exist, and an offset that does not, answer the same.
+  // A missing partition and a missing offset get the same result.
   const missing = { partition, error: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ...NOTHING };
   if (api.image().partition(topic, partition) === undefined) return missing;
   try {

@@ -3,27 +3,28 @@ import {
   FindCoordinatorRequest,
   FindCoordinatorResponse,
 } from '../../wire/kafka/messages/10-find-coordinator.ts';
+import {
+  groupMetadataTopic,
+  shareGroupStateTopic,
+  transactionStateTopic,
+} from '../../wire/kafka/topic-name.ts';
 import { may, mayOnCluster } from '../authorizer/access.ts';
 import { parseShareKey, type ShareKey } from '../coordinator/share/state-requests.ts';
 import type { ClusterImage } from '../metadata/cluster-image.ts';
-import { shareGroupStateTopic } from '../metadata/topic-name.ts';
-import { type Handler, handler, type RequestContext } from './handler.ts';
+import { type Handler, handler, type RequestContext } from './common/handler.ts';
 
 /** Kinds of coordinators (`CoordinatorType`). */
 const GROUP = 0;
 const TRANSACTION = 1;
 const SHARE = 2;
 
-export const GROUP_TOPIC = '__consumer_offsets';
-export const TRANSACTION_TOPIC = '__transaction_state';
-
 export interface FindCoordinatorApi {
   readonly image: () => ClusterImage;
   readonly groupPartition: (groupId: string) => number;
   readonly transactionPartition: (transactionalId: string) => number;
-  /** Absent where share groups are not served. */
+  /** Absent if share groups are disabled. */
   readonly sharePartition?: ((key: ShareKey) => number) | undefined;
-  /** Has an internal topic created with its own settings, unless that is under way; does not wait. */
+  /** Starts creating an internal topic unless its creation is in progress. Does not wait. */
   readonly createInternalTopic: (topic: string) => void;
 }
 
@@ -38,7 +39,10 @@ function notFound(error: number): Found {
   return { error, nodeId: -1, host: '', port: -1 };
 }
 
-/** FindCoordinator: the leader of the partition that keeps a group, a transactional id or a share partition; several from version 4. */
+/**
+ * FindCoordinator: returns the leader of the partition that stores a group, transactional id or share
+ * partition. Batched from version 4.
+ */
 export function findCoordinatorHandler(api: FindCoordinatorApi): Handler {
   return handler({
     request: FindCoordinatorRequest,
@@ -53,7 +57,7 @@ export function findCoordinatorHandler(api: FindCoordinatorApi): Handler {
         return {
           coordinators: request.coordinatorKeys.map((key) => {
             const { error, ...node } = find(key);
-            // Only a request that is wrong as a whole is explained.
+            // An error message is included only if the whole request is invalid.
             const explained = error === ErrorCode.INVALID_REQUEST && request.keyType !== SHARE;
             const errorMessage = explained ? errorOf(error).text : '';
             return { key, ...node, errorCode: error, errorMessage };
@@ -84,9 +88,9 @@ function locate(
   apiVersion: number,
   listenerName: string,
 ): Found {
-  if (keyType === GROUP) return leaderOf(api, GROUP_TOPIC, api.groupPartition(key), listenerName);
+  if (keyType === GROUP) return leaderOf(api, groupMetadataTopic, api.groupPartition(key), listenerName);
   if (keyType === TRANSACTION)
-    return leaderOf(api, TRANSACTION_TOPIC, api.transactionPartition(key), listenerName);
+    return leaderOf(api, transactionStateTopic, api.transactionPartition(key), listenerName);
   if (keyType !== SHARE || apiVersion < 6) return notFound(ErrorCode.INVALID_REQUEST);
   if (api.sharePartition === undefined) return notFound(ErrorCode.COORDINATOR_NOT_AVAILABLE);
   const shareKey = parseShareKey(key);

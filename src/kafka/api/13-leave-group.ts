@@ -1,10 +1,10 @@
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { LeaveGroupRequest, LeaveGroupResponse } from '../../wire/kafka/messages/13-leave-group.ts';
 import { may } from '../authorizer/access.ts';
-import type { GroupApi } from './group-request.ts';
-import { type Handler, handler } from './handler.ts';
+import type { GroupApi } from './common/group-request.ts';
+import { type Handler, handler } from './common/handler.ts';
 
-/** LeaveGroup: one member before version 3, several since, static ones by their instance id too. */
+/** LeaveGroup: removes one member, or from version 3 several. Static members can be named by instance id. */
 export function leaveGroupHandler({ coordinator }: Pick<GroupApi, 'coordinator'>): Handler {
   return handler({
     request: LeaveGroupRequest,

@@ -5,8 +5,8 @@ import { CreateTopicsRequest, CreateTopicsResponse } from '../../wire/kafka/mess
 import type { Draft, Infer } from '../../wire/kafka/schema/index.ts';
 import { may, mayOnCluster } from '../authorizer/access.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
-import { type ApiError, apiError, isApiError, noError } from './api-error.ts';
-import { type Handler, handler } from './handler.ts';
+import { type ApiError, apiError, isApiError, noError } from './common/api-error.ts';
+import { type Handler, handler } from './common/handler.ts';
 import { mutationPermit } from './quotas/mutation-permit.ts';
 import { awaitMetadata } from './topics/await-metadata.ts';
 import { hasLeaders } from './topics/has-leaders.ts';
@@ -16,7 +16,7 @@ type RequestedTopic = Infer<typeof CreateTopicsRequest>['topics'][number];
 type TopicResult = Draft<typeof CreateTopicsResponse>['topics'][number];
 type ConfigEntry = NonNullable<TopicResult['configs']>[number];
 
-export interface CreateTopicsParts {
+export interface CreateTopicsDependencies {
   admin: Pick<TopicAdmin, 'create'>;
   metadata: MetadataCache;
   timers: Timers;
@@ -28,8 +28,8 @@ export interface CreateTopicsParts {
 const clusterMetadataTopic = '__cluster_metadata';
 const DENIED = apiError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, 'Authorization failed.');
 
-/** CreateTopics: answers when every new partition has a leader, or the client's time is up. */
-export function createTopicsHandler(parts: CreateTopicsParts): Handler {
+/** CreateTopics: responds when every new partition has a leader or the request times out. */
+export function createTopicsHandler(parts: CreateTopicsDependencies): Handler {
   return handler({
     request: CreateTopicsRequest,
     response: CreateTopicsResponse,
@@ -62,7 +62,7 @@ export function createTopicsHandler(parts: CreateTopicsParts): Handler {
       }
       const late = validateOnly ? new Set<string>() : await awaitLeaders(parts, results, timeoutMs);
       return {
-        // A topic that is named twice is answered twice.
+        // A duplicate topic gets one result per occurrence.
         topics: topics.map(({ name }) => {
           const result = toResult(parts, name, {
             result: results.get(name),
@@ -85,7 +85,10 @@ function refusal(name: string, count: number): ApiError | null {
   return count > 1 ? apiError(ErrorCode.INVALID_REQUEST, 'Found multiple entries for this topic.') : null;
 }
 
-/** For who may not describe its configuration. Of a topic that was tried and has failed nothing is held back, so nothing says so. */
+/**
+ * The result for a client that may not describe the topic's configuration. A failed creation has no details
+ * to withhold, so it gets no config error code.
+ */
 function withoutDetails({ name, errorCode, errorMessage }: TopicResult, isRefused: boolean): TopicResult {
   const isHeldBack = isRefused || errorCode === ErrorCode.NONE;
   const topicConfigErrorCode = isHeldBack ? ErrorCode.TOPIC_AUTHORIZATION_FAILED : ErrorCode.NONE;
@@ -102,9 +105,9 @@ function toNewTopic(topic: RequestedTopic): NewTopic {
   };
 }
 
-/** Returns the created topics that have no leaders when the time is up. */
+/** Returns the created topics that still lack leaders at the timeout. */
 async function awaitLeaders(
-  parts: CreateTopicsParts,
+  parts: CreateTopicsDependencies,
   results: ReadonlyMap<string, CreatedTopic | ApiError>,
   timeoutMs: number,
 ): Promise<Set<string>> {
@@ -122,7 +125,7 @@ async function awaitLeaders(
 }
 
 function toResult(
-  parts: CreateTopicsParts,
+  parts: CreateTopicsDependencies,
   name: string,
   {
     result,
@@ -130,7 +133,7 @@ function toResult(
     validateOnly,
   }: { result: CreatedTopic | ApiError | undefined; isLate: boolean; validateOnly: boolean },
 ): TopicResult {
-  assert(result !== undefined, `nothing became of topic ${name}`);
+  assert(result !== undefined, `no result for topic ${name}`);
   if (isApiError(result)) return { name, ...result, configs: [] };
   const topicId = validateOnly || result.topicId === null ? {} : { topicId: result.topicId };
   if (isLate) return { name, ...topicId, ...apiError(ErrorCode.REQUEST_TIMED_OUT), configs: [] };

@@ -4,14 +4,14 @@ import {
   AddPartitionsToTxnRequest,
   AddPartitionsToTxnResponse,
 } from '../../wire/kafka/messages/24-add-partitions-to-txn.ts';
-import { type Asker, may, mayOnCluster } from '../authorizer/access.ts';
+import { isInternalTopic } from '../../wire/kafka/topic-name.ts';
+import { may, mayOnCluster, type Requester } from '../authorizer/access.ts';
 import type { ProtocolRequest, TransactionRequest } from '../coordinator/transaction/verdicts.ts';
-import { isInternalTopic } from '../metadata/topic-name.ts';
-import { fencedAs } from './fenced-as.ts';
-import { type Handler, handler } from './handler.ts';
-import type { TransactionApi } from './transaction-api.ts';
+import { fencedAs } from './common/fenced-as.ts';
+import { type Handler, handler } from './common/handler.ts';
+import type { TransactionApi } from './common/transaction-api.ts';
 
-/** From here on brokers ask, for several transactions. */
+/** First version that brokers send, batching several transactions. */
 const BATCH_VERSION = 4;
 const FENCED_VERSION = 2;
 
@@ -23,7 +23,10 @@ interface Topic {
 /** An error for each partition. */
 type ErrorOf = (topic: string, partition: number) => number;
 
-/** AddPartitionsToTxn: what a transaction is about to write to; other brokers tell so in protocol 2, and ask in protocol 1. */
+/**
+ * AddPartitionsToTxn: adds partitions to a transaction. Other brokers use it to add partitions in protocol 2,
+ * and to verify them in protocol 1.
+ */
 export function addPartitionsToTxnHandler(api: TransactionApi): Handler {
   return handler({
     request: AddPartitionsToTxnRequest,
@@ -59,18 +62,18 @@ export function addPartitionsToTxnHandler(api: TransactionApi): Handler {
   });
 }
 
-/** Internal topics are no producer's to add, whatever ACLs say and without any. */
+/** Producers may never add internal topics, regardless of ACLs. */
 function denialOf(
   api: TransactionApi,
-  asker: Asker,
+  requester: Requester,
   { transactionalId }: TransactionRequest,
   topics: readonly Topic[],
 ): ErrorOf | undefined {
-  if (!may(asker, 'WRITE', 'TRANSACTIONAL_ID', transactionalId))
+  if (!may(requester, 'WRITE', 'TRANSACTIONAL_ID', transactionalId))
     return () => ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
   const names = topics.filter(({ partitions }) => partitions.length > 0).map(({ name }) => name);
   const denied = new Set(
-    names.filter((name) => isInternalTopic(name) || !may(asker, 'WRITE', 'TOPIC', name)),
+    names.filter((name) => isInternalTopic(name) || !may(requester, 'WRITE', 'TOPIC', name)),
   );
   if (denied.size === 0) return undefined;
   const otherwise = unknownIn(api, topics) ?? (() => ErrorCode.OPERATION_NOT_ATTEMPTED);
@@ -101,7 +104,7 @@ function verify(api: TransactionApi, transaction: TransactionRequest, topics: re
   );
 }
 
-/** One partition that does not exist keeps the others from being added. */
+/** If any partition does not exist, none is added. */
 function unknownIn(api: TransactionApi, topics: readonly Topic[]): ErrorOf | undefined {
   const image = api.image();
   const exists = (topic: string, partition: number): boolean =>

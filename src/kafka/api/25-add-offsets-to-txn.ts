@@ -3,15 +3,15 @@ import {
   AddOffsetsToTxnRequest,
   AddOffsetsToTxnResponse,
 } from '../../wire/kafka/messages/25-add-offsets-to-txn.ts';
+import { groupMetadataTopic } from '../../wire/kafka/topic-name.ts';
 import { may } from '../authorizer/access.ts';
-import { groupMetadataTopic } from '../metadata/topic-name.ts';
-import { fencedAs } from './fenced-as.ts';
-import { type Handler, handler } from './handler.ts';
-import type { TransactionApi } from './transaction-api.ts';
+import { fencedAs } from './common/fenced-as.ts';
+import { type Handler, handler } from './common/handler.ts';
+import type { TransactionApi } from './common/transaction-api.ts';
 
 const FENCED_VERSION = 2;
 
-/** AddOffsetsToTxn: a transaction is about to commit offsets of a group. */
+/** AddOffsetsToTxn: adds a group's `__consumer_offsets` partition to a transaction. */
 export function addOffsetsToTxnHandler({ coordinator, groupPartition }: TransactionApi): Handler {
   return handler({
     request: AddOffsetsToTxnRequest,

@@ -1,12 +1,12 @@
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { EndTxnRequest, EndTxnResponse } from '../../wire/kafka/messages/26-end-txn.ts';
 import { may } from '../authorizer/access.ts';
-import { fencedAs } from './fenced-as.ts';
-import { type Handler, handler } from './handler.ts';
-import type { TransactionApi } from './transaction-api.ts';
+import { fencedAs } from './common/fenced-as.ts';
+import { type Handler, handler } from './common/handler.ts';
+import type { TransactionApi } from './common/transaction-api.ts';
 
 const FENCED_VERSION = 2;
-/** From here on an end brings the next epoch (KIP-890). */
+/** First version in which ending a transaction bumps the producer epoch (KIP-890). */
 const PROTOCOL_2_VERSION = 5;
 
 /** EndTxn: commits or aborts. */

@@ -4,21 +4,21 @@ import {
   TxnOffsetCommitResponse,
 } from '../../wire/kafka/messages/28-txn-offset-commit.ts';
 import type { Infer } from '../../wire/kafka/schema/index.ts';
+import { groupMetadataTopic } from '../../wire/kafka/topic-name.ts';
 import { may } from '../authorizer/access.ts';
-import { offsetWriteError } from '../coordinator/group/append-errors.ts';
-import type { OffsetToCommit } from '../coordinator/group/results.ts';
-import { groupMetadataTopic } from '../metadata/topic-name.ts';
-import { commitExisting } from './commit-existing.ts';
-import type { GroupApi } from './group-request.ts';
-import { type Handler, handler } from './handler.ts';
-import { refusedTopics } from './refused-topics.ts';
-import type { TransactionGate } from './transaction-gate.ts';
+import { offsetWriteError } from '../coordinator/group/state/append-errors.ts';
+import type { OffsetToCommit } from '../coordinator/group/state/results.ts';
+import { commitExisting } from './common/commit-existing.ts';
+import type { GroupApi } from './common/group-request.ts';
+import { type Handler, handler } from './common/handler.ts';
+import { refusedTopics } from './common/refused-topics.ts';
+import type { TransactionGate } from './common/transaction-gate.ts';
 
-/** From here on producers know that a coordinator may be loading. */
+/** First version whose producers understand COORDINATOR_LOAD_IN_PROGRESS. */
 const LOADING_VERSION = 2;
-/** From here on they know that a transaction may have to be aborted. */
+/** First version whose producers understand TRANSACTION_ABORTABLE. */
 const ABORTABLE_VERSION = 4;
-/** From here on the offsets add their partition to the transaction (KIP-890). */
+/** First version in which the commit adds its partition to the transaction (KIP-890). */
 const PROTOCOL_2_VERSION = 5;
 
 type Request = Infer<typeof TxnOffsetCommitRequest>;
@@ -27,7 +27,7 @@ export interface TxnOffsetCommitApi extends GroupApi {
   readonly gate: TransactionGate;
 }
 
-/** TxnOffsetCommit: offsets of a group that take effect with the commit of a transaction. */
+/** TxnOffsetCommit: stores group offsets that take effect when the transaction commits. */
 export function txnOffsetCommitHandler(api: TxnOffsetCommitApi): Handler {
   return handler({
     request: TxnOffsetCommitRequest,

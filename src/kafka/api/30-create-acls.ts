@@ -11,9 +11,9 @@ import { CreateAclsRequest, CreateAclsResponse } from '../../wire/kafka/messages
 import type { Infer } from '../../wire/kafka/schema/index.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
 import type { AclAdmin } from '../authorizer/acl-admin.ts';
-import { NO_AUTHORIZER, UNKNOWN_CODE } from './acl-request.ts';
-import { type ApiError, apiError, lacksOnCluster } from './api-error.ts';
-import { closeConnection, type Handler, handler } from './handler.ts';
+import { NO_AUTHORIZER, UNKNOWN_CODE } from './common/acl-request.ts';
+import { type ApiError, apiError, clusterAuthorizationError } from './common/api-error.ts';
+import { closeConnection, type Handler, handler } from './common/handler.ts';
 
 type Creation = Infer<typeof CreateAclsRequest>['creations'][number];
 
@@ -25,13 +25,13 @@ const NOT_KNOWN = apiError(
   ErrorCode.INVALID_REQUEST,
   'Failed to create ACL: it has a code that this broker does not know',
 );
-/** The code is Apache's, which gives no reason with it. */
+/** Apache returns the same error code, without a message. */
 const IS_FILTER = apiError(
   ErrorCode.UNKNOWN_SERVER_ERROR,
-  'ANY and MATCH are for filters: no ACL of the request is created',
+  'ANY and MATCH are only valid in filters: no ACL in the request was created',
 );
 
-/** CreateAcls: on any broker. `acls` is undefined without an authorizer. */
+/** CreateAcls: any broker can handle it. `acls` is undefined without an authorizer. */
 export function createAclsHandler(acls: Pick<AclAdmin, 'create'> | undefined): Handler {
   return handler({
     request: CreateAclsRequest,
@@ -40,7 +40,7 @@ export function createAclsHandler(acls: Pick<AclAdmin, 'create'> | undefined): H
     async handle({ creations }, context) {
       const refused = (error: ApiError) => ({ throttleTimeMs: 0, results: creations.map(() => error) });
       if (creations.some((creation) => codesOf(creation).includes(UNKNOWN_CODE))) return closeConnection;
-      if (!mayOnCluster(context, 'ALTER')) return refused(lacksOnCluster('ALTER'));
+      if (!mayOnCluster(context, 'ALTER')) return refused(clusterAuthorizationError('ALTER'));
       if (acls === undefined) return refused(NO_AUTHORIZER);
       if (
         creations.some((each) => codesOf(each).includes(ANY_CODE) || each.resourcePatternType === MATCH_CODE)

@@ -2,10 +2,10 @@ import {
   ExpireDelegationTokenRequest,
   ExpireDelegationTokenResponse,
 } from '../../wire/kafka/messages/40-expire-delegation-token.ts';
-import { type Handler, handler } from './handler.ts';
-import { changedExpiry, type Tokens } from './token-request.ts';
+import { type Handler, handler } from './common/handler.ts';
+import { changedExpiry, type Tokens } from './common/token-request.ts';
 
-/** ExpireDelegationToken: for its owner and its renewers. */
+/** ExpireDelegationToken: allowed for the token's owner and renewers. */
 export function expireDelegationTokenHandler(tokens: Tokens): Handler {
   return handler({
     request: ExpireDelegationTokenRequest,

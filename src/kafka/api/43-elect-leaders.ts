@@ -2,34 +2,34 @@ import type { Timers } from '../../env/timers.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { ElectLeadersRequest, ElectLeadersResponse } from '../../wire/kafka/messages/43-elect-leaders.ts';
 import type { Infer } from '../../wire/kafka/schema/index.ts';
+import { byTopic } from '../../wire/kafka/topic-partition.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
 import type { Controller } from '../controller/controller.ts';
 import type { ElectionOutcome } from '../controller/leader-elections.ts';
 import type { ClusterImage } from '../metadata/cluster-image.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
-import { apiError } from './api-error.ts';
-import { byTopic } from './by-topic.ts';
-import { closeConnection, type Handler, handler } from './handler.ts';
+import { apiError } from './common/api-error.ts';
+import { closeConnection, type Handler, handler } from './common/handler.ts';
 import { awaitMetadata } from './topics/await-metadata.ts';
 
 const PREFERRED = 0;
 const UNCLEAN = 1;
 
-export interface ElectLeadersParts {
+export interface ElectLeadersDependencies {
   readonly controller: Pick<Controller, 'electLeaders'>;
   readonly metadata: MetadataCache;
   readonly timers: Timers;
 }
 
-/** ElectLeaders: answers when this broker knows the new leaders, or the client's time is up. */
-export function electLeadersHandler(parts: ElectLeadersParts): Handler {
+/** ElectLeaders: responds when this broker's metadata has the new leaders or the request times out. */
+export function electLeadersHandler(parts: ElectLeadersDependencies): Handler {
   return handler({
     request: ElectLeadersRequest,
     response: ElectLeadersResponse,
     versions: [0, 2],
     async handle(request, context) {
       if (!mayOnCluster(context, 'ALTER')) return denied(request, context.apiVersion, parts.metadata.image);
-      // Version 0 knows preferred elections only.
+      // Version 0 supports only preferred elections.
       const type = context.apiVersion === 0 ? PREFERRED : request.electionType;
       if (type !== PREFERRED && type !== UNCLEAN) return closeConnection;
       const asked = requested(request, parts.metadata.image);
@@ -45,7 +45,7 @@ export function electLeadersHandler(parts: ElectLeadersParts): Handler {
       );
       const { image } = parts.metadata;
       const late = new Set(expected.filter((outcome) => !isKnown(image, outcome)));
-      // Who asks for all partitions is told of those where something was to be done.
+      // A request for all partitions omits those that needed no election.
       const shown = outcomes.filter(
         ({ errorCode }) => request.topicPartitions !== null || errorCode !== ErrorCode.ELECTION_NOT_NEEDED,
       );
@@ -70,7 +70,7 @@ function denied(request: Infer<typeof ElectLeadersRequest>, version: number, ima
   const named = request.topicPartitions === null ? [] : requested(request, image);
   return {
     throttleTimeMs: 0,
-    // Version 0 has no error of its own.
+    // Version 0 has no top-level error code.
     errorCode: version === 0 ? ErrorCode.NONE : error.errorCode,
     replicaElectionResults: Array.from(byTopic(named), ([topic, partitions]) => ({
       topic,

@@ -3,12 +3,12 @@ import {
   AlterPartitionReassignmentsRequest,
   AlterPartitionReassignmentsResponse,
 } from '../../wire/kafka/messages/45-alter-partition-reassignments.ts';
+import { byTopic } from '../../wire/kafka/topic-partition.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
 import type { Controller } from '../controller/controller.ts';
 import type { ReassignmentRequest } from '../controller/reassignments.ts';
-import { apiError, lacksOnCluster } from './api-error.ts';
-import { byTopic } from './by-topic.ts';
-import { type Handler, handler } from './handler.ts';
+import { apiError, clusterAuthorizationError } from './common/api-error.ts';
+import { type Handler, handler } from './common/handler.ts';
 
 /** AlterPartitionReassignments: moves replicas to other brokers, or cancels moves (KIP-455). */
 export function alterPartitionReassignmentsHandler(parts: {
@@ -20,7 +20,7 @@ export function alterPartitionReassignmentsHandler(parts: {
     versions: [0, 0],
     async handle({ topics }, context) {
       if (!mayOnCluster(context, 'ALTER')) {
-        const error = lacksOnCluster('ALTER');
+        const error = clusterAuthorizationError('ALTER');
         const responses = topics.map(({ name, partitions }) => ({
           name,
           partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, ...error })),

@@ -3,15 +3,15 @@ import {
   ListPartitionReassignmentsRequest,
   ListPartitionReassignmentsResponse,
 } from '../../wire/kafka/messages/46-list-partition-reassignments.ts';
+import { byTopic } from '../../wire/kafka/topic-partition.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
 import type { Controller } from '../controller/controller.ts';
-import { apiError, lacksOnCluster } from './api-error.ts';
-import { byTopic } from './by-topic.ts';
-import { type Handler, handler } from './handler.ts';
+import { apiError, clusterAuthorizationError } from './common/api-error.ts';
+import { type Handler, handler } from './common/handler.ts';
 
 const NO_MOVE = { replicas: [], addingReplicas: [], removingReplicas: [] };
 
-/** ListPartitionReassignments: moves of replicas that are under way (KIP-455). */
+/** ListPartitionReassignments: returns the reassignments in progress (KIP-455). */
 export function listPartitionReassignmentsHandler(parts: {
   controller: Pick<Controller, 'listReassignments'>;
 }): Handler {
@@ -25,7 +25,7 @@ export function listPartitionReassignmentsHandler(parts: {
           name,
           partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex, ...NO_MOVE })),
         }));
-        return { throttleTimeMs: 0, topics: named, ...lacksOnCluster('DESCRIBE') };
+        return { throttleTimeMs: 0, topics: named, ...clusterAuthorizationError('DESCRIBE') };
       }
       const asked =
         topics?.flatMap(({ name, partitionIndexes }) =>

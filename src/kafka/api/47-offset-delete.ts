@@ -1,11 +1,11 @@
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { OffsetDeleteRequest, OffsetDeleteResponse } from '../../wire/kafka/messages/47-offset-delete.ts';
 import { byAccess, may } from '../authorizer/access.ts';
-import type { GroupApi } from './group-request.ts';
-import { type Handler, handler } from './handler.ts';
-import { refusedTopics } from './refused-topics.ts';
+import type { GroupApi } from './common/group-request.ts';
+import { type Handler, handler } from './common/handler.ts';
+import { refusedTopics } from './common/refused-topics.ts';
 
-/** OffsetDelete (KIP-496): not of topics that the group reads. */
+/** OffsetDelete (KIP-496): deletes committed offsets, except for topics that the group subscribes to. */
 export function offsetDeleteHandler({ coordinator, image }: GroupApi): Handler {
   return handler({
     request: OffsetDeleteRequest,
@@ -29,7 +29,7 @@ export function offsetDeleteHandler({ coordinator, image }: GroupApi): Handler {
       return {
         errorCode: ErrorCode.NONE,
         throttleTimeMs: 0,
-        // The answer names the topics in the order of the request.
+        // The coordinator returns topics in request order.
         topics: refusedTopics(denied, ErrorCode.TOPIC_AUTHORIZATION_FAILED).concat(
           allowed.map(({ name, partitions }, i) => {
             const errors = new Map(topics[i]?.partitions.map((each) => [each.partition, each.error]));

@@ -5,8 +5,8 @@ import {
 } from '../../wire/kafka/messages/49-alter-client-quotas.ts';
 import type { Draft } from '../../wire/kafka/schema/index.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
-import { withText } from './api-error.ts';
-import { type Handler, handler } from './handler.ts';
+import { withText } from './common/api-error.ts';
+import { type Handler, handler } from './common/handler.ts';
 import type { ClientQuotaAdmin } from './quotas/client-quota-admin.ts';
 
 type Entry = Draft<typeof AlterClientQuotasResponse>['entries'][number];
@@ -22,7 +22,7 @@ export function alterClientQuotasHandler(parts: { quotas: Pick<ClientQuotaAdmin,
         const error = withText(ErrorCode.CLUSTER_AUTHORIZATION_FAILED);
         return { throttleTimeMs: 0, entries: entries.map(({ entity }) => ({ entity, ...error })) };
       }
-      // An entity that is named more than once is altered each time, and answered once.
+      // A duplicate entity is altered once per occurrence but gets a single result.
       const results = new Map<string, Entry>();
       for (const { entity, ops } of entries) {
         const changes = ops.map(({ key, value, remove }) => ({ key, value: remove ? null : value }));

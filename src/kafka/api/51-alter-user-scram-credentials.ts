@@ -4,20 +4,20 @@ import {
   AlterUserScramCredentialsResponse,
 } from '../../wire/kafka/messages/51-alter-user-scram-credentials.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
-import { apiError } from './api-error.ts';
-import { type Handler, handler } from './handler.ts';
+import { apiError } from './common/api-error.ts';
+import { type Handler, handler } from './common/handler.ts';
 import type { ScramAdmin } from './scram/scram-admin.ts';
 
-export interface AlterUserScramCredentialsParts {
+export interface AlterUserScramCredentialsDependencies {
   scram: Pick<ScramAdmin, 'alter'>;
   isController: () => boolean;
 }
 
-/** AlterUserScramCredentials: sets and deletes credentials; only the controller does (KIP-554). */
+/** AlterUserScramCredentials: sets and deletes credentials. Only the controller handles it (KIP-554). */
 export function alterUserScramCredentialsHandler({
   scram,
   isController,
-}: AlterUserScramCredentialsParts): Handler {
+}: AlterUserScramCredentialsDependencies): Handler {
   return handler({
     request: AlterUserScramCredentialsRequest,
     response: AlterUserScramCredentialsResponse,

@@ -3,26 +3,26 @@ import {
   DescribeProducersRequest,
   DescribeProducersResponse,
 } from '../../wire/kafka/messages/61-describe-producers.ts';
-import { type Asker, may } from '../authorizer/access.ts';
-import type { TopicPartition } from '../log/topic-partition.ts';
+import { topicNameError } from '../../wire/kafka/topic-name.ts';
+import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
+import { may, type Requester } from '../authorizer/access.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
-import { topicNameError } from '../metadata/topic-name.ts';
-import { isRefused } from '../replica/partition.ts';
+import { isRefused } from '../replica/partition/partition.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
-import { type ApiError, apiError, noError, withText } from './api-error.ts';
-import { type Handler, handler } from './handler.ts';
+import { type ApiError, apiError, noError, withText } from './common/api-error.ts';
+import { type Handler, handler } from './common/handler.ts';
 
-export interface DescribeProducersParts {
+export interface DescribeProducersDependencies {
   metadata: MetadataCache;
   replicas: Pick<ReplicaManager, 'lookup'>;
 }
 
-/** DescribeProducers: what the replicas here, followers included, know of idempotent and transactional producers. */
-export function describeProducersHandler({ metadata, replicas }: DescribeProducersParts): Handler {
-  const topicError = (asker: Asker, topic: string): ApiError => {
+/** DescribeProducers: returns the producer state of local replicas, including followers. */
+export function describeProducersHandler({ metadata, replicas }: DescribeProducersDependencies): Handler {
+  const topicError = (requester: Requester, topic: string): ApiError => {
     const nameError = topicNameError(topic);
     if (nameError !== null) return apiError(ErrorCode.INVALID_TOPIC_EXCEPTION, nameError);
-    if (!may(asker, 'READ', 'TOPIC', topic)) return withText(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+    if (!may(requester, 'READ', 'TOPIC', topic)) return withText(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
     if (metadata.image.topic(topic) !== undefined) return noError;
     return withText(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
   };

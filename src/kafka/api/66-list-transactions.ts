@@ -3,10 +3,10 @@ import {
   ListTransactionsResponse,
 } from '../../wire/kafka/messages/66-list-transactions.ts';
 import { byAccess } from '../authorizer/access.ts';
-import { type Handler, handler } from './handler.ts';
-import type { TransactionApi } from './transaction-api.ts';
+import { type Handler, handler } from './common/handler.ts';
+import type { TransactionApi } from './common/transaction-api.ts';
 
-/** ListTransactions: the transactional ids that are kept here. */
+/** ListTransactions: returns the transactional ids that this broker coordinates. */
 export function listTransactionsHandler({ coordinator }: Pick<TransactionApi, 'coordinator'>): Handler {
   return handler({
     request: ListTransactionsRequest,

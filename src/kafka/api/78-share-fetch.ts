@@ -6,8 +6,7 @@ import { NO_PROBLEM, type Problem } from '../share/acknowledgements.ts';
 import { type Fetched, ShareFetch } from '../share/share-fetch.ts';
 import { type Delivery, NO_DELIVERY } from '../share/share-partition.ts';
 import { CLOSING_EPOCH, OPENING_EPOCH, type ShareSession } from '../share/share-sessions.ts';
-import { type ConnectionInfo, type Handler, handler, type RequestContext } from './handler.ts';
-import { bodyBytes } from './quotas/body-bytes.ts';
+import { type ConnectionInfo, type Handler, handler, type RequestContext } from './common/handler.ts';
 import {
   type Acknowledged,
   acknowledge,
@@ -17,20 +16,23 @@ import {
   memberOf,
   partitionsOf,
   refused,
-  ShareAnswer,
   type ShareDeliveryApi,
-} from './share-request.ts';
+  ShareResponseBuilder,
+} from './common/share-request.ts';
+import { bodyBytes } from './quotas/body-bytes.ts';
 
 type Request = Infer<typeof ShareFetchRequest>;
 type Response = Draft<typeof ShareFetchResponse>;
-type PartitionAnswer = Response['responses'][number]['partitions'][number];
+type PartitionResponse = Response['responses'][number]['partitions'][number];
 
 const BATCH_OPTIMIZED = 0;
 const RECORD_LIMIT = 1;
-/** Partitions that do not exist, of which a session may have no more: it would grow without end. */
-const MOST_UNKNOWN_PARTITIONS = 1000;
+/** Maximum number of nonexistent partitions in a session, which could otherwise grow without bound. */
+const MAX_UNKNOWN_PARTITIONS = 1000;
 
-/** ShareFetch: takes a member's acknowledgements, then acquires records for it in the partitions of its session. */
+/**
+ * ShareFetch: applies a member's acknowledgements, then acquires records from the partitions of its session.
+ */
 export function shareFetchHandler(api: ShareDeliveryApi): Handler {
   const { sessions } = api;
   return handler({
@@ -53,7 +55,7 @@ export function shareFetchHandler(api: ShareDeliveryApi): Handler {
           ? sessions.open(member, connection.closeListeners)
           : sessions.resume(member, epoch);
       if ('errorCode' in session) {
-        // The client would ask again at once.
+        // Delay the error, or the client would retry immediately.
         if (session.errorCode === ErrorCode.SHARE_SESSION_LIMIT_REACHED)
           await pause(api, request.maxWaitMs, connection);
         return refused(session.errorCode);
@@ -67,19 +69,21 @@ export function shareFetchHandler(api: ShareDeliveryApi): Handler {
         : [];
       if (epoch === CLOSING_EPOCH) sessions.close(session);
       else sessions.update(session, named, epoch === OPENING_EPOCH ? [] : forgottenIn(request));
-      // First, so that locks do not run while the answer waits for the coordinator.
+      // Wait before acquiring, so that acquisition locks do not run down while the response waits for the
+      // coordinator.
       const acknowledged = await acknowledging;
-      // Apache's `KafkaApis` (4.3) acquires records first: those of a throttled answer stay locked, and lose an attempt.
+      // Check the quota first. Apache's `KafkaApis` (4.3) acquires first, so the records of a throttled
+      // response stay locked and lose a delivery attempt.
       const mayFetch = context.meter?.mayDeliver(() => 0) ?? true;
       const fetched = mayFetch ? await fetchIn(api, session, { barrier, ...request }, context) : [];
       const { shareRecordLockDurationMs } = api.settingsOf(member.groupId);
-      const answer = new ShareAnswer<PartitionAnswer>(api.metadata, connection.listenerName);
-      fill(answer, fetched, acknowledged);
+      const builder = new ShareResponseBuilder<PartitionResponse>(api.metadata, connection.listenerName);
+      fill(builder, fetched, acknowledged);
       const response = {
         throttleTimeMs: 0,
         errorCode: ErrorCode.NONE,
         acquisitionLockTimeoutMs: shareRecordLockDurationMs,
-        ...answer.body(),
+        ...builder.body(),
       };
       if (mayFetch)
         context.meter?.delivered(() => bodyBytes(ShareFetchResponse, context.apiVersion, response));
@@ -88,7 +92,7 @@ export function shareFetchHandler(api: ShareDeliveryApi): Handler {
   });
 }
 
-/** Whoever renews locks is busy with records, and asks for no more. */
+/** A request that renews locks must not also ask for records. */
 function isContradictory({
   isRenewAck,
   maxBytes,
@@ -103,7 +107,7 @@ function isContradictory({
 
 function namesTooManyUnknown({ partitions }: ShareDeliveryApi, named: readonly SharePartitionId[]): boolean {
   let unknown = 0;
-  return named.some((id) => partitions.absenceOf(id) !== undefined && ++unknown > MOST_UNKNOWN_PARTITIONS);
+  return named.some((id) => partitions.absenceOf(id) !== undefined && ++unknown > MAX_UNKNOWN_PARTITIONS);
 }
 
 function forgottenIn({ forgottenTopicsData }: Request): SharePartitionId[] {
@@ -124,7 +128,7 @@ async function fetchIn(
     const problem = barrier(of);
     if (problem !== undefined) barred.push({ of, problem, delivery: NO_DELIVERY });
   }
-  if (barred.filter(({ of }) => partitions.absenceOf(of) !== undefined).length > MOST_UNKNOWN_PARTITIONS)
+  if (barred.filter(({ of }) => partitions.absenceOf(of) !== undefined).length > MAX_UNKNOWN_PARTITIONS)
     sessions.close(session);
   const maxBytes = Math.min(
     request.maxBytes,
@@ -133,7 +137,7 @@ async function fetchIn(
   );
   if (request.isRenewAck) return [];
   if (!session.isOpen || maxRecords <= 0 || maxBytes <= 0) return barred;
-  // They do not cut short the wait for the others: a member that goes on would spin.
+  // Unauthorized partitions do not end the wait for the others, or a member that keeps fetching would spin.
   const denied = barred.filter(({ problem }) => problem.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED);
   const fetched = await new ShareFetch(env, partitions, session, {
     memberId: session.memberId,
@@ -151,7 +155,7 @@ async function fetchIn(
 }
 
 function fill(
-  answer: ShareAnswer<PartitionAnswer>,
+  builder: ShareResponseBuilder<PartitionResponse>,
   fetched: readonly Fetched[],
   acknowledged: readonly Acknowledged[],
 ): void {
@@ -164,23 +168,23 @@ function fill(
     errorCode,
     errorMessage,
     acknowledgeErrorCode: ErrorCode.NONE,
-    currentLeader: answer.leaderOf(id, errorCode),
+    currentLeader: builder.leaderOf(id, errorCode),
     records,
     acquiredRecords,
   });
   for (const { of, problem, delivery } of fetched) {
     const hasFailed = problem.errorCode !== ErrorCode.NONE;
-    if (of.isOwed || hasFailed || delivery.records.length > 0) answer.set(of, entry(of, problem, delivery));
+    if (of.isOwed || hasFailed || delivery.records.length > 0) builder.set(of, entry(of, problem, delivery));
     of.isOwed = hasFailed;
   }
   for (const each of acknowledged) {
     const { errorCode: acknowledgeErrorCode, errorMessage: acknowledgeErrorMessage } = each.problem;
-    const told = answer.get(each) ?? entry(each, NO_PROBLEM, NO_DELIVERY);
-    answer.set(each, Object.assign(told, { acknowledgeErrorCode, acknowledgeErrorMessage }));
+    const partitionResponse = builder.get(each) ?? entry(each, NO_PROBLEM, NO_DELIVERY);
+    builder.set(each, Object.assign(partitionResponse, { acknowledgeErrorCode, acknowledgeErrorMessage }));
   }
 }
 
-/** Ends early when the client goes. */
+/** Resolves early if the connection closes. */
 function pause(
   { env }: ShareDeliveryApi,
   delayMs: number,

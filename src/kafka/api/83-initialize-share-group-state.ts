@@ -3,15 +3,15 @@ import {
   InitializeShareGroupStateResponse,
 } from '../../wire/kafka/messages/83-initialize-share-group-state.ts';
 import type { StateKeeper } from '../coordinator/share/state-requests.ts';
-import { type Handler, handler } from './handler.ts';
-import { answerEach } from './share-state-request.ts';
+import { type Handler, handler } from './common/handler.ts';
+import { handleEachPartition } from './common/share-state-request.ts';
 
-/** InitializeShareGroupState: a group's coordinator has share partitions begin anew. */
+/** InitializeShareGroupState: the group coordinator creates or resets the state of share partitions. */
 export function initializeShareGroupStateHandler(coordinator: StateKeeper): Handler {
   return handler({
     request: InitializeShareGroupStateRequest,
     response: InitializeShareGroupStateResponse,
     versions: [0, 0],
-    handle: (request, context) => answerEach(coordinator, context, 'initialize', request),
+    handle: (request, context) => handleEachPartition(coordinator, context, 'initialize', request),
   });
 }

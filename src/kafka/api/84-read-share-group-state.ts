@@ -3,15 +3,15 @@ import {
   ReadShareGroupStateResponse,
 } from '../../wire/kafka/messages/84-read-share-group-state.ts';
 import type { StateKeeper } from '../coordinator/share/state-requests.ts';
-import { type Handler, handler } from './handler.ts';
-import { answerEach } from './share-state-request.ts';
+import { type Handler, handler } from './common/handler.ts';
+import { handleEachPartition } from './common/share-state-request.ts';
 
-/** ReadShareGroupState: a leader takes the state of share partitions over. */
+/** ReadShareGroupState: a partition leader loads the state of share partitions. */
 export function readShareGroupStateHandler(coordinator: StateKeeper): Handler {
   return handler({
     request: ReadShareGroupStateRequest,
     response: ReadShareGroupStateResponse,
     versions: [0, 0],
-    handle: (request, context) => answerEach(coordinator, context, 'read', request),
+    handle: (request, context) => handleEachPartition(coordinator, context, 'read', request),
   });
 }

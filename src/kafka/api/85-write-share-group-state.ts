@@ -3,15 +3,15 @@ import {
   WriteShareGroupStateResponse,
 } from '../../wire/kafka/messages/85-write-share-group-state.ts';
 import type { StateKeeper } from '../coordinator/share/state-requests.ts';
-import { type Handler, handler } from './handler.ts';
-import { answerEach } from './share-state-request.ts';
+import { type Handler, handler } from './common/handler.ts';
+import { handleEachPartition } from './common/share-state-request.ts';
 
-/** WriteShareGroupState: a leader tells what has become of records. */
+/** WriteShareGroupState: a partition leader persists the delivery state of records. */
 export function writeShareGroupStateHandler(coordinator: StateKeeper): Handler {
   return handler({
     request: WriteShareGroupStateRequest,
     response: WriteShareGroupStateResponse,
     versions: [0, 1],
-    handle: (request, context) => answerEach(coordinator, context, 'write', request),
+    handle: (request, context) => handleEachPartition(coordinator, context, 'write', request),
   });
 }

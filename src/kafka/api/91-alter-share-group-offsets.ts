@@ -4,20 +4,20 @@ import {
   AlterShareGroupOffsetsResponse,
 } from '../../wire/kafka/messages/91-alter-share-group-offsets.ts';
 import { may } from '../authorizer/access.ts';
-import { Refusal } from '../coordinator/group/epoch/requests.ts';
-import type { ShareStart } from '../coordinator/group/epoch/share-offsets.ts';
+import { Refusal } from '../coordinator/group/modern/requests.ts';
+import type { ShareStart } from '../coordinator/group/modern/share-offsets.ts';
 import { zeroUuid } from '../metadata/model.ts';
-import { withText } from './api-error.ts';
-import { errorFields } from './epoch-groups.ts';
-import type { GroupApi } from './group-request.ts';
-import { type Handler, handler } from './handler.ts';
+import { withText } from './common/api-error.ts';
+import type { GroupApi } from './common/group-request.ts';
+import { type Handler, handler } from './common/handler.ts';
+import { errorFields } from './common/modern-groups.ts';
 
 const NO_SUCH_PARTITION = new Refusal(
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
   'There is no such topic or partition.',
 );
 
-/** AlterShareGroupOffsets (KIP-932): a share group without members begins anew at these offsets. */
+/** AlterShareGroupOffsets (KIP-932): resets the start offsets of an empty share group. */
 export function alterShareGroupOffsetsHandler({ coordinator, image }: GroupApi): Handler {
   return handler({
     request: AlterShareGroupOffsetsRequest,
@@ -30,7 +30,8 @@ export function alterShareGroupOffsetsHandler({ coordinator, image }: GroupApi):
         topics.map(({ topicName }) => topicName).filter((name) => !may(context, 'READ', 'TOPIC', name)),
       );
       const cluster = image();
-      // `KafkaApis.handleAlterShareGroupOffsetsRequest` (4.3) gives away the id of a topic that is denied, and so that it exists.
+      // Hide the id of an unauthorized topic. `KafkaApis.handleAlterShareGroupOffsetsRequest` (4.3) returns
+      // it, revealing that the topic exists.
       const idOf = (name: string) => (denied.has(name) ? undefined : cluster.topic(name)?.id) ?? zeroUuid;
       const starts = new Map<string, ShareStart>();
       for (const { topicName, partitions } of topics) {

@@ -17,7 +17,7 @@ import { shareGroupDescribeHandler } from './77-share-group-describe.ts';
 import { describeShareGroupOffsetsHandler } from './90-describe-share-group-offsets.ts';
 import { alterShareGroupOffsetsHandler } from './91-alter-share-group-offsets.ts';
 import { deleteShareGroupOffsetsHandler } from './92-delete-share-group-offsets.ts';
-import type { Handler } from './handler.ts';
+import type { Handler } from './common/handler.ts';
 
 export type GroupHandlersApi = OffsetCommitApi &
   OffsetFetchApi &
@@ -32,7 +32,7 @@ const SHARE_HANDLERS = [
   deleteShareGroupOffsetsHandler,
 ];
 
-/** The handlers of all that has to do with groups, for the broker's table. */
+/** Creates the handlers of all group APIs. */
 export function groupHandlers(api: GroupHandlersApi): Handler[] {
   const groupPartition = (groupId: string): number => api.coordinator.partitionFor(groupId);
   return [

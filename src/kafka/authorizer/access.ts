@@ -1,52 +1,54 @@
-/** How a handler asks whether a request may do something. Without an authorizer everybody may do everything. */
+/** Authorization checks for handlers. Without an authorizer, everything is allowed. */
 import type { Operation, ResourceType } from '../../wire/kafka/acl.ts';
 import { CLUSTER_NAME } from '../../wire/kafka/acl.ts';
 
-/** A request, as far as it matters to what it may do. A handler's context is one. */
-export interface Asker {
+/** The parts of a request that authorization needs. A handler's context satisfies this. */
+export interface Requester {
   readonly apiKey: number;
   readonly connection: { readonly principal: string; readonly clientHost: string };
   readonly authorizer?: Authorizer | undefined;
 }
 
-/** Which outcomes are written to the log. A question that only shapes an answer is no attempt at anything. */
+/** Which outcomes are logged. A check that only filters a response is not an access attempt. */
 export type Audit = 'both' | 'allowed' | 'none';
 
 export interface Authorizer {
-  /** Another one whenever it may have come to answer otherwise. */
+  /** Changes whenever a decision may have changed. */
   readonly revision: number;
-  allows(asker: Asker, operation: Operation, type: ResourceType, name: string, audit: Audit): boolean;
-  /** Whether there can be any resource of the type to which the asker may do this. */
-  allowsSome(asker: Asker, operation: Operation, type: ResourceType): boolean;
+  allows(requester: Requester, operation: Operation, type: ResourceType, name: string, audit: Audit): boolean;
+  /** Whether the operation may be allowed on at least one resource of the type. */
+  allowsSome(requester: Requester, operation: Operation, type: ResourceType): boolean;
 }
 
 export function may(
-  asker: Asker,
+  requester: Requester,
   operation: Operation,
   type: ResourceType,
   name: string,
   audit: Audit = 'both',
 ): boolean {
-  return asker.authorizer === undefined || asker.authorizer.allows(asker, operation, type, name, audit);
+  return (
+    requester.authorizer === undefined || requester.authorizer.allows(requester, operation, type, name, audit)
+  );
 }
 
-export function mayOnCluster(asker: Asker, operation: Operation, audit: Audit = 'both'): boolean {
-  return may(asker, operation, 'CLUSTER', CLUSTER_NAME, audit);
+export function mayOnCluster(requester: Requester, operation: Operation, audit: Audit = 'both'): boolean {
+  return may(requester, operation, 'CLUSTER', CLUSTER_NAME, audit);
 }
 
-export function mayOnSome(asker: Asker, operation: Operation, type: ResourceType): boolean {
-  return asker.authorizer === undefined || asker.authorizer.allowsSome(asker, operation, type);
+export function mayOnSome(requester: Requester, operation: Operation, type: ResourceType): boolean {
+  return requester.authorizer === undefined || requester.authorizer.allowsSome(requester, operation, type);
 }
 
-/** The items whose resources the asker may do this to, and the others; each in their order. */
+/** Splits items into allowed and denied, preserving their order. */
 export function byAccess<T>(
-  asker: Asker,
+  requester: Requester,
   [operation, type]: readonly [Operation, ResourceType],
   items: readonly T[],
   nameOf: (item: T) => string,
 ): { allowed: readonly T[]; denied: readonly T[] } {
-  if (asker.authorizer === undefined) return { allowed: items, denied: [] };
+  if (requester.authorizer === undefined) return { allowed: items, denied: [] };
   const [allowed, denied]: [T[], T[]] = [[], []];
-  for (const item of items) (may(asker, operation, type, nameOf(item)) ? allowed : denied).push(item);
+  for (const item of items) (may(requester, operation, type, nameOf(item)) ? allowed : denied).push(item);
   return { allowed, denied };
 }

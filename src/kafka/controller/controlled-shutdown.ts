@@ -3,18 +3,18 @@ import { CommandBatch } from './command-batch.ts';
 import type { PartitionContext } from './controller-context.ts';
 import type { Machines } from './machines.ts';
 
-/** Epoch in requests of brokers that know of none (before KIP-380). */
+/** Broker epoch in requests from brokers that predate KIP-380. */
 const unknownBrokerEpoch = -1;
 
 export interface ControlledShutdownResult {
   errorCode: number;
-  /** What the broker still leads, since nobody else can. */
+  /** Partitions that the broker still leads because no other replica is eligible. */
   remaining: readonly { topic: string; partition: number }[];
 }
 
 /**
- * A broker is about to stop: what it leads goes to other replicas in sync, and it leaves all other ISRs
- * (`KafkaController.doControlledShutdown`, 3.9). From here on it counts as shutting down, and gets no leaderships.
+ * Prepares a broker for shutdown: moves its leaderships to other in-sync replicas and removes it from all
+ * other ISRs (`KafkaController.doControlledShutdown`, 3.9). From then on it is not elected leader.
  */
 export async function shutDownBroker(
   machines: Machines,
@@ -25,10 +25,13 @@ export async function shutDownBroker(
   const known = context.brokers.get(brokerId);
   if (known === undefined) return { errorCode: ErrorCode.BROKER_NOT_AVAILABLE, remaining: [] };
   if (brokerEpoch !== unknownBrokerEpoch && brokerEpoch < known.epoch) {
-    log.info('refused the controlled shutdown of an earlier registration', { broker: brokerId, brokerEpoch });
+    log.info('rejected a controlled shutdown request with a stale broker epoch', {
+      broker: brokerId,
+      brokerEpoch,
+    });
     return { errorCode: ErrorCode.STALE_BROKER_EPOCH, remaining: [] };
   }
-  log.info('a broker shuts down', { broker: brokerId });
+  log.info('a broker is shutting down', { broker: brokerId });
   context.shuttingDown.add(brokerId);
   const led: PartitionContext[] = [];
   const followed: PartitionContext[] = [];

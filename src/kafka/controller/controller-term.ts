@@ -3,10 +3,10 @@ import type { Log } from '../../env/log.ts';
 import type { Random } from '../../env/random.ts';
 import type { Timers } from '../../env/timers.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
+import { topicNameError } from '../../wire/kafka/topic-name.ts';
 import type { AlterPartitionCommand, AlterPartitionResult } from '../metadata/alter-partition.ts';
 import type { CommandResult } from '../metadata/controller-commands.ts';
 import { type Broker, zeroUuid } from '../metadata/model.ts';
-import { topicNameError } from '../metadata/topic-name.ts';
 import { randomUuid } from '../metadata/uuid.ts';
 import type { CommandBatch } from './command-batch.ts';
 import { type ControlledShutdownResult, shutDownBroker } from './controlled-shutdown.ts';
@@ -25,7 +25,7 @@ import { inSlices } from './in-slices.ts';
 import { alterIsrs } from './isr-alterations.ts';
 import { type ElectionOutcome, type ElectionType, LeaderElections } from './leader-elections.ts';
 import type { Machines } from './machines.ts';
-import { type MachineParts, PartitionStates, readStates } from './partition-states.ts';
+import { type MachineDependencies, PartitionStates, readStates } from './partition-states.ts';
 import type {
   BrokerChannel,
   ControllerStore,
@@ -40,7 +40,7 @@ import {
   Reassignments,
 } from './reassignments.ts';
 import { ReplicaStates } from './replica-states.ts';
-import { tellMetadata } from './tell-metadata.ts';
+import { sendUpdateMetadata } from './send-update-metadata.ts';
 import { TopicDeletion } from './topic-deletion.ts';
 import { UnseenRestarts } from './unseen-restarts.ts';
 import { WatchSlot } from './watch-slot.ts';
@@ -49,7 +49,7 @@ import { WatchSlot } from './watch-slot.ts';
 export interface ControllerProtocol {
   /** Whether topics without an id get one (KIP-516). */
   topicIds: boolean;
-  /** Whether states of partitions say that a leader has not recovered yet (KIP-704). */
+  /** Whether partition states record the leader recovery state (KIP-704). */
   leaderRecovery: boolean;
   features: FeatureProtocol;
 }
@@ -65,12 +65,12 @@ export interface ProducerIdAllocation {
   readonly count: number;
 }
 
-export interface TermParts {
+export interface TermDependencies {
   controllerId: number;
   counts: ControllerCounts;
   epoch: number;
   epochZkVersion: number;
-  /** Registrations, by broker, that controllers have dealt with; null when nobody knows. */
+  /** The broker epochs that earlier controllers have handled, by broker id. Null if unknown. */
   settledEpochs: ReadonlyMap<number, number> | null;
   store: ControllerStore;
   channel: BrokerChannel;
@@ -81,18 +81,18 @@ export interface TermParts {
   uncleanElectionDefault: () => boolean;
   protocol: ControllerProtocol;
   knownTopicId: (topic: string) => string | undefined;
-  /** Puts an event behind those that wait; it is dropped when the term is over by then. */
+  /** Queues an event. It is dropped if the term ends before it runs. */
   enqueue(name: string, run: () => Promise<void>): void;
 }
 
 /**
- * The reign of this broker as controller, from one won election to the resignation. Every method is one event:
- * it reads what has changed, brings the machines up to date and tells the brokers. The caller runs one event at a
+ * This broker's term as controller, from winning the election to resigning. Each method handles one event: it
+ * reads what changed, updates the state machines and notifies the brokers. The caller runs one event at a
  * time.
  */
 export class ControllerTerm {
   readonly context: ControllerContext;
-  readonly #parts: TermParts;
+  readonly #parts: TermDependencies;
   readonly #partitions: PartitionStates;
   readonly #replicas: ReplicaStates;
   readonly #deletion: TopicDeletion;
@@ -110,10 +110,10 @@ export class ControllerTerm {
   readonly #brokerWatches = new Map<number, WatchSlot>();
   readonly #topicWatches = new Map<string, WatchSlot>();
 
-  constructor(parts: TermParts) {
+  constructor(parts: TermDependencies) {
     this.#parts = parts;
     this.context = new ControllerContext(parts.epoch, parts.epochZkVersion);
-    const machines: MachineParts = {
+    const machines: MachineDependencies = {
       controllerId: parts.controllerId,
       context: this.context,
       counts: parts.counts,
@@ -152,7 +152,7 @@ export class ControllerTerm {
     });
   }
 
-  /** Takes over: learns the whole cluster, sees to partitions without a leader and to deletions under way. */
+  /** Handles failover: loads the cluster state, elects missing leaders and resumes topic deletions. */
   async start(): Promise<void> {
     const { store, channel } = this.#parts;
     await store.election.setUpFeatures(this.#parts.protocol.features);
@@ -165,9 +165,10 @@ export class ControllerTerm {
     );
     await this.#readLeaders(topics);
     await this.#queueDeletions(await store.topics.deletions(this.#deletionsWatch.arm()));
-    // The next steps tell of single partitions: a broker that has just started would show clients topics that have no others.
+    // Send full metadata first. Later steps send single partitions, so a newly started broker would show
+    // clients incomplete topics.
     const staying = [...this.context.partitions()].filter(({ topic }) => topic.deletion === 'none');
-    await tellMetadata(this.#machines, this.context.brokers.keys(), staying);
+    await sendUpdateMetadata(this.#machines, this.context.brokers.keys(), staying);
     await this.#restarts.setAside();
     await this.#replicas.startup();
     await this.#partitions.startup();
@@ -180,9 +181,9 @@ export class ControllerTerm {
   }
 
   /**
-   * Deals with brokers that have come, gone or restarted. Who has restarted may lack records, and is neither to lead nor to be
-   * left alone in sync: so this comes before everything else that elects leaders or takes replicas away. The news of it may
-   * still wait behind other events.
+   * Handles brokers that started, stopped or restarted. A restarted broker may have lost records, so it must
+   * not become leader or the only ISR member. This therefore runs before any step that elects leaders or
+   * removes replicas, since the watch event for the restart may still be queued.
    */
   async brokersChanged(): Promise<void> {
     const { context } = this;
@@ -206,7 +207,7 @@ export class ControllerTerm {
     await this.#restarts.settle();
   }
 
-  /** New topics get leaders, and an id where they have none; gone ones are forgotten. */
+  /** Gives new topics leaders and, if needed, an id. Forgets deleted topics. */
   async topicsChanged(): Promise<void> {
     const names = new Set(await this.#parts.store.topics.topics(this.#topicsWatch.arm()));
     for (const name of [...this.context.topics.keys()]) if (!names.has(name)) this.context.removeTopic(name);
@@ -218,7 +219,7 @@ export class ControllerTerm {
     await this.#createPartitions(topics.flatMap((topic) => [...topic.partitions.values()]));
   }
 
-  /** The assignment of a topic was rewritten: partitions were added. */
+  /** Handles a changed topic assignment, such as added partitions. */
   async topicModified(name: string): Promise<void> {
     const topic = this.context.topics.get(name);
     if (topic === undefined) return this.topicsChanged();
@@ -244,7 +245,7 @@ export class ControllerTerm {
     await this.#deletion.proceed();
   }
 
-  /** A log directory has failed: the broker says in its answers which replicas were on it. */
+  /** Handles a log directory failure. The broker's LeaderAndIsr response identifies the affected replicas. */
   async logDirEvents(): Promise<void> {
     const { notifications } = this.#parts.store;
     const events = await notifications.logDirEvents(this.#logDirWatch.arm());
@@ -256,23 +257,24 @@ export class ControllerTerm {
     );
   }
 
-  /** Leaders with a protocol from before 2.7 changed their ISRs in ZooKeeper themselves. */
+  /** Handles ISR changes that leaders with a protocol before 2.7 wrote to ZooKeeper themselves. */
   async isrChanges(): Promise<void> {
     const { notifications, topics } = this.#parts.store;
     const events = await notifications.isrChanges(this.#isrWatch.arm());
-    const told: PartitionContext[] = [];
+    const notified: PartitionContext[] = [];
     const changed: PartitionContext[] = [];
     for (const { topic, partition } of events.flatMap((event) => event.value)) {
       const context = this.context.partition(topic, partition);
-      if (context !== undefined) told.push(context);
+      if (context !== undefined) notified.push(context);
       const state = context && (await topics.partitionState(topic, partition));
       if (!context || !state || state.partitionEpoch <= (context.leadership?.partitionEpoch ?? -1)) continue;
       context.leadership = state;
       changed.push(context);
     }
-    if (changed.length > 0) await tellMetadata(this.#machines, this.context.brokers.keys(), changed);
-    // Also of those whose state this controller has met meanwhile, when it changed it: their moves wait for this.
-    await this.#reassignments.isrsChanged(told);
+    if (changed.length > 0) await sendUpdateMetadata(this.#machines, this.context.brokers.keys(), changed);
+    // Include partitions whose new state this controller already read while changing it: their reassignments
+    // wait for this.
+    await this.#reassignments.isrsChanged(notified);
     await notifications.removeIsrChanges(
       events.map((event) => event.node),
       this.context.epochZkVersion,
@@ -281,7 +283,7 @@ export class ControllerTerm {
 
   async alterPartition(command: AlterPartitionCommand): Promise<AlterPartitionResult> {
     const { result, altered } = await alterIsrs(this.#machines, command);
-    // The leader has its answer before what may follow from it.
+    // Queue the follow-up work, so that the leader gets its response first.
     this.#parts.enqueue('ISRs changed', () => this.#reassignments.isrsChanged(altered));
     return result;
   }
@@ -305,7 +307,7 @@ export class ControllerTerm {
     return this.#elections.elect(partitions, type);
   }
 
-  /** Unclean elections have been allowed, for a topic or (null) by default. */
+  /** Called when unclean election is enabled for a topic or (null) as the default. */
   uncleanElectionsAllowed(topic: string | null): Promise<void> {
     return this.#elections.uncleanAllowed(topic);
   }
@@ -319,7 +321,7 @@ export class ControllerTerm {
     return updateFeatures(this.#parts.store.election, updates);
   }
 
-  /** A block of producer ids for a broker. */
+  /** Allocates a block of producer ids to a broker. */
   async allocateProducerIds(brokerId: number, brokerEpoch: number): Promise<ProducerIdAllocation> {
     const known = this.context.brokers.get(brokerId);
     if (known === undefined) return { errorCode: ErrorCode.BROKER_ID_NOT_REGISTERED, first: 0n, count: 0 };
@@ -341,9 +343,9 @@ export class ControllerTerm {
       return;
     }
     if (result.partitions.some(({ errorCode }) => errorCode === ErrorCode.KAFKA_STORAGE_ERROR)) {
-      const life = this.context.brokers.get(brokerId)?.epoch;
+      const epochBefore = this.context.brokers.get(brokerId)?.epoch;
       await this.brokersChanged();
-      if (this.context.brokers.get(brokerId)?.epoch !== life) return;
+      if (this.context.brokers.get(brokerId)?.epoch !== epochBefore) return;
     }
     const offline: Replica[] = [];
     let isBack = false;
@@ -360,7 +362,8 @@ export class ControllerTerm {
       offline.push({ partition, brokerId });
     });
     if (offline.length > 0) await this.#replicasFailed(offline);
-    // A broker that wanted for file descriptors has its replicas after all, and one of them may be the last in sync.
+    // A broker that was out of file descriptors has now opened its replicas, and one may be the last ISR
+    // member.
     if (isBack) await this.#partitions.electForOffline();
   }
 
@@ -373,15 +376,15 @@ export class ControllerTerm {
       context.brokers.set(broker.id, broker);
     }
     const ids = new Set(brokers.map((broker) => broker.id));
-    await tellMetadata(this.#machines, before, []);
-    // A broker that has begun a new session has not heard yet of topics whose deletion has started.
-    const told = [...context.partitions()].filter(({ topic }) => topic.deletion !== 'queued');
-    await tellMetadata(this.#machines, ids, told);
+    await sendUpdateMetadata(this.#machines, before, []);
+    // A broker with a new session has not yet been notified of topics whose deletion has started.
+    const notified = [...context.partitions()].filter(({ topic }) => topic.deletion !== 'queued');
+    await sendUpdateMetadata(this.#machines, ids, notified);
     const replicas = [...context.replicasOn(ids)];
     await this.#replicas.move(replicas, 'online');
     await this.#partitions.electForOffline();
-    // Not yet: others that have gone or restarted at the same time are in ISRs still.
-    this.#parts.enqueue('moves go on', () => this.#reassignments.brokersStarted(ids));
+    // Deferred, because other brokers that stopped or restarted at the same time are still in ISRs.
+    this.#parts.enqueue('resume reassignments', () => this.#reassignments.brokersStarted(ids));
     await this.#deletion.resume(new Set(replicas.map(({ partition }) => partition.topic)));
   }
 
@@ -396,16 +399,16 @@ export class ControllerTerm {
     await this.#replicasFailed([...this.context.replicasOn(new Set(brokerIds))]);
   }
 
-  /** New leaders for what lost its own; then the replicas leave their ISRs. */
+  /** Elects new leaders for partitions that lost theirs, then removes the replicas from their ISRs. */
   async #replicasFailed(replicas: readonly Replica[]): Promise<void> {
     const { context } = this;
-    const headless = [...context.partitions()].filter(
+    const leaderless = [...context.partitions()].filter(
       (partition) =>
         partition.topic.deletion === 'none' &&
         partition.leadership !== null &&
         !context.isOnline(partition.leadership.leader, partition),
     );
-    this.#partitions.move(headless, 'offline');
+    this.#partitions.move(leaderless, 'offline');
     const elected = await this.#partitions.electForOffline();
     const deleting = replicas.filter(({ partition }) => partition.topic.deletion !== 'none');
     const staying = replicas.filter(({ partition }) => partition.topic.deletion === 'none');
@@ -415,7 +418,7 @@ export class ControllerTerm {
     await this.#replicas.move(inPhase('new', 'online'), 'offline');
     await this.#deletion.fail(inPhase('offline', 'deletionStarted'), 'a replica went offline');
     if (staying.length === 0 && elected.length === 0)
-      await tellMetadata(this.#machines, context.brokers.keys(), []);
+      await sendUpdateMetadata(this.#machines, context.brokers.keys(), []);
   }
 
   async #createPartitions(partitions: readonly PartitionContext[]): Promise<void> {
@@ -464,17 +467,17 @@ export class ControllerTerm {
     return null;
   }
 
-  /** The listeners of a broker have changed. */
+  /** Handles a change to a broker's listeners. */
   async #brokerModified(id: number): Promise<void> {
     const found = await this.#readBroker(id);
     const known = this.context.brokers.get(id);
     if (found === null || known === undefined || found.epoch !== known.epoch) return;
     this.context.brokers.set(id, found);
     this.#parts.channel.setBrokers([...this.context.brokers.values()]);
-    await tellMetadata(this.#machines, this.context.brokers.keys(), []);
+    await sendUpdateMetadata(this.#machines, this.context.brokers.keys(), []);
   }
 
-  /** Null for a topic that has gone, or that no one can make sense of. */
+  /** Returns null for a topic that was deleted or is malformed. */
   async #readTopic(name: string): Promise<TopicContext | null> {
     const nameError = topicNameError(name);
     if (nameError !== null) {
@@ -485,10 +488,11 @@ export class ControllerTerm {
     if (stored === null) return null;
     const { topicIds } = this.#parts.protocol;
     if (stored.topicId === null && topicIds) {
-      // Old admin clients write it without (KAFKA-14190). With another id no broker takes its logs for this topic's any more.
+      // Old admin clients erase the id (KAFKA-14190). Restore it, or brokers would no longer match their logs
+      // to the topic.
       const { random, knownTopicId, store } = this.#parts;
       const known = knownTopicId(name) ?? zeroUuid;
-      // One whose partitions have no states yet was made anew, and old logs must not be taken for its own.
+      // A topic without partition states was recreated, and old logs must not be mistaken for its own.
       const isSame = known !== zeroUuid && (await store.topics.partitionsWithNode(name)).size > 0;
       const withId = { ...stored, topicId: isSame ? known : randomUuid(random) };
       return (await this.#replaceAssignment(name, withId, stored))
@@ -518,17 +522,17 @@ export class ControllerTerm {
       return stored;
     } catch (error) {
       if (!(error instanceof MalformedError)) throw error;
-      this.#parts.log.error('ignoring a topic until its znode is put right', { topic: name, error });
+      this.#parts.log.error('ignoring a topic until its znode is fixed', { topic: name, error });
       return null;
     }
   }
 
-  /** False when somebody was faster: the topic's watch tells of what stands now. */
+  /** Returns false on a version conflict. The topic's watch then reports the new assignment. */
   #replaceAssignment(name: string, next: StoredTopic, { zkVersion }: VersionedTopic): Promise<boolean> {
     return this.#parts.store.topics.setAssignment(name, next, zkVersion, this.context.epochZkVersion);
   }
 
-  /** Takes partitions out again that were added to a topic while it is being deleted. */
+  /** Removes partitions that were added to a topic that is being deleted. */
   async #restoreAssignment(topic: TopicContext, stored: VersionedTopic): Promise<void> {
     const { store } = this.#parts;
     const existing = await store.topics.partitionsWithNode(topic.name);
@@ -552,7 +556,7 @@ export class ControllerTerm {
     });
   }
 
-  /** Notifications from before this term are covered by what the term reads anyway. */
+  /** Deletes notifications from before this term. The initial load covers them. */
   async #dropNotifications(): Promise<void> {
     const { notifications } = this.#parts.store;
     const { epochZkVersion } = this.context;
@@ -572,10 +576,10 @@ export class ControllerTerm {
     const { channel, enqueue } = this.#parts;
     batch.send((brokerId, command, done) => channel.send(brokerId, command, done), {
       leaderAndIsrDone: (brokerId, result) =>
-        enqueue('LeaderAndIsr answered', () => this.#leaderAndIsrDone(brokerId, result)),
+        enqueue('LeaderAndIsr response', () => this.#leaderAndIsrDone(brokerId, result)),
       replicasDeleted: (brokerId, result) => {
         if (result.partitions.length === 0) return;
-        enqueue('StopReplica answered', () => this.#deletion.replicasDeleted(brokerId, result));
+        enqueue('StopReplica response', () => this.#deletion.replicasDeleted(brokerId, result));
       },
     });
   }

@@ -11,9 +11,9 @@ import { type ControllerContext, type PartitionContext, partitionName } from './
 import { inSlices } from './in-slices.ts';
 import { leadershipOf } from './leader-election.ts';
 import type { Machines } from './machines.ts';
-import { tellMetadata } from './tell-metadata.ts';
+import { sendUpdateMetadata } from './send-update-metadata.ts';
 
-/** A change that passed the rules. */
+/** A change that passed validation. */
 interface Accepted {
   readonly asked: PartitionAlteration;
   readonly partition: PartitionContext;
@@ -21,9 +21,9 @@ interface Accepted {
 }
 
 /**
- * Changes ISRs as their leaders ask (KIP-497), by the rules of `KafkaController.tryProcessAlterPartition` (3.9). One
- * rule is added: a member of the new ISR that comes with a broker epoch must have that very epoch now (KIP-903), so that
- * a follower that was restarted meanwhile, and may have lost records, does not get in.
+ * Applies leaders' ISR changes (KIP-497) by the rules of `KafkaController.tryProcessAlterPartition` (3.9),
+ * plus one: if a proposed member has a broker epoch, it must be the current one (KIP-903). This keeps out a
+ * follower that has since restarted and may have lost records.
  */
 export async function alterIsrs(
   machines: Machines,
@@ -32,39 +32,40 @@ export async function alterIsrs(
   const { context, log } = machines;
   const { brokerId, brokerEpoch } = command;
   if (context.brokers.get(brokerId)?.epoch !== brokerEpoch) {
-    log.info('refused AlterPartition of an unknown or earlier registration', {
+    log.info('rejected AlterPartition with an unknown or stale broker epoch', {
       broker: brokerId,
       brokerEpoch,
     });
     return { result: { errorCode: ErrorCode.STALE_BROKER_EPOCH, partitions: [] }, altered: [] };
   }
-  const answers = new Map<PartitionAlteration, AlteredPartition>();
+  const responses = new Map<PartitionAlteration, AlteredPartition>();
   const accepted: Accepted[] = [];
   const known: PartitionContext[] = [];
   await inSlices(machines, command.partitions, (asked) => {
     const partition = findPartition(context, asked);
     if (!('topic' in partition)) {
-      answers.set(asked, answer(asked, partition));
+      responses.set(asked, toResponse(asked, partition));
       return;
     }
     known.push(partition);
-    const verdict = judge(context, partition, brokerId, asked);
+    const verdict = validate(context, partition, brokerId, asked);
     if ('errorCode' in verdict) {
-      log.info('refused a change of an ISR', {
+      log.info('rejected an ISR change', {
         partition: partitionName(partition),
         leader: brokerId,
         errorCode: verdict.errorCode,
       });
-      answers.set(asked, answer(asked, verdict, partition));
-    } else if (verdict.isUnchanged) answers.set(asked, answer(asked, { state: verdict.state }, partition));
+      responses.set(asked, toResponse(asked, verdict, partition));
+    } else if (verdict.isUnchanged)
+      responses.set(asked, toResponse(asked, { state: verdict.state }, partition));
     else accepted.push({ asked, partition, next: verdict.state });
   });
-  const altered = await write(machines, accepted, answers);
-  await tellMetadata(machines, context.brokers.keys(), known);
+  const altered = await write(machines, accepted, responses);
+  await sendUpdateMetadata(machines, context.brokers.keys(), known);
   return {
     result: {
       errorCode: ErrorCode.NONE,
-      partitions: command.partitions.flatMap((asked) => answers.get(asked) ?? []),
+      partitions: command.partitions.flatMap((asked) => responses.get(asked) ?? []),
     },
     altered,
   };
@@ -80,7 +81,7 @@ function findPartition(
   return found?.partitions.get(partition) ?? { errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION };
 }
 
-function judge(
+function validate(
   context: ControllerContext,
   partition: PartitionContext,
   brokerId: number,
@@ -89,14 +90,14 @@ function judge(
   const current = partition.leadership;
   if (current === null) return { errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION };
   const isr = asked.isr.map((member) => member.brokerId);
-  // A leader that knows more than its controller speaks to one that has been replaced.
+  // If the leader has a newer epoch than this controller knows, this controller has been replaced.
   if (asked.partitionEpoch > current.partitionEpoch || asked.leaderEpoch > current.leaderEpoch) {
     return { errorCode: ErrorCode.NOT_CONTROLLER };
   }
   if (asked.leaderEpoch < current.leaderEpoch) return { errorCode: ErrorCode.FENCED_LEADER_EPOCH };
-  // Apache's controller would make it the leader.
+  // The sender is not the leader. Apache's controller would make it the leader.
   if (current.leader !== brokerId) return { errorCode: ErrorCode.INVALID_REQUEST };
-  // Before the versions are compared: a request that was sent again has its first answer.
+  // Check this before the partition epoch, so that a retried request gets the same response.
   if (isSame(current, brokerId, asked, isr)) {
     const { controllerEpoch: _, ...state } = current;
     return { isUnchanged: true, state };
@@ -141,11 +142,11 @@ function isEligible(
   return brokerEpoch === unknownEpoch || brokerEpoch === context.brokers.get(brokerId)?.epoch;
 }
 
-/** Writes what was accepted; returns the partitions whose ISR has changed. */
+/** Writes the accepted changes. Returns the partitions whose ISR changed. */
 async function write(
   machines: Machines,
   accepted: readonly Accepted[],
-  answers: Map<PartitionAlteration, AlteredPartition>,
+  responses: Map<PartitionAlteration, AlteredPartition>,
 ): Promise<PartitionContext[]> {
   const { context, topics, log } = machines;
   const results = await topics.updatePartitionStates(
@@ -168,24 +169,24 @@ async function write(
     if (typeof partitionEpoch === 'number') {
       const state = { ...next, partitionEpoch };
       partition.leadership = leadershipOf(state, context.epoch);
-      answers.set(asked, answer(asked, { state }, partition));
+      responses.set(asked, toResponse(asked, { state }, partition));
       altered.push(partition);
       return;
     }
     const errorCode = isConflict ? ErrorCode.INVALID_UPDATE_VERSION : ErrorCode.UNKNOWN_SERVER_ERROR;
-    log.info('a change of an ISR was not written', {
+    log.info('an ISR change was not written', {
       partition: partitionName(partition),
-      reason: result?.kind === 'failed' ? result.reason : 'its state has another version',
+      reason: result?.kind === 'failed' ? result.reason : 'the partition state has a different version',
     });
-    answers.set(asked, answer(asked, { errorCode }, partition));
+    responses.set(asked, toResponse(asked, { errorCode }, partition));
   });
   return altered;
 }
 
 /**
- * The state has another version than this controller knows. When it is what was to be written, the first answer to
- * the write was lost with a connection to ZooKeeper: gives its version then. Otherwise takes over what stands, so that
- * the leader's next try is judged by it; Apache's controller stays with what it knew.
+ * Handles a version conflict. If ZooKeeper has exactly the state that we tried to write, the first response
+ * was lost with the connection, and this returns its version. Otherwise it adopts the stored state, so that
+ * the leader's next attempt is validated against it. Apache's controller keeps its stale state.
  */
 async function refresh(
   { context, topics }: Machines,
@@ -205,7 +206,7 @@ async function refresh(
   return isOurs ? state.partitionEpoch : undefined;
 }
 
-function answer(
+function toResponse(
   asked: PartitionAlteration,
   outcome: { errorCode: ErrorCode } | { state: LeaderAndIsr },
   partition?: PartitionContext,

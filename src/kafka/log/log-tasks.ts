@@ -1,12 +1,12 @@
-import { Pace } from '../../base/pace.ts';
+import { TimeSlicer } from '../../base/time-slicer.ts';
 import type { Env } from '../../env/env.ts';
 import type { Log } from '../../env/log.ts';
 import type { Timer } from '../../env/timers.ts';
-import { LogError } from './log-error.ts';
+import { LogError } from './common/log-error.ts';
 import type { UnifiedLog } from './unified-log.ts';
 
-/** What a look at a log takes, in microseconds, and the removal of a segment. */
-const LOOK_US = 10;
+/** Estimated microseconds to check one log, and to delete one segment. */
+const CHECK_US = 10;
 const SEGMENT_US = 60;
 
 export interface LogTaskTimes {
@@ -33,13 +33,13 @@ export interface LogTaskPorts {
   checkpointHighWatermarks(): void;
 }
 
-/** What is done for all logs every now and then. */
+/** Periodic tasks over all logs: retention, flushes, checkpoints and producer expiry. */
 export class LogTasks {
   private readonly env: Env;
   private readonly times: LogTaskTimes;
   private readonly ports: LogTaskPorts;
-  private readonly pace: Pace;
-  private readonly underWay = new Set<string>();
+  private readonly pace: TimeSlicer;
+  private readonly inProgress = new Set<string>();
   private timers: Timer[] = [];
   private leaps: Timer | undefined;
 
@@ -47,7 +47,7 @@ export class LogTasks {
     this.env = env;
     this.times = times;
     this.ports = ports;
-    this.pace = new Pace(env.timers);
+    this.pace = new TimeSlicer(env.timers);
   }
 
   start(): void {
@@ -77,7 +77,7 @@ export class LogTasks {
 
   private deleteOldSegments(): Promise<void> {
     return this.forEachLog('delete old segments', async (log) => {
-      // The cleaner does it for compacted logs, between its rounds.
+      // The cleaner does this for compacted logs, between its rounds.
       while (!log.isClosed && !log.config.compact) {
         const count = log.deleteOldSegments();
         if (count === 0) break;
@@ -88,12 +88,12 @@ export class LogTasks {
   }
 
   private removeExpiredProducers(): Promise<void> {
-    return this.forEachLog('forget idle producers', (log) => log.removeExpiredProducers());
+    return this.forEachLog('expire idle producers', (log) => log.removeExpiredProducers());
   }
 
   /**
-   * One after the other in each log directory: flushes open files, and many at once would leave none to others. A disk that
-   * has stalled keeps no other waiting.
+   * Flushes one log at a time per log directory, because concurrent flushes could exhaust file descriptors. A
+   * stalled disk does not delay the other directories.
    */
   private async flushDue(): Promise<void> {
     const logDirs = new Set(Array.from(this.ports.logs(), ({ logDir }) => logDir));
@@ -103,33 +103,33 @@ export class LogTasks {
     await Promise.all(Array.from(logDirs, (logDir) => this.forEachLog('flush', flush, logDir)));
   }
 
-  /** Of one log directory, or of all. */
+  /** Runs a task on each log of one log directory, or of all. */
   private async forEachLog(
     what: string,
     task: (log: UnifiedLog) => Promise<void> | void,
     logDir?: string,
   ): Promise<void> {
     const key = `${what} ${logDir}`;
-    if (this.underWay.has(key)) return;
-    this.underWay.add(key);
+    if (this.inProgress.has(key)) return;
+    this.inProgress.add(key);
     const logs = [...this.ports.logs()].filter((log) => logDir === undefined || log.logDir === logDir);
     for (const log of logs) {
-      // It may have gone since the first one had its turn.
+      // The log may have been closed since the loop started.
       if (log.isClosed) continue;
       try {
         await task(log);
       } catch (error) {
-        tellFailure(this.env.log, what, log, error);
+        logTaskFailure(this.env.log, what, log, error);
       }
-      this.pace.spend(LOOK_US);
+      this.pace.spend(CHECK_US);
       if (this.pace.isSpent) await this.pace.nextTurn();
     }
-    this.underWay.delete(key);
+    this.inProgress.delete(key);
   }
 }
 
-/** The failure of a task on one log does not keep it from the others. */
-export function tellFailure(to: Log, what: string, log: UnifiedLog, error: unknown): void {
+/** Logs a task's failure on one log, so that the task can continue with the others. */
+export function logTaskFailure(to: Log, what: string, log: UnifiedLog, error: unknown): void {
   if (!(error instanceof LogError)) throw error;
   to.error(`Cannot ${what} of ${log.directory}: ${error.message}`);
 }

@@ -1,15 +1,15 @@
 import type { Log } from '../../env/log.ts';
-import type { FileComputation } from './file-io.ts';
-import { LeaderEpochCache } from './leader-epoch-cache.ts';
-import { LeaderEpochFile } from './leader-epoch-file.ts';
-import type { LogConfig } from './log-config.ts';
-import type { LogContext } from './log-context.ts';
-import { LogError } from './log-error.ts';
-import { LogLoader } from './log-loader.ts';
-import { readPartitionMetadata, TopicIdOfLog } from './partition-metadata.ts';
-import { ProducerSnapshotFiles } from './producer-snapshot-files.ts';
-import { ProducerStateManager } from './producer-state-manager.ts';
-import { type TopicPartition, topicPartitionKey } from './topic-partition.ts';
+import { type TopicPartition, topicPartitionKey } from '../../wire/kafka/topic-partition.ts';
+import type { FileComputation } from './common/file-io.ts';
+import type { LogConfig } from './common/log-config.ts';
+import { LogError } from './common/log-error.ts';
+import { LeaderEpochCache } from './local/leader-epoch-cache.ts';
+import { LeaderEpochFile } from './local/leader-epoch-file.ts';
+import type { LogContext } from './local/log-context.ts';
+import { LogLoader } from './local/log-loader.ts';
+import { readPartitionMetadata, TopicIdOfLog } from './local/partition-metadata.ts';
+import { ProducerSnapshotFiles } from './producer/producer-snapshot-files.ts';
+import { ProducerStateManager } from './producer/producer-state-manager.ts';
 import { UnifiedLog } from './unified-log.ts';
 
 export interface OpenLogOptions {
@@ -19,7 +19,7 @@ export interface OpenLogOptions {
   readonly config: LogConfig;
   /** Nothing needs recovery. */
   readonly cleanShutdown: boolean;
-  /** From the checkpoints; 0 when they say nothing. */
+  /** From the checkpoints, or 0 if they have no entry. */
   readonly logStartOffset: number;
   readonly recoveryPoint: number;
   /** From `cleaner-offset-checkpoint`; undefined for a log that was never cleaned. */
@@ -28,8 +28,8 @@ export interface OpenLogOptions {
 }
 
 /**
- * Loads the log in a directory, or begins one in an empty or missing directory. Throws MalformedError when it does not
- * tell whose records these are.
+ * Loads the log in a directory, or creates one if the directory is empty or missing. Throws MalformedError if
+ * its topic id cannot be read.
  */
 export function* openLog(context: LogContext, options: OpenLogOptions): FileComputation<UnifiedLog> {
   const { topicPartition, logDir, directory, config } = options;
@@ -37,7 +37,7 @@ export function* openLog(context: LogContext, options: OpenLogOptions): FileComp
   disk.makeDirectory(directory);
   const log = context.env.log.child({ partition: topicPartitionKey(topicPartition) });
   const topicId = new TopicIdOfLog(disk, readPartitionMetadata(disk, directory), (work) =>
-    context.failures.guardRepeatableAsync(logDir, `name the topic of ${directory}`, () =>
+    context.failures.guardRepeatableAsync(logDir, `write the topic id of ${directory}`, () =>
       context.smallWrites(logDir).run(work),
     ),
   );
@@ -73,7 +73,7 @@ export function* openLog(context: LogContext, options: OpenLogOptions): FileComp
   return new UnifiedLog(parts);
 }
 
-/** Magic 0 and 1 carry no leader epochs: a file left from a time with magic 2 would be wrong. */
+/** Magic 0 and 1 carry no leader epochs, so a file left over from magic 2 would be wrong and is removed. */
 function openEpochs(context: LogContext, options: OpenLogOptions, log: Log): LeaderEpochCache | undefined {
   const file = new LeaderEpochFile(context.env.disk, options.directory, (work) => {
     const what = 'write a leader epoch checkpoint';

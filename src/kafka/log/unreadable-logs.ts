@@ -1,12 +1,12 @@
 import type { Env } from '../../env/env.ts';
-import { asideDirectoryName } from './directory-names.ts';
+import { topicPartitionKey } from '../../wire/kafka/topic-partition.ts';
+import { asideDirectoryName } from './common/directory-names.ts';
+import { storageError } from './common/log-error.ts';
 import type { LogDirectory, UnreadableLog } from './log-directory.ts';
-import { storageError } from './log-error.ts';
-import { topicPartitionKey } from './topic-partition.ts';
 
 /**
- * Logs that could not be loaded, though the disk is not to blame. They stay as they are for whoever mends them, and their
- * partitions are offline here: nothing new begins in their place.
+ * Logs that failed to load for a reason other than a disk error. They are left untouched for an operator to
+ * repair. Their partitions are offline on this broker, and no new log is created for them.
  */
 export class UnreadableLogs {
   private readonly env: Env;
@@ -19,15 +19,15 @@ export class UnreadableLogs {
   add(log: UnreadableLog): void {
     const { topicPartition, directory, isFuture, error } = log;
     if (!isFuture) this.logs.set(topicPartitionKey(topicPartition), log);
-    const fate = isFuture ? 'the copy is given up' : 'the partition is offline here';
-    this.env.log.error(`Cannot load the log in ${directory}, which stays as it is: ${fate}`, { error });
+    const fate = isFuture ? 'the future replica is abandoned' : 'the partition is offline on this broker';
+    this.env.log.error(`Cannot load the log in ${directory}, which is left unchanged: ${fate}`, { error });
   }
 
   has(key: string): boolean {
     return this.logs.has(key);
   }
 
-  /** Throws KAFKA_STORAGE_ERROR for a partition of which there is one. */
+  /** Throws KAFKA_STORAGE_ERROR if the partition has an unreadable log. */
   refuse(key: string): void {
     const log = this.logs.get(key);
     if (log === undefined) return;
@@ -35,7 +35,7 @@ export class UnreadableLogs {
     throw storageError(`${directory} holds a log that cannot be loaded: ${error.message}`, error);
   }
 
-  /** The topic has been deleted. Returns false when there is no such log. */
+  /** Deletes an unreadable log whose topic was deleted. Returns false if there is none. */
   async remove(key: string, directories: Iterable<LogDirectory>, delayMs: number): Promise<boolean> {
     const log = this.logs.get(key);
     const owner = [...directories].find(({ path }) => log?.directory === `${path}/${key}`);

@@ -1,8 +1,10 @@
+import { javaStringHash } from '../../base/java-hash.ts';
+
 const shardCount = 64;
 
 /**
- * An immutable map of text keys whose change costs one 64th of a copy, for images that change one topic at a
- * time and have thousands.
+ * An immutable map with string keys, where a change copies only one of 64 shards. For images with thousands
+ * of topics that change one at a time.
  */
 export class ShardedMap<V> {
   static readonly empty: ShardedMap<never> = new ShardedMap<never>(
@@ -53,7 +55,6 @@ export class ShardedMap<V> {
 }
 
 function shardOf(key: string): number {
-  let hash = 0;
-  for (let i = 0; i < key.length; i++) hash = (Math.imul(31, hash) + key.charCodeAt(i)) | 0;
+  const hash = javaStringHash(key);
   return (hash ^ (hash >>> 16)) & (shardCount - 1);
 }

@@ -1,23 +1,23 @@
 import type { Env } from '../../env/env.ts';
+import { creationRates } from '../config/connection-limits.ts';
+import type { DynamicConfig } from '../dynamic-config/dynamic-config.ts';
+import type { EntityConfigs } from '../dynamic-config/entity-configs.ts';
+import { AcceptGate } from '../network/accept-gate.ts';
 import type { QuotaEntity } from '../quota/client-quota.ts';
 import { ClientQuotas } from '../quota/client-quotas.ts';
 import { ConnectionRates } from '../quota/connection-rates.ts';
 import { defaultEntity, desanitize, sanitize } from '../zk/znodes/entity-config.ts';
-import { AcceptGate } from './accept-gate.ts';
-import { creationRates } from './config/connection-limits.ts';
-import type { DynamicConfig } from './dynamic-config.ts';
-import type { EntityConfigs } from './entity-configs.ts';
 
 type Config = ReadonlyMap<string, string>;
 
 /** An entry below `/config/ips`. */
 interface AddressQuota {
   readonly limit: number;
-  /** None until its name is resolved; null stands for the default. */
+  /** Empty until the host name is resolved; null means the default entity. */
   addresses: readonly (string | null)[];
 }
 
-/** Keeps the quotas of clients and of connections at what the configuration says. */
+/** Keeps client and connection quotas in sync with the dynamic configuration. */
 export class BrokerQuotas {
   readonly clients: ClientQuotas;
   readonly gate: AcceptGate;
@@ -47,7 +47,7 @@ export class BrokerQuotas {
 
   private setUser(path: string, stored: Config): void {
     const [user = '', , client] = path.split('/');
-    // Users are looked up by their sanitized names: a node that is spelled otherwise is nobody's.
+    // Users are looked up by sanitized name, so a znode with another spelling matches no user.
     if (user !== defaultEntity && sanitize(desanitize(user)) !== user) return;
     const clientId = client === undefined ? undefined : nameOf(client);
     this.setClient(`users/${path}`, { user: nameOf(user), clientId }, stored);
@@ -78,7 +78,8 @@ export class BrokerQuotas {
         this.applyAddresses();
       },
       (error: unknown) => {
-        const text = 'a connection_creation_rate is for a host that cannot be found: set it for the address';
+        const text =
+          'cannot resolve the host of a connection_creation_rate quota: set the quota for its IP address';
         this.env.log.error(text, { host, error });
       },
     );
@@ -98,7 +99,7 @@ export class BrokerQuotas {
     if (text === undefined) return undefined;
     const limit = text.trim() === '' ? Number.NaN : Number(text);
     if (!Number.isNaN(limit)) return limit === Number.POSITIVE_INFINITY ? undefined : limit;
-    this.env.log.error('a quota is no number and does not hold until it is set anew', { entity, key, text });
+    this.env.log.error('a quota is not a number and is ignored until it is set again', { entity, key, text });
     return undefined;
   }
 }

@@ -5,125 +5,118 @@ import { withLogger } from '../../env/log.ts';
 import type { ProcessFacts } from '../../env/process-facts.ts';
 import type { Timer } from '../../env/timers.ts';
 import type { Observed } from '../../metrics/routes.ts';
+import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
 import { HandlerTable } from '../api/table.ts';
+import { ListenerSecurity } from '../authentication/listener-security.ts';
+import type { BrokerConfig } from '../config/broker-config.ts';
+import { cleanerConfig } from '../config/cleaner-config.ts';
+import { connectionLimits } from '../config/connection-limits.ts';
+import { hasGroupConfigs } from '../config/group-rules.ts';
+import { logOptions, socketOptions } from '../config/part-options.ts';
+import { rejectUnsupportedSecuritySettings } from '../config/unsupported-security-settings.ts';
 import { CommandChannel } from '../controller/command-channel.ts';
 import { Controller } from '../controller/controller.ts';
-import { COORDINATOR_GUARDS, type CoordinatorGuards } from '../coordinator/guards.ts';
+import { COORDINATOR_SAFETY_CHECKS } from '../coordinator/safety-checks.ts';
+import { DynamicConfig } from '../dynamic-config/dynamic-config.ts';
+import { EntityConfigs } from '../dynamic-config/entity-configs.ts';
+import { FollowedConfigs } from '../dynamic-config/followed-configs.ts';
+import { GroupConfigs } from '../dynamic-config/group-configs.ts';
+import { ReplicationThrottles } from '../dynamic-config/replication-throttles.ts';
+import { renewStoredPasswords } from '../dynamic-config/stored-passwords.ts';
+import { TopicConfigs } from '../dynamic-config/topic-configs.ts';
+import { BrokerCommands } from '../inter-broker/broker-commands.ts';
+import { connectTimeouts } from '../inter-broker/broker-link.ts';
+import { localCommandPath, NetworkCommandPath } from '../inter-broker/command-paths.ts';
+import { ControllerClient } from '../inter-broker/controller-client.ts';
+import { interBrokerVersions } from '../inter-broker/inter-broker-versions.ts';
 import { LogManager } from '../log/log-manager.ts';
-import type { TopicPartition } from '../log/topic-partition.ts';
 import type { AlterPartitionCommand, AlterPartitionResult } from '../metadata/alter-partition.ts';
 import { MetadataCache } from '../metadata/metadata-cache.ts';
-import type { ReplicationGuards } from '../replica/guards.ts';
+import { RequestDispatcher, type RequestInterceptor } from '../network/request-dispatcher.ts';
+import { RequestThrottle } from '../network/request-throttle.ts';
+import { type BoundListener, SocketServer } from '../network/socket-server.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
-import type { ShareGuards } from '../share/guards.ts';
 import { ChangeFollower } from '../zk/change-follower.ts';
 import { ConfigStore } from '../zk/config-store.ts';
 import type { OpenSession } from '../zk/port.ts';
 import { createZkStores, type ZkStores } from '../zk/stores.ts';
 import type { ZkConnection } from '../zk/zk-connection.ts';
 import type { ConfigChange } from '../zk/znodes/config-change.ts';
-import { type Authorization, startAuthorization } from './authorization.ts';
-import { BrokerCommands } from './broker-commands.ts';
-import { type BrokerIdentity, claimDirectories, establishIdentity } from './broker-identity.ts';
-import { connectTimeouts } from './broker-link.ts';
-import { BrokerPresence } from './broker-presence.ts';
 import { BrokerQuotas } from './broker-quotas.ts';
-import { localCommandPath, NetworkCommandPath } from './command-paths.ts';
-import type { BrokerConfig } from './config/broker-config.ts';
-import { cleanerConfig } from './config/cleaner-config.ts';
-import { connectionLimits } from './config/connection-limits.ts';
-import { hasGroupConfigs } from './config/group-rules.ts';
-import { logOptions, socketOptions } from './config/part-options.ts';
-import { ControllerClient } from './controller-client.ts';
 import { controllerSettings } from './controller-settings.ts';
-import { type Coordination, createCoordination } from './coordination.ts';
-import { type DelegationTokens, startDelegationTokens } from './delegation-tokens.ts';
-import { DynamicConfig } from './dynamic-config.ts';
-import { EntityConfigs } from './entity-configs.ts';
-import { FeatureWatcher } from './feature-watcher.ts';
-import { firstMetadata } from './first-metadata.ts';
-import { FollowedConfigs } from './followed-configs.ts';
-import { forgetGoneTopics } from './gone-topics.ts';
-import { GroupConfigs } from './group-configs.ts';
-import { createHandlers } from './handlers.ts';
-import { interBrokerVersions } from './inter-broker-versions.ts';
+import { type Coordination, createCoordination } from './coordinators/coordination.ts';
+import { createHandlers } from './handlers/handlers.ts';
 import { Loggers } from './loggers.ts';
 import { BrokerStatus } from './metrics/broker-status.ts';
-import type { ProvisionParts } from './provision.ts';
 import { createReplication, type Replication } from './replication.ts';
-import { ReplicationThrottles } from './replication-throttles.ts';
-import { RequestDispatcher, type RequestInterceptor } from './request-dispatcher.ts';
-import { RequestThrottle } from './request-throttle.ts';
-import { ListenerSecurity } from './security/listener-security.ts';
-import { type BoundListener, SocketServer } from './socket-server.ts';
-import { renewStoredPasswords } from './stored-passwords.ts';
-import { TopicConfigs } from './topic-configs.ts';
-import { refuseUnsupportedGuards } from './unsupported-guards.ts';
-import { connectZooKeeper, linkTo, type OwnZooKeeper, type ZooKeeperLink } from './zookeeper.ts';
+import { type DisabledChecks, disabledChecksOf, type SafetyCheckOptions } from './safety-check-options.ts';
+import { type Authorization, startAuthorization } from './startup/authorization.ts';
+import { type BrokerIdentity, claimDirectories, establishIdentity } from './startup/broker-identity.ts';
+import { BrokerRegistrar } from './startup/broker-registration.ts';
+import { type DelegationTokens, startDelegationTokens } from './startup/delegation-tokens.ts';
+import { FeatureWatcher } from './startup/feature-watcher.ts';
+import { firstMetadata } from './startup/first-metadata.ts';
+import type { ProvisionDependencies } from './startup/provision.ts';
+import { removeStaleTopics } from './startup/stale-topics.ts';
+import { connectZooKeeper, linkTo, type OwnZooKeeper, type ZooKeeperLink } from './startup/zookeeper.ts';
 
 const NO_OVERRIDES: ReadonlyMap<string, string> = new Map();
 
 const UNCLEAN_ELECTION = 'unclean.leader.election.enable';
 
-/** How long closing waits for what the controller has begun. */
-const CONTROLLER_PATIENCE_MS = 3_000;
+/** How long shutdown waits for the controller's work in progress. */
+const CONTROLLER_STOP_TIMEOUT_MS = 3_000;
 
-export interface BrokerOptions {
-  /** Where sessions come from, instead of `zookeeper.connect`. */
+export interface BrokerOptions extends SafetyCheckOptions {
+  /** Opens ZooKeeper sessions, instead of connecting to `zookeeper.connect`. */
   readonly zookeeper?: OpenSession;
-  /** Java's `-Dname=value`, of which `java.security.auth.login.config` names the JAAS file. */
+  /** Java's `-Dname=value` properties. `java.security.auth.login.config` names the JAAS file. */
   readonly systemProperties?: ReadonlyMap<string, string>;
-  /** Stand before every request, first one outermost. */
+  /** Run before every request handler; the first is outermost. */
   readonly interceptors?: readonly RequestInterceptor[];
-  /** All log directories have failed: the owner must stop the broker. */
+  /** Called when all log directories have failed. The owner must stop the broker. */
   readonly onFatal?: (reason: string) => void;
   /**
-   * Given the replicas before the broker serves: for who watches them from within the process.
-   * @internal No part of the published declarations, for it drags in half of the broker.
+   * Receives the replica manager before the broker starts serving, for in-process observers.
+   * @internal Excluded from the published declarations, because it would pull in much of the broker.
    */
   readonly onReplicas?: (replicas: ReplicaManager) => void;
-  /** @internal Given the handlers and what they know of the cluster before the broker serves, for the test kit. */
+  /** @internal For the test kit: receives the handlers and metadata cache before the broker serves. */
   readonly onHandlers?: (table: HandlerTable, metadata: MetadataCache) => void;
   /** @internal For metrics of the process and its event loop. */
   readonly process?: ProcessFacts;
-  /** @internal Given the broker's metrics and readiness before it starts, for an endpoint of the owner's. */
+  /** @internal Receives the broker's metrics and readiness before it starts, for the owner's own endpoint. */
   readonly onObserved?: (observed: Observed) => void;
-  /** @internal In the place of `zookeeper.ssl.*` and a JAAS file. */
+  /** @internal Replaces `zookeeper.ssl.*` and the JAAS file. */
   readonly zookeeperSecurity?: LoadedSecurity;
   /** @internal Set when `zookeeper.connect` names a standalone server of this process. */
   readonly ownZooKeeper?: OwnZooKeeper;
-  /** @internal Called when the directories are this broker's, and before it reads users and opens a port. */
-  readonly provision?: (parts: ProvisionParts) => Promise<void>;
-  /** Rules of replication to go without, to show what they are for. */
-  readonly replicationGuards?: Partial<ReplicationGuards>;
-  /** Likewise, of delivery to share groups. */
-  readonly shareGuards?: Partial<ShareGuards>;
-  /** Likewise, of groups and transactions. */
-  readonly coordinatorGuards?: Partial<CoordinatorGuards>;
+  /** @internal Called after the log directories are claimed, before users are loaded and ports open. */
+  readonly provision?: (parts: ProvisionDependencies) => Promise<void>;
 }
 
-/** A Kafka broker that serves. */
+/** A running Kafka broker. */
 export interface Broker extends AsyncDisposable {
   readonly brokerId: number;
   readonly clusterId: string;
-  /** In the order of `listeners`, with the ports in fact bound. */
+  /** In the order of `listeners`, with the ports actually bound. */
   readonly listeners: readonly BoundListener[];
-  /** `host:port` of the advertised listeners, comma-separated: what clients need. */
+  /** Comma-separated `host:port` of the advertised listeners, for clients to connect to. */
   readonly bootstrapServers: string;
-  /** Of `/metrics`, where `streamkeeper.metrics.listener` is set. */
+  /** URL of `/metrics`, if `streamkeeper.metrics.listener` is set. */
   readonly metricsUrl?: string | undefined;
-  /** @internal What it knows of the cluster. */
+  /** @internal The broker's cluster metadata. */
   readonly metadata: MetadataCache;
-  /** Stops serving, flushes the logs and leaves ZooKeeper. */
+  /** Stops serving, flushes the logs and closes the ZooKeeper session. */
   close(): Promise<void>;
 }
 
-/** Nothing leads yet that could ask the controller for anything. */
+/** Thrown for a controller request made before the broker has a controller client. */
 class BrokerStartingError extends Error {
   override name = 'BrokerStartingError';
 }
 
-/** Starts a broker in ZooKeeper mode. Rejects with what is wrong, having let go of everything it held. */
+/** Starts a broker in ZooKeeper mode. On failure, releases all resources and rejects with the cause. */
 export async function startBroker(
   env: Env,
   config: BrokerConfig,
@@ -150,6 +143,7 @@ class BrokerServer implements Broker {
   private readonly env: Env;
   private readonly loggers: Loggers;
   private readonly options: BrokerOptions;
+  private readonly disabledChecks: DisabledChecks;
   readonly metadata = new MetadataCache();
   private readonly dynamicConfig: DynamicConfig;
   private readonly topicConfigs: TopicConfigs;
@@ -159,7 +153,7 @@ class BrokerServer implements Broker {
   private readonly registered = new Promise<void>((resolve) => {
     this.markRegistered = resolve;
   });
-  private presence: BrokerPresence | undefined;
+  private registrar: BrokerRegistrar | undefined;
   private zk: ZooKeeperLink | undefined;
   private stores: ZkStores | undefined;
   private logs: LogManager | undefined;
@@ -185,6 +179,7 @@ class BrokerServer implements Broker {
     this.env = { ...env, log: this.loggers.log };
     this.dynamicConfig = new DynamicConfig(config, this.env.log);
     this.options = options;
+    this.disabledChecks = disabledChecksOf(options, this.env.log);
     const isScraped = options.onObserved !== undefined || config.streamkeeperMetricsListener !== '';
     this.status = new BrokerStatus(this.env, { isScraped, process: options.process });
     this.status.requests.slowMs = config.streamkeeperSlowRequestMs;
@@ -204,17 +199,17 @@ class BrokerServer implements Broker {
     );
   }
 
-  /** As it is now. */
+  /** The current configuration. */
   private get config(): BrokerConfig {
     return this.dynamicConfig.current;
   }
 
   get bootstrapServers(): string {
-    return this.presence?.bootstrapServers ?? '';
+    return this.registrar?.bootstrapServers ?? '';
   }
 
   get listeners(): readonly BoundListener[] {
-    return this.presence?.listeners ?? [];
+    return this.registrar?.listeners ?? [];
   }
 
   get metricsUrl(): string | undefined {
@@ -222,13 +217,13 @@ class BrokerServer implements Broker {
   }
 
   private get brokerEpoch(): number {
-    return this.presence?.epoch ?? -1;
+    return this.registrar?.epoch ?? -1;
   }
 
   async start(): Promise<void> {
     const { env, options } = this;
-    refuseUnsupportedGuards(this.config);
-    // First of all: whoever has the log directories is this broker.
+    rejectUnsupportedSecuritySettings(this.config);
+    // Lock the log directories first: the process that holds them is this broker.
     const logs = this.openLogs();
     const [logDir = ''] = logs.liveLogDirs;
     const { streamkeeperMetricsListener: metricsListener } = this.config;
@@ -247,11 +242,11 @@ class BrokerServer implements Broker {
     this.clusterId = identity.clusterId;
     const { brokerId, metadata, topicConfigs, throttles } = this;
     const config = () => this.config;
-    const presence = new BrokerPresence({ env, brokerId, config, brokers: stores.brokers });
-    presence.ownSessions.add(firstSession);
-    this.presence = presence;
-    // Log directories whose file system keeps no locks may be in the hands of a broker that serves.
-    await presence.vacant();
+    const registrar = new BrokerRegistrar({ env, brokerId, config, brokers: stores.brokers });
+    registrar.ownSessions.add(firstSession);
+    this.registrar = registrar;
+    // On a file system without locks, a running broker may be using the same log directories.
+    await registrar.vacant();
     claimDirectories(env, logs, identity);
     this.authorization = await startAuthorization(env, this.config, zk);
     // The first broker of a cluster has no controller yet.
@@ -282,15 +277,15 @@ class BrokerServer implements Broker {
       throttles,
       stores,
       controller: { alterPartition: (command) => this.askController(command) },
-      guards: this.options.replicationGuards,
+      guards: this.disabledChecks,
     });
     this.replication = replication;
     const { replicas } = replication;
     this.options.onReplicas?.(replicas);
-    await this.serve({ identity, stores, zk, logs, replicas }, presence);
+    await this.serve({ identity, stores, zk, logs, replicas }, registrar);
   }
 
-  /** Opens the ports, then lets the cluster know of this broker. */
+  /** Opens the ports, then registers the broker. */
   private async serve(
     parts: {
       identity: BrokerIdentity;
@@ -299,7 +294,7 @@ class BrokerServer implements Broker {
       logs: LogManager;
       replicas: ReplicaManager;
     },
-    presence: BrokerPresence,
+    registrar: BrokerRegistrar,
   ): Promise<void> {
     const { env, metadata, topicConfigs, groupConfigs, followedConfigs } = this;
     assert(followedConfigs !== undefined, 'the configuration is read before the broker serves');
@@ -315,8 +310,8 @@ class BrokerServer implements Broker {
       groupConfigs,
       replicas,
       stores,
-      shareGuards: this.options.shareGuards,
-      guards: { ...COORDINATOR_GUARDS, ...this.options.coordinatorGuards },
+      shareGuards: this.disabledChecks,
+      guards: { ...COORDINATOR_SAFETY_CHECKS, ...this.disabledChecks },
     });
     this.coordination = coordination;
     const commands = new BrokerCommands({
@@ -331,7 +326,7 @@ class BrokerServer implements Broker {
         await coordination.loadTopic(topic);
       },
     });
-    const controller = this.createController(stores, commands, presence);
+    const controller = this.newController(stores, commands, registrar);
     this.controller = controller;
     this.controllerClient = new ControllerClient(env, {
       brokerId: this.brokerId,
@@ -342,7 +337,7 @@ class BrokerServer implements Broker {
     const features = new FeatureWatcher(env, stores.election, this.config);
     this.featureWatcher = features;
     await features.start(zk);
-    this.stopForgetting = forgetGoneTopics(env, metadata, stores.topics, () => this.brokerEpoch);
+    this.stopForgetting = removeStaleTopics(env, metadata, stores.topics, () => this.brokerEpoch);
     const handlers = createHandlers({
       ...parts,
       env,
@@ -357,7 +352,7 @@ class BrokerServer implements Broker {
       loggers: this.loggers,
       acls: this.authorization?.acls,
       tokens: this.tokens?.manager,
-      guards: this.options.replicationGuards,
+      guards: this.disabledChecks,
     });
     const quotas = new BrokerQuotas(env, this.dynamicConfig, this.entities);
     const table = new HandlerTable(handlers, () => features.features);
@@ -373,17 +368,17 @@ class BrokerServer implements Broker {
       {
         gate: quotas.gate,
         counts,
-        entrance: this.security.entrance(table.apiVersions),
+        entrance: this.security.acceptor(table.apiVersions),
         ...socketOptions(this.config),
       },
       await connectionLimits(this.config, env.net),
       dispatcher,
     );
     this.sockets = sockets;
-    await presence.open(sockets);
+    await registrar.open(sockets);
     this.markRegistered();
-    this.dynamicConfig.react((config, before) => presence.reconfigure(sockets, config, before));
-    this.followSessions(zk, controller, presence);
+    this.dynamicConfig.react((config, before) => registrar.reconfigure(sockets, config, before));
+    this.followSessions(zk, controller, registrar);
     controller.start();
     await firstMetadata(env, metadata, this, stores.election, this.authorization !== undefined);
     const { brokerId } = this;
@@ -393,11 +388,11 @@ class BrokerServer implements Broker {
       ...this.interBrokerSettings(),
       brokerId,
       metadata,
-      presence,
+      registrar,
       controller,
       groups,
     });
-    env.log.info('the broker serves', { brokerId, bootstrapServers: this.bootstrapServers });
+    env.log.info('the broker is ready', { brokerId, bootstrapServers: this.bootstrapServers });
   }
 
   private openLogs(): LogManager {
@@ -408,7 +403,7 @@ class BrokerServer implements Broker {
       onLogDirFailure: (logDir, partitions) => this.logDirFailed(logDir, partitions),
       onAllLogDirsFailed: () =>
         this.options.onFatal?.(
-          'all log directories have failed: free or repair the disk that the lines above name, then start the broker again',
+          'all log directories have failed: free space on or repair the disk named above, then restart the broker',
         ),
     });
     this.logs = logs;
@@ -417,10 +412,10 @@ class BrokerServer implements Broker {
 
   private logDirFailed(logDir: string, partitions: readonly TopicPartition[]): void {
     this.replication?.replicas.markOffline(partitions);
-    // Before the registration the controller learns of it by the replicas that cannot be opened.
+    // Before registration, the controller learns of the failure from the replicas that fail to open.
     if (this.brokerEpoch < 0 || this.stores === undefined) return;
     this.stores.notifications.logDirFailed(this.brokerId).catch((error: unknown) => {
-      this.env.log.error('cannot tell the controller of a failed log directory', { logDir, error });
+      this.env.log.error('cannot notify the controller of a failed log directory', { logDir, error });
     });
   }
 
@@ -470,7 +465,7 @@ class BrokerServer implements Broker {
     return this.controllerClient.alterPartition(command);
   }
 
-  private createController(stores: ZkStores, commands: BrokerCommands, presence: BrokerPresence): Controller {
+  private newController(stores: ZkStores, commands: BrokerCommands, registrar: BrokerRegistrar): Controller {
     const { brokerId } = this;
     const env = withLogger(this.env, 'kafka.controller');
     const channel = new CommandChannel(env, (id, brokers) => {
@@ -496,8 +491,8 @@ class BrokerServer implements Broker {
       uncleanElectionDefault: () => this.config.uncleanLeaderElectionEnable,
       ...controllerSettings(this.config),
       knownTopicId: (topic) => this.metadata.image.topic(topic)?.id,
-      remembersRestarts: this.options.replicationGuards?.remembersRestarts ?? true,
-      registerBroker: () => presence.register(),
+      remembersRestarts: this.disabledChecks.remembersRestarts ?? true,
+      registerBroker: () => registrar.register(),
     });
   }
 
@@ -512,16 +507,16 @@ class BrokerServer implements Broker {
     };
   }
 
-  private followSessions(zk: ZkConnection, controller: Controller, presence: BrokerPresence): void {
+  private followSessions(zk: ZkConnection, controller: Controller, registrar: BrokerRegistrar): void {
     zk.listen({
       sessionLost: () => {
-        presence.isRegistered = false;
+        registrar.isRegistered = false;
         controller.sessionLost();
       },
       sessionRenewed: () => {
         zk.sessionId().then(
           (id) => {
-            presence.ownSessions.add(id);
+            registrar.ownSessions.add(id);
             controller.sessionRenewed();
           },
           (error: unknown) => this.env.log.debug('the renewed session is gone again', { error }),
@@ -555,7 +550,7 @@ class BrokerServer implements Broker {
       this.replication?.close();
     } finally {
       this.security.close();
-      // Whatever went wrong before, the logs are closed properly and the cluster learns that the broker is gone.
+      // Even after an error, close the logs cleanly and deregister the broker.
       try {
         await this.logs?.shutdown(this.brokerEpoch);
       } finally {
@@ -565,7 +560,7 @@ class BrokerServer implements Broker {
     }
   }
 
-  /** Has others take over what this broker leads, while it still serves. */
+  /** Controlled shutdown: moves leadership to other brokers while this one is still serving. */
   private async leaveCluster(): Promise<void> {
     const { config, env } = this;
     if (!config.controlledShutdownEnable) return;
@@ -576,23 +571,23 @@ class BrokerServer implements Broker {
     });
     if (isDone !== false) return;
     env.log.warn(
-      'stopping although no other broker can lead some partitions: these are away until this one is back',
+      'controlled shutdown is incomplete: some partitions have no other eligible leader and will be offline until this broker restarts',
     );
   }
 
-  /** What the controller is about may wait for ZooKeeper, and its last command for a disk; closing does not. */
+  /** Stops the controller with a timeout, because it may be blocked on ZooKeeper or a disk. */
   private async stopController(): Promise<void> {
     const { controller, channel, env } = this;
     if (controller === undefined) return;
     const stopped = controller.stop();
     let timer: Timer | undefined;
     const late = new Promise<'late'>((resolve) => {
-      timer = env.timers.after(CONTROLLER_PATIENCE_MS, () => resolve('late'));
+      timer = env.timers.after(CONTROLLER_STOP_TIMEOUT_MS, () => resolve('late'));
     });
     const first = await Promise.race([stopped.then(() => channel?.idle()), late]);
     timer?.cancel();
     if (first !== 'late') return;
-    env.log.warn('ZooKeeper or a disk does not answer: leaving ZooKeeper before the logs are closed');
+    env.log.warn('ZooKeeper or a disk is not responding: closing the ZooKeeper session before the logs');
     await this.zk?.close();
     await stopped;
   }

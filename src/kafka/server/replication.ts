@@ -1,42 +1,45 @@
 import { ConfigError } from '../../base/config-keys/config-error.ts';
 import type { Env } from '../../env/env.ts';
+import type { BrokerConfig } from '../config/broker-config.ts';
+import { replicationProtocol } from '../config/replication-protocol.ts';
+import type { ReplicationThrottles } from '../dynamic-config/replication-throttles.ts';
+import type { TopicConfigs } from '../dynamic-config/topic-configs.ts';
+import { addressOn, BrokerLink, connectTimeouts, type Dial } from '../inter-broker/broker-link.ts';
+import { interBrokerVersions } from '../inter-broker/inter-broker-versions.ts';
+import { ZooKeeperIsrChanges } from '../inter-broker/zookeeper-isr-changes.ts';
 import type { LogManager } from '../log/log-manager.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
-import { REPLICATION_GUARDS, type ReplicationGuards } from '../replica/guards.ts';
-import { type AlterPartitionPort, AlterPartitionQueue } from '../replica/isr-changes.ts';
+import { type AlterPartitionPort, AlterPartitionQueue } from '../replica/partition/isr-changes.ts';
+import {
+  REPLICATION_SAFETY_CHECKS,
+  type ReplicationSafetyChecks,
+} from '../replica/partition/safety-checks.ts';
 import type { ReplicaSelection } from '../replica/read-replica.ts';
 import { ReplicaManager } from '../replica/replica-manager.ts';
 import type { ZkStores } from '../zk/stores.ts';
-import { addressOn, BrokerLink, connectTimeouts, type Dial } from './broker-link.ts';
-import type { BrokerConfig } from './config/broker-config.ts';
-import { replicationProtocol } from './config/replication-protocol.ts';
-import { interBrokerVersions } from './inter-broker-versions.ts';
-import type { ReplicationThrottles } from './replication-throttles.ts';
-import type { TopicConfigs } from './topic-configs.ts';
-import { ZooKeeperIsrChanges } from './zookeeper-isr-changes.ts';
 
-/** What one compressed batch may unpack to while it is checked. */
+/** Maximum decompressed size of a batch during validation. */
 const UNCOMPRESSED_LIMIT_BYTES = 256 * 1024 * 1024;
-/** The selector that sends consumers to their rack; without one they stay at the leader. */
+/** The selector that redirects consumers to a replica in their rack. Without it they read from the leader. */
 const RACK_AWARE_SELECTOR = 'org.apache.kafka.common.replica.RackAwareReplicaSelector';
 
-export interface ReplicationParts {
+export interface ReplicationDependencies {
   readonly env: Env;
-  /** As it is now. */
+  /** Returns the current configuration. */
   readonly config: () => BrokerConfig;
   readonly brokerId: number;
-  /** Epoch of the registration that stands. */
+  /** Returns the current broker epoch. */
   readonly brokerEpoch: () => number;
   readonly logs: LogManager;
-  /** The way to the inter-broker listener of others. */
+  /** Connects to the inter-broker listener of other brokers. */
   readonly dial: Dial;
   readonly metadata: MetadataCache;
   readonly topicConfigs: TopicConfigs;
   readonly throttles: ReplicationThrottles;
   readonly stores: Pick<ZkStores, 'topics' | 'notifications'>;
   readonly controller: AlterPartitionPort;
-  /** Rules to go without; none by default. */
-  readonly guards: Partial<ReplicationGuards> | undefined;
+  /** Safety checks to disable; none by default. */
+  readonly guards: Partial<ReplicationSafetyChecks> | undefined;
 }
 
 export interface Replication {
@@ -44,8 +47,8 @@ export interface Replication {
   close(): void;
 }
 
-/** The replicas of a broker with their ways to other brokers, to the controller and to ZooKeeper. */
-export function createReplication(parts: ReplicationParts): Replication {
+/** Creates the replica manager and connects it to other brokers, the controller and ZooKeeper. */
+export function createReplication(parts: ReplicationDependencies): Replication {
   const { env, brokerId, brokerEpoch, metadata, throttles, topicConfigs, stores } = parts;
   const config = parts.config();
   const isrChanges = interBrokerVersions(config.interBrokerProtocolVersion).isAlterPartitionSupported
@@ -61,13 +64,14 @@ export function createReplication(parts: ReplicationParts): Replication {
     verifiesTransactions: () => parts.config().transactionPartitionVerificationEnable,
     replicaLagTimeMaxMs: config.replicaLagTimeMaxMs,
     isrChanges,
-    // The event of a failed log directory: the controller sends everything again, and learns what is online.
+    // A log directory failure event makes the controller resend all partition states and learn which replicas
+    // are online.
     askController() {
       stores.notifications.logDirFailed(brokerId).catch((error: unknown) => {
-        env.log.error('cannot ask the controller to tell of the replicas again', { error });
+        env.log.error('cannot ask the controller to resend the replica states', { error });
       });
     },
-    guards: { ...REPLICATION_GUARDS, ...parts.guards },
+    guards: { ...REPLICATION_SAFETY_CHECKS, ...parts.guards },
     leaderQuota: throttles.leader,
     alterLogDirsQuota: throttles.alterLogDirs,
     replicaSelection: selectionOf(config),
@@ -102,12 +106,14 @@ export function createReplication(parts: ReplicationParts): Replication {
   };
 }
 
-/** Throws ConfigError for a class that is not here: consumers would be kept from where they are meant to read. */
+/**
+ * Throws ConfigError for an unsupported class. Ignoring it would make consumers read from the wrong replicas.
+ */
 function selectionOf({ replicaSelectorClass }: BrokerConfig): ReplicaSelection {
   if (replicaSelectorClass === null || replicaSelectorClass === '') return 'leader';
   if (replicaSelectorClass === RACK_AWARE_SELECTOR) return 'rack-aware';
   throw new ConfigError(
-    `replica.selector.class: there is no ${replicaSelectorClass} here, only ${RACK_AWARE_SELECTOR}; leave it out to read from leaders`,
+    `replica.selector.class: ${replicaSelectorClass} is not supported, only ${RACK_AWARE_SELECTOR}; leave it out to read from leaders`,
     'replica.selector.class',
   );
 }

@@ -1,20 +1,20 @@
 import type { Env } from '../../env/env.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
-import type { ReadRoom } from '../log/read-room.ts';
+import type { ReadRoom } from '../log/common/read-memory-budget.ts';
 import { NO_PROBLEM, type Problem } from './acknowledgements.ts';
-import type { Wish } from './acquisition.ts';
+import type { AcquireRequest } from './acquisition.ts';
 import { type Delivery, NO_DELIVERY, SharePartition } from './share-partition.ts';
 import type { SharePartitions } from './share-partitions.ts';
 import { problemOfRead } from './share-reader.ts';
 import type { SessionPartition, ShareSession } from './share-sessions.ts';
 
-export interface ShareFetchParams extends Wish {
+export interface ShareFetchParams extends AcquireRequest {
   /** On the monotonic clock. */
   readonly deadlineMs: number;
   readonly minBytes: number;
   readonly maxBytes: number;
   readonly room: ReadRoom | undefined;
-  /** Of its connection. */
+  /** The close listeners of the request's connection. */
   readonly closeListeners: Set<() => void>;
   /** Partitions of the session that the member may not read. */
   readonly denied: ReadonlySet<SessionPartition>;
@@ -29,17 +29,23 @@ export interface Fetched {
 interface Target {
   readonly of: SessionPartition;
   partition: SharePartition | undefined;
-  /** Undefined while there is nothing to say of it. */
+  /** Undefined while the partition has nothing to report. */
   result: Fetched | undefined;
   readonly watcher: () => void;
 }
 
-/** Answers are in memory as a whole; a first batch that is larger comes all the same. */
-const MAX_ANSWER_BYTES = 1024 * 1024;
-/** How long beyond its time a fetch waits for a partition that is busy: one that wants no waiting might never get records otherwise. */
-const BUSY_PATIENCE_MS = 500;
+/** Responses are held in memory as a whole. A larger first batch is still returned. */
+const MAX_RESPONSE_BYTES = 1024 * 1024;
+/**
+ * How long past its deadline a fetch waits for a busy partition. Otherwise a fetch with no wait time might
+ * never get records.
+ */
+const BUSY_TIMEOUT_MS = 500;
 
-/** One ShareFetch: looks at each partition of its session whenever there is news of it, until it has records, an error or no more time. */
+/**
+ * One ShareFetch. Polls each partition of its session whenever it changes, until there are records, an error
+ * or a timeout.
+ */
 export class ShareFetch {
   private readonly env: Pick<Env, 'clock' | 'timers'>;
   private readonly partitions: SharePartitions;
@@ -50,16 +56,16 @@ export class ShareFetch {
   private bytes = 0;
   private hasProblem = false;
   private isEnded = false;
-  private hasNews = false;
-  /** To be looked at next: there is news of them, or they have records that were too few. */
+  private hasChanges = false;
+  /** The partitions to poll next: they changed, or had too few bytes last time. */
   private due: Set<Target>;
   private readonly busy = new Set<Target>();
-  private goOn: (() => void) | undefined;
+  private resumeWait: (() => void) | undefined;
   private readonly wake = (): void => {
-    this.hasNews = true;
-    this.goOn?.();
+    this.hasChanges = true;
+    this.resumeWait?.();
   };
-  /** Nobody would get what it acquires. */
+  /** Ends the fetch, because no client would receive the records that it acquires. */
   private readonly end = (): void => {
     this.isEnded = true;
     this.wake();
@@ -85,7 +91,8 @@ export class ShareFetch {
         const target: Target = { of, partition: undefined, result: undefined, watcher };
         return target;
       });
-    // Each is the first in its turn. By the epoch, as in 4.3, every other one never is where each fetch is acknowledged apart.
+    // Rotate the first partition by fetch count. Rotating by session epoch, as 4.3 does, starves every other
+    // partition when each fetch is acknowledged separately.
     const first = session.fetches++ % Math.max(1, all.length);
     this.targets = [...all.slice(first), ...all.slice(0, first)];
     this.due = new Set(this.targets);
@@ -94,19 +101,19 @@ export class ShareFetch {
   async run(): Promise<Fetched[]> {
     const { session, targets, params } = this;
     const { clock } = this.env;
-    const patienceMs = Math.max(params.deadlineMs, clock.monotonicMs()) + BUSY_PATIENCE_MS;
+    const busyDeadlineMs = Math.max(params.deadlineMs, clock.monotonicMs()) + BUSY_TIMEOUT_MS;
     session.endFetch?.();
     session.endFetch = this.end;
     params.closeListeners.add(this.end);
     try {
       while (!this.isEnded && targets.length > 0) {
-        this.hasNews = false;
+        this.hasChanges = false;
         const nowMs = clock.monotonicMs();
-        await this.look(nowMs >= params.deadlineMs);
-        const untilMs = this.busy.size > 0 && nowMs >= params.deadlineMs ? patienceMs : params.deadlineMs;
+        await this.poll(nowMs >= params.deadlineMs);
+        const untilMs = this.busy.size > 0 && nowMs >= params.deadlineMs ? busyDeadlineMs : params.deadlineMs;
         if (this.records > 0 || this.hasProblem || nowMs >= untilMs) break;
         params.room?.clear();
-        if (!this.hasNews) await this.wait(untilMs);
+        if (!this.hasChanges) await this.wait(untilMs);
       }
     } finally {
       if (session.endFetch === this.end) session.endFetch = undefined;
@@ -116,16 +123,16 @@ export class ShareFetch {
     return targets.flatMap(({ result }) => result ?? []);
   }
 
-  private async look(isLate: boolean): Promise<void> {
+  private async poll(isLate: boolean): Promise<void> {
     const ready = [...this.due].filter((target) => this.isReady(target));
     this.due = new Set(ready);
     if (ready.length === 0) return;
     const { minBytes, maxRecords } = this.params;
     if (minBytes > 1 && !isLate && !this.hasProblem && (await this.bytesOf(ready)) < minBytes) return;
-    const maxBytes = Math.min(this.params.maxBytes, MAX_ANSWER_BYTES);
+    const maxBytes = Math.min(this.params.maxBytes, MAX_RESPONSE_BYTES);
     for (const target of ready) {
       if (this.records >= maxRecords || this.bytes >= maxBytes) return;
-      // Others have had their turns meanwhile.
+      // Check again, because other fetches may have run meanwhile.
       if (this.isReady(target)) await this.takeFrom(target, maxBytes - this.bytes);
     }
   }
@@ -136,8 +143,8 @@ export class ShareFetch {
     if (partition === undefined) return false;
     const readiness = partition.readiness();
     if (readiness === 'busy') this.busy.add(target);
-    const isTold = readiness === 'ready' || readiness === 'empty';
-    target.result = isTold ? { of: target.of, problem: NO_PROBLEM, delivery: NO_DELIVERY } : undefined;
+    const isReported = readiness === 'ready' || readiness === 'empty';
+    target.result = isReported ? { of: target.of, problem: NO_PROBLEM, delivery: NO_DELIVERY } : undefined;
     return readiness === 'ready';
   }
 
@@ -181,7 +188,7 @@ export class ShareFetch {
 
   private readFailed(target: Target, error: unknown): void {
     const problem = problemOfRead(error);
-    // Retention has overtaken the read: the next one begins where the log does.
+    // Retention deleted the offset during the read. The next read starts at the log start.
     if (problem.errorCode !== ErrorCode.OFFSET_OUT_OF_RANGE) this.fail(target, problem);
   }
 
@@ -194,9 +201,9 @@ export class ShareFetch {
     const { timers, clock } = this.env;
     const timer = timers.after(Math.max(0, Math.ceil(untilMs - clock.monotonicMs())), this.wake);
     await new Promise<void>((resolve) => {
-      this.goOn = resolve;
+      this.resumeWait = resolve;
     });
-    this.goOn = undefined;
+    this.resumeWait = undefined;
     timer.cancel();
   }
 }

@@ -2,66 +2,67 @@ import type { Env } from '../../env/env.ts';
 import type { Timer } from '../../env/timers.ts';
 import { ErrorCode, errorOf } from '../../wire/kafka/errors.ts';
 import {
-  isUnanswered,
+  isCoordinatorUnavailable,
   type ShareKey,
   type StateAnswer,
   type StateKeeper,
   UNSET,
 } from '../coordinator/share/state-requests.ts';
 import { NO_PROBLEM, type Problem, problem } from './acknowledgements.ts';
-import type { ShareGuards } from './guards.ts';
 import { InFlight } from './in-flight.ts';
+import type { ShareSafetyChecks } from './safety-checks.ts';
 import { problemOfRead } from './share-reader.ts';
 import { StoredState } from './stored-state.ts';
 
-export interface StateSyncParts {
+export interface StateSyncDependencies {
   readonly env: Pick<Env, 'clock' | 'timers' | 'log'>;
   readonly key: ShareKey;
   readonly keeper: StateKeeper;
-  readonly guards: ShareGuards;
+  readonly guards: ShareSafetyChecks;
   readonly leaderEpoch: () => number;
   readonly logEndOffset: () => number;
-  /** Where the group begins if it has never read the partition. */
+  /** The offset at which the group starts if it has never read the partition. */
   readonly firstOffset: () => Promise<number>;
-  /** The coordinator has answered, or has not. */
+  /** Called after each coordinator request, whether it succeeded or not. */
   readonly onProgress: () => void;
-  /** What is in memory is of no use any more; without a problem, loading it anew will help. */
+  /** Called when the in-memory state is invalid. Without a `problem`, reloading will help. */
   readonly onLost: (problem?: Problem) => void;
 }
 
-/** For how long after the coordinator's last word the state is taken to be unchanged there. */
+/** How long after the coordinator's last response the state is assumed to be unchanged there. */
 const TRUST_MS = 1000;
-const ASK_AGAIN_MS = 500;
+const RETRY_BACKOFF_MS = 500;
 
 /**
- * Keeps the records in flight of one share partition in step with its coordinator: loads them, writes their changes, and looks
- * whether somebody else has changed the state. One request is under way at a time, and a write takes all that has gathered.
+ * Synchronizes a share partition's in-flight records with its coordinator: loads them, writes changes, and
+ * detects changes made elsewhere. One request is in flight at a time, and each write includes all pending
+ * changes.
  *
- * A write without an answer is not taken back but repeated, for it may have been made.
+ * A write that gets no response is retried, not rolled back, because it may have been applied.
  */
 export class StateSync {
-  /** Once loaded. */
+  /** Undefined until loaded. */
   inFlight: InFlight | undefined;
-  private readonly parts: StateSyncParts;
+  private readonly parts: StateSyncDependencies;
   private readonly stored: StoredState;
   private waiting: { readonly change: number; readonly answer: (problem: Problem) => void }[] = [];
   private isWorking = false;
   private isStopped = false;
   private pause: Timer | undefined;
-  private heardMs = -Infinity;
+  private lastResponseMs = -Infinity;
   private doubts = 0;
   private clearedDoubts = 0;
   private isReadWanted = false;
   private isWriteOpen = false;
 
-  constructor(parts: StateSyncParts) {
+  constructor(parts: StateSyncDependencies) {
     this.parts = parts;
     this.stored = new StoredState(parts.keeper, parts.key);
   }
 
-  /** Whether records may be delivered by what is in memory. */
+  /** Whether the in-memory state is recent enough to deliver records from. */
   get isTrusted(): boolean {
-    return !this.isDoubted && this.parts.env.clock.monotonicMs() - this.heardMs <= TRUST_MS;
+    return !this.isDoubted && this.parts.env.clock.monotonicMs() - this.lastResponseMs <= TRUST_MS;
   }
 
   get isDoubted(): boolean {
@@ -72,23 +73,23 @@ export class StateSync {
     return !this.isWorking && this.inFlight?.isDurable !== false;
   }
 
-  /** The state may have been changed by others just now. */
+  /** Marks the state as possibly changed elsewhere. */
   doubt(): void {
     this.doubts++;
   }
 
-  /** Has the state loaded, or compared with the coordinator's. */
+  /** Starts loading the state, or comparing it with the coordinator's. */
   confirm(): void {
     this.isReadWanted = true;
     this.work();
   }
 
-  /** Has the changes so far written. */
+  /** Starts writing the pending changes. */
   flush(): void {
     if (this.inFlight?.isDurable === false) this.work();
   }
 
-  /** Resolves when the changes so far are durable, or with why nobody can tell. */
+  /** Resolves when all changes so far are durable, or with an error if the outcome is unknown. */
   durable(): Promise<Problem> | Problem {
     const { inFlight } = this;
     if (inFlight === undefined || inFlight.isDurable) return NO_PROBLEM;
@@ -100,13 +101,13 @@ export class StateSync {
   stop(why: Problem): void {
     this.isStopped = true;
     this.pause?.cancel();
-    this.answerUpTo(Infinity, why);
+    this.resolveUpTo(Infinity, why);
   }
 
   private work(): void {
     if (this.isWorking || this.isStopped) return;
     this.isWorking = true;
-    // After the requests that have come in already: one write has what all of them bring.
+    // Wait for the requests already received, so that one write covers them all.
     this.parts.env.timers.soon(() => this.takeStep());
   }
 
@@ -116,7 +117,7 @@ export class StateSync {
     this.step()
       .then((answer) => this.stepped(answer))
       .catch((error: unknown) => {
-        env.log.error('a share partition met an unexpected error', { ...key, error });
+        env.log.error('unexpected error in a share partition', { ...key, error });
         onLost(problem(ErrorCode.UNKNOWN_SERVER_ERROR));
       });
   }
@@ -124,7 +125,7 @@ export class StateSync {
   private step(): Promise<StateAnswer | undefined> {
     const { inFlight } = this;
     if (inFlight === undefined) return this.load();
-    // After a write without an answer there is nothing to compare with.
+    // After a write with an unknown outcome, there is no known state to compare with.
     const mayWrite = this.isWriteOpen || this.isTrusted;
     return mayWrite && !inFlight.isDurable ? this.write(inFlight) : this.compare();
   }
@@ -132,16 +133,16 @@ export class StateSync {
   private stepped(answer: StateAnswer | undefined): void {
     if (this.isStopped || answer === undefined) return;
     const { env, key, onLost } = this.parts;
-    if (isUnanswered(answer)) {
-      env.log.warn('the coordinator of a share partition does not answer', {
+    if (isCoordinatorUnavailable(answer)) {
+      env.log.warn('the share coordinator is not responding', {
         ...key,
         reason: answer.errorMessage,
       });
       this.isReadWanted = false;
-      this.answerUpTo(Infinity, problem(ErrorCode.COORDINATOR_NOT_AVAILABLE, answer.errorMessage));
-      this.pause = env.timers.after(ASK_AGAIN_MS, () => this.rest());
+      this.resolveUpTo(Infinity, problem(ErrorCode.COORDINATOR_NOT_AVAILABLE, answer.errorMessage));
+      this.pause = env.timers.after(RETRY_BACKOFF_MS, () => this.rest());
     } else if (answer.errorCode === ErrorCode.NONE) {
-      this.heardMs = env.clock.monotonicMs();
+      this.lastResponseMs = env.clock.monotonicMs();
       this.rest();
     } else if (answer.errorCode === ErrorCode.FENCED_STATE_EPOCH) onLost();
     else onLost(problemOfRefusal(answer));
@@ -162,12 +163,14 @@ export class StateSync {
     if (stored.startOffset === UNSET) {
       const startOffset = await parts.firstOffset().catch(problemOfRead);
       if (typeof startOffset !== 'number') return void parts.onLost(startOffset);
-      // SharePartition (4.3) writes it with the first acknowledgement: a leader that comes before that begins later.
+      // Write the start offset now. SharePartition (4.3) waits for the first acknowledgement, so a new leader
+      // elected before that starts later.
       answer = await stored.write({ startOffset, deliveryCompleteCount: 0, stateBatches: [] });
     } else if (stored.endOffset > parts.logEndOffset()) {
-      // SharePartition (4.3) would pass over the records that get those offsets.
+      // The state is beyond the log end. SharePartition (4.3) would skip the new records that get those
+      // offsets.
       const endOffset = parts.logEndOffset();
-      parts.env.log.warn('a share group is beyond the end of a log, and goes back', {
+      parts.env.log.warn('a share group is beyond the log end offset and is reset to it', {
         ...parts.key,
         endOffset,
       });
@@ -196,18 +199,18 @@ export class StateSync {
     if (answer.errorCode !== ErrorCode.NONE) return answer;
     this.isWriteOpen = false;
     inFlight.written(unwritten.change);
-    this.answerUpTo(unwritten.change, NO_PROBLEM);
+    this.resolveUpTo(unwritten.change, NO_PROBLEM);
     return answer;
   }
 
-  private answerUpTo(last: number, outcome: Problem): void {
+  private resolveUpTo(last: number, outcome: Problem): void {
     const { waiting } = this;
     this.waiting = waiting.filter(({ change }) => change > last);
     for (const { change, answer } of waiting) if (change <= last) answer(outcome);
   }
 }
 
-/** What members are told when the coordinator refuses. */
+/** Maps a coordinator error to the error for members. */
 function problemOfRefusal({ errorCode, errorMessage }: StateAnswer): Problem {
   if (errorCode === ErrorCode.FENCED_LEADER_EPOCH)
     return problem(ErrorCode.NOT_LEADER_OR_FOLLOWER, errorMessage);

@@ -9,14 +9,17 @@ import {
 } from '../coordinator/share/state-requests.ts';
 import type { Unwritten } from './in-flight.ts';
 
-/** What a leader knows to be kept of a share partition, and its way there. One call at a time. */
+/**
+ * A leader's copy of a share partition's stored state, and its client for the coordinator. One call at a
+ * time.
+ */
 export class StoredState {
   startOffset = UNSET;
   batches: readonly StateBatch[] = [];
   private readonly keeper: StateKeeper;
   private readonly key: ShareKey;
   private stateEpoch = UNSET;
-  /** In which the state was last read: a leader that has come in between has fenced it. */
+  /** The leader epoch of the last read. Any later leader fences it. */
   private leaderEpoch = UNSET;
 
   constructor(keeper: StateKeeper, key: ShareKey) {
@@ -24,17 +27,20 @@ export class StoredState {
     this.key = key;
   }
 
-  /** Behind the last offset of which something is kept. */
+  /** The offset after the last one that has stored state. */
   get endOffset(): number {
     return (this.batches.at(-1)?.lastOffset ?? this.startOffset - 1) + 1;
   }
 
-  /** Takes the state over; `isAsKnown` says whether nobody else has changed it since the last call. */
+  /**
+   * Reads and adopts the stored state. `isAsKnown` is true if it has not been changed elsewhere since the
+   * last call.
+   */
   async read(leaderEpoch: number): Promise<StateAnswer & { readonly isAsKnown: boolean }> {
-    const answer = await this.keeper.ask('read', this.key, { leaderEpoch });
-    if (answer.errorCode !== ErrorCode.NONE) return { isAsKnown: false, ...answer };
-    const { stateEpoch, startOffset } = answer;
-    const batches = combineBatches([], answer.stateBatches, startOffset);
+    const response = await this.keeper.ask('read', this.key, { leaderEpoch });
+    if (response.errorCode !== ErrorCode.NONE) return { isAsKnown: false, ...response };
+    const { stateEpoch, startOffset } = response;
+    const batches = combineBatches([], response.stateBatches, startOffset);
     const isAsKnown =
       stateEpoch === this.stateEpoch &&
       startOffset === this.startOffset &&
@@ -43,7 +49,7 @@ export class StoredState {
     this.leaderEpoch = leaderEpoch;
     this.startOffset = startOffset;
     this.batches = batches;
-    return { isAsKnown, ...answer };
+    return { isAsKnown, ...response };
   }
 
   async write({
@@ -52,28 +58,31 @@ export class StoredState {
     stateBatches,
   }: Omit<Unwritten, 'change'>): Promise<StateAnswer> {
     const { stateEpoch, leaderEpoch } = this;
-    const answer = await this.keeper.ask('write', this.key, {
+    const response = await this.keeper.ask('write', this.key, {
       stateEpoch,
       leaderEpoch,
       startOffset,
       deliveryCompleteCount,
       stateBatches: combineBatches([], stateBatches, startOffset),
     });
-    if (answer.errorCode !== ErrorCode.NONE) return answer;
+    if (response.errorCode !== ErrorCode.NONE) return response;
     this.startOffset = startOffset;
     this.batches = combineBatches(this.batches, stateBatches, startOffset);
-    return answer;
+    return response;
   }
 
-  /** Forgets all from the offset on, which may lie below the start offset. The state has to be read again then. */
+  /**
+   * Discards all state from `endOffset` on, which may be below the start offset. The state must then be read
+   * again.
+   */
   async rewind(endOffset: number): Promise<StateAnswer> {
     const startOffset = Math.min(this.startOffset, endOffset);
     const stateBatches = this.batches
       .filter(({ firstOffset }) => firstOffset < endOffset)
       .map((batch) => ({ ...batch, lastOffset: Math.min(batch.lastOffset, endOffset - 1) }));
-    // In the state's own epoch it would be taken for a request that comes twice.
-    const answer = await this.keeper.ask('initialize', this.key, { stateEpoch: UNSET, startOffset });
-    if (answer.errorCode !== ErrorCode.NONE || stateBatches.length === 0) return answer;
+    // With the current state epoch, this would be treated as a duplicate request.
+    const response = await this.keeper.ask('initialize', this.key, { stateEpoch: UNSET, startOffset });
+    if (response.errorCode !== ErrorCode.NONE || stateBatches.length === 0) return response;
     const deliveryCompleteCount = stateBatches
       .filter(({ deliveryState }) => isDone(deliveryState))
       .reduce((count, { firstOffset, lastOffset }) => count + lastOffset - firstOffset + 1, 0);

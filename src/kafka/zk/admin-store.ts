@@ -1,4 +1,5 @@
-import { guardedWrite } from './guarded.ts';
+import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
+import { fencedWrite } from './fenced-writes.ts';
 import { isZooKeeperError, type Watch } from './port.ts';
 import type { ZkConnection } from './zk-connection.ts';
 import {
@@ -8,17 +9,16 @@ import {
   type PartitionReplicas,
   preferredReplicaElectionPath,
   reassignPartitionsPath,
-  type TopicPartition,
 } from './znodes/admin.ts';
 
-/** A request that stands in a node of its own. */
+/** An admin request stored in its own znode. */
 export interface AdminRequest<T> {
-  /** The zxid that created the node: tells one request from the next. */
+  /** The zxid that created the znode, which distinguishes successive requests. */
   created: number;
   partitions: T[];
 }
 
-/** What old tools ask of the controller by writing a node: to move replicas, to elect preferred leaders. */
+/** Reassignment and preferred election requests that old tools write to ZooKeeper for the controller. */
 export class AdminStore {
   readonly #zk: ZkConnection;
 
@@ -26,23 +26,23 @@ export class AdminStore {
     this.#zk = zk;
   }
 
-  /** Null without a request. The watch also waits for one to come. Throws MalformedError. */
+  /** Returns null if there is no request; the watch then fires on its creation. Throws MalformedError. */
   reassignment(watch?: Watch): Promise<AdminRequest<PartitionReplicas> | null> {
     return this.#read(reassignPartitionsPath, decodeReassignPartitions, watch);
   }
 
-  /** Replaces the request, for the controller of an epoch. */
+  /** Replaces the request, conditional on the controller epoch. */
   async setReassignment(partitions: readonly PartitionReplicas[], epochZkVersion: number): Promise<void> {
     const path = reassignPartitionsPath;
     const data = encodeReassignPartitions(partitions);
-    await guardedWrite(this.#zk, epochZkVersion, { op: 'setData', path, data, version: -1 });
+    await fencedWrite(this.#zk, epochZkVersion, { op: 'setData', path, data, version: -1 });
   }
 
   removeReassignment(epochZkVersion: number): Promise<void> {
     return this.#remove(reassignPartitionsPath, epochZkVersion);
   }
 
-  /** Null without a request. The watch also waits for one to come. Throws MalformedError. */
+  /** Returns null if there is no request; the watch then fires on its creation. Throws MalformedError. */
   preferredElection(watch?: Watch): Promise<AdminRequest<TopicPartition> | null> {
     return this.#read(preferredReplicaElectionPath, decodePreferredReplicaElection, watch);
   }
@@ -69,7 +69,7 @@ export class AdminStore {
 
   async #remove(path: string, epochZkVersion: number): Promise<void> {
     try {
-      await guardedWrite(this.#zk, epochZkVersion, { op: 'delete', path, version: -1 });
+      await fencedWrite(this.#zk, epochZkVersion, { op: 'delete', path, version: -1 });
     } catch (error) {
       if (!isZooKeeperError(error, 'NONODE')) throw error;
     }

@@ -1,43 +1,46 @@
-import { mapInLanes } from '../../base/lanes.ts';
+import { mapConcurrently } from '../../base/concurrency-limiter.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import type { Env } from '../../env/env.ts';
 import type { Timer } from '../../env/timers.ts';
 import { isZooKeeperError } from './port.ts';
-import { mostUnderWay, type ZkConnection } from './zk-connection.ts';
+import { MAX_IN_FLIGHT_REQUESTS, type ZkConnection } from './zk-connection.ts';
 
 const RETRY_MS = 1000;
-/** How long a notification stands for brokers that are behind, as in `ZkNodeChangeNotificationListener` (3.9). */
-const NOTIFICATION_LIFE_MS = 15 * 60_000;
+/** How long a notification is kept for lagging brokers, as in `ZkNodeChangeNotificationListener` (3.9). */
+const NOTIFICATION_TTL_MS = 15 * 60_000;
 const PURGE_INTERVAL_MS = 60_000;
 
-/** So many nodes at a time, which leaves room for what else the broker asks of ZooKeeper. */
-export const LANES = mostUnderWay / 2;
+/** Concurrent znode reads. Leaves capacity for the broker's other ZooKeeper requests. */
+export const LANES = MAX_IN_FLIGHT_REQUESTS / 2;
 
-/** Nodes that every broker keeps a copy of, and whose changes are told by sequential nodes. */
+/** A set of znodes that every broker caches, whose changes are announced by sequential znodes. */
 export interface Followed<Key> {
-  /** For the log. */
+  /** Name for log messages. */
   readonly what: string;
-  /** The parents of the notifications, and what their names begin with. */
+  /** The parent paths of the notifications, and the prefix of their names. */
   readonly queues: readonly string[];
   readonly prefix: string;
-  /** Absent where they are among those that every broker makes at its start. */
+  /** Absent if every broker already creates the paths at startup. */
   ensurePaths?(): Promise<void>;
-  /** What a notification is about; undefined, or a `MalformedError`, when nobody can tell. */
+  /** Decodes a notification's key. Returns undefined, or throws `MalformedError`, if it is unreadable. */
   about(queue: string, path: string, data: Buffer | null): Key | undefined;
-  /** With those that are known, which may have lost their nodes. */
+  /** Lists all keys, including cached ones whose znodes may have been deleted. */
   all(): Promise<Key[]>;
   pathOf(key: Key): string;
   refresh(key: Key): Promise<unknown>;
 }
 
-type Surroundings = Pick<Env, 'clock' | 'timers' | 'log'>;
+type FollowerEnv = Pick<Env, 'clock' | 'timers' | 'log'>;
 
-/** Has everything read at the start and in a new session, and then what notifications name. Removes old notifications. */
+/**
+ * Reads everything at startup and after a new session, and otherwise the znodes named by notifications.
+ * Purges old notifications.
+ */
 export class ChangeFollower<Key> {
-  readonly #env: Surroundings;
+  readonly #env: FollowerEnv;
   readonly #zk: ZkConnection;
   readonly #followed: Followed<Key>;
-  /** The paths of the notifications that stand and have been dealt with, and since when. */
+  /** The existing notifications that have been processed, with the time each was first seen. */
   #seen = new Map<string, number>();
   #due: 'nothing' | 'news' | 'all' = 'nothing';
   #isBusy = false;
@@ -46,13 +49,13 @@ export class ChangeFollower<Key> {
   #purging: Timer | undefined;
   readonly #watch = (): void => this.#want('news');
 
-  constructor(env: Surroundings, zk: ZkConnection, followed: Followed<Key>) {
+  constructor(env: FollowerEnv, zk: ZkConnection, followed: Followed<Key>) {
     this.#env = env;
     this.#zk = zk;
     this.#followed = followed;
   }
 
-  /** Resolves when everything has been read; it follows from then on. */
+  /** Resolves after the initial load, then keeps watching. */
   async start(): Promise<void> {
     this.#isBusy = true;
     this.#zk.listen({ sessionRenewed: () => this.#want('all') });
@@ -85,7 +88,7 @@ export class ChangeFollower<Key> {
     } catch (error) {
       if (this.#isStopped) return;
       const { what } = this.#followed;
-      this.#env.log.error(`cannot read changed ${what}; trying again`, { error, retryMs: RETRY_MS });
+      this.#env.log.error(`cannot read changed ${what}; retrying`, { error, retryMs: RETRY_MS });
       this.#due = 'all';
       this.#retry = this.#env.timers.after(RETRY_MS, () => void this.#work());
     }
@@ -94,14 +97,14 @@ export class ChangeFollower<Key> {
   async #catchUp(readsAll: boolean): Promise<void> {
     const followed = this.#followed;
     if (readsAll) await followed.ensurePaths?.();
-    // The watches are set before the reading, so that nothing falls in between.
-    const news = await this.#news();
-    const named = readsAll ? [] : await mapInLanes(news, LANES, (path) => this.#about(path));
+    // Set the watches before reading, so that no change is missed.
+    const notifications = await this.#news();
+    const named = readsAll ? [] : await mapConcurrently(notifications, LANES, (path) => this.#about(path));
     const changed = named.filter((key) => key !== undefined);
-    // A notification that cannot be read may have been about anything.
+    // An unreadable notification could refer to any key.
     const keys = readsAll || changed.length < named.length ? await followed.all() : changed;
     const once = new Map(keys.map((key) => [followed.pathOf(key), key]));
-    await mapInLanes([...once.values()], LANES, async (key) => void (await followed.refresh(key)));
+    await mapConcurrently([...once.values()], LANES, async (key) => void (await followed.refresh(key)));
   }
 
   async #news(): Promise<string[]> {
@@ -126,12 +129,14 @@ export class ChangeFollower<Key> {
     }
   }
 
-  /** By how long this broker has known them: its clock need not agree with ZooKeeper's. */
+  /**
+   * Age counts from when this broker first saw a notification, because its clock may differ from ZooKeeper's.
+   */
   async #purge(): Promise<void> {
-    const sinceMs = this.#env.clock.monotonicMs() - NOTIFICATION_LIFE_MS;
+    const sinceMs = this.#env.clock.monotonicMs() - NOTIFICATION_TTL_MS;
     const old = [...this.#seen].filter(([, atMs]) => atMs < sinceMs);
     try {
-      await mapInLanes(old, LANES, ([path]) => this.#remove(path));
+      await mapConcurrently(old, LANES, ([path]) => this.#remove(path));
     } catch (error) {
       const { what } = this.#followed;
       if (!this.#isStopped) this.#env.log.warn(`cannot remove old notifications of ${what}`, { error });

@@ -13,14 +13,17 @@ import {
   type ServerSteps,
   shownName,
   type UserAndPassword,
-} from './exchange.ts';
+} from './common/exchange.ts';
 
-/** RFC 2831 with the quality of protection `auth`, as ZooKeeper uses the JDK's. Values are held a byte a character. */
+/**
+ * RFC 2831 with quality of protection `auth`, as ZooKeeper uses the JDK's implementation. Values are held as
+ * Latin-1 strings, one byte per character.
+ */
 
 export interface DigestService {
   readonly realm: string;
   readonly uri: string;
-  /** Whether a wish to act as somebody else is overheard; else it is refused. Nobody ever becomes another. */
+  /** Whether a different authorization id is ignored instead of rejected. It is never honored. */
   readonly ignoresAuthorizationId: boolean;
 }
 
@@ -36,8 +39,8 @@ export const ZOOKEEPER_QUORUM: DigestService = {
   ignoresAuthorizationId: false,
 };
 
-const MOST_CHALLENGE_BYTES = 2048;
-const MOST_RESPONSE_BYTES = 4096;
+const MAX_CHALLENGE_BYTES = 2048;
+const MAX_RESPONSE_BYTES = 4096;
 const NONCE_COUNT = '00000001';
 
 const newNonce = (random: Random): string => random.bytes(30).toString('base64');
@@ -47,12 +50,15 @@ const toUtf8 = (text: string): string => Buffer.from(text).toString('latin1');
 const quoted = (value: string): string => `"${value.replace(/["\\]/g, '\\$&')}"`;
 const md5 = (value: string, as: 'hex' | 'binary'): string =>
   createHash('md5').update(value, 'latin1').digest(as);
-/** Section 2.1.2.1: what can be said in ISO 8859-1 is hashed so. */
+/** Section 2.1.2.1: text that fits in ISO 8859-1 is hashed in that encoding. */
 const hashed = (text: string): string => (/[\u0100-\uffff]/.test(text) ? toUtf8(text) : text);
 
-/** Undefined for what is no list of directives, or has one twice; of the realms that a server offers the first counts. */
+/**
+ * Returns undefined for invalid syntax or a duplicate directive. If a server offers several realms, the first
+ * is used.
+ */
 function parseDirectives(bytes: Buffer, from: 'client' | 'server'): Map<string, string> | undefined {
-  if (bytes.length > (from === 'client' ? MOST_RESPONSE_BYTES : MOST_CHALLENGE_BYTES)) return undefined;
+  if (bytes.length > (from === 'client' ? MAX_RESPONSE_BYTES : MAX_CHALLENGE_BYTES)) return undefined;
   const text = bytes.toString('latin1');
   const directive =
     /([^ \t\r\n,="]+)[ \t\r\n]*=[ \t\r\n]*(?:"((?:[^"\\]|\\.)*)"|([^ \t\r\n,"]+))[ \t\r\n]*(?:,|$)/sy;
@@ -89,7 +95,7 @@ function proofs({ username, password, realm, nonce, cnonce, uri, authzid }: Sess
   return { ofClient: proof('AUTHENTICATE'), ofServer: proof('') };
 }
 
-/** What is wrong with a response, but for its proof. */
+/** Validates a response, except for its proof. Returns the problem, if any. */
 function violation(
   given: ReadonlyMap<string, string>,
   service: DigestService,
@@ -97,11 +103,11 @@ function violation(
 ): string | undefined {
   const missing = ['username', 'nonce', 'cnonce', 'response'].find((name) => !given.has(name));
   if (missing !== undefined) return `has no ${missing}`;
-  if ((given.get('charset') ?? 'utf-8') !== 'utf-8') return 'has another charset than utf-8';
+  if ((given.get('charset') ?? 'utf-8') !== 'utf-8') return 'has a charset other than utf-8';
   if (given.get('realm') !== service.realm) return `is not for the realm ${service.realm}`;
-  if (given.get('nonce') !== nonce) return 'has another nonce';
-  if (!/^0*1$/.test(given.get('nc') ?? '1')) return 'has another nonce count than 1';
-  if ((given.get('qop') ?? 'auth') !== 'auth') return 'asks for another qop than auth';
+  if (given.get('nonce') !== nonce) return 'has the wrong nonce';
+  if (!/^0*1$/.test(given.get('nc') ?? '1')) return 'has a nonce count other than 1';
+  if ((given.get('qop') ?? 'auth') !== 'auth') return 'requests a qop other than auth';
   if (given.get('digest-uri')?.toLowerCase() !== service.uri)
     return `is not for the digest-uri ${service.uri}`;
   return undefined;
@@ -114,12 +120,12 @@ export function digestServer(
   nonceOf: (random: Random) => string = newNonce,
 ): ServerMechanism {
   const { realm } = service;
-  // What a client sends first asks to go on with an earlier session, which the JDK does not do either.
+  // An initial client message requests session resumption. It is ignored, as in the JDK.
   function* steps(): ServerSteps {
     const nonce = nonceOf(env.random);
     const challenge = `realm=${quoted(realm)},nonce=${quoted(nonce)},charset=utf-8,algorithm=md5-sess`;
     const given = parseDirectives(yield { kind: 'challenge', bytes: bytesOf(challenge) }, 'client');
-    if (given === undefined) return failed('the response is not one of DIGEST-MD5');
+    if (given === undefined) return failed('the response is not valid DIGEST-MD5');
     const wrong = violation(given, service, nonce);
     if (wrong !== undefined) return failed(`the response ${wrong}`);
     const value = (name: string) => given.get(name) ?? '';
@@ -130,7 +136,7 @@ export function digestServer(
     const { ofClient, ofServer } = proofs({ password: password ?? '', ...session });
     const isProven = isSameSecret(value('response'), ofClient);
     if (password === undefined) return failed(`unknown user ${shownName(username)}`);
-    if (!isProven) return failed(`wrong password of ${shownName(username)}`);
+    if (!isProven) return failed(`wrong password for ${shownName(username)}`);
     if (!service.ignoresAuthorizationId && authzid !== undefined && fromUtf8(authzid) !== username) {
       return failed(`${shownName(username)} may not act as ${shownName(fromUtf8(authzid))}`);
     }
@@ -140,7 +146,7 @@ export function digestServer(
   return { name: 'DIGEST-MD5', start: () => exchangeOf(steps) };
 }
 
-/** The first thing sent is empty: the server begins. */
+/** The first message is empty, because the server starts the exchange. */
 export function digestLogin(
   env: { readonly random: Random },
   { uri }: DigestService,
@@ -151,7 +157,7 @@ export function digestLogin(
     const offer = parseDirectives(yield { kind: 'send', bytes: NO_BYTES }, 'server');
     const nonce = offer?.get('nonce');
     if (offer?.get('algorithm') !== 'md5-sess' || nonce === undefined) {
-      return failed('the challenge is not one of DIGEST-MD5');
+      return failed('the challenge is not valid DIGEST-MD5');
     }
     if (!(offer.get('qop') ?? 'auth').split(/[\s,]+/).includes('auth')) {
       return failed('the server does not offer the qop auth');
@@ -169,8 +175,8 @@ export function digestLogin(
       `nonce=${quoted(nonce)},nc=${NONCE_COUNT},cnonce=${quoted(cnonce)},digest-uri=${quoted(uri)}`,
       `maxbuf=65536,response=${ofClient},qop=auth,authzid=${quoted(name)}`,
     ];
-    const answer = parseDirectives(yield { kind: 'send', bytes: bytesOf(response.join(',')) }, 'server');
-    const isGenuine = isSameSecret(answer?.get('rspauth') ?? '', ofServer);
+    const reply = parseDirectives(yield { kind: 'send', bytes: bytesOf(response.join(',')) }, 'server');
+    const isGenuine = isSameSecret(reply?.get('rspauth') ?? '', ofServer);
     return isGenuine ? { kind: 'done' } : failed('the server has not shown that it knows the password');
   }
   return { mechanism: 'DIGEST-MD5', start: () => exchangeOf(steps) };

@@ -1,7 +1,8 @@
 import { ConfigError } from '../../base/config-keys/config-error.ts';
 import { shortened } from '../../base/shortened.ts';
 import type { Env } from '../../env/env.ts';
-import type { ClientLogin, ServerMechanism } from './exchange.ts';
+import type { ClientLogin, ServerMechanism } from './common/exchange.ts';
+import { SaslSettings, type SaslSource } from './common/settings.ts';
 import { JAAS_FILE_PROPERTY } from './jaas/jaas-file.ts';
 import {
   checkModules,
@@ -19,9 +20,11 @@ import { unsecuredTokens, unsecuredValidator } from './oauth/unsecured.ts';
 import { plainLogin, plainServer } from './plain.ts';
 import { type ScramLookup, scramLogin, scramServer } from './scram.ts';
 import { scramMechanism, scramMechanisms } from './scram-credential.ts';
-import { SaslSettings, type SaslSource } from './settings.ts';
 
-/** From Kafka's settings to mechanisms. Making one throws a `ConfigError` at once, and reads and starts nothing. */
+/**
+ * Creates SASL mechanisms from Kafka's settings. Creation throws `ConfigError` synchronously, does no I/O and
+ * starts nothing.
+ */
 
 export const KAFKA_MECHANISMS: readonly string[] = [
   'PLAIN',
@@ -31,9 +34,11 @@ export const KAFKA_MECHANISMS: readonly string[] = [
 
 export interface KafkaSaslOptions extends SaslSource {
   readonly mechanism: string;
-  /** For where no `sasl.jaas.config` is set; see `readJaasFile`. */
+  /** Used if `sasl.jaas.config` is not set; see `readJaasFile`. */
   readonly jaasFile?: JaasSections | undefined;
-  /** Of a broker, also when it logs in at another: its JAAS entries are those of this listener. */
+  /**
+   * The broker listener whose JAAS entries apply, including when the broker authenticates to another broker.
+   */
   readonly listener?: string | undefined;
 }
 
@@ -53,7 +58,7 @@ const MODULE: Readonly<Record<Family, string>> = {
 };
 const withPasswords = (name: string) => ({ PLAIN: [`${SECURITY}.${name}`], SCRAM: [`${SECURITY}.${name}`] });
 
-/** The classes of Apache's that settings may name. */
+/** The Apache class names that settings may use. */
 const CLASSES = {
   'sasl.server.callback.handler.class': {
     PLAIN: [`${SECURITY}.plain.internals.PlainServerCallbackHandler`],
@@ -91,8 +96,9 @@ function familyOf(mechanism: string): Family {
 }
 
 /**
- * The class that is set, or the empty text. A broker of 3.9.2 (SaslChannelBuilder) overhears one that is set without the
- * mechanism in front, and then takes unsecured tokens: here it counts for the mechanism that it is made for.
+ * Returns the configured class, or an empty string. A 3.9.2 broker (SaslChannelBuilder) ignores a class
+ * without the mechanism prefix and then accepts unsecured tokens; here it applies to the mechanism that it
+ * was written for.
  */
 function classOf(settings: SaslSettings, key: keyof typeof CLASSES, family: Family): string {
   const name = settings.text(key);
@@ -100,7 +106,7 @@ function classOf(settings: SaslSettings, key: keyof typeof CLASSES, family: Fami
   const isForAll = settings.exact(settings.prefix + key) === undefined;
   if (isForAll && family !== 'OAUTHBEARER' && Object.values(CLASSES[key]).flat().includes(name)) return '';
   throw new ConfigError(
-    `${key} names ${shortened(name)}, which is not supported for ${family}, as no classes of Java are loaded: leave it out, or use ${CLASSES[key][family].join(' or ')}`,
+    `${key} names ${shortened(name)}, which is not supported for ${family}, because Java classes cannot be loaded: remove it, or use ${CLASSES[key][family].join(' or ')}`,
     key,
   );
 }
@@ -122,7 +128,7 @@ function jaasOf({ listener, jaasFile }: KafkaSaslOptions, settings: SaslSettings
   if (!entries) {
     const wanted = sections.toReversed().map((candidate) => `'${candidate}'`);
     throw new ConfigError(
-      `Could not find a ${wanted.join(' or ')} entry in the JAAS configuration: set ${key}, or name a file with such a section by -D${JAAS_FILE_PROPERTY}`,
+      `Could not find a ${wanted.join(' or ')} entry in the JAAS configuration: set ${key}, or set -D${JAAS_FILE_PROPERTY} to a file with such a section`,
       key,
     );
   }
@@ -138,7 +144,10 @@ function entriesFor(family: Family, { entries, where }: Jaas): [JaasEntry, ...Ja
   return [first, ...more];
 }
 
-/** How a client logs in, or with `listener` a broker at another. A `tokenProvider` stands for all of JAAS under OAUTHBEARER. */
+/**
+ * Creates the login of a client or, with `listener`, of a broker. With OAUTHBEARER, a `tokenProvider`
+ * replaces the JAAS configuration.
+ */
 export function kafkaClientLogin(
   env: Env,
   options: KafkaSaslOptions & { readonly tokenProvider?: TokenProvider | undefined },
@@ -158,14 +167,14 @@ export function kafkaClientLogin(
     const provider = isReal ? endpointTokens(env, entry, settings) : unsecuredTokens(env.clock, entry);
     return bearerLogin(env, provider, refreshRuleOf(settings));
   }
-  // Java's modules for passwords stand in for each other.
+  // Java's password login modules are interchangeable.
   const own = jaas.entries.filter(({ module }) => module === MODULE[family]);
   const user = userAndPasswordOf([...own, ...jaas.entries], jaas.where);
   const scram = scramMechanism(options.mechanism);
   return scram === undefined ? plainLogin(user) : scramLogin(env, scram, user);
 }
 
-/** How a listener checks logins by one mechanism. */
+/** Creates the server side of one mechanism for a listener. */
 export function kafkaServerMechanism(
   env: Env,
   options: KafkaSaslOptions & { readonly listener: string; readonly scramLookup: ScramLookup },
@@ -184,7 +193,7 @@ export function kafkaServerMechanism(
   if (JWKS_VALIDATORS.includes(handler)) return jwksServer(env, entries[0], settings);
   const validate = unsecuredValidator(env.clock, entries[0]);
   const key = `listener.name.${options.listener.toLowerCase()}.${settings.prefix}sasl.server.callback.handler.class`;
-  const warning = `OAUTHBEARER takes unsecured tokens, by which anybody can log in under any name: beyond development set ${key}=${JWKS_VALIDATORS[0]} and ${JWKS_URL}`;
+  const warning = `OAUTHBEARER accepts unsecured tokens, so anyone can authenticate as any user: outside development, set ${key}=${JWKS_VALIDATORS[0]} and ${JWKS_URL}`;
   return {
     name: family,
     prepare: async () => env.log.warn(warning),

@@ -9,7 +9,15 @@ import {
   type ServerSteps,
   shownName,
   type UserAndPassword,
-} from './exchange.ts';
+} from './common/exchange.ts';
+import {
+  escapeName,
+  parseClientFinal,
+  parseClientFirst,
+  parseServerFinal,
+  parseServerFirst,
+  unescapeName,
+} from './common/scram-messages.ts';
 import { OTHER_AUTHORIZATION_ID } from './plain.ts';
 import {
   clientKeyOf,
@@ -22,23 +30,15 @@ import {
   saltPassword,
   storedKeyOf,
 } from './scram-credential.ts';
-import {
-  escapeName,
-  parseClientFinal,
-  parseClientFirst,
-  parseServerFinal,
-  parseServerFirst,
-  unescapeName,
-} from './scram-messages.ts';
 
 /** Kafka's ScramSaslClient (3.9.2) has no bound: a server could keep this thread busy for an hour. */
-const MOST_ITERATIONS_OF_A_CLIENT = 100_000;
-/** Each broker salts a delegation token in its own way. */
-const MOST_SALTS_KEPT = 64;
+const MAX_CLIENT_ITERATIONS = 100_000;
+/** Each broker uses its own salt for a delegation token. */
+const MAX_CACHED_SALTS = 64;
 
 export interface ScramAccount {
   readonly credential: ScramCredential;
-  /** Of a delegation token: the name of its owner, without which it is refused, and its end. */
+  /** For a delegation token: its owner, without which it is rejected, and its expiry. */
   readonly owner?: string | undefined;
   readonly expiresAtMs?: number | undefined;
 }
@@ -53,7 +53,7 @@ export type ScramLookup = (
 const newNonce = (random: Random): string => BigInt(`0x${random.bytes(17).toString('hex')}`).toString(36);
 const xor = (a: Buffer, b: Buffer): Buffer => Buffer.from(a.map((byte, at) => byte ^ (b[at] ?? 0)));
 
-/** RFC 5802 as Kafka's ScramSaslServer has it. */
+/** RFC 5802, as implemented by Kafka's ScramSaslServer. */
 export function scramServer(
   env: { readonly random: Random },
   mechanism: ScramMechanism,
@@ -62,7 +62,7 @@ export function scramServer(
 ): ServerMechanism {
   function* steps(response: Buffer): ServerSteps {
     const first = parseClientFirst(response);
-    if (first === undefined) return failed('the first message is not one of SCRAM');
+    if (first === undefined) return failed('the first message is not valid SCRAM');
     const tokenauth = first.extensions.get('tokenauth');
     const isToken = tokenauth?.toLowerCase() === 'true';
     const who = `${isToken ? 'token' : 'user'} ${shownName(first.name)}`;
@@ -77,20 +77,20 @@ export function scramServer(
     const { salt, iterations, storedKey, serverKey } = account.credential;
     if (iterations < MIN_ITERATIONS) {
       return failed(
-        `the credential of ${who} has ${iterations} iterations: set it anew with ${MIN_ITERATIONS} or more`,
+        `the credential of ${who} has ${iterations} iterations: recreate it with ${MIN_ITERATIONS} or more`,
       );
     }
     const nonce = first.nonce + nonceOf(env.random);
     const challenge = `r=${nonce},s=${salt.toString('base64')},i=${iterations}`;
 
     const final = parseClientFinal(yield { kind: 'challenge', bytes: Buffer.from(challenge) });
-    if (final === undefined) return failed(`the final message of ${who} is not one of SCRAM`);
-    // Older versions of librdkafka put their own nonce in front once more.
-    if (!final.nonce.endsWith(nonce)) return failed(`${who} answers with another nonce`);
+    if (final === undefined) return failed(`the final message of ${who} is not valid SCRAM`);
+    // Older versions of librdkafka prepend their own nonce a second time.
+    if (!final.nonce.endsWith(nonce)) return failed(`${who} responded with the wrong nonce`);
     const signed = `${first.bare},${challenge},${final.withoutProof}`;
     const clientKey = xor(final.proof, hmac(mechanism, storedKey, signed));
     if (!isSameSecret(storedKeyOf(mechanism, clientKey), storedKey))
-      return failed(`wrong password of ${who}`);
+      return failed(`wrong password for ${who}`);
     const extensions = new Map(tokenauth === undefined ? [] : [['tokenauth', tokenauth]]);
     return {
       kind: 'done',
@@ -113,7 +113,7 @@ export function scramLogin(
     const key = `${iterations} ${salt.toString('base64')}`;
     const known = kept.get(key);
     if (known !== undefined) return known;
-    if (kept.size >= MOST_SALTS_KEPT) kept.clear();
+    if (kept.size >= MAX_CACHED_SALTS) kept.clear();
     const made = saltPassword(mechanism, password, salt, iterations);
     kept.set(key, made);
     return made;
@@ -131,9 +131,9 @@ export function scramLogin(
     if (first.iterations < MIN_ITERATIONS) {
       return failed(`${asked} is less than the minimum ${MIN_ITERATIONS} for ${mechanism.name}`);
     }
-    if (first.iterations > MOST_ITERATIONS_OF_A_CLIENT) {
+    if (first.iterations > MAX_CLIENT_ITERATIONS) {
       return failed(
-        `${asked} is more than the maximum ${MOST_ITERATIONS_OF_A_CLIENT}: set the credential anew with fewer`,
+        `${asked} is more than the maximum ${MAX_CLIENT_ITERATIONS}: recreate the credential with fewer`,
       );
     }
     const secret = salted(first.salt, first.iterations);

@@ -1,7 +1,7 @@
-/** Reading Java's own format of stores. */
+/** Reads Java's JKS store format. */
 import { hash, type KeyObject, timingSafeEqual, type X509Certificate } from 'node:crypto';
 import { ByteReader } from '../../base/byte-reader.ts';
-import { javaStringHash } from '../../base/java-string-hash.ts';
+import { javaStringHash } from '../../base/java-hash.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import { Der } from './der.ts';
 import {
@@ -23,11 +23,11 @@ const DIGEST_WORDS = Buffer.from('Mighty Aphrodite');
 
 const sha1 = (...parts: Buffer[]): Buffer => hash('sha1', Buffer.concat(parts), 'buffer');
 
-/** Without a password nothing is checked, as in Java. */
+/** Without a password, integrity is not checked, as in Java. */
 export function readJks(bytes: Buffer, password: string | undefined): Store {
   const reader = new ByteReader(bytes, 4);
   const version = reader.int32();
-  if (version !== 1 && version !== 2) throw new MalformedError(`JKS has no version ${version}`);
+  if (version !== 1 && version !== 2) throw new MalformedError(`unknown JKS version ${version}`);
   const certificate = (): X509Certificate => {
     if (version === 2) reader.skip(reader.uint16());
     return certificateOf(reader.bytes(reader.int32()));
@@ -45,7 +45,7 @@ export function readJks(bytes: Buffer, password: string | undefined): Store {
       const [own, ...issuers] = Array.from({ length: reader.checkCount(reader.int32(), 4) }, certificate);
       if (own !== undefined)
         keys.push({ alias, chain: [own, ...issuers], open: (word) => openKey(info, word) });
-    } else throw new MalformedError(`JKS has no entries of kind ${kind}`);
+    } else throw new MalformedError(`unknown JKS entry type ${kind}`);
   }
   if (password !== undefined) {
     const actual = sha1(utf16be(password), DIGEST_WORDS, bytes.subarray(0, bytes.length - reader.remaining));
@@ -54,7 +54,7 @@ export function readJks(bytes: Buffer, password: string | undefined): Store {
   return { keys: inHashtableOrder(keys, count), trusted };
 }
 
-/** A `Hashtable` lists its bins from the last, and in each what came last first. */
+/** A `Hashtable` iterates its bins in reverse, and each bin newest first. */
 function inHashtableOrder(keys: readonly KeyEntry[], entries: number): KeyEntry[] {
   let bins = 11;
   while (entries > Math.floor(bins * 0.75)) bins = 2 * bins + 1;
@@ -62,12 +62,12 @@ function inHashtableOrder(keys: readonly KeyEntry[], entries: number): KeyEntry[
   return keys.toSorted((a, b) => binOf(a) - binOf(b)).reverse();
 }
 
-/** A salt, the key under a stream of digests, and a digest of the key. */
+/** The format is a salt, the key XORed with a stream of digests, and a digest of the key. */
 function openKey(info: Buffer, password: string): KeyObject {
   const parsed = Der.parse(info);
   const sealed = parsed.at(1).octets;
   if (parsed.at(0).at(0).oid !== KEY_PROTECTOR || sealed.length <= 2 * DIGEST_BYTES) {
-    throw new MalformedError('a key is not protected as JKS does it');
+    throw new MalformedError('a key does not use JKS key protection');
   }
   const secret = utf16be(password);
   const plain = Buffer.from(sealed.subarray(DIGEST_BYTES, -DIGEST_BYTES));

@@ -1,9 +1,10 @@
-/** Kafka's `ssl.*`, with the checks and the meaning of `DefaultSslEngineFactory` 3.9. Cheap to import. */
+/**
+ * Kafka's `ssl.*` settings, validated and interpreted like `DefaultSslEngineFactory` 3.9. Cheap to import.
+ */
 import type { Env } from '../../env/env.ts';
 import type { TlsIdentity, TlsSettings } from '../../env/tls.ts';
 import type { KeyManager, TlsSide } from './choose-key.ts';
 import {
-  blaming,
   importStoreReaders,
   isPem,
   listOf,
@@ -15,12 +16,16 @@ import {
   settingError,
   settingOf,
   type Trust,
+  withConfigErrors,
 } from './store-settings.ts';
 import { versionsOf, versionsOfContext } from './versions.ts';
 
 export interface KafkaTlsOptions {
   readonly side: TlsSide;
-  /** For errors: how the user has written `ssl.keystore.type` and the like, say with a listener's prefix. */
+  /**
+   * For errors: maps a key such as `ssl.keystore.type` to the name that the user wrote, for example with a
+   * listener prefix.
+   */
   readonly nameOf?: ((name: string) => string) | undefined;
 }
 
@@ -28,7 +33,7 @@ type Settings = (name: string) => Setting;
 
 const TRUST_KEYS = ['ssl.truststore.location', 'ssl.truststore.certificates'];
 
-/** Code of Java cannot be plugged in; these are the names of what is built in. */
+/** Java classes cannot be loaded, so only these built-in names are accepted. */
 const BUILT_IN: Readonly<Record<string, readonly string[]>> = {
   'ssl.engine.factory.class': ['org.apache.kafka.common.security.ssl.DefaultSslEngineFactory'],
   'ssl.provider': ['SunJSSE'],
@@ -36,7 +41,10 @@ const BUILT_IN: Readonly<Record<string, readonly string[]>> = {
   'ssl.trustmanager.algorithm': ['PKIX', 'SunX509', 'SunPKIX', 'X509', 'X.509'],
 };
 
-/** `source` is asked for names such as `ssl.keystore.location`; where it has none, Kafka's default holds. Throws `ConfigError`. */
+/**
+ * Reads keys such as `ssl.keystore.location` from `source`, with Kafka's defaults for missing ones. Throws
+ * `ConfigError`.
+ */
 export async function kafkaTlsSettings(
   env: Pick<Env, 'disk' | 'clock'>,
   source: SettingSource,
@@ -51,7 +59,7 @@ export async function kafkaTlsSettings(
   const protocol = get('ssl.protocol');
   versionsOfContext(protocol);
   const ciphers = listOf(get('ssl.cipher.suites'));
-  // In Java the protocol works by the ciphers that a client has unless it is told others.
+  // In Java, `ssl.protocol` takes effect only through a client's default cipher suites.
   const isCapped = side === 'client' && ciphers === undefined;
   const versions = versionsOf(get('ssl.enabled.protocols'), isCapped ? protocol : undefined);
   const isPkix = (get('ssl.keymanager.algorithm').value ?? 'SunX509').toLowerCase() !== 'sunx509';
@@ -59,10 +67,11 @@ export async function kafkaTlsSettings(
   const hasPassword = typeof source('ssl.keystore.password') === 'string';
   const identity = await identityOf(env, get, manager, side, hasPassword);
   const trust = await trustOf(env, get);
-  // A variable of a template that was not set. Taken for no store, it would let in whom the system believes.
+  // An empty value is probably an unset template variable. Treating it as no store would trust all system
+  // CAs.
   const empty =
     side === 'server' && trust.trusted === undefined && TRUST_KEYS.find((name) => source(name) === '');
-  if (empty) throw settingError(get(empty), 'is empty: set it, or remove it to believe whom the system does');
+  if (empty) throw settingError(get(empty), "is empty: set it, or remove it to trust the system's CAs");
   return { identity, versions, ciphers, ...trust };
 }
 
@@ -80,7 +89,7 @@ function needs(given: Setting, needed: Setting): void {
   throw settingError(given, `is set, but ${needed.name} is not: set both or neither`);
 }
 
-/** What holds for both stores. */
+/** Checks common to key and trust stores. */
 function checkStore({ location, type, password, keyPassword }: StoreSettings, inline: Setting): void {
   if (inline.value === undefined && location.value === undefined) {
     needs(password, location);
@@ -94,7 +103,7 @@ function checkStore({ location, type, password, keyPassword }: StoreSettings, in
   if (isPem(type) && password.value !== undefined) {
     throw settingError(
       password,
-      `does not go with PEM: remove it (an encrypted key takes ${keyPassword.name})`,
+      `cannot be used with PEM: remove it (for an encrypted key, set ${keyPassword.name})`,
     );
   }
 }
@@ -113,11 +122,11 @@ async function identityOf(
   checkStore(store, key);
   if (key.value !== undefined) {
     const { readPemIdentity, readPemKey } = await importStoreReaders();
-    const opened = blaming(store, key, () => readPemKey(key.value ?? '', store.keyPassword.value));
-    return blaming(store, chain, () => readPemIdentity(opened, chain.value ?? ''));
+    const opened = withConfigErrors(store, key, () => readPemKey(key.value ?? '', store.keyPassword.value));
+    return withConfigErrors(store, chain, () => readPemIdentity(opened, chain.value ?? ''));
   }
   if (store.location.value === undefined) return undefined;
-  // The empty password is one.
+  // An empty password counts as set.
   if (!isPem(store.type) && !hasPassword) {
     throw settingError(
       store.location,
@@ -133,7 +142,7 @@ async function trustOf({ disk }: Pick<Env, 'disk'>, get: Settings): Promise<Trus
   checkStore(store, inline);
   if (inline.value !== undefined) {
     const { readPemCertificates } = await importStoreReaders();
-    const trusted = blaming(store, inline, () => readPemCertificates(inline.value ?? ''));
+    const trusted = withConfigErrors(store, inline, () => readPemCertificates(inline.value ?? ''));
     return { trusted, trustStore: inline.name };
   }
   return store.location.value === undefined ? { trusted: undefined } : loadTrust(disk, store, true);

@@ -1,4 +1,4 @@
-/** Certificates for development and tests, with keys on P-256. To be imported late, as it loads the library for ASN.1. */
+/** Creates P-256 certificates for development and tests. Import lazily: it loads the ASN.1 library. */
 import {
   createECDH,
   createPrivateKey,
@@ -21,16 +21,16 @@ import { pemOfKey } from './store.ts';
 export interface AuthorityOptions {
   /** As Java prints it: `CN=alice,OU=sales,O=Example\, Inc.`. */
   readonly subject: string;
-  /** Without it: an hour ago, for the clocks of others. */
+  /** Default: an hour ago, to allow for clock skew. */
   readonly validFromMs?: number | undefined;
-  /** Without it: 825 days, the most that macOS takes of a server. */
+  /** Default: 825 days, the maximum that macOS accepts for a server. */
   readonly validForMs?: number | undefined;
 }
 
 export interface CertificateOptions extends AuthorityOptions {
-  /** Names of DNS, and addresses of IPv4 and IPv6. */
+  /** DNS names and IPv4 or IPv6 addresses. */
   readonly hosts?: readonly string[] | undefined;
-  /** Without it: both. */
+  /** Default: both. */
   readonly uses?: readonly TlsSide[] | undefined;
 }
 
@@ -53,18 +53,21 @@ const SIGNS_HANDSHAKES = Buffer.of(7, 0x80);
 const extension = (id: string, value: Buffer): Buffer => sequence(oid(id), octets(value));
 const critical = (id: string, value: Buffer): Buffer => sequence(oid(id), TRUE, octets(value));
 
-/** A root, or with `issuer` one below it. Its `chain[0]` is what others are to trust. */
+/** Creates a root CA or, with `issuer`, an intermediate CA. Peers should trust its `chain[0]`. */
 export function makeAuthority(env: Maker, options: AuthorityOptions, issuer?: TlsIdentity): TlsIdentity {
-  return make(env, options, issuer, [
+  return issue(env, options, issuer, [
     critical(EXTENSION.constraints, sequence(TRUE)),
     critical(EXTENSION.keyUsage, element(TAG.bits, SIGNS_CERTIFICATES)),
   ]);
 }
 
-/** Issued by an authority of {@link makeAuthority}, whose chain follows its own; signed by itself without one. */
+/**
+ * Creates a certificate issued by a CA from {@link makeAuthority}, whose chain is appended. Self-signed
+ * without `issuer`.
+ */
 export function makeCertificate(env: Maker, options: CertificateOptions, issuer?: TlsIdentity): TlsIdentity {
   const { hosts = [], uses = ['server', 'client'] } = options;
-  return make(env, options, issuer, [
+  return issue(env, options, issuer, [
     critical(EXTENSION.constraints, sequence()),
     critical(EXTENSION.keyUsage, element(TAG.bits, SIGNS_HANDSHAKES)),
     extension(EXTENSION.uses, sequence(...uses.map((use) => oid(KEY_USES[use])))),
@@ -72,14 +75,14 @@ export function makeCertificate(env: Maker, options: CertificateOptions, issuer?
   ]);
 }
 
-function make(
+function issue(
   env: Maker,
   options: AuthorityOptions,
   issuer: TlsIdentity | undefined,
   extensions: Buffer[],
 ): TlsIdentity {
   const { validFromMs = env.clock.nowMs() - HOUR_MS, validForMs = 825 * 24 * HOUR_MS } = options;
-  const key = makeKey(env.random);
+  const key = createKey(env.random);
   const signer = issuer === undefined ? key : createPrivateKey(issuer.key);
   const subject = nameOf(options.subject);
   const algorithm = sequence(oid(ECDSA_SHA256));
@@ -101,7 +104,7 @@ function make(
   return { key: pemOfKey(key), chain: [new X509Certificate(der).toString(), ...(issuer?.chain ?? [])] };
 }
 
-function makeKey(random: Random): KeyObject {
+function createKey(random: Random): KeyObject {
   const secret = random.bytes(32);
   // Below the order of the curve, which begins with ffffffff, and not 0.
   if (secret.readInt32BE(0) === -1 || secret.readInt32BE(0) === 0) secret[0] = 1;
@@ -133,7 +136,7 @@ function nameOf(subject: string): Buffer {
     if (type === undefined) {
       const keywords = [...NAME_KEYWORDS.values()].join(', ');
       throw new ConfigError(
-        `${subject} is no subject: write it as CN=alice,O=Example, with any of ${keywords}`,
+        `${subject} is not a valid subject: write it as CN=alice,O=Example, with any of ${keywords}`,
       );
     }
     const tag = keyword === 'C' ? TAG.printable : keyword === 'DC' ? TAG.ia5 : TAG.utf8;
@@ -143,9 +146,9 @@ function nameOf(subject: string): Buffer {
 }
 
 function hostName(host: string): Buffer {
-  // The parser of URLs checks addresses, and writes each in one way.
+  // The URL parser validates and normalizes addresses.
   const name = domainToASCII(host.includes(':') && !host.startsWith('[') ? `[${host}]` : host);
-  if (name === '') throw new ConfigError(`${host} is neither the name of a host nor an address: correct it`);
+  if (name === '') throw new ConfigError(`${host} is neither a host name nor an IP address: correct it`);
   if (/^[\d.]+$/.test(name)) return element(TAG.implicit + 7, Buffer.from(name.split('.').map(Number)));
   if (!name.startsWith('[')) return element(TAG.implicit + 2, Buffer.from(name));
   const [head = '', tail = ''] = name

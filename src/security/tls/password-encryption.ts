@@ -1,4 +1,4 @@
-/** Encryption by password: PKCS5 (RFC 8018) and the older schemes of PKCS12 (RFC 7292). */
+/** Password-based encryption: PKCS5 (RFC 8018) and the older PKCS12 schemes (RFC 7292). */
 import { createCipheriv, createDecipheriv, hash, type KeyObject, pbkdf2Sync } from 'node:crypto';
 import { MalformedError } from '../../base/malformed-error.ts';
 import type { Random } from '../../env/random.ts';
@@ -6,9 +6,9 @@ import { Der, element, integer, octets, oid, sequence, TAG } from './der.ts';
 import { decryptRc2 } from './rc2.ts';
 import { privateKeyOf, StoreError, utf16be, wrongKeyPassword } from './store.ts';
 
-/** Java allows that many for each derivation; here they are for a whole file, as the process waits for them. */
+/** Java's limit per derivation. Here it applies to a whole file, because hashing blocks the process. */
 const MAX_ROUNDS = 5_000_000;
-/** OpenSSL's. */
+/** OpenSSL's default. */
 export const WRITTEN_ITERATIONS = 2048;
 
 const PBES2 = '1.2.840.113549.1.5.13';
@@ -43,8 +43,8 @@ const PBES1_DIGESTS = new Map([
   ['1.2.840.113549.1.5.10', 'sha1'],
 ]);
 
-/** The rounds of hashing that one file may still ask for. */
-export class Effort {
+/** The remaining hash iterations allowed for one file. */
+export class IterationBudget {
   private left = MAX_ROUNDS;
 
   spend(iterations: number): number {
@@ -53,7 +53,7 @@ export class Effort {
     if (this.left >= 0) return iterations;
     throw new StoreError(
       'content',
-      `asks for more than ${MAX_ROUNDS} rounds of hashing: write it anew with fewer`,
+      `requires more than ${MAX_ROUNDS} hash iterations: recreate it with fewer`,
     );
   }
 }
@@ -63,7 +63,7 @@ export function algorithmOf<T>(known: ReadonlyMap<string, T>, id: string): T {
   if (found !== undefined) return found;
   throw new StoreError(
     'content',
-    `is protected by algorithm ${id.slice(0, 64)}, which is not supported: write it anew with PBKDF2, AES and SHA-256`,
+    `is protected by algorithm ${id.slice(0, 64)}, which is not supported: recreate it with PBKDF2, AES and SHA-256`,
   );
 }
 
@@ -75,14 +75,14 @@ export interface Derivation {
   readonly iterations: number;
 }
 
-/** Writers disagree on whether the empty password has an end mark. */
+/** Implementations disagree on whether the empty password has a null terminator. */
 export function pkcs12Secrets(password: string): [Buffer, ...Buffer[]] {
   return password === '' ? [Buffer.alloc(2), Buffer.alloc(0)] : [utf16be(`${password}\0`)];
 }
 
 const PURPOSES = { key: 1, iv: 2, mac: 3 };
 
-/** RFC 7292, appendix B. Without a length: one digest. */
+/** RFC 7292, appendix B. The default length is one digest. */
 export function pkcs12Derive(from: Derivation, purpose: keyof typeof PURPOSES, length?: number): Buffer {
   const { digest, secret, salt, iterations } = from;
   const block = digest === 'sha384' || digest === 'sha512' ? 128 : 64;
@@ -110,18 +110,25 @@ function hashed(digest: string, input: Buffer, times: number): Buffer {
   return bytes;
 }
 
-/** From the AlgorithmIdentifier of PBKDF2. The key has `length` bytes, or as many as the parameters say. */
-export function pbkdf2Key(derivation: Der, password: string, effort: Effort, length?: number): Buffer {
+/**
+ * Derives a key from a PBKDF2 AlgorithmIdentifier. Its size is `length`, or else the size in the parameters.
+ */
+export function pbkdf2Key(
+  derivation: Der,
+  password: string,
+  budget: IterationBudget,
+  length?: number,
+): Buffer {
   algorithmOf(new Map([[PBKDF2, true]]), derivation.at(0).oid);
   const parameters = derivation.at(1);
   const hmac = parameters.items.slice(2).find((item) => item.tag === TAG.sequence);
   const keyBytes = length ?? parameters.at(2).count;
-  if (keyBytes < 16 || keyBytes > 64) throw new MalformedError(`a key of ${keyBytes} bytes is asked for`);
+  if (keyBytes < 16 || keyBytes > 64) throw new MalformedError(`unsupported key length of ${keyBytes} bytes`);
   const digest = hmac === undefined ? 'sha1' : hmacDigest(hmac);
   return pbkdf2Sync(
     password,
     parameters.at(0).octets,
-    effort.spend(parameters.at(1).count),
+    budget.spend(parameters.at(1).count),
     keyBytes,
     digest,
   );
@@ -131,25 +138,25 @@ export const hmacDigest = (algorithm: Der): string => algorithmOf(HMACS, algorit
 
 type Attempt = readonly [cipher: Cipher, key: Buffer, iv: Buffer];
 
-function attemptsAt(algorithm: Der, password: string, effort: Effort): Attempt[] {
+function attemptsAt(algorithm: Der, password: string, budget: IterationBudget): Attempt[] {
   const [id, parameters] = [algorithm.at(0).oid, algorithm.at(1)];
   if (id === PBES2) {
     const cipher = algorithmOf(PBES2_CIPHERS, parameters.at(1).at(0).oid);
     return [
-      [cipher, pbkdf2Key(parameters.at(0), password, effort, cipher[1]), parameters.at(1).at(1).octets],
+      [cipher, pbkdf2Key(parameters.at(0), password, budget, cipher[1]), parameters.at(1).at(1).octets],
     ];
   }
   const digest = PBES1_DIGESTS.get(id);
   if (digest !== undefined) {
     const input = Buffer.concat([Buffer.from(password), parameters.at(0).octets]);
-    const derived = hashed(digest, input, effort.spend(parameters.at(1).count));
-    // Triple DES with one key thrice is DES, which Node has no more.
+    const derived = hashed(digest, input, budget.spend(parameters.at(1).count));
+    // Triple DES with the same key three times is DES, which Node no longer has.
     return [[['des-ede3-cbc', 24, 8], Buffer.alloc(24, derived.subarray(0, 8)), derived.subarray(8, 16)]];
   }
   const cipher = algorithmOf(PKCS12_CIPHERS, id);
   return pkcs12Secrets(password).map((secret) => {
     const iterations = parameters.at(1).count;
-    effort.spend(3 * iterations);
+    budget.spend(3 * iterations);
     const from = { digest: 'sha1', secret, salt: parameters.at(0).octets, iterations };
     return [cipher, pkcs12Derive(from, 'key', cipher[1]), pkcs12Derive(from, 'iv', 8)];
   });
@@ -157,7 +164,7 @@ function attemptsAt(algorithm: Der, password: string, effort: Effort): Attempt[]
 
 function decipher([[name, , blockBytes], key, iv]: Attempt, encrypted: Buffer): Buffer | undefined {
   if (iv.length !== blockBytes || encrypted.length === 0 || encrypted.length % blockBytes !== 0) {
-    throw new MalformedError('what is encrypted does not fit its cipher');
+    throw new MalformedError('the length of the encrypted data or IV does not match the cipher');
   }
   const padded =
     name === 'rc2'
@@ -169,15 +176,18 @@ function decipher([[name, , blockBytes], key, iv]: Attempt, encrypted: Buffer): 
   return isPadded ? padded.subarray(0, -padding) : undefined;
 }
 
-/** Undefined for a wrong password. One in 256 of them gets past the padding, so `read` has a say too. */
+/**
+ * Returns undefined for a wrong password. One in 256 wrong passwords passes the padding check, so `read` must
+ * also succeed.
+ */
 export function decrypt<T>(
   algorithm: Der,
   encrypted: Buffer,
   password: string,
-  effort: Effort,
+  budget: IterationBudget,
   read: (plain: Buffer) => T,
 ): T | undefined {
-  for (const attempt of attemptsAt(algorithm, password, effort)) {
+  for (const attempt of attemptsAt(algorithm, password, budget)) {
     const plain = decipher(attempt, encrypted);
     try {
       if (plain !== undefined) return read(plain);
@@ -188,10 +198,10 @@ export function decrypt<T>(
   return undefined;
 }
 
-/** Of an EncryptedPrivateKeyInfo. */
-export function decryptKey(info: Buffer, password: string, effort: Effort): KeyObject {
+/** Decrypts an EncryptedPrivateKeyInfo. */
+export function decryptKey(info: Buffer, password: string, budget: IterationBudget): KeyObject {
   const parsed = Der.parse(info);
-  const key = decrypt(parsed.at(0), parsed.at(1).octets, password, effort, privateKeyOf);
+  const key = decrypt(parsed.at(0), parsed.at(1).octets, password, budget, privateKeyOf);
   if (key === undefined) throw wrongKeyPassword();
   return key;
 }

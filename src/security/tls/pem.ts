@@ -1,7 +1,7 @@
-/** PEM as files have it, and as values of properties do, where line breaks have become blanks or nothing. */
+/** Parses PEM from files and from property values, where line breaks have become spaces or been removed. */
 import { createPrivateKey, type KeyObject, type X509Certificate } from 'node:crypto';
 import { MalformedError } from '../../base/malformed-error.ts';
-import { decryptKey, Effort } from './password-encryption.ts';
+import { decryptKey, IterationBudget } from './password-encryption.ts';
 import { certificateOf, privateKeyOf, StoreError, wrongKeyPassword } from './store.ts';
 
 interface Block {
@@ -10,7 +10,7 @@ interface Block {
 }
 
 const MARK = /---(BEGIN|END)([A-Z0-9\s]{1,80})---/g;
-/** Of OpenSSL's older encryption. The vector has two digits for each byte of a block. */
+/** The header of OpenSSL's legacy encryption. The IV has two hex digits per byte of a block. */
 const ENCRYPTION = /DEK-Info:\s{0,80}(AES-\d{3}-CBC,[0-9A-F]{32}|DES-EDE3-CBC,[0-9A-F]{16})/i;
 
 function blocksOf(text: string): Block[] {
@@ -22,7 +22,7 @@ function blocksOf(text: string): Block[] {
     else if (edge === 'END' && open?.label === label) {
       blocks.push({ label, body: text.slice(open.start, index) });
       open = undefined;
-    } else throw new MalformedError('its BEGIN and END lines do not pair');
+    } else throw new MalformedError('its BEGIN and END lines do not match');
   }
   if (open !== undefined) throw new MalformedError('its last END line is missing');
   return blocks;
@@ -31,7 +31,7 @@ function blocksOf(text: string): Block[] {
 function bytesOf(body: string): Buffer {
   const base64 = body.replace(/[\s-]/g, '');
   if (/[^A-Za-z0-9+/=]/.test(base64))
-    throw new MalformedError('there is more than Base64 between BEGIN and END');
+    throw new MalformedError('the text between BEGIN and END is not Base64');
   return Buffer.from(base64, 'base64');
 }
 
@@ -64,7 +64,7 @@ export function pemKey(text: string, password: string | undefined): KeyObject {
     throw new StoreError('keyPassword', 'has an encrypted private key, and no password is given');
   }
   return kind === 'ENCRYPTED'
-    ? decryptKey(bytesOf(body), password, new Effort())
+    ? decryptKey(bytesOf(body), password, new IterationBudget())
     : olderKey(kind, body, password);
 }
 
@@ -73,7 +73,7 @@ function olderKey(kind: string, body: string, passphrase: string): KeyObject {
   if (header === null) {
     throw new StoreError(
       'content',
-      'has a key under a cipher that is not supported: convert it by openssl pkcs8 -topk8',
+      'has a key encrypted with an unsupported cipher: convert it with openssl pkcs8 -topk8',
     );
   }
   const base64 = bytesOf(body.slice(header.index + header[0].length)).toString('base64');
@@ -88,7 +88,7 @@ function olderKey(kind: string, body: string, passphrase: string): KeyObject {
   try {
     return createPrivateKey({ key: lines.join('\n'), passphrase });
   } catch {
-    // This format has no check that tells damage from a wrong password.
+    // This format cannot distinguish corruption from a wrong password.
     throw wrongKeyPassword();
   }
 }

@@ -1,4 +1,4 @@
-/** Reading PKCS12 (RFC 7292), with the meaning that Java's `PKCS12KeyStore` gives to what is in it. */
+/** Reads PKCS12 (RFC 7292), interpreting entries like Java's `PKCS12KeyStore`. */
 import { createHmac, timingSafeEqual, type X509Certificate } from 'node:crypto';
 import { MalformedError } from '../../base/malformed-error.ts';
 import { Der, TAG } from './der.ts';
@@ -6,8 +6,8 @@ import {
   algorithmOf,
   decrypt,
   decryptKey,
-  Effort,
   hmacDigest,
+  IterationBudget,
   pbkdf2Key,
   pkcs12Derive,
   pkcs12Secrets,
@@ -55,55 +55,55 @@ interface Bag {
 
 type CertificateBag = Bag & { readonly certificate: X509Certificate };
 
-/** Without a password nothing is checked, as in Java. */
+/** Without a password, integrity is not checked, as in Java. */
 export function readPkcs12(bytes: Buffer, password: string | undefined): Store {
-  const effort = new Effort();
+  const budget = new IterationBudget();
   const pfx = Der.parse(bytes);
   if (pfx.at(0).tag !== TAG.integer || pfx.at(0).count !== 3 || pfx.at(1).at(0).oid !== PKCS12_OID.data) {
     throw new MalformedError('it is not PKCS12 of version 3');
   }
   const safes = pfx.at(1).at(1).at(0).octets;
   const mac = pfx.items[2];
-  if (mac !== undefined && password !== undefined) checkMac(mac, safes, password, effort);
-  const opened = Der.parse(safes).items.map((safe) => openSafe(safe, password ?? '', effort));
+  if (mac !== undefined && password !== undefined) checkMac(mac, safes, password, budget);
+  const opened = Der.parse(safes).items.map((safe) => openSafe(safe, password ?? '', budget));
   const bags = opened.flatMap((items) => items ?? []).map(bagOf);
-  const store = storeOf(bags, effort);
+  const store = storeOf(bags, budget);
   if (!opened.includes(undefined)) return store;
   if (password !== undefined) throw wrongPassword();
   if (store.trusted.length > 0) return store;
   throw new StoreError('password', 'has its certificates encrypted, and no password is given');
 }
 
-function checkMac(mac: Der, safes: Buffer, password: string, effort: Effort): void {
+function checkMac(mac: Der, safes: Buffer, password: string, budget: IterationBudget): void {
   const [algorithm, expected] = [mac.at(0).at(0), mac.at(0).at(1).octets];
   const fits = (digest: string, key: Buffer): boolean => {
     const actual = createHmac(digest, key).update(safes).digest();
     return actual.length === expected.length && timingSafeEqual(actual, expected);
   };
   if (algorithm.at(0).oid === PKCS12_OID.pbmac1) {
-    if (fits(hmacDigest(algorithm.at(1).at(1)), pbkdf2Key(algorithm.at(1).at(0), password, effort))) return;
+    if (fits(hmacDigest(algorithm.at(1).at(1)), pbkdf2Key(algorithm.at(1).at(0), password, budget))) return;
     throw wrongPassword();
   }
   const digest = algorithmOf(DIGESTS, algorithm.at(0).oid);
   for (const secret of pkcs12Secrets(password)) {
-    const iterations = effort.spend(mac.items[2]?.count ?? 1);
+    const iterations = budget.spend(mac.items[2]?.count ?? 1);
     if (fits(digest, pkcs12Derive({ digest, secret, salt: mac.at(1).octets, iterations }, 'mac'))) return;
   }
   throw wrongPassword();
 }
 
-function openSafe(safe: Der, password: string, effort: Effort): Der[] | undefined {
+function openSafe(safe: Der, password: string, budget: IterationBudget): Der[] | undefined {
   const [type, content] = [safe.at(0).oid, safe.at(1).at(0)];
   if (type === PKCS12_OID.data) return Der.parse(content.octets).items;
   if (type !== PKCS12_OID.encryptedData) throw new MalformedError('a part is not protected by a password');
   const info = content.at(1);
-  return decrypt(info.at(1), info.at(2).octets, password, effort, (plain) => Der.parse(plain).items);
+  return decrypt(info.at(1), info.at(2).octets, password, budget, (plain) => Der.parse(plain).items);
 }
 
 function bagOf(bag: Der): Bag {
   const attributes = new Map(bag.items[2]?.items.map((item) => [item.at(0).oid, item.at(1)]));
   const name = attributes.get(PKCS12_OID.friendlyName)?.at(0).octets;
-  if (name !== undefined && name.length % 2 !== 0) throw new MalformedError('an alias is cut short');
+  if (name !== undefined && name.length % 2 !== 0) throw new MalformedError('an alias is truncated');
   return {
     type: bag.at(0).oid,
     value: bag.at(1).at(0),
@@ -113,7 +113,7 @@ function bagOf(bag: Der): Bag {
   };
 }
 
-function storeOf(bags: readonly Bag[], effort: Effort): Store {
+function storeOf(bags: readonly Bag[], budget: IterationBudget): Store {
   const certificates = bags
     .filter((bag) => bag.type === PKCS12_OID.certificateBag && bag.value.at(0).oid === PKCS12_OID.x509)
     .map((bag) => ({ certificate: certificateOf(bag.value.at(1).at(0).octets), ...bag }));
@@ -124,17 +124,18 @@ function storeOf(bags: readonly Bag[], effort: Effort): Store {
     if (own === undefined) return [];
     const { bytes } = bag.value;
     const open = (password: string) =>
-      bag.type === PKCS12_OID.keyBag ? privateKeyOf(bytes) : decryptKey(bytes, password, effort);
+      bag.type === PKCS12_OID.keyBag ? privateKeyOf(bytes) : decryptKey(bytes, password, budget);
     return [{ alias: bag.alias ?? String(index + 1), chain: chainOf(own.certificate, certificates), open }];
   });
   const marked = certificates.filter((bag) => bag.isTrusted);
-  // Java finds nothing in what `openssl pkcs12 -nokeys` writes, for want of its mark. Such a file has no other purpose.
+  // Java finds nothing in the output of `openssl pkcs12 -nokeys`, which lacks its trust attribute. Such a
+  // file can only be a trust store.
   const trusted = marked.length === 0 && keyBags.length === 0 ? certificates : marked;
   return { keys, trusted: trusted.map((bag) => bag.certificate) };
 }
 
 function certificateFor(key: Bag, certificates: readonly CertificateBag[]): CertificateBag | undefined {
-  // keytool's ids are times, so two keys may have the same.
+  // keytool's key ids are timestamps, so two keys may share one.
   const byId = certificates.filter((bag) => bag.keyId !== undefined && bag.keyId === key.keyId);
   const hasAlias = (bag: Bag): boolean => bag.alias !== undefined && bag.alias === key.alias;
   return byId.find(hasAlias) ?? byId[0] ?? certificates.find(hasAlias);

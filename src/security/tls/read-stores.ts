@@ -1,4 +1,4 @@
-/** From the bytes of stores to what TLS takes. Throws {@link StoreError} alone. To be imported late. */
+/** Converts store bytes to TLS keys and certificates. Throws only {@link StoreError}. Import lazily. */
 import type { KeyObject } from 'node:crypto';
 import { MalformedError } from '../../base/malformed-error.ts';
 import type { TlsIdentity } from '../../env/tls.ts';
@@ -13,33 +13,33 @@ import { type KeyEntry, pemOfKey, type Store, StoreError } from './store.ts';
 const JKS_MAGIC = 'feedfeed';
 const JCEKS_MAGIC = 'cececece';
 
-function guarded<T>(read: () => T): T {
+function withStoreErrors<T>(read: () => T): T {
   try {
     return read();
   } catch (error) {
     if (!(error instanceof MalformedError)) throw error;
-    throw new StoreError('content', `is damaged (${error.message}): copy or write it anew`);
+    throw new StoreError('content', `is damaged (${error.message}): copy it again or recreate it`);
   }
 }
 
 const isBinary = (bytes: Buffer): boolean =>
   bytes.toString('hex', 0, 4) === JKS_MAGIC || (bytes[0] === TAG.sequence && (bytes[1] ?? 0) >= 0x80);
 
-/** Java opens each of the two formats under the name of the other. */
+/** Detects the format, because Java opens JKS and PKCS12 under either type name. */
 function readStore(bytes: Buffer, password: string | undefined): Store {
   const magic = bytes.toString('hex', 0, 4);
   if (magic === JKS_MAGIC) return readJks(bytes, password);
   if (magic === JCEKS_MAGIC) {
     throw new StoreError(
       'content',
-      'is JCEKS, which is not supported: convert it to PKCS12 by keytool -importkeystore',
+      'is JCEKS, which is not supported: convert it to PKCS12 with keytool -importkeystore',
     );
   }
   if (bytes[0] === TAG.sequence) return readPkcs12(bytes, password);
   if (textOfFile(bytes).includes('---BEGIN')) throw new StoreError('type', 'is PEM');
   throw new StoreError(
     'content',
-    'is neither JKS nor PKCS12: name a store as keytool or openssl pkcs12 writes it',
+    'is neither JKS nor PKCS12: use a store created by keytool or openssl pkcs12',
   );
 }
 
@@ -66,7 +66,7 @@ export function readKeyStore(
     side,
   }: { password: string; keyPassword?: string | undefined; manager: KeyManager; side?: TlsSide },
 ): TlsIdentity | undefined {
-  return guarded(() => {
+  return withStoreErrors(() => {
     const { keys } = readStore(bytes, password);
     if (keys.length === 0 && side === 'client') return undefined;
     const entry = chooseKey(keys, manager);
@@ -78,29 +78,32 @@ export function readKeyStore(
   });
 }
 
-/** With `trustsOwn` the certificates of keys count too, but not their issuers: so it is in Kafka, and not in ZooKeeper. */
+/**
+ * With `trustsOwn`, the certificates of key entries are also trusted, but not their issuers. Kafka does this;
+ * ZooKeeper does not.
+ */
 export function readTrustStore(
   bytes: Buffer,
   { password, trustsOwn }: { password?: string | undefined; trustsOwn: boolean },
 ): string[] {
-  return guarded(() => {
+  return withStoreErrors(() => {
     const { keys, trusted } = readStore(bytes, password);
     const all = [...trusted, ...(trustsOwn ? keys.map((key) => key.chain[0]) : [])];
-    // None would mean those of the system.
+    // An empty list would mean the system's CAs.
     if (all.length > 0) return all.map(String);
-    throw new StoreError('content', 'has no trusted certificate: add one by keytool -importcert');
+    throw new StoreError('content', 'has no trusted certificate: add one with keytool -importcert');
   });
 }
 
-/** The private key, not encrypted. */
+/** Returns the decrypted key. */
 export function readPemKey(pem: Buffer | string, password: string | undefined): KeyObject {
-  return guarded(() => pemKey(textOf(pem), password));
+  return withStoreErrors(() => pemKey(textOf(pem), password));
 }
 
 export function readPemIdentity(key: KeyObject, chain: Buffer | string): TlsIdentity {
-  return guarded(() => identityOf(key, pemCertificates(textOf(chain))));
+  return withStoreErrors(() => identityOf(key, pemCertificates(textOf(chain))));
 }
 
 export function readPemCertificates(pem: Buffer | string): string[] {
-  return guarded(() => pemCertificates(textOf(pem)).map(String));
+  return withStoreErrors(() => pemCertificates(textOf(pem)).map(String));
 }

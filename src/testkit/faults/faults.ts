@@ -2,8 +2,9 @@ import { inspect } from 'node:util';
 import { type Duration, millisecondsOf } from '../../base/duration.ts';
 import { ErrorCode as KafkaError } from '../../wire/kafka/errors.ts';
 import { ErrorCode as ZooKeeperError } from '../../wire/zookeeper/errors.ts';
-import { refuseUnknown, wholeNumber } from '../checks.ts';
-import type { BrokerInsides } from '../requests/broker-insides.ts';
+import { refuseUnknown, wholeNumber } from '../common/checks.ts';
+import type { FaultHost } from '../common/fault-host.ts';
+import type { BrokerInternals } from '../requests/broker-internals.ts';
 import { checkChoice, checkTexts, listOf } from '../requests/choices.ts';
 import {
   apiNamed,
@@ -14,8 +15,7 @@ import {
   rolesIn,
 } from '../requests/request-filter.ts';
 import type { Fault } from './fault.ts';
-import type { CommonEffect, FaultBook, KafkaEffect, Machine, Share, When } from './fault-book.ts';
-import type { FaultHost } from './fault-host.ts';
+import type { CommonEffect, FaultRegistry, KafkaEffect, Machine, Share, When } from './fault-registry.ts';
 import { isAboutSession } from './fetch-sessions.ts';
 import { expireMembers, type MemberChoice } from './group-expiry.ts';
 import { canStrike } from './kafka-effects.ts';
@@ -23,60 +23,68 @@ import type { ZooKeeperFaults } from './zookeeper-faults.ts';
 import { checkOperationFilter, type OperationFilter } from './zookeeper-filter.ts';
 
 export interface Timing {
-  /** Before the server has carried out the request, or after. Default 'before'. */
+  /** Whether the fault applies before or after the server handles the request. Default 'before'. */
   readonly when?: When;
 }
 
-/** What can happen to requests of either protocol. Each goes on until it is lifted, unless it says otherwise. */
+/** Faults for Kafka and ZooKeeper requests. Unless noted otherwise, each stays active until it is lifted. */
 export interface Effects<ErrorName extends string> {
   error(name: ErrorName, options?: Timing): Fault;
-  /** Holds back the request, or its answer, and with it all that follows on the connection. */
+  /** Delays the request or its response, and all later traffic on the connection. */
   delay(duration: Duration, options?: Timing): Fault;
-  /** Closes the connection in the place of an answer. */
+  /** Closes the connection instead of responding. */
   disconnect(options?: Timing): Fault;
-  /** Carried out, and never answered. */
+  /** Handles the request but drops the response. */
+  dropResponse(): Fault;
+  /** @deprecated Use `dropResponse`. */
   loseAnswer(): Fault;
-  /** Neither carried out nor answered; nor is anything that follows on the connection. */
+  /** Drops the request and all later requests on the connection. */
   blackHole(): Fault;
-  /** Ends the session of the sender, a member of a group or a client of ZooKeeper, before it is served. Once by default. */
+  /**
+   * Expires the session of the sending group member or ZooKeeper client before the request is handled.
+   * Triggers once by default.
+   */
   expireSession(): Fault;
 }
 
 export interface KafkaEffects extends Effects<Exclude<keyof typeof KafkaError, 'NONE'>> {
-  /** The answer names this throttle time, and the connection is not read from for so long. */
+  /** Sets this throttle time in the response and mutes the connection for that long. */
   throttle(duration: Duration): Fault;
-  /** Has other replicas lead the chosen partitions, and then serves the request. Once by default. */
+  /**
+   * Moves leadership of the selected partitions to other replicas, then handles the request. Triggers once by
+   * default.
+   */
   moveLeader(): Fault;
-  /** Kills the broker that is asked, which does not answer. Once by default. */
+  /** Kills the receiving broker, which sends no response. Triggers once by default. */
   killBroker(options?: Timing): Fault;
-  /** From this request on the disk of the broker that is asked is full, until the fault is lifted. */
+  /** Fills the receiving broker's disk, from this request until the fault is lifted. */
   diskFull(): Fault;
 }
 
 export type ZooKeeperEffects = Effects<Exclude<keyof typeof ZooKeeperError, 'OK'>>;
 
-/** Members of a group, a broker, or a client of ZooKeeper: anything that has a `sessionId`. */
+/** Group members, a broker, or a ZooKeeper client (any object with a `sessionId`). */
 export type SessionOwner = MemberChoice | { readonly broker: number } | { readonly sessionId: bigint };
 
 const MAX_INT32 = 0x7fff_ffff;
 const SHARE_OPTIONS = ['share', 'seed'];
 
-/** Makes a cluster misbehave: docs/testkit-faults.md. */
+/** Injects faults into a cluster. See docs/testing/fault-injection.md. */
 export class Faults {
   readonly #host: FaultHost;
-  readonly #book: FaultBook;
-  readonly #brokers: BrokerInsides;
+  readonly #registry: FaultRegistry;
+  readonly #brokers: BrokerInternals;
   readonly #zookeeper: ZooKeeperFaults;
 
   /** @internal */
-  constructor(host: FaultHost, book: FaultBook, brokers: BrokerInsides, zookeeper: ZooKeeperFaults) {
+  constructor(host: FaultHost, book: FaultRegistry, brokers: BrokerInternals, zookeeper: ZooKeeperFaults) {
     this.#host = host;
-    this.#book = book;
+    this.#registry = book;
     this.#brokers = brokers;
     this.#zookeeper = zookeeper;
   }
 
-  /** Chooses requests to brokers; nothing happens until an effect is called. */
+  /** Selects Kafka requests. Call an effect on the result to inject the fault. */
   on(choice: RequestFilter & Share = {}): KafkaEffects {
     refuseUnknown('faults.on', choice, [...Object.keys(FILTER_OPTIONS), ...SHARE_OPTIONS]);
     checkFilter(choice, this.#host.brokerIds);
@@ -87,9 +95,9 @@ export class Faults {
       if (effect.kind === 'moveLeader' && this.#host.brokerIds.length === 1)
         throw new TypeError('moveLeader needs a second replica: start the cluster with brokers: 2 or more');
       if (isAboutSession(effect) && rolesIn(filter).length > 0)
-        throw new TypeError('this error is about a whole fetch session: choose it by clientId or broker');
+        throw new TypeError('this error applies to a whole fetch session: filter by clientId or broker');
       const unfit = listOf(filter.api, 'api').find((name) => !canStrike(effect, apiNamed(name)));
-      if (unfit === undefined) return this.#book.addKafka(filter, effect);
+      if (unfit === undefined) return this.#registry.addKafka(filter, effect);
       if (effect.kind === 'error') throw new TypeError(`only a Fetch has a fetch session: ${unfit} has none`);
       const needed =
         effect.kind === 'moveLeader' ? 'partitions, such as Produce' : 'a member, such as Heartbeat';
@@ -105,7 +113,7 @@ export class Faults {
     };
   }
 
-  /** Chooses operations of ZooKeeper's clients; nothing happens until an effect is called. */
+  /** Selects ZooKeeper operations. Call an effect on the result to inject the fault. */
   onZooKeeper(choice: OperationFilter & Share = {}): ZooKeeperEffects {
     const names = ['operation', 'path', 'sessionId', 'server', 'broker', 'where', ...SHARE_OPTIONS];
     refuseUnknown('faults.onZooKeeper', choice, names);
@@ -116,24 +124,24 @@ export class Faults {
       const needsSession = effect.kind === 'error' || effect.kind === 'expireSession';
       if (needsSession && listOf(filter.operation, 'operation').includes('connect')) {
         throw new TypeError(
-          `${effect.kind} needs a session, which connect has not yet: delay it, or disconnect`,
+          `${effect.kind} needs a session, which does not exist yet during connect: use delay or disconnect`,
         );
       }
-      return this.#book.addZooKeeper(filter, effect);
+      return this.#registry.addZooKeeper(filter, effect);
     });
   }
 
-  /** Every write to the disk of this server fails with ENOSPC, and counts as a hit. */
+  /** Fails every disk write of this server with ENOSPC. Each failed write counts as a hit. */
   diskFull(machine: Machine): Fault {
     refuseUnknown('faults.diskFull', machine, ['broker', 'zookeeper']);
     if (Object.keys(machine).length !== 1)
       throw new TypeError('diskFull takes { broker: 1 } or { zookeeper: 1 }');
     if ('broker' in machine) checkChoice('broker', machine.broker, this.#host.brokerIds);
-    else checkChoice('server of ZooKeeper', machine.zookeeper, this.#host.zookeeperIds);
-    return this.#book.addFullDisk({ ...machine });
+    else checkChoice('ZooKeeper server', machine.zookeeper, this.#host.zookeeperIds);
+    return this.#registry.addFullDisk({ ...machine });
   }
 
-  /** Ends sessions now, as if they had timed out; their owners learn of it as they would then. Rejects where there is none. */
+  /** Expires sessions immediately, as if they had timed out. Rejects if no session matches. */
   async expireSession(owner: SessionOwner): Promise<void> {
     const isObject = typeof owner === 'object' && owner !== null;
     if (isObject && 'sessionId' in owner && typeof owner.sessionId === 'bigint') {
@@ -149,13 +157,13 @@ export class Faults {
       await expireMembers(this.#brokers, owner);
     } else {
       throw new TypeError(
-        "expireSession takes { group: 'name' }, { broker: 1 }, a client of ZooKeeper or { sessionId: 1n }",
+        "expireSession takes { group: 'name' }, { broker: 1 }, a ZooKeeper client or { sessionId: 1n }",
       );
     }
   }
 
   liftAll(): void {
-    this.#book.liftAll('go on');
+    this.#registry.liftAll('go on');
   }
 }
 
@@ -172,7 +180,8 @@ function commonEffects<Name extends string>(
     delay: (duration, options) =>
       add({ kind: 'delay', ms: millisecondsOf(duration, 'delay'), when: whenOf('delay', options) }),
     disconnect: (options) => add({ kind: 'disconnect', when: whenOf('disconnect', options) }),
-    loseAnswer: () => add({ kind: 'loseAnswer' }),
+    dropResponse: () => add({ kind: 'dropResponse' }),
+    loseAnswer: () => add({ kind: 'dropResponse' }),
     blackHole: () => add({ kind: 'blackHole' }),
     expireSession: () => add({ kind: 'expireSession' }),
   };
@@ -188,5 +197,5 @@ function whenOf(effect: string, options: Timing = {}): When {
 function checkShare({ share = 1, seed = 0 }: Share): void {
   wholeNumber('seed', seed, 0, Number.MAX_SAFE_INTEGER);
   if (typeof share === 'number' && share >= 0 && share <= 1) return;
-  throw new TypeError(`share is a number from 0 to 1, not ${inspect(share)}`);
+  throw new TypeError(`share must be a number from 0 to 1, not ${inspect(share)}`);
 }

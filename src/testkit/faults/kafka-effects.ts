@@ -1,68 +1,82 @@
 import type { Env } from '../../env/env.ts';
-import { type Answer, closeConnection, noResponse, type RequestContext } from '../../kafka/api/handler.ts';
+import {
+  closeConnection,
+  type HandlerReturn,
+  noResponse,
+  type RequestContext,
+} from '../../kafka/api/common/handler.ts';
 import { type Api, ApiKey } from '../../wire/kafka/apis.ts';
-import type { BrokerInsides } from '../requests/broker-insides.ts';
+import type { FaultHost } from '../common/fault-host.ts';
+import type { BrokerInternals } from '../requests/broker-internals.ts';
 import type { RequestFilter } from '../requests/request-filter.ts';
-import { type Asked, hasField, rolesOfApi, type Struct, type Subject } from '../requests/subjects.ts';
-import { ErrorAnswer } from './error-answer.ts';
-import type { FaultBook, KafkaEffect, KafkaRule, When } from './fault-book.ts';
-import type { FaultHost } from './fault-host.ts';
+import {
+  type DecodedRequest,
+  hasField,
+  rolesOfApi,
+  type Struct,
+  type Subject,
+} from '../requests/subjects.ts';
+import { ErrorResponse } from './error-response.ts';
+import type { FaultRegistry, KafkaEffect, KafkaRule, When } from './fault-registry.ts';
 import { forgettingOthers, isAboutSession, isWithinSession } from './fetch-sessions.ts';
 import { expireMembers } from './group-expiry.ts';
 
-/** What faults remember of a connection. */
-export interface Line {
-  /** A request has been dropped: nothing that was sent after it may be carried out. */
+/** Per-connection fault state. */
+export interface ConnectionState {
+  /** A request was dropped, so no later request may be handled. */
   isCut: boolean;
-  /** Resolves when no Produce is held back any more. */
+  /** Resolves when no Produce request is held any longer. */
   ahead: Promise<void> | undefined;
 }
 
-/** A request on its way through the faults. */
-export interface Passage {
+/** The context of a request that passes through the faults. */
+export interface FaultContext {
   readonly host: FaultHost;
-  readonly book: FaultBook;
-  readonly brokers: BrokerInsides;
-  /** Of the broker. */
+  readonly book: FaultRegistry;
+  readonly brokers: BrokerInternals;
+  /** The broker's environment. */
   readonly env: Env;
   readonly broker: number;
   readonly context: RequestContext;
-  readonly line: Line;
+  readonly line: ConnectionState;
 }
 
-interface Hit extends Passage {
+interface Hit extends FaultContext {
   readonly rule: KafkaRule;
-  readonly asked: Asked;
+  readonly asked: DecodedRequest;
   readonly chosen: readonly Subject[];
-  /** The other faults, and then the broker. */
-  next(rest?: Struct): Answer<unknown>;
+  /** Passes the request to the remaining faults and then to the broker. */
+  next(rest?: Struct): HandlerReturn<unknown>;
 }
 
-/** Leaders are moved of partitions and sessions ended of members, which not every API names. */
+/**
+ * Whether an effect applies to an API. Moving a leader needs partitions, and expiring a session needs a
+ * member.
+ */
 export function canStrike(effect: KafkaEffect, api: Api): boolean {
   if (isAboutSession(effect)) return api.key === ApiKey.Fetch;
   if (effect.kind === 'moveLeader') return rolesOfApi(api).has('partition');
   if (effect.kind !== 'expireSession') return true;
   const { fields } = api.request;
-  // Who joins has no session yet.
+  // A joining member has no session yet.
   return 'groupId' in fields && 'memberId' in fields && api.key !== ApiKey.JoinGroup;
 }
 
-/** Of an API that it can strike: a request on which it would have no effect must not use a fault up. */
+/** Whether an applicable fault would affect this request. If not, the request must not count as a hit. */
 export function hasEffectOn(
   { effect, filter }: KafkaRule,
-  asked: Asked,
+  asked: DecodedRequest,
   chosen: readonly Subject[],
 ): boolean {
   const { request } = asked;
   if (isAboutSession(effect)) return isWithinSession(request);
-  if (effect.kind === 'error') return new ErrorAnswer(asked, filter, effect.code).hasPlace;
+  if (effect.kind === 'error') return new ErrorResponse(asked, filter, effect.code).hasPlace;
   if (effect.kind === 'moveLeader') return chosen.some(({ partition }) => partition !== undefined);
   if (effect.kind !== 'expireSession') return true;
   return request.memberEpoch !== 0 && Boolean(request.memberId) && Boolean(request.groupId);
 }
 
-export function strike(hit: Hit): Answer<unknown> {
+export function strike(hit: Hit): HandlerReturn<unknown> {
   const { rule, next, host, broker } = hit;
   const { effect, fault } = rule;
   switch (effect.kind) {
@@ -78,15 +92,15 @@ export function strike(hit: Hit): Answer<unknown> {
     case 'blackHole':
       hit.line.isCut = true;
       return swallowed(hit);
-    case 'loseAnswer':
+    case 'dropResponse':
       return then(next(), (answer) => (answer === noResponse ? completed(hit, answer) : swallowed(hit)));
     case 'killBroker': {
-      // An answer may take until the fault is over, and the broker of this id be that of the next test.
+      // The response may arrive after the fault is lifted, when this broker id may belong to the next test.
       const kill = (answer: unknown) =>
         effect.when === 'after' && fault.isLifted
           ? completed(hit, answer)
           : afterEvent(hit, host.killBroker(broker), () => cut(hit));
-      // No broker dies in the middle of a turn.
+      // Deferred, so that the broker is not killed in the middle of a turn.
       return then(effect.when === 'before' ? Promise.resolve() : Promise.resolve(next()), kill);
     }
     case 'moveLeader':
@@ -107,11 +121,14 @@ export function strike(hit: Hit): Answer<unknown> {
   }
 }
 
-function then(answer: Answer<unknown>, next: (answer: unknown) => Answer<unknown>): Answer<unknown> {
+function then(
+  answer: HandlerReturn<unknown>,
+  next: (answer: unknown) => HandlerReturn<unknown>,
+): HandlerReturn<unknown> {
   return answer instanceof Promise ? answer.then(next) : next(answer);
 }
 
-function completed({ rule }: Hit, answer: Answer<unknown>): Answer<unknown> {
+function completed({ rule }: Hit, answer: HandlerReturn<unknown>): HandlerReturn<unknown> {
   return then(answer, (result) => {
     rule.fault.complete();
     return result;
@@ -123,11 +140,11 @@ function cut({ line }: Hit): typeof closeConnection {
   return closeConnection;
 }
 
-/** A request goes on though its fault has failed: the test learns of that from `hit` and from the log. */
+/** The request continues even if the fault fails. The failure is reported through `hit` and the log. */
 async function afterEvent(
   { rule }: Hit,
   event: Promise<unknown>,
-  next: () => Answer<unknown>,
+  next: () => HandlerReturn<unknown>,
 ): Promise<unknown> {
   await event.then(
     () => rule.fault.complete(),
@@ -142,47 +159,47 @@ async function moveLeaders({ host, chosen }: Hit): Promise<void> {
   }
 }
 
-function withError(hit: Hit, code: number, when: When): Answer<unknown> {
+function withError(hit: Hit, code: number, when: When): HandlerReturn<unknown> {
   return respondWithError(hit.asked, { filter: hit.rule.filter, code, when }, hit.next, () => cut(hit));
 }
 
 /** Responds with an error for the part of a request that the filter selects. `next` serves the rest. */
 export function respondWithError(
-  asked: Asked,
+  asked: DecodedRequest,
   { filter, code, when }: { readonly filter: RequestFilter; readonly code: number; readonly when: When },
-  next: (request: Struct) => Answer<unknown>,
+  next: (request: Struct) => HandlerReturn<unknown>,
   disconnect: () => typeof closeConnection,
-): Answer<unknown> {
+): HandlerReturn<unknown> {
   const { api, request } = asked;
-  const error = new ErrorAnswer(asked, filter, code);
+  const error = new ErrorResponse(asked, filter, code);
   const answer = (served: unknown): unknown => {
-    // Who wants no answers learns of errors by losing the connection.
+    // With acks=0, errors are signaled by closing the connection.
     if (api.key === ApiKey.Produce && request.acks === 0) return disconnect();
-    return typeof served === 'symbol' ? served : error.answer(served as Struct | undefined);
+    return typeof served === 'symbol' ? served : error.response(served as Struct | undefined);
   };
   const isFetch = api.key === ApiKey.Fetch || api.key === ApiKey.ShareFetch;
-  // A fetch that has an error to tell does not wait for records.
+  // A fetch that returns an error does not wait for records.
   const promptly = (fetch: Struct): Struct => (isFetch ? { ...fetch, maxWaitMs: 0 } : fetch);
   if (when === 'after') return then(next(promptly(request)), answer);
   const isShared = api.key === ApiKey.ShareFetch || api.key === ApiKey.ShareAcknowledge;
-  // The epoch of a share session goes on with every request that is answered by partition.
+  // The share session epoch must advance with every request that gets per-partition results.
   const rest = error.rest() ?? (isShared && !error.isOfWhole ? { ...request, topics: [] } : undefined);
   if (rest === undefined) return answer(undefined);
   return then(next(promptly(api.key === ApiKey.ShareFetch ? forgettingOthers(request, rest) : rest)), answer);
 }
 
-/** As quotas do it (KIP-219): the answer leaves at once, and the next request waits. */
+/** Throttles like a quota (KIP-219): the response is sent at once and the next request waits. */
 function throttled(
   { asked, context: { connection }, env, next }: Hit,
   throttleTimeMs: number,
-): Answer<unknown> {
+): HandlerReturn<unknown> {
   const mute = (): void => {
     connection.mutedUntilMs = Math.max(
       connection.mutedUntilMs ?? 0,
       env.clock.monotonicMs() + throttleTimeMs,
     );
   };
-  // A producer's next requests are taken up before this one is answered.
+  // Mute now, because later Produce requests are processed before this one completes.
   if (asked.api.key === ApiKey.Produce) mute();
   return then(next(), (answer) => {
     if (asked.api.key !== ApiKey.Produce) mute();
@@ -191,8 +208,8 @@ function throttled(
   });
 }
 
-/** What is delayed is carried out though its client has given up meanwhile, as on a slow network. */
-async function delayed(hit: Hit, ms: number, next: () => Answer<unknown>): Promise<unknown> {
+/** A delayed request is handled even if its client has timed out, as on a slow network. */
+async function delayed(hit: Hit, ms: number, next: () => HandlerReturn<unknown>): Promise<unknown> {
   const { fault } = hit.rule;
   const ending = await new Promise((resolve) => {
     const timer = hit.env.timers.after(ms, () => {
@@ -208,7 +225,7 @@ async function delayed(hit: Hit, ms: number, next: () => Answer<unknown>): Promi
   return ending === 'go on' && hit.host.isRunning({ role: 'broker', id: hit.broker }) ? next() : cut(hit);
 }
 
-/** Never answered: answers leave in order, so no later one of the connection is either. */
+/** Never responds. Responses are sent in order, so this also blocks all later ones on the connection. */
 function swallowed({ rule: { fault }, context: { connection } }: Hit): Promise<typeof closeConnection> {
   return new Promise((resolve) => {
     const forget = fault.hold(() => resolve(closeConnection));

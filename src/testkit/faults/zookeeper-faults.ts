@@ -1,36 +1,39 @@
 import type { Env } from '../../env/env.ts';
 import type { Connection, ConnectionHandler, Net } from '../../env/net.ts';
-import { type FaultBook, strikes } from './fault-book.ts';
-import type { FaultHost } from './fault-host.ts';
+import type { FaultHost } from '../common/fault-host.ts';
+import { type FaultRegistry, strikes } from './fault-registry.ts';
 import { overriding } from './overriding.ts';
 import { fitsOperation } from './zookeeper-filter.ts';
-import { type Maker, ZooKeeperTap } from './zookeeper-tap.ts';
+import { type Initiator, ZooKeeperTap } from './zookeeper-tap.ts';
 
-/** The connections to the servers of ZooKeeper, each of which goes through the faults. */
+/** Passes all connections to the ZooKeeper servers through the faults. */
 export class ZooKeeperFaults {
   readonly #host: FaultHost;
-  readonly #book: FaultBook;
+  readonly #registry: FaultRegistry;
   readonly #taps = new Set<ZooKeeperTap>();
-  /** Who has made a connection, unless a client: ZooKeeper's protocol has no client ids. */
-  readonly #makers = new Map<string, Maker>();
+  /**
+   * Records which broker or test kit client opened a connection, because the ZooKeeper protocol has no client
+   * ids.
+   */
+  readonly #initiators = new Map<string, Initiator>();
 
-  constructor(host: FaultHost, book: FaultBook) {
+  constructor(host: FaultHost, book: FaultRegistry) {
     this.#host = host;
-    this.#book = book;
+    this.#registry = book;
   }
 
-  netOf(maker: Maker, net: Net): Net {
+  netOf(maker: Initiator, net: Net): Net {
     return overriding(net, {
       connect: async (options) => {
         const connection = await net.connect(options);
         const key = keyOf(connection.localHost, connection.localPort, connection.remotePort);
-        this.#makers.set(key, maker);
-        // The port may be a client's next.
+        this.#initiators.set(key, maker);
+        // Forget the entry on close, because a client may reuse the port.
         const start = (handler: ConnectionHandler): void =>
           connection.start(
             overriding(handler, {
               close: (error) => {
-                if (this.#makers.get(key) === maker) this.#makers.delete(key);
+                if (this.#initiators.get(key) === maker) this.#initiators.delete(key);
                 handler.close(error);
               },
             }),
@@ -41,18 +44,18 @@ export class ZooKeeperFaults {
   }
 
   netOfServer(server: number, env: Env): Net {
-    // A server that was killed has not said goodbye to any.
+    // A killed server never closed its connections.
     for (const tap of this.#taps) if (tap.server === server) tap.gone();
     const tapped = (connection: Connection): Connection => {
       const key = keyOf(connection.remoteHost, connection.remotePort, connection.localPort);
       const tap: ZooKeeperTap = new ZooKeeperTap(connection, server, {
         timers: env.timers,
         makerOf: () => {
-          const maker = this.#makers.get(key);
-          this.#makers.delete(key);
+          const maker = this.#initiators.get(key);
+          this.#initiators.delete(key);
           return maker;
         },
-        rules: () => this.#book.zookeeper,
+        rules: () => this.#registry.zookeeper,
         strikes: (rule, seen) =>
           rule.fault.isActive &&
           fitsOperation(rule.filter, seen, rule.effect.kind === 'blackHole') &&
@@ -68,13 +71,13 @@ export class ZooKeeperFaults {
     });
   }
 
-  /** All servers and clients are gone, without a word. */
+  /** Forgets all connections, after the servers and clients were killed. */
   clear(): void {
-    this.#makers.clear();
+    this.#initiators.clear();
     for (const tap of this.#taps) tap.gone();
   }
 
-  /** Resolves when ZooKeeper has ended the session. Throws for one that has no connection. */
+  /** Resolves when ZooKeeper has ended the session. Throws if the session has no connection. */
   async expire(whose: { readonly broker: number } | { readonly sessionId: bigint }): Promise<void> {
     const isMeant = (tap: ZooKeeperTap) =>
       'broker' in whose ? tap.broker === whose.broker : tap.sessionId === whose.sessionId;

@@ -20,7 +20,7 @@ export const FAULT_KINDS = [
 export type FaultKind = (typeof FAULT_KINDS)[number];
 
 /** A process or a server. */
-export interface Victim {
+export interface FaultTarget {
   readonly name: string;
   readonly host: SimHost;
   readonly isUp: boolean;
@@ -31,8 +31,8 @@ export interface Victim {
 
 export type Role = 'process' | 'broker' | 'zookeeper';
 
-export interface Blow {
-  readonly victim: Victim;
+export interface FaultInstance {
+  readonly victim: FaultTarget;
   readonly paths: Paths;
   readonly lastsMs: number;
   tell(what: string): void;
@@ -40,13 +40,13 @@ export interface Blow {
 
 export interface Fault {
   readonly aimsAt: Role;
-  /** How often it is drawn beside others: users' own code is what is under test. */
+  /** Relative probability. Faults of processes weigh more, because the user's code is under test. */
   readonly weight: number;
-  /** Resolves when it is over. `lasting` does when its time is up. */
-  strike(blow: Blow, lasting: () => Promise<void>): Promise<void>;
+  /** Applies the fault and resolves when it is over. `lasting` resolves when its duration has elapsed. */
+  strike(blow: FaultInstance, lasting: () => Promise<void>): Promise<void>;
 }
 
-/** The paths between machines, of which each is open when no fault blocks it any more. */
+/** The network paths between machines. A path is open when no fault blocks it. */
 export class Paths {
   private readonly network: SimNetwork;
   private readonly blocks = new Map<string, number>();
@@ -55,7 +55,7 @@ export class Paths {
     this.network = network;
   }
 
-  /** Gives what opens them again. */
+  /** Blocks a machine's paths and returns a function that unblocks them. */
   block(name: string, ways: 'inward' | 'both'): () => void {
     const paths = this.of(name, ways);
     const count = (by: number): void => {
@@ -84,10 +84,10 @@ export class Paths {
   }
 }
 
-const LONGEST_DELAY_MS = 500;
+const MAX_DELAY_MS = 500;
 
 const kill: Fault['strike'] = async ({ victim, lastsMs, tell }, lasting) => {
-  tell(`${victim.name} is killed, and stays away for ${seconds(lastsMs)}`);
+  tell(`${victim.name} is killed, and stays down for ${seconds(lastsMs)}`);
   victim.kill();
   await lasting();
   victim.bringUp();
@@ -99,10 +99,10 @@ const stop: Fault['strike'] = ({ victim, tell }) => {
 };
 
 const pause: Fault['strike'] = async ({ victim, lastsMs, tell }, lasting) => {
-  tell(`${victim.name} stands still for ${seconds(lastsMs)}`);
+  tell(`${victim.name} is paused for ${seconds(lastsMs)}`);
   const resume = victim.host.suspend();
   await lasting();
-  tell(`${victim.name} goes on`);
+  tell(`${victim.name} resumes`);
   resume();
 };
 
@@ -110,12 +110,12 @@ const cutOff: Fault['strike'] = async ({ victim, paths, lastsMs, tell }, lasting
   tell(`${victim.name} is cut off from the network for ${seconds(lastsMs)}`);
   const open = paths.block(victim.name, 'both');
   await lasting();
-  tell(`${victim.name} is reached again`);
+  tell(`${victim.name} is reachable again`);
   open();
 };
 
 const loseAnswers: Fault['strike'] = async ({ victim, paths, lastsMs, tell }, lasting) => {
-  tell(`answers to ${victim.name} are lost for ${seconds(lastsMs)}, while its requests arrive`);
+  tell(`responses to ${victim.name} are lost for ${seconds(lastsMs)}, while its requests arrive`);
   const open = paths.block(victim.name, 'inward');
   await lasting();
   tell(`the connections of ${victim.name} break`);
@@ -124,7 +124,7 @@ const loseAnswers: Fault['strike'] = async ({ victim, paths, lastsMs, tell }, la
 };
 
 const slowNetwork: Fault['strike'] = async ({ victim, paths, lastsMs, tell }, lasting) => {
-  const delayMs = Math.min(LONGEST_DELAY_MS, lastsMs);
+  const delayMs = Math.min(MAX_DELAY_MS, lastsMs);
   tell(`packets of ${victim.name} take up to ${seconds(delayMs)}, for ${seconds(lastsMs)}`);
   paths.delay(victim.name, delayMs);
   await lasting();

@@ -1,16 +1,16 @@
 import type { Env } from '../../env/env.ts';
-import { Inspector } from '../inspector.ts';
-import { Interference } from '../interference.ts';
-import type { Layout } from '../layout.ts';
-import type { Nodes } from '../nodes.ts';
-import { TestTopic } from '../topic.ts';
-import { Waiting } from '../waiting.ts';
+import { Interference } from '../cluster/interference.ts';
+import { TestTopic } from '../cluster/topic.ts';
+import { Inspector } from '../common/inspector.ts';
+import type { Layout } from '../common/layout.ts';
+import type { Nodes } from '../common/nodes.ts';
+import { Waiting } from '../common/waiting.ts';
 import { type Stage, textOfError } from './stage.ts';
 
 /** No process can have this name. */
 const MACHINE = '(faults)';
 
-interface InjectionParts {
+interface InjectionDependencies {
   readonly sim: Stage['sim'];
   readonly story: Stage['story'];
   readonly fail: Stage['fail'];
@@ -19,8 +19,18 @@ interface InjectionParts {
   nodes(): Nodes;
 }
 
-/** The faults of `startCluster`, for one run. What they cannot do in the midst of other faults is part of its story, and no failure. */
-export function injectionOf({ sim, story, fail, layout, patienceMs, nodes }: InjectionParts): Interference {
+/**
+ * Provides the fault API of `startCluster` for one run. If other faults prevent one from being applied, that
+ * is logged and does not fail the run.
+ */
+export function injectionOf({
+  sim,
+  story,
+  fail,
+  layout,
+  patienceMs,
+  nodes,
+}: InjectionDependencies): Interference {
   const env: Env = sim.host(MACHINE).env;
   let made: Inspector | undefined;
   const inspector = (): Inspector => {
@@ -35,7 +45,7 @@ export function injectionOf({ sim, story, fail, layout, patienceMs, nodes }: Inj
     zookeeperIds: layout.zookeeperIds,
     files: env.disk,
     isRunning: (machine) => nodes().isRunning(machine),
-    // It is started again, as one that has given up.
+    // The broker is restarted, as after a crash.
     killBroker: async (id) => nodes().kill({ role: 'broker', id }),
     moveLeader: async (topic, partition) => new TestTopic(inspector, topic).moveLeader(partition),
     asKit: (work) => work(env, inspector().clientOptions),

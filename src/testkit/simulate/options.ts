@@ -1,38 +1,41 @@
 import { closestWord } from '../../base/closest-word.ts';
 import { type Duration, millisecondsOf } from '../../base/duration.ts';
-import { refuseUnknown, wholeNumber } from '../checks.ts';
+import { refuseUnknown, wholeNumber } from '../common/checks.ts';
+import { LAYOUT_OPTIONS, type Layout, type LayoutOptions, layoutOf } from '../common/layout.ts';
 import type { Faults } from '../faults/faults.ts';
-import { LAYOUT_OPTIONS, type Layout, type LayoutOptions, layoutOf } from '../layout.ts';
 import { FAULT_KINDS, FAULTS, type FaultKind } from './faults.ts';
 import type { Rule } from './rules.ts';
 import type { World } from './world.ts';
 
-/** `S` is the state that a run of the program makes, and that its rules look at. */
+/** `S` is the state that each run of the program creates and that the rules check. */
 export interface SimulateOptions<S> extends LayoutOptions {
-  /** Called for each seed: makes all state anew, spawns the processes, and gives what the rules need. */
+  /** Called for each seed. Creates fresh state, spawns the processes, and returns the state for the rules. */
   readonly program: (world: World) => S | Promise<S>;
   readonly rules?: (state: S) => Readonly<Record<string, Rule>>;
-  /** How many. Default 100. */
+  /** Number of seeds to run. Default 100. */
   readonly seeds?: number;
   /** Default 1. */
   readonly firstSeed?: number;
-  /** This one alone, whatever `seeds` says. */
+  /** Runs only this seed, and overrides `seeds`. */
   readonly seed?: number;
-  /** The kinds that may be drawn. Default: all. */
+  /** The kinds of random faults to allow. Default: all. */
   readonly faults?: readonly FaultKind[];
-  /** Called after `program`: sets faults for chosen requests, as on a test cluster. They are lifted when the others are over. */
+  /**
+   * Called after `program` to inject faults into selected requests, as on a test cluster. They are lifted
+   * when the random faults end.
+   */
   readonly inject?: (faults: Faults, state: S) => void;
-  /** For so much simulated time faults begin and records are fed. Default 10 s. */
+  /** Simulated time during which faults start and records are fed. Default 10 s. */
   readonly duration?: Duration;
-  /** So long after the last fault every `eventually` has to hold. Default 5 min. */
+  /** Time after the last fault within which every `eventually` rule must hold. Default 5 min. */
   readonly settleWithin?: Duration;
-  /** Prints the story of each seed as it happens. */
+  /** Prints each seed's events as they happen. */
   readonly verbose?: boolean;
-  /** Prints neither progress nor failure. */
+  /** Suppresses progress and failure output. */
   readonly quiet?: boolean;
 }
 
-/** The options, checked and with their defaults. */
+/** The validated options, with defaults applied. */
 export interface Plan<S> extends Required<Pick<SimulateOptions<S>, 'program' | 'rules' | 'faults'>> {
   readonly inject: SimulateOptions<S>['inject'];
   readonly layout: Layout;
@@ -60,7 +63,7 @@ const OPTIONS = [
   ],
   ...LAYOUT_OPTIONS,
 ];
-/** Sessions may be short, for each simulated second has its price. */
+/** Allows short sessions, because each simulated second costs real time. */
 const CONFIG = { 'group.min.session.timeout.ms': '1000', 'zookeeper.session.timeout.ms': '6000' };
 const ZOOKEEPER_CONFIG = {
   tickTime: '1000',
@@ -69,18 +72,19 @@ const ZOOKEEPER_CONFIG = {
   preAllocSize: '1',
 };
 const LAST_SEED = 0xffff_ffff;
-const LONGEST_MS = 24 * 60 * 60_000;
+const MAX_DURATION_MS = 24 * 60 * 60_000;
 
 export function planOf<S>(options: SimulateOptions<S>): Plan<S> {
   refuseUnknown('simulate', options, OPTIONS);
   const { program, rules = () => ({}), faults = FAULT_KINDS, inject, seed } = options;
   if (typeof program !== 'function') throw new TypeError('simulate needs program: (world) => ...');
-  if (typeof rules !== 'function') throw new TypeError('rules is a function: (state) => ({ name: rule })');
+  if (typeof rules !== 'function')
+    throw new TypeError('rules must be a function: (state) => ({ name: rule })');
   if (inject !== undefined && typeof inject !== 'function')
-    throw new TypeError('inject is a function: (faults) => ...');
+    throw new TypeError('inject must be a function: (faults) => ...');
   checkFaults(faults);
   if (options.brokers === 0 && faults.length > 0 && faults.every((kind) => FAULTS[kind].aimsAt === 'broker'))
-    throw new TypeError(`no fault would strike: ${faults.join(', ')} needs brokers, and brokers is 0`);
+    throw new TypeError(`no fault would be injected: ${faults.join(', ')} needs brokers, and brokers is 0`);
   const firstSeed = wholeNumber(
     seed === undefined ? 'firstSeed' : 'seed',
     seed ?? options.firstSeed ?? 1,
@@ -104,7 +108,7 @@ export function planOf<S>(options: SimulateOptions<S>): Plan<S> {
 
 function checkFaults(faults: readonly FaultKind[]): void {
   const all = FAULT_KINDS.join(', ');
-  if (!Array.isArray(faults)) throw new TypeError(`faults is a list of some of ${all}`);
+  if (!Array.isArray(faults)) throw new TypeError(`faults must be a list with any of ${all}`);
   for (const kind of faults) {
     if (FAULT_KINDS.includes(kind)) continue;
     const meant = closestWord(String(kind), FAULT_KINDS);
@@ -129,6 +133,6 @@ function simulatedLayout(options: LayoutOptions): Layout {
 
 function withinADay(duration: Duration, what: string): number {
   const ms = millisecondsOf(duration, what);
-  if (ms >= 1 && ms <= LONGEST_MS) return ms;
+  if (ms >= 1 && ms <= MAX_DURATION_MS) return ms;
   throw new RangeError(`${what} is ${duration}: give from 1 ms to a day`);
 }

@@ -2,14 +2,14 @@ import { type Reach, type Scrutiny, Seal } from '../../env/node/seal.ts';
 import { drawSystems } from '../../env/sim/operating-systems.ts';
 import { Simulation } from '../../env/sim/simulation.ts';
 import { isDeath } from '../../env/sim/supervised-server.ts';
-import { KIT_CLIENT_ID } from '../inspector.ts';
-import type { Interference } from '../interference.ts';
+import type { Interference } from '../cluster/interference.ts';
+import { KIT_CLIENT_ID } from '../common/inspector.ts';
 import type { Audit } from './audit.ts';
 import type { FaultKind } from './faults.ts';
 import { injectionOf } from './injection.ts';
-import { type Breakage, Judge } from './judge.ts';
 import { Nemesis } from './nemesis.ts';
 import type { Plan } from './options.ts';
+import { type Breakage, RuleChecker } from './rule-checker.ts';
 import { Servers, type Template } from './servers.ts';
 import { pass, type Stage, textOfError } from './stage.ts';
 import { Story, seconds } from './story.ts';
@@ -17,15 +17,15 @@ import { RunWorld } from './world.ts';
 
 export const STAYS_INSIDE = 'the program stays in the simulation';
 
-const LOOK_EVERY_MS = 250;
-/** For so long all has to be well before a run ends: what is on its way may still break a rule. */
+const CHECK_INTERVAL_MS = 250;
+/** All rules must hold for this long before a run ends, because in-flight work may still violate one. */
 const QUIET_MS = 2000;
 const YEAR_MS = 365 * 24 * 60 * 60_000;
 const REMEDIES: Readonly<Record<Reach, string>> = {
-  timer: 'Wait by sleep() of the process',
+  timer: 'Use sleep() of the process',
   clock: 'Use now() of the process',
   randomness: 'Use random() or uuid() of the process',
-  'I/O': 'Put an object in memory in its place, and import and read what is needed before simulate is called',
+  'I/O': 'Replace it with an in-memory object, and import modules and read files before calling simulate',
 };
 
 export interface Outcome {
@@ -34,7 +34,7 @@ export interface Outcome {
   readonly faults: readonly FaultKind[];
   readonly events: number;
   readonly simulatedMs: number;
-  /** Equal for equal sequences of events. */
+  /** Hash of the event sequence. */
   readonly digest: number;
 }
 
@@ -45,7 +45,10 @@ export interface RunOptions {
   readonly echo?: ((line: string) => void) | undefined;
 }
 
-/** One seed: the servers start, the program runs under faults, and then in peace until all has come true. */
+/**
+ * Runs one seed: starts the servers, runs the program under faults, then continues without faults until all
+ * rules hold.
+ */
 export class Run<S> {
   private readonly plan: Plan<S>;
   private readonly audit: Audit;
@@ -56,7 +59,7 @@ export class Run<S> {
   private readonly stage: Stage;
   private readonly world: RunWorld;
   private readonly nemesis: Nemesis;
-  private judge: Judge | undefined;
+  private judge: RuleChecker | undefined;
   private breakage: Breakage | undefined;
   private ending: readonly string[] = [];
   private isOver = false;
@@ -85,7 +88,7 @@ export class Run<S> {
           this.fail({ rule: 'every rejection is handled', detail: textOfError(cause), cause });
       },
     });
-    // Only who asks for it pays for it.
+    // Request interception is set up only if `inject` is given.
     this.injection =
       plan.inject &&
       injectionOf({
@@ -122,9 +125,9 @@ export class Run<S> {
     const crash = (cause: unknown): void => {
       this.fail({ rule: 'no mistake in the program', detail: textOfError(cause), cause });
     };
-    // From an event, so that it begins behind the seal.
+    // Start from a simulation event, so that the program runs inside the seal.
     sim.schedule(0, 'begin', () => void this.play().catch(crash));
-    await sim.runUntil(() => this.look(), { withinMs: YEAR_MS }).catch(crash);
+    await sim.runUntil(() => this.check(), { withinMs: YEAR_MS }).catch(crash);
     await this.seal.opened();
     if (this.judge !== undefined) this.audit.end(this.judge.evidence);
     return {
@@ -138,15 +141,15 @@ export class Run<S> {
   }
 
   private fail(breakage: Breakage): void {
-    // Whatever else went wrong may have come of that.
+    // Leaving the simulation takes precedence, because it may have caused any other failure.
     const outweighs = breakage.rule === STAYS_INSIDE && this.breakage?.rule !== STAYS_INSIDE;
     if (this.breakage !== undefined && !outweighs) return;
     this.breakage = breakage;
     this.ending = this.stage.story.ending();
   }
 
-  /** Between events. True when the run is over. */
-  private look(): boolean {
+  /** Called between events. Returns true when the run is over. */
+  private check(): boolean {
     const { events, lastHost } = this.sim;
     if (this.breakage === undefined && events !== this.eventsSeen) {
       this.eventsSeen = events;
@@ -162,13 +165,14 @@ export class Run<S> {
     await this.servers.start();
     this.beganAtMs = sim.nowMs;
     const patience = sim.schedule(plan.settleWithinMs, 'the program is late', () => {
-      const detail = 'program has not returned: it sets a run up, and leaves the waiting to what it spawns';
+      const detail =
+        'program has not returned: it should only set up the run, and leave waiting to the processes that it spawns';
       this.fail({ rule: 'no mistake in the program', detail });
     });
     const state = await plan.program(world);
     patience.cancel();
     if (world.processes.length === 0) throw new TypeError('program has spawned no process');
-    this.judge = new Judge(plan.rules(state));
+    this.judge = new RuleChecker(plan.rules(state));
     this.audit.begin(this.judge.evidence);
     drawSystems(sim);
     if (this.injection !== undefined) plan.inject?.(this.injection.faults, state);
@@ -179,10 +183,14 @@ export class Run<S> {
     this.isOver = true;
   }
 
-  private async settle(judge: Judge): Promise<void> {
+  private async settle(judge: RuleChecker): Promise<void> {
     const { sim, plan } = this;
     const untilMs = sim.nowMs + plan.settleWithinMs;
-    for (let wellSinceMs = sim.nowMs; sim.nowMs - wellSinceMs <= QUIET_MS; await pass(sim, LOOK_EVERY_MS)) {
+    for (
+      let wellSinceMs = sim.nowMs;
+      sim.nowMs - wellSinceMs <= QUIET_MS;
+      await pass(sim, CHECK_INTERVAL_MS)
+    ) {
       const missing = this.unrest() ?? judge.outstanding();
       if (missing === undefined) continue;
       wellSinceMs = sim.nowMs;

@@ -3,22 +3,22 @@ import { nodeConsole } from '../../env/node/node-console.ts';
 import { ProgressLine } from '../../env/node/progress-line.ts';
 import { Audit } from './audit.ts';
 import type { FaultKind } from './faults.ts';
-import type { Breakage } from './judge.ts';
 import { planOf, type SimulateOptions } from './options.ts';
+import type { Breakage } from './rule-checker.ts';
 import { type Outcome, Run, type RunOptions, STAYS_INSIDE } from './run.ts';
-import { makeTemplate } from './servers.ts';
+import { createTemplate } from './servers.ts';
 import { SimulationFailure } from './simulation-failure.ts';
 
-/** Of all seeds together. */
+/** Totals over all seeds. */
 export interface SimulationReport {
   readonly seeds: number;
-  /** How often each kind has struck. */
+  /** Number of injected faults by kind. */
   readonly faults: Readonly<Partial<Record<FaultKind, number>>>;
   readonly events: number;
   readonly simulatedMs: number;
-  /** Equal where the same has happened in the same order. */
+  /** Hash of the event sequence. Identical runs have the same digest. */
   readonly digest: string;
-  /** The ready-made rules that have held only because their list stayed empty in every seed. */
+  /** The built-in rules that passed only because their list was empty for every seed. */
   readonly idleRules: readonly string[];
 }
 
@@ -27,16 +27,16 @@ type RunOf = (options: Omit<RunOptions, 'audit'>) => Promise<Outcome>;
 const NOT_REPEATED: Breakage = {
   rule: 'the same seed gives the same run',
   detail:
-    'this one ran in two ways. Make all state within program, for what is kept outside goes from run to run, and take nothing from the real machine',
+    'two runs of this seed differed. Create all state inside program, because outside state carries over between runs, and use nothing from the real machine',
 };
 
 /**
- * Runs a program with a cluster in simulated time, once for each seed, under faults that are drawn from it. Rejects with a
- * {@link SimulationFailure} at the first seed that breaks a rule.
+ * Runs a program against a cluster in simulated time, once per seed, with random faults derived from the
+ * seed. Rejects with a {@link SimulationFailure} for the first seed that violates a rule.
  */
 export async function simulate<S>(options: SimulateOptions<S>): Promise<SimulationReport> {
   const plan = planOf(options);
-  const template = await makeTemplate(plan.layout, createNodeEnv({ logLevel: 'warn' }).log);
+  const template = await createTemplate(plan.layout, createNodeEnv({ logLevel: 'warn' }).log);
   const { firstSeed, seeds, isQuiet, isVerbose } = plan;
   const progress = new ProgressLine();
   const audit = new Audit();
@@ -65,7 +65,7 @@ export async function simulate<S>(options: SimulateOptions<S>): Promise<Simulati
   const { idleRules } = audit;
   for (const rule of isQuiet ? [] : idleRules)
     nodeConsole.error(
-      `simulate: '${rule}' had nothing to judge in any seed. Is its list the one to which the program adds?`,
+      `simulate: '${rule}' had nothing to check in any seed. Does the program add to the list that this rule was given?`,
     );
   return {
     seeds,
@@ -77,7 +77,7 @@ export async function simulate<S>(options: SimulateOptions<S>): Promise<Simulati
   };
 }
 
-/** Runs a seed again under closer watch, and with stacks: a seed that is named has to be one that can be repeated. */
+/** Reruns a seed with stricter checks and stack traces, because a reported seed must be reproducible. */
 async function verify(runOf: RunOf, seed: number, first: Outcome): Promise<SimulationFailure | undefined> {
   const scrutiny = first.breakage?.rule === STAYS_INSIDE ? 'origins' : 'imports';
   const again = await runOf({ seed, scrutiny });

@@ -1,7 +1,7 @@
 import { type Duration, millisecondsOf } from '../../base/duration.ts';
 import { Admin, type AdminOptions } from '../../clients/kafka/admin/admin.ts';
 import { Consumer } from '../../clients/kafka/consumer/consumer.ts';
-import type { ConsumerOptions } from '../../clients/kafka/consumer/consumer-options.ts';
+import type { ConsumerOptions } from '../../clients/kafka/consumer/state/consumer-options.ts';
 import { Producer } from '../../clients/kafka/producer/producer.ts';
 import type { ProducerOptions, Sendable } from '../../clients/kafka/producer/producer-options.ts';
 import { ShareConsumer } from '../../clients/kafka/share/share-consumer.ts';
@@ -9,28 +9,34 @@ import type { ShareConsumerOptions } from '../../clients/kafka/share/share-optio
 import { CompatKafka } from '../../clients/kafkajs/kafka.ts';
 import type { KafkaConfig } from '../../clients/kafkajs/types/common.ts';
 import type { ConsumerConfig } from '../../clients/kafkajs/types/consumer.ts';
-import type { ZooKeeperClientOptions } from '../../clients/zookeeper/client-options.ts';
-import { ZooKeeperClient } from '../../clients/zookeeper/zookeeper-client.ts';
+import type { ZooKeeperClientOptions } from '../../clients/zookeeper/core/client-options.ts';
+import { ZooKeeperClient } from '../../clients/zookeeper/core/zookeeper-client.ts';
 import type { Env } from '../../env/env.ts';
 import type { Stage } from './stage.ts';
 
-/** Options of a client, whose address is the simulated cluster's whatever they say. */
+/** Client options. Any address in them is replaced by the simulated cluster's. */
 type Anywhere<O, Address extends keyof O> = Omit<O, Address> & Partial<Pick<O, Address>>;
 
-/** What clients have where nothing is said. */
+/** The clients' default session timeouts. */
 const SESSION_MS = { group: 45_000, kafkajs: 30_000 } as const;
 
-/** One life of a process: all that its code needs of the outside. What it waits for never comes once it is killed. */
+/**
+ * One incarnation of a simulated process, and its access to the outside. After a kill, its pending waits
+ * never settle.
+ */
 export interface SimulatedProcess {
-  /** The same in each life: `billing`, or `billing-1` where there are several. */
+  /** The same across restarts: `billing`, or `billing-1` if there are several instances. */
   readonly name: string;
-  /** Counts the starts of the process from 1. */
+  /** The incarnation number, starting at 1. */
   readonly life: number;
   /** Aborted when the process is asked to stop, as by SIGTERM. */
   readonly signal: AbortSignal;
-  /** Resolves then. A process ends when its function does: one whose work goes on in the background waits for this. */
+  /**
+   * Resolves when `signal` is aborted. A process exits when its function returns, so await this if work
+   * continues in the background.
+   */
   readonly stopping: Promise<void>;
-  /** For classes that take an environment, with the two addresses. */
+  /** The simulated environment, for classes that take one. Use it with the two addresses below. */
   readonly env: Env;
   readonly bootstrapServers: string;
   readonly zookeeperConnect: string;
@@ -45,22 +51,25 @@ export interface SimulatedProcess {
   ): ShareConsumer<K, V>;
   admin(options?: Anywhere<AdminOptions, 'bootstrapServers'>): Admin;
   zookeeperClient(options?: Anywhere<ZooKeeperClientOptions, 'connectString'>): Promise<ZooKeeperClient>;
-  /** What `new Kafka(config)` of `streamkeeper/kafkajs` gives. */
+  /** Like `new Kafka(config)` from `streamkeeper/kafkajs`. */
   kafkajs(config?: Anywhere<KafkaConfig, 'brokers'>): Pick<CompatKafka, keyof CompatKafka>;
-  /** Lets simulated time pass. It stands for whatever takes time, and is where faults like to strike. */
+  /** Waits in simulated time. Use it to model slow work, during which faults are likely to occur. */
   sleep(duration: Duration): Promise<void>;
-  /** Waits for a promise that another process settles, without going on when this one is paused or killed by then. */
+  /**
+   * Awaits a promise that another process settles. Does not continue while this process is paused or after it
+   * is killed.
+   */
   wait<T>(promise: PromiseLike<T>): Promise<T>;
   /** Milliseconds since the epoch. */
   now(): number;
-  /** From 0 to below 1. */
+  /** Returns a random number in [0, 1). */
   random(): number;
   uuid(): string;
-  /** A line for the story that is told when a rule is broken. */
+  /** Adds a line to the event log that is printed when a rule is violated. */
   log(text: string): void;
 }
 
-export interface Life {
+export interface Incarnation {
   readonly name: string;
   readonly life: number;
   readonly env: Env;
@@ -68,14 +77,17 @@ export interface Life {
   isAlive(): boolean;
 }
 
-export function simulatedProcess(stage: Stage, { name, life, env, signal, isAlive }: Life): SimulatedProcess {
+export function simulatedProcess(
+  stage: Stage,
+  { name, life, env, signal, isAlive }: Incarnation,
+): SimulatedProcess {
   const { bootstrapServers, zookeeperConnect, story } = stage;
   const noteSession = (sessionMs: number): void => {
     stage.longestSessionMs = Math.max(stage.longestSessionMs, sessionMs);
   };
   const located = <O extends object>(options: O | undefined) => {
     if (bootstrapServers === '')
-      throw new TypeError('a client of Kafka needs brokers, and simulate has brokers: 0');
+      throw new TypeError('a Kafka client needs brokers, and simulate has brokers: 0');
     return { clientId: name, ...(options as O), bootstrapServers };
   };
   const log = (text: string): void => story.tell(`${name}: ${text}`, 'output');
@@ -83,7 +95,7 @@ export function simulatedProcess(stage: Stage, { name, life, env, signal, isAliv
     if (isAlive()) return;
     stage.fail({
       rule: 'processes keep to themselves',
-      detail: `a former life of ${name} is still used. Make clients anew in each life, and wait for promises of other processes by wait()`,
+      detail: `a previous incarnation of ${name} is still in use. Create new clients after each restart, and use wait() to await promises of other processes`,
     });
   };
 

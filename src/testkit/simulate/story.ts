@@ -1,15 +1,15 @@
-const MOST_KEPT = 10_000;
+const MAX_KEPT = 10_000;
 const SHOWN = { happening: 20, output: 8 } as const;
-const LONGEST_LINE = 200;
+const MAX_LINE_LENGTH = 200;
 
-/** `output` is what programs have logged. */
+/** `output` lines are logged by the program. */
 type Kind = keyof typeof SHOWN;
 
 export function seconds(ms: number): string {
   return `${(ms / 1000).toFixed(3)} s`;
 }
 
-/** What has happened in a run, for people. */
+/** The human-readable event log of a run. */
 export class Story {
   private readonly lines: { readonly kind: Kind; readonly text: string }[] = [];
   private readonly nowMs: () => number;
@@ -24,16 +24,18 @@ export class Story {
     const text = `${seconds(this.nowMs()).padStart(10)}  ${what}`;
     this.echo?.(text);
     this.lines.push({ kind, text });
-    if (this.lines.length <= MOST_KEPT) return;
-    // A chatty program does not crowd out the faults.
+    if (this.lines.length <= MAX_KEPT) return;
+    // Trim each kind separately, so that verbose program output does not displace the faults.
     this.lines.splice(0, this.lines.length, ...this.latest());
   }
 
-  /** The last lines of each kind, in their order. */
+  /** Returns the last lines of each kind, in order. */
   ending(): string[] {
     return this.latest().map(({ text }) => {
       const [first = ''] = text.split('\n', 1);
-      return first.length > LONGEST_LINE || first !== text ? `${first.slice(0, LONGEST_LINE)}...` : text;
+      return first.length > MAX_LINE_LENGTH || first !== text
+        ? `${first.slice(0, MAX_LINE_LENGTH)}...`
+        : text;
     });
   }
 

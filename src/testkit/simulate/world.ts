@@ -1,16 +1,16 @@
+import { isRetriable } from '../../clients/kafka/common/kafka-error.ts';
+import { stringSerde } from '../../clients/kafka/common/serde.ts';
 import { Consumer } from '../../clients/kafka/consumer/consumer.ts';
-import { isRetriable } from '../../clients/kafka/kafka-error.ts';
 import { Producer } from '../../clients/kafka/producer/producer.ts';
-import { stringSerde } from '../../clients/kafka/serde.ts';
 import type { SimRandom } from '../../env/sim/sim-random.ts';
-import { refuseUnknown, wholeNumber } from '../checks.ts';
+import { refuseUnknown, wholeNumber } from '../common/checks.ts';
 import { pass, type Stage, textOfError } from './stage.ts';
 import { type ProcessMain, SupervisedProcess } from './supervised-process.ts';
 
 export interface SpawnOptions {
-  /** So many processes run the function, named `NAME-1`, `NAME-2` and so on. */
+  /** Number of processes that run the function. They are named `NAME-1`, `NAME-2` and so on. */
   readonly count?: number;
-  /** With `false` no fault aims at it: for what is not under test. */
+  /** With `false`, no fault targets the process. Use this for code that is not under test. */
   readonly faults?: boolean;
 }
 
@@ -28,44 +28,44 @@ export interface WatchedRecord {
   readonly value: string | null;
 }
 
-/** What a program sets up its run with. */
+/** The API that a program uses to set up a run. */
 export interface World {
   readonly seed: number;
-  /** A process that is started again when it throws or is killed, and is done when `main` returns. */
+  /** Starts a process. It is restarted if it throws or is killed, and finishes when `main` returns. */
   spawn(name: string, main: ProcessMain, options?: SpawnOptions): void;
   /**
-   * Writes each of these records once and in order, at times that are drawn, while the faults go on. A number stands for so
-   * many, `TOPIC-1`, `TOPIC-2` and so on, with five keys. Gives the records.
+   * Produces each record once and in order, at random times while faults occur. A number generates that many
+   * records with values `TOPIC-1`, `TOPIC-2` and so on, over five keys. Returns the records.
    */
   feed(topic: string, records: number | readonly FedRecord[]): readonly FedRecord[];
-  /** A list that grows by what is committed in a topic. */
+  /** Returns a list to which the topic's committed records are appended. */
   watch(topic: string): readonly WatchedRecord[];
-  /** From 0 to below 1. */
+  /** Returns a random number in [0, 1). */
   random(): number;
 }
 
 const WITHOUT_END = 0x7fff_ffff;
 const KEYS = 5;
-const MOST_PROCESSES = 100;
-const MOST_RECORDS = 1_000_000;
+const MAX_PROCESSES = 100;
+const MAX_RECORDS = 1_000_000;
 const START_WITHIN_MS = 50;
-/** The machine of feeds and watches. No process can have this name. */
+/** The machine that runs `feed` and `watch`. No process can have this name. */
 const OUTSIDE = '(outside)';
 
-/** The world of one run. */
+/** Implements {@link World} for one run. */
 export class RunWorld implements World {
   readonly seed: number;
   readonly processes: SupervisedProcess[] = [];
-  /** Those that faults aim at. */
+  /** The processes that faults may target. */
   readonly targets: SupervisedProcess[] = [];
-  /** Records that are fed and not acknowledged yet. */
+  /** Number of fed records that are not yet acknowledged. */
   unwritten = 0;
   private readonly stage: Stage;
   private readonly topics: ReadonlyMap<string, number>;
   private readonly draws: SimRandom;
   private feeder: Producer | undefined;
 
-  /** `topics` has the number of partitions of each. */
+  /** `topics` maps each topic to its partition count. */
   constructor(stage: Stage, topics: ReadonlyMap<string, number>) {
     this.seed = stage.sim.seed;
     this.stage = stage;
@@ -82,8 +82,10 @@ export class RunWorld implements World {
     }
     refuseUnknown('spawn', options, ['count', 'faults']);
     if (typeof (options.faults ?? true) !== 'boolean')
-      throw new TypeError('faults of spawn is true or false: kinds are chosen by faults of simulate');
-    const count = wholeNumber('count', options.count ?? 1, 1, MOST_PROCESSES);
+      throw new TypeError(
+        'the faults option of spawn must be true or false: choose fault kinds with the faults option of simulate',
+      );
+    const count = wholeNumber('count', options.count ?? 1, 1, MAX_PROCESSES);
     for (let number = 1; number <= count; number++) {
       const own = options.count === undefined ? name : `${name}-${number}`;
       if (sim.network.hosts.has(own))
@@ -107,7 +109,7 @@ export class RunWorld implements World {
       requestTimeoutMs: 5000,
     });
     const { feeder } = this;
-    // Some come together, as under load.
+    // Send some records in bursts, as under load.
     let atMs = this.draws.between(0, durationMs);
     const times = records.map(() => {
       if (this.draws.chance(0.5)) atMs = this.draws.between(0, durationMs);
@@ -172,7 +174,7 @@ export class RunWorld implements World {
 }
 
 function numbered(topic: string, count: number): FedRecord[] {
-  const length = wholeNumber('the number of records to feed', count, 0, MOST_RECORDS);
+  const length = wholeNumber('the number of records to feed', count, 0, MAX_RECORDS);
   return Array.from({ length }, (_, index) => ({
     key: `key-${index % KEYS}`,
     value: `${topic}-${index + 1}`,

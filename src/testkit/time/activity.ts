@@ -1,57 +1,62 @@
 import type { Env } from '../../env/env.ts';
 
-/** Real time in which a cluster with a large backlog gets through it on a busy machine. */
-const PATIENCE_MS = 10_000;
+/** Real time allowed for the cluster to become idle. Enough for a large backlog on a busy host. */
+const IDLE_TIMEOUT_MS = 10_000;
 
-/** Counts what is under way in a cluster and needs no time: bytes on links, work put off to the next turn. */
+/**
+ * Counts pending work that needs no cluster time to finish: bytes on links and actions deferred to the next
+ * turn.
+ */
 export class Activity {
   private readonly real: Pick<Env, 'clock' | 'timers'>;
-  private underWay = 0;
+  private inProgress = 0;
 
   constructor(real: Pick<Env, 'clock' | 'timers'>) {
     this.real = real;
   }
 
   soon(action: () => void): void {
-    this.underWay++;
+    this.inProgress++;
     this.real.timers.soon(() => {
-      this.underWay--;
+      this.inProgress--;
       action();
     });
   }
 
   async during<T>(work: Promise<T>): Promise<T> {
-    this.underWay++;
+    this.inProgress++;
     try {
       return await work;
     } finally {
-      this.underWay--;
+      this.inProgress--;
     }
   }
 
-  /** A turn of the event loop, in which real sockets are read too. */
+  /** Waits one turn of the event loop, in which real sockets are also read. */
   turn(): Promise<void> {
     return new Promise((resolve) => this.real.timers.soon(resolve));
   }
 
-  /** For how long things may go on without any time passing. The function throws once that is over. */
-  patience(): () => void {
+  /**
+   * Returns a function that throws if the cluster has stayed busy for too long without its clock advancing.
+   */
+  deadline(): () => void {
     const { clock } = this.real;
-    const endMs = clock.monotonicMs() + PATIENCE_MS;
+    const endMs = clock.monotonicMs() + IDLE_TIMEOUT_MS;
     return () => {
       if (clock.monotonicMs() < endMs) return;
       throw new Error(
-        `time cannot be advanced: the cluster has not come to rest within ${PATIENCE_MS / 1000} s. ` +
-          'Stop the loop that sends or asks without a pause before calling advance()',
+        `time cannot be advanced: the cluster did not become idle within ${IDLE_TIMEOUT_MS / 1000} s. ` +
+          'Stop any loop that sends requests continuously before calling advance()',
       );
     };
   }
 
-  /** Resolves when nothing more will happen until time passes. */
-  async rest(): Promise<void> {
-    const check = this.patience();
+  /** Resolves when nothing more can happen until the clock advances. */
+  async untilIdle(): Promise<void> {
+    const check = this.deadline();
     await this.turn();
-    while (this.underWay > 0) {
+    while (this.inProgress > 0) {
       check();
       await this.turn();
     }

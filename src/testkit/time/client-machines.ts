@@ -1,4 +1,4 @@
-import { KeptKafka } from '../kept-kafka.ts';
+import { TrackingKafka } from '../common/tracking-kafka.ts';
 import type { TimedMachine } from './cluster-time.ts';
 
 interface Entry {
@@ -6,7 +6,7 @@ interface Entry {
   readonly close: () => Promise<unknown>;
 }
 
-/** The clients that a cluster has made, by which tests name whom to freeze or kill. */
+/** Maps a cluster's clients to their machines, for `freeze` and `kill`. */
 export class ClientMachines {
   private readonly entries = new Map<unknown, Entry>();
 
@@ -18,26 +18,28 @@ export class ClientMachines {
     return this.entryOf(this.ownerOf(client)).machine;
   }
 
-  /** It is closed when nobody can hear it any more, so that what waits for it ends. */
+  /**
+   * Disconnects the client and then closes it, so that its pending calls settle without reaching a server.
+   */
   async kill(client: unknown): Promise<void> {
     const owner = this.ownerOf(client);
     const { machine, close } = this.entryOf(owner);
     machine.cut();
     machine.thaw();
-    // That its goodbye fails is the purpose.
+    // The graceful shutdown is meant to fail.
     const closed = Promise.allSettled([close()]);
-    // kafkajs's `disconnect` waits for the handler, in the middle of which a test likes to kill.
-    if (!(owner instanceof KeptKafka)) await closed;
+    // kafkajs's `disconnect` waits for the running handler, and tests often kill a client from inside one.
+    if (!(owner instanceof TrackingKafka)) await closed;
   }
 
   /** The clients of one `Kafka` share its machine. */
   private ownerOf(client: unknown): unknown {
     for (const made of this.entries.keys()) {
-      if (!(made instanceof KeptKafka && made.clients.includes(client))) continue;
+      if (!(made instanceof TrackingKafka && made.clients.includes(client))) continue;
       if (made.clients.length === 1) return made;
       throw new TypeError(
         `this is one of ${made.clients.length} clients of one Kafka, which freeze and die together: ` +
-          'give that Kafka to mean them all, or make this one by a cluster.kafkajs() of its own',
+          'pass that Kafka to affect them all, or create this client from a separate cluster.kafkajs()',
       );
     }
     return client;
@@ -47,8 +49,8 @@ export class ClientMachines {
     const entry = this.entries.get(client);
     if (entry !== undefined) return entry;
     throw new TypeError(
-      'this is no client of this cluster: give one that consumer(), producer(), zookeeperClient() or the like ' +
-        'has made since the last reset. Brokers are killed by cluster.broker(id).kill()',
+      'this is not a client of this cluster: pass one created by consumer(), producer(), zookeeperClient() or similar ' +
+        'since the last reset. To kill a broker, use cluster.broker(id).kill()',
     );
   }
 }

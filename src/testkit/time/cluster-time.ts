@@ -4,43 +4,46 @@ import type { Env } from '../../env/env.ts';
 import type { Connection } from '../../env/net.ts';
 import type { LeapStage } from '../../env/timers.ts';
 import { Activity } from './activity.ts';
-import { Guest, type StandIn } from './guest.ts';
+import { ExternalConnection, type StandIn } from './external-connection.ts';
 import { KafkaStandIn } from './kafka-stand-in.ts';
-import { LinkedNet, Switchboard } from './linked-net.ts';
-import { Passage } from './passage.ts';
+import { LinkedNet, PortTable } from './linked-net.ts';
+import { TimeAdvance } from './time-advance.ts';
 import { Timeline } from './timeline.ts';
 import { Turns } from './turns.ts';
 import { ZooKeeperStandIn } from './zookeeper-stand-in.ts';
 
-/** Beyond it the monotonic clock is too coarse for fractions of a millisecond. */
-const MOST_LEAD_MS = 100 * 365 * 86_400_000;
+/** Beyond this, the monotonic clock loses sub-millisecond precision. */
+const MAX_LEAD_MS = 100 * 365 * 86_400_000;
 
 export type MachineRole = 'broker' | 'zookeeper' | 'client';
 
 export interface MachineOptions {
-  /** Time that is advanced counts as time in which a consumer was not asked for records. Default false. */
+  /** Whether advanced time counts toward a consumer's max poll interval. Default false. */
   readonly mindsPolls?: boolean;
 }
 
-/** What a server or a client has of the cluster's time. */
+/** A server's or client's clock, timers and network. */
 export interface TimedMachine extends Pick<Env, 'clock' | 'timers' | 'net'> {
-  /** It does nothing and hears nothing, and its connections stay open. */
+  /** Pauses the machine. Its connections stay open. */
   freeze(): void;
   thaw(): void;
-  /** Its connections within the cluster break, and it gets no new ones. */
+  /** Breaks its connections within the cluster and refuses new ones. */
   cut(): void;
-  /** Cut, and none of its timers goes off any more. */
+  /** Like `cut`, and also cancels its timers. */
   end(): void;
 }
 
-/** The time of one cluster: its clock, the timers and links of its machines, and `advance`. See docs/testkit-time.md. */
+/**
+ * Virtual time for one cluster: the clock, the timers and links of its machines, and `advance`. See
+ * docs/testing/virtual-time.md.
+ */
 export class ClusterTime {
   private readonly real: Pick<Env, 'clock' | 'timers' | 'net'>;
   private readonly timeline: Timeline;
   private readonly activity: Activity;
-  private readonly switchboard = new Switchboard();
+  private readonly switchboard = new PortTable();
   private readonly machines = new Map<Turns, MachineOptions>();
-  private readonly guests = new Set<Guest>();
+  private readonly externalConnections = new Set<ExternalConnection>();
 
   constructor(real: Pick<Env, 'clock' | 'timers' | 'net'>) {
     this.real = real;
@@ -52,7 +55,7 @@ export class ClusterTime {
     return this.timeline;
   }
 
-  /** How far the cluster's date is ahead of the real one. It is set only while no machine runs. */
+  /** How far the cluster's wall clock is ahead of the real one. Set it only while no machine is running. */
   get leadMs(): number {
     return this.timeline.wallLeadMs;
   }
@@ -61,16 +64,16 @@ export class ClusterTime {
     this.timeline.wallLeadMs = leadMs;
   }
 
-  /** A port on which a machine is going to listen: the others never reach it by a socket. */
+  /** Registers a server port, so that other machines always reach it by link and never by socket. */
   reserve(port: number): void {
-    this.switchboard.doors.set(port, undefined);
+    this.switchboard.acceptors.set(port, undefined);
   }
 
   machine(role: MachineRole, options: MachineOptions = {}): TimedMachine {
     const { timeline, activity, switchboard } = this;
     const turns = new Turns(timeline, activity, role === 'client');
     const admit = (socket: Connection): Connection =>
-      new Guest(socket, this.standInAt(role, net, socket.localPort), this.guests);
+      new ExternalConnection(socket, this.standInAt(role, net, socket.localPort), this.externalConnections);
     const net: LinkedNet = new LinkedNet({ real: this.real.net, switchboard, activity, turns, admit });
     this.machines.set(turns, options);
     return {
@@ -88,21 +91,23 @@ export class ClusterTime {
     };
   }
 
-  /** One at a time. */
+  /** Calls must not overlap. */
   async advance(duration: Duration): Promise<void> {
     const durationMs = millisecondsOf(duration, 'the time to advance by');
-    const { timeline, activity, guests } = this;
-    if (timeline.wallLeadMs + durationMs > MOST_LEAD_MS)
+    const { timeline, activity, externalConnections: guests } = this;
+    if (timeline.wallLeadMs + durationMs > MAX_LEAD_MS)
       throw new RangeError('a cluster can be advanced by 100 years in all: give less, or start another');
-    // Who has just closed a socket is seen to be gone.
+    // Let the servers notice sockets that were just closed.
     await activity.turn();
     await activity.turn();
     const standIn = (): void => {
-      for (const guest of guests) guest.beat();
+      for (const connection of guests) connection.beat();
     };
     timeline.stop();
     try {
-      await new Passage({ timeline, activity, standIn, tell: (stage) => this.tell(stage) }).run(durationMs);
+      await new TimeAdvance({ timeline, activity, standIn, tell: (stage) => this.tell(stage) }).run(
+        durationMs,
+      );
     } finally {
       timeline.flow();
     }

@@ -3,13 +3,13 @@ import { errorOf } from '../../wire/kafka/errors.ts';
 import { batchesIn } from '../../wire/kafka/records/batch.ts';
 import { readBatch } from '../../wire/kafka/records/records.ts';
 import { apiNamed, type SeenRequest } from '../requests/request-filter.ts';
-import { answeredAt } from '../requests/shapes.ts';
+import { responseField } from '../requests/shapes.ts';
 import {
-  type Asked,
-  answeredSubjectsOf,
+  type DecodedRequest,
   fieldOf,
   itemsOf,
   levelsOf,
+  responseSubjectsOf,
   type Struct,
   type Subject,
   subjectOf,
@@ -17,7 +17,7 @@ import {
 } from '../requests/subjects.ts';
 import type { Outcome, Recorded, Recording } from './recording.ts';
 
-/** A record that a Produce has brought, or the answer to a fetch has taken away. */
+/** A record in a Produce request or a fetch response. */
 export interface TrafficRecord {
   readonly topic: string;
   readonly partition: number;
@@ -27,30 +27,30 @@ export interface TrafficRecord {
   readonly timestamp: number;
 }
 
-/** A request as its client has sent it, with what the client was answered. */
+/** A client's request and the response it received. */
 export interface Exchange extends SeenRequest {
-  /** Since the first of the recording. */
+  /** Time since the first recorded request. */
   readonly atMs: number;
   readonly outcome: Outcome;
   readonly response: Readonly<Record<string, unknown>> | undefined;
-  /** The names of the errors anywhere in the answer, each once. */
+  /** The distinct error names anywhere in the response. */
   readonly errors: readonly string[];
   readonly topics: readonly string[];
   readonly records: readonly TrafficRecord[];
 }
 
-/** Throws MalformedError for bytes that are no such request. */
+/** Decodes a recorded request. Throws MalformedError for invalid bytes. */
 export function askedOf(
   { api, version }: Recorded,
   bytes: Buffer | undefined,
   { topicNames }: Recording,
-): Asked {
+): DecodedRequest {
   const known = apiNamed(api);
   const request = bytes === undefined ? {} : (known.request.at(version).decode(bytes) as Struct);
   return { api: known, version, request, topicName: (id) => topicNames.get(id) };
 }
 
-export function responseOf({ api, version }: Asked, bytes: Buffer | undefined): Struct | undefined {
+export function responseOf({ api, version }: DecodedRequest, bytes: Buffer | undefined): Struct | undefined {
   return bytes === undefined ? undefined : (api.response.at(version).decode(bytes) as Struct);
 }
 
@@ -64,7 +64,7 @@ export function exchangeOf(
   const response = responseOf(asked, recorded.response);
   const subjects = [
     ...subjectsOf(asked),
-    ...(response === undefined ? [] : answeredSubjectsOf(asked, response)),
+    ...(response === undefined ? [] : responseSubjectsOf(asked, response)),
   ];
   const topics = [...new Set(subjects.flatMap(({ topic }) => topic ?? []))];
   const errors = [...new Set(errorsIn(response))];
@@ -80,13 +80,13 @@ function errorsIn(value: unknown): string[] {
   );
 }
 
-function recordsOf(asked: Asked, response: Struct | undefined): TrafficRecord[] {
+function recordsOf(asked: DecodedRequest, response: Struct | undefined): TrafficRecord[] {
   const isProduce = asked.api.name === 'Produce';
   const [outer] = levelsOf(asked);
   const inner = outer?.inner;
   const holder = isProduce ? asked.request : response;
   if (outer === undefined || inner === undefined || holder === undefined) return [];
-  const [side, at] = isProduce ? (['asked', undefined] as const) : (['answered', answeredAt] as const);
+  const [side, at] = isProduce ? (['asked', undefined] as const) : (['answered', responseField] as const);
   if (!isProduce && asked.api.name !== 'Fetch' && asked.api.name !== 'ShareFetch') return [];
   return itemsOf(holder, outer[side]).flatMap((ofTopic) =>
     itemsOf(ofTopic, inner[side]).flatMap((item) => {
@@ -97,7 +97,7 @@ function recordsOf(asked: Asked, response: Struct | undefined): TrafficRecord[] 
   );
 }
 
-/** As far as they can be read: a client under test may send what the broker refuses as corrupt. */
+/** Decodes as many records as possible. A client under test may send corrupt batches. */
 function readable(bytes: unknown): Omit<TrafficRecord, 'topic' | 'partition'>[] {
   const records: Omit<TrafficRecord, 'topic' | 'partition'>[] = [];
   if (!Buffer.isBuffer(bytes)) return records;

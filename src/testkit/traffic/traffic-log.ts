@@ -1,11 +1,17 @@
-import { type Answer, closeConnection, noResponse, type RequestContext } from '../../kafka/api/handler.ts';
-import type { RequestInterceptor } from '../../kafka/server/request-dispatcher.ts';
-import type { BrokerInsides } from '../requests/broker-insides.ts';
+import { errorMessage } from '../../base/error-message.ts';
+import {
+  closeConnection,
+  type HandlerReturn,
+  noResponse,
+  type RequestContext,
+} from '../../kafka/api/common/handler.ts';
+import type { RequestInterceptor } from '../../kafka/network/request-dispatcher.ts';
+import type { BrokerInternals } from '../requests/broker-internals.ts';
 import { fitsWhere, listOf } from '../requests/choices.ts';
 import { fitsHead, fitsSubject, type RequestFilter, type SeenRequest } from '../requests/request-filter.ts';
 import {
-  type Asked,
-  answeredSubjectsOf,
+  type DecodedRequest,
+  responseSubjectsOf,
   type Struct,
   type Subject,
   subjectsOf,
@@ -17,14 +23,14 @@ export interface Limits {
   readonly maxBytes: number;
 }
 
-/** Keeps the newest requests, while it is told to. */
+/** Stores the most recent requests while recording is on. */
 export class TrafficLog {
   readonly #monotonicMs: () => number;
-  readonly #brokers: BrokerInsides;
+  readonly #brokers: BrokerInternals;
   #running: { readonly filter: RequestFilter; readonly limits: Limits } | undefined;
-  /** With their bytes, the oldest first. */
+  /** Maps each request to its size in bytes, oldest first. */
   readonly #kept = new Map<Recorded, number>();
-  /** Of the last recording; unknown of one from a file. */
+  /** The filter of the last recording. Undefined for a recording loaded from a file. */
   #filter: RequestFilter | undefined;
   #isBegun = false;
   #failure: Error | undefined;
@@ -33,14 +39,14 @@ export class TrafficLog {
   #topicNames = new Map<string, string>();
   #beganMs: number | undefined;
   #order = 0;
-  readonly #underWay = new WeakMap<RequestContext, { recorded: Recorded; asked: Asked }>();
+  readonly #underWay = new WeakMap<RequestContext, { recorded: Recorded; asked: DecodedRequest }>();
 
-  constructor(monotonicMs: () => number, brokers: BrokerInsides) {
+  constructor(monotonicMs: () => number, brokers: BrokerInternals) {
     this.#monotonicMs = monotonicMs;
     this.#brokers = brokers;
   }
 
-  /** Throws where none was begun: an assertion that nothing was sent would hold for ever. */
+  /** Throws if recording was never started, because an assertion that nothing was sent would always pass. */
   get recording(): Recording {
     if (!this.#isBegun) throw new Error('no traffic has been recorded: call traffic.record() first');
     if (this.#failure !== undefined) throw this.#failure;
@@ -55,7 +61,10 @@ export class TrafficLog {
     this.#running = { filter, limits };
   }
 
-  /** Throws for requests that the recording leaves out: an assertion that none was sent would hold for ever. */
+  /**
+   * Throws if the recording excludes these requests, because an assertion that none was sent would always
+   * pass.
+   */
   checkCovers({ api, from }: RequestFilter): void {
     const recorded = this.#filter;
     if (recorded === undefined) return;
@@ -92,7 +101,7 @@ export class TrafficLog {
     this.#dropped = dropped;
   }
 
-  /** Before the faults: sees what clients ask and hear. */
+  /** The interceptor in front of the faults. It records what clients send and receive. */
   outside(broker: number): RequestInterceptor {
     return (request, given, next) => {
       const filter = this.#running?.filter;
@@ -102,7 +111,7 @@ export class TrafficLog {
       const asked = this.#noting(this.#brokers.asked(broker, request, given));
       const fits = (subjects: Subject[]) => subjects.some((subject) => fitsSubject(filter, subject));
       const isNamed = fits(subjectsOf(asked));
-      // Within a session only the answer tells which partitions a request was about.
+      // For an incremental fetch, only the response shows which partitions are involved.
       if (!isNamed && seen.api !== 'Fetch' && seen.api !== 'ShareFetch') return next();
       if (!this.#isChosen(filter, seen)) return next();
       const { api, version, clientId, from } = seen;
@@ -113,20 +122,20 @@ export class TrafficLog {
         clientId,
         from,
         atMs: this.#nowMs(),
-        // Now, for a broker writes offsets into the records that it has received.
+        // Copy now, because the broker writes offsets into the received records.
         request: copyOf(asked.api.request.at(version).encode(request)),
         response: undefined,
         outcome: 'waiting',
         done: undefined,
       };
       if (isNamed) this.#keep(recorded);
-      // Without room for slices of files, records that are fetched are in memory.
+      // Without `room`, fetched records are read into memory instead of being sent as file slices.
       const context = { ...given, room: undefined };
       this.#underWay.set(context, { recorded, asked });
-      return looking(next(request, context), (answer) => {
+      return observing(next(request, context), (answer) => {
         if (!isNamed) {
           if (this.#running?.filter !== filter || typeof answer === 'symbol') return;
-          if (!fits(answeredSubjectsOf(asked, answer as Struct))) return;
+          if (!fits(responseSubjectsOf(asked, answer as Struct))) return;
           this.#keep(recorded);
         }
         recorded.outcome =
@@ -136,7 +145,7 @@ export class TrafficLog {
     };
   }
 
-  /** Behind the faults: sees what brokers do. */
+  /** The interceptor behind the faults. It records what brokers execute. */
   inside(): RequestInterceptor {
     return (request, context, next) => {
       const { recorded, asked } = this.#underWay.get(context) ?? {};
@@ -153,19 +162,20 @@ export class TrafficLog {
       };
       recorded.done = done;
       this.#count(recorded, done.request);
-      return looking(next(), (answer) => {
+      return observing(next(), (answer) => {
         done.response = this.#encoded(recorded, asked, answer);
       });
     };
   }
 
-  /** A `where` that throws ends the recording, and not the client's connection. */
+  /** If `where` throws, stop the recording instead of closing the client's connection. */
   #isChosen({ where }: RequestFilter, seen: SeenRequest): boolean {
     try {
       return fitsWhere(where, seen);
     } catch (cause) {
-      const reason = cause instanceof Error ? cause.message : String(cause);
-      this.#failure = new Error(`the where of traffic.record has failed: ${reason}`, { cause });
+      this.#failure = new Error(`the where function of traffic.record threw: ${errorMessage(cause)}`, {
+        cause,
+      });
       this.stop();
       return false;
     }
@@ -176,17 +186,17 @@ export class TrafficLog {
     this.#count(recorded, recorded.request);
   }
 
-  #encoded(recorded: Recorded, asked: Asked, answer: unknown): Buffer | undefined {
+  #encoded(recorded: Recorded, asked: DecodedRequest, answer: unknown): Buffer | undefined {
     if (typeof answer === 'symbol') return undefined;
-    // For the names of its topics.
-    answeredSubjectsOf(asked, answer as Struct);
+    // Called to record the topic names.
+    responseSubjectsOf(asked, answer as Struct);
     const bytes = copyOf(asked.api.response.at(asked.version).encode(answer));
     this.#count(recorded, bytes);
     return bytes;
   }
 
-  /** Ids are told by their names when their topics are long gone. */
-  #noting(asked: Asked): Asked {
+  /** Records topic names as ids are resolved, so that they are still known after a topic is deleted. */
+  #noting(asked: DecodedRequest): DecodedRequest {
     const topicName = (id: string): string | undefined => {
       const name = asked.topicName(id);
       if (name !== undefined) this.#topicNames.set(id, name);
@@ -217,12 +227,15 @@ export class TrafficLog {
   }
 }
 
-/** What an encoder gives may be a view of a much larger buffer, or of one that changes. */
+/** An encoder may return a view of a much larger or reused buffer. */
 const copyOf = (bytes: Buffer): Buffer => Buffer.from(bytes);
 
-function looking(answer: Answer<unknown>, look: (answer: unknown) => void): Answer<unknown> {
+function observing(
+  answer: HandlerReturn<unknown>,
+  observe: (answer: unknown) => void,
+): HandlerReturn<unknown> {
   const seen = (result: unknown): unknown => {
-    look(result);
+    observe(result);
     return result;
   };
   return answer instanceof Promise ? answer.then(seen) : seen(answer);

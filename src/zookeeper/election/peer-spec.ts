@@ -17,22 +17,22 @@ export interface PeerSpec {
   /** At least one. */
   readonly addresses: readonly PeerAddress[];
   readonly role: PeerRole;
-  /** After the semicolon: where the server listens for clients. */
+  /** The client address, which follows the semicolon. */
   readonly client: { readonly host: string; readonly port: number } | undefined;
 }
 
 const FORM =
-  'give host:port:port[:participant|observer][;[host:]clientPort], several addresses separated by |';
+  'use host:port:port[:participant|observer][;[host:]clientPort], several addresses separated by |';
 export const MAX_SERVER_ID = 255;
 
 /** The N of `server.N`; undefined for other keys. Throws BadValue. */
 export function serverIdOf(key: string): number | undefined {
   if (!key.startsWith('server.')) return undefined;
-  // Properties of the ensemble's Kerberos principal begin alike.
+  // The Kerberos principal settings share the prefix.
   if (key === 'server.principal' || key === 'server.realm') return undefined;
   const id = key.slice('server.'.length);
   if (!isServerId(id)) {
-    throw new BadValue(`has no server id in its name: give server.N with N from 0 to ${MAX_SERVER_ID}`);
+    throw new BadValue(`has no server id in its name: use server.N with N from 0 to ${MAX_SERVER_ID}`);
   }
   return Number(id);
 }
@@ -46,7 +46,7 @@ export function parsePeer(id: number, value: string): PeerSpec {
   const [servers = '', client, ...more] = value.replace(/;+\s*$/, '').split(';');
   if (more.length > 0) throw new BadValue(`has more than one semicolon: ${FORM}`);
   const parsed = servers.split('|').map(parseAddress);
-  // The role may stand at any of the addresses; Apache writes it after the last one.
+  // The role may follow any of the addresses; Apache writes it after the last one.
   const roles = new Set(parsed.flatMap((part) => (part.role === undefined ? [] : [part.role])));
   if (roles.size > 1) throw new BadValue(`gives its addresses different roles: ${FORM}`);
   const [role = 'participant'] = roles;
@@ -64,8 +64,8 @@ export function formatPeer(peer: PeerSpec): string {
 }
 
 /**
- * An address that two servers both have, as `host:port`; undefined when there is none. Addresses of the machine
- * itself and of every interface may be the same on several machines (QuorumServer.checkAddressDuplicate).
+ * Returns a `host:port` that both servers use, if any. Loopback and wildcard addresses are ignored, because
+ * different machines can share them (QuorumServer.checkAddressDuplicate).
  */
 export function addressClash(a: PeerSpec, b: PeerSpec): string | undefined {
   const others = new Set(ownAddresses(b));
@@ -82,7 +82,7 @@ function ownAddresses(peer: PeerSpec): string[] {
     .map(addressOf);
 }
 
-/** Where learners find the server when it leads, in a form that can be compared. */
+/** The server's quorum addresses, in a comparable form. */
 function quorumAddresses(peer: PeerSpec): string {
   const addresses = peer.addresses.map(({ host, quorumPort: port }) => addressOf({ host, port }));
   return addresses.sort().join('|');
@@ -94,7 +94,7 @@ export function keepsQuorumAddress(now: PeerSpec | undefined, before: PeerSpec |
   return quorumAddresses(now) === quorumAddresses(before);
 }
 
-/** `host:port` of every election address, as it stands in the first message of an election connection. */
+/** The election addresses, as sent in the first message of an election connection. */
 export function electionAddressesOf(peer: PeerSpec): { host: string; port: number }[] {
   return peer.addresses.map(({ host, electionPort }) => ({ host, port: electionPort }));
 }
@@ -102,15 +102,16 @@ export function electionAddressesOf(peer: PeerSpec): { host: string; port: numbe
 function parseAddress(address: string): PeerAddress & { role: PeerRole | undefined } {
   const [host, quorum, election, role, ...more] = splitHost(address.trim());
   if (host === undefined || quorum === undefined || election === undefined || more.length > 0) {
-    throw new BadValue(`has no such form: ${FORM}`);
+    throw new BadValue(`has an invalid format: ${FORM}`);
   }
   checkHost(host);
   const quorumPort = portOf(quorum);
   const electionPort = portOf(election);
-  if (quorumPort === electionPort) throw new BadValue('uses one port for quorum and election: give two');
+  if (quorumPort === electionPort)
+    throw new BadValue('uses one port for quorum and election: use two different ports');
   const lower = role?.trim().toLowerCase();
   if (lower !== undefined && lower !== 'participant' && lower !== 'observer') {
-    throw new BadValue(`has the role ${role}: give participant or observer`);
+    throw new BadValue(`has the role ${role}: use participant or observer`);
   }
   return { host, quorumPort, electionPort, role: lower };
 }
@@ -118,13 +119,13 @@ function parseAddress(address: string): PeerAddress & { role: PeerRole | undefin
 function parseClient(client: string): { host: string; port: number } {
   const parts = splitHost(client.trim());
   const [first = '', second] = parts;
-  if (parts.length > 2) throw new BadValue(`has no such form: ${FORM}`);
+  if (parts.length > 2) throw new BadValue(`has an invalid format: ${FORM}`);
   if (second === undefined) return { host: '0.0.0.0', port: portOf(first) };
   checkHost(first);
   return { host: first, port: portOf(second) };
 }
 
-/** No host has these, and some would change the meaning of the lines that it is written in. */
+/** These characters are invalid in host names, and some would change the meaning of a configuration line. */
 function checkHost(host: string): void {
   if (!/^[^\s\\|;=,#!"'[\]]+$/.test(host))
     throw new BadValue(`has "${host}" where a host should be: ${FORM}`);

@@ -12,7 +12,7 @@ import { DigestCheck } from './digest-check.ts';
 import { listLogs, listSnapshots, logsFrom, type SnapshotFile } from './file-names.ts';
 import { HoleCheck } from './hole-check.ts';
 import { PersistenceError } from './persistence-error.ts';
-import { isDamage, looksWhole, readSnapshot, type SnapshotRest } from './snapshot-reader.ts';
+import { isDamage, looksComplete, readSnapshot, type SnapshotRest } from './snapshot-reader.ts';
 import { type LoggedTxn, removeEmptyLog, scanTxns } from './txn-log-scan.ts';
 
 export interface RecoveryOptions {
@@ -20,9 +20,9 @@ export interface RecoveryOptions {
   logDirectory: string;
   /** zookeeper.snapshot.trust.empty: replay logs from the beginning when there is no snapshot at all. */
   trustEmptySnapshot: boolean;
-  /** Bounds one string, buffer or transaction read from disk. */
+  /** Maximum size of one string, buffer or transaction read from disk. */
   maxBytes: number;
-  /** Sees every transaction replayed, in order: a leader keeps the latest for its learners. */
+  /** Called for every replayed transaction, in order. A leader keeps the latest ones for its learners. */
   onTxn?: ((entry: TxnEntry, payload: Buffer) => void) | undefined;
 }
 
@@ -38,17 +38,17 @@ export interface Recovered {
   /** Transactions after which the tree had an unexpected digest. */
   readonly digestMismatches: number;
   readonly tookMs: number;
-  /** Shares of `tookMs`: reading the snapshot, and replaying the logs. */
+  /** Parts of `tookMs` spent reading the snapshot and replaying the logs. */
   readonly snapshotMs: number;
   readonly replayMs: number;
 }
 
-/** Transactions replayed in one turn: some milliseconds. */
+/** Transactions replayed per turn, which takes a few milliseconds. */
 const TURN_TXNS = 1000;
 
 /**
- * Loads the newest whole snapshot into `tree` and replays the logs from there on. A damaged snapshot makes way
- * for an older one; a damaged log does not: throws PersistenceError.
+ * Loads the newest complete snapshot into `tree` and replays the logs after it. A damaged snapshot is skipped
+ * in favor of an older one. A damaged log throws PersistenceError.
  */
 export async function recover(
   env: Pick<Env, 'disk' | 'log' | 'clock' | 'timers'>,
@@ -120,8 +120,8 @@ async function loadSnapshot(
   const damaged: number[] = [];
   const snapshots = listSnapshots(env.disk, options.snapDirectory);
   for (const snapshot of snapshots) {
-    if (!(await looksWhole(env.disk, snapshot))) {
-      env.log.warn('skipping a snapshot that was not written to its end', { path: snapshot.path });
+    if (!(await looksComplete(env.disk, snapshot))) {
+      env.log.warn('skipping an incomplete snapshot', { path: snapshot.path });
       continue;
     }
     try {
@@ -142,13 +142,13 @@ function checkNoneIsNeeded(snapshots: readonly SnapshotFile[], options: Recovery
   const needed = snapshots.find((snapshot) => snapshot.zxid > 0);
   if (needed === undefined) return;
   throw new PersistenceError(
-    `no snapshot in ${options.snapDirectory} is whole (${snapshots.length} tried, the newest is ${needed.path}). ` +
+    `no snapshot in ${options.snapDirectory} is valid (${snapshots.length} tried, the newest is ${needed.path}). ` +
       'Restore one from a backup, or empty the data directory of this server if the other servers of its ' +
       'ensemble have the data',
   );
 }
 
-/** Without a snapshot nobody knows whether the first log is still there. */
+/** Without a snapshot, there is no way to know whether the first log still exists. */
 function checkLogsWithoutSnapshot(env: Pick<Env, 'disk' | 'log'>, options: RecoveryOptions): void {
   if (listLogs(env.disk, options.logDirectory).length === 0) return;
   if (!options.trustEmptySnapshot) {
@@ -157,9 +157,12 @@ function checkLogsWithoutSnapshot(env: Pick<Env, 'disk' | 'log'>, options: Recov
         'Restore the snapshots, or set snapshot.trust.empty=true to replay the logs alone if they are complete',
     );
   }
-  env.log.warn('replaying logs without any snapshot: right only if no log has ever been purged', {
-    directory: options.logDirectory,
-  });
+  env.log.warn(
+    'replaying logs without any snapshot: the data is complete only if no log has ever been purged',
+    {
+      directory: options.logDirectory,
+    },
+  );
 }
 
 interface Replay {
@@ -176,12 +179,12 @@ async function replay(
 ): Promise<number> {
   let txns = 0;
   const first = tree.lastProcessedZxid + 1;
-  for await (const piece of scanTxns(env, options.logDirectory, first, options.maxBytes)) {
-    for (const logged of piece) {
+  for await (const chunk of scanTxns(env, options.logDirectory, first, options.maxBytes)) {
+    for (const logged of chunk) {
       holes.pass(logged.zxid, logged.path);
       const entry = decode(logged);
       if (logged.zxid < tree.lastProcessedZxid) {
-        env.log.error('the log goes back', {
+        env.log.error('the transaction log has a zxid out of order', {
           path: logged.path,
           from: hex(tree.lastProcessedZxid),
           to: hex(logged.zxid),
@@ -210,7 +213,7 @@ function decode(logged: LoggedTxn): TxnEntry {
   }
 }
 
-/** Copies node data, for a view would keep a whole window of the log in memory with it. */
+/** Copies node data, because a view would keep the log's whole read buffer in memory. */
 function withOwnData(entry: TxnEntry): TxnEntry {
   const { body } = entry;
   for (const part of body.type === OpCode.multi ? body.txns : [body]) {
@@ -226,8 +229,8 @@ function followSession({ header, body }: TxnEntry, sessions: Map<bigint, number>
 }
 
 /**
- * What a killed process has written and not synced may be in the page cache only. It counts as logged from here on,
- * so it must not be lost by a later power loss.
+ * Unsynced writes of a killed process may exist only in the page cache. They count as logged from now on, so
+ * they must survive a later power loss.
  */
 async function makeDurable(
   env: Pick<Env, 'disk'>,
@@ -248,8 +251,8 @@ async function makeDurable(
 }
 
 /**
- * Ephemerals whose session is gone can only come from a snapshot taken while the session was closed. What has a TTL in the
- * place of a session stays: Apache's server removes such nodes where it is started without `extendedTypesEnabled`.
+ * Ephemerals without a session can come only from a snapshot taken while that session was closing. TTL nodes
+ * are kept; Apache's server deletes them if it starts without `extendedTypesEnabled`.
  */
 function dropDeadEphemerals(
   env: Pick<Env, 'log'>,
@@ -259,7 +262,7 @@ function dropDeadEphemerals(
   const gone = [...tree.sessionsWithEphemerals()].map(([id]) => id).filter((id) => !sessions.has(id));
   if (gone.some(isTtlOwner)) {
     env.log.warn(
-      'there are nodes with a TTL, which stay for ever: set extendedTypesEnabled=true to have them expire',
+      'there are nodes with a TTL, which will never expire: set extendedTypesEnabled=true to have them expire',
     );
   }
   for (const id of gone.filter((each) => !isTtlOwner(each))) {

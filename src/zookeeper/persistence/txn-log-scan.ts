@@ -5,13 +5,13 @@ import { type LogFile, listLogs, logsFrom } from './file-names.ts';
 import { PersistenceError } from './persistence-error.ts';
 import { TxnLogFile } from './txn-log-file.ts';
 
-/** In a TxnHeader, behind session and cxid. */
+/** Offset of the zxid in a TxnHeader, after the session id and cxid. */
 const ZXID_AT = 12;
 
 /** One logged transaction, not decoded yet. */
 export interface LoggedTxn {
   readonly zxid: number;
-  /** Header, record and digest: what `decodeTxnEntry` takes. */
+  /** Header, record and digest: the input of `decodeTxnEntry`. */
   readonly payload: Buffer;
   readonly path: string;
   /** Where its record begins and ends in the file. */
@@ -20,8 +20,8 @@ export interface LoggedTxn {
 }
 
 /**
- * All logged transactions from `zxid` on, in order, over all log files of the directory, as many at a time as one piece
- * of a file has. A record that was written in part ends its file. Throws PersistenceError where a log is damaged.
+ * Yields all logged transactions from `zxid` on, in order, one file chunk at a time. A partially written
+ * record ends its file. Throws PersistenceError if a log is damaged.
  */
 export async function* scanTxns(
   env: Pick<Env, 'disk' | 'log'>,
@@ -54,14 +54,14 @@ function* txnsOf(file: TxnLogFile, from: number): Generator<LoggedTxn> {
   }
 }
 
-/** Undefined for a log that a crash cut off before its header was on disk: nothing in it was acknowledged. */
+/** Returns undefined if a crash left the log without a header. Nothing in such a log was acknowledged. */
 async function openLog(
   env: Pick<Env, 'disk' | 'log'>,
   log: LogFile,
   isNewest: boolean,
   maxRecordBytes: number,
 ): Promise<TxnLogFile | undefined> {
-  const file = await openWhole(env, log, maxRecordBytes);
+  const file = await openWithHeader(env, log, maxRecordBytes);
   if (file !== undefined) return file;
   if (!isNewest) {
     throw new PersistenceError(
@@ -69,11 +69,13 @@ async function openLog(
         'Restore the file from a backup, or move it away if a snapshot contains what it held',
     );
   }
-  env.log.warn('ignoring an empty transaction log, begun when the server went down', { path: log.path });
+  env.log.warn('ignoring an empty transaction log, created just before the server stopped', {
+    path: log.path,
+  });
   return undefined;
 }
 
-async function openWhole(
+async function openWithHeader(
   env: Pick<Env, 'disk'>,
   { path }: LogFile,
   maxRecordBytes: number,
@@ -90,8 +92,8 @@ async function openWhole(
 }
 
 /**
- * Removes the newest log when it was left without a header. What comes next may be logged under any name (a new
- * leader's epoch begins elsewhere); behind a newer log the empty one would look like lost transactions.
+ * Removes the newest log if it has no header. The next log may get a different name, for example in a new
+ * epoch, and the empty one would then look like lost transactions.
  */
 export async function removeEmptyLog(
   env: Pick<Env, 'disk' | 'log'>,
@@ -100,7 +102,7 @@ export async function removeEmptyLog(
 ): Promise<void> {
   const newest = listLogs(env.disk, directory).at(-1);
   if (newest === undefined) return;
-  const file = await openWhole(env, newest, maxRecordBytes);
+  const file = await openWithHeader(env, newest, maxRecordBytes);
   file?.close();
   if (file === undefined) await removeAsync(env.disk, newest.path);
 }

@@ -9,71 +9,80 @@ import { storedLimitBytes } from '../../wire/jute/limits.ts';
 import { TREE_PACE, type TreePace } from '../persistence/snapshot-writer.ts';
 import { Store } from '../persistence/store.ts';
 import { DataTree, type TxnObserver } from '../tree/data-tree.ts';
-import { ZAB_GUARDS, type ZabGuards } from '../zab/guards.ts';
-import type { MemberView } from './admin-commands.ts';
-import { completeConfig, type ZooKeeperServerConfig, type ZooKeeperServerOptions } from './config.ts';
-import type { EnsembleConfig } from './ensemble-config.ts';
-import { FourLetterWords } from './four-letter-words.ts';
-import { openOperatorPorts } from './operator-ports.ts';
-import { observedServer } from './prometheus.ts';
-import { QuorumPeer } from './quorum-peer.ts';
+import { ZAB_SAFETY_CHECKS, type ZabSafetyChecks } from '../zab/safety-checks.ts';
+import type { MemberView } from './admin/admin-commands.ts';
+import { FourLetterWords } from './admin/four-letter-words.ts';
+import { openOperatorPorts } from './admin/operator-ports.ts';
+import { observedServer } from './admin/prometheus.ts';
+import { completeConfig, type ZooKeeperServerConfig, type ZooKeeperServerOptions } from './config/config.ts';
+import type { EnsembleConfig } from './config/ensemble-config.ts';
+import { ServerCore } from './core/server-core.ts';
+import type { ServerMode } from './core/server-role.ts';
+import { StoreStorage } from './core/store-storage.ts';
+import { QuorumPeer } from './quorum/quorum-peer.ts';
+import { StandaloneServer } from './roles/standalone-server.ts';
 import { loadSecurity, type ServerSecurity } from './security/load-security.ts';
-import { ServerCore } from './server-core.ts';
-import type { ServerMode } from './server-role.ts';
-import { StandaloneServer } from './standalone-server.ts';
-import { StoreStorage } from './store-storage.ts';
 
-/** A server that serves. */
+/** A running ZooKeeper server. */
 export interface RunningZooKeeperServer extends AsyncDisposable {
   /** `host:port` for connect strings on this machine. */
   readonly address: string;
   readonly host: string;
-  /** The port in fact bound: `clientPort`, or where there is none `secureClientPort`. */
+  /** The port actually bound: `clientPort`, or `secureClientPort` if there is no plaintext port. */
   readonly port: number;
-  /** `secureClientPort` as it is bound. */
+  /** The port actually bound for `secureClientPort`. */
   readonly securePort?: number | undefined;
   readonly config: ZooKeeperServerConfig;
-  /** The data, as far as it is committed. For reading only. */
+  /** The committed data. Do not modify it. */
   readonly tree: DataTree;
-  /** What the server is to its clients; undefined while it does not serve, for want of a leader. */
+  /** The current server mode; undefined while the server has no leader and is not serving. */
   readonly mode: ServerMode | undefined;
-  /** The ports of the AdminServer and of the metrics provider; undefined where they do not run. */
+  /** The AdminServer and metrics ports; undefined if they are not open. */
   readonly adminPort: number | undefined;
   readonly metricsPort: number | undefined;
-  /** @internal For an endpoint that it shares with other servers. */
+  /** @internal For a metrics endpoint shared with other servers. */
   readonly observed: Observed;
-  /** @internal For a broker of the same process that closes its old session. */
+  /** @internal Lets a broker in the same process close its old session. */
   readonly passwordOf: (sessionId: bigint) => Buffer;
-  /** Resolves with the reason if the log can no longer be written, which ends service; pending until then. */
+  /** Resolves with the error if the log can no longer be written, which stops the server. */
   readonly failure: Promise<unknown>;
-  /** Stops serving and lets go of the data directory. Sessions live on in the data until they time out. */
+  /** Stops serving and unlocks the data directory. Sessions stay in the data until they time out. */
   close(): Promise<void>;
 }
 
 export interface ZooKeeperServerHooks {
   /** See {@link TxnObserver}. */
   observer?: TxnObserver;
-  /** What the system tells of this process, for `mntr`, `envi` and metrics. */
+  /** Process information for `mntr`, `envi` and metrics. */
   process?: ProcessFacts;
-  /** Takes out rules of an ensemble's protocol, to show what each is for: no server in use has any business here. */
-  guards?: Partial<ZabGuards>;
+  /** @internal For tests: disables each safety check that is set to `false`. */
+  unsafeDisabledChecks?: Partial<ZabSafetyChecks>;
+  /** @deprecated Disabling a safety check can lose acknowledged writes. Remove this option. */
+  guards?: Partial<ZabSafetyChecks>;
   /**
-   * How the tree is written out, to disk and to learners. Small chunks with time between them let a simulation change a
-   * small tree meanwhile, as load does with a large one.
+   * How fast the tree is serialized, to disk and to learners. Small, delayed chunks let a simulation change a
+   * small tree mid-snapshot, as real load does with a large one.
    */
   treePace?: Partial<TreePace>;
 }
 
 /**
- * Starts a server, standalone or as a member of an ensemble: recovers the data, then listens. A member serves once it
- * leads, or follows a leader. Rejects with ZooKeeperConfigError,
- * PersistenceError, or the network's error when the port cannot be had.
+ * Starts a standalone server or an ensemble member: recovers the data, then listens. A member serves clients
+ * once it leads or follows. Rejects with ZooKeeperConfigError, PersistenceError, or a network error if a port
+ * cannot be bound.
  */
 export async function startZooKeeperServer(
   env: Env,
   options: ZooKeeperServerOptions,
   hooks: ZooKeeperServerHooks = {},
 ): Promise<RunningZooKeeperServer> {
+  if (hooks.guards !== undefined) {
+    env.log.error('this deprecated option disables safety checks and can lose data; remove it', {
+      option: 'guards',
+    });
+    const { guards, ...others } = hooks;
+    return startZooKeeperServer(env, options, { ...others, unsafeDisabledChecks: guards });
+  }
   const config = completeConfig(options);
   const security = await loadSecurity(env, config);
   let store: Store | undefined;
@@ -87,7 +96,10 @@ export async function startZooKeeperServer(
   }
 }
 
-/** Puts one snapshot in the place of all files of a standalone server that is down: its next start has nothing to replay. */
+/**
+ * Replaces all files of a stopped standalone server with one snapshot, so that its next startup replays
+ * nothing.
+ */
 export async function compactZooKeeperData(env: Env, options: ZooKeeperServerOptions): Promise<void> {
   const config = completeConfig(options);
   assert(config.ensemble === undefined, 'the log of a member may have what was never committed');
@@ -106,7 +118,7 @@ function emptyTree(env: Env, config: ZooKeeperServerConfig, hooks: ZooKeeperServ
     observer: hooks.observer,
     extendedTypes: config.extendedTypesEnabled,
     digest: config.digestEnabled,
-    deletesSubtrees: hooks.guards?.replayDeletesSubtrees ?? true,
+    deletesSubtrees: hooks.unsafeDisabledChecks?.replayDeletesSubtrees ?? true,
     random: env.random,
   });
 }
@@ -125,11 +137,11 @@ function openStore(env: Env, config: ZooKeeperServerConfig, hooks: ZooKeeperServ
     autoCreateDatabase: config.autoCreateDatabase,
     maxStoredBytes: storedLimitBytes(config.maxBufferBytes, config.maxBufferExtraBytes),
     pace: { ...TREE_PACE, ...hooks.treePace },
-    guards: { ...ZAB_GUARDS, ...hooks.guards },
+    guards: { ...ZAB_SAFETY_CHECKS, ...hooks.unsafeDisabledChecks },
   });
 }
 
-async function serve(given: Omit<Parts, 'failed'>): Promise<RunningZooKeeperServer> {
+async function serve(given: Omit<ServerDependencies, 'failed'>): Promise<RunningZooKeeperServer> {
   const { env, config, store, security, hooks } = given;
   let hasFailed = false;
   let fail: (error: unknown) => void = () => {};
@@ -137,14 +149,14 @@ async function serve(given: Omit<Parts, 'failed'>): Promise<RunningZooKeeperServ
     fail = resolve;
   });
   const failed = (error: unknown): void => {
-    env.log.error('the server has stopped, for its data cannot be written', { error: String(error) });
+    env.log.error('the server has stopped because its data cannot be written', { error: String(error) });
     hasFailed = true;
     fail(error);
   };
   void store.lost.then(failed);
-  const parts = { failed, ...given };
+  const dependencies = { failed, ...given };
   const { ensemble } = config;
-  const server = await (ensemble === undefined ? standalone(parts) : member(parts, ensemble));
+  const server = await (ensemble === undefined ? standalone(dependencies) : member(dependencies, ensemble));
   const { core, listener } = server;
   const { tree } = core;
   const host = reachableHost(listener.host);
@@ -165,7 +177,7 @@ async function serve(given: Omit<Parts, 'failed'>): Promise<RunningZooKeeperServ
     try {
       await server.storage.close();
     } catch (error) {
-      // A log that failed cannot be closed in order; who runs the server knows from `failure`.
+      // A failed log cannot be closed cleanly, and `failure` has already reported the error.
       if (!hasFailed) throw error;
     }
   };
@@ -193,7 +205,7 @@ async function serve(given: Omit<Parts, 'failed'>): Promise<RunningZooKeeperServ
   };
 }
 
-interface Parts {
+interface ServerDependencies {
   env: Env;
   config: ZooKeeperServerConfig;
   store: Store;
@@ -210,7 +222,14 @@ interface Started {
   stop(): Promise<void>;
 }
 
-async function standalone({ env, config, store, security, hooks, failed }: Parts): Promise<Started> {
+async function standalone({
+  env,
+  config,
+  store,
+  security,
+  hooks,
+  failed,
+}: ServerDependencies): Promise<Started> {
   const tree = emptyTree(env, config, hooks);
   const recovered = await store.recover(tree);
   const sessionTimeouts = recovered.sessions;
@@ -229,10 +248,11 @@ async function standalone({ env, config, store, security, hooks, failed }: Parts
   return { core, listener, storage, ensemble: undefined, stop };
 }
 
-async function member(parts: Parts, ensemble: EnsembleConfig): Promise<Started> {
-  const { env, config, store, security, hooks, failed } = parts;
-  const { observer, guards } = hooks;
-  // The other members go on when this one's disk stalls, and so must its clients.
+async function member(dependencies: ServerDependencies, ensemble: EnsembleConfig): Promise<Started> {
+  const { env, config, store, security, hooks, failed } = dependencies;
+  const { observer, unsafeDisabledChecks: guards } = hooks;
+  // Keep disk writes off the main thread: the other members continue if this disk stalls, and so must this
+  // server's clients.
   for (const directory of [config.dataDir, config.dataLogDir]) env.disk.distrust?.(`${directory}/version-2`);
   const peer = await QuorumPeer.load({ env, config, ensemble, store, security, observer, guards, failed });
   const { core } = peer;
@@ -247,24 +267,27 @@ async function member(parts: Parts, ensemble: EnsembleConfig): Promise<Started> 
   return { core, listener, storage: peer.database.storage, ensemble: peer, stop: () => peer.close() };
 }
 
-/** What `snapshot.trust.empty` has let pass is mended before anybody is served: the next start needs no trust. */
+/**
+ * After recovering with `snapshot.trust.empty`, takes a snapshot before serving, so that the next startup
+ * does not need the setting.
+ */
 async function leaveSnapshot({ config, storage }: ServerCore): Promise<void> {
   if (config.trustEmptySnapshot && storage.lastSnapshot() === undefined) await storage.snapshotNow();
 }
 
 const HOUR_MS = 60 * 60 * 1000;
 
-/** Purges at once and then at every interval (DatadirCleanupManager). */
+/** Purges at startup and then at every interval (DatadirCleanupManager). */
 function startPurging(env: Env, config: ZooKeeperServerConfig, store: Store): Timer | undefined {
   if (config.purgeIntervalHours === 0) return undefined;
   const purge = (): void => {
     store.purge(config.snapRetainCount).catch((error: unknown) => {
-      // Old files do no harm but take room: the next purge tries again.
+      // Old files only waste space, and the next purge retries.
       env.log.error('cannot purge old snapshots and logs', { error: String(error) });
     });
   };
   purge();
-  // Counted in hours, for a timer of a month would be longer than the system's longest.
+  // Count hours, because a month would exceed the maximum timer delay.
   let hours = 0;
   return env.timers.every(HOUR_MS, () => {
     hours++;
@@ -272,7 +295,7 @@ function startPurging(env: Env, config: ZooKeeperServerConfig, store: Store): Ti
   });
 }
 
-/** Who listens everywhere can be reached at the loopback address. */
+/** A server bound to the wildcard address is reachable on loopback. */
 function reachableHost(host: string): string {
   if (host === '0.0.0.0' || host === '') return '127.0.0.1';
   return host === '::' ? '127.0.0.1' : host;

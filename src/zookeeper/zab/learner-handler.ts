@@ -3,7 +3,6 @@ import type { Log } from '../../env/log.ts';
 import { PacketType, type QuorumPacket } from '../../wire/zookeeper/quorum.ts';
 import { epochOf, makeZxid } from '../pipeline/zxid.ts';
 import type { HistoryTxn } from './committed-log.ts';
-import { ZAB_GUARDS } from './guards.ts';
 import {
   committedPackets,
   type ForwardedRequest,
@@ -18,28 +17,26 @@ import {
   readRevalidate,
   revalidatedPacket,
 } from './packets.ts';
+import { ZAB_SAFETY_CHECKS } from './safety-checks.ts';
 import { type History, planSync } from './synchronisation.ts';
 import type { ZabMetrics } from './zab-metrics.ts';
 
 /** The connection to a learner. */
 export interface LearnerLink {
   readonly remote: string;
-  /** The part of `remote` that stays when the learner connects anew. */
+  /** The host part of `remote`, which stays the same across reconnects. */
   readonly remoteHost: string;
-  /** Sends at the end of the turn, behind everything sent before and behind a tree under way. */
+  /** Sends at the end of the turn, after all earlier packets and any stream in progress. */
   send(bytes: Buffer): void;
-  /**
-   * Sends a long row of bytes piece by piece, in the course of several turns; `taken` hears of each piece that the network
-   * takes.
-   */
-  sendRow(pieces: Iterator<Buffer>, taken: () => void): void;
-  /** Sends SNAP with the present zxid, the tree, and the signature behind it, as a row. */
+  /** Streams chunks over several turns. `taken` is called for each chunk that the network accepts. */
+  sendStream(chunks: Iterator<Buffer>, taken: () => void): void;
+  /** Streams SNAP with the current zxid, then the tree and its signature. */
   sendTree(taken: () => void): void;
-  /** Closes at once. */
+  /** Closes immediately. */
   close(): void;
 }
 
-/** What has come from a learner since the last reset. */
+/** Traffic received from a learner since the last reset. */
 export interface LearnerTraffic {
   packets: number;
   requests: number;
@@ -47,7 +44,7 @@ export interface LearnerTraffic {
   lastZxid: number;
 }
 
-/** What a handler asks of its leader. */
+/** The leader's interface to its learner handlers. */
 export interface LearnerMaster {
   readonly log: Log;
   readonly history: History;
@@ -56,7 +53,7 @@ export interface LearnerMaster {
   readonly configVersion: number;
   /** The newest configuration that the leader has seen, as text. */
   readonly newestConfig: string;
-  /** Undefined until a quorum has told its accepted epochs. */
+  /** Undefined until a quorum has sent its accepted epochs. */
   readonly epoch: number | undefined;
   readonly isElectionFinished: boolean;
   readonly isServing: boolean;
@@ -64,49 +61,52 @@ export interface LearnerMaster {
   readonly syncTimeoutMs: number;
   monotonicMs(): number;
   learnerJoined(handler: LearnerHandler, acceptedEpoch: number): void;
-  /** `currentEpoch` is undefined where the learner had accepted the epoch before. Throws ProtocolError. */
+  /** `currentEpoch` is undefined if the learner had already accepted the epoch. Throws ProtocolError. */
   epochAcked(handler: LearnerHandler, currentEpoch: number | undefined, lastZxid: number): void;
   newLeaderAcked(handler: LearnerHandler): void;
-  /** Reads what {@link planSync} wants of the log. `use` is called in a later turn, and never where that is of no use. */
+  /**
+   * Reads the logged transactions for {@link planSync}. `use` is called in a later turn, unless it is no
+   * longer needed.
+   */
   readLogged(zxid: number, use: (txns: readonly HistoryTxn[]) => void): void;
   /** The proposals that are not committed yet, oldest first. */
   outstanding(): Iterable<{ readonly zxid: number; readonly packet: Buffer }>;
   acked(id: number, zxid: number): void;
-  /** A learner is about to log anew what comes after `zxid`: what it had acknowledged of that counts no more. */
+  /** Discards a learner's acknowledgments after `zxid`, because it is about to log those proposals again. */
   takeBackAcks(id: number, zxid: number): void;
-  /** A learner takes what it is being sent of the history. */
-  syncGoesOn(): void;
+  /** Called while a learner's sync makes progress. */
+  syncProgressed(): void;
   touch(sessionId: bigint, timeoutMs: number): void;
-  /** Whether the session lives. */
+  /** Returns whether the session is alive. */
   revalidate(handler: LearnerHandler, sessionId: bigint, timeoutMs: number): boolean;
   forwarded(handler: LearnerHandler, request: ForwardedRequest): void;
   left(handler: LearnerHandler): void;
-  pingAnswered(): void;
+  pingAcked(): void;
 }
 
-/** A peer that does not keep to the protocol, or that cannot be served: its connection is closed. */
+/** A peer violated the protocol or cannot be served. Its connection is closed. */
 export class ProtocolError extends Error {
   override name = 'ProtocolError';
 }
 
 /**
- * One learner, as its leader sees it (LearnerHandler of 3.9):
+ * The leader's state for one learner (LearnerHandler of 3.9):
  *
- *     connected  --FOLLOWERINFO, OBSERVERINFO--> discovery
- *     discovery  --a quorum has told its epochs: LEADERINFO--> election
- *     election   --ACKEPOCH--> waiting      for a quorum of them
- *     waiting    --quorum, and it lacks what only the log has--> planning
- *     waiting    --quorum: DIFF, TRUNC or SNAP, NEWLEADER, what is outstanding--> syncing
- *     planning   --the log has been read: as above--> syncing
- *     syncing    --ACK of NEWLEADER--> synced
- *     synced     --the leader serves: UPTODATE--> serving
- *     serving    --ACK, PING, REVALIDATE, REQUEST--> serving
- *     any        --silence, another packet, a proposal that stays unanswered--> closed
+ *     connected --FOLLOWERINFO, OBSERVERINFO--> discovery
+ *     discovery --a quorum sent its epochs: send LEADERINFO--> election
+ *     election  --ACKEPOCH--> waiting (for a quorum of ACKEPOCHs)
+ *     waiting   --quorum, and the log must be read from disk--> planning
+ *     waiting   --quorum: send DIFF, TRUNC or SNAP, NEWLEADER, outstanding proposals--> syncing
+ *     planning  --log read: send the same--> syncing
+ *     syncing   --ACK of NEWLEADER--> synced
+ *     synced    --the leader is serving: send UPTODATE--> serving
+ *     serving   --ACK, PING, REVALIDATE, REQUEST--> serving
+ *     any       --timeout, unexpected packet, unacknowledged proposal--> closed
  *
- * From `syncing` on it is sent all proposals and commits.
+ * From `syncing` on, the learner receives all proposals and commits.
  */
 export class LearnerHandler {
-  /** -1 until the learner has said who it is. */
+  /** -1 until the learner has identified itself. */
   id = -1;
   isObserver = false;
   configVersion = 0;
@@ -124,20 +124,20 @@ export class LearnerHandler {
     | 'serving'
     | 'closed' = 'connected';
   private lastZxid = 0;
-  private heardMs: number;
-  /** When it had acknowledged NEWLEADER. */
+  private lastReceivedMs: number;
+  /** When the learner acknowledged NEWLEADER. */
   private syncedMs = 0;
-  /** Proposals sent and not acknowledged, with the time of sending; from `unackedHead` on. */
+  /** Unacknowledged proposals with their send times, starting at index `unackedHead`. */
   private unacked: { readonly zxid: number; readonly sentMs: number }[] = [];
   private unackedHead = 0;
   private pingCount = 0;
-  private pingAnswers = 0;
+  private pingAckCount = 0;
   private syncEnded: (() => void) | undefined;
 
   constructor(master: LearnerMaster, link: LearnerLink) {
     this.master = master;
     this.link = link;
-    this.heardMs = master.monotonicMs();
+    this.lastReceivedMs = master.monotonicMs();
   }
 
   /** Whether proposals and commits go to this learner. */
@@ -150,18 +150,18 @@ export class LearnerHandler {
     return this.state === 'synced' || this.state === 'serving';
   }
 
-  /** Whether the learner has been told that it may serve. */
+  /** Whether the learner has been sent UPTODATE. */
   get isServing(): boolean {
     return this.state === 'serving';
   }
 
-  /** Pings that will be answered, or have been. */
+  /** Number of pings sent that the learner will reply to. */
   get pingsSent(): number {
     return this.pingCount;
   }
 
-  get pingsAnswered(): number {
-    return this.pingAnswers;
+  get pingsAcked(): number {
+    return this.pingAckCount;
   }
 
   get isClosed(): boolean {
@@ -170,7 +170,7 @@ export class LearnerHandler {
 
   receive(packet: QuorumPacket): void {
     if (this.state === 'closed') return;
-    this.heardMs = this.master.monotonicMs();
+    this.lastReceivedMs = this.master.monotonicMs();
     this.traffic.packets++;
     try {
       this.handle(packet);
@@ -199,7 +199,7 @@ export class LearnerHandler {
         if (epochOf(zxid) !== this.master.epoch)
           throw new ProtocolError(`it acknowledges 0x${zxid.toString(16)}`);
         this.state = 'synced';
-        this.syncedMs = this.heardMs;
+        this.syncedMs = this.lastReceivedMs;
         this.endSync();
         this.master.newLeaderAcked(this);
         return;
@@ -208,7 +208,7 @@ export class LearnerHandler {
         this.serve(packet);
         return;
       default:
-        throw unexpected(type, 'nothing before the leader has answered');
+        throw unexpected(type, "no packet before the leader's response");
     }
   }
 
@@ -236,9 +236,9 @@ export class LearnerHandler {
         this.master.acked(this.id, zxid);
         return;
       case PacketType.PING:
-        this.pingAnswers++;
+        this.pingAckCount++;
         for (const { sessionId, timeoutMs } of readPingReply(data)) this.master.touch(sessionId, timeoutMs);
-        this.master.pingAnswered();
+        this.master.pingAcked();
         return;
       case PacketType.REVALIDATE: {
         const { sessionId, timeoutMs } = readRevalidate(data);
@@ -256,7 +256,7 @@ export class LearnerHandler {
     }
   }
 
-  /** The leader has come on: whoever waits for that is served. */
+  /** Advances this learner after the leader's phase has changed. */
   proceed(): void {
     const { epoch, isElectionFinished, isServing } = this.master;
     if (this.state === 'discovery' && epoch !== undefined) {
@@ -266,7 +266,7 @@ export class LearnerHandler {
     if (this.state === 'waiting' && isElectionFinished && epoch !== undefined) this.synchronise(epoch);
     if (this.state === 'synced' && isServing) {
       this.state = 'serving';
-      this.heardMs = this.master.monotonicMs();
+      this.lastReceivedMs = this.master.monotonicMs();
       this.link.send(plainPacket(PacketType.UPTODATE, -1));
     }
   }
@@ -290,22 +290,22 @@ export class LearnerHandler {
       txns: plan.type === 'SNAP' ? 0 : plan.txns.length,
     });
     this.syncEnded = master.metrics.syncBegins(plan.type);
-    // It can say nothing before it has everything, which may take longer than initLimit.
+    // The learner sends nothing until it has everything, which may take longer than initLimit.
     const taken = (): void => {
-      this.heardMs = master.monotonicMs();
-      master.syncGoesOn();
+      this.lastReceivedMs = master.monotonicMs();
+      master.syncProgressed();
     };
     if (plan.type === 'SNAP') {
       link.sendTree(taken);
     } else {
       link.send(plainPacket(plan.type === 'DIFF' ? PacketType.DIFF : PacketType.TRUNC, plan.zxid));
-      if (plan.txns.length > 0) link.sendRow(committedPackets(plan.txns), taken);
+      if (plan.txns.length > 0) link.sendStream(committedPackets(plan.txns), taken);
       sentZxid = Math.max(plan.zxid, plan.txns.at(-1)?.zxid ?? 0);
     }
-    const { countsWhatLearnersKeep, proposalsOutliveNewLeader } = master.history.guards ?? ZAB_GUARDS;
+    const { countsWhatLearnersKeep, proposalsOutliveNewLeader } = master.history.guards ?? ZAB_SAFETY_CHECKS;
     if (countsWhatLearnersKeep) master.takeBackAcks(this.id, sentZxid);
     const newLeader = newLeaderPacket(makeZxid(epoch, 0), master.newestConfig);
-    // Departs from 3.9, which sends NEWLEADER last: followers of 3.5.10 to 3.8 forget then what is not committed.
+    // 3.9 sends NEWLEADER last, but followers of 3.5.10 to 3.8 then drop the uncommitted proposals.
     if (proposalsOutliveNewLeader) link.send(newLeader);
     this.sendOutstanding(sentZxid);
     if (!proposalsOutliveNewLeader) link.send(newLeader);
@@ -313,7 +313,7 @@ export class LearnerHandler {
   }
 
   private sendOutstanding(sentZxid: number): void {
-    // Observers hear of a transaction when it is committed, and not before.
+    // Observers receive transactions only after they are committed.
     if (this.isObserver) return;
     for (const { zxid, packet } of this.master.outstanding()) {
       if (zxid > sentZxid) this.propose(zxid, packet);
@@ -325,7 +325,7 @@ export class LearnerHandler {
     this.syncEnded = undefined;
   }
 
-  /** Sends a proposal, which is to be acknowledged in time. */
+  /** Sends a proposal and starts its acknowledgment timeout. */
   propose(zxid: number, packet: Buffer): void {
     this.unacked.push({ zxid, sentMs: this.master.monotonicMs() });
     this.link.send(packet);
@@ -333,7 +333,7 @@ export class LearnerHandler {
 
   ping(zxid: number): void {
     if (!this.isForwarding) return;
-    // A learner answers, in order, what it gets when it serves.
+    // A learner replies, in order, only to pings that it receives while serving.
     if (this.state === 'serving') this.pingCount++;
     this.link.send(plainPacket(PacketType.PING, zxid));
   }
@@ -348,26 +348,28 @@ export class LearnerHandler {
     this.unackedHead = 0;
   }
 
-  /** How long the learner has said nothing, in milliseconds. */
+  /** Milliseconds since the last packet from the learner. */
   get silentMs(): number {
-    return this.master.monotonicMs() - this.heardMs;
+    return this.master.monotonicMs() - this.lastReceivedMs;
   }
 
-  /** Closes the connection of a learner that has been silent, or that owes an acknowledgement, for too long. */
+  /**
+   * Closes the connection if the learner has sent nothing, or has not acknowledged a proposal, for too long.
+   */
   checkTimeout(): void {
-    // One that is synced has nothing to say until its leader serves.
+    // A synced learner sends nothing until the leader is serving.
     if (this.state === 'closed' || this.state === 'synced') return;
     const { master } = this;
     const nowMs = master.monotonicMs();
     const limitMs = this.isServing ? master.syncTimeoutMs : master.initTimeoutMs;
     const oldest = this.isServing ? this.unacked[this.unackedHead] : undefined;
-    if (this.silentMs > limitMs) this.close(`nothing heard for ${limitMs} ms`);
+    if (this.silentMs > limitMs) this.close(`nothing received for ${limitMs} ms`);
     else if (oldest !== undefined && nowMs - Math.max(oldest.sentMs, this.syncedMs) > limitMs) {
       this.close(`proposal 0x${oldest.zxid.toString(16)} not acknowledged for ${limitMs} ms`);
     }
   }
 
-  /** Ends it from this side. */
+  /** Closes the connection from this side. */
   close(reason: string): void {
     if (this.state === 'closed') return;
     this.master.log.info('closing the connection of a learner', {
@@ -379,7 +381,7 @@ export class LearnerHandler {
     this.link.close();
   }
 
-  /** The connection is gone. */
+  /** Called when the connection has closed. */
   disconnected(): void {
     if (this.state === 'closed') return;
     this.state = 'closed';

@@ -10,16 +10,16 @@ import { KafkaCluster } from '../../../tools/peers/kafka-cluster.ts';
 import { Daemon, run } from '../../../tools/peers/process.ts';
 import { freePorts } from '../../../tools/peers/targets.ts';
 import { until } from '../../../tools/until.ts';
+import { MeasuredLoad, SHARE_SETTINGS } from '../../support/measured-load.ts';
 import {
   alertQueries,
   CONFIG,
   dashboardQueries,
   ownDashboards,
   type Query,
-} from '../../support/dashboards.ts';
-import { MeasuredLoad, SHARE_SETTINGS } from '../../support/measured-load.ts';
-import { documentedRules, publicDashboards, publicQueries } from '../../support/public-dashboards.ts';
-import { needOf, promqlOf, selectorsOf } from '../../support/query-needs.ts';
+} from '../../support/metrics/dashboards.ts';
+import { documentedRules, publicDashboards, publicQueries } from '../../support/metrics/public-dashboards.ts';
+import { needOf, promqlOf, selectorsOf } from '../../support/metrics/query-needs.ts';
 import type { Context, Scenario } from '../scenario.ts';
 
 const SAMPLE = join(CONFIG, 'prometheus/prometheus.yml');
@@ -27,7 +27,7 @@ const SAMPLE = join(CONFIG, 'prometheus/prometheus.yml');
 /** The port of metrics that a server has named in its log. */
 async function metricsPortOf({ daemon }: { daemon: Daemon | undefined }): Promise<number> {
   const line = await daemon?.shows(
-    /^\{.*"text":"(metrics are served|the metrics provider listens)".*$/m,
+    /^\{.*"text":"(metrics are served|the metrics provider is listening)".*$/m,
     10_000,
   );
   const { port, url = '' } = JSON.parse(line?.[0] ?? '') as { port?: number; url?: string };

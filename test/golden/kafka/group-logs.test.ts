@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { gunzipSync } from 'node:zlib';
-import { listPartitions } from '../../../src/kafka/coordinator/group/epoch/partitions.ts';
+import { listPartitions } from '../../../src/kafka/coordinator/group/state/partitions.ts';
 import { groupCodec } from '../../../src/kafka/coordinator/group/group-codec.ts';
 import { batchesIn } from '../../../src/wire/kafka/records/batch.ts';
 import { readBatch } from '../../../src/wire/kafka/records/records.ts';
-import { GroupHarness } from '../../support/group-harness.ts';
+import { GroupHarness } from '../../support/kafka/group-harness.ts';
 import { conversations } from '../../support/kafka/conversations/index.ts';
 
 const folder = new URL('../../../../test/golden/kafka/', import.meta.url);
@@ -54,7 +54,7 @@ for (const { name } of conversations.filter(({ groupLog }) => groupLog)) {
       const last = exchanges.filter(({ step }) => step.startsWith('at the end')).flatMap(({ answer }) => answer.groups);
       assert(last.length > 0);
       for (const { groupId, groupState, members } of last) {
-        const group = harness.shard.findEpochGroup(groupId);
+        const group = harness.shard.findModernGroup(groupId);
         assert(group !== undefined);
         assert.equal(group.state, groupState);
         const held = Array.from(group.members.keys(), (memberId) => {

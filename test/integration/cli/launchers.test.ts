@@ -4,15 +4,15 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
 import { isRunning, listProcesses } from '../../../src/env/node/processes.ts';
-import { loadBrokerConfig, readServerProperties } from '../../../src/kafka/server/config/broker-config.ts';
+import { loadBrokerConfig, readServerProperties } from '../../../src/kafka/config/broker-config.ts';
 import { OpCode } from '../../../src/wire/zookeeper/op-codes.ts';
 import { digestId } from '../../../src/zookeeper/index.ts';
-import { loadServerConfig } from '../../../src/zookeeper/server/config-file.ts';
+import { loadServerConfig } from '../../../src/zookeeper/server/config/config-file.ts';
 import { freePorts } from '../../../tools/peers/targets.ts';
 import { Workspace } from '../../../tools/workspace.ts';
 import { launcher, runScript } from '../../support/command.ts';
-import { RawZkClient } from '../../support/raw-zk-client.ts';
 import { whoAmI } from '../../support/security/zk-logins.ts';
+import { RawZkClient } from '../../support/zookeeper/raw-zk-client.ts';
 
 const zkServer = launcher('zkServer.sh');
 const kafkaStart = launcher('kafka-server-start.sh');
@@ -266,7 +266,7 @@ describe('the launchers', { timeout: 120_000 }, () => {
       [
         'an address that this machine has not',
         () => [`dataDir=${dir('elsewhere')}`, 'clientPort=0', 'clientPortAddress=192.0.2.1'],
-        /^EADDRNOTAVAIL: cannot listen on 192\.0\.2\.1:0: .* name one of its own$/,
+        /^EADDRNOTAVAIL: cannot listen on 192\.0\.2\.1:0: .* use one of its local addresses$/,
         1,
       ],
       [
@@ -290,7 +290,7 @@ describe('the launchers', { timeout: 120_000 }, () => {
       [
         'a bad value',
         () => [`dataDir=${dir('bad')}`, 'tickTime=soon'],
-        /line 3: tickTime=soon .* give 1 to/,
+        /line 3: tickTime=soon .* use 1 to/,
         2,
       ],
       [
@@ -311,7 +311,7 @@ describe('the launchers', { timeout: 120_000 }, () => {
           write('unknown/myid', '7');
           return [`dataDir=${dir('unknown')}`, 'clientPort=0', ...ensembleLines('127.0.0.1')];
         },
-        /unknown\/myid says 7, but there are lines for the servers 1, 2 alone: correct it, or add/,
+        /unknown\/myid says 7, but only the servers 1, 2 are configured: correct it, or add/,
         2,
       ],
       [
@@ -407,7 +407,7 @@ describe('the launchers', { timeout: 120_000 }, () => {
           write('k4/meta.properties', `broker.id=${brokerId}`, 'version=0', 'cluster.id=another');
           return [`log.dirs=${dir('k4')}`];
         },
-        /k4 belongs to cluster another, and ZooKeeper is that of cluster .*: check zookeeper\.connect/,
+        /k4 belongs to cluster another, but ZooKeeper has cluster id .*: check zookeeper\.connect/,
       ],
       [
         'a log directory of another broker',

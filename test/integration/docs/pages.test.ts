@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { it } from 'node:test';
 import { describePages, userPages } from '../../support/docs/describe-pages.ts';
 import { find } from '../../support/docs/page.ts';
@@ -8,13 +7,15 @@ import { find } from '../../support/docs/page.ts';
 const NOT_RUN = [
   'README.md: installs and builds the repository',
   'README.md: runs all tests',
-  'docs/OPERATIONS.md: in the walk-through, which test/integration/cli/three-hosts.test.ts runs',
-  'docs/OPERATIONS.md: in the walk-through, which test/integration/cli/three-hosts.test.ts runs',
-  'docs/OPERATIONS.md: writes to /tmp/zookeeper and /tmp/kafka-logs, as the samples say',
-  'docs/kafka-listeners.md: needs a ZooKeeper',
-  'docs/kafka-listeners.md: needs a broker with that listener',
-  'docs/quick-start.md: makes the package and installs it on the machine',
-  'docs/quick-start.md: the package is there already',
+  'docs/operations/deploying-a-cluster.md: in the walk-through, which test/integration/cli/three-hosts.test.ts runs',
+  'docs/operations/deploying-a-cluster.md: in the walk-through, which test/integration/cli/three-hosts.test.ts runs',
+  'docs/operations/deploying-a-cluster.md: in the walk-through, which test/integration/cli/three-hosts.test.ts runs',
+  'docs/operations/deploying-a-cluster.md: in the walk-through, which test/integration/cli/three-hosts.test.ts runs',
+  'docs/operations/running.md: writes to /tmp/zookeeper and /tmp/kafka-logs, as the samples say',
+  'docs/operations/listeners.md: needs a ZooKeeper',
+  'docs/operations/listeners.md: needs a broker with that listener',
+  'docs/getting-started/quick-start.md: makes the package and installs it on the machine',
+  'docs/getting-started/quick-start.md: the package is there already',
 ];
 
 it('the documentation says what is not run, and of nothing else', () => {
@@ -22,19 +23,6 @@ it('the documentation says what is not run, and of nothing else', () => {
     blocks.flatMap((block) => find(block, 'not run') ?? []).map(({ reason }) => `${page}: ${reason}`),
   );
   assert.deepEqual(reasons.sort(), NOT_RUN.toSorted());
-});
-
-it('each page of howto is in its index, and shows no more than 20 lines at a time', () => {
-  const index = readFileSync(new URL('../../../../docs/howto/README.md', import.meta.url), 'utf8');
-  for (const [page, blocks] of userPages) {
-    if (!page.startsWith('docs/howto/')) continue;
-    assert.ok(
-      index.includes(`(${page.replace('docs/howto/', '')})`),
-      `${page} is not in docs/howto/README.md`,
-    );
-    for (const { line, text } of blocks)
-      assert.ok(text.trimEnd().split('\n').length <= 20, `${page}:${line} is too long`);
-  }
 });
 
 /** Every command and program that users find there does what is written. */

@@ -7,10 +7,10 @@ import type { TlsVersion } from '../../../src/env/net.ts';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
 import type { TlsIdentity, TlsSettings } from '../../../src/env/tls.ts';
 import { element, integer, octets, oid, sequence, TAG } from '../../../src/security/tls/der.ts';
-import { completeConfig } from '../../../src/zookeeper/server/config.ts';
+import { completeConfig } from '../../../src/zookeeper/server/config/config.ts';
 import { loadSecurity } from '../../../src/zookeeper/server/security/load-security.ts';
 import { Pki } from '../../support/security/pki.ts';
-import { certificates, identity as fixture } from '../../support/tls-fixtures.ts';
+import { certificates, identity as fixture } from '../../support/security/tls-fixtures.ts';
 import {
   Heard,
   REAL_WORLDS,
@@ -18,7 +18,7 @@ import {
   simulated,
   type TlsWorld,
   withFragments,
-} from '../../support/tls-worlds.ts';
+} from '../../support/security/tls-worlds.ts';
 
 const TRUE = Buffer.of(TAG.boolean, 1, 0xff);
 const SIGNATURES = {
@@ -108,7 +108,7 @@ const ACCEPTED: Record<string, Issued> = {
   'signed with SHA-1 by a root of version 1': leaf(version1, { hash: 'sha1' }),
 };
 
-const UNTRUSTED = /is not signed by anything trusted/;
+const UNTRUSTED = /is not signed by a trusted CA/;
 const REJECTED: Record<string, [Issued, RegExp]> = {
   'of an untrusted CA with a trusted subject': [leaf(untrusted), UNTRUSTED],
   'that presents that untrusted CA': [leaf({ ...untrusted }), UNTRUSTED],
@@ -193,7 +193,7 @@ for (const [name, inWorld] of Object.entries({ simulated, real: REAL_WORLDS.real
         const [server, client] = await world.plainPair();
         const accepting = world.accept(server, { server: { identity: leaf(untrusted) } }).catch(String);
         const connecting = world.connect(client, { client: { trusted, trustStore: 'location=/ca.pem' } });
-        await assert.rejects(connecting, /trust its signer.* \(trust store: location=\/ca.pem\)$/);
+        await assert.rejects(connecting, /trust its issuer.* \(trust store: location=\/ca.pem\)$/);
         await accepting;
       }));
 

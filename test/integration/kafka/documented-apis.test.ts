@@ -35,7 +35,7 @@ async function advertised(): Promise<Map<number, string>> {
   }
 }
 
-it('docs/COMPATIBILITY.md says of every API what 3.9.1 advertises in ZooKeeper mode, and what we do', async () => {
+it('docs/reference/compatibility.md says of every API what 3.9.1 advertises in ZooKeeper mode, and what we do', async () => {
   const exchanges = goldenJson<Record<string, { response: { apiKeys: Range[] } }>>(
     'kafka/api-versions-3.9-zk.json',
   );
@@ -46,7 +46,7 @@ it('docs/COMPATIBILITY.md says of every API what 3.9.1 advertises in ZooKeeper m
     .map(
       (key) => `| ${key} | ${apis.get(key)?.name} | ${apache.get(key) ?? '-'} | ${ours.get(key) ?? '-'} |`,
     );
-  const page = readFileSync(new URL('../../../../docs/COMPATIBILITY.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../../../docs/reference/compatibility.md', import.meta.url), 'utf8');
   const documented = page.split('\n').filter((line) => /^\| \d+ \| \w+ \| [\d-]+ \| [\d-]+ \|$/.test(line));
   assert.deepEqual(documented, rows);
 });

@@ -9,7 +9,7 @@ describe('a mistake in a test', () => {
   const orders = cluster.topic('orders');
 
   it('makes no topic of a mistyped name', async () => {
-    await using hasty = await startCluster({ topics: { orders: 1 }, patience: 0 });
+    await using hasty = await startCluster({ topics: { orders: 1 }, assertionTimeout: 0 });
     await assert.rejects(hasty.topic('order').produce('a'), /no topic order; the cluster has \[ 'orders' \]/);
     assert.equal(hasty.topic('order').exists, false);
   });
@@ -30,8 +30,8 @@ describe('a mistake in a test', () => {
       [() => orders.shouldContain({ headers: { h: undefined as never } }), /header h is undefined/],
       [() => orders.shouldContain({ headers: new Map([['h', 'y']]) as never }), /give an object/],
       [() => orders.shouldContain({ value: Promise.resolve('b') }), /await it/],
-      [() => orders.shouldContain({ value: { id: /7/ } }), /a pattern stands for the whole/],
-      [() => orders.produce({ value: { ids: new Set([7]) } }), /JSON cannot tell Set/],
+      [() => orders.shouldContain({ value: { id: /7/ } }), /a RegExp can only match a whole/],
+      [() => orders.produce({ value: { ids: new Set([7]) } }), /cannot serialize Set/],
       [() => orders.read({ isolationLevel: 'uncommitted' as never }), /no isolationLevel 'uncommitted'/],
       [() => cluster.znode('/app').shouldHave(undefined as never), /data is undefined/],
       [() => group.shouldHaveOffsets(new Map([['orders-0', 7]]) as never), /takes an object/],
@@ -49,7 +49,7 @@ describe('a mistake in a test', () => {
 });
 
 it('reads and counts the records of a transaction as soon as its commit has resolved', async () => {
-  await using cluster = await startCluster({ brokers: 2, patience: '30 s', logLevel: 'silent' });
+  await using cluster = await startCluster({ brokers: 2, assertionTimeout: '30 s', logLevel: 'silent' });
   await cluster.admin().createTopics([{ name: 'orders', assignments: [[1], [2]] }]);
   const orders = cluster.topic('orders');
   await orders.shouldHave([]);
@@ -70,7 +70,7 @@ it('reads and counts the records of a transaction as soon as its commit has reso
 });
 
 it('reads up to an open transaction while a broker is dead and not yet missed', async () => {
-  await using cluster = await startCluster({ brokers: 2, patience: '30 s', logLevel: 'silent' });
+  await using cluster = await startCluster({ brokers: 2, assertionTimeout: '30 s', logLevel: 'silent' });
   await cluster.admin().createTopics([{ name: 'orders', assignments: [[1]] }]);
   await cluster.topic('orders').produce('before');
   const producer = cluster.producer({ transactionalId: 'shop' });

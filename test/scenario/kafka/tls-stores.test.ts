@@ -4,14 +4,14 @@ import { securityConfigOf } from '../../../src/clients/kafka/config/security-pro
 import { BrokerConnection } from '../../../src/clients/kafka/network/broker-connection.ts';
 import { loadZooKeeperSecurity } from '../../../src/clients/zookeeper/security-properties.ts';
 import { type TlsIdentity, tlsContext } from '../../../src/env/tls.ts';
+import { loadBrokerConfig } from '../../../src/kafka/config/broker-config.ts';
 import { startBroker } from '../../../src/kafka/server/broker.ts';
-import { loadBrokerConfig } from '../../../src/kafka/server/config/broker-config.ts';
 // A simulation does not wait for a module that is loaded late.
-import '../../../src/kafka/server/security/secured-listeners.ts';
+import '../../../src/kafka/authentication/secured-listeners.ts';
 import { OAUTH_MODULE } from '../../../src/security/sasl/jaas/login-modules.ts';
 import { kafkaServerMechanism } from '../../../src/security/sasl/kafka-sasl.ts';
 import { kafkaTlsSettings } from '../../../src/security/tls/kafka-settings.ts';
-import { completeConfig } from '../../../src/zookeeper/server/config.ts';
+import { completeConfig } from '../../../src/zookeeper/server/config/config.ts';
 import { loadSecurity } from '../../../src/zookeeper/server/security/load-security.ts';
 import { Metadata } from '../../support/kafka/pairs.ts';
 import { STORE_PASSWORD } from '../../support/security/pki.ts';
@@ -72,7 +72,7 @@ describe("the JVM's trust store", () => {
     await using _ = await brokerOf(zk, settings, jvmFlags(zk));
     await requestMetadata(zk, zk.pki.client());
     await assert.rejects(requestMetadata(zk, zk.pki.foreign()), { code: 'SSL_AUTHENTICATION_FAILED' });
-    assert.doesNotMatch(zk.logged, /every authority/);
+    assert.doesNotMatch(zk.logged, /every CA/);
   });
 
   story('adds nothing to the trust store of a listener', async (zk) => {
@@ -132,7 +132,7 @@ describe("the JVM's trust store", () => {
     const context = tlsContext(env, { identity: zk.pki.client(), trusted: zk.pki.trusted });
     const socket = await env.net.connect({ host: 'client', port: 8443 });
     await context.connect(socket, { host: 'localhost', verifies: 'host', timeoutMs: 1000 });
-    assert.doesNotMatch(zk.logged, /any public authority/);
+    assert.doesNotMatch(zk.logged, /any public CA/);
     await accepted;
     security.close();
   });
@@ -219,7 +219,7 @@ describe('host name verification of a ZooKeeper client', () => {
     const stores = zk.pki.zooKeeperProperties('/c', zk.pki.client(), 'PEM', 'zookeeper.ssl.');
     await assert.rejects(
       connectToZooKeeper(zk, stores, `${zk.host.address}:2281`),
-      /connect by a name that it has/,
+      /connect using one of its names/,
     );
     const allowed = { ...stores, 'zookeeper.ssl.allowReverseDnsLookup': 'true' };
     await connectToZooKeeper(zk, allowed, `${zk.host.address}:2281`);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { ResourceType } from '../../../src/kafka/api/configs/config-rules.ts';
-import { AlterOperation } from '../../../src/kafka/server/config/alter-configs.ts';
+import { AlterOperation } from '../../../src/kafka/config/alter-configs.ts';
 import { ZooKeeperError } from '../../../src/kafka/zk/port.ts';
 import { encodeTopic } from '../../../src/kafka/zk/znodes/topic.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
@@ -204,7 +204,7 @@ controllerScenario(
     await sim.advance(5000);
     assert.equal(JSON.parse(zooKeeper.data(statePath) ?? '{}').leader, 2);
   },
-  ['the controller failed', 'cannot give up /controller'],
+  ['the controller failed', 'cannot release /controller'],
 );
 
 controllerScenario('a topic is created although the folders of topics have been removed', async (story) => {

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { reportStandstills } from '../../../src/cli/standstills.ts';
+import { startPauseMonitor } from '../../../src/cli/process/pause-monitor.ts';
 import { Simulation } from '../../../src/env/sim/simulation.ts';
 
 it('a server that stood still says so itself, once, and not when it was only a little late', async () => {
   const simulation = new Simulation({ seed: 1 });
   const host = simulation.host('broker');
-  reportStandstills(host.env);
+  startPauseMonitor(host.env);
   await simulation.advance(10_500);
   for (const standstillMs of [1500, 20_000]) {
     const goOn = host.suspend();
@@ -16,7 +16,7 @@ it('a server that stood still says so itself, once, and not when it was only a l
   }
   const [line, ...others] = simulation.logLines;
   assert.equal(others.length, 0);
-  assert.match(line?.text ?? '', /^this process stood still/);
+  assert.match(line?.text ?? '', /^process pause detected/);
   const stoodStillMs = Number(line?.fields['stoodStillMs']);
   assert.ok(stoodStillMs > 18_000 && stoodStillMs <= 20_000, `${stoodStillMs} ms`);
 });

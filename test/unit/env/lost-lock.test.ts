@@ -5,9 +5,9 @@ import type { Env } from '../../../src/env/env.ts';
 import { OpCode } from '../../../src/wire/zookeeper/op-codes.ts';
 import { STORE_DEFAULTS, Store } from '../../../src/zookeeper/persistence/store.ts';
 import { DataTree } from '../../../src/zookeeper/tree/data-tree.ts';
-import { testBatch } from '../../support/log-batches.ts';
-import { loadedManager, logConfig, logEnv, refused } from '../../support/log-env.ts';
-import { DIRECTORY, StoredServer } from '../../support/stored-server.ts';
+import { testBatch } from '../../support/kafka/log-batches.ts';
+import { loadedManager, logConfig, logEnv, refused } from '../../support/kafka/log-env.ts';
+import { DIRECTORY, StoredServer } from '../../support/zookeeper/stored-server.ts';
 
 /** A disk of which another server takes every directory that is locked. */
 function takenOver(disk: Disk): { disk: Disk; takeOver: () => void } {
@@ -91,10 +91,10 @@ describe('a server whose directory another one has taken over while it stood sti
     const before = contents(env.disk, '/zk');
     takeOver();
     assert.match((await store.lost).message, /has taken \/zk\/version-2 over/);
-    await assert.rejects(store.log.sync(), /over while this one stood still/);
-    await assert.rejects(store.takeSnapshot(tree, []), /over while this one stood still/);
-    await assert.rejects(store.purge(3), /over while this one stood still/);
-    await assert.rejects(store.close(), /over while this one stood still/);
+    await assert.rejects(store.log.sync(), /over while this process was paused/);
+    await assert.rejects(store.takeSnapshot(tree, []), /over while this process was paused/);
+    await assert.rejects(store.purge(3), /over while this process was paused/);
+    await assert.rejects(store.close(), /over while this process was paused/);
     assert.deepEqual(contents(env.disk, '/zk'), before);
   });
 
@@ -113,7 +113,7 @@ describe('a server whose directory another one has taken over while it stood sti
     const before = contents(env.disk, '/zk');
     assert.ok(before.some((file) => file.includes('unfinished')));
     takeOver();
-    await assert.rejects(snapshot, /over while this one stood still/);
+    await assert.rejects(snapshot, /over while this process was paused/);
     assert.deepEqual(contents(env.disk, '/zk'), before);
   });
 
@@ -137,9 +137,9 @@ describe('a server whose directory another one has taken over while it stood sti
       const first = Store.open({ ...env, disk }, { ...STORE_DEFAULTS, dataDir: '/zk' });
       await first.recover(new DataTree());
       atSync = takeOver;
-      await assert.rejects(write(first), /over while this one stood still/);
+      await assert.rejects(write(first), /over while this process was paused/);
       assert.equal(first.readEpoch('acceptedEpoch'), undefined);
-      await assert.rejects(first.close(), /over while this one stood still/);
+      await assert.rejects(first.close(), /over while this process was paused/);
     }
   });
 
@@ -154,7 +154,7 @@ describe('a server whose directory another one has taken over while it stood sti
     const { store, tree } = await serverWith({ ...env, disk }, 1, 2, 2);
     atRemoval = takeOver;
     const before = env.disk.readFile(`${DIRECTORY}/log.2`);
-    await assert.rejects(store.truncateAfter(2, tree), /over while this one stood still/);
+    await assert.rejects(store.truncateAfter(2, tree), /over while this process was paused/);
     assert.equal(env.disk.stat(`${DIRECTORY}/log.4`), undefined);
     assert.deepEqual(env.disk.readFile(`${DIRECTORY}/log.2`), before);
   });

@@ -3,7 +3,11 @@ import { generateKeyPairSync, sign } from 'node:crypto';
 import { test } from 'node:test';
 import type { Env } from '../../../src/env/env.ts';
 import { Simulation } from '../../../src/env/sim/simulation.ts';
-import { type ClientLogin, NO_BYTES, type ServerMechanism } from '../../../src/security/sasl/exchange.ts';
+import {
+  type ClientLogin,
+  NO_BYTES,
+  type ServerMechanism,
+} from '../../../src/security/sasl/common/exchange.ts';
 import { OAUTH_MODULE } from '../../../src/security/sasl/jaas/login-modules.ts';
 import { kafkaClientLogin } from '../../../src/security/sasl/kafka-sasl.ts';
 import { type BearerToken, bearerClient } from '../../../src/security/sasl/oauth/bearer.ts';
@@ -139,7 +143,7 @@ story('a listener does not start without its keys', async (world) => {
   for (const [answer, message] of [
     [undefined, /within 20000 ms/],
     [http(404), /status 404/],
-    [http(200, '<html>'), /no JWKS/],
+    [http(200, '<html>'), /not a JWKS/],
     [http(200, OLD.jwks).slice(0, -1), /closed before/],
     [http(302, '', 'Location: /keys\r\n'), /status 302/],
     [http(302, '', 'Location: file:/keys\r\n'), /status 302/],

@@ -1,12 +1,12 @@
 import { strict as assert } from 'node:assert';
 import { test } from 'node:test';
+import { NO_BYTES } from '../../../src/security/sasl/common/exchange.ts';
 import {
   digestLogin,
   digestServer,
   ZOOKEEPER_CLIENT_PORT,
   ZOOKEEPER_QUORUM,
 } from '../../../src/security/sasl/digest-md5.ts';
-import { NO_BYTES } from '../../../src/security/sasl/exchange.ts';
 import { JAAS_FILE_PROPERTY, readJaasFile } from '../../../src/security/sasl/jaas/jaas-file.ts';
 import { OAUTH_MODULE, PLAIN_MODULE, SCRAM_MODULE } from '../../../src/security/sasl/jaas/login-modules.ts';
 import {
@@ -39,7 +39,7 @@ test('SCRAM keeps users and tokens apart, and a token stands for its owner', asy
   for (const [options, expected] of [
     ['username=bob password=secret', /^bob undefined$/],
     ['username=id password=secret tokenauth=TRUE', /^ann 5$/],
-    ['username=bob password=other', /^wrong password of user "bob"$/],
+    ['username=bob password=other', /^wrong password for user "bob"$/],
     ['username=id password=secret', /has no credential/],
     ['username=bob password=secret tokenauth=true', /has no credential/],
     ['username=orphan password=secret tokenauth=true', /has no credential/],

@@ -4,7 +4,7 @@ import { blankOut } from '../../../tools/tidy/blank.ts';
 import { checkDeadExports } from '../../../tools/tidy/dead-exports.ts';
 import { checkDiskWaits } from '../../../tools/tidy/disk-waits.ts';
 import { formatFinding } from '../../../tools/tidy/finding.ts';
-import { checkImportCycles } from '../../../tools/tidy/import-cycles.ts';
+import { checkFolderCycles, checkImportCycles } from '../../../tools/tidy/import-cycles.ts';
 import { checkImports, mayImport } from '../../../tools/tidy/import-matrix.ts';
 import { checkOutsideWorld, checkSleeps } from '../../../tools/tidy/outside-world.ts';
 import {
@@ -82,13 +82,13 @@ describe('imports', () => {
     ['zookeeper/pipeline/pipeline.ts', 'zookeeper/zab/leader.ts', false],
     ['zookeeper/tree/data-tree.ts', 'zookeeper/server/server.ts', false],
     ['zookeeper/server/server.ts', 'zookeeper/zab/leader.ts', true],
-    ['clients/index.ts', 'clients/zookeeper/zookeeper-client.ts', true],
-    ['clients/zookeeper/zookeeper-client.ts', 'zookeeper/tree/data-tree.ts', false],
-    ['kafka/log/unified-log.ts', 'kafka/replica/partition.ts', false],
-    ['kafka/replica/partition.ts', 'kafka/log/unified-log.ts', true],
-    ['kafka/zk/brokers.ts', 'clients/zookeeper/zookeeper-client.ts', true],
+    ['clients/index.ts', 'clients/zookeeper/core/zookeeper-client.ts', true],
+    ['clients/zookeeper/core/zookeeper-client.ts', 'zookeeper/tree/data-tree.ts', false],
+    ['kafka/log/unified-log.ts', 'kafka/replica/partition/partition.ts', false],
+    ['kafka/replica/partition/partition.ts', 'kafka/log/unified-log.ts', true],
+    ['kafka/zk/brokers.ts', 'clients/zookeeper/core/zookeeper-client.ts', true],
     ['kafka/controller/controller.ts', 'kafka/zk/brokers.ts', false],
-    ['kafka/api/00-produce.ts', 'kafka/replica/partition.ts', true],
+    ['kafka/api/00-produce.ts', 'kafka/replica/partition/partition.ts', true],
     ['kafka/api/00-produce.ts', 'kafka/server/broker.ts', false],
     ['kafka/server/broker.ts', 'kafka/api/table.ts', true],
     ['kafka/index.ts', 'kafka/server/broker.ts', true],
@@ -138,6 +138,19 @@ describe('import cycles', () => {
       'src/shared.ts': lines("import fs from 'node:fs';"),
     });
     assert.deepEqual(found, []);
+  });
+
+  it('are found between a folder and its subfolder, although no file is in a cycle', () => {
+    const texts = {
+      'src/log/manager.ts': lines("import './cleaner/clean.ts';"),
+      'src/log/cleaner/clean.ts': lines("import '../segment.ts';"),
+      'src/log/segment.ts': '',
+    };
+    assert.deepEqual(cyclesIn(texts), []);
+    assert.deepEqual(
+      checkFolderCycles(sources(texts)).map(({ path, problem }) => `${path}: ${problem}`),
+      ['src/log/manager.ts: an import cycle of 2 folders: src/log > src/log/cleaner > src/log'],
+    );
   });
 
   it('count where one way is only for types, or taken late', () => {
@@ -258,7 +271,7 @@ describe('reachability', () => {
 
   it('begins at what launchers start', () => {
     const launcher = '#!/usr/bin/env node\nimport("../dist/bundle/zk-server.js");\n';
-    assert.deepEqual(entryPointsOfLaunchers([launcher, 'nothing']), ['src/cli/zk-server.ts']);
+    assert.deepEqual(entryPointsOfLaunchers([launcher, 'nothing']), ['src/cli/main/zk-server.ts']);
   });
 
   it('does not count tests', () => {

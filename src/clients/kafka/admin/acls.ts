@@ -3,7 +3,7 @@ import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { DescribeAclsRequest, DescribeAclsResponse } from '../../../wire/kafka/messages/29-describe-acls.ts';
 import { CreateAclsRequest, CreateAclsResponse } from '../../../wire/kafka/messages/30-create-acls.ts';
 import { DeleteAclsRequest, DeleteAclsResponse } from '../../../wire/kafka/messages/31-delete-acls.ts';
-import { BrokerError, type KafkaError, throwIfError } from '../kafka-error.ts';
+import { BrokerError, type KafkaError, throwIfError } from '../common/kafka-error.ts';
 import { type AdminCall, outcomeOf } from './admin-call.ts';
 import type { ItemResults } from './item-results.ts';
 import { type AclOperation, operationCode, operationOf } from './operations.ts';
@@ -12,12 +12,12 @@ export type AclResourceType = (typeof RESOURCE_TYPES)[number];
 export type AclPatternType = (typeof PATTERN_TYPES)[number];
 export type AclPermissionType = (typeof PERMISSION_TYPES)[number];
 
-/** Who may, or may not, do what to which resource. */
+/** An ACL: allows or denies a principal an operation on a resource. */
 export interface AclBinding {
   readonly resourceType: AclResourceType;
   /** `*` for all, `kafka-cluster` for the cluster. */
   readonly resourceName: string;
-  /** LITERAL is this very name, PREFIXED all names that begin with it. */
+  /** LITERAL matches exactly this name; PREFIXED matches all names that start with it. */
   readonly patternType: AclPatternType;
   /** `User:alice`, `User:*`. */
   readonly principal: string;
@@ -27,11 +27,11 @@ export interface AclBinding {
   readonly permissionType: AclPermissionType;
 }
 
-/** Which bindings are meant; what is left out can be anything. */
+/** Selects ACL bindings. An omitted field matches anything. */
 export interface AclBindingFilter {
   readonly resourceType?: AclResourceType;
   readonly resourceName?: string;
-  /** MATCH: all patterns that the resource name falls under. Default ANY. */
+  /** MATCH selects all patterns that apply to the resource name. Default ANY. */
   readonly patternType?: AclPatternType;
   readonly principal?: string;
   readonly host?: string;
@@ -43,7 +43,7 @@ const ACL_PATTERN_VERSION = 1;
 
 function wireFilter(filter: AclBindingFilter, version: number) {
   const { resourceType = 'ANY', patternType = 'ANY', operation = 'ANY', permissionType = 'ANY' } = filter;
-  // Version 0 knows literal patterns alone: any of them is a literal one.
+  // Version 0 has only literal patterns, so ANY means LITERAL.
   const pattern = version < ACL_PATTERN_VERSION && patternType === 'ANY' ? 'LITERAL' : patternType;
   return {
     resourceTypeFilter: RESOURCE_TYPES.indexOf(resourceType),
@@ -56,7 +56,7 @@ function wireFilter(filter: AclBindingFilter, version: number) {
   };
 }
 
-interface BindingAnswer {
+interface BindingResponse {
   readonly resourceType: number;
   readonly resourceName: string;
   readonly patternType: number;
@@ -66,21 +66,21 @@ interface BindingAnswer {
   readonly permissionType: number;
 }
 
-function bindingOf(answer: BindingAnswer): AclBinding {
+function bindingOf(result: BindingResponse): AclBinding {
   return {
-    resourceType: RESOURCE_TYPES[answer.resourceType] ?? 'UNKNOWN',
-    resourceName: answer.resourceName,
-    patternType: PATTERN_TYPES[answer.patternType] ?? 'UNKNOWN',
-    principal: answer.principal,
-    host: answer.host,
-    operation: operationOf(answer.operation),
-    permissionType: PERMISSION_TYPES[answer.permissionType] ?? 'UNKNOWN',
+    resourceType: RESOURCE_TYPES[result.resourceType] ?? 'UNKNOWN',
+    resourceName: result.resourceName,
+    patternType: PATTERN_TYPES[result.patternType] ?? 'UNKNOWN',
+    principal: result.principal,
+    host: result.host,
+    operation: operationOf(result.operation),
+    permissionType: PERMISSION_TYPES[result.permissionType] ?? 'UNKNOWN',
   };
 }
 
 /** @internal */
 export function describeAcls(call: AdminCall, filter: AclBindingFilter): Promise<readonly AclBinding[]> {
-  return call.whole(async () => {
+  return call.withRetries(async () => {
     const response = await call.request(
       'any',
       { request: DescribeAclsRequest, response: DescribeAclsResponse },
@@ -128,8 +128,8 @@ export function deleteAcls(
       { request: DeleteAclsRequest, response: DeleteAclsResponse },
       (version) => ({ filters: [...open.values()].map((filter) => wireFilter(filter, version)) }),
     );
-    return inOrder(open, filterResults, (answer): readonly AclBinding[] | KafkaError => {
-      const { errorCode, errorMessage, matchingAcls } = answer;
+    return inOrder(open, filterResults, (result): readonly AclBinding[] | KafkaError => {
+      const { errorCode, errorMessage, matchingAcls } = result;
       if (errorCode !== ErrorCode.NONE) return new BrokerError(errorCode, 'ACLs', errorMessage);
       const failed = matchingAcls.find((acl) => acl.errorCode !== ErrorCode.NONE);
       if (failed === undefined) return matchingAcls.map(bindingOf);
@@ -138,16 +138,16 @@ export function deleteAcls(
   });
 }
 
-/** Answers that come in the order of the questions. */
+/** Pairs items with results that a response lists in request order. */
 function inOrder<T, A, V>(
   items: ReadonlyMap<number, T>,
-  answers: readonly A[],
-  outcome: (answer: A, item: T) => V | KafkaError,
+  responses: readonly A[],
+  outcome: (result: A, item: T) => V | KafkaError,
 ): ReadonlyMap<number, V | KafkaError> {
   const outcomes = new Map<number, V | KafkaError>();
   for (const [index, [key, item]] of [...items].entries()) {
-    const answer = answers[index];
-    if (answer !== undefined) outcomes.set(key, outcome(answer, item));
+    const result = responses[index];
+    if (result !== undefined) outcomes.set(key, outcome(result, item));
   }
   return outcomes;
 }

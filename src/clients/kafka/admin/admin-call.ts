@@ -1,25 +1,28 @@
+import { groupBy } from '../../../base/group-by.ts';
 import { pause } from '../../../base/pause.ts';
 import { unlessAborted } from '../../../base/unless-aborted.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { Draft, Infer, Message } from '../../../wire/kafka/schema/index.ts';
 import { backoffMs } from '../cluster/backoff.ts';
-import type { Answered, Cluster, CoordinatorType, Target } from '../cluster/cluster.ts';
+import type { BrokerResponse, Cluster, CoordinatorType, Target } from '../cluster/cluster.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
-import { BrokerError, isKafkaError, KafkaError } from '../kafka-error.ts';
+import type { CallOptions } from '../common/call-options.ts';
+import { BrokerError, isKafkaError, KafkaError } from '../common/kafka-error.ts';
 import type { ApiMessages } from '../network/broker-connection.ts';
-import type { CallOptions } from './call-options.ts';
 import { gatheredResults, type ItemResults, itemResults, partitionKey } from './item-results.ts';
 
 export type Outcomes<K, V> = ReadonlyMap<K, V | KafkaError>;
 
-/** Asks one broker about some items. What it throws, which is how sending and routing fail, counts for all of them. */
-export type AskItems<K, T, V> = (target: Target, items: ReadonlyMap<K, T>) => Promise<Outcomes<K, V>>;
+/**
+ * Sends one request for several items. A thrown error (a routing or network failure) applies to all of them.
+ */
+export type RequestItems<K, T, V> = (target: Target, items: ReadonlyMap<K, T>) => Promise<Outcomes<K, V>>;
 
-/** Where each item goes. */
+/** Routes each item to a broker. */
 interface Route<K, T> {
-  /** Asked before each attempt: the target of each item, or why there is none at the moment. */
+  /** Called before each attempt. Returns each item's target, or the error that explains why it has none. */
   targets(items: ReadonlyMap<K, T>): Promise<ReadonlyMap<K, Target | KafkaError>>;
-  /** An item failed and is to be tried again: forgets what proved outdated. */
+  /** Called before an item is retried, to invalidate stale routing information. */
   failed?(key: K, error: KafkaError): void;
 }
 
@@ -28,31 +31,31 @@ interface Attempted<V> {
   readonly passes: boolean;
 }
 
-/** Whether an error in an answer passes. */
-type Passes = (error: BrokerError) => boolean;
+/** Whether an error in a response is retriable. */
+type RetryPredicate = (error: BrokerError) => boolean;
 
-const passesAtController: Passes = ({ code }) =>
+const retriableAtController: RetryPredicate = ({ code }) =>
   code === 'NOT_CONTROLLER' || code === 'THROTTLING_QUOTA_EXCEEDED';
-const passesWithoutQuota: Passes = ({ code }) => code === 'NOT_CONTROLLER';
-const passesAtLeader: Passes = ({ retriable }) => retriable;
-const passesAtCoordinator: Passes = ({ code }) =>
+const retriableWithoutQuota: RetryPredicate = ({ code }) => code === 'NOT_CONTROLLER';
+const retriableAtLeader: RetryPredicate = ({ retriable }) => retriable;
+const retriableAtCoordinator: RetryPredicate = ({ code }) =>
   code === 'COORDINATOR_LOAD_IN_PROGRESS' ||
   code === 'COORDINATOR_NOT_AVAILABLE' ||
   code === 'NOT_COORDINATOR';
 
-/** Of the time that an answer may take, what the broker may take. */
-const BROKER_SHARE = 0.9;
+/** The fraction of the request timeout that is given to the broker as its own timeout. */
+const BROKER_TIMEOUT_FRACTION = 0.9;
 
-/** Which versions of a request the caller can make use of. Default: all of the schema. */
+/** The request versions that the caller supports. Default: all versions of the schema. */
 export interface Versions {
   readonly min?: number | undefined;
   readonly max?: number;
 }
 
 /**
- * One call of an admin client: its time, its signal, and who is asked. Items that fail for a reason that passes are
- * asked about again, with growing pauses, until the time is over; the others keep their outcome. Which failures pass:
- * those of routing and sending that are `retriable`, and of the errors in answers those that the route knows by.
+ * One admin call with its deadline, abort signal and routing. Items that fail transiently are retried with
+ * backoff until the deadline; the others keep their outcome. Transient failures are `retriable` routing and
+ * network errors, and the broker errors that the route lists.
  */
 export class AdminCall {
   readonly cluster: Cluster;
@@ -66,17 +69,17 @@ export class AdminCall {
     this.endMs = cluster.env.clock.monotonicMs() + (timeoutMs ?? cluster.settings.apiTimeoutMs);
   }
 
-  /** How long the answer to a request of this call may take now. */
+  /** The timeout for a request sent now. */
   get requestTimeoutMs(): number {
-    return Math.max(1, Math.min(this.cluster.settings.requestTimeoutMs, Math.ceil(this.leftMs())));
+    return Math.max(1, Math.min(this.cluster.settings.requestTimeoutMs, Math.ceil(this.remainingMs())));
   }
 
   /**
-   * What requests tell the broker of how long it may take: a little less, so that its word that the time was too short
-   * is still heard. Without it a change that has been begun would be asked for again, and refused as made already.
+   * The timeout sent to the broker. It is slightly shorter, so that the broker's timeout error still arrives.
+   * Otherwise a change in progress would be requested again and rejected as already made.
    */
   get brokerTimeoutMs(): number {
-    return Math.ceil(this.requestTimeoutMs * BROKER_SHARE);
+    return Math.ceil(this.requestTimeoutMs * BROKER_TIMEOUT_FRACTION);
   }
 
   /** Sends a request. Rejects with a {@link KafkaError}. */
@@ -85,7 +88,7 @@ export class AdminCall {
     messages: ApiMessages<Q, R>,
     body: Draft<Q> | ((version: number) => Draft<Q>),
     { min, max }: Versions = {},
-  ): Promise<Answered<Infer<R>>> {
+  ): Promise<BrokerResponse<Infer<R>>> {
     const { versions } = messages.request;
     const answered = await this.cluster.ask(target, messages, body, {
       signal: this.signal,
@@ -98,7 +101,7 @@ export class AdminCall {
     return answered;
   }
 
-  /** As {@link ask}, without version and broker. */
+  /** Like {@link ask}, but returns only the response. */
   async request<Q extends Message, R extends Message>(
     target: Target,
     messages: ApiMessages<Q, R>,
@@ -108,88 +111,95 @@ export class AdminCall {
     return (await this.ask(target, messages, body, versions)).response;
   }
 
-  /** Something that succeeds or fails as a whole, repeated while its failures are `retriable`. */
-  whole<T>(attempt: () => Promise<T>): Promise<T> {
+  /** Runs an operation that succeeds or fails as a whole, and retries it after `retriable` errors. */
+  withRetries<T>(attempt: () => Promise<T>): Promise<T> {
     let before: unknown;
     const attemptAndLearn = async (): Promise<T> => {
       try {
         return await attempt();
       } catch (error) {
         if (isKafkaError(error, 'NOT_CONTROLLER')) this.cluster.forgetController();
-        // The last attempt has next to no time for its answer: what failed before says more.
-        if (this.leftMs() <= 0 && isKafkaError(error, 'TIMED_OUT')) throw before ?? error;
+        // The last attempt has almost no time left, so the previous error is more informative than its
+        // timeout.
+        if (this.remainingMs() <= 0 && isKafkaError(error, 'TIMED_OUT')) throw before ?? error;
         before = error;
         throw error;
       }
     };
-    return this.cluster.retry(attemptAndLearn, { timeoutMs: this.leftMs(), signal: this.signal });
+    return this.cluster.retry(attemptAndLearn, { timeoutMs: this.remainingMs(), signal: this.signal });
   }
 
   /** One request to the controller for all items. */
   toController<K, T, V>(
     items: ReadonlyMap<K, T>,
-    ask: AskItems<K, T, V>,
+    ask: RequestItems<K, T, V>,
     options: { readonly retryOnQuotaViolation?: boolean | undefined } = {},
   ): ItemResults<K, V> {
-    const passes = options.retryOnQuotaViolation === false ? passesWithoutQuota : passesAtController;
+    const passes = options.retryOnQuotaViolation === false ? retriableWithoutQuota : retriableAtController;
     return itemResults(this.settle(items, this.sameFor('controller'), ask, passes));
   }
 
   /** One request to any broker for all items. */
-  toAny<K, T, V>(items: ReadonlyMap<K, T>, ask: AskItems<K, T, V>): ItemResults<K, V> {
-    return itemResults(this.settle(items, this.sameFor('any'), ask, passesAtController));
+  toAny<K, T, V>(items: ReadonlyMap<K, T>, ask: RequestItems<K, T, V>): ItemResults<K, V> {
+    return itemResults(this.settle(items, this.sameFor('any'), ask, retriableAtController));
   }
 
-  /** To each item the broker that `brokerOf` says. */
+  /** Sends each item to the broker that `brokerOf` returns. */
   toBrokers<K, T, V>(
     items: ReadonlyMap<K, T>,
     brokerOf: (item: T) => Target,
-    ask: AskItems<K, T, V>,
+    ask: RequestItems<K, T, V>,
   ): ItemResults<K, V> {
     const route = { targets: async (open: ReadonlyMap<K, T>) => mapValues(open, brokerOf) };
-    return itemResults(this.settle(items, route, ask, passesAtController));
+    return itemResults(this.settle(items, route, ask, retriableAtController));
   }
 
-  /** To each broker of the cluster. `gather` makes of the answers, broker by broker, what the caller awaits. */
+  /** Sends a request to every broker. `gather` combines the per-broker results into the awaited value. */
   toAllBrokers<V, All>(
     ask: (brokerId: number) => Promise<V>,
     gather: (values: ReadonlyMap<number, V>) => All,
   ): ItemResults<number, V, All> {
     const settleAll = async (): Promise<Outcomes<number, V>> => {
-      const { brokers } = await this.whole(() => this.cluster.refresh());
+      const { brokers } = await this.withRetries(() => this.cluster.refresh());
       const items = new Map([...brokers.keys()].sort((a, b) => a - b).map((id) => [id, id] as const));
       const route = { targets: async (open: ReadonlyMap<number, number>) => open };
       const askOne = async (_: Target, asked: ReadonlyMap<number, number>): Promise<Map<number, V>> => {
-        const answers = [...asked.keys()].map(async (id): Promise<[number, V]> => [id, await ask(id)]);
-        return new Map(await Promise.all(answers));
+        const responses = [...asked.keys()].map(async (id): Promise<[number, V]> => [id, await ask(id)]);
+        return new Map(await Promise.all(responses));
       };
       return this.settle(items, route, askOne, () => false);
     };
     return gatheredResults(settleAll(), gather);
   }
 
-  /** To each partition its leader, which is looked up before each attempt. Keys are {@link partitionKey}s. */
+  /**
+   * Sends each partition to its leader, which is looked up before each attempt. Keys are
+   * {@link partitionKey}s.
+   */
   toLeaders<T extends TopicPartition, V>(
     partitions: readonly T[],
-    ask: AskItems<string, T, V>,
+    ask: RequestItems<string, T, V>,
   ): ItemResults<string, V> {
     const items = new Map(partitions.map((partition) => [partitionKey(partition), partition]));
     const route = { targets: (open: ReadonlyMap<string, T>) => this.leadersOf(open) };
-    return itemResults(this.settle(items, route, ask, passesAtLeader));
+    return itemResults(this.settle(items, route, ask, retriableAtLeader));
   }
 
   /**
-   * To each key (group, transactional id) its coordinator; those that share one share a request. `alsoPasses` says
-   * which errors pass besides those that are about the coordinator, `needs` what brokers have to serve: those that
-   * have no transactions would be asked for coordinators in vain until the time is over.
+   * Sends each key (group id, transactional id) to its coordinator, in one request per coordinator.
+   * `alsoPasses` selects further retriable errors. `needs` is an API that brokers must support: without this
+   * check, the coordinator lookup on a broker without transactions would be retried until the deadline.
    */
   toCoordinators<T, V>(
     coordinator: CoordinatorType,
     items: ReadonlyMap<string, T>,
-    ask: AskItems<string, T, V>,
-    { alsoPasses = () => false, needs }: { readonly alsoPasses?: Passes; readonly needs?: Message } = {},
+    ask: RequestItems<string, T, V>,
+    {
+      alsoPasses = () => false,
+      needs,
+    }: { readonly alsoPasses?: RetryPredicate; readonly needs?: Message } = {},
   ): ItemResults<string, V> {
-    const passes: Passes = (error) => passesAtCoordinator(error) || alsoPasses(error);
+    const passes: RetryPredicate = (error) => retriableAtCoordinator(error) || alsoPasses(error);
     const route = this.coordinatorRoute<T>(coordinator, (key) => key);
     const targets: Route<string, T>['targets'] = async (open) => {
       if (needs !== undefined) await this.cluster.requireServed(needs);
@@ -198,19 +208,19 @@ export class AdminCall {
     return itemResults(this.settle(items, { ...route, targets }, ask, passes));
   }
 
-  /** All items to the coordinator of one key. */
+  /** Sends all items to the coordinator of one key. */
   toCoordinatorOf<T, V>(
     group: { readonly coordinator: CoordinatorType; readonly key: string },
     items: ReadonlyMap<string, T>,
-    ask: AskItems<string, T, V>,
-    alsoPasses: Passes = () => false,
+    ask: RequestItems<string, T, V>,
+    alsoPasses: RetryPredicate = () => false,
   ): ItemResults<string, V> {
-    const passes: Passes = (error) => passesAtCoordinator(error) || alsoPasses(error);
+    const passes: RetryPredicate = (error) => retriableAtCoordinator(error) || alsoPasses(error);
     const route = this.coordinatorRoute<T>(group.coordinator, () => group.key);
     return itemResults(this.settle(items, route, ask, passes));
   }
 
-  private leftMs(): number {
+  private remainingMs(): number {
     return this.endMs - this.cluster.env.clock.monotonicMs();
   }
 
@@ -229,7 +239,7 @@ export class AdminCall {
     return {
       targets: (open) => mapAsync(open, (_, item) => cluster.coordinatorOf(coordinator, keyOf(item))),
       failed(item, error) {
-        // A broker that cannot be reached may have lost the key to another.
+        // If the coordinator is unreachable, another broker may have taken over the key.
         const code = error instanceof BrokerError ? error.errorCode : ErrorCode.NOT_COORDINATOR;
         cluster.coordinatorMoved(coordinator, keyOf(item), code);
       },
@@ -255,18 +265,21 @@ export class AdminCall {
   private async settle<K, T, V>(
     items: ReadonlyMap<K, T>,
     route: Route<K, T>,
-    ask: AskItems<K, T, V>,
-    passesHere: Passes,
+    ask: RequestItems<K, T, V>,
+    isRetriableHere: RetryPredicate,
   ): Promise<Outcomes<K, V>> {
     const { env, settings } = this.cluster;
     const outcomes = new Map<K, V | KafkaError>();
     let open = items;
     for (let failures = 1; open.size > 0; failures++) {
       this.signal?.throwIfAborted();
-      const attempted = await unlessAborted(this.attempt(open, route, ask, passesHere), this.signal);
+      const attempted = await unlessAborted(this.attempt(open, route, ask, isRetriableHere), this.signal);
       const again = new Map<K, T>();
       for (const [key, item] of open) {
-        const { outcome, passes } = attempted.get(key) ?? { outcome: unmentioned(key), passes: false };
+        const { outcome, passes } = attempted.get(key) ?? {
+          outcome: missingFromResponse(key),
+          passes: false,
+        };
         outcomes.set(key, outcome);
         if (!passes || !(outcome instanceof KafkaError)) continue;
         route.failed?.(key, outcome);
@@ -276,8 +289,8 @@ export class AdminCall {
       const backoff = backoffMs(env.random, settings.retryBackoffMs, settings.retryBackoffMaxMs, failures);
       const throttle = this.throttledUntilMs - env.clock.monotonicMs();
       const waitMs = Math.max(backoff, throttle);
-      // No time would be left for an answer, and that is no better reason than what is known.
-      if (waitMs >= this.leftMs()) break;
+      // No time would be left for a response, and a timeout says less than the current error.
+      if (waitMs >= this.remainingMs()) break;
       await pause(env.timers, waitMs, this.signal);
       open = again;
     }
@@ -287,13 +300,13 @@ export class AdminCall {
   private async attempt<K, T, V>(
     items: ReadonlyMap<K, T>,
     route: Route<K, T>,
-    ask: AskItems<K, T, V>,
-    passesHere: Passes,
+    ask: RequestItems<K, T, V>,
+    isRetriableHere: RetryPredicate,
   ): Promise<Map<K, Attempted<V>>> {
     const attempted = new Map<K, Attempted<V>>();
     const fail = (keys: Iterable<K>, error: unknown): void => {
       if (!(error instanceof KafkaError)) throw error;
-      // An id that no broker has is most often mistyped.
+      // An unknown broker id is usually a typo, so it is not retried.
       const passes = error.retriable && error.code !== 'BROKER_NOT_AVAILABLE';
       for (const key of keys) attempted.set(key, { outcome: error, passes });
     };
@@ -308,7 +321,7 @@ export class AdminCall {
         [...groups].map(async ([target, group]) => {
           try {
             for (const [key, outcome] of await ask(target, group)) {
-              const passes = outcome instanceof BrokerError && passesHere(outcome);
+              const passes = outcome instanceof BrokerError && isRetriableHere(outcome);
               attempted.set(key, { outcome, passes });
             }
           } catch (error) {
@@ -323,7 +336,7 @@ export class AdminCall {
   }
 }
 
-/** The value that an answer has for an item, or its error. */
+/** Returns an item's value, or its error if the error code is not NONE. */
 export function outcomeOf<V>(
   errorCode: number,
   what: string,
@@ -333,7 +346,7 @@ export function outcomeOf<V>(
   return errorCode === ErrorCode.NONE ? value() : new BrokerError(errorCode, what, text);
 }
 
-/** Items by a name of theirs, which callers without types may have left out or called something else. */
+/** Indexes items by key. Throws if the key is missing, which JavaScript callers can get wrong. */
 export function keyed<K, T>(items: readonly T[], keyOf: (item: T) => K, field = 'name'): Map<K, T> {
   if (!Array.isArray(items))
     throw new KafkaError('INVALID_ARGUMENT', 'this call takes a list: give an array');
@@ -349,22 +362,16 @@ export function keyed<K, T>(items: readonly T[], keyOf: (item: T) => K, field = 
   );
 }
 
-/** Partitions by topic, as requests have them. */
+/** Groups partitions by topic, as requests need them. */
 export function byTopic<T extends TopicPartition>(partitions: Iterable<T>): [string, T[]][] {
-  const topics = new Map<string, T[]>();
-  for (const partition of partitions) {
-    const group = topics.get(partition.topic);
-    if (group === undefined) topics.set(partition.topic, [partition]);
-    else group.push(partition);
-  }
-  return [...topics];
+  return [...groupBy(partitions, ({ topic }) => topic)];
 }
 
 function mapValues<K, T, U>(items: ReadonlyMap<K, T>, of: (item: T) => U): Map<K, U> {
   return new Map([...items].map(([key, item]) => [key, of(item)]));
 }
 
-/** All at once; what fails with a {@link KafkaError} has that for its value. */
+/** Maps all items concurrently. A {@link KafkaError} becomes the item's value. */
 async function mapAsync<K, T, U>(
   items: ReadonlyMap<K, T>,
   of: (item: T, key: K) => Promise<U>,
@@ -380,6 +387,6 @@ async function mapAsync<K, T, U>(
   return new Map(await Promise.all(entries));
 }
 
-function unmentioned(key: unknown): KafkaError {
-  return new KafkaError('MALFORMED', `the broker's answer says nothing of ${key}`);
+function missingFromResponse(key: unknown): KafkaError {
+  return new KafkaError('MALFORMED', `the broker's response has no result for ${key}`);
 }

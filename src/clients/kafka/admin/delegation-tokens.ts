@@ -14,29 +14,29 @@ import {
   DescribeDelegationTokenRequest,
   DescribeDelegationTokenResponse,
 } from '../../../wire/kafka/messages/41-describe-delegation-token.ts';
-import { KafkaError, throwIfError } from '../kafka-error.ts';
+import type { CallOptions } from '../common/call-options.ts';
+import { KafkaError, throwIfError } from '../common/kafka-error.ts';
 import type { AdminCall } from './admin-call.ts';
-import type { CallOptions } from './call-options.ts';
 
 /** Principals are written `User:alice`. */
 export interface DelegationToken {
   readonly tokenId: string;
-  /** What names the token in renewals and logs in with it. */
+  /** The token's secret, used to renew it and to authenticate with it. */
   readonly hmac: Buffer;
   readonly owner: string;
-  /** Who asked for it; undefined from brokers before 3.3. */
+  /** The principal that requested the token; undefined for brokers before 3.3. */
   readonly requester: string | undefined;
   readonly renewers: readonly string[];
   readonly issueTimestampMs: number;
   readonly expiryTimestampMs: number;
-  /** It cannot be renewed beyond this. */
+  /** The token cannot be renewed beyond this time. */
   readonly maxTimestampMs: number;
 }
 
 export interface CreateTokenOptions extends CallOptions {
-  /** For whom. Default: the asker. */
+  /** The token's owner. Default: the caller. */
   readonly owner?: string;
-  /** Who may renew it besides its owner. */
+  /** Principals that may renew the token, in addition to its owner. */
   readonly renewers?: readonly string[];
   /** Default: the broker's `delegation.token.max.lifetime.ms`. */
   readonly maxLifetimeMs?: number;
@@ -48,12 +48,12 @@ export interface RenewTokenOptions extends CallOptions {
 }
 
 export interface ExpireTokenOptions extends CallOptions {
-  /** From now on; negative for at once, which is the default. */
+  /** Time from now until the token expires. A negative value, the default, expires it immediately. */
   readonly expiryPeriodMs?: number;
 }
 
 export interface DescribeTokensOptions extends CallOptions {
-  /** Default: of all owners that the asker may know of. */
+  /** Default: all owners whose tokens the caller may describe. */
   readonly owners?: readonly string[];
 }
 
@@ -74,7 +74,7 @@ const nameOf = ({ principalType, principalName }: Principal): string => `${princ
 
 /** @internal */
 export function createToken(call: AdminCall, options: CreateTokenOptions): Promise<DelegationToken> {
-  return call.whole(async () => {
+  return call.withRetries(async () => {
     const renewers = options.renewers ?? [];
     const owner = options.owner === undefined ? undefined : principal(options.owner);
     const { response, version } = await call.ask(
@@ -113,13 +113,13 @@ function requesterOf(token: {
   return `${token.tokenRequesterPrincipalType}:${token.tokenRequesterPrincipalName}`;
 }
 
-/** @internal Gives the new expiry. */
+/** @internal Resolves to the new expiry time. */
 export function renewToken(
   call: AdminCall,
   hmac: Buffer,
   { renewPeriodMs = -1 }: RenewTokenOptions,
 ): Promise<number> {
-  return call.whole(async () => {
+  return call.withRetries(async () => {
     const response = await call.request(
       'any',
       { request: RenewDelegationTokenRequest, response: RenewDelegationTokenResponse },
@@ -130,13 +130,13 @@ export function renewToken(
   });
 }
 
-/** @internal Gives the new expiry. */
+/** @internal Resolves to the new expiry time. */
 export function expireToken(
   call: AdminCall,
   hmac: Buffer,
   { expiryPeriodMs = -1 }: ExpireTokenOptions,
 ): Promise<number> {
-  return call.whole(async () => {
+  return call.withRetries(async () => {
     const response = await call.request(
       'any',
       { request: ExpireDelegationTokenRequest, response: ExpireDelegationTokenResponse },
@@ -152,7 +152,7 @@ export function describeTokens(
   call: AdminCall,
   { owners }: DescribeTokensOptions,
 ): Promise<readonly DelegationToken[]> {
-  return call.whole(async () => {
+  return call.withRetries(async () => {
     const { response, version } = await call.ask(
       'any',
       { request: DescribeDelegationTokenRequest, response: DescribeDelegationTokenResponse },

@@ -16,9 +16,9 @@ import type { Infer } from '../../../wire/kafka/schema/index.ts';
 import { ConsumerProtocolAssignment } from '../../../wire/kafka/stored/consumer-protocol.ts';
 import type { Target } from '../cluster/cluster.ts';
 import type { BrokerNode, TopicPartition } from '../cluster/cluster-metadata.ts';
-import { isKafkaError, KafkaError } from '../kafka-error.ts';
+import type { CallOptions } from '../common/call-options.ts';
+import { isKafkaError, KafkaError } from '../common/kafka-error.ts';
 import { type AdminCall, keyed, type Outcomes, outcomeOf } from './admin-call.ts';
-import type { CallOptions } from './call-options.ts';
 import type {
   ClassicGroupDescription,
   ClassicGroupMember,
@@ -33,34 +33,34 @@ export interface DescribeGroupsOptions extends CallOptions {
   readonly includeAuthorizedOperations?: boolean;
 }
 
-/** Who is asked, about which groups, and whether for the operations as well. */
-interface Question {
+/** A describe request for some groups, and the broker to send it to. */
+interface GroupQuery {
   readonly target: Target;
   readonly groupIds: readonly string[];
   readonly includeAuthorizedOperations: boolean;
 }
 
-type ClassicAnswer = Infer<typeof DescribeGroupsResponse>['groups'][number];
-type ConsumerAnswer = Infer<typeof ConsumerGroupDescribeResponse>['groups'][number];
-type ShareAnswer = Infer<typeof ShareGroupDescribeResponse>['groups'][number];
+type ClassicGroupResponse = Infer<typeof DescribeGroupsResponse>['groups'][number];
+type ConsumerGroupResponse = Infer<typeof ConsumerGroupDescribeResponse>['groups'][number];
+type ShareGroupResponse = Infer<typeof ShareGroupDescribeResponse>['groups'][number];
 interface Assignment {
   readonly topicPartitions: readonly { readonly topicName: string; readonly partitions: readonly number[] }[];
 }
 
-interface GroupAnswer {
+interface GroupResponse {
   readonly groupId: string;
   readonly errorCode: number;
   readonly errorMessage: string | null;
 }
 
-/** How groups of one kind are asked for, and what an answer is to the caller. */
-interface GroupKind<A extends GroupAnswer, V> {
-  readonly ask: (question: Question) => Promise<{ readonly groups: readonly A[] }>;
+/** How to request one type of group and convert its response. */
+interface GroupKind<A extends GroupResponse, V> {
+  readonly ask: (question: GroupQuery) => Promise<{ readonly groups: readonly A[] }>;
   readonly describe: (group: A, coordinator: BrokerNode | undefined) => V | KafkaError;
 }
 
-/** @internal Asks the coordinators of groups about them. */
-export function describeGroups<A extends GroupAnswer, V>(
+/** @internal Requests group descriptions from their coordinators. */
+export function describeGroups<A extends GroupResponse, V>(
   call: AdminCall,
   groupIds: readonly string[],
   { includeAuthorizedOperations = false }: DescribeGroupsOptions,
@@ -74,9 +74,9 @@ export function describeGroups<A extends GroupAnswer, V>(
   );
 }
 
-async function describeBy<A extends GroupAnswer, V>(
+async function describeBy<A extends GroupResponse, V>(
   call: AdminCall,
-  question: Question,
+  question: GroupQuery,
   { ask, describe }: GroupKind<A, V>,
 ): Promise<Outcomes<string, V>> {
   const { groups } = await ask(question);
@@ -99,14 +99,13 @@ export function describeClassicGroups(
   options: DescribeGroupsOptions,
 ): ItemResults<string, ClassicGroupDescription> {
   return describeGroups(call, groupIds, options, {
-    ask: (question) => askClassic(call, question),
+    ask: (question) => requestClassicGroups(call, question),
     describe: classicGroup,
   });
 }
 
 /**
- * By ConsumerGroupDescribe; those that are no such groups, and all of brokers before 3.7, by DescribeGroups.
- *
+ * Uses ConsumerGroupDescribe. Falls back to DescribeGroups for classic groups and for brokers before 3.7.
  * @internal
  */
 export function describeConsumerGroups(
@@ -119,17 +118,17 @@ export function describeConsumerGroups(
     keyed(groupIds, (id) => id),
     async (target, open) => {
       const question = { target, groupIds: [...open.keys()], includeAuthorizedOperations };
-      const found = new Map(await askConsumer(call, question));
+      const found = new Map(await requestConsumerGroups(call, question));
       const notFound = [...found].filter(([, outcome]) => isOfAnotherKind(outcome));
       if (notFound.length === 0) return found;
       const classicIds = notFound.map(([groupId]) => groupId);
       const classic = await describeBy(
         call,
         { ...question, groupIds: classicIds },
-        { ask: (asked) => askClassic(call, asked), describe: classicConsumerGroup },
+        { ask: (asked) => requestClassicGroups(call, asked), describe: classicConsumerGroup },
       );
       for (const [groupId, outcome] of classic) {
-        // Where neither knows the group, the first says more about why.
+        // If neither API finds the group, keep the first error, which is more informative.
         const isUnknown = isKafkaError(outcome, 'GROUP_ID_NOT_FOUND');
         if (!isUnknown || !isKafkaError(found.get(groupId), 'GROUP_ID_NOT_FOUND'))
           found.set(groupId, outcome);
@@ -164,9 +163,9 @@ function isOfAnotherKind(outcome: unknown): boolean {
   );
 }
 
-async function askConsumer(
+async function requestConsumerGroups(
   call: AdminCall,
-  question: Question,
+  question: GroupQuery,
 ): Promise<Outcomes<string, ConsumerGroupDescription>> {
   try {
     return await describeBy(call, question, {
@@ -184,9 +183,9 @@ async function askConsumer(
   }
 }
 
-function askClassic(
+function requestClassicGroups(
   call: AdminCall,
-  { target, groupIds, includeAuthorizedOperations }: Question,
+  { target, groupIds, includeAuthorizedOperations }: GroupQuery,
 ): Promise<Infer<typeof DescribeGroupsResponse>> {
   return call.request(
     target,
@@ -196,7 +195,7 @@ function askClassic(
 }
 
 function classicGroup(
-  group: ClassicAnswer,
+  group: ClassicGroupResponse,
   coordinator: BrokerNode | undefined,
 ): ClassicGroupDescription | KafkaError {
   const members = membersOf(group);
@@ -213,7 +212,7 @@ function classicGroup(
 }
 
 function classicConsumerGroup(
-  group: ClassicAnswer,
+  group: ClassicGroupResponse,
   coordinator: BrokerNode | undefined,
 ): ConsumerGroupDescription | KafkaError {
   const { groupId, protocolType } = group;
@@ -244,7 +243,7 @@ function classicConsumerGroup(
   };
 }
 
-function membersOf(group: ClassicAnswer): ClassicGroupMember[] | KafkaError {
+function membersOf(group: ClassicGroupResponse): ClassicGroupMember[] | KafkaError {
   try {
     return group.members.map((member) => ({
       memberId: member.memberId,
@@ -263,7 +262,7 @@ function membersOf(group: ClassicAnswer): ClassicGroupMember[] | KafkaError {
   }
 }
 
-/** The partitions of an assignment as consumers write it. Newer versions only add to what the newest known has. */
+/** Decodes the partitions of a consumer protocol assignment. Newer versions only append fields. */
 function assignmentIn(bytes: Buffer): TopicPartition[] {
   if (bytes.length === 0) return [];
   const reader = new ByteReader(bytes);
@@ -277,7 +276,10 @@ function assignmentIn(bytes: Buffer): TopicPartition[] {
   );
 }
 
-function consumerGroup(group: ConsumerAnswer, coordinator: BrokerNode | undefined): ConsumerGroupDescription {
+function consumerGroup(
+  group: ConsumerGroupResponse,
+  coordinator: BrokerNode | undefined,
+): ConsumerGroupDescription {
   return {
     groupId: group.groupId,
     type: 'Consumer',
@@ -306,7 +308,7 @@ function consumerGroup(group: ConsumerAnswer, coordinator: BrokerNode | undefine
   };
 }
 
-function shareGroup(group: ShareAnswer, coordinator: BrokerNode | undefined): ShareGroupDescription {
+function shareGroup(group: ShareGroupResponse, coordinator: BrokerNode | undefined): ShareGroupDescription {
   return {
     groupId: group.groupId,
     state: group.groupState,

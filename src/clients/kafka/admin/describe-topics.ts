@@ -4,9 +4,9 @@ import {
   DescribeTopicPartitionsResponse,
 } from '../../../wire/kafka/messages/75-describe-topic-partitions.ts';
 import type { Infer } from '../../../wire/kafka/schema/index.ts';
-import { BrokerError, isKafkaError, type KafkaError } from '../kafka-error.ts';
+import type { CallOptions } from '../common/call-options.ts';
+import { BrokerError, isKafkaError, type KafkaError } from '../common/kafka-error.ts';
 import { type AdminCall, keyed, type Outcomes } from './admin-call.ts';
-import type { CallOptions } from './call-options.ts';
 import type { ItemResults } from './item-results.ts';
 import { authorizedOperations } from './operations.ts';
 import type { PartitionDescription, TopicDescription } from './topic-description.ts';
@@ -14,14 +14,16 @@ import { type TopicSelection, topicsOfMetadata } from './topics.ts';
 
 export interface DescribeTopicsOptions extends CallOptions {
   readonly includeAuthorizedOperations?: boolean;
-  /** How many partitions a broker that answers page by page may put into one page. Default 2000. */
+  /** Maximum partitions per page, for brokers that paginate the response. Default 2000. */
   readonly partitionsPerPage?: number;
 }
 
-type TopicAnswer = Infer<typeof DescribeTopicPartitionsResponse>['topics'][number];
+type TopicResponse = Infer<typeof DescribeTopicPartitionsResponse>['topics'][number];
 type Cursor = Infer<typeof DescribeTopicPartitionsResponse>['nextCursor'];
 
-/** @internal By name page by page (KIP-966) where the broker knows that; otherwise, and by id, from metadata. */
+/**
+ * @internal Uses DescribeTopicPartitions (KIP-966) if supported. Uses Metadata otherwise, and for topic ids.
+ */
 export function describeTopics(
   call: AdminCall,
   selection: TopicSelection,
@@ -71,14 +73,14 @@ async function describePaged(
   return described;
 }
 
-/** A broker that sends the same place again would have us ask for ever. */
+/** Whether the cursor has advanced. A repeated cursor would cause an endless loop. */
 function isAhead(next: Cursor, before: Cursor): boolean {
   if (next === null || before === null) return next !== null;
   if (next.topicName !== before.topicName) return next.topicName > before.topicName;
   return next.partitionIndex > before.partitionIndex;
 }
 
-function addTo(described: Map<string, TopicDescription | KafkaError>, topic: TopicAnswer): void {
+function addTo(described: Map<string, TopicDescription | KafkaError>, topic: TopicResponse): void {
   const name = topic.name ?? '';
   if (topic.errorCode !== ErrorCode.NONE) {
     described.set(name, new BrokerError(topic.errorCode, `topic ${name}`));
@@ -95,7 +97,7 @@ function addTo(described: Map<string, TopicDescription | KafkaError>, topic: Top
   });
 }
 
-function partitionOf(partition: TopicAnswer['partitions'][number]): PartitionDescription {
+function partitionOf(partition: TopicResponse['partitions'][number]): PartitionDescription {
   return {
     partition: partition.partitionIndex,
     leader: partition.leaderId,

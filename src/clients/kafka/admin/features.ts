@@ -5,10 +5,10 @@ import {
 } from '../../../wire/kafka/messages/57-update-features.ts';
 import type { Infer } from '../../../wire/kafka/schema/index.ts';
 import type { Target } from '../cluster/cluster.ts';
-import { throwIfError } from '../kafka-error.ts';
-import { askForVersions } from '../network/api-versions.ts';
+import type { CallOptions } from '../common/call-options.ts';
+import { throwIfError } from '../common/kafka-error.ts';
+import { apiVersionsRequestBody } from '../network/api-versions.ts';
 import { type AdminCall, keyed, outcomeOf } from './admin-call.ts';
-import type { CallOptions } from './call-options.ts';
 import type { ItemResults } from './item-results.ts';
 
 const UPGRADE_TYPES = { UPGRADE: 1, SAFE_DOWNGRADE: 2, UNSAFE_DOWNGRADE: 3 } as const;
@@ -18,30 +18,30 @@ export interface VersionRange {
   readonly max: number;
 }
 
-/** What a broker serves. */
+/** The API versions and features that a broker supports. */
 export interface BrokerApis {
-  /** By API key: docs/kafka-wire.md has their names. */
+  /** The supported versions by API key. docs/internals/kafka-wire.md lists the API names. */
   readonly versions: ReadonlyMap<number, VersionRange>;
   readonly features: FeatureMetadata;
 }
 
 export interface FeatureMetadata {
-  /** What the broker could do. */
+  /** The feature versions that the broker supports. */
   readonly supported: ReadonlyMap<string, VersionRange>;
-  /** What the cluster has agreed upon. */
+  /** The feature versions that are finalized for the cluster. */
   readonly finalized: ReadonlyMap<string, VersionRange>;
-  /** Undefined where the broker does not know of any agreement. */
+  /** Undefined if the broker knows no finalized features. */
   readonly finalizedEpoch: number | undefined;
 }
 
 export interface DescribeFeaturesOptions extends CallOptions {
-  /** Who is asked. Default: any. */
+  /** The broker to query. Default: any. */
   readonly brokerId?: number;
 }
 
 export interface FeatureUpdate {
   readonly feature: string;
-  /** 0 takes it away. */
+  /** 0 disables the feature. */
   readonly maxVersionLevel: number;
   /** Default UPGRADE. */
   readonly upgradeType?: keyof typeof UPGRADE_TYPES;
@@ -55,7 +55,7 @@ export interface UpdateFeaturesOptions extends CallOptions {
 export function apiVersions(call: AdminCall): ItemResults<number, BrokerApis> {
   return call.toAllBrokers(
     async (brokerId) => {
-      const response = await askVersions(call, brokerId);
+      const response = await requestVersions(call, brokerId);
       return {
         versions: new Map(
           response.apiKeys.map(({ apiKey, minVersion, maxVersion }) => [
@@ -75,14 +75,14 @@ export function describeFeatures(
   call: AdminCall,
   { brokerId }: DescribeFeaturesOptions,
 ): Promise<FeatureMetadata> {
-  return call.whole(async () => featuresOf(await askVersions(call, brokerId ?? 'any')));
+  return call.withRetries(async () => featuresOf(await requestVersions(call, brokerId ?? 'any')));
 }
 
-async function askVersions(call: AdminCall, target: Target): Promise<Infer<typeof ApiVersionsResponse>> {
+async function requestVersions(call: AdminCall, target: Target): Promise<Infer<typeof ApiVersionsResponse>> {
   const response = await call.request(
     target,
     { request: ApiVersionsRequest, response: ApiVersionsResponse },
-    askForVersions,
+    apiVersionsRequestBody,
   );
   throwIfError(response.errorCode, 'versions of the broker');
   return response;
@@ -132,7 +132,7 @@ export function updateFeatures(
         }),
       );
       throwIfError(response.errorCode, 'features', response.errorMessage);
-      // From version 2 on all of them succeed or none.
+      // From version 2 the updates are atomic.
       if (version >= 2) return new Map([...open.keys()].map((feature) => [feature, undefined]));
       return new Map(
         response.results.map(({ feature, errorCode, errorMessage }) => [

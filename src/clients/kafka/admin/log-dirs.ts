@@ -10,9 +10,9 @@ import {
 import type { Infer } from '../../../wire/kafka/schema/index.ts';
 import type { Target } from '../cluster/cluster.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
-import { BrokerError, type KafkaError, throwIfError } from '../kafka-error.ts';
+import type { CallOptions } from '../common/call-options.ts';
+import { BrokerError, type KafkaError, throwIfError } from '../common/kafka-error.ts';
 import { type AdminCall, byTopic, keyed, outcomeOf } from './admin-call.ts';
-import type { CallOptions } from './call-options.ts';
 import { type ItemResults, partitionKey } from './item-results.ts';
 
 /** One broker's copy of a partition. */
@@ -21,13 +21,15 @@ export interface Replica extends TopicPartition {
 }
 
 export interface ReplicaMove extends Replica {
-  /** The log directory of that broker, as its `log.dirs` has it. */
+  /** The target directory, as listed in that broker's `log.dirs`. */
   readonly path: string;
 }
 
 export interface LogDirReplica extends TopicPartition {
   readonly sizeBytes: number;
-  /** Records behind: a future replica behind the current one, any other behind the high watermark. */
+  /**
+   * The lag in records: behind the current replica for a future replica, otherwise behind the high watermark.
+   */
   readonly offsetLag: number;
   /** Whether it is being copied here from another directory of the broker. */
   readonly isFuture: boolean;
@@ -35,23 +37,23 @@ export interface LogDirReplica extends TopicPartition {
 
 export interface LogDirDescription {
   readonly path: string;
-  /** Why the directory cannot be used; its replicas are not told then. */
+  /** Set if the directory is unusable. Its replicas are not listed then. */
   readonly error: KafkaError | undefined;
-  /** Of the volume; undefined from brokers before 3.3. */
+  /** The size of the volume; undefined for brokers before 3.3. */
   readonly totalBytes: number | undefined;
   readonly usableBytes: number | undefined;
   readonly replicas: readonly LogDirReplica[];
 }
 
 export interface DescribeLogDirsOptions extends CallOptions {
-  /** Only the replicas of these are told. Default all. */
+  /** Lists only replicas of these partitions. Default: all. */
   readonly partitions?: readonly TopicPartition[];
 }
 
-/** Where a replica is; undefined where the broker does not have it. */
+/** The directories of a replica. `current` is undefined if the broker does not host it. */
 export interface ReplicaLogDirs extends Replica {
   readonly current: ReplicaLogDir | undefined;
-  /** Where it is being moved to. */
+  /** The directory that the replica is moving to. */
   readonly future: ReplicaLogDir | undefined;
 }
 
@@ -60,7 +62,7 @@ export interface ReplicaLogDir {
   readonly offsetLag: number;
 }
 
-/** A replica as results are keyed by: `topic-partition-broker`. */
+/** The key of a replica in results: `topic-partition-broker`. */
 export function replicaKey(replica: Replica): string {
   return `${partitionKey(replica)}-${replica.brokerId}`;
 }
@@ -92,8 +94,8 @@ function topicsOf(partitions: Iterable<TopicPartition>) {
   }));
 }
 
-function logDir(answer: Infer<typeof DescribeLogDirsResponse>['results'][number]): LogDirDescription {
-  const { errorCode, logDir: path, totalBytes, usableBytes, topics } = answer;
+function logDir(result: Infer<typeof DescribeLogDirsResponse>['results'][number]): LogDirDescription {
+  const { errorCode, logDir: path, totalBytes, usableBytes, topics } = result;
   return {
     path,
     error: errorCode === ErrorCode.NONE ? undefined : new BrokerError(errorCode, `log directory ${path}`),

@@ -12,15 +12,15 @@ import {
   RemoveRaftVoterResponse,
 } from '../../../wire/kafka/messages/81-remove-raft-voter.ts';
 import { type Infer, ZERO_UUID } from '../../../wire/kafka/schema/index.ts';
-import { KafkaError, throwIfError } from '../kafka-error.ts';
+import type { CallOptions } from '../common/call-options.ts';
+import { KafkaError, throwIfError } from '../common/kafka-error.ts';
 import type { AdminCall } from './admin-call.ts';
-import type { CallOptions } from './call-options.ts';
 
 const METADATA_TOPIC = '__cluster_metadata';
 
 export interface QuorumReplica {
   readonly replicaId: number;
-  /** Undefined where the broker does not tell. */
+  /** Undefined if the broker does not report it. */
   readonly directoryId: string | undefined;
   readonly logEndOffset: number;
   readonly lastFetchTimestampMs: number | undefined;
@@ -33,14 +33,14 @@ export interface VoterEndpoint {
   readonly port: number;
 }
 
-/** The controllers of a cluster without ZooKeeper. */
+/** The controller quorum of a KRaft cluster. */
 export interface MetadataQuorum {
   readonly leaderId: number;
   readonly leaderEpoch: number;
   readonly highWatermark: number;
   readonly voters: readonly QuorumReplica[];
   readonly observers: readonly QuorumReplica[];
-  /** Where the voters can be reached; empty from brokers before 3.9. */
+  /** The voters' endpoints; empty for brokers before 3.9. */
   readonly nodes: ReadonlyMap<number, readonly VoterEndpoint[]>;
 }
 
@@ -54,17 +54,17 @@ export interface NewRaftVoter extends RaftVoter {
 }
 
 export interface RaftVoterOptions extends CallOptions {
-  /** The cluster that is meant, for the controllers to check. */
+  /** The expected cluster id, which the controllers verify. */
   readonly clusterId?: string;
 }
 
-type ReplicaAnswer = Infer<
+type ReplicaResponse = Infer<
   typeof DescribeQuorumResponse
 >['topics'][number]['partitions'][number]['observers'];
 
 /** @internal */
 export function describeQuorum(call: AdminCall): Promise<MetadataQuorum> {
-  return call.whole(async () => {
+  return call.withRetries(async () => {
     const response = await call.request(
       'any',
       { request: DescribeQuorumRequest, response: DescribeQuorumResponse },
@@ -74,7 +74,7 @@ export function describeQuorum(call: AdminCall): Promise<MetadataQuorum> {
     const topic = response.topics.find(({ topicName }) => topicName === METADATA_TOPIC);
     const partition = topic?.partitions.find(({ partitionIndex }) => partitionIndex === 0);
     if (partition === undefined) {
-      throw new KafkaError('MALFORMED', `the broker's answer says nothing of ${METADATA_TOPIC}`);
+      throw new KafkaError('MALFORMED', `the broker's response has no result for ${METADATA_TOPIC}`);
     }
     throwIfError(partition.errorCode, 'metadata quorum', partition.errorMessage);
     return {
@@ -88,9 +88,9 @@ export function describeQuorum(call: AdminCall): Promise<MetadataQuorum> {
   });
 }
 
-function replicas(answers: ReplicaAnswer): QuorumReplica[] {
+function replicas(responses: ReplicaResponse): QuorumReplica[] {
   const known = (timestamp: number): number | undefined => (timestamp < 0 ? undefined : timestamp);
-  return answers.map((replica) => ({
+  return responses.map((replica) => ({
     replicaId: replica.replicaId,
     directoryId: replica.replicaDirectoryId === ZERO_UUID ? undefined : replica.replicaDirectoryId,
     logEndOffset: replica.logEndOffset,
@@ -101,7 +101,7 @@ function replicas(answers: ReplicaAnswer): QuorumReplica[] {
 
 /** @internal */
 export function unregisterBroker(call: AdminCall, brokerId: number): Promise<void> {
-  return call.whole(async () => {
+  return call.withRetries(async () => {
     const { errorCode, errorMessage } = await call.request(
       'any',
       { request: UnregisterBrokerRequest, response: UnregisterBrokerResponse },
@@ -117,7 +117,7 @@ export function addRaftVoter(
   { voterId, directoryId, listeners }: NewRaftVoter,
   { clusterId }: RaftVoterOptions,
 ): Promise<void> {
-  return call.whole(async () => {
+  return call.withRetries(async () => {
     const { errorCode, errorMessage } = await call.request(
       'any',
       { request: AddRaftVoterRequest, response: AddRaftVoterResponse },
@@ -139,7 +139,7 @@ export function removeRaftVoter(
   { voterId, directoryId }: RaftVoter,
   { clusterId }: RaftVoterOptions,
 ): Promise<void> {
-  return call.whole(async () => {
+  return call.withRetries(async () => {
     const { errorCode, errorMessage } = await call.request(
       'any',
       { request: RemoveRaftVoterRequest, response: RemoveRaftVoterResponse },

@@ -6,24 +6,27 @@ import {
   AlterClientQuotasRequest,
   AlterClientQuotasResponse,
 } from '../../../wire/kafka/messages/49-alter-client-quotas.ts';
-import { throwIfError } from '../kafka-error.ts';
+import type { CallOptions } from '../common/call-options.ts';
+import { throwIfError } from '../common/kafka-error.ts';
 import { type AdminCall, outcomeOf } from './admin-call.ts';
-import type { CallOptions } from './call-options.ts';
 import type { ItemResults } from './item-results.ts';
 
-/** Whom a quota is for: names by `user`, `client-id` and `ip`; null for the default of all that have none of their own. */
+/**
+ * The entity that a quota applies to: names by type (`user`, `client-id`, `ip`). Null means the default
+ * entity of that type.
+ */
 export type QuotaEntity = Readonly<Record<string, string | null>>;
 
-/** A part of an entity: of this name, null for the default, or left out for any. */
+/** Matches one entity type: by name, null for the default entity, or any if `name` is omitted. */
 export interface QuotaFilterComponent {
   readonly entityType: string;
   readonly name?: string | null;
 }
 
 export interface DescribeQuotasOptions extends CallOptions {
-  /** All of them must be in an entity. Default: none, which all entities meet. */
+  /** An entity must match all components. Default: none, which matches every entity. */
   readonly components?: readonly QuotaFilterComponent[];
-  /** Whether an entity may have no other parts. Default false. */
+  /** Whether to exclude entities that have additional components. Default false. */
   readonly strict?: boolean;
 }
 
@@ -35,7 +38,7 @@ export interface ClientQuotas {
 
 export interface ClientQuotaAlteration {
   readonly entity: QuotaEntity;
-  /** New values by the names of the quotas; null removes one. */
+  /** The new values by quota name. Null removes a quota. */
   readonly quotas: Readonly<Record<string, number | null>>;
 }
 
@@ -50,7 +53,7 @@ export function describeClientQuotas(
   call: AdminCall,
   { components = [], strict = false }: DescribeQuotasOptions,
 ): Promise<readonly ClientQuotas[]> {
-  return call.whole(async () => {
+  return call.withRetries(async () => {
     const response = await call.request(
       'any',
       { request: DescribeClientQuotasRequest, response: DescribeClientQuotasResponse },
@@ -91,13 +94,13 @@ export function alterClientQuotas(
         validateOnly,
       },
     );
-    const answers = new Map(entries.map((entry) => [entityKey(entityOf(entry.entity)), entry]));
+    const responses = new Map(entries.map((entry) => [entityKey(entityOf(entry.entity)), entry]));
     return new Map(
       [...open].flatMap(([index, { entity }]) => {
         const key = entityKey(entity);
-        const answer = answers.get(key);
-        if (answer === undefined) return [];
-        const { errorCode, errorMessage } = answer;
+        const result = responses.get(key);
+        if (result === undefined) return [];
+        const { errorCode, errorMessage } = result;
         return [[index, outcomeOf(errorCode, `quotas of ${key}`, errorMessage, () => undefined)] as const];
       }),
     );

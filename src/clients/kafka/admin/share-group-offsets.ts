@@ -13,9 +13,9 @@ import {
 } from '../../../wire/kafka/messages/92-delete-share-group-offsets.ts';
 import type { Infer } from '../../../wire/kafka/schema/index.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
-import { BrokerError, type KafkaError, throwIfError } from '../kafka-error.ts';
+import type { CallOptions } from '../common/call-options.ts';
+import { BrokerError, type KafkaError, throwIfError } from '../common/kafka-error.ts';
 import { type AdminCall, byTopic, keyed, outcomeOf } from './admin-call.ts';
-import type { CallOptions } from './call-options.ts';
 import type { GroupOffsetsQuery } from './group-offsets.ts';
 import { type ItemResults, partitionKey } from './item-results.ts';
 
@@ -23,12 +23,12 @@ import { type ItemResults, partitionKey } from './item-results.ts';
 export interface ShareGroupOffset extends TopicPartition {
   readonly startOffset: number;
   readonly leaderEpoch: number;
-  /** How many records wait for the group; undefined from brokers before 4.2. */
+  /** The number of records that the group has yet to process; undefined for brokers before 4.2. */
   readonly lag: number | undefined;
 }
 
 export interface ListShareGroupOffsetsOptions extends CallOptions {
-  /** Also partitions that the group knows and has not begun to read; their `startOffset` is -1. */
+  /** Also lists partitions that the group knows but has not started to read. Their `startOffset` is -1. */
   readonly includeUnread?: boolean;
 }
 
@@ -36,7 +36,7 @@ export interface ShareGroupOffsetToSet extends TopicPartition {
   readonly startOffset: number;
 }
 
-const passes = ({ code }: BrokerError): boolean => code === 'REBALANCE_IN_PROGRESS';
+const isRebalancing = ({ code }: BrokerError): boolean => code === 'REBALANCE_IN_PROGRESS';
 
 /** @internal */
 export function listShareGroupOffsets(
@@ -87,7 +87,7 @@ function offsetsOf(
           told.errorMessage,
         );
       }
-      // -1 says that there is none.
+      // -1 means no start offset.
       if (startOffset < 0 && !includeUnread) continue;
       offsets.set(key, { topic, partition, startOffset, leaderEpoch, lag: lag < 0 ? undefined : lag });
     }
@@ -130,7 +130,7 @@ export function alterShareGroupOffsets(
         ),
       );
     },
-    passes,
+    isRebalancing,
   );
 }
 
@@ -157,6 +157,6 @@ export function deleteShareGroupOffsets(
         }),
       );
     },
-    passes,
+    isRebalancing,
   );
 }

@@ -13,17 +13,17 @@ import {
 import { type Infer, ZERO_UUID } from '../../../wire/kafka/schema/index.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
 import { topicInfo } from '../cluster/metadata-after.ts';
-import { throwIfError } from '../kafka-error.ts';
+import type { CallOptions } from '../common/call-options.ts';
+import { throwIfError } from '../common/kafka-error.ts';
 import { type AdminCall, byTopic, keyed, type Outcomes, outcomeOf } from './admin-call.ts';
-import type { CallOptions } from './call-options.ts';
 import { type ConfigEntry, configEntry } from './config-entry.ts';
 import { type ItemResults, partitionKey } from './item-results.ts';
 import { authorizedOperations } from './operations.ts';
 import type { TopicDescription } from './topic-description.ts';
 
-/** Brokers limit how fast topics are created and deleted (`controller_mutation_rate`): whether to wait for them. */
+/** Options of calls that brokers throttle with the `controller_mutation_rate` quota. */
 export interface MutationOptions extends CallOptions {
-  /** Default true. */
+  /** Whether to wait and retry when the quota is exceeded. Default true. */
   readonly retryOnQuotaViolation?: boolean;
 }
 
@@ -33,7 +33,9 @@ export interface NewTopic {
   readonly partitions?: number;
   /** Default: the brokers' `default.replication.factor`. */
   readonly replicationFactor?: number;
-  /** The brokers of each partition, preferred leader first, in place of the two counts. */
+  /**
+   * The replicas of each partition, preferred leader first. Replaces `partitions` and `replicationFactor`.
+   */
   readonly assignments?: readonly (readonly number[])[];
   readonly configs?: Readonly<Record<string, string | null>>;
 }
@@ -43,7 +45,10 @@ export interface CreateTopicsOptions extends MutationOptions {
   readonly validateOnly?: boolean;
 }
 
-/** A topic that was created; what an old broker does not tell, or the asker may not know, is undefined. */
+/**
+ * A created topic. Fields are undefined if the broker is too old to report them or the caller may not
+ * describe them.
+ */
 export interface CreatedTopic {
   readonly name: string;
   readonly topicId: string | undefined;
@@ -57,7 +62,7 @@ export type TopicSelection = readonly string[] | { readonly topicIds: readonly s
 
 export interface NewPartitions {
   readonly topic: string;
-  /** How many there shall be, those that there are included. */
+  /** The new total number of partitions, including the existing ones. */
   readonly totalCount: number;
   /** The brokers of each new partition, preferred leader first. */
   readonly assignments?: readonly (readonly number[])[];
@@ -68,17 +73,17 @@ export interface CreatePartitionsOptions extends MutationOptions {
 }
 
 export interface RecordsToDelete extends TopicPartition {
-  /** The first offset that stays; -1 for the high watermark, which deletes all that can be read. */
+  /** The first offset to keep. -1 means the high watermark, which deletes all readable records. */
   readonly beforeOffset: number;
 }
 
 export interface DeletedRecords extends TopicPartition {
-  /** The offset at which the partition begins now. */
+  /** The new log start offset. */
   readonly lowWatermark: number;
 }
 
 export interface ListTopicsOptions extends CallOptions {
-  /** Whether the topics of the brokers' own, such as `__consumer_offsets`, are listed too. Default false. */
+  /** Whether to include internal topics such as `__consumer_offsets`. Default false. */
   readonly includeInternal?: boolean;
 }
 
@@ -126,22 +131,22 @@ export function createTopics(
 }
 
 function countsOf({ assignments, partitions, replicationFactor }: NewTopic, version: number) {
-  // Before version 4 there is no way to say "the broker's default" (KIP-464); 1 is what Java's client takes then.
-  const unsaid = version >= 4 || assignments !== undefined ? -1 : 1;
-  return { numPartitions: partitions ?? unsaid, replicationFactor: replicationFactor ?? unsaid };
+  // Before version 4 a request cannot use the broker's default (KIP-464). Java's client then uses 1.
+  const fallback = version >= 4 || assignments !== undefined ? -1 : 1;
+  return { numPartitions: partitions ?? fallback, replicationFactor: replicationFactor ?? fallback };
 }
 
 function createdTopic(
   topic: Infer<typeof CreateTopicsResponse>['topics'][number],
   version: number,
 ): CreatedTopic {
-  const isTold = version >= 5 && topic.topicConfigErrorCode === ErrorCode.NONE;
+  const isReported = version >= 5 && topic.topicConfigErrorCode === ErrorCode.NONE;
   return {
     name: topic.name,
     topicId: topic.topicId === ZERO_UUID ? undefined : topic.topicId,
-    partitions: isTold ? topic.numPartitions : undefined,
-    replicationFactor: isTold ? topic.replicationFactor : undefined,
-    configs: isTold
+    partitions: isReported ? topic.numPartitions : undefined,
+    replicationFactor: isReported ? topic.replicationFactor : undefined,
+    configs: isReported
       ? topic.configs?.map((config) => configEntry({ ...config, isDefault: false }))
       : undefined,
   };
@@ -254,7 +259,7 @@ export function listTopics(
   call: AdminCall,
   { includeInternal = false }: ListTopicsOptions,
 ): Promise<ReadonlyMap<string, TopicDescription>> {
-  return call.whole(async () => {
+  return call.withRetries(async () => {
     const response = await call.request(
       'any',
       { request: MetadataRequest, response: MetadataResponse },
@@ -268,7 +273,7 @@ export function listTopics(
   });
 }
 
-/** @internal The topics of a request for metadata, by what `keyOf` names them by. */
+/** @internal Describes topics through a Metadata request. Results are keyed by name or id, as requested. */
 export async function topicsOfMetadata(
   call: AdminCall,
   asked: readonly { readonly name: string | null; readonly topicId?: string }[],

@@ -3,24 +3,24 @@ import { AuthenticationError } from '../network/authentication-error.ts';
 import { NetworkError } from '../network/network-error.ts';
 import type { OpenConnection } from './broker-pool.ts';
 
-/** One way into a cluster. */
-export interface Way {
-  /** Only these are named when all fail: they are what the user has given. */
+/** A broker or bootstrap address to try. */
+export interface ConnectCandidate {
+  /** If all attempts fail, the error lists only bootstrap addresses, because the user supplied those. */
   readonly isBootstrap: boolean;
   connect(): Promise<OpenConnection>;
 }
 
 /**
- * Takes the next way when one has failed, and with `headStartMs` also beside one that has not answered for so long, as RFC 8305
- * does with the addresses of a host. Those that lose go on: their connections are the pool's.
+ * Tries candidates in order until one connects. With `headStartMs`, a slow attempt does not block the next,
+ * as in RFC 8305. Losing attempts continue, and their connections stay in the pool.
  */
 export function firstReachable(
   timers: Timers,
-  ways: Iterator<Way, void>,
+  candidates: Iterator<ConnectCandidate, void>,
   headStartMs: number | undefined,
 ): Promise<OpenConnection> {
   const failures: string[] = [];
-  let underWay = 0;
+  let pending = 0;
   let isDecided = false;
   let headStart: Timer | undefined;
   return new Promise((resolve, reject) => {
@@ -29,8 +29,8 @@ export function firstReachable(
       headStart?.cancel();
       settle(outcome);
     };
-    const failed = (way: Way, error: unknown): void => {
-      underWay--;
+    const failed = (way: ConnectCandidate, error: unknown): void => {
+      pending--;
       if (isDecided) return;
       if (isOfOneBroker(error)) {
         if (way.isBootstrap) failures.push(error.message);
@@ -39,13 +39,13 @@ export function firstReachable(
     };
     const takeNext = (): void => {
       headStart?.cancel();
-      const { done, value: way } = ways.next();
+      const { done, value: way } = candidates.next();
       if (done) {
-        const text = `no broker of bootstrapServers answers: ${failures.join('; ')}`;
-        if (underWay === 0) reject(new NetworkError('unreachable', text));
+        const text = `no broker of bootstrapServers is reachable: ${failures.join('; ')}`;
+        if (pending === 0) reject(new NetworkError('unreachable', text));
         return;
       }
-      underWay++;
+      pending++;
       if (headStartMs !== undefined) headStart = timers.after(headStartMs, takeNext);
       way.connect().then(
         (open) => decide(resolve, open),
@@ -56,7 +56,9 @@ export function firstReachable(
   });
 }
 
-/** Whether another broker is worth a try. After a refused login none is, as with Apache's clients. */
+/**
+ * Whether another broker is worth trying. After an authentication failure none is, as in Apache's clients.
+ */
 function isOfOneBroker(error: unknown): error is NetworkError {
   return error instanceof NetworkError && !(error instanceof AuthenticationError);
 }

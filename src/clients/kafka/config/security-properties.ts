@@ -3,7 +3,7 @@
 import { ConfigError, invalidValue } from '../../../base/config-keys/config-error.ts';
 import type { Env } from '../../../env/env.ts';
 import type { TlsConnectOptions } from '../../../env/tls.ts';
-import type { ClientLogin } from '../../../security/sasl/exchange.ts';
+import type { ClientLogin } from '../../../security/sasl/common/exchange.ts';
 import { readJaasFile } from '../../../security/sasl/jaas/jaas-file.ts';
 import { kafkaClientLogin } from '../../../security/sasl/kafka-sasl.ts';
 import { plainLogin } from '../../../security/sasl/plain.ts';
@@ -24,7 +24,7 @@ const JAAS = 'sasl.jaas.config';
 const VERIFICATION = 'enable.ssl.certificate.verification';
 const IDENTIFICATION = 'ssl.endpoint.identification.algorithm';
 
-/** librdkafka's names for what is PEM: Java's, and whether a file has to be read for it. */
+/** librdkafka's PEM keys, each with its Java equivalent and whether it names a file that must be read. */
 const PEM_KEYS = [
   ['ssl.ca.pem', 'ssl.truststore.certificates', false],
   ['ssl.ca.location', 'ssl.truststore.location', false],
@@ -45,7 +45,7 @@ export const LIBRDKAFKA_KEYS: ReadonlySet<string> = new Set([
 
 const OIDC = `sasl.login.callback.handler.class=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler with clientId, clientSecret and scope in ${JAAS}`;
 
-/** Those that do not, and what to use. */
+/** Unsupported librdkafka keys, and what to use instead. */
 const REFUSED: Readonly<Record<string, string>> = {
   'ssl.crl.location': 'the option ssl: { crl } of a program',
   'sasl.oauthbearer.config': `unsecuredLoginStringClaim_sub and its like in ${JAAS}`,
@@ -64,7 +64,7 @@ function protocolOf(given: Properties) {
   return { protocol, hasTls, hasSasl, ssl: keysOf('ssl'), sasl: keysOf('sasl') };
 }
 
-/** What is set and not used, where somebody may believe that it protects him. */
+/** Warns of security settings that have no effect, because the user may rely on them for protection. */
 export function securityWarnings(given: Properties): string[] {
   const { protocol, hasTls, hasSasl, ssl, sasl } = protocolOf(given);
   const isSet = (key: string) => given.get(key)?.trim() !== '';
@@ -81,14 +81,14 @@ export function securityWarnings(given: Properties): string[] {
   );
   return [
     ...(hasTls ? [] : unused(ssl, 'nothing is encrypted', wanted)),
-    ...(hasSasl ? [] : unused(sasl, 'nobody logs in', wanted)),
+    ...(hasSasl ? [] : unused(sasl, 'the client does not authenticate', wanted)),
     ...(unknown.length > 0
       ? [`These are not known and not used: ${unknown.join(', ')}. Check their spelling.`]
       : []),
   ];
 }
 
-/** Undefined for PLAINTEXT. Throws ConfigError; files are read when a client is made. */
+/** Returns undefined for PLAINTEXT. Throws ConfigError. Files are not read until a client is created. */
 export function securityConfigOf(given: Properties, system: Properties): SecurityConfig | undefined {
   const { protocol, hasTls, hasSasl, ssl, sasl } = protocolOf(given);
   if (protocol !== 'SSL' && protocol !== 'SASL_SSL' && protocol !== 'SASL_PLAINTEXT') return undefined;
@@ -113,7 +113,11 @@ function verifiesOf(settings: Properties): TlsConnectOptions['verifies'] {
     throw invalidValue(VERIFICATION, verification, 'Expected value to be either true or false');
   const algorithm = settings.get(IDENTIFICATION) ?? 'https';
   if (!/^(https|ldaps?|none|)$/i.test(algorithm))
-    throw invalidValue(IDENTIFICATION, algorithm, 'use https, or nothing for no check of host names');
+    throw invalidValue(
+      IDENTIFICATION,
+      algorithm,
+      'use https, or an empty value to disable host name verification',
+    );
   if (verification.toLowerCase() === 'false') return 'nothing';
   return /^(none|)$/i.test(algorithm) ? 'chain' : 'host';
 }
@@ -142,14 +146,14 @@ async function tlsOf(
   for (const [name, java, isRead] of PEM_KEYS) {
     const value = given.get(name);
     const store = java.startsWith('ssl.keystore') ? 'ssl.keystore' : 'ssl.truststore';
-    // `probe` asks for the system's. A file that serves both kinds of clients has everything twice.
+    // `probe` means the system's CAs. In a file shared by Java and librdkafka clients, the Java keys win.
     if (!value || value === 'probe' || isNamed(store)) continue;
     settings.set(java, isRead ? textOfFile(await readNamedFile(env.disk, { name, value })) : value);
     settings.set(`${store}.type`, 'PEM');
     written.set(java, name);
   }
   if (!settings.get('ssl.truststore.location') && !settings.get('ssl.truststore.certificates')) {
-    // Without a store of its own a client of Java has that of its JVM.
+    // Without its own truststore, a Java client uses the JVM's.
     const store = jvmTrustStore((name) => system.get(name));
     for (const end of ['location', 'password', 'type'] as const) {
       const setting = store?.[end];

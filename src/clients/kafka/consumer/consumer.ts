@@ -1,11 +1,14 @@
 import type { Readable } from 'node:stream';
 import { inspect } from 'node:util';
+import { Condition } from '../../../base/condition.ts';
 import { type OptionNames, warnOfUnknown } from '../../../base/unknown-options.ts';
 import { unlessAborted } from '../../../base/unless-aborted.ts';
 import type { Env } from '../../../env/env.ts';
-import type { CallOptions } from '../admin/call-options.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
+import type { CallOptions } from '../common/call-options.ts';
+import { KafkaError } from '../common/kafka-error.ts';
+import { topicNames } from '../common/topic-names.ts';
 import { byBatch, byRecord } from '../handlers/attempts.ts';
 import { HandlerRun } from '../handlers/handler-run.ts';
 import type {
@@ -18,37 +21,40 @@ import type {
 } from '../handlers/handler-types.ts';
 import { Handlers } from '../handlers/handlers.ts';
 import { batchSettings, runSettings } from '../handlers/settings.ts';
-import { KafkaError } from '../kafka-error.ts';
 import { isRefusal } from '../network/authentication-error.ts';
-import { topicNames } from '../topic-names.ts';
-import type { AssignedPartition } from './assigned-partition.ts';
 import { type CloseOptions, DEFAULT_CLOSE_TIMEOUT_MS } from './close-options.ts';
-import { ClientMetrics, type ConsumerMetrics } from './consumer-metrics.ts';
-import type { CommittedPosition, FoundOffset, GroupMetadata, OffsetToCommit } from './consumer-offsets.ts';
+import { Fetcher } from './fetch/fetcher.ts';
+import { ConsumerGroup } from './group/consumer-group.ts';
+import { MetadataRefresher } from './metadata-refresher.ts';
+import { type PauseOptions, Pauses } from './pauses.ts';
+import { Reader } from './polling/reader.ts';
+import { RecordSource } from './polling/record-source.ts';
+import { Driver } from './polling/rhythm.ts';
+import { Positions } from './positions.ts';
+import { recordStream } from './record-stream.ts';
+import type { AssignedPartition } from './state/assigned-partition.ts';
+import { ClientMetrics, type ConsumerMetrics } from './state/consumer-metrics.ts';
+import type {
+  CommittedPosition,
+  FoundOffset,
+  GroupMetadata,
+  OffsetToCommit,
+} from './state/consumer-offsets.ts';
 import {
   CONSUMER_OPTIONS,
   type ConsumerOptions,
   type ConsumerSettings,
   consumerSettings,
-} from './consumer-options.ts';
-import type { ConsumerContext } from './consumer-ports.ts';
-import type { ConsumerBatch, ConsumerRecord } from './consumer-record.ts';
-import { ConsumerTraces } from './consumer-traces.ts';
-import { Fetcher } from './fetch/fetcher.ts';
-import { GroupSide } from './group/group-side.ts';
-import { EARLIEST_TIMESTAMP, findOffsets, LATEST_TIMESTAMP } from './list-offsets.ts';
-import { MetadataKeeper } from './metadata-keeper.ts';
-import { type PauseOptions, Pauses } from './pauses.ts';
-import { Positions } from './positions.ts';
-import { Reader } from './reader.ts';
-import { RecordSource } from './record-source.ts';
-import { recordStream } from './record-stream.ts';
-import { Driver, Sleepers } from './rhythm.ts';
-import { Subscription } from './subscription.ts';
-import { SubscriptionPattern } from './subscription-pattern.ts';
+} from './state/consumer-options.ts';
+import type { ConsumerContext } from './state/consumer-ports.ts';
+import type { ConsumerBatch, ConsumerRecord } from './state/consumer-record.ts';
+import { ConsumerTraces } from './state/consumer-traces.ts';
+import { EARLIEST_TIMESTAMP, findOffsets, LATEST_TIMESTAMP } from './state/list-offsets.ts';
+import { Subscription } from './state/subscription.ts';
+import { SubscriptionPattern } from './state/subscription-pattern.ts';
 
 export interface PollOptions {
-  /** How long to wait for a first record. Default: until there is one. */
+  /** Maximum time to wait for the first record. Default: no limit. */
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal;
 }
@@ -56,11 +62,12 @@ export interface PollOptions {
 const POLL_OPTIONS: OptionNames<PollOptions> = { timeoutMs: true, signal: true };
 
 /**
- * Reads records, alone or as a member of a group. As `org.apache.kafka.clients.consumer.KafkaConsumer`.
+ * Reads records, standalone or as a member of a consumer group. Corresponds to
+ * `org.apache.kafka.clients.consumer.KafkaConsumer`.
  *
- * Records are fetched ahead in the background, bounded, and handed out by one of `records()`, `batches()` and `poll()`:
- * asking for the next says that those before have been dealt with. Only then are their offsets committed by
- * themselves: at least once. Partitions change hands only while records are waited for.
+ * Records are prefetched into a bounded buffer and returned by `records()`, `batches()` or `poll()`.
+ * Requesting the next record marks the previous ones as processed. Auto-commit covers only processed records,
+ * which gives at-least-once delivery. Partitions are reassigned only while a read is waiting for records.
  */
 export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   private readonly env: Env;
@@ -68,34 +75,34 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   private readonly settings: ConsumerSettings<K, V>;
   private readonly subscription = new Subscription();
   private readonly counters = new ClientMetrics();
-  private readonly metadata: MetadataKeeper;
+  private readonly metadata: MetadataRefresher;
   private readonly fetcher: Fetcher;
   private readonly source: RecordSource<K, V>;
-  private readonly group: GroupSide | undefined;
+  private readonly group: ConsumerGroup | undefined;
   private readonly found: Positions;
   private readonly pauses: Pauses;
-  /** Those who wait for something to change. */
-  private readonly sleepers: Sleepers;
+  /** Calls that wait for a state change. */
+  private readonly sleepers: Condition;
   private readonly driver: Driver;
   private readonly reader: Reader;
   private readonly handlers: Handlers<K, V>;
   private closing: Promise<void> | undefined;
   private unsubscribing: Promise<void> | undefined;
-  /** Of a `subscribe` that was called while `unsubscribe` was in progress. */
+  /** The topics of a `subscribe` that was called while `unsubscribe` was in progress. */
   private nextTopics: ReadonlySet<string> | RegExp | SubscriptionPattern | undefined;
-  /** The goodbye has been said: brokers cannot be asked any more. */
+  /** Shutdown has finished, so no more requests can be sent. */
   private isGone = false;
 
-  /** Connects when it is first needed. Throws a {@link KafkaError} of code INVALID_ARGUMENT. */
+  /** Connects on first use. Throws a {@link KafkaError} of code INVALID_ARGUMENT for invalid options. */
   constructor(env: Env, options: ConsumerOptions<K, V>) {
     this.env = env;
     warnOfUnknown(env.log, 'a consumer', options, CONSUMER_OPTIONS);
     this.settings = consumerSettings(options, env.log);
     this.cluster = new Cluster(env, options);
-    this.sleepers = new Sleepers(env);
-    this.driver = new Driver(env, () => this.lookForWork());
+    this.sleepers = new Condition(env.timers);
+    this.driver = new Driver(env, () => this.startDueWork());
     const { cluster, settings, subscription } = this;
-    this.metadata = new MetadataKeeper(cluster, subscription, {
+    this.metadata = new MetadataRefresher(cluster, subscription, {
       ...settings,
       refreshed: () => this.metadataRefreshed(),
       fail: (error) => this.reader.fail(error),
@@ -108,14 +115,14 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
       metrics: this.counters,
       traces: new ConsumerTraces(cluster.settings.clientId, settings.groupId),
       drive: (delayMs) => (delayMs === undefined ? this.driver.drive() : this.driver.driveIn(delayMs)),
-      wake: () => this.sleepers.wake(),
+      wake: () => this.sleepers.notifyAll(),
       fail: (error) => this.reader.fail(error),
       refreshMetadata: () => this.metadata.refresh(),
     };
     this.fetcher = new Fetcher(context);
     this.pauses = new Pauses(context, this.fetcher);
     this.source = new RecordSource(context, this.fetcher, settings);
-    this.group = settings.groupId === undefined ? undefined : new GroupSide(context, settings.groupId);
+    this.group = settings.groupId === undefined ? undefined : new ConsumerGroup(context, settings.groupId);
     this.found = new Positions(context, this.fetcher, this.group?.offsets);
     const { source, fetcher, group, sleepers } = this;
     const reader = new Reader({ context, source, group, sleepers });
@@ -124,8 +131,8 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   /**
-   * Reads those partitions of topics that the group gives to this member; a pattern also takes topics that come later.
-   * Replaces the subscription before. Throws INVALID_STATE without a group, or after `assign`.
+   * Subscribes to topics; the group assigns their partitions. A pattern also matches topics created later.
+   * Replaces the previous subscription. Throws INVALID_STATE without a `groupId`, or after `assign`.
    */
   subscribe(topics: string | readonly string[] | RegExp | SubscriptionPattern): void {
     this.checkOpen();
@@ -142,7 +149,10 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     if (this.unsubscribing === undefined) this.applySubscription();
   }
 
-  /** Reads exactly these partitions, whoever else does. Throws INVALID_STATE after `subscribe`, until `unsubscribe` has ended. */
+  /**
+   * Assigns exactly these partitions, without group coordination. Throws INVALID_STATE after `subscribe`,
+   * until `unsubscribe` has finished.
+   */
   assign(partitions: readonly TopicPartition[]): void {
     this.checkOpen();
     if (this.unsubscribing !== undefined)
@@ -159,23 +169,23 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.moved();
   }
 
-  /** Gives everything back, and leaves the group. A handler that calls it does not wait. */
+  /** Releases all partitions and leaves the group. Resolves immediately when called from a handler. */
   async unsubscribe(): Promise<void> {
     this.checkOpen();
     this.nextTopics = undefined;
     if (this.group === undefined) return this.subscription.clear();
-    this.unsubscribing ??= this.giveBack(this.group);
+    this.unsubscribing ??= this.leaveAndClear(this.group);
     await this.handlers.outside(this.unsubscribing);
   }
 
-  /** What this consumer reads at the moment. */
+  /** The partitions currently assigned to this consumer. */
   assignment(): TopicPartition[] {
     return [...this.subscription.partitions].map(plain);
   }
 
   /**
-   * Up to `maxPollRecords` records, as soon as there is one; none when the time is up. Rejects with what went wrong, and
-   * with the signal's reason; no record is lost by that.
+   * Resolves to up to `maxPollRecords` records as soon as one is available, or to an empty array on timeout.
+   * Rejects on an error or with the signal's reason; a rejection loses no record.
    */
   poll(options: PollOptions = {}): Promise<ConsumerRecord<K, V>[]> {
     warnOfUnknown(this.env.log, 'poll', options, POLL_OPTIONS);
@@ -191,7 +201,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
             records.push(record);
           }
         } catch (error) {
-          // Those before it go first; it is met again.
+          // Return the earlier records first; the next call hits the error again.
           if (records.length === 0) throw error;
         }
         return records.length === 0 ? undefined : records;
@@ -200,15 +210,16 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   /**
-   * Records without end, one at a time. Ends when the consumer is closed. A loop that is left, by `break` or an error, has
-   * not dealt with its last record: a member of a group is given it again by the next read, unless it commits before.
+   * Iterates over records until the consumer is closed. If the loop exits through `break` or an error, its
+   * last record counts as unprocessed: a group member gets it again on the next read, unless it commits
+   * first.
    */
   records(options: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<ConsumerRecord<K, V>> {
     const { source } = this;
     const take = (): ConsumerRecord<K, V> | undefined => source.next();
     const iterator: AsyncIterableIterator<ConsumerRecord<K, V>> = {
       next: () => {
-        if (this.reader.mayGoOn(options.signal)) {
+        if (this.reader.canReadImmediately(options.signal)) {
           source.consume();
           try {
             const record = source.next();
@@ -230,8 +241,8 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   /**
-   * Records as a `Readable` of objects. A record counts as dealt with when it has left the stream and the next has been
-   * asked for; where the stream is piped into one that buffers, commit yourself.
+   * Returns records as a `Readable` in object mode. A record counts as processed once it has left the stream
+   * and the next one is requested. Commit manually if you pipe into a stream that buffers.
    */
   stream(): Readable {
     const { source } = this;
@@ -242,7 +253,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     });
   }
 
-  /** As {@link records}, but what was fetched of a partition together. */
+  /** Like {@link records}, but yields the records fetched together from one partition as a batch. */
   batches(options: { readonly signal?: AbortSignal } = {}): AsyncIterableIterator<ConsumerBatch<K, V>> {
     const { source } = this;
     const iterator: AsyncIterableIterator<ConsumerBatch<K, V>> = {
@@ -254,8 +265,9 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   /**
-   * Calls `handler` for every record, and commits up to the oldest that is not finished. Resolves after {@link stop},
-   * {@link close} or the signal; rejects with the error of a record that has failed for good and is not put aside.
+   * Calls `handler` for every record, and commits up to the oldest unfinished one. Resolves after
+   * {@link stop}, {@link close} or an abort of the signal. Rejects with the handler's error if a record fails its
+   * last attempt and no dead letter topic is set.
    */
   run(handler: RecordHandler<K, V>, options: RunOptions = {}): Promise<void> {
     return this.handlers.start(
@@ -263,26 +275,30 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     );
   }
 
-  /** As {@link run}, with up to `size` records of a partition in a call. */
+  /** Like {@link run}, but passes up to `size` records of one partition to each call. */
   runBatches(handler: BatchHandler<K, V>, options: BatchOptions = {}): Promise<void> {
     return this.handlers.start(
       (feed) => new HandlerRun(feed, byBatch(feed, handler), batchSettings(options, this.settings)),
     );
   }
 
-  /** Ends a run or a transform once what is at hand is finished and committed. A handler that calls it does not wait. */
+  /**
+   * Stops a run or transform after the records in progress are finished and committed. Resolves immediately
+   * when called from a handler.
+   */
   stop(): Promise<void> {
     return this.handlers.outside(this.handlers.stop());
   }
 
-  /** How a run or a transform gets on, for health checks. Asks no broker. */
+  /** The state of the current run or transform, for health checks. Sends no request. */
   status(options: StatusOptions = {}): ConsumerStatus {
     return this.handlers.status(options);
   }
 
   /**
-   * Commits offsets: those given, or the positions, which are behind all records that were handed out (in a run: finished).
-   * Resolves when the coordinator has them. `onRevoked` may do so while the consumer is closed.
+   * Commits the given offsets, or by default the positions after all returned records (during a run: all
+   * finished records). Resolves when the coordinator has stored them. `onRevoked` may call this during
+   * `close`.
    */
   async commit(
     offsets?: readonly (TopicPartition & OffsetToCommit)[],
@@ -292,7 +308,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     await unlessAborted(this.groupFor('commit').commit(offsets), options.signal);
   }
 
-  /** What the group has committed of these partitions; those of which it has nothing are left out. */
+  /** The group's committed offsets for these partitions. Partitions without one are omitted. */
   async committed(
     partitions: readonly TopicPartition[],
     options: CallOptions = {},
@@ -305,27 +321,32 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     });
   }
 
-  /** The next record of an assigned partition will be this one, or the next that is there. */
+  /**
+   * Sets the position of an assigned partition. Reading continues at the first record at or after `offset`.
+   */
   seek(partition: TopicPartition, offset: number): void {
     this.checkOpen();
     if (!Number.isSafeInteger(offset) || offset < 0) {
-      throw new KafkaError('INVALID_ARGUMENT', `offset is ${inspect(offset)}: give a whole number from 0 on`);
+      throw new KafkaError('INVALID_ARGUMENT', `offset is ${inspect(offset)}: give an integer of at least 0`);
     }
     this.subscription.sought(partition).jump(offset);
     this.moved();
   }
 
-  /** Goes to the first record of assigned partitions (default: of all). */
+  /** Seeks to the first record of the given assigned partitions (default: all). */
   seekToBeginning(partitions: readonly TopicPartition[] = this.assignment()): void {
     this.resetAll(partitions, 'earliest');
   }
 
-  /** Goes behind the last record of assigned partitions (default: of all). */
+  /** Seeks to the end of the given assigned partitions (default: all). */
   seekToEnd(partitions: readonly TopicPartition[] = this.assignment()): void {
     this.resetAll(partitions, 'latest');
   }
 
-  /** Goes to the first record from a point of time on (milliseconds since the epoch); where there is none, to the end. */
+  /**
+   * Seeks to the first record at or after a timestamp (milliseconds since the epoch), or to the end if there
+   * is none.
+   */
   async seekToTime(
     timestampMs: number | bigint,
     partitions: readonly TopicPartition[] = this.assignment(),
@@ -337,7 +358,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     const offsets = await this.offsetsForTimes(queries, options);
     this.checkOpen();
     for (const [index, query] of queries.entries()) {
-      // It may have been revoked meanwhile.
+      // The partition may have been revoked during the lookup.
       if (this.subscription.find(query) === undefined) continue;
       const found = offsets[index];
       if (found === undefined) this.subscription.sought(query).reset('latest');
@@ -346,7 +367,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.moved();
   }
 
-  /** The offset of the next record to be handed out of an assigned partition, once it is known. */
+  /** The offset of the next record to be returned from an assigned partition. Waits until it is known. */
   async position(partition: TopicPartition, options: CallOptions = {}): Promise<number> {
     this.checkReachable();
     const assigned = this.subscription.get(partition);
@@ -360,12 +381,12 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
         });
       }
       this.drive();
-      await this.sleepers.sleep(endMs, options.signal);
+      await this.sleepers.waitUntil(this.env.clock, endMs, options.signal);
     }
     return assigned.position;
   }
 
-  /** For each, the first record whose timestamp is not earlier; undefined where there is none. */
+  /** For each query, finds the first record at or after the timestamp; undefined if there is none. */
   async offsetsForTimes(
     queries: readonly (TopicPartition & { readonly timestamp: number | bigint })[],
     options: CallOptions = {},
@@ -380,7 +401,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     );
   }
 
-  /** The offsets of the first records that are there. */
+  /** The log start offsets of these partitions. */
   beginningOffsets(
     partitions: readonly TopicPartition[],
     options: CallOptions = {},
@@ -388,7 +409,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     return this.ends(partitions, EARLIEST_TIMESTAMP, options);
   }
 
-  /** The offsets behind the last records that may be read. */
+  /** The offsets after the last readable records of these partitions. */
   endOffsets(
     partitions: readonly TopicPartition[],
     options: CallOptions = {},
@@ -396,7 +417,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     return this.ends(partitions, LATEST_TIMESTAMP, options);
   }
 
-  /** Hands nothing out of these until they are resumed, by {@link resume} or after a time. */
+  /** Stops returning records of these partitions until {@link resume} is called or `resumeAfter` elapses. */
   pause(partitions: readonly TopicPartition[] = this.assignment(), options: PauseOptions = {}): void {
     this.pauses.pause(partitions, options);
   }
@@ -409,13 +430,16 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     return [...this.subscription.partitions].filter(({ paused }) => paused).map(plain);
   }
 
-  /** Has the group divide its partitions again. */
+  /** Triggers a rebalance of the group. */
   enforceRebalance(reason = 'the user has asked for it'): void {
     this.checkOpen();
     this.groupFor('enforceRebalance').member?.enforceRebalance(reason);
   }
 
-  /** What a producer needs to commit offsets of this group within a transaction. Fences nothing that {@link stream} reads. */
+  /**
+   * The group metadata that a producer needs to commit offsets in a transaction. It gives no fencing for
+   * records read through {@link stream}.
+   */
   groupMetadata(): GroupMetadata {
     return this.groupFor('groupMetadata').forTransaction();
   }
@@ -426,7 +450,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     return { clientId: this.cluster.settings.clientId, isClosed: this.closing !== undefined, ...counts };
   }
 
-  /** Stops a run, commits what was dealt with where that is automatic, leaves the group, and ends all reading. */
+  /** Stops a run, commits the processed records if auto-commit is on, leaves the group and ends all reads. */
   close(options: CloseOptions = {}): Promise<void> {
     this.closing ??= this.shutDown(options);
     return this.handlers.outside(this.closing);
@@ -436,7 +460,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     await this.close();
   }
 
-  private async giveBack(group: GroupSide): Promise<void> {
+  private async leaveAndClear(group: ConsumerGroup): Promise<void> {
     try {
       await group.leave('the consumer has unsubscribed', 'if-dynamic');
     } finally {
@@ -459,7 +483,10 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.moved();
   }
 
-  /** A loop is left. Without a group nothing would be committed that has failed, and reading goes on behind it. */
+  /**
+   * Called when a loop exits early. Without a group no failed record could be committed, so reading continues
+   * after it.
+   */
   private async breakOff(): Promise<IteratorResult<never, undefined>> {
     if (this.group !== undefined) this.source.breakOff();
     return { value: undefined, done: true };
@@ -478,7 +505,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.driver.drive();
   }
 
-  private lookForWork(): void {
+  private startDueWork(): void {
     if (isRefusal(this.reader.error)) return;
     this.metadata.refreshIfMissing();
     this.found.advance();
@@ -487,7 +514,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   private moved(): void {
-    this.sleepers.wake();
+    this.sleepers.notifyAll();
     this.drive();
   }
 
@@ -513,7 +540,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     return found.map(({ topic, partition, offset }) => ({ topic, partition, offset }));
   }
 
-  private groupFor(call: string): GroupSide {
+  private groupFor(call: string): ConsumerGroup {
     if (this.group !== undefined) return this.group;
     throw new KafkaError('INVALID_STATE', `${call} needs a group: give a groupId`);
   }
@@ -522,7 +549,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     if (this.closing !== undefined) throw new KafkaError('CLOSED', 'the consumer is closed');
   }
 
-  /** While it closes, listeners have work to finish. */
+  /** Allows calls during shutdown, because rebalance listeners still have work to finish. */
   private checkReachable(): void {
     if (this.isGone) this.checkOpen();
   }
@@ -531,17 +558,17 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     if (options.commit === false) this.group?.stopAutoCommits();
     this.reader.close();
     void this.handlers.stop();
-    // Readers see that it is closing, in a turn after this one.
+    // Yield once, so that readers see `closing` set.
     await Promise.resolve();
     this.driver.stop();
-    this.sleepers.wake();
+    this.sleepers.notifyAll();
     const { timers } = this.env;
     let timer: { cancel(): void } | undefined;
     const late = new Promise<void>((resolve) => {
       timer = timers.after(options.timeoutMs ?? DEFAULT_CLOSE_TIMEOUT_MS, resolve);
     });
     try {
-      await Promise.race([this.sayGoodbye(options), late]);
+      await Promise.race([this.closeGracefully(options), late]);
     } finally {
       timer?.cancel();
       this.isGone = true;
@@ -552,7 +579,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     }
   }
 
-  private async sayGoodbye({ leaveGroup }: CloseOptions): Promise<void> {
+  private async closeGracefully({ leaveGroup }: CloseOptions): Promise<void> {
     if (this.handlers.isActive) await this.handlers.stop();
     await this.reader.turning;
     const goodbye = leaveGroup === undefined ? 'if-dynamic' : leaveGroup ? 'always' : 'never';
@@ -569,5 +596,5 @@ function plain({ topic, partition }: TopicPartition | AssignedPartition): TopicP
 }
 
 function mixed(before: string): KafkaError {
-  return new KafkaError('INVALID_STATE', `${before} is in force: call unsubscribe first`);
+  return new KafkaError('INVALID_STATE', `${before} is in effect: call unsubscribe first`);
 }

@@ -1,27 +1,30 @@
 import { type Duration, millisecondsOf } from '../../../base/duration.ts';
 import { type OptionNames, warnOfUnknown } from '../../../base/unknown-options.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
-import { KafkaError } from '../kafka-error.ts';
-import type { AssignedPartition } from './assigned-partition.ts';
-import type { ConsumerContext } from './consumer-ports.ts';
+import { KafkaError } from '../common/kafka-error.ts';
 import type { Fetcher } from './fetch/fetcher.ts';
+import type { AssignedPartition } from './state/assigned-partition.ts';
+import type { ConsumerContext } from './state/consumer-ports.ts';
 
 export interface PauseOptions {
-  /** They are resumed after so long, unless `pause` or `resume` is called for them before. Default: never. */
+  /**
+   * Resumes the partitions after this time, unless `pause` or `resume` is called for them first. Default:
+   * never.
+   */
   readonly resumeAfter?: Duration;
 }
 
 const PAUSE_OPTIONS: OptionNames<PauseOptions> = { resumeAfter: true };
-const LONGEST_TIMER_MS = 0x7fff_ffff;
+const MAX_TIMER_MS = 0x7fff_ffff;
 
 /**
- * Holds partitions back, until further notice or for a time.
+ * Pauses partitions, indefinitely or for a given time.
  * @internal
  */
 export class Pauses {
   private readonly context: ConsumerContext;
   private readonly fetcher: Fetcher;
-  /** On the monotonic clock. */
+  /** When each timed pause ends, on the monotonic clock. */
   private readonly endsMs = new Map<AssignedPartition, number>();
 
   constructor(context: ConsumerContext, fetcher: Fetcher) {
@@ -40,7 +43,7 @@ export class Pauses {
       else this.endsMs.set(partition, cluster.env.clock.monotonicMs() + forMs);
     }
     if (forMs !== undefined) this.context.drive();
-    // Who waits for a deserializer to be done with one of these goes on to the others.
+    // A read that waits for a deserializer on one of these partitions moves on to the others.
     this.context.wake();
   }
 
@@ -49,19 +52,19 @@ export class Pauses {
       const partition = this.context.subscription.get(one);
       partition.paused = false;
       this.endsMs.delete(partition);
-      this.fetcher.lineUp(partition);
+      this.fetcher.enqueueIfReady(partition);
     }
     this.context.wake();
     this.context.drive();
   }
 
-  /** Resumes those whose time is over, and asks for a look when the next one's is. */
+  /** Resumes the partitions whose pause has ended, and schedules a check for the next one. */
   advance(): void {
     for (const [partition, endMs] of this.endsMs) {
       const leftMs = endMs - this.context.cluster.env.clock.monotonicMs();
       if (partition.gone) this.endsMs.delete(partition);
       else if (leftMs <= 0) this.resume([partition]);
-      else this.context.drive(Math.min(leftMs, LONGEST_TIMER_MS));
+      else this.context.drive(Math.min(leftMs, MAX_TIMER_MS));
     }
   }
 }

@@ -1,25 +1,25 @@
 import { getOrPut } from '../../../base/get-or-put.ts';
 import { ZERO_UUID } from '../../../wire/kafka/schema/index.ts';
-import { BrokerError, isKafkaError, isRetriable, KafkaError } from '../kafka-error.ts';
-import type { AssignedPartition, ResetTarget } from './assigned-partition.ts';
-import type { OffsetReset } from './consumer-options.ts';
-import type { ConsumerContext } from './consumer-ports.ts';
+import { BrokerError, isKafkaError, isRetriable, KafkaError } from '../common/kafka-error.ts';
 import type { Fetcher } from './fetch/fetcher.ts';
 import type { CommittedOffsets } from './group/committed-offsets.ts';
-import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP, listOffsets } from './list-offsets.ts';
-import { backOff } from './partition-backoff.ts';
+import type { AssignedPartition, ResetTarget } from './state/assigned-partition.ts';
+import type { OffsetReset } from './state/consumer-options.ts';
+import type { ConsumerContext } from './state/consumer-ports.ts';
+import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP, listOffsets } from './state/list-offsets.ts';
+import { backOff } from './state/partition-backoff.ts';
 import { validatePositions } from './validate-positions.ts';
 
 /**
- * Finds out where to begin in partitions, in the background: by the offset that the group has committed, else by the
- * reset policy; and whether a position is still right after a change of leaders.
+ * Resolves start positions in the background, from the committed offset or else the reset policy. Also
+ * validates positions after a leader change.
  */
 export class Positions {
   private readonly context: ConsumerContext;
   private readonly fetcher: Fetcher;
   private readonly committed: CommittedOffsets | undefined;
   /** Partitions that are being looked up. */
-  private readonly underWay = new Set<AssignedPartition>();
+  private readonly inFlight = new Set<AssignedPartition>();
 
   /** `committed` is undefined for a consumer without a group. */
   constructor(context: ConsumerContext, fetcher: Fetcher, committed: CommittedOffsets | undefined) {
@@ -28,7 +28,7 @@ export class Positions {
     this.committed = committed;
   }
 
-  /** Starts what is due. */
+  /** Starts the lookups that are due. */
   advance(): void {
     const { subscription, cluster } = this.context;
     const nowMs = cluster.env.clock.monotonicMs();
@@ -43,7 +43,7 @@ export class Positions {
       if (partition.isSought && partition.recheck !== undefined) this.endRecheck(partition);
       const needsOffset =
         partition.phase === 'unknown' || partition.recheck === 'due' || partition.recheck === 'in-flight';
-      if ((partition.phase === 'fetching' && !needsOffset) || this.underWay.has(partition)) continue;
+      if ((partition.phase === 'fetching' && !needsOffset) || this.inFlight.has(partition)) continue;
       if (partition.notBeforeMs > nowMs) this.context.drive(partition.notBeforeMs - nowMs);
       else if (needsOffset) unknown.push(partition);
       else {
@@ -67,7 +67,7 @@ export class Positions {
     }
   }
 
-  /** Offsets of a topic that is gone say nothing of the one that has its name now: that is read from its start. */
+  /** Restarts a recreated topic from the beginning, because the old topic's offsets do not apply to it. */
   private followTopic(partition: AssignedPartition): void {
     const topicId = this.context.cluster.metadata.topics.get(partition.topic)?.topicId ?? ZERO_UUID;
     if (topicId === partition.topicId || topicId === ZERO_UUID) return;
@@ -75,14 +75,18 @@ export class Positions {
     partition.topicId = topicId;
     if (!isAnother || !partition.hasPosition) return;
     const { env } = this.context.cluster;
-    env.log.info('a topic was deleted and made anew: it is read from its start', { topic: partition.topic });
+    env.log.info('a topic was deleted and recreated: reading it from the beginning', {
+      topic: partition.topic,
+    });
     partition.committed = -1;
     if (this.context.settings.autoOffsetReset === 'none')
-      this.resetByPolicy(partition, 'the topic was deleted and made anew');
+      this.resetByPolicy(partition, 'the topic was deleted and recreated');
     else partition.reset('earliest');
   }
 
-  /** A new leader may not have what the old one had (KIP-320). */
+  /**
+   * Validates the position after a leader change: the new leader may lack records of the old one (KIP-320).
+   */
   private followLeader(partition: AssignedPartition): void {
     if (partition.phase !== 'fetching') return;
     const info = this.context.cluster.metadata.partition(partition.topic, partition.partition);
@@ -95,13 +99,13 @@ export class Positions {
     partitions: readonly AssignedPartition[],
     lookUp: (jumps: ReadonlyMap<AssignedPartition, number>) => Promise<void>,
   ): Promise<void> {
-    for (const partition of partitions) this.underWay.add(partition);
+    for (const partition of partitions) this.inFlight.add(partition);
     try {
       await lookUp(new Map(partitions.map((partition) => [partition, partition.jumps])));
     } catch (error) {
       this.failed(partitions.map((partition) => ({ partition, error })));
     } finally {
-      for (const partition of partitions) this.underWay.delete(partition);
+      for (const partition of partitions) this.inFlight.delete(partition);
       this.context.wake();
       this.context.drive();
     }
@@ -115,7 +119,7 @@ export class Positions {
     const { offsets, errors } = (await this.committed?.fetchOnce(partitions)) ?? {};
     const failures = [];
     for (const partition of partitions) {
-      // Somebody else has moved it meanwhile.
+      // The partition was revoked or its position moved during the lookup.
       if (partition.gone || partition.jumps !== jumps.get(partition)) continue;
       const error = errors?.get(String(partition));
       if (error !== undefined) {
@@ -140,14 +144,14 @@ export class Positions {
         partition.leaderEpoch = -1;
         partition.committed = known.offset;
         partition.committedMetadata = known.metadata;
-      } else this.resetByPolicy(partition, 'the group has no offset of it');
+      } else this.resetByPolicy(partition, 'the group has no committed offset');
     }
     this.failed(failures);
   }
 
   private endRecheck(partition: AssignedPartition): void {
     partition.recheck = undefined;
-    this.fetcher.lineUp(partition);
+    this.fetcher.enqueueIfReady(partition);
   }
 
   private async lookUpReset(
@@ -167,7 +171,7 @@ export class Positions {
       if (one === undefined || one.phase !== 'resetting' || one.jumps !== jumps.get(one)) continue;
       if (offset >= 0) one.jump(offset, leaderEpoch);
       else if (one.resetTo === 'latest') backOff(cluster, one);
-      // No record is that young: the end is where such a one will come.
+      // No record is that recent, so start at the end.
       else one.reset('latest');
     }
     this.failed(
@@ -182,14 +186,14 @@ export class Positions {
     const { position } = partition;
     partition.outOfRange = false;
     this.context.onOutOfRange?.(partition);
-    this.resetByPolicy(partition, `offset ${position} is not there, or not any more`);
+    this.resetByPolicy(partition, `offset ${position} is out of range`);
   }
 
   private policyOf({ topic }: AssignedPartition): OffsetReset {
     return this.context.resetPolicyOf?.(topic) ?? this.context.settings.autoOffsetReset;
   }
 
-  /** Rejects who asks for records when there is no policy. */
+  /** Fails the next read if the policy is `none`. */
   private resetByPolicy(partition: AssignedPartition, why: string): void {
     const autoOffsetReset = this.policyOf(partition);
     if (autoOffsetReset !== 'none') {
@@ -200,12 +204,14 @@ export class Positions {
     this.context.fail(
       new KafkaError(
         'OFFSET_OUT_OF_RANGE',
-        `${partition}: ${why}, and autoOffsetReset is none: seek to where to go on`,
+        `${partition}: ${why}, and autoOffsetReset is none: call seek() to set a position`,
       ),
     );
   }
 
-  /** The log was cut off below the position: records that were handed out are gone (KIP-320). */
+  /**
+   * Handles a log truncation below the position, which removed records that were already delivered (KIP-320).
+   */
   private truncate(partition: AssignedPartition, endOffset: number | undefined): void {
     this.context.onTruncated?.(partition, endOffset);
     const autoOffsetReset = this.policyOf(partition);
@@ -214,7 +220,7 @@ export class Positions {
       this.context.fail(
         new KafkaError(
           'OFFSET_OUT_OF_RANGE',
-          `${partition}: the log was truncated${endOffset === undefined ? '' : ` to offset ${endOffset}`}, below position ${partition.position}: seek to where to go on`,
+          `${partition}: the log was truncated${endOffset === undefined ? '' : ` to offset ${endOffset}`}, below position ${partition.position}: call seek() to set a position`,
         ),
       );
     } else if (endOffset === undefined) partition.reset(autoOffsetReset);
@@ -228,7 +234,7 @@ export class Positions {
     }
   }
 
-  /** Nothing is tried with it for a while: the user is told and may seek. */
+  /** Delays the next attempt, so that the application can handle the error and seek. */
   private hold(partition: AssignedPartition): void {
     const { cluster } = this.context;
     partition.notBeforeMs = cluster.env.clock.monotonicMs() + cluster.settings.retryBackoffMaxMs;

@@ -5,11 +5,11 @@ import {
   OffsetForLeaderEpochResponse,
 } from '../../../wire/kafka/messages/23-offset-for-leader-epoch.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { BrokerError, isKafkaError } from '../kafka-error.ts';
-import type { AssignedPartition } from './assigned-partition.ts';
+import { BrokerError, isKafkaError } from '../common/kafka-error.ts';
+import type { AssignedPartition } from './state/assigned-partition.ts';
 
 const API = { request: OffsetForLeaderEpochRequest, response: OffsetForLeaderEpochResponse };
-/** Before 3, it needs rights on the cluster that consumers do not have. */
+/** Earlier versions need cluster permissions that consumers do not have. */
 const FIRST_VERSION = 3;
 
 interface Failure {
@@ -19,13 +19,13 @@ interface Failure {
 
 interface Truncation {
   readonly partition: AssignedPartition;
-  /** Where the log of the leader leaves what was read; undefined when it does not know. */
+  /** The offset at which the leader's log diverges; undefined if the leader does not know. */
   readonly endOffset: number | undefined;
 }
 
 /**
- * Asks the leaders whether the epochs of what was read last end at or behind the positions (KIP-320). Those that are
- * right go on fetching.
+ * Detects log truncation: asks the leaders where the last fetched epoch ends (KIP-320). Valid partitions
+ * resume fetching.
  */
 export async function validatePositions(
   cluster: Cluster,
@@ -52,25 +52,25 @@ export async function validatePositions(
             cluster.metadata.partition(partition.topic, partition.partition)?.leaderEpoch ?? -1,
           ]),
         );
-        const answers = await ask(cluster, nodeId, epochs);
+        const responses = await ask(cluster, nodeId, epochs);
         for (const [partition, epoch] of epochs) {
-          const answer = answers.get(`${partition.topic}-${partition.partition}`);
+          const result = responses.get(`${partition.topic}-${partition.partition}`);
           if (!stillAsked(partition)) continue;
-          if (answer === undefined || answer.errorCode !== ErrorCode.NONE) {
-            const errorCode = answer?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
+          if (result === undefined || result.errorCode !== ErrorCode.NONE) {
+            const errorCode = result?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
             failed.push({ partition, error: new BrokerError(errorCode, `leader epoch of ${partition}`) });
             continue;
           }
           partition.phase = 'fetching';
           partition.leaderEpoch = epoch;
-          if (answer.endOffset < 0 || answer.leaderEpoch < 0)
+          if (result.endOffset < 0 || result.leaderEpoch < 0)
             truncated.push({ partition, endOffset: undefined });
-          else if (answer.endOffset < partition.fetchOffset) {
-            if (answer.endOffset >= partition.position) {
+          else if (result.endOffset < partition.fetchOffset) {
+            if (result.endOffset >= partition.position) {
               partition.forgetFetched();
-              // What was handed out is of another epoch, perhaps.
+              // The delivered records may have another epoch, so validate again.
               partition.leaderEpoch = -1;
-            } else truncated.push({ partition, endOffset: answer.endOffset });
+            } else truncated.push({ partition, endOffset: result.endOffset });
           }
         }
       } catch (error) {
@@ -78,7 +78,7 @@ export async function validatePositions(
           for (const partition of group) failed.push({ partition, error });
           return;
         }
-        // A broker that cannot tell is believed.
+        // The broker does not support validation, so assume that the positions are valid.
         for (const partition of group.filter(stillAsked)) {
           partition.phase = 'fetching';
           partition.leaderEpoch =
@@ -103,7 +103,7 @@ async function ask(cluster: Cluster, nodeId: number, epochs: ReadonlyMap<Assigne
   );
   return new Map(
     response.topics.flatMap(({ topic, partitions }) =>
-      partitions.map((answer) => [`${topic}-${answer.partition}`, answer] as const),
+      partitions.map((result) => [`${topic}-${result.partition}`, result] as const),
     ),
   );
 }

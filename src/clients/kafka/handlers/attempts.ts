@@ -1,6 +1,6 @@
 import type { Random } from '../../../env/random.ts';
 import { backoffMs } from '../cluster/backoff.ts';
-import type { AssignedPartition } from '../consumer/assigned-partition.ts';
+import type { AssignedPartition } from '../consumer/state/assigned-partition.ts';
 import type { Call } from './call.ts';
 import { DeadLetterWriter } from './dead-letter-writer.ts';
 import type { Feed } from './feed.ts';
@@ -8,7 +8,7 @@ import type { BatchHandler, RecordHandler } from './handler-types.ts';
 import type { Job } from './job.ts';
 import { checkHandler, type HandlingSettings, type RetrySettings } from './settings.ts';
 
-/** Gives records to the user's handler. */
+/** Passes records to the application's handler. */
 export type Handle<K, V> = (
   records: Job<K, V>['records'],
   partition: AssignedPartition,
@@ -18,7 +18,7 @@ export type Handle<K, V> = (
 export function byRecord<K, V>({ context }: Feed<K, V>, handler: RecordHandler<K, V>): Handle<K, V> {
   checkHandler(handler);
   return ([record], _partition, call) =>
-    context.traces.processed({ record }, () => call.make(() => handler(record, call)));
+    context.traces.processed({ record }, () => call.invoke(() => handler(record, call)));
 }
 
 export function byBatch<K, V>({ context }: Feed<K, V>, handler: BatchHandler<K, V>): Handle<K, V> {
@@ -27,7 +27,7 @@ export function byBatch<K, V>({ context }: Feed<K, V>, handler: BatchHandler<K, 
     const firstOffset = records[0].offset;
     const lastOffset = records.at(-1)?.offset ?? firstOffset;
     const nextOffset = lastOffset + 1;
-    // A handler may take the list apart, and fail.
+    // Copy the list: a handler may modify it and then fail, and the retry needs the original.
     const batch = {
       topic,
       partition,
@@ -37,11 +37,11 @@ export function byBatch<K, V>({ context }: Feed<K, V>, handler: BatchHandler<K, 
       nextOffset,
       highWatermark,
     };
-    return context.traces.processed({ batch }, () => call.make(() => handler(batch, call)));
+    return context.traces.processed({ batch }, () => call.invoke(() => handler(batch, call)));
   };
 }
 
-/** The backoff before the next attempt; undefined when there is to be none. */
+/** The backoff before the next attempt, or undefined if there is no retry. */
 export function retryDelayMs(
   retry: RetrySettings,
   random: Random,
@@ -52,7 +52,7 @@ export function retryDelayMs(
   return backoffMs(random, retry.backoffMs, retry.maxBackoffMs, attempts);
 }
 
-/** What follows when a handler has failed: another attempt, or a dead letter. */
+/** Handles a handler failure by retrying or by writing to the dead letter topic. */
 export class Attempts<K, V> {
   private readonly feed: Feed<K, V>;
   private readonly settings: HandlingSettings;
@@ -72,7 +72,10 @@ export class Attempts<K, V> {
       deadLetters && new DeadLetterWriter(deadLetters, { cluster, options: feed.options, groupId });
   }
 
-  /** How long the job is to rest; undefined when it has been put aside. Rejects with what ends the run. */
+  /**
+   * Resolves to the retry backoff, or to undefined once the job is dead-lettered. Rejects with an error that
+   * ends the run.
+   */
   async failed(
     job: Job<K, V>,
     partition: AssignedPartition,
@@ -86,7 +89,7 @@ export class Attempts<K, V> {
     if (delayMs !== undefined) return delayMs;
     if (letters === undefined) throw error;
     if (job.records.length === 1) await letters.write(job.records[0], { error, attempts }, call.signal);
-    else await this.singleOut(job, partition, call, letters);
+    else await this.retryIndividually(job, partition, call, letters);
     return undefined;
   }
 
@@ -94,8 +97,8 @@ export class Attempts<K, V> {
     await this.letters?.close();
   }
 
-  /** One bad record is not to take its whole batch along. */
-  private async singleOut(
+  /** Retries each record of a failed batch alone, so that only the bad ones are dead-lettered. */
+  private async retryIndividually(
     job: Job<K, V>,
     partition: AssignedPartition,
     call: Call,

@@ -1,8 +1,8 @@
 import { pause } from '../../../base/pause.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { ClusterOptions } from '../cluster/cluster-options.ts';
-import type { ConsumerRecord } from '../consumer/consumer-record.ts';
-import { isRetriable, KafkaError } from '../kafka-error.ts';
+import { isRetriable, KafkaError } from '../common/kafka-error.ts';
+import type { ConsumerRecord } from '../consumer/state/consumer-record.ts';
 import { reasonOf } from './call.ts';
 import type { DeadLetters, LetterBox } from './handler-types.ts';
 import { type Failure, letterOf, placeOf } from './letter.ts';
@@ -17,7 +17,7 @@ interface DeadLetterSource {
 export class DeadLetterWriter {
   private readonly deadLetters: DeadLetters;
   private readonly source: DeadLetterSource;
-  private box: LetterBox | undefined;
+  private producer: LetterBox | undefined;
 
   constructor(deadLetters: DeadLetters, source: DeadLetterSource) {
     this.deadLetters = deadLetters;
@@ -35,15 +35,15 @@ export class DeadLetterWriter {
     signal.throwIfAborted();
     const letter = letterOf(record, failure, this.deadLetters, groupId);
     const what = `${placeOf(record)} (${reasonOf(failure.error)})`;
-    this.box ??= this.deadLetters.connect(env, options);
+    this.producer ??= this.deadLetters.connect(env, options);
     for (;;) {
       try {
-        await this.box.send(letter, { signal });
-        env.log.warn(`put aside in ${letter.topic}: ${what}`);
+        await this.producer.send(letter, { signal });
+        env.log.warn(`sent to dead letter topic ${letter.topic}: ${what}`);
         return;
       } catch (error) {
         if (!(error instanceof KafkaError)) throw error;
-        const message = `${what} could not be put aside in ${letter.topic}: ${error.message}`;
+        const message = `${what} could not be sent to dead letter topic ${letter.topic}: ${error.message}`;
         if (!isRetriable(error)) throw new KafkaError(error.code, message, { cause: error });
         env.log.warn(message);
         await pause(env.timers, cluster.settings.retryBackoffMaxMs, signal);
@@ -53,6 +53,6 @@ export class DeadLetterWriter {
 
   async close(): Promise<void> {
     // Letters that are not acknowledged by now belong to records that are delivered again.
-    await this.box?.close({ timeoutMs: 0 });
+    await this.producer?.close({ timeoutMs: 0 });
   }
 }

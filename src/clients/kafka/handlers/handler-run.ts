@@ -1,26 +1,27 @@
-import { Bell } from '../cluster/bell.ts';
-import type { AssignedPartition } from '../consumer/assigned-partition.ts';
-import { received } from '../consumer/consumer-record.ts';
-import type { AtHand } from '../consumer/group/group-side.ts';
-import { Driver } from '../consumer/rhythm.ts';
+import { Condition } from '../../../base/condition.ts';
+import type { ActiveHandlers } from '../consumer/group/consumer-group.ts';
+import { Driver } from '../consumer/polling/rhythm.ts';
+import type { AssignedPartition } from '../consumer/state/assigned-partition.ts';
+import { received } from '../consumer/state/consumer-record.ts';
 import { Attempts, type Handle } from './attempts.ts';
 import { Backlog } from './backlog.ts';
 import { Call, type Caller, LOST } from './call.ts';
-import { type Feed, type Run, sureUntilMs, type Unfinished } from './feed.ts';
+import { type Feed, ownedUntilMs, type Run, type Unfinished } from './feed.ts';
 import type { Job } from './job.ts';
 import type { RunSettings } from './settings.ts';
 
-/** Handlers that never wait would keep heartbeats from being sent: after so long, sockets and timers get their turn. */
+/** Yield to the event loop after this long, or handlers that never await would block heartbeats. */
 const TURN_MS = 10;
-/** So often a member that is not sure of its partitions looks whether it is again. */
-const DOUBT_MS = 50;
-const LONGEST_TIMER_MS = 0x7fff_ffff;
+/** How often a member whose lease has expired checks whether it was renewed. */
+const OWNERSHIP_POLL_MS = 50;
+const MAX_TIMER_MS = 0x7fff_ffff;
 
 /**
- * Calls a handler with the records of a consumer, several at a time. It waits for records all the while, as far as the
- * membership can tell, so no handler is too slow for the group; in return it is asked before a partition goes.
+ * Calls a handler concurrently with a consumer's records. To the membership the run always appears to be
+ * polling, so a slow handler never exceeds the poll interval. In return, a revocation first waits for the run
+ * to finish the partition.
  */
-export class HandlerRun<K, V> implements Run, AtHand, Caller {
+export class HandlerRun<K, V> implements Run, ActiveHandlers, Caller {
   running = 0;
   isStopping = false;
   private readonly feed: Feed<K, V>;
@@ -28,11 +29,11 @@ export class HandlerRun<K, V> implements Run, AtHand, Caller {
   private readonly handle: Handle<K, V>;
   private readonly attempts: Attempts<K, V>;
   private readonly driver: Driver;
-  /** Rings for those who wait for the end of calls. */
-  private readonly bell: Bell;
-  /** Of partitions that are gone, too, while they have calls. */
+  /** Notifies code that waits for calls to finish. */
+  private readonly condition: Condition;
+  /** Includes revoked partitions while they have running calls. */
   private readonly backlogs = new Map<AssignedPartition, Backlog<K, V>>();
-  /** Those that may have a job to begin, the one that has waited longest first. */
+  /** Backlogs that may have a job to start, the longest waiting first. */
   private readonly line = new Set<Backlog<K, V>>();
   private readonly reading = new AbortController();
   private stopped: Promise<void> | undefined;
@@ -47,8 +48,8 @@ export class HandlerRun<K, V> implements Run, AtHand, Caller {
     this.settings = settings;
     this.handle = handle;
     this.attempts = new Attempts(feed, settings, handle);
-    this.driver = new Driver(env, () => this.look());
-    this.bell = new Bell(env.timers);
+    this.driver = new Driver(env, () => this.update());
+    this.condition = new Condition(env.timers);
   }
 
   get isCalling(): boolean {
@@ -63,8 +64,8 @@ export class HandlerRun<K, V> implements Run, AtHand, Caller {
     signal?.addEventListener('abort', stop);
     feed.source.consume();
     feed.source.keepBytesOf(deadLetters !== undefined ? 'all' : order === 'key' ? 'keys' : 'nothing');
-    feed.sleepers.onWake = () => this.driver.drive();
-    if (feed.group !== undefined) feed.group.atHand = this;
+    feed.sleepers.onNotify = () => this.driver.drive();
+    if (feed.group !== undefined) feed.group.activeHandlers = this;
     this.driver.drive();
     try {
       await feed.reader.read(() => undefined, { signal: reading.signal });
@@ -84,7 +85,7 @@ export class HandlerRun<K, V> implements Run, AtHand, Caller {
   abandon(): void {
     this.isAbandoned = true;
     for (const backlog of this.backlogs.values()) backlog.giveUp('the consumer is closed');
-    this.bell.ring();
+    this.condition.notifyAll();
   }
 
   unfinished(partition: AssignedPartition): Unfinished | undefined {
@@ -108,7 +109,7 @@ export class HandlerRun<K, V> implements Run, AtHand, Caller {
     );
   }
 
-  checkTenure(): void {
+  checkOwnership(): void {
     if (this.isSure(this.nowMs)) return;
     for (const { calls } of this.backlogs.values()) for (const call of calls) call.abort(LOST);
   }
@@ -118,11 +119,11 @@ export class HandlerRun<K, V> implements Run, AtHand, Caller {
   }
 
   private isSure(nowMs: number): boolean {
-    return nowMs < sureUntilMs(this.feed);
+    return nowMs < ownedUntilMs(this.feed);
   }
 
-  /** Anything may have changed: records, the assignment, positions, pauses, the time. */
-  private look(): void {
+  /** Reacts to any change of records, assignment, positions, pauses or time. */
+  private update(): void {
     for (const backlog of this.backlogs.values()) {
       if (!backlog.partition.gone) {
         if (backlog.next !== undefined) this.line.add(backlog);
@@ -132,24 +133,25 @@ export class HandlerRun<K, V> implements Run, AtHand, Caller {
       backlog.giveUp(LOST);
       if (backlog.calls.size === 0) this.backlogs.delete(backlog.partition);
     }
-    this.checkTenure();
+    this.checkOwnership();
     this.fill();
     this.beginCalls();
     if (this.running > 0 || this.line.size > 0) {
-      const leftMs = sureUntilMs(this.feed) - this.nowMs;
-      this.driver.driveIn(leftMs > 0 ? Math.min(leftMs, LONGEST_TIMER_MS) : DOUBT_MS);
+      const leftMs = ownedUntilMs(this.feed) - this.nowMs;
+      this.driver.driveIn(leftMs > 0 ? Math.min(leftMs, MAX_TIMER_MS) : OWNERSHIP_POLL_MS);
     }
-    if (this.finishing > 0) this.bell.ring();
+    if (this.finishing > 0) this.condition.notifyAll();
   }
 
-  /** Takes what there is room for. */
+  /** Moves fetched records into the backlogs until they are full. */
   private fill(): void {
     const { feed } = this;
     // This run may have started after the partitions were finished for `onRevoked`.
     if (feed.group?.isLeaving === true) return;
-    // Listeners may seek before the first record; partitions that stay need not wait while others are finished.
+    // Wait during a turn, because listeners may seek before the first record. Retained partitions continue
+    // while others are being finished.
     if (this.isStopping || (feed.reader.turning !== undefined && this.finishing === 0)) return;
-    const mostBytes = this.mostBytes;
+    const maxBytes = this.maxBytes;
     let backlog: Backlog<K, V> | undefined;
     try {
       for (
@@ -162,31 +164,31 @@ export class HandlerRun<K, V> implements Run, AtHand, Caller {
           this.line.add(backlog);
         }
         backlog.add(record);
-        if (backlog.isFull(mostBytes)) backlog.partition.isHeld = true;
+        if (backlog.isFull(maxBytes)) backlog.partition.isHeld = true;
       }
     } catch (error) {
       this.failure ??= { error };
-      // Or the next run would meet it before it has handled anything, too.
+      // Finish the records already read, or the next run would also hit this error before handling any.
       void this.windDown('read');
     }
   }
 
-  private get mostBytes(): number {
+  private get maxBytes(): number {
     const { settings, subscription } = this.feed.context;
     return Math.max(2 * settings.maxPartitionFetchBytes, settings.fetchMaxBytes / subscription.size);
   }
 
-  /** Reads on where there is room again. */
+  /** Resumes a held partition once its backlog has capacity again. */
   private regulate(backlog: Backlog<K, V>): void {
     const { partition } = backlog;
-    if (!partition.isHeld || backlog.isFull(this.mostBytes)) return;
+    if (!partition.isHeld || backlog.isFull(this.maxBytes)) return;
     this.release(partition);
     this.driver.drive();
   }
 
   private release(partition: AssignedPartition): void {
     partition.isHeld = false;
-    this.feed.fetcher.lineUp(partition);
+    this.feed.fetcher.enqueueIfReady(partition);
     this.feed.context.drive();
   }
 
@@ -205,12 +207,12 @@ export class HandlerRun<K, V> implements Run, AtHand, Caller {
 
   private beginCalls(): void {
     while (this.running < this.settings.concurrency) {
-      const backlog = this.whoseTurn();
+      const backlog = this.nextBacklog();
       const job = backlog?.next;
       if (backlog === undefined || job === undefined) return;
       const { nowMs } = this;
       if (!this.isSure(nowMs)) {
-        this.driver.driveIn(DOUBT_MS);
+        this.driver.driveIn(OWNERSHIP_POLL_MS);
         return;
       }
       this.turnEndMs ??= this.beginTurn(nowMs);
@@ -231,8 +233,8 @@ export class HandlerRun<K, V> implements Run, AtHand, Caller {
     return nowMs + TURN_MS;
   }
 
-  /** The partition with the fewest calls, so that a slow one does not come to have them all. */
-  private whoseTurn(): Backlog<K, V> | undefined {
+  /** Picks the partition with the fewest running calls, so that a slow one cannot take all of them. */
+  private nextBacklog(): Backlog<K, V> | undefined {
     let best: Backlog<K, V> | undefined;
     for (const backlog of this.line) {
       if (backlog.next === undefined) this.line.delete(backlog);
@@ -249,9 +251,9 @@ export class HandlerRun<K, V> implements Run, AtHand, Caller {
     try {
       await this.handle(job.records, backlog.partition, call);
     } catch (error) {
-      // Not within the loop that begins calls, also when the handler throws at once.
+      // Yield, so that a synchronous throw is not handled inside the loop that starts calls.
       await undefined;
-      this.checkTenure();
+      this.checkOwnership();
       try {
         if (!call.isAborted) restMs = await this.attempts.failed(job, backlog.partition, call, error);
       } catch (fatal) {
@@ -261,7 +263,7 @@ export class HandlerRun<K, V> implements Run, AtHand, Caller {
     call.end();
     backlog.calls.delete(call);
     this.running--;
-    // A handler that is told to end may return with its work half done.
+    // An aborted handler may have returned with its work half done.
     if (call.isAborted) backlog.putBack(job);
     else if (failure !== undefined) {
       this.failure ??= failure;
@@ -271,12 +273,12 @@ export class HandlerRun<K, V> implements Run, AtHand, Caller {
     else backlog.finished(job);
     this.line.add(backlog);
     this.regulate(backlog);
-    // A batch takes what has room now before it begins.
+    // For batches, refill the backlog before starting the next call.
     if (call.isAborted || this.finishing > 0 || this.settings.size > 1) this.driver.drive();
     else this.beginCalls();
   }
 
-  /** The membership has its turns until it is done. */
+  /** Finishes the backlogs, then ends the read. The membership keeps getting turns until then. */
   private windDown(upTo: 'begun' | 'read'): Promise<void> {
     this.isStopping = true;
     this.stopped ??= this.finishAll([...this.backlogs.values()], upTo).then(() => this.reading.abort());
@@ -291,7 +293,7 @@ export class HandlerRun<K, V> implements Run, AtHand, Caller {
       backlog.calls.size > 0 || (backlog.next !== undefined && this.isSure(this.nowMs));
     const waitUntil = async (afterMs: number): Promise<void> => {
       while (!this.isAbandoned && backlogs.some(isBusy) && this.nowMs < startMs + afterMs) {
-        await this.bell.wait(Math.min(LONGEST_TIMER_MS, Math.ceil(startMs + afterMs - this.nowMs)));
+        await this.condition.wait(Math.min(MAX_TIMER_MS, Math.ceil(startMs + afterMs - this.nowMs)));
       }
     };
     for (const backlog of backlogs) backlog.windDown(upTo);
@@ -299,19 +301,19 @@ export class HandlerRun<K, V> implements Run, AtHand, Caller {
     this.driver.drive();
     await waitUntil(finishWithinMs);
     for (const backlog of backlogs) backlog.giveUp(`not finished within finishWithin (${finishWithinMs} ms)`);
-    // As long as the group waits: a key's next record is not to overtake a handler that takes no notice of its signal.
+    // Wait as long as the group does, so that a key's next record cannot overtake a handler that ignores its
+    // signal.
     await waitUntil(settings.maxPollIntervalMs);
     this.finishing--;
     const left = backlogs.filter(isBusy).map(({ partition }) => String(partition));
-    if (left.length > 0)
-      cluster.env.log.warn(`handlers have not returned, and are left behind: ${left.join()}`);
+    if (left.length > 0) cluster.env.log.warn(`abandoning handlers that have not returned: ${left.join()}`);
   }
 
-  /** Leaves the consumer at the oldest records that are not finished, for whoever reads next. */
+  /** Rewinds each partition to its oldest unfinished record, for the next reader. */
   private async end(): Promise<void> {
     const { feed } = this;
     this.driver.stop();
-    feed.sleepers.onWake = undefined;
+    feed.sleepers.onNotify = undefined;
     this.account();
     for (const { partition, oldest } of this.backlogs.values()) {
       if (partition.gone) continue;
@@ -320,7 +322,7 @@ export class HandlerRun<K, V> implements Run, AtHand, Caller {
     }
     this.backlogs.clear();
     feed.source.keepBytesOf('nothing');
-    if (feed.group !== undefined) feed.group.atHand = undefined;
+    if (feed.group !== undefined) feed.group.activeHandlers = undefined;
     await Promise.all([feed.group?.autoCommit(), this.attempts.close()]);
   }
 }

@@ -1,7 +1,7 @@
-import type { ConsumerRecord } from '../consumer/consumer-record.ts';
 import { originalBytes } from '../consumer/fetch/original-bytes.ts';
-import type { ProducerRecord } from '../producer/producer-record.ts';
-import { Verbatim } from '../producer/serialized.ts';
+import type { ConsumerRecord } from '../consumer/state/consumer-record.ts';
+import type { ProducerRecord } from '../producer/state/producer-record.ts';
+import { Verbatim } from '../producer/state/serialized.ts';
 import { reasonOf } from './call.ts';
 import type { DeadLetters } from './handler-types.ts';
 
@@ -10,7 +10,10 @@ export interface Failure {
   readonly attempts: number;
 }
 
-/** A record as it was in its topic, with where it was and why it has failed. Its time is now, for retention's sake. */
+/**
+ * Builds a dead letter: the original bytes, with headers for origin and failure. It gets a new timestamp, so
+ * that retention starts now.
+ */
 export function letterOf(
   record: ConsumerRecord<unknown, unknown>,
   { error, attempts }: Failure,

@@ -1,5 +1,5 @@
 import type { Log } from '../../../env/log.ts';
-import { KafkaError } from '../kafka-error.ts';
+import { KafkaError } from '../common/kafka-error.ts';
 import { reasonOf } from './call.ts';
 
 /** A run of a handler, as its consumer controls it. */
@@ -34,11 +34,11 @@ export class RunSlot<R extends StoppableRun> {
   outside(end: Promise<void>): Promise<void> {
     if (this.current?.isCalling !== true) return end;
     // A second call from outside the handler gets the error.
-    end.catch((error: unknown) => this.log.warn('the consumer has not ended well', { error }));
+    end.catch((error: unknown) => this.log.warn('the consumer stopped with an error', { error }));
     return Promise.resolve();
   }
 
-  /** Settles as the created run does. */
+  /** Creates and starts a run, and settles with its outcome. */
   async occupy(create: () => R): Promise<void> {
     if (this.current !== undefined) {
       throw new KafkaError('INVALID_STATE', 'the consumer has a handler already: stop() it first');

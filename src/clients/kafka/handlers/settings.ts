@@ -2,8 +2,8 @@ import { inspect } from 'node:util';
 import { closestWord } from '../../../base/closest-word.ts';
 import { type Duration, millisecondsOf } from '../../../base/duration.ts';
 import type { OptionNames } from '../../../base/unknown-options.ts';
-import type { ConsumerSettings } from '../consumer/consumer-options.ts';
-import { KafkaError } from '../kafka-error.ts';
+import { KafkaError } from '../common/kafka-error.ts';
+import type { ConsumerSettings } from '../consumer/state/consumer-options.ts';
 import type {
   BatchOptions,
   DeadLetters,
@@ -22,8 +22,8 @@ const TRANSFORM = [...HANDLING, 'size'] satisfies (keyof TransformOptions)[];
 const SHARE = [...HANDLING, 'concurrency', 'readAhead', 'onError'] satisfies (keyof ShareRunOptions)[];
 const RETRY: OptionNames<RetryOptions> = { attempts: true, backoff: true, maxBackoff: true, when: true };
 
-/** With a fifth of jitter on top a timer still takes it. */
-const LONGEST_MS = 20 * 24 * 3_600_000;
+/** Still fits a timer after adding 20% jitter. */
+const MAX_DURATION_MS = 20 * 24 * 3_600_000;
 /** Leaves time to commit within the 30 s that `close()` and Kubernetes allow. */
 const FINISH_WITHIN_MS = 20_000;
 const READ_AHEAD = 1000;
@@ -42,7 +42,7 @@ export interface HandlingSettings {
   readonly deadLetters: DeadLetters | undefined;
   readonly signal: AbortSignal | undefined;
   readonly finishWithinMs: number;
-  /** Of a call of the handler, or of a transaction. */
+  /** Maximum records per handler call or transaction. */
   readonly size: number;
 }
 
@@ -59,7 +59,9 @@ export interface ShareRunSettings extends HandlingSettings {
   readonly onError: NonNullable<ShareRunOptions['onError']>;
 }
 
-/** These throw a {@link KafkaError} of code INVALID_ARGUMENT. */
+/**
+ * This and the following functions throw a {@link KafkaError} of code INVALID_ARGUMENT for invalid options.
+ */
 export function runSettings(options: RunOptions, consumer: OfConsumer): RunSettings {
   checkNames('run', options, RUN);
   return parallel(options, handling(options, consumer, 1), 0, ['partition', 'key', 'none']);
@@ -94,7 +96,8 @@ export function stalledAfterMs(options: StatusOptions): number {
 }
 
 export function checkHandler(handler: unknown): void {
-  if (typeof handler !== 'function') throw invalid('the handler is no function: give it before the options');
+  if (typeof handler !== 'function')
+    throw invalid('the handler is not a function: pass it before the options');
 }
 
 function parallel(
@@ -107,16 +110,16 @@ function parallel(
   if (!orders.includes(order)) throw invalid(`order is ${order}: give one of ${orders.join(', ')}`);
   const concurrency = countOf('concurrency', 1, options.concurrency ?? 1);
   const inCalls = common.size * (order === 'partition' ? 1 : concurrency);
-  // Reading goes on when half of it is finished, and a batch has to fit into the other half.
-  const least = common.size === 1 ? 1 : 2 * common.size;
-  const readAhead = countOf('readAhead', least, options.readAhead ?? Math.max(READ_AHEAD, 2 * inCalls));
+  // Reading resumes at half of `readAhead`, and a batch must fit into the other half.
+  const min = common.size === 1 ? 1 : 2 * common.size;
+  const readAhead = countOf('readAhead', min, options.readAhead ?? Math.max(READ_AHEAD, 2 * inCalls));
   return { ...common, concurrency, order, readAhead, waitMs };
 }
 
 function handling(options: HandlingOptions, consumer: OfConsumer, size: number): HandlingSettings {
   const { then: deadLetters, signal, retry = 1 } = options;
   if (deadLetters !== undefined && typeof deadLetters?.topicOf !== 'function') {
-    throw invalid('then takes what deadLetters() gives; for anything else catch the error in the handler');
+    throw invalid('then takes the result of deadLetters(); for anything else catch the error in the handler');
   }
   if (signal && typeof signal.addEventListener !== 'function') {
     throw invalid('signal is not an AbortSignal: pass the signal property of an AbortController');
@@ -141,11 +144,11 @@ function handling(options: HandlingOptions, consumer: OfConsumer, size: number):
 function retrySettings(options: RetryOptions): RetrySettings {
   checkNames('retry', options, Object.keys(RETRY));
   const { attempts = 5, backoff = 100, when = () => true } = options;
-  if (typeof when !== 'function') throw invalid('retry.when is no function');
+  if (typeof when !== 'function') throw invalid('retry.when is not a function');
   const backoffMs = timeOf('retry.backoff', backoff);
   return {
     attempts: attempts === Number.POSITIVE_INFINITY ? attempts : countOf('retry.attempts', 1, attempts),
-    // Doubled without end, 0 would become no number.
+    // At least 1, because 0 times an infinite growth factor is NaN.
     backoffMs: Math.max(1, backoffMs),
     maxBackoffMs: timeOf('retry.maxBackoff', options.maxBackoff ?? Math.max(30_000, backoffMs)),
     when,
@@ -161,9 +164,9 @@ function checkNames(who: string, options: object, known: readonly string[]): voi
   throw invalid(`${who} has no option ${unknown}: ${hint}`);
 }
 
-function countOf(name: string, least: number, value: number): number {
-  if (Number.isSafeInteger(value) && value >= least) return value;
-  throw invalid(`${name} is ${inspect(value)}: give a whole number from ${least} on`);
+function countOf(name: string, min: number, value: number): number {
+  if (Number.isSafeInteger(value) && value >= min) return value;
+  throw invalid(`${name} is ${inspect(value)}: give an integer of at least ${min}`);
 }
 
 function timeOf(name: string, duration: Duration): number {
@@ -173,7 +176,7 @@ function timeOf(name: string, duration: Duration): number {
   } catch (error) {
     throw error instanceof RangeError ? invalid(error.message) : error;
   }
-  if (ms > LONGEST_MS) throw invalid(`${name} is ${duration}: give at most 20 days`);
+  if (ms > MAX_DURATION_MS) throw invalid(`${name} is ${duration}: give at most 20 days`);
   return ms;
 }
 

@@ -1,17 +1,17 @@
-import type { AssignedPartition } from '../consumer/assigned-partition.ts';
+import type { AssignedPartition } from '../consumer/state/assigned-partition.ts';
 import { reasonOf } from './call.ts';
-import { type Feed, type Run, sureUntilMs } from './feed.ts';
+import { type Feed, ownedUntilMs, type Run } from './feed.ts';
 import type { ConsumerStatus, PartitionStatus } from './handler-types.ts';
 
-type Sight = Pick<Feed<unknown, unknown>, 'context' | 'group'>;
+type StatusSource = Pick<Feed<unknown, unknown>, 'context' | 'group'>;
 
 interface Active {
   readonly run: Run;
   readonly sinceMs: number;
 }
 
-/** Of what is known without asking anybody. */
-export function statusOf(feed: Sight, active: Active | undefined, limitMs: number): ConsumerStatus {
+/** Computes the status from local state, without any request. */
+export function statusOf(feed: StatusSource, active: Active | undefined, limitMs: number): ConsumerStatus {
   const { subscription, settings } = feed.context;
   const partitions = [...subscription.partitions].map((one): PartitionStatus => {
     const offset = one.hasPosition ? (active?.run.unfinished(one)?.offset ?? one.position) : undefined;
@@ -36,18 +36,22 @@ export function statusOf(feed: Sight, active: Active | undefined, limitMs: numbe
   };
 }
 
-function stateOf(feed: Sight, run: Run, partitions: readonly PartitionStatus[]): ConsumerStatus['state'] {
+function stateOf(
+  feed: StatusSource,
+  run: Run,
+  partitions: readonly PartitionStatus[],
+): ConsumerStatus['state'] {
   const { cluster } = feed.context;
   if (run.isStopping) return 'stopping';
   if (run.running > 0) return 'working';
-  if (cluster.env.clock.monotonicMs() >= sureUntilMs(feed)) return 'joining';
+  if (cluster.env.clock.monotonicMs() >= ownedUntilMs(feed)) return 'joining';
   if (partitions.length > 0 && partitions.every(({ isPaused }) => isPaused)) return 'paused';
   if (partitions.some(({ isPaused, lag = 0 }) => !isPaused && lag > 0)) return 'working';
   return partitions.every(({ lag }) => lag !== undefined) ? 'idle' : 'joining';
 }
 
 function whyStalled(
-  { context, group }: Sight,
+  { context, group }: StatusSource,
   { run, sinceMs }: Active,
   limitMs: number,
 ): string | undefined {
@@ -65,7 +69,7 @@ function whyStalled(
       return `offset ${offset} of ${partition} is not finished after ${held}${why}`;
     }
     const silence = tooLong(partition.wantedSinceMs);
-    return silence === undefined ? undefined : `no broker has answered for ${partition} in ${silence}`;
+    return silence === undefined ? undefined : `no broker has responded for ${partition} in ${silence}`;
   };
   for (const partition of context.subscription.partitions) {
     const reason = partition.paused ? undefined : ofPartition(partition);

@@ -1,42 +1,42 @@
+import { Condition } from '../../../base/condition.ts';
 import { inBackground, type Timer, together } from '../../../env/timers.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { backoffMs, repeatBackoffMs } from '../cluster/backoff.ts';
-import { Bell } from '../cluster/bell.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { BrokerError, KafkaError } from '../kafka-error.ts';
+import { BrokerError, KafkaError } from '../common/kafka-error.ts';
 import {
-  type HeartbeatAnswer,
   type HeartbeatBody,
   type HeartbeatMember,
+  type HeartbeatResult,
   heartbeatVerdict,
 } from './heartbeat-member.ts';
 
-export interface HeartbeatsOptions<Body extends HeartbeatBody, Answer extends HeartbeatAnswer> {
+export interface HeartbeatsOptions<Body extends HeartbeatBody, Answer extends HeartbeatResult> {
   readonly groupId: string;
   readonly member: HeartbeatMember<Body, Answer>;
-  /** Asks the group's coordinator. */
+  /** Sends a heartbeat to the group coordinator. */
   readonly ask: (body: Body) => Promise<Answer>;
-  /** A member that does not ask for records for so long leaves. */
+  /** The member leaves if it requests no records for this long. */
   readonly maxPollIntervalMs: number;
-  /** Whether somebody waits for records at the moment. */
+  /** Whether a read is waiting for records. */
   readonly isWaiting: () => boolean;
-  /** Told whenever the member has changed. */
+  /** Called whenever the member's state may have changed. */
   readonly onChange: () => void;
 }
 
-/** No timer takes more. */
+/** The maximum timer delay. */
 const NEVER_MS = 0x7fff_ffff;
 
-/** Sends the heartbeats of a member in time: each when it is due or urgent, one at a time, again after failures that pass. */
-export class Heartbeats<Body extends HeartbeatBody, Answer extends HeartbeatAnswer> {
+/** Sends a member's heartbeats one at a time, when due or urgent, and retries after retriable errors. */
+export class Heartbeats<Body extends HeartbeatBody, Answer extends HeartbeatResult> {
   private readonly cluster: Cluster;
   private readonly options: HeartbeatsOptions<Body, Answer>;
-  private readonly bell: Bell;
+  private readonly condition: Condition;
   private dueMs = 0;
   private failures = 0;
   /** How often the member was fenced in quick succession, and when last. */
   private fencings = { count: 0, atMs: Number.NEGATIVE_INFINITY };
-  /** Since the last look. */
+  /** Whether the application has polled since the last check. */
   private wasPolled = true;
   private polledMs: number;
   private stopped = false;
@@ -46,37 +46,37 @@ export class Heartbeats<Body extends HeartbeatBody, Answer extends HeartbeatAnsw
   constructor(cluster: Cluster, options: HeartbeatsOptions<Body, Answer>) {
     this.cluster = cluster;
     this.options = options;
-    this.bell = new Bell(inBackground(cluster.env.timers));
+    this.condition = new Condition(inBackground(cluster.env.timers));
     this.polledMs = this.nowMs;
     const { timers } = cluster.env;
     this.leaps = together(
       timers.onLeap?.('waited', () => {
         this.wasPolled = true;
       }),
-      timers.onLeap?.('signs', () => this.look()),
+      timers.onLeap?.('signs', () => this.wake()),
     );
     this.running = this.run();
   }
 
-  /** Looks at the member anew: it may have become urgent. */
-  look(): void {
-    this.bell.ring();
+  /** Checks the member again, because a heartbeat may have become urgent. */
+  wake(): void {
+    this.condition.notifyAll();
   }
 
-  /** Somebody asks for records. Cheap. */
+  /** Records a poll. Cheap enough to call for every record. */
   polled(): void {
     this.wasPolled = true;
     const { member } = this.options;
     if (member.isMember) return;
     member.polled();
-    this.look();
+    this.wake();
   }
 
-  /** Ends them; resolves once none is under way. */
+  /** Stops the heartbeats. Resolves when none is in flight. */
   async stop(): Promise<void> {
     this.stopped = true;
     this.leaps.cancel();
-    this.look();
+    this.wake();
     await this.running;
   }
 
@@ -89,7 +89,7 @@ export class Heartbeats<Body extends HeartbeatBody, Answer extends HeartbeatAnsw
     while (!this.stopped) {
       const waitMs = this.waitMs();
       if (waitMs > 0) {
-        await this.bell.wait(waitMs);
+        await this.condition.wait(waitMs);
         continue;
       }
       const body = this.isExpired() ? member.expire() : member.heartbeat();
@@ -104,14 +104,14 @@ export class Heartbeats<Body extends HeartbeatBody, Answer extends HeartbeatAnsw
     return member.isMember && this.nowMs >= this.polledMs + maxPollIntervalMs;
   }
 
-  /** Until the next heartbeat, or until the member has not polled for too long. */
+  /** The time until the next heartbeat or the poll timeout, whichever is first. */
   private waitMs(): number {
     const { member, maxPollIntervalMs, isWaiting } = this.options;
     if (this.wasPolled || isWaiting()) this.polledMs = this.nowMs;
     this.wasPolled = false;
     if (!member.isMember) return NEVER_MS;
     const expiryMs = this.polledMs + maxPollIntervalMs - this.nowMs;
-    // What failed waits for its pause, however urgent it is.
+    // After a failure even an urgent heartbeat waits for the backoff.
     const dueMs = member.isUrgent && this.failures === 0 ? 0 : this.dueMs - this.nowMs;
     return Math.min(NEVER_MS, expiryMs, dueMs);
   }
@@ -119,25 +119,25 @@ export class Heartbeats<Body extends HeartbeatBody, Answer extends HeartbeatAnsw
   private async beat(body: Body): Promise<void> {
     const { member } = this.options;
     try {
-      const answer = await this.options.ask(body);
-      if (answer.errorCode === ErrorCode.NONE) {
+      const response = await this.options.ask(body);
+      if (response.errorCode === ErrorCode.NONE) {
         this.failures = 0;
-        this.dueMs = this.nowMs + answer.heartbeatIntervalMs;
-        member.accepted(answer);
-      } else this.refused(answer, body.memberEpoch === 0);
+        this.dueMs = this.nowMs + response.heartbeatIntervalMs;
+        member.accepted(response);
+      } else this.refused(response, body.memberEpoch === 0);
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
-      member.unheard();
-      if (error.retriable) this.again();
+      member.resetSentFields();
+      if (error.retriable) this.scheduleRetry();
       else if (!this.stopped) member.failed(error);
     }
   }
 
-  private refused({ errorCode, errorMessage }: HeartbeatAnswer, isJoining: boolean): void {
+  private refused({ errorCode, errorMessage }: HeartbeatResult, isJoining: boolean): void {
     const { member, groupId } = this.options;
     const error = new BrokerError(errorCode, `the group ${groupId}`, errorMessage);
     const verdict = heartbeatVerdict(errorCode, isJoining);
-    member.unheard();
+    member.resetSentFields();
     if (verdict === 'fenced') {
       this.backOffFromRejoining();
       member.fenced();
@@ -149,7 +149,7 @@ export class Heartbeats<Body extends HeartbeatBody, Answer extends HeartbeatAnsw
     }
     if (verdict === 'moved') this.cluster.coordinatorMoved('group', groupId, errorCode);
     if (verdict === 'troubled') member.troubled(error);
-    this.again();
+    this.scheduleRetry();
   }
 
   /** A fenced member rejoins at once, unless it is fenced again and again. */
@@ -162,7 +162,7 @@ export class Heartbeats<Body extends HeartbeatBody, Answer extends HeartbeatAnsw
     this.dueMs = nowMs + repeatBackoffMs(env.random, settings, count, 1);
   }
 
-  private again(): void {
+  private scheduleRetry(): void {
     const { retryBackoffMs, retryBackoffMaxMs } = this.cluster.settings;
     this.failures++;
     this.dueMs =

@@ -5,7 +5,10 @@ import { refusalOfTls } from './authentication-error.ts';
 import type { BrokerSecurity } from './broker-security.ts';
 import { NetworkError, OtherProtocolError } from './network-error.ts';
 
-/** A connection that has not been started, behind its TLS handshake. Rejects with a {@link NetworkError}. */
+/**
+ * Connects and completes the TLS handshake, if any. The connection is not started yet. Rejects with a
+ * {@link NetworkError}.
+ */
 export async function openSocket(
   env: Env,
   to: { readonly host: string; readonly port: number; readonly timeoutMs: number },
@@ -33,7 +36,7 @@ export async function openSocket(
     return await tls.context.connect(connection, { host, timeoutMs, verifies: tls.verifies, reconnect });
   } catch (cause) {
     if (!(cause instanceof TlsError)) throw cause;
-    const text = `cannot connect to ${host}:${port}: ${cause.message}; this port may speak no TLS (ssl, security.protocol)`;
+    const text = `cannot connect to ${host}:${port}: ${cause.message}; this port may not use TLS (ssl, security.protocol)`;
     throw refusalOfTls(`${host}:${port}`, cause) ?? new OtherProtocolError('unreachable', text, { cause });
   } finally {
     signal?.removeEventListener('abort', giveUp);

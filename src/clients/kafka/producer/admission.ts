@@ -2,13 +2,13 @@ import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
 import { backoffMs } from '../cluster/backoff.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { BufferFullError, isKafkaError, KafkaError } from '../kafka-error.ts';
+import { BufferFullError, isKafkaError, KafkaError } from '../common/kafka-error.ts';
 import type { Accumulator } from './accumulator.ts';
-import type { PartitionQueue } from './partition-queue.ts';
-import type { PreparedRecord } from './prepared-record.ts';
 import type { ProducerSettings } from './producer-options.ts';
+import type { PartitionQueue } from './state/partition-queue.ts';
+import type { PreparedRecord } from './state/prepared-record.ts';
 
-/** How long brokers get to tell of a partition that has just been added. */
+/** How long to wait for a newly added partition to appear in the metadata. */
 const NEW_PARTITION_MS = 2000;
 
 interface Waiting {
@@ -22,25 +22,25 @@ interface AdmissionOptions {
   readonly cluster: Cluster;
   readonly settings: ProducerSettings;
   readonly accumulator: Accumulator;
-  /** A record was written into a batch of this queue. */
+  /** Called after a record was appended to a batch of this queue. */
   readonly onAppended: (queue: PartitionQueue) => void;
-  /** A record will reach no batch, though its sender has not withdrawn it. */
+  /** Called when a record fails before reaching a batch, unless its send was aborted. */
   readonly onRefused: (error: Error) => void;
 }
 
 /**
- * The way of records into the accumulator: at once when their topic is known and there is room, else they wait, no
- * longer than `maxBlockMs`. Records that wait for the same thing stay in order, and nothing overtakes them.
+ * Admits records to the accumulator. A record waits up to `maxBlockMs` if its topic is unknown or the buffer
+ * is full. Records that wait for the same thing stay in order, and no later record overtakes them.
  *
- *     new --topic or partition unknown--> waits for metadata --known--> (room?)
- *     new, topic known --room--> appended
- *                      --no room--> waits for room --batches done--> appended
- *     waiting --maxBlockMs over, aborted, no such topic or partition--> failed
+ *   new --topic or partition unknown--> waits for metadata --known--> ready
+ *   ready --buffer has space--> appended
+ *   ready --buffer full--> waits for memory --batches complete--> appended
+ *   waiting --maxBlockMs elapsed, aborted, no such topic or partition--> failed
  */
 export class Admission {
   private readonly options: AdmissionOptions;
   private readonly forTopic = new Map<string, Waiting[]>();
-  private readonly forRoom: Waiting[] = [];
+  private readonly forMemory: Waiting[] = [];
   private readonly idle: (() => void)[] = [];
   private timer: Timer | undefined;
   /** Stops the metadata requests for records that have failed. */
@@ -50,47 +50,47 @@ export class Admission {
     this.options = options;
   }
 
-  /** Whether records wait for others to be done: more than the buffer takes is under way. */
+  /** Whether records are waiting for buffer space. */
   get isFull(): boolean {
-    return this.forRoom.length > 0;
+    return this.forMemory.length > 0;
   }
 
   get isEmpty(): boolean {
-    return this.forRoom.length === 0 && this.forTopic.size === 0;
+    return this.forMemory.length === 0 && this.forTopic.size === 0;
   }
 
   admit(record: PreparedRecord, signal?: AbortSignal): void {
     if (!this.isKnown(record) || this.forTopic.has(record.topic)) {
       this.waitForTopic(this.waiting(record, signal));
-    } else if (this.forRoom.length > 0 || !this.append(record)) {
-      this.forRoom.push(this.waiting(record, signal));
+    } else if (this.forMemory.length > 0 || !this.append(record)) {
+      this.forMemory.push(this.waiting(record, signal));
     }
   }
 
-  /** Calls back once nothing waits. */
+  /** Calls `action` once no record is waiting. */
   whenEmpty(action: () => void): void {
     if (this.isEmpty) action();
     else this.idle.push(action);
   }
 
-  /** Takes in what waits for room, as far as there is some. */
+  /** Admits waiting records while the buffer has space. */
   proceed(): void {
-    while (this.forRoom.length > 0) {
-      const [first] = this.forRoom;
+    while (this.forMemory.length > 0) {
+      const [first] = this.forMemory;
       if (first === undefined || !(this.isWithdrawn(first) || this.append(first.record))) return;
-      this.forRoom.shift();
+      this.forMemory.shift();
     }
-    this.tellIdle();
+    this.notifyIdle();
   }
 
   fail(error: Error): void {
-    for (const waiting of this.forRoom.splice(0)) failOne(waiting, error);
+    for (const waiting of this.forMemory.splice(0)) failOne(waiting, error);
     for (const list of this.forTopic.values()) for (const waiting of list.splice(0)) failOne(waiting, error);
     this.forTopic.clear();
     for (const lookup of this.lookups) lookup.abort();
     this.timer?.cancel();
     this.timer = undefined;
-    this.tellIdle();
+    this.notifyIdle();
   }
 
   private isKnown({ topic, partition }: PreparedRecord): boolean {
@@ -98,12 +98,15 @@ export class Admission {
     return partition < 0 ? accumulator.hasTopic(topic) : partition < accumulator.partitionCount(topic);
   }
 
-  /** How long a record waits for its partition: those behind it keep most of their time. */
-  private get patienceMs(): number {
+  /**
+   * How long a record waits for an unknown partition. Short, so that the records behind it keep most of their
+   * time.
+   */
+  private get partitionWaitMs(): number {
     return Math.min(NEW_PARTITION_MS, this.options.settings.maxBlockMs / 4);
   }
 
-  /** Returns false when there is no room. A record that cannot be written has its outcome then. */
+  /** Returns false if the buffer is full. A record that cannot be appended for another reason is failed. */
   private append(record: PreparedRecord): boolean {
     const { accumulator, onAppended } = this.options;
     const count = accumulator.partitionCount(record.topic);
@@ -123,7 +126,7 @@ export class Admission {
 
   private waiting(record: PreparedRecord, signal: AbortSignal | undefined): Waiting {
     const { env, settings } = this.options;
-    this.timer ??= env.timers.after(settings.maxBlockMs, () => this.lookForLate());
+    this.timer ??= env.timers.after(settings.maxBlockMs, () => this.checkTimeouts());
     return { record, deadlineMs: env.clock.monotonicMs() + settings.maxBlockMs, signal };
   }
 
@@ -137,17 +140,17 @@ export class Admission {
     const begun = [waiting];
     this.forTopic.set(topic, begun);
     if (this.options.accumulator.hasTopic(topic)) {
-      this.releaseOrAsk(topic, begun);
+      this.releaseOrRefresh(topic, begun);
       return;
     }
-    this.askFor(topic).then(
-      () => this.releaseOrAsk(topic, begun),
+    this.lookUpTopic(topic).then(
+      () => this.releaseOrRefresh(topic, begun),
       (error: unknown) =>
         this.failTopic(topic, begun, error instanceof Error ? error : new Error(String(error))),
     );
   }
 
-  private async askFor(topic: string): Promise<void> {
+  private async lookUpTopic(topic: string): Promise<void> {
     const { cluster, settings, accumulator } = this.options;
     const lookup = new AbortController();
     this.lookups.add(lookup);
@@ -168,22 +171,25 @@ export class Admission {
     }
   }
 
-  /** Asks for metadata while a record waits for its partition. By the clock, for an answer may never come. */
-  private releaseOrAsk(topic: string, list: Waiting[], attempt = 1): void {
+  /**
+   * Refreshes metadata while a record waits for its partition. Driven by a timer, because a response may
+   * never come.
+   */
+  private releaseOrRefresh(topic: string, list: Waiting[], attempt = 1): void {
     const { env, cluster } = this.options;
     this.release(topic, list);
     if (this.forTopic.get(topic) !== list) return;
     cluster.refresh().then(
       () => this.release(topic, list),
-      (error: unknown) => env.log.debug('metadata could not be had', { error }),
+      (error: unknown) => env.log.debug('metadata refresh failed', { error }),
     );
     const waitMs = backoffMs(
       env.random,
       Math.max(1, cluster.settings.retryBackoffMs),
-      this.patienceMs / 4,
+      this.partitionWaitMs / 4,
       attempt,
     );
-    env.timers.after(Math.ceil(waitMs), () => this.releaseOrAsk(topic, list, attempt + 1), {
+    env.timers.after(Math.ceil(waitMs), () => this.releaseOrRefresh(topic, list, attempt + 1), {
       inBackground: true,
     });
   }
@@ -192,26 +198,26 @@ export class Admission {
     if (this.isKnown(record) || signal?.aborted === true) return false;
     const { env, settings } = this.options;
     const sentMs = deadlineMs - settings.maxBlockMs;
-    return env.clock.monotonicMs() < sentMs + this.patienceMs;
+    return env.clock.monotonicMs() < sentMs + this.partitionWaitMs;
   }
 
-  /** Lets records go on, up to the first whose partition may still come. */
+  /** Admits waiting records, up to the first whose partition may still appear. */
   private release(topic: string, list: Waiting[]): void {
     if (this.forTopic.get(topic) !== list) return;
     const held = list.findIndex((waiting) => this.awaitsPartition(waiting));
     if (held < 0) this.forTopic.delete(topic);
     for (const waiting of list.splice(0, held < 0 ? list.length : held)) {
       if (this.isWithdrawn(waiting)) continue;
-      if (this.forRoom.length > 0 || !this.append(waiting.record)) this.forRoom.push(waiting);
+      if (this.forMemory.length > 0 || !this.append(waiting.record)) this.forMemory.push(waiting);
     }
-    this.tellIdle();
+    this.notifyIdle();
   }
 
   private failTopic(topic: string, list: Waiting[], error: Error): void {
     if (this.forTopic.get(topic) !== list) return;
     this.forTopic.delete(topic);
     for (const waiting of list) this.giveUp(waiting, error);
-    this.tellIdle();
+    this.notifyIdle();
   }
 
   private giveUp(waiting: Waiting, error: Error): void {
@@ -223,34 +229,36 @@ export class Admission {
     record.receipt.failed(record.slot, error);
   }
 
-  /** Aborted records are not sent; their senders have been told. */
+  /** Drops an aborted record. Its caller's promise has already rejected. */
   private isWithdrawn({ record, signal }: Waiting): boolean {
     if (signal?.aborted !== true) return false;
     record.receipt.failed(record.slot, new KafkaError('INVALID_STATE', 'the send was aborted'));
     return true;
   }
 
-  private lookForLate(): void {
+  private checkTimeouts(): void {
     const { env, cluster, settings } = this.options;
     this.timer = undefined;
     const nowMs = env.clock.monotonicMs();
     let next = Number.POSITIVE_INFINITY;
-    for (const list of [this.forRoom, ...this.forTopic.values()]) {
+    for (const list of [this.forMemory, ...this.forTopic.values()]) {
       const tooLate = ({ record }: Waiting) =>
-        list === this.forRoom ? noRoom(record, settings) : noMetadata(record, settings, cluster.likelyCause);
-      // All wait equally long: the first is the first to be late.
+        list === this.forMemory
+          ? bufferFull(record, settings)
+          : noMetadata(record, settings, cluster.likelyCause);
+      // All records have the same timeout, so they expire in order.
       let late = 0;
       while (late < list.length && (list[late]?.deadlineMs ?? 0) <= nowMs) late++;
       for (const waiting of list.splice(0, late)) this.giveUp(waiting, tooLate(waiting));
       next = Math.min(next, list[0]?.deadlineMs ?? Number.POSITIVE_INFINITY);
     }
     if (next < Number.POSITIVE_INFINITY) {
-      this.timer = env.timers.after(Math.max(1, Math.ceil(next - nowMs)), () => this.lookForLate());
+      this.timer = env.timers.after(Math.max(1, Math.ceil(next - nowMs)), () => this.checkTimeouts());
     }
-    this.tellIdle();
+    this.notifyIdle();
   }
 
-  private tellIdle(): void {
+  private notifyIdle(): void {
     if (!this.isEmpty) return;
     this.timer?.cancel();
     this.timer = undefined;
@@ -263,14 +271,14 @@ function failOne({ record }: Waiting, error: Error): void {
 }
 
 function noMetadata({ topic }: PreparedRecord, { maxBlockMs }: ProducerSettings, cause: string): KafkaError {
-  const text = `no metadata of topic ${topic} within ${maxBlockMs} ms: no broker answers${cause}`;
+  const text = `no metadata of topic ${topic} within ${maxBlockMs} ms: no broker responds${cause}`;
   return new KafkaError('TIMED_OUT', text, { retriable: true });
 }
 
-function noRoom({ topic }: PreparedRecord, { maxBlockMs, bufferBytes }: ProducerSettings): KafkaError {
+function bufferFull({ topic }: PreparedRecord, { maxBlockMs, bufferBytes }: ProducerSettings): KafkaError {
   return new BufferFullError(
-    `a record for topic ${topic} found no room within ${maxBlockMs} ms: the buffer of ${bufferBytes} bytes is full, ` +
-      'as brokers take less than is sent',
+    `a record for topic ${topic} could not be buffered within ${maxBlockMs} ms: the buffer of ${bufferBytes} bytes is full, ` +
+      'because records are sent faster than the brokers accept them',
   );
 }
 

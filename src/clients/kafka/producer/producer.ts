@@ -10,14 +10,13 @@ import {
 import { BATCH_OVERHEAD, type CompressionName } from '../../../wire/kafka/records/batch.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import type { PartitionInfo } from '../cluster/cluster-metadata.ts';
+import { isRetriable, KafkaError, throwIfError } from '../common/kafka-error.ts';
 import type { TransformHandler, TransformOptions, TransformSource } from '../handlers/handler-types.ts';
 import { Handlers } from '../handlers/handlers.ts';
 import { Transform } from '../handlers/transform.ts';
-import { isRetriable, KafkaError, throwIfError } from '../kafka-error.ts';
 import { Accumulator } from './accumulator.ts';
 import { Admission } from './admission.ts';
 import { Interceptors } from './interceptors.ts';
-import { PreparedRecord, type Receipt, type RecordMetadata, type RecordPlace } from './prepared-record.ts';
 import { ProducerMetrics, type ProducerMetricsSnapshot } from './producer-metrics.ts';
 import {
   PRODUCER_OPTIONS,
@@ -26,40 +25,47 @@ import {
   producerSettings,
   type Sendable,
 } from './producer-options.ts';
-import type { ProducerRecord } from './producer-record.ts';
-import { ProducerState } from './producer-state.ts';
 import { ManyReceipt, noting, OneReceipt } from './receipts.ts';
 import { isTraced, type SendTrace, traced } from './send-trace.ts';
 import { type Drop, Sender } from './sender.ts';
+import { Serializing } from './serializing.ts';
 import {
-  arePrompt,
+  PreparedRecord,
+  type Receipt,
+  type RecordMetadata,
+  type RecordPlace,
+} from './state/prepared-record.ts';
+import type { ProducerRecord } from './state/producer-record.ts';
+import { ProducerState } from './state/producer-state.ts';
+import {
+  areSync,
   contentOf,
   laterContentOf,
-  type PromptSerializers,
   type RecordContent,
   type Serializers,
-} from './serialized.ts';
-import { Serializing } from './serializing.ts';
-import type { GroupMembership, TransactionOffset } from './transaction-offsets.ts';
+  type SyncSerializers,
+} from './state/serialized.ts';
+import type { GroupMembership, TransactionOffset } from './state/transaction-offsets.ts';
 import { Transactions } from './transactions.ts';
 
 export interface SendOptions {
-  /** Aborted while the record waits for room or metadata, it is not sent; later it may have been written all the same. */
+  /** Cancels a record that waits for buffer space or metadata. After that it may still be written. */
   readonly signal?: AbortSignal;
   /** @internal The codec of these records instead of the producer's. For the kafkajs facade, where each call chooses one. */
   readonly compression?: CompressionName;
 }
 
 export interface CloseOptions {
-  /** How long records that are not acknowledged may still take; then they fail. Default: as long as each may. */
+  /** How long to wait for unacknowledged records before failing them. Default: their own timeouts. */
   readonly timeoutMs?: number;
 }
 
 /**
- * Sends records to topics, in batches behind the caller's back. As `org.apache.kafka.clients.producer.KafkaProducer`.
+ * Sends records to topics, batching them in the background. Corresponds to
+ * `org.apache.kafka.clients.producer.KafkaProducer`.
  *
- * Records of one partition are written in the order of the calls, and with idempotence (the default) once each,
- * whatever has to be sent again. Each call's promise tells what became of its record.
+ * Records of one partition are written in call order and, with idempotence (the default), exactly once
+ * despite retries. Each call's promise reports the outcome of its record.
  */
 export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
   private readonly env: Env;
@@ -67,8 +73,8 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
   protected readonly cluster: Cluster;
   private readonly settings: ProducerSettings;
   private readonly serializers: Serializers<K, V>;
-  /** The same, unless records may have to wait for them. */
-  private readonly prompt: PromptSerializers<K, V> | undefined;
+  /** The serializers if both are synchronous; otherwise undefined. */
+  private readonly syncSerializers: SyncSerializers<K, V> | undefined;
   private readonly serializing: Serializing<RecordContent>;
   private readonly interceptors: Interceptors<K, V>;
   private readonly counts = new ProducerMetrics();
@@ -77,10 +83,10 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
   /** @internal */
   protected readonly transactions: Transactions | undefined;
   private readonly sender: Sender;
-  private readonly ageing: Timer;
+  private readonly metadataTimer: Timer;
   private flushes = 0;
-  private isAskingForId = false;
-  /** Whether a call of {@link transaction} is under way. */
+  private isRequestingId = false;
+  /** Whether a call of {@link transaction} is in progress. */
   private isInTransaction = false;
   private closing: Promise<void> | undefined;
 
@@ -91,7 +97,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     this.settings = producerSettings(options);
     const { settings } = this;
     this.serializers = { key: options.keySerializer, value: options.valueSerializer };
-    this.prompt = arePrompt(this.serializers) ? this.serializers : undefined;
+    this.syncSerializers = areSync(this.serializers) ? this.serializers : undefined;
     this.serializing = new Serializing(env, settings.maxBlockMs);
     this.interceptors = new Interceptors(options.interceptors ?? [], env.log);
     this.cluster = new Cluster(env, options);
@@ -137,7 +143,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
       hasNewTransactions: () => this.transactions?.state.isNew === true,
       drops: () => this.drops(),
       onIdNeeded: () => {
-        if (this.transactions === undefined && state !== undefined) this.askForId(state);
+        if (this.transactions === undefined && state !== undefined) this.requestProducerId(state);
       },
       onReleased: () => this.admission.proceed(),
     });
@@ -148,13 +154,13 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
       }
       this.sender.wake();
     });
-    const intervalMs = Math.max(LEAST_REFRESH_MS, this.cluster.settings.metadataMaxAgeMs);
-    this.ageing = env.timers.every(intervalMs, () => this.refresh(), { inBackground: true });
+    const intervalMs = Math.max(MIN_REFRESH_MS, this.cluster.settings.metadataMaxAgeMs);
+    this.metadataTimer = env.timers.every(intervalMs, () => this.refresh(), { inBackground: true });
   }
 
   /**
-   * Sends a record; resolves once it counts as sent by `acks`, with where it went. Rejects with a {@link KafkaError}:
-   * SERIALIZATION, MESSAGE_TOO_LARGE, TIMED_OUT (`maxBlockMs`, `deliveryTimeoutMs`) or what the broker said.
+   * Sends a record. Resolves to its position once it is acknowledged as `acks` requires. Rejects with a
+   * {@link KafkaError}: SERIALIZATION, MESSAGE_TOO_LARGE, TIMED_OUT (`maxBlockMs`, `deliveryTimeoutMs`) or a broker error.
    */
   send(record: ProducerRecord<K, V>, options: SendOptions = {}): Promise<RecordMetadata> {
     if (!isTraced()) return this.sendOne(record, options);
@@ -171,7 +177,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     return signal === undefined ? promise : unlessAborted(promise, signal);
   }
 
-  /** Sends records, with one promise for all of them; rejects with the first failure once all have their outcome. */
+  /** Sends several records. If any fails, rejects with the first error after all have completed. */
   sendMany(records: Iterable<ProducerRecord<K, V>>, options: SendOptions = {}): Promise<RecordMetadata[]> {
     if (Object(records)[Symbol.iterator] === undefined) {
       return Promise.reject(invalid('sendMany takes a list of records, each with its topic and value'));
@@ -201,18 +207,18 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     return signal === undefined ? promise : unlessAborted(promise, signal);
   }
 
-  /** Whether the buffer takes more records at once. A loop that sends without end should wait for {@link room} when not. */
+  /** Whether the buffer can take more records now. For backpressure, await {@link room} if not. */
   get hasRoom(): boolean {
     const { serializing, admission, accumulator } = this;
     return serializing.hasRoom && admission.isEmpty && accumulator.bufferedBytes < this.settings.bufferBytes;
   }
 
-  /** Resolves when no record waits for serializers, room or metadata. */
+  /** Resolves when no record is waiting for serializers, buffer space or metadata. */
   room(): Promise<void> {
     return new Promise((resolve) => this.serializing.whenPassed(() => this.admission.whenEmpty(resolve)));
   }
 
-  /** Sends everything at once, and resolves when all records sent so far have their outcome, failures included. */
+  /** Sends all buffered records now. Resolves when every earlier record has succeeded or failed. */
   async flush(): Promise<void> {
     this.flushes++;
     this.sender.wake();
@@ -228,7 +234,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     }
   }
 
-  /** The partitions of a topic, which is created when brokers and options allow. */
+  /** Returns the partitions of a topic. Auto-creates the topic if the options and the brokers allow it. */
   async partitionsFor(topic: string, { signal }: SendOptions = {}): Promise<readonly PartitionInfo[]> {
     this.throwIfClosed();
     const info = await this.cluster.topic(topic, {
@@ -240,14 +246,14 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
   }
 
   /**
-   * Gets the producer its id, after what was left unfinished under the transactional id is aborted and older producers
-   * with it are fenced. Once, before the first transaction.
+   * Obtains a producer id, aborts any unfinished transaction of this transactional id, and fences older
+   * producers that use it. Call it once, before the first transaction.
    */
   initTransactions(): Promise<void> {
     return this.inTransactions((transactions) => transactions.init());
   }
 
-  /** Throws INVALID_STATE before {@link initTransactions} and within a transaction. */
+  /** Starts a transaction. Throws INVALID_STATE before {@link initTransactions} or inside a transaction. */
   beginTransaction(): void {
     this.throwIfClosed();
     const transactions = this.transactional();
@@ -256,35 +262,33 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
   }
 
   /**
-   * Makes offsets of a consumer's group part of the transaction: they are committed with it. `group` is what the
-   * consumer's `groupMetadata()` gives; each offset is that of the next record to be read.
+   * Adds a consumer group's offsets to the transaction, so that they commit with it. `group` is the result of
+   * the consumer's `groupMetadata()`. Each offset is that of the next record to read.
    */
   sendOffsetsToTransaction(offsets: Iterable<TransactionOffset>, group: GroupMembership): Promise<void> {
     return this.inTransactions((transactions) => transactions.sendOffsets([...offsets], group));
   }
 
   /**
-   * Sends what is left and commits. Rejects with TRANSACTION_ABORTABLE when a record of the transaction has failed: it
-   * is to be aborted then. With TIMED_OUT it is open whether it happened: call it again. After any other failure,
-   * such as PRODUCER_FENCED, the producer is to be closed.
+   * Flushes and commits. After TRANSACTION_ABORTABLE (a record has failed), abort. After TIMED_OUT the outcome
+   * is unknown: call this again. After any other error, such as PRODUCER_FENCED, close the producer.
    */
   commitTransaction(): Promise<void> {
     return this.inTransactions((transactions) => transactions.commit());
   }
 
-  /** Gives up the transaction; records that wait to be sent or retried fail with TRANSACTION_ABORTED. */
+  /** Aborts the transaction. Records that wait to be sent or retried fail with TRANSACTION_ABORTED. */
   abortTransaction(): Promise<void> {
     return this.inTransactions((transactions) => transactions.abort());
   }
 
   /**
-   * A transaction around what `work` does, aborted when that throws. Rejects with what it threw, or with what
-   * {@link commitTransaction} rejects with, aborted by then where it could be. What a former one could not end for want
-   * of a broker is ended first. Code that `work` started cannot write to a later transaction: its sends reject with
-   * INVALID_STATE.
+   * Runs `work` in a transaction and commits it. Rejects with the error of `work` or of the commit, after
+   * aborting where possible. First finishes an earlier transaction that could not reach a broker. Code started
+   * by `work` cannot write to a later transaction: its sends reject with INVALID_STATE.
    *
-   * The commit may take `maxBlockMs` and `transactionTimeoutMs` together. Then comes a TIMED_OUT that is not `retriable`:
-   * the work may be committed yet, and {@link commitTransaction} tells.
+   * The commit may take `maxBlockMs` plus `transactionTimeoutMs`. It then rejects with a TIMED_OUT that is
+   * not `retriable`: the transaction may still commit, and {@link commitTransaction} reports the outcome.
    */
   async transaction<T>(work: (producer: this) => Promise<T>): Promise<T> {
     this.throwIfClosed();
@@ -316,8 +320,8 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
   }
 
   /**
-   * Writes what `handler` makes of each record of `consumer`, exactly once: in transactions with the offsets, and from the
-   * same records again after an abort. Ends as `consumer.run` does; rejects with PRODUCER_FENCED when it is shut out.
+   * Writes the results of `handler` for each record of `consumer` exactly once: they commit in a transaction with
+   * the offsets, and an abort repeats the records. Ends like `consumer.run`, or with PRODUCER_FENCED if fenced.
    */
   async transform<A, B>(
     consumer: TransformSource<A, B>,
@@ -335,7 +339,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     return { clientId: this.cluster.settings.clientId, isClosed: this.closing !== undefined, ...counts };
   }
 
-  /** Sends what is left, then closes. No record is taken any more. */
+  /** Flushes buffered records, then closes the producer. New sends are rejected. */
   close(options: CloseOptions = {}): Promise<void> {
     this.closing ??= this.shutDown(options);
     return this.closing;
@@ -345,7 +349,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     await this.close();
   }
 
-  /** A record has failed before it reached a batch: its transaction is not whole (`KafkaProducer.doSend` of 3.9). */
+  /** A record that fails before batching also fails its transaction (`KafkaProducer.doSend` in 3.9). */
   protected recordRefused(error: Error): void {
     this.transactions?.fail(error);
   }
@@ -354,7 +358,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     const flushed = this.finish();
     if (timeoutMs === undefined) await flushed;
     else await this.within(timeoutMs, flushed);
-    this.ageing.cancel();
+    this.metadataTimer.cancel();
     this.transactions?.close();
     this.sender.close();
     const error = new KafkaError('CLOSED', 'the producer was closed before the record was acknowledged');
@@ -364,7 +368,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     this.cluster.close();
   }
 
-  /** The error that has made it fail is the one to hear of. */
+  /** Only logs a failed abort, so that the caller gets the original error. */
   private async abortFailed(transactions: Transactions): Promise<void> {
     if (!transactions.state.canAbort) return;
     try {
@@ -374,7 +378,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     }
   }
 
-  /** Everything that is under way comes to its end; a transaction that is not committed is aborted. */
+  /** Completes all pending sends and aborts an uncommitted transaction. */
   private async finish(): Promise<void> {
     await this.flush();
     await this.transactions?.finish().catch((error: unknown) => {
@@ -382,7 +386,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     });
   }
 
-  /** Resolves when nothing waits and no batch is without outcome. */
+  /** Resolves when no record is waiting and every batch has completed. */
   private async drained(): Promise<void> {
     do await this.flush();
     while (this.accumulator.incomplete.size > 0 || !this.admission.isEmpty || !this.serializing.isEmpty);
@@ -409,7 +413,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     await action(this.transactional());
   }
 
-  /** Waits for a promise that does not reject, but no longer than this. */
+  /** Waits at most `timeoutMs` for a promise that never rejects. */
   private within(timeoutMs: number, promise: Promise<void>): Promise<void> {
     return new Promise((resolve) => {
       const timer = this.env.timers.after(timeoutMs, resolve);
@@ -431,16 +435,20 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     { signal, compression }: SendOptions,
   ): void {
     const record = this.interceptors.isEmpty ? given : this.interceptors.onSend(given);
-    const told = this.interceptors.isEmpty ? receipt : this.intercepted(record, receipt);
+    const finalReceipt = this.interceptors.isEmpty ? receipt : this.intercepted(record, receipt);
     try {
       this.throwIfClosed();
       this.transactions?.throwUnlessOpen('send');
       const where = this.placeOf(record, compression);
-      if (this.prompt === undefined) this.serializeLater(record, where, told, slot, signal);
-      else this.admission.admit(this.prepare(where, contentOf(record, this.prompt), told, slot), signal);
+      if (this.syncSerializers === undefined) this.serializeLater(record, where, finalReceipt, slot, signal);
+      else
+        this.admission.admit(
+          this.prepare(where, contentOf(record, this.syncSerializers), finalReceipt, slot),
+          signal,
+        );
     } catch (thrown) {
       const error = thrown instanceof Error ? thrown : new Error(String(thrown));
-      told.failed(slot, error);
+      finalReceipt.failed(slot, error);
     }
   }
 
@@ -452,7 +460,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     signal: AbortSignal | undefined,
   ): void {
     const failed = (error: Error): void => {
-      // Once the commit is asked for, nothing can be sent in its place; and what may pass is no fault of the record's.
+      // Fail the transaction if it is ending (too late to resend), or if the error is transient (not the record's fault).
       const spoils = isRetriable(error) || this.transactions?.state.isEnding === true;
       if (spoils && signal?.aborted !== true) this.recordRefused(error);
       receipt.failed(slot, error);
@@ -493,12 +501,12 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
   private placeOf(record: ProducerRecord<K, V>, compression: CompressionName | undefined): RecordPlace {
     const { topic, partition = -1 } = record;
     if (typeof topic !== 'string' || topic === '') throw invalid('topic is empty: name one');
-    // As kafkajs has it: without a value this would be a record that deletes.
+    // This is the kafkajs call shape. Without a value it would be sent as a tombstone.
     if (record.value === undefined && 'messages' in record) {
-      throw invalid('a record has a value, no messages: give several records to sendMany');
+      throw invalid('send() takes one record { topic, value }, without messages: use sendMany() for several');
     }
     if (partition !== -1 && !(Number.isInteger(partition) && partition >= 0)) {
-      throw invalid(`partition is ${partition}: give a number from 0 on, or none`);
+      throw invalid(`partition is ${partition}: give a number of at least 0, or leave it out`);
     }
     const timestamp = timestampOf(record.exactTimestamp ?? record.timestamp ?? this.env.clock.nowMs());
     return { topic, partition, timestamp, compression };
@@ -516,31 +524,31 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     if (size <= maxRequestBytes && size <= bufferBytes) return prepared;
     const limit = size > maxRequestBytes ? 'maxRequestBytes' : 'bufferBytes';
     const error = tooLarge(where.topic, size, limit, this.settings[limit]);
-    // What is malformed or cannot be serialized never was a record: its transaction goes on, as with Apache's producer.
+    // As in Apache's producer, an oversized record fails its transaction, and an unserializable one does not.
     this.recordRefused(error);
     throw error;
   }
 
   private refresh(): void {
     this.cluster.refresh().catch((error: unknown) => {
-      this.env.log.debug('metadata could not be had', { error });
+      this.env.log.debug('metadata refresh failed', { error });
     });
   }
 
-  private askForId(state: ProducerState): void {
-    if (this.isAskingForId) return;
-    this.isAskingForId = true;
+  private requestProducerId(state: ProducerState): void {
+    if (this.isRequestingId) return;
+    this.isRequestingId = true;
     this.initProducerId(state)
       .catch(async (error: unknown) => {
         const cause = error instanceof Error ? error : new Error(String(error));
         this.accumulator.abort(cause, 'unsent');
         this.admission.proceed();
-        // Batches that remain ask for an id again.
+        // The remaining batches will request an id again, so back off first.
         if (this.accumulator.incomplete.size > 0)
           await this.cluster.backOff(this.cluster.settings.retryBackoffMaxMs);
       })
       .finally(() => {
-        this.isAskingForId = false;
+        this.isRequestingId = false;
         this.sender.wake();
       });
   }
@@ -549,13 +557,13 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     const { cluster } = this;
     await cluster.retry(
       async () => {
-        const answer = await cluster.request(
+        const response = await cluster.request(
           'any',
           { request: InitProducerIdRequest, response: InitProducerIdResponse },
           { transactionalId: null, transactionTimeoutMs: NO_TIMEOUT_MS },
         );
-        throwIfError(answer.errorCode, 'an id for the producer');
-        state.setProducer({ id: answer.producerId, epoch: answer.producerEpoch });
+        throwIfError(response.errorCode, 'an id for the producer');
+        state.setProducer({ id: response.producerId, epoch: response.producerEpoch });
       },
       { timeoutMs: this.settings.deliveryTimeoutMs },
     );
@@ -563,8 +571,8 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
 }
 
 const NO_TIMEOUT_MS = 0x7fff_ffff;
-/** However young metadata is to be, it is not asked for all the time. */
-const LEAST_REFRESH_MS = 100;
+/** Minimum interval of periodic metadata refreshes, however low `metadataMaxAgeMs` is. */
+const MIN_REFRESH_MS = 100;
 
 function invalid(message: string): KafkaError {
   return new KafkaError('INVALID_ARGUMENT', message);
@@ -582,7 +590,7 @@ function tooLarge(
   return new KafkaError('MESSAGE_TOO_LARGE', text);
 }
 
-/** Throws a {@link KafkaError} of code INVALID_ARGUMENT for what is no time. */
+/** Throws a {@link KafkaError} of code INVALID_ARGUMENT for an invalid timestamp. */
 function timestampOf(given: number | bigint): Int64 {
   if (Number.isSafeInteger(given) && given >= 0) return given;
   const isWhole = typeof given === 'bigint' || Number.isInteger(given);

@@ -1,16 +1,16 @@
 import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
-import { KafkaError } from '../kafka-error.ts';
+import { KafkaError } from '../common/kafka-error.ts';
 
-/** So many records may be with the serializers, or be done and wait for one before them. */
-const MOST_AT_ONCE = 1000;
+/** Maximum records that are being serialized or wait for an earlier one to finish. */
+const MAX_CONCURRENT = 1000;
 
-/** A record on its way through the serializers. */
+/** The serialization of one record. */
 export interface SerializingJob<T> {
   readonly topic: string;
   readonly signal: AbortSignal | undefined;
   start(): T | Promise<T>;
-  /** One of these two is called, once, after that of every job before. */
+  /** Either `done` or `failed` is called once, after all earlier jobs have completed. */
   done(result: T): void;
   failed(error: Error): void;
 }
@@ -20,11 +20,11 @@ interface Entry<T> {
   readonly deadlineMs: number;
   outcome: { readonly result: T } | { readonly error: Error } | undefined;
   next: Entry<T> | undefined;
-  /** Those who wait for it to have left. */
+  /** Callbacks to run once this entry has left the queue. */
   passed: (() => void)[] | undefined;
 }
 
-/** Lets records be serialized side by side and go on in the order in which they came, within `maxBlockMs` each. */
+/** Serializes records concurrently and passes them on in their original order, each within `maxBlockMs`. */
 export class Serializing<T> {
   private readonly env: Env;
   private readonly maxBlockMs: number;
@@ -45,7 +45,7 @@ export class Serializing<T> {
   }
 
   get hasRoom(): boolean {
-    return this.started < MOST_AT_ONCE;
+    return this.started < MAX_CONCURRENT;
   }
 
   add(job: SerializingJob<T>): void {
@@ -58,7 +58,7 @@ export class Serializing<T> {
     this.move();
   }
 
-  /** Calls back once all that are here now have left. */
+  /** Calls `action` once all records that are queued now have left. */
   whenPassed(action: () => void): void {
     if (this.last === undefined) action();
     else this.last.passed = [...(this.last.passed ?? []), action];
@@ -70,7 +70,7 @@ export class Serializing<T> {
   }
 
   private move(): void {
-    // Serializers and interceptors may send, too.
+    // Guard against reentry: serializers and interceptors may call `send`.
     if (this.isMoving) return;
     this.isMoving = true;
     try {
@@ -83,7 +83,7 @@ export class Serializing<T> {
       this.timer = undefined;
     } else {
       const leftMs = Math.max(1, Math.ceil(this.first.deadlineMs - this.env.clock.monotonicMs()));
-      this.timer ??= this.env.timers.after(leftMs, () => this.lookForLate());
+      this.timer ??= this.env.timers.after(leftMs, () => this.checkTimeouts());
     }
   }
 
@@ -93,7 +93,7 @@ export class Serializing<T> {
     const { job, outcome, next } = entry;
     this.first = next;
     if (next === undefined) this.last = undefined;
-    // A serializer that never answers must not keep all later records in memory.
+    // Unlink it, so that a serializer that never finishes does not retain all later records.
     entry.next = undefined;
     this.started--;
     if (job.signal?.aborted === true) job.failed(new KafkaError('INVALID_STATE', 'the send was aborted'));
@@ -125,7 +125,7 @@ export class Serializing<T> {
     return true;
   }
 
-  private lookForLate(): void {
+  private checkTimeouts(): void {
     this.timer = undefined;
     const nowMs = this.env.clock.monotonicMs();
     for (let entry = this.first; entry !== undefined && entry.deadlineMs <= nowMs; entry = entry.next) {

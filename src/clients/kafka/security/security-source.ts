@@ -1,15 +1,15 @@
 import { ConfigError } from '../../../base/config-keys/config-error.ts';
 import type { Env } from '../../../env/env.ts';
 import { TlsError } from '../../../env/tls.ts';
-import { KafkaError } from '../kafka-error.ts';
+import { KafkaError } from '../common/kafka-error.ts';
 import type { BrokerSecurity } from '../network/broker-security.ts';
 import type { SecurityConfig } from './security-config.ts';
 import type { ClientSecurity } from './security-options.ts';
 import { checkSslOptions, loginOf, tlsOf } from './typed-security.ts';
 
-/** What secures the connections of one client. */
+/** Provides the TLS and SASL setup of one client. */
 export interface SecuritySource {
-  /** Stores are read when it is first asked, and again after a failure. Rejects with INVALID_ARGUMENT. */
+  /** Reads the stores on the first call, and again after a failure. Rejects with INVALID_ARGUMENT. */
   get(): Promise<BrokerSecurity>;
   close(): void;
 }
@@ -17,7 +17,10 @@ export interface SecuritySource {
 /** Mechanisms that send the secret itself. */
 const REVEALING: ReadonlySet<string> = new Set(['PLAIN', 'OAUTHBEARER']);
 
-/** `ssl` and `sasl` each stand for their half of a `securityConfig`. Throws a {@link KafkaError} of code INVALID_ARGUMENT. */
+/**
+ * `ssl` and `sasl` each override their half of `securityConfig`. Throws a {@link KafkaError} of code
+ * INVALID_ARGUMENT.
+ */
 export function securitySource(
   env: Env,
   options: ClientSecurity & { readonly securityConfig?: SecurityConfig | undefined },
@@ -36,18 +39,18 @@ export function securitySource(
   }
   if (ssl === undefined && config === undefined && REVEALING.has(login?.mechanism ?? '')) {
     env.log.warn(
-      `sasl without ssl sends the secret of ${login?.mechanism} in the clear: give ssl, or ssl: false where that is meant`,
+      `sasl without ssl sends the secret of ${login?.mechanism} in the clear: set ssl, or ssl: false if that is intended`,
     );
   }
-  const make = async () => ({ ...config?.times, tls: tls ?? (await config?.tls?.(env)), login });
-  let made: Promise<BrokerSecurity> | undefined;
+  const create = async () => ({ ...config?.times, tls: tls ?? (await config?.tls?.(env)), login });
+  let created: Promise<BrokerSecurity> | undefined;
   return {
     get() {
-      made ??= make().catch((error: unknown) => {
-        made = undefined;
+      created ??= create().catch((error: unknown) => {
+        created = undefined;
         throw unusable(error);
       });
-      return made;
+      return created;
     },
     close: () => login?.close?.(),
   };
@@ -57,7 +60,7 @@ function checkConfig({ protocol, tls, login }: SecurityConfig, ssl: ClientSecuri
   if (tls === undefined && login === undefined) {
     throw new KafkaError(
       'INVALID_ARGUMENT',
-      'securityConfig has lost its content, as it does in JSON: parse the properties where the client is made',
+      'securityConfig has lost its content, as it does in JSON: parse the properties where the client is created',
     );
   }
   if (ssl === false && tls !== undefined)

@@ -1,18 +1,18 @@
 import type { Env } from '../../../env/env.ts';
 import { tlsContext } from '../../../env/tls.ts';
-import type { ClientLogin } from '../../../security/sasl/exchange.ts';
+import type { ClientLogin } from '../../../security/sasl/common/exchange.ts';
 import { bearerLogin } from '../../../security/sasl/oauth/token-login.ts';
 import { plainLogin } from '../../../security/sasl/plain.ts';
 import { scramLogin } from '../../../security/sasl/scram.ts';
 import { scramMechanism } from '../../../security/sasl/scram-credential.ts';
 import { mistakeInSsl, type SslOptions } from '../../../security/tls/ssl-options.ts';
-import { KafkaError } from '../kafka-error.ts';
+import { KafkaError } from '../common/kafka-error.ts';
 import type { BrokerSecurity } from '../network/broker-security.ts';
 import type { SaslOptions } from './security-options.ts';
 
 const invalid = (message: string) => new KafkaError('INVALID_ARGUMENT', message);
 
-/** TLS by options of Node's. Throws TlsError. */
+/** Creates a TLS context from Node's TLS options. Throws TlsError. */
 export function tlsOf(env: Env, ssl: true | object): BrokerSecurity['tls'] {
   return { context: tlsContext(env, ssl === true ? {} : { nodeOptions: ssl }), verifies: 'host' };
 }
@@ -40,11 +40,12 @@ export function loginOf(env: Env, sasl: SaslOptions): ClientLogin {
   const text = (name: 'username' | 'password'): string => {
     const value = given[name];
     if (typeof value === 'string' && value !== '') return value;
-    throw invalid(`sasl.${name} is ${typeof value === 'string' ? 'empty' : typeof value}: give a text`);
+    throw invalid(`sasl.${name} is ${typeof value === 'string' ? 'empty' : typeof value}: give a string`);
   };
   const user = { username: text('username'), password: text('password') };
   const isToken = given.tokenAuth === true;
   if (scram !== undefined) return scramLogin(env, scram, { ...user, isToken });
-  if (isToken) throw invalid('a delegation token does not go with plain: use scram-sha-256 or scram-sha-512');
+  if (isToken)
+    throw invalid('a delegation token cannot be used with plain: use scram-sha-256 or scram-sha-512');
   return plainLogin(user);
 }

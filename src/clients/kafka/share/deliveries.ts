@@ -1,9 +1,9 @@
-import { Bell } from '../cluster/bell.ts';
+import { Condition } from '../../../base/condition.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import type { ConsumerRecord } from '../consumer/consumer-record.ts';
-import { isPrompt } from '../consumer/fetch/make-record.ts';
+import { KafkaError } from '../common/kafka-error.ts';
 import type { RawRecord } from '../consumer/fetch/record-decoder.ts';
-import { KafkaError } from '../kafka-error.ts';
+import { areSyncRules } from '../consumer/fetch/record-factory.ts';
+import type { ConsumerRecord } from '../consumer/state/consumer-record.ts';
 import { Acknowledgements } from './acknowledgements.ts';
 import {
   type AcquiredBatch,
@@ -25,10 +25,10 @@ import { ShareTraces } from './share-traces.ts';
 /** Until a broker has reported its own: the default of `group.share.record.lock.duration.ms`. */
 const DEFAULT_LOCK_TIMEOUT_MS = 30_000;
 
-/** The records of a share consumer from their fetch until they are handed out, and the acknowledgements that go back. */
+/** Holds a share consumer's records from fetch to delivery, and sends their acknowledgements. */
 export class Deliveries<K, V> {
   /** Rings when records or errors have arrived, or locks may have changed. */
-  readonly bell: Bell;
+  readonly condition: Condition;
   readonly fetcher: ShareFetcher;
   readonly inbox: Inbox<K, V>;
   readonly counts = { records: 0, bytes: 0, acknowledgementsSent: 0, acknowledgementsFailed: 0 };
@@ -53,7 +53,7 @@ export class Deliveries<K, V> {
     this.cluster = cluster;
     this.settings = settings;
     this.member = member;
-    this.bell = new Bell(cluster.env.timers);
+    this.condition = new Condition(cluster.env.timers);
     this.traces = new ShareTraces(cluster.settings.clientId, settings.groupId);
     this.inbox = new Inbox({
       isHeld: (origin) => this.fetcher.holds(origin),
@@ -65,7 +65,7 @@ export class Deliveries<K, V> {
       lockTimeoutMs: () => this.lockTimeoutMs,
       isWanted: isReading,
       send: (renewal) => this.fetcher.acknowledge([renewal], true),
-      onSettled: () => this.bell.ring(),
+      onSettled: () => this.condition.notifyAll(),
     });
     this.fetcher = new ShareFetcher(cluster, {
       ...settings,
@@ -81,14 +81,14 @@ export class Deliveries<K, V> {
     return this.fetcher.lockTimeoutMs ?? DEFAULT_LOCK_TIMEOUT_MS;
   }
 
-  /** Releases the records of all other topics: those that wait, and those that fetches in flight still bring. */
+  /** Releases the records of all other topics, both buffered ones and those from fetches in flight. */
   keepOnly(topics: readonly string[]): void {
     this.topics = topics;
     this.send(
       this.inbox.release((topic) => topics.includes(topic), this.nowMs),
       true,
     );
-    this.bell.ring();
+    this.condition.notifyAll();
   }
 
   /** See {@link Inbox.take}. */
@@ -157,7 +157,7 @@ export class Deliveries<K, V> {
     const { partition, bytes, ranges } = batch;
     const { settings } = this;
     this.counts.bytes += bytes.length;
-    // The end of the session releases them.
+    // While closing, ignore the records: the end of the session releases them.
     if (this.closing !== undefined) return;
     if (!this.topics.includes(partition.topic)) {
       this.send([Acknowledgements.of(batch, offsetsIn(ranges), 'release')], true);
@@ -166,7 +166,7 @@ export class Deliveries<K, V> {
     // The locks begin when the broker responds, which may be `fetchMaxWaitMs` after the request.
     const parcel = new Parcel<K, V>(batch, this.nowMs + this.lockTimeoutMs);
     let read: { readonly items: readonly unknown[]; readonly verdicts: AcquiredRecords<K, V>['verdicts'] };
-    if (isPrompt(settings)) {
+    if (areSyncRules(settings)) {
       const records = readAcquired<K, V>(partition, bytes, ranges, settings);
       parcel.items = records.items;
       read = records;
@@ -181,7 +181,7 @@ export class Deliveries<K, V> {
     this.inbox.put(parcel);
     this.traces.acquired(partition.topic, partition.partition, read.items.length);
     this.renewals.schedule(parcel);
-    this.bell.ring();
+    this.condition.notifyAll();
     this.sendVerdicts(batch, read.verdicts);
   }
 
@@ -200,7 +200,7 @@ export class Deliveries<K, V> {
       parcel.items = parsed.items;
       this.sendVerdicts(parcel.batch, parsed.verdicts);
     } else parcel.isLost ||= parcel.parsing !== undefined;
-    this.bell.ring();
+    this.condition.notifyAll();
   }
 
   private sendVerdicts(origin: Origin, verdicts: AcquiredRecords<K, V>['verdicts']): void {
@@ -215,14 +215,14 @@ export class Deliveries<K, V> {
     if (this.hasWarnedOfLateRecords) return;
     this.hasWarnedOfLateRecords = true;
     this.cluster.env.log.warn(
-      "records waited here for longer than their locks last, and are delivered again: lower maxPollRecords with acquireMode 'record_limit', or have longer locks (share.record.lock.duration.ms)",
+      "buffered records outlasted their locks and will be redelivered: lower maxPollRecords with acquireMode 'record_limit', or raise share.record.lock.duration.ms",
       { groupId: this.settings.groupId, lockTimeoutMs: this.lockTimeoutMs },
     );
   }
 
   private failed(error: KafkaError): void {
     this.error ??= error;
-    this.bell.ring();
+    this.condition.notifyAll();
   }
 
   private get nowMs(): number {

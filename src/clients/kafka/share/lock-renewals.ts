@@ -1,6 +1,6 @@
 import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
-import type { KafkaError } from '../kafka-error.ts';
+import type { KafkaError } from '../common/kafka-error.ts';
 import { Acknowledgements } from './acknowledgements.ts';
 import type { Inbox } from './inbox.ts';
 import type { Parcel } from './parcel.ts';
@@ -41,7 +41,7 @@ export class LockRenewals<K, V> {
     this.options = options;
   }
 
-  /** Has the parcel's locks renewed at `atMs`, if it still has records then. */
+  /** Schedules a renewal of the parcel's locks at `atMs`, if it still has records then. */
   schedule(parcel: Parcel<K, V>, atMs = parcel.expiresAtMs - this.options.lockTimeoutMs() / 2): void {
     parcel.renewAtMs = atMs;
     if (this.isClosed || atMs >= (this.next?.atMs ?? Number.POSITIVE_INFINITY)) return;

@@ -1,22 +1,23 @@
 import type { Cluster } from '../cluster/cluster.ts';
-import { type RecordRules, recordOf } from '../consumer/fetch/make-record.ts';
+import { KafkaError } from '../common/kafka-error.ts';
 import { type Parse, Parsing } from '../consumer/fetch/parsing.ts';
 import type { RawRecord } from '../consumer/fetch/record-decoder.ts';
-import { KafkaError } from '../kafka-error.ts';
+import { type RecordRules, recordOf } from '../consumer/fetch/record-factory.ts';
 import { type AcquiredRecords, sharePolicy, takeInto } from './acquired-records.ts';
 
 interface ParcelWork<K, V> {
   readonly cluster: Cluster;
   readonly rules: RecordRules<K, V> & { readonly maxPollRecords: number };
-  /** Whether the records are still this member's. */
+  /** Whether this member still holds the records' locks. */
   readonly isWanted: () => boolean;
   /** A record was not deserialized in time. */
   readonly onLate: (error: KafkaError) => void;
 }
 
 /**
- * Deserializes acquired records, `maxPollRecords` at a time; undefined when they are not wanted any more. While a
- * deserializer cannot tell, they are kept: given back, they would reach the limit of deliveries, and nobody would get them.
+ * Deserializes acquired records, `maxPollRecords` at a time. Resolves to undefined if they are no longer
+ * needed. Records are kept during retriable errors: releasing them would exhaust their delivery limit, and no
+ * member would get them.
  */
 export async function parseParcel<K, V>(
   items: readonly (RawRecord | KafkaError)[],
@@ -30,7 +31,7 @@ export async function parseParcel<K, V>(
     if (!work.isWanted()) return undefined;
     for (const parse of parsing.parses) {
       if (parse.part !== undefined) {
-        work.onLate(parsing.lateError(parse));
+        work.onLate(parsing.timeoutError(parse));
         break;
       }
       parses.push(parse);

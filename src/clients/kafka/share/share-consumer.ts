@@ -8,14 +8,14 @@ import {
   ShareGroupHeartbeatResponse,
 } from '../../../wire/kafka/messages/76-share-group-heartbeat.ts';
 import { Cluster } from '../cluster/cluster.ts';
-import type { ConsumerRecord } from '../consumer/consumer-record.ts';
+import { isKafkaError, KafkaError } from '../common/kafka-error.ts';
+import { topicNames } from '../common/topic-names.ts';
+import type { ConsumerRecord } from '../consumer/state/consumer-record.ts';
 import type { RecordHandler, ShareRunOptions } from '../handlers/handler-types.ts';
 import { RunSlot } from '../handlers/run-slot.ts';
 import { checkHandler, shareRunSettings } from '../handlers/settings.ts';
 import { Heartbeats } from '../heartbeat/heartbeats.ts';
 import { newMemberId } from '../heartbeat/member-id.ts';
-import { isKafkaError, KafkaError } from '../kafka-error.ts';
-import { topicNames } from '../topic-names.ts';
 import type { AcknowledgeType } from './acknowledge-type.ts';
 import { Deliveries } from './deliveries.ts';
 import { Leases, type RecordPosition } from './leases.ts';
@@ -32,15 +32,15 @@ import { ShareRun } from './share-run.ts';
 import { StartNotice } from './start-notice.ts';
 import { checkSubscriptionLater } from './subscription-check.ts';
 
-/** Counts since the share consumer was made. */
+/** Counters since the share consumer was created. */
 export interface ShareConsumerMetrics {
   readonly clientId: string;
   readonly isClosed: boolean;
-  /** Handed out. */
+  /** Records returned to the application. */
   readonly records: number;
-  /** Fetched, as they came over the network. */
+  /** Bytes fetched, as received from the network. */
   readonly bytes: number;
-  /** Of records, and those of them that did not take effect. */
+  /** Record acknowledgements sent, and how many of them failed. */
   readonly acknowledgementsSent: number;
   readonly acknowledgementsFailed: number;
 }
@@ -54,39 +54,42 @@ export interface SharePollOptions {
 const POLL_OPTIONS: OptionNames<SharePollOptions> = { timeoutMs: true, signal: true };
 
 export interface ShareCommitOptions {
-  /** How long to wait for the brokers' answers. Default `apiTimeoutMs`. */
+  /** Maximum time to wait for the brokers' responses. Default `apiTimeoutMs`. */
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal | undefined;
 }
 
 const HEARTBEAT = { request: ShareGroupHeartbeatRequest, response: ShareGroupHeartbeatResponse };
-/** Version 0 is that of an early access in 4.0. */
+/** Version 0 belongs to the early access release in 4.0. */
 const HEARTBEAT_VERSIONS = { min: 1, max: ShareGroupHeartbeatRequest.versions.max };
 const POLL_TIMEOUT_MS = 1000;
 const CLOSE_TIMEOUT_MS = 30_000;
-/** Iterating, acknowledgements are sent together that come within so long. */
+/** During iteration, acknowledgements made within this time are sent together. */
 const GATHER_MS = 100;
-const LONG_MS = 0x7fff_ffff;
+const MAX_TIMER_MS = 0x7fff_ffff;
 
 /**
- * A member of a share group (KIP-932): the records of a topic are shared by all members like the items of a queue,
- * whatever their partitions. The broker lends each record to one member for a time; what that does not accept in time is
- * lent out again. Of Apache's brokers it needs those from 4.2 on.
+ * A member of a share group (KIP-932). Members share a topic's records like items in a queue, regardless of
+ * partitions. The broker locks each record for one member, and redelivers it unless it is acknowledged in
+ * time. Apache's brokers support this from 4.2.
  *
- *     await using consumer = createShareConsumer({ bootstrapServers: 'localhost:9092', groupId: 'workers' });
- *     consumer.subscribe('jobs');
- *     await consumer.run((record) => work(record), { concurrency: 10 });
+ * ```ts
+ * await using consumer = createShareConsumer({ bootstrapServers: 'localhost:9092', groupId: 'workers' });
+ * consumer.subscribe('jobs');
+ * await consumer.run((record) => work(record), { concurrency: 10 });
+ * ```
  *
- * One call at a time asks for records. Every method but `close`, `stop` and `metrics` rejects or throws CLOSED afterwards.
+ * Only one call at a time may read records. After `close`, all methods except `close`, `stop` and `metrics`
+ * fail with CLOSED.
  */
 export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
-  /** What the brokers call this member. */
+  /** The id of this member in the group. */
   readonly memberId: string;
   private readonly env: Env;
   private readonly cluster: Cluster;
   private readonly settings: ShareConsumerSettings<K, V>;
   private readonly member: ShareMember;
-  private readonly heartbeats: Heartbeats<ReturnType<ShareMember['expire']>, HeartbeatAnswerOf>;
+  private readonly heartbeats: Heartbeats<ReturnType<ShareMember['expire']>, ShareHeartbeatResult>;
   private readonly options: ShareConsumerOptions<K, V>;
   private readonly deliveries: Deliveries<K, V>;
   private readonly leases: Leases<K, V>;
@@ -98,7 +101,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   private polledAtMs = 0;
   /** The current or last run, until the program reads in another way. */
   private lastRun: ShareRun<K, V> | undefined;
-  /** A loop was left at the record in hand, which may have failed. */
+  /** A loop exited early, so processing of its last record may have failed. */
   private wasLeft = false;
   private gathering: Timer | undefined;
   private subscriptionCheck: Timer | undefined;
@@ -116,7 +119,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.options = options;
     this.slot = new RunSlot(env.log);
     this.startNotice = new StartNotice(env, options);
-    this.leases = new Leases(() => this.deliveries.bell.ring());
+    this.leases = new Leases(() => this.deliveries.condition.notifyAll());
     const { groupId, maxPollIntervalMs, clientRack } = this.settings;
     this.member = new ShareMember({
       groupId,
@@ -135,17 +138,17 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.deliveries = new Deliveries(this.cluster, this.settings, this.member, isReading);
   }
 
-  /** The topics that this member asks the group for. */
+  /** The subscribed topics. */
   get subscription(): readonly string[] {
     return this.topics;
   }
 
-  /** How long the group lends a record; undefined before a broker has told. */
+  /** The duration of record locks; undefined until a broker has reported it. */
   get acquisitionLockTimeoutMs(): number | undefined {
     return this.deliveries.fetcher.lockTimeoutMs;
   }
 
-  /** Joins the group, or changes what this member asks it for. Fetched records of other topics are released. */
+  /** Joins the group, or changes the subscription. Fetched records of other topics are released. */
   subscribe(topics: string | readonly string[]): void {
     this.ensureOpen();
     const wanted = [...topicNames(topics)];
@@ -159,15 +162,15 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     this.cluster.track(wanted);
     this.member.subscribe(wanted);
     if (this.lastRun?.stoppedAtMs === undefined) this.deliveries.keepOnly(wanted);
-    this.heartbeats.look();
+    this.heartbeats.wake();
     this.subscriptionCheck?.cancel();
     const { groupId } = this.settings;
     this.subscriptionCheck = checkSubscriptionLater(this.cluster, this.member, { groupId, topics: wanted });
   }
 
   /**
-   * Leaves the group and releases the records that were fetched but not handed out. Records in hand can still be
-   * acknowledged, and handlers that are running finish.
+   * Leaves the group and releases records that were fetched but not returned. Returned records can still be
+   * acknowledged, and running handlers finish.
    */
   async unsubscribe(): Promise<void> {
     this.ensureOpen();
@@ -179,15 +182,16 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
       await Promise.all([this.leave(), this.deliveries.settled()]);
     } catch (error) {
       if (!(error instanceof KafkaError) || !error.retriable) throw error;
-      // The coordinator notices by itself when it cannot be told.
-      this.env.log.info(`could not say that group ${this.settings.groupId} is left: ${error.message}`);
+      // The coordinator removes the member anyway when its session times out.
+      this.env.log.info(`could not leave group ${this.settings.groupId}: ${error.message}`);
     }
   }
 
   /**
-   * Up to `maxPollRecords` records (a fetch of `batch_optimized` may bring more, which wait for the next call), or none
-   * when the time is up. Of each partition they ascend. What was handed out before is accepted (`implicit`) or must have
-   * been acknowledged (`explicit`); records that were renewed are handed out again before others.
+   * Resolves to up to `maxPollRecords` records, in offset order per partition, or to none on timeout. Extra
+   * records of a `batch_optimized` fetch wait for the next call. Previously returned records are accepted
+   * (`implicit`) or must have been acknowledged (`explicit`). Renewed records are returned again before any
+   * others.
    */
   async poll(options: SharePollOptions = {}): Promise<ConsumerRecord<K, V>[]> {
     warnOfUnknown(this.env.log, 'poll', options, POLL_OPTIONS);
@@ -196,21 +200,22 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     return this.receive(this.settings.maxPollRecords, timeoutMs, signal, () => this.send(true));
   }
 
-  /** Records one by one, as with `records()`. */
+  /** Iterates over records, like {@link records}. */
   [Symbol.asyncIterator](): AsyncGenerator<ConsumerRecord<K, V>, void> {
     return this.records();
   }
 
   /**
-   * Records one by one, until the consumer is closed. Asking for the next accepts the one before (`implicit`). A loop that is left, by
-   * `break` or an error, has not accepted its last record: whoever reads next, or `close`, gives it back, and it comes again.
+   * Iterates over records until the consumer is closed. In `implicit` mode, requesting the next record
+   * accepts the previous one. If the loop exits through `break` or an error, its last record is not accepted:
+   * the next read or `close` releases it for redelivery.
    */
   async *records(
     options: { readonly signal?: AbortSignal } = {},
   ): AsyncGenerator<ConsumerRecord<K, V>, void> {
     while (this.closing === undefined) {
-      const next = this.receive(1, LONG_MS, options.signal, () => this.gather());
-      // A loop ends with the consumer, as that over any other consumer does.
+      const next = this.receive(1, MAX_TIMER_MS, options.signal, () => this.gather());
+      // Closing the consumer ends the loop without an error, as with `Consumer`.
       const records = await next.catch((error: unknown) => {
         if (isKafkaError(error, 'CLOSED')) return [];
         throw error;
@@ -247,7 +252,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
       if (this.leases.hasRenewals || this.leases.isRenewalAsked) {
         throw new KafkaError(
           'INVALID_STATE',
-          'renewed records are in hand: poll and acknowledge them before run',
+          'the consumer still holds renewed records: poll and acknowledge them before run',
         );
       }
       this.beginReading();
@@ -266,8 +271,9 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   /**
-   * Says what becomes of a record in hand (`explicit` only); the broker hears of it with the next poll or commit, of `renew`
-   * too. Throws INVALID_STATE when the record is not in hand, INVALID_ARGUMENT for a type that there is not.
+   * Acknowledges a returned record (`explicit` mode only). Every type, including `renew`, is sent with the
+   * next poll or commit. Throws INVALID_STATE if the record is not awaiting acknowledgement, and
+   * INVALID_ARGUMENT for an unknown type.
    */
   acknowledge(record: RecordPosition, type: AcknowledgeType = 'accept'): void {
     this.ensureOpen();
@@ -284,8 +290,9 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   /**
-   * Sends all acknowledgements, in mode `implicit` of all records in hand, and resolves to what became of these and of
-   * those under way. Rejects with TIMED_OUT when brokers do not answer in time.
+   * Sends all pending acknowledgements; in `implicit` mode it first accepts all returned records. Resolves to
+   * their results and those of acknowledgements already in flight. Rejects with TIMED_OUT if the brokers do
+   * not respond in time.
    */
   async commit(options: ShareCommitOptions = {}): Promise<AcknowledgementResult[]> {
     this.ensureOpen();
@@ -310,8 +317,8 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 
   /**
-   * Stops a run, sends the acknowledgements that were made, gives back all other records, and leaves the group. What no broker hears
-   * of in `timeoutMs` (default 30 s) runs out by itself there.
+   * Stops a run, sends pending acknowledgements, releases all other records and leaves the group. If a broker
+   * is not reached within `timeoutMs` (default 30 s), the locks and the session expire there.
    */
   close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
     this.closing ??= this.end(options.timeoutMs ?? CLOSE_TIMEOUT_MS);
@@ -332,7 +339,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     signal?.throwIfAborted();
     this.beginReading();
     try {
-      // Before records that wait here are handed out: those that are renewed come first.
+      // Send renewals before returning buffered records, because renewed records come first.
       if (this.leases.isRenewalAsked) this.send(true);
       return await this.waitForRecords(max, timeoutMs, signal, sendOff);
     } catch (error) {
@@ -345,7 +352,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
 
   private beginReading(): void {
     this.ensureOpen();
-    if (this.isPolling) throw new KafkaError('INVALID_STATE', 'another call asks for records at the moment');
+    if (this.isPolling) throw new KafkaError('INVALID_STATE', 'another call is already waiting for records');
     if (this.topics.length === 0)
       throw new KafkaError('INVALID_STATE', 'nothing is subscribed to: call subscribe');
     this.finishPrevious();
@@ -387,13 +394,13 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
         sendOff();
         return records;
       }
-      // While locks are being renewed the records they are of come first.
+      // Records whose locks are being renewed come first, so fetch no others.
       this.send(leases.hasRenewals);
       if (!leases.hasRenewals && deliveries.inbox.isEmpty) deliveries.fetcher.want(demand);
       const leftMs = endMs - this.nowMs;
       // A loop of polls without a timeout must not block the event loop, or no response would ever be read.
       if (leftMs <= 0 && hasWaited) return [];
-      await deliveries.bell.wait(Math.min(LONG_MS, Math.max(0, leftMs)), signal);
+      await deliveries.condition.wait(Math.min(MAX_TIMER_MS, Math.max(0, leftMs)), signal);
     }
   }
 
@@ -413,14 +420,14 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     );
   }
 
-  /** Hands acknowledgements over to be sent. */
+  /** Queues the collected acknowledgements for sending. */
   private send(isUrgent: boolean): void {
     this.gathering?.cancel();
     this.gathering = undefined;
     this.deliveries.send(this.leases.collect(), isUrgent);
   }
 
-  /** Sends acknowledgements a little later, together with those that come meanwhile. */
+  /** Sends acknowledgements after a short delay, to batch them. */
   private gather(): void {
     if (!this.leases.hasAcknowledged) return;
     this.gathering ??= this.env.timers.after(GATHER_MS, () => this.send(true));
@@ -429,25 +436,25 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   private memberChanged(): void {
     this.startNotice.check(this.member, this.topics);
     this.deliveries.fetcher.pump();
-    this.deliveries.bell.ring();
+    this.deliveries.condition.notifyAll();
   }
 
   private async leave(): Promise<void> {
-    const goodbye = this.member.leave();
-    if (goodbye !== undefined) await this.ask(goodbye);
+    const leaveRequest = this.member.leave();
+    if (leaveRequest !== undefined) await this.ask(leaveRequest);
   }
 
   private async end(timeoutMs: number): Promise<void> {
-    this.deliveries.bell.ring();
+    this.deliveries.condition.notifyAll();
     this.subscriptionCheck?.cancel();
     this.startNotice.close();
-    // Only what was acknowledged goes: records in hand of mode implicit are not known to have been dealt with.
+    // Send only explicit outcomes: in implicit mode the returned records may not have been processed.
     this.send(true);
     try {
-      await this.within(this.farewell(), timeoutMs, 'the brokers');
+      await this.within(this.closeGracefully(), timeoutMs, 'the brokers');
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
-      this.env.log.warn('a share consumer has closed without having said so to all brokers', {
+      this.env.log.warn('a share consumer closed without notifying all brokers', {
         error: error.message,
       });
     } finally {
@@ -458,29 +465,31 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     }
   }
 
-  private async farewell(): Promise<void> {
+  private async closeGracefully(): Promise<void> {
     if (this.slot.isActive) await this.slot.stop();
     await Promise.all([this.deliveries.close(), this.heartbeats.stop()]);
     await this.leave();
   }
 
-  private async ask(body: ReturnType<ShareMember['expire']>): Promise<HeartbeatAnswerOf> {
+  private async ask(body: ReturnType<ShareMember['expire']>): Promise<ShareHeartbeatResult> {
     const coordinator = { coordinator: 'group', key: this.settings.groupId } as const;
     try {
       return await this.cluster.request(coordinator, HEARTBEAT, body, { versions: HEARTBEAT_VERSIONS });
     } catch (error) {
       if (!isKafkaError(error, 'UNSUPPORTED')) throw error;
       const remedy =
-        "add share to the brokers' group.coordinator.rebalance.protocols; Apache's serve it from 4.2 on";
+        "add share to the brokers' group.coordinator.rebalance.protocols; Apache Kafka supports it from 4.2";
       throw new KafkaError('UNSUPPORTED', `${error.message}: ${remedy}`, { cause: error });
     }
   }
 
   private async within<T>(work: Promise<T>, timeoutMs: number, what: string): Promise<T> {
     const done = new AbortController();
-    const late = pause(this.env.timers, Math.min(LONG_MS, Math.max(0, timeoutMs)), done.signal).then(() => {
-      throw new KafkaError('TIMED_OUT', `no answer of ${what} in ${timeoutMs} ms`, { retriable: true });
-    });
+    const late = pause(this.env.timers, Math.min(MAX_TIMER_MS, Math.max(0, timeoutMs)), done.signal).then(
+      () => {
+        throw new KafkaError('TIMED_OUT', `no response from ${what} in ${timeoutMs} ms`, { retriable: true });
+      },
+    );
     try {
       return await Promise.race([work, late]);
     } finally {
@@ -498,7 +507,7 @@ export class ShareConsumer<K = Buffer, V = Buffer> implements AsyncDisposable {
   }
 }
 
-type HeartbeatAnswerOf = Parameters<ShareMember['accepted']>[0];
+type ShareHeartbeatResult = Parameters<ShareMember['accepted']>[0];
 
 function checkTimeout(timeoutMs: number): void {
   if (Number.isNaN(Number(timeoutMs)))

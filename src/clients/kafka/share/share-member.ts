@@ -3,11 +3,11 @@ import type {
   ShareGroupHeartbeatResponse,
 } from '../../../wire/kafka/messages/76-share-group-heartbeat.ts';
 import type { Draft, Infer } from '../../../wire/kafka/schema/index.ts';
+import type { KafkaError } from '../common/kafka-error.ts';
 import type { AssignedPartitions, HeartbeatMember } from '../heartbeat/heartbeat-member.ts';
-import type { KafkaError } from '../kafka-error.ts';
 
 type Body = Draft<typeof ShareGroupHeartbeatRequest>;
-type Answer = Infer<typeof ShareGroupHeartbeatResponse>;
+type Result = Infer<typeof ShareGroupHeartbeatResponse>;
 
 const JOIN_EPOCH = 0;
 export const LEAVE_EPOCH = -1;
@@ -20,29 +20,28 @@ export interface ShareMemberOptions {
 }
 
 /**
- * A member of a share group (KIP-932, `ShareMembershipManager` of 4.3). Partitions are shared, so that an assignment
- * holds at once and nothing is given back before.
+ * The state machine of a share group member (KIP-932, `ShareMembershipManager` in 4.3). Partitions are
+ * shared, so an assignment applies immediately, without revocation.
  *
- *     out     --subscribe--> joining
- *     joining --accepted--> in
- *     in      --accepted--> in, perhaps with another assignment
- *     joining, in --fenced--> joining, nothing assigned
- *     in      --expire--> stale, nothing assigned; --polled--> joining
- *     joining, in, stale --leave--> out
- *     any     --failed--> failed
+ *   out --subscribe--> joining --accepted--> in
+ *   in --accepted--> in, perhaps with another assignment
+ *   joining, in --fenced--> joining, nothing assigned
+ *   in --expire--> stale, nothing assigned --polled--> joining
+ *   joining, in, stale --leave--> out
+ *   any --failed--> failed
  */
-export class ShareMember implements HeartbeatMember<Body, Answer> {
-  /** What made it fail. */
+export class ShareMember implements HeartbeatMember<Body, Result> {
+  /** The fatal error that ended the membership. */
   failure: KafkaError | undefined;
-  /** An error that the user has not been told of. */
+  /** An error that has not been reported to the application yet. */
   trouble: KafkaError | undefined;
   private readonly options: ShareMemberOptions;
   private state: 'out' | 'joining' | 'in' | 'stale' | 'failed' = 'out';
   private epoch = JOIN_EPOCH;
   private topics: readonly string[] = [];
   private assigned = NOTHING;
-  /** The topics that the coordinator has been told of. */
-  private toldTopics: readonly string[] | undefined;
+  /** The subscription last sent to the coordinator. */
+  private sentTopics: readonly string[] | undefined;
 
   constructor(options: ShareMemberOptions) {
     this.options = options;
@@ -65,7 +64,7 @@ export class ShareMember implements HeartbeatMember<Body, Answer> {
   }
 
   get isUrgent(): boolean {
-    return this.state === 'joining' || (this.state === 'in' && this.toldTopics !== this.topics);
+    return this.state === 'joining' || (this.state === 'in' && this.sentTopics !== this.topics);
   }
 
   subscribe(topics: readonly string[]): void {
@@ -79,13 +78,13 @@ export class ShareMember implements HeartbeatMember<Body, Answer> {
     const body = { groupId, memberId, memberEpoch: this.epoch };
     const isJoin = this.state === 'joining';
     const subscribed =
-      isJoin || this.toldTopics !== this.topics ? { subscribedTopicNames: [...this.topics] } : {};
-    this.toldTopics = this.topics;
+      isJoin || this.sentTopics !== this.topics ? { subscribedTopicNames: [...this.topics] } : {};
+    this.sentTopics = this.topics;
     return { ...body, ...subscribed, ...(isJoin ? { rackId: rack } : {}) };
   }
 
-  accepted({ memberEpoch, assignment }: Answer): void {
-    // An answer to what was said before it left, or was thrown out.
+  accepted({ memberEpoch, assignment }: Result): void {
+    // Ignore the response to a heartbeat sent before the member left or was removed.
     if (!this.isMember || memberEpoch < 0) return;
     this.state = 'in';
     this.epoch = memberEpoch;
@@ -103,8 +102,8 @@ export class ShareMember implements HeartbeatMember<Body, Answer> {
     if (this.isMember) this.join();
   }
 
-  unheard(): void {
-    this.toldTopics = undefined;
+  resetSentFields(): void {
+    this.sentTopics = undefined;
   }
 
   failed(error: KafkaError): void {
@@ -118,7 +117,7 @@ export class ShareMember implements HeartbeatMember<Body, Answer> {
   }
 
   expire(): Body {
-    const body = this.goodbye();
+    const body = this.leaveRequest();
     this.state = 'stale';
     this.assigned = NOTHING;
     return body;
@@ -128,16 +127,16 @@ export class ShareMember implements HeartbeatMember<Body, Answer> {
     if (this.state === 'stale') this.join();
   }
 
-  /** Leaves; what is to be said of it, unless the coordinator does not know of the member. */
+  /** Leaves the group. Returns the leave request, or undefined if it was not a member. */
   leave(): Body | undefined {
-    const body = this.isMember ? this.goodbye() : undefined;
+    const body = this.isMember ? this.leaveRequest() : undefined;
     if (this.state !== 'failed') this.state = 'out';
     this.topics = [];
     this.assigned = NOTHING;
     return body;
   }
 
-  private goodbye(): Body {
+  private leaveRequest(): Body {
     const { groupId, memberId } = this.options;
     return { groupId, memberId, memberEpoch: LEAVE_EPOCH };
   }
@@ -146,6 +145,6 @@ export class ShareMember implements HeartbeatMember<Body, Answer> {
     this.state = 'joining';
     this.epoch = JOIN_EPOCH;
     this.assigned = NOTHING;
-    this.toldTopics = undefined;
+    this.sentTopics = undefined;
   }
 }

@@ -1,9 +1,10 @@
 import { getOrPut } from '../../../base/get-or-put.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { ClusterOptions } from '../cluster/cluster-options.ts';
-import { type ConsumerRecord, type ReceivedRecord, received } from '../consumer/consumer-record.ts';
-import { ConsumerTraces } from '../consumer/consumer-traces.ts';
+import { isRetriable, KafkaError } from '../common/kafka-error.ts';
 import { keepBytes } from '../consumer/fetch/original-bytes.ts';
+import { type ConsumerRecord, type ReceivedRecord, received } from '../consumer/state/consumer-record.ts';
+import { ConsumerTraces } from '../consumer/state/consumer-traces.ts';
 import { retryDelayMs } from '../handlers/attempts.ts';
 import { Call, type Caller, reasonOf } from '../handlers/call.ts';
 import { DeadLetterWriter } from '../handlers/dead-letter-writer.ts';
@@ -11,7 +12,6 @@ import type { RecordHandler, ShareErrorAction } from '../handlers/handler-types.
 import { type Failure, placeOf } from '../handlers/letter.ts';
 import type { StoppableRun } from '../handlers/run-slot.ts';
 import type { ShareRunSettings } from '../handlers/settings.ts';
-import { isRetriable, KafkaError } from '../kafka-error.ts';
 import type { AcknowledgeType } from './acknowledge-type.ts';
 import { Acknowledgements } from './acknowledgements.ts';
 import { rawRecordAt } from './acquired-records.ts';
@@ -40,14 +40,17 @@ interface Job<K, V> {
   call: Call;
 }
 
-const LONGEST_TIMER_MS = 0x7fff_ffff;
+const MAX_TIMER_MS = 0x7fff_ffff;
 /** How often running jobs are checked for a closed connection, which ends their locks. */
 const CHECK_INTERVAL_MS = 250;
 /** Acknowledgements and renewals queue behind a fetch, so while locks are held it waits at most this fraction of their duration. */
 const FETCH_WAIT_FRACTION = 1 / 8;
 const LOCK_LOST = 'the lock of the record is lost';
 
-/** Calls a handler with the records of a share consumer. Acquires only as many records as it has free places for. */
+/**
+ * Calls a handler with the records of a share consumer. Acquires only as many records as it has free slots
+ * for.
+ */
 export class ShareRun<K, V> implements StoppableRun, Caller {
   /** When `stop()` was called. */
   stoppedAtMs: number | undefined;
@@ -108,10 +111,10 @@ export class ShareRun<K, V> implements StoppableRun, Caller {
     this.isAbandoned = true;
     this.stop();
     for (const { call } of this.jobs) call.abort('the share consumer is closed');
-    this.feed.deliveries.bell.ring();
+    this.feed.deliveries.condition.notifyAll();
   }
 
-  checkTenure(): void {
+  checkOwnership(): void {
     const { inbox } = this.feed.deliveries;
     const { nowMs } = this;
     for (const { parcel, call } of this.jobs) if (!inbox.holds(parcel, nowMs)) call.abort(LOCK_LOST);
@@ -120,7 +123,7 @@ export class ShareRun<K, V> implements StoppableRun, Caller {
   private step(): void {
     const { deliveries, settings, member } = this.feed;
     const { concurrency, readAhead } = this.settings;
-    this.checkTenure();
+    this.checkOwnership();
     for (;;) {
       try {
         deliveries.throwFailure();
@@ -139,7 +142,7 @@ export class ShareRun<K, V> implements StoppableRun, Caller {
     const held = this.jobs.size + deliveries.inbox.waitingCount;
     const maxRecords = Math.min(settings.maxPollRecords, concurrency + readAhead - held);
     const limitMs =
-      held === 0 ? LONGEST_TIMER_MS : Math.min(SHORT_WAIT_MS, deliveries.lockTimeoutMs * FETCH_WAIT_FRACTION);
+      held === 0 ? MAX_TIMER_MS : Math.min(SHORT_WAIT_MS, deliveries.lockTimeoutMs * FETCH_WAIT_FRACTION);
     const maxWaitMs = Math.min(settings.fetchMaxWaitMs, Math.floor(limitMs));
     // With `fetchMinBytes`, each fetch of a few records would wait for bytes that it cannot acquire.
     // In this order the acknowledgements travel with the fetch.
@@ -174,7 +177,7 @@ export class ShareRun<K, V> implements StoppableRun, Caller {
       if (!job.call.isAborted) this.fail(error);
     }
     job.call.end();
-    // It was left behind by a run that has ended.
+    // The run has already ended and abandoned this job.
     if (!this.jobs.delete(job)) return;
     deliveries.inbox.finished(parcel, record.offset);
     if (deliveries.inbox.holds(parcel, this.nowMs)) {
@@ -187,7 +190,7 @@ export class ShareRun<K, V> implements StoppableRun, Caller {
         { deliveryCount: record.deliveryCount },
       );
     }
-    deliveries.bell.ring();
+    deliveries.condition.notifyAll();
   }
 
   /** Calls the handler until it succeeds or has no attempt left. Rejects with an error that ends the run. */
@@ -197,10 +200,10 @@ export class ShareRun<K, V> implements StoppableRun, Caller {
     for (let attempts = 1; ; attempts++) {
       const { call } = job;
       try {
-        await this.traces.processed({ record }, () => call.make(() => this.handler(record, call)));
+        await this.traces.processed({ record }, () => call.invoke(() => this.handler(record, call)));
         return 'accept';
       } catch (error) {
-        this.checkTenure();
+        this.checkOwnership();
         if (call.isAborted) return 'release';
         const delayMs = retryDelayMs(this.settings.retry, random, attempts, error);
         if (delayMs === undefined) return this.giveUp(job, { error, attempts });
@@ -225,8 +228,8 @@ export class ShareRun<K, V> implements StoppableRun, Caller {
 
   private async giveUp({ record, parcel, call }: Job<K, V>, failure: Failure): Promise<ShareErrorAction> {
     // As part of the call, so that an `onError` that awaits `stop()` does not wait for itself.
-    const action = await call.make(() => this.actionFor(failure.error, record));
-    this.checkTenure();
+    const action = await call.invoke(() => this.actionFor(failure.error, record));
+    this.checkOwnership();
     if (call.isAborted) return 'release';
     if (action === 'reject' && this.letters !== undefined) {
       keepBytes(record, rawRecordAt(parcel.batch, record.offset));
@@ -262,13 +265,13 @@ export class ShareRun<K, V> implements StoppableRun, Caller {
     for (const { parcel, record } of left) deliveries.inbox.finished(parcel, record.offset);
     if (left.length === 0) return;
     cluster.env.log.warn(
-      `handlers have not returned, and are left behind: ${left.map(({ record }) => placeOf(record)).join()}`,
+      `abandoning handlers that have not returned: ${left.map(({ record }) => placeOf(record)).join()}`,
     );
   }
 
   private async waitForJobs(endMs: number): Promise<void> {
     while (!this.isAbandoned) {
-      this.checkTenure();
+      this.checkOwnership();
       this.sendOutcomes(true);
       if (this.jobs.size === 0 || this.nowMs >= endMs) return;
       await this.wait(endMs);
@@ -282,14 +285,14 @@ export class ShareRun<K, V> implements StoppableRun, Caller {
     this.feed.deliveries.send(all, isUrgent);
   }
 
-  /** Until something changes, a lock may be lost, or `endMs`. */
+  /** Waits until something changes, a lock may have expired, or `endMs` is reached. */
   private wait(endMs: number): Promise<void> {
     const { nowMs } = this;
-    const { inbox, bell } = this.feed.deliveries;
+    const { inbox, condition } = this.feed.deliveries;
     let untilMs = this.jobs.size === 0 && inbox.isEmpty ? endMs : Math.min(endMs, nowMs + CHECK_INTERVAL_MS);
     for (const { parcel, call } of this.jobs)
       if (!call.isAborted) untilMs = Math.min(untilMs, parcel.expiresAtMs);
-    return bell.wait(Math.min(LONGEST_TIMER_MS, Math.max(1, Math.ceil(untilMs - nowMs))));
+    return condition.wait(Math.min(MAX_TIMER_MS, Math.max(1, Math.ceil(untilMs - nowMs))));
   }
 
   private fail(error: unknown): void {

@@ -5,7 +5,7 @@ import { listOffsets } from '../admin/list-offsets.ts';
 import { listShareGroupOffsets } from '../admin/share-group-offsets.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import type { ClusterOptions } from '../cluster/cluster-options.ts';
-import { KafkaError } from '../kafka-error.ts';
+import { KafkaError } from '../common/kafka-error.ts';
 import type { ShareMember } from './share-member.ts';
 import { START_REMEDY, START_SETTING } from './share-options.ts';
 
@@ -17,7 +17,7 @@ export class StartNotice {
   private readonly env: Env;
   private readonly options: ClusterOptions & { readonly groupId: string };
   private readonly seen = new Set<string>();
-  /** Connections of their own: on those of the share sessions these requests would queue with the fetches. */
+  /** Separate connections: on those of the share sessions, these requests would queue behind fetches. */
   private readonly clusters = new Set<Cluster>();
   private isClosed = false;
 

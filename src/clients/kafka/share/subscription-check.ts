@@ -1,22 +1,28 @@
 import type { Timer } from '../../../env/timers.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { KafkaError } from '../kafka-error.ts';
+import { KafkaError } from '../common/kafka-error.ts';
 import type { ShareMember } from './share-member.ts';
 
 /** Longer than a new group takes to get its coordinator and its first assignment. */
-const PATIENCE_MS = 10_000;
+const CHECK_DELAY_MS = 10_000;
 
 const REMEDIES: ReadonlyMap<number, string> = new Map([
   [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, 'there is no such topic: create it, or correct the name'],
-  [ErrorCode.TOPIC_AUTHORIZATION_FAILED, 'this user may not describe it: allow him to read it'],
+  [
+    ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+    'this user may not describe it: grant the user Read permission on it',
+  ],
   [
     ErrorCode.INVALID_TOPIC_EXCEPTION,
     "no topic can have this name: take up to 249 letters, digits, '.', '_' and '-'",
   ],
 ]);
 
-/** Warns once of a subscription that brings nothing. The protocol has no error for that: coordinators and topics may still come. */
+/**
+ * Warns once if a subscription yields no assignment. The protocol has no error for this, because the
+ * coordinator or the topic may still appear.
+ */
 export function checkSubscriptionLater(
   cluster: Cluster,
   member: ShareMember,
@@ -34,7 +40,7 @@ export function checkSubscriptionLater(
       }
       if (!member.isJoining) return;
       log.warn(
-        'a share consumer still waits for the coordinator of its group: see that there are as many brokers as offsets.topic.replication.factor says',
+        'a share consumer still waits for the coordinator of its group: check that there are at least offsets.topic.replication.factor brokers',
         { groupId },
       );
     } catch (error) {
@@ -42,5 +48,5 @@ export function checkSubscriptionLater(
       if (!cluster.isClosed) log.warn('a share consumer gets no metadata', { groupId, error: error.message });
     }
   };
-  return timers.after(PATIENCE_MS, () => void check());
+  return timers.after(CHECK_DELAY_MS, () => void check());
 }

@@ -1,14 +1,14 @@
 import { DescribeAclsRequest, DescribeAclsResponse } from '../../../wire/kafka/messages/29-describe-acls.ts';
 import { CreateAclsRequest, CreateAclsResponse } from '../../../wire/kafka/messages/30-create-acls.ts';
 import { DeleteAclsRequest, DeleteAclsResponse } from '../../../wire/kafka/messages/31-delete-acls.ts';
+import { throwIfCode } from '../common/error-types.ts';
+import type { AclEntry, AclFilter, DeleteAclResponse, DescribeAclResponse } from '../types/admin.ts';
 import {
   AclOperationTypes,
   AclPermissionTypes,
   AclResourceTypes,
   ResourcePatternTypes,
-} from '../constants.ts';
-import { throwIfCode } from '../error-types.ts';
-import type { AclEntry, AclFilter, DeleteAclResponse, DescribeAclResponse } from '../types/admin.ts';
+} from '../types/constants.ts';
 import { type AdminCalls, check, checkEach } from './admin-calls.ts';
 
 const TEXT_FIELDS = ['principal', 'host', 'resourceName'] as const;
@@ -49,13 +49,13 @@ export async function describeAcls(calls: AdminCalls, filter: AclFilter): Promis
     check(isOneOf(types, filter[field]), `Invalid ${name} type ${filter[field]}`);
   }
   return calls.atController('describe ACL', async () => {
-    const answer = await calls.cluster.request(
+    const response = await calls.cluster.request(
       'controller',
       { request: DescribeAclsRequest, response: DescribeAclsResponse },
       filterOf(filter),
     );
-    throwIfCode(answer.errorCode);
-    const resources = answer.resources.map(({ resourceType, resourceName, patternType, acls }) => ({
+    throwIfCode(response.errorCode);
+    const resources = response.resources.map(({ resourceType, resourceName, patternType, acls }) => ({
       resourceType,
       resourceName,
       resourcePatternType: patternType,

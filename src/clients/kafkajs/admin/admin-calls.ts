@@ -1,26 +1,26 @@
 import type { Env } from '../../../env/env.ts';
 import type { Cluster } from '../../kafka/cluster/cluster.ts';
-import type { CompatCluster } from '../compat-cluster.ts';
-import { hasType } from '../error-kinds.ts';
-import { KafkaJSNonRetriableError } from '../errors.ts';
-import { type Attempt, createRetrier, type Retrier } from '../retrier.ts';
+import type { CompatCluster } from '../common/compat-cluster.ts';
+import { hasType } from '../common/error-kinds.ts';
+import { type Attempt, createRetrier, type Retrier } from '../common/retrier.ts';
 import type { RetryOptions } from '../types/common.ts';
+import { KafkaJSNonRetriableError } from '../types/errors.ts';
 import type { Logger } from '../types/logging.ts';
 
-export interface AdminParts {
+export interface AdminDependencies {
   readonly env: Env;
   readonly cluster: CompatCluster;
   readonly logger: Logger;
   readonly retry: RetryOptions;
 }
 
-/** How the admin client's calls are carried out: tried again when the controller has moved, and for a few errors more. */
+/** Runs the admin client's calls with kafkajs's retry rules, such as a retry after a controller change. */
 export class AdminCalls {
   readonly cluster: CompatCluster;
   readonly logger: Logger;
   private readonly retrier: Retrier;
 
-  constructor({ env, cluster, logger, retry }: AdminParts) {
+  constructor({ env, cluster, logger, retry }: AdminDependencies) {
     this.cluster = cluster;
     this.logger = logger;
     this.retrier = createRetrier(env, retry);
@@ -65,7 +65,7 @@ export class AdminCalls {
   }
 }
 
-/** Throws a KafkaJSNonRetriableError unless it is so. */
+/** Throws a KafkaJSNonRetriableError unless the condition holds. */
 export function check(isSo: boolean, problem: string): void {
   if (!isSo) throw new KafkaJSNonRetriableError(problem);
 }
@@ -84,7 +84,7 @@ export function checkGroupAndTopic(groupId: unknown, topic: unknown): void {
   check(Boolean(topic), `Invalid topic ${topic}`);
 }
 
-/** Checks a list of things that have a topic each, every topic once. */
+/** Checks that every entry names a topic and that no topic appears twice. */
 export function checkTopicEntries(entries: unknown, what: string): void {
   check(Array.isArray(entries), `Invalid ${what} array ${entries}`);
   const topics = (entries as readonly { topic: unknown }[]).map((entry) => entry?.topic);

@@ -1,11 +1,11 @@
-import { bindMethods } from '../bind-methods.ts';
-import { describeGroups } from '../describe-groups.ts';
-import { KafkaJSNonRetriableError } from '../errors.ts';
-import type { Instrumentation } from '../instrumentation.ts';
+import { bindMethods } from '../common/bind-methods.ts';
+import { describeGroups } from '../common/describe-groups.ts';
+import type { Instrumentation } from '../common/instrumentation.ts';
 import type { Admin, AdminEvents } from '../types/admin.ts';
+import { KafkaJSNonRetriableError } from '../types/errors.ts';
 import type { Logger } from '../types/logging.ts';
 import * as acls from './acls.ts';
-import { AdminCalls, type AdminParts } from './admin-calls.ts';
+import { AdminCalls, type AdminDependencies } from './admin-calls.ts';
 import * as configs from './configs.ts';
 import * as groups from './groups.ts';
 import * as offsets from './offsets.ts';
@@ -20,14 +20,14 @@ export const ADMIN_EVENTS: AdminEvents = {
   REQUEST_QUEUE_SIZE: 'admin.network.request_queue_size',
 };
 
-/** kafkajs's admin client: its calls, each in a module of what it is about. */
+/** The kafkajs admin client. Most methods delegate to one module per subject. */
 export class CompatAdmin implements Admin {
   readonly events = ADMIN_EVENTS;
   private readonly calls: AdminCalls;
   private readonly log: Logger;
   private readonly instrumentation: Instrumentation<AdminEvents>;
 
-  constructor(parts: AdminParts & { readonly instrumentation: Instrumentation<AdminEvents> }) {
+  constructor(parts: AdminDependencies & { readonly instrumentation: Instrumentation<AdminEvents> }) {
     this.log = parts.logger.namespace('Admin');
     this.instrumentation = parts.instrumentation;
     this.calls = new AdminCalls({ ...parts, logger: this.log });

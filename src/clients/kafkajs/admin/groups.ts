@@ -2,16 +2,16 @@ import { getOrPut } from '../../../base/get-or-put.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { ListGroupsRequest, ListGroupsResponse } from '../../../wire/kafka/messages/16-list-groups.ts';
 import { DeleteGroupsRequest, DeleteGroupsResponse } from '../../../wire/kafka/messages/42-delete-groups.ts';
-import { protocolError, throwIfCode } from '../error-types.ts';
-import { KafkaJSDeleteGroupsError } from '../errors.ts';
+import { protocolError, throwIfCode } from '../common/error-types.ts';
 import type { DeleteGroupsResult } from '../types/admin.ts';
+import { KafkaJSDeleteGroupsError } from '../types/errors.ts';
 import type { GroupOverview } from '../types/groups.ts';
 import { type AdminCalls, check } from './admin-calls.ts';
 
 /** The groups of all brokers. */
 export async function listGroups(calls: AdminCalls): Promise<{ groups: GroupOverview[] }> {
   await calls.cluster.refreshMetadata();
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     calls.cluster
       .getNodeIds()
       .map((nodeId) =>
@@ -23,14 +23,14 @@ export async function listGroups(calls: AdminCalls): Promise<{ groups: GroupOver
         ),
       ),
   );
-  const groups = answers.flatMap((answer) => {
-    throwIfCode(answer.errorCode);
-    return answer.groups.map(({ groupId, protocolType }) => ({ groupId, protocolType }));
+  const groups = responses.flatMap((response) => {
+    throwIfCode(response.errorCode);
+    return response.groups.map(({ groupId, protocolType }) => ({ groupId, protocolType }));
   });
   return { groups };
 }
 
-/** Rejects with a KafkaJSDeleteGroupsError of those that could not be deleted, once the others are. */
+/** Deletes the groups that it can, then rejects with a KafkaJSDeleteGroupsError that lists any others. */
 export async function deleteGroups(calls: AdminCalls, groupIds: string[]): Promise<DeleteGroupsResult[]> {
   check(Array.isArray(groupIds), `Invalid groupIds array ${groupIds}`);
   // kafkajs prints the result of its check, not the name.
@@ -42,7 +42,7 @@ export async function deleteGroups(calls: AdminCalls, groupIds: string[]): Promi
     ['NOT_CONTROLLER', 'GROUP_COORDINATOR_NOT_AVAILABLE'],
     'delete groups',
     async () => {
-      const results = await askToDelete(calls, groupIds);
+      const results = await requestDeletion(calls, groupIds);
       const failed = results.filter(({ errorCode }) => errorCode !== ErrorCode.NONE);
       if (failed.length > 0) throw new KafkaJSDeleteGroupsError('Error in DeleteGroups', failed as never);
       return results;
@@ -50,12 +50,15 @@ export async function deleteGroups(calls: AdminCalls, groupIds: string[]): Promi
   );
 }
 
-async function askToDelete(calls: AdminCalls, groupIds: readonly string[]): Promise<DeleteGroupsResult[]> {
+async function requestDeletion(
+  calls: AdminCalls,
+  groupIds: readonly string[],
+): Promise<DeleteGroupsResult[]> {
   const byCoordinator = new Map<number, string[]>();
   for (const groupId of groupIds) {
     getOrPut(byCoordinator, await calls.cluster.coordinatorOf(groupId), () => []).push(groupId);
   }
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     [...byCoordinator].map(([nodeId, groupsNames]) =>
       calls.cluster.request(
         nodeId,
@@ -64,7 +67,7 @@ async function askToDelete(calls: AdminCalls, groupIds: readonly string[]): Prom
       ),
     ),
   );
-  return answers.flatMap(({ results }) =>
+  return responses.flatMap(({ results }) =>
     results.map(({ groupId, errorCode }) => {
       calls.cluster.coordinatorMoved(groupId, errorCode);
       return errorCode === ErrorCode.NONE

@@ -7,9 +7,9 @@ import {
   ListPartitionReassignmentsRequest,
   ListPartitionReassignmentsResponse,
 } from '../../../wire/kafka/messages/46-list-partition-reassignments.ts';
-import { protocolError, throwIfCode } from '../error-types.ts';
-import { KafkaJSAggregateError, KafkaJSAlterPartitionReassignmentsError } from '../errors.ts';
+import { protocolError, throwIfCode } from '../common/error-types.ts';
 import type { Admin, ListPartitionReassignmentsResponse as Listed } from '../types/admin.ts';
+import { KafkaJSAggregateError, KafkaJSAlterPartitionReassignmentsError } from '../types/errors.ts';
 import { type AdminCalls, check, checkTopicEntries } from './admin-calls.ts';
 
 const DEFAULT_TIMEOUT_MS = 5000;
@@ -35,7 +35,7 @@ export async function alterPartitionReassignments(
     }
   }
   await calls.atController('reassign partitions', async () => {
-    const answer = await calls.cluster.request(
+    const response = await calls.cluster.request(
       'controller',
       { request: AlterPartitionReassignmentsRequest, response: AlterPartitionReassignmentsResponse },
       {
@@ -50,8 +50,8 @@ export async function alterPartitionReassignments(
       },
       { versions: { min: 0, max: 0 } },
     );
-    throwIfCode(answer.errorCode);
-    const errors = answer.responses.flatMap(({ name, partitions }) =>
+    throwIfCode(response.errorCode);
+    const errors = response.responses.flatMap(({ name, partitions }) =>
       partitions
         .filter(({ errorCode }) => errorCode !== ErrorCode.NONE)
         .map(
@@ -63,7 +63,7 @@ export async function alterPartitionReassignments(
   });
 }
 
-/** The moves that are under way: of these topics, or of all. */
+/** Lists the reassignments in progress, for these topics or for all. */
 export async function listPartitionReassignments(
   calls: AdminCalls,
   { topics, timeout }: Parameters<Admin['listPartitionReassignments']>[0],
@@ -80,7 +80,7 @@ export async function listPartitionReassignments(
     }
   }
   return calls.atController('list reassignments', async () => {
-    const answer = await calls.cluster.request(
+    const response = await calls.cluster.request(
       'controller',
       { request: ListPartitionReassignmentsRequest, response: ListPartitionReassignmentsResponse },
       {
@@ -90,9 +90,9 @@ export async function listPartitionReassignments(
           : null,
       },
     );
-    throwIfCode(answer.errorCode);
+    throwIfCode(response.errorCode);
     return {
-      topics: answer.topics.map(({ name, partitions }) => ({
+      topics: response.topics.map(({ name, partitions }) => ({
         topic: name,
         partitions: partitions.map(({ partitionIndex, replicas, addingReplicas, removingReplicas }) => ({
           partitionIndex,

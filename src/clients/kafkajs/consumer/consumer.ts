@@ -1,21 +1,25 @@
 import { getOrPut } from '../../../base/get-or-put.ts';
 import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
-import { ClientMetrics } from '../../kafka/consumer/consumer-metrics.ts';
-import { bindMethods } from '../bind-methods.ts';
-import { type CompatCluster, DEFAULT_CLIENT_ID } from '../compat-cluster.ts';
-import { EARLIEST_OFFSET, LATEST_OFFSET } from '../constants.ts';
-import { CooperativeAssigner } from '../cooperative-assigner.ts';
-import { describeGroups } from '../describe-groups.ts';
-import { hasType } from '../error-kinds.ts';
-import { type KafkaJSError, KafkaJSNonRetriableError, KafkaJSNumberOfRetriesExceeded } from '../errors.ts';
-import type { Instrumentation } from '../instrumentation.ts';
-import { measuredConsumers } from '../measured.ts';
-import type { OffsetTable } from '../offset-table.ts';
-import { createRetrier, INITIAL_RETRY_TIME_MS } from '../retrier.ts';
-import { roundRobin } from '../round-robin-assigner.ts';
+import { ClientMetrics } from '../../kafka/consumer/state/consumer-metrics.ts';
+import { bindMethods } from '../common/bind-methods.ts';
+import { type CompatCluster, DEFAULT_CLIENT_ID } from '../common/compat-cluster.ts';
+import { CooperativeAssigner } from '../common/cooperative-assigner.ts';
+import { describeGroups } from '../common/describe-groups.ts';
+import { hasType } from '../common/error-kinds.ts';
+import type { Instrumentation } from '../common/instrumentation.ts';
+import { measuredConsumers } from '../common/measured.ts';
+import type { OffsetTable } from '../common/offset-table.ts';
+import { createRetrier, INITIAL_RETRY_TIME_MS } from '../common/retrier.ts';
+import { roundRobin } from '../common/round-robin-assigner.ts';
 import type { RetryOptions } from '../types/common.ts';
+import { EARLIEST_OFFSET, LATEST_OFFSET } from '../types/constants.ts';
 import type { Consumer, ConsumerConfig, ConsumerEvents, ConsumerRunConfig } from '../types/consumer.ts';
+import {
+  type KafkaJSError,
+  KafkaJSNonRetriableError,
+  KafkaJSNumberOfRetriesExceeded,
+} from '../types/errors.ts';
 import type { Logger } from '../types/logging.ts';
 import type { ConsumerSettings, RunSettings } from './consumer-settings.ts';
 import { Runner } from './runner.ts';
@@ -39,7 +43,7 @@ export const CONSUMER_EVENTS: ConsumerEvents = {
   REQUEST_QUEUE_SIZE: 'consumer.network.request_queue_size',
 };
 
-export interface ConsumerParts {
+export interface ConsumerDependencies {
   readonly env: Env;
   readonly cluster: CompatCluster;
   readonly logger: Logger;
@@ -49,7 +53,7 @@ export interface ConsumerParts {
   readonly isolationLevel: number;
 }
 
-/** Handlers that take longer after a stop are worth a word. */
+/** Log a warning if handlers delay a stop for longer than this. */
 const LONG_STOP_MS = 5000;
 const NOT_RUNNING = 'Consumer group was not initialized, consumer#run must be called first';
 
@@ -61,7 +65,7 @@ const NOT_RUNNING = 'Consumer group was not initialized, consumer#run must be ca
  */
 export class CompatConsumer implements Consumer {
   readonly events = CONSUMER_EVENTS;
-  private readonly parts: ConsumerParts;
+  private readonly parts: ConsumerDependencies;
   private readonly log: Logger;
   private readonly settings: ConsumerSettings;
   private readonly fromBeginning = new Map<string, boolean>();
@@ -72,11 +76,11 @@ export class CompatConsumer implements Consumer {
   private restartTimer: Timer | undefined;
   /** Whether the user has called `run`, and neither `stop` nor `disconnect` since. */
   private isWanted = false;
-  /** From the user's `disconnect` to the next `connect` or `run`. */
+  /** True from the application's `disconnect` until the next `connect` or `run`. */
   private isClosed = false;
 
   /** Throws a KafkaJSNonRetriableError for a configuration that cannot work. */
-  constructor(parts: ConsumerParts, config: ConsumerConfig) {
+  constructor(parts: ConsumerDependencies, config: ConsumerConfig) {
     this.parts = parts;
     this.log = parts.logger.namespace('Consumer');
     this.settings = consumerSettings(parts, config, this.log, this.fromBeginning);
@@ -310,7 +314,7 @@ export class CompatConsumer implements Consumer {
 }
 
 function consumerSettings(
-  parts: ConsumerParts,
+  parts: ConsumerDependencies,
   config: ConsumerConfig,
   log: Logger,
   fromBeginning: ReadonlyMap<string, boolean>,
@@ -336,7 +340,8 @@ function consumerSettings(
       `Invalid staticInstanceId "${staticInstanceId}": give 1 to 249 letters, digits, dots, dashes and underscores`,
     );
   }
-  // kafkajs ignores it, so programs have it that share one among members, or count on their leaving the group.
+  // kafkajs ignores this option, so existing programs may share one value among members or rely on members
+  // leaving.
   if ('groupInstanceId' in config && config.groupInstanceId && staticInstanceId === null)
     log.warn('groupInstanceId is ignored, as by kafkajs: staticInstanceId makes a static member', {
       groupId,

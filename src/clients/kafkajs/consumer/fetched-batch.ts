@@ -1,7 +1,7 @@
 import { batchAt, type RecordBatch } from '../../../wire/kafka/records/batch.ts';
 import type { RecordHeader } from '../../../wire/kafka/records/record.ts';
-import type { AssignedPartition, FetchedChunk } from '../../kafka/consumer/assigned-partition.ts';
 import { type RawRecord, RecordDecoder } from '../../kafka/consumer/fetch/record-decoder.ts';
+import type { AssignedPartition, FetchedChunk } from '../../kafka/consumer/state/assigned-partition.ts';
 import type { IHeaders, KafkaMessage } from '../types/common.ts';
 import type { Batch } from '../types/consumer.ts';
 
@@ -63,7 +63,7 @@ export class FetchedBatch implements Batch {
   }
 }
 
-/** What kafkajs says of the batch that a message came in. */
+/** The `batchContext` that kafkajs attaches to each message. */
 function contextOf(batch: RecordBatch): object {
   if (batch.magic !== 2) return { magicByte: batch.magic };
   return {
@@ -97,7 +97,7 @@ function messageOf(record: RawRecord, batchContext: object): object {
   };
 }
 
-/** Headers by key; one that comes more often has a list. */
+/** Groups headers by key. A repeated key gets an array. */
 function headersOf(headers: readonly RecordHeader[]): IHeaders {
   const byKey: { [key: string]: Buffer | (Buffer | string)[] | undefined } = {};
   for (const { key, value } of headers) {

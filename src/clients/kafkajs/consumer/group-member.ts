@@ -3,12 +3,12 @@ import type { Timer } from '../../../env/timers.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { Cluster } from '../../kafka/cluster/cluster.ts';
 import type { TopicPartition } from '../../kafka/cluster/cluster-metadata.ts';
-import type { AssignedPartition } from '../../kafka/consumer/assigned-partition.ts';
 import { ClassicMembership } from '../../kafka/consumer/group/classic-membership.ts';
 import { CommittedOffsets } from '../../kafka/consumer/group/committed-offsets.ts';
 import type { MembershipHost } from '../../kafka/consumer/group/group-membership.ts';
-import { Subscription } from '../../kafka/consumer/subscription.ts';
-import { protocolError } from '../error-types.ts';
+import type { AssignedPartition } from '../../kafka/consumer/state/assigned-partition.ts';
+import { Subscription } from '../../kafka/consumer/state/subscription.ts';
+import { protocolError } from '../common/error-types.ts';
 import { AssignerAdapter } from './assigner-adapter.ts';
 import type { ConsumerSettings, RunSettings } from './consumer-settings.ts';
 import { NativeCore } from './native-core.ts';
@@ -205,7 +205,7 @@ export class GroupMember implements MembershipHost {
   updatePaused(): void {
     for (const partition of this.subscription.partitions) {
       partition.paused = this.owner.paused.isPaused(partition.topic, partition.partition);
-      this.core.fetcher.lineUp(partition);
+      this.core.fetcher.enqueueIfReady(partition);
     }
     this.core.drive();
     this.owner.wake();
@@ -295,7 +295,7 @@ export class GroupMember implements MembershipHost {
     this.subscription.clear();
   }
 
-  /** Before partitions go to other members, who repeat the work if this fails. */
+  /** Commits before partitions move to other members. If this fails, they repeat the work. */
   private async commitLast(): Promise<void> {
     if (!this.run.autoCommit) return;
     await this.commits.commitResolved().catch((error: unknown) => {

@@ -1,10 +1,10 @@
-import type { AssignedPartition } from '../../kafka/consumer/assigned-partition.ts';
-import { Sleepers } from '../../kafka/consumer/rhythm.ts';
-import { isKafkaError } from '../../kafka/kafka-error.ts';
-import { hasType } from '../error-kinds.ts';
-import { toKafkaJSError } from '../error-types.ts';
-import { KafkaJSError, KafkaJSNotImplemented } from '../errors.ts';
-import { Bail, createRetrier, type Retrier } from '../retrier.ts';
+import { Condition } from '../../../base/condition.ts';
+import { isKafkaError } from '../../kafka/common/kafka-error.ts';
+import type { AssignedPartition } from '../../kafka/consumer/state/assigned-partition.ts';
+import { hasType } from '../common/error-kinds.ts';
+import { toKafkaJSError } from '../common/error-types.ts';
+import { Bail, createRetrier, type Retrier } from '../common/retrier.ts';
+import { KafkaJSError, KafkaJSNotImplemented } from '../types/errors.ts';
 import { BatchHandler } from './batch-handler.ts';
 import type { ConsumerSettings, RunSettings } from './consumer-settings.ts';
 import { DeniedTopics } from './denied-topics.ts';
@@ -38,11 +38,11 @@ export class Runner implements MemberOwner {
   private readonly run: RunSettings;
   private readonly retrier: Retrier;
   private readonly onCrash: (error: unknown) => Promise<void>;
-  private readonly sleepers: Sleepers;
+  private readonly sleepers: Condition;
   /** Calls of `seek` before there is a member. */
   private readonly earlySeeks: [topic: string, partition: number, offset: number][] = [];
   private readonly denied: DeniedTopics;
-  /** From the first assignment until the member leaves. */
+  /** True from the first assignment until the member leaves. */
   private isMember = false;
   /** The error that the next retry is for. */
   private failure: { readonly error: unknown } | undefined;
@@ -60,7 +60,7 @@ export class Runner implements MemberOwner {
     this.onCrash = onCrash;
     this.retrier = createRetrier(settings.env, settings.retry);
     this.denied = new DeniedTopics(settings.fetch.fetchMaxWaitMs);
-    this.sleepers = new Sleepers(settings.env);
+    this.sleepers = new Condition(settings.env.timers);
   }
 
   /** Starts after `ready`. Resolves when the group is joined, a crash has been handled, or `stop` is called. */
@@ -96,7 +96,7 @@ export class Runner implements MemberOwner {
     this.member?.updatePaused();
   }
 
-  /** Also for handlers that `stop` waits for. */
+  /** Also works for handlers that `stop` is waiting for. */
   async commitOffsets(topics: readonly OffsetsToCommit[]): Promise<void> {
     const { member } = this;
     if (member === undefined || !this.isMember) return;
@@ -105,7 +105,7 @@ export class Runner implements MemberOwner {
   }
 
   wake(): void {
-    this.sleepers.wake();
+    this.sleepers.notifyAll();
   }
 
   joined(): void {
@@ -190,7 +190,7 @@ export class Runner implements MemberOwner {
           member.core.emitIdleFetches(member.cluster.metadata.brokers.keys());
       }
       const untilMs = this.commitNotBeforeMs > nowMs ? Math.min(idleAtMs, this.commitNotBeforeMs) : idleAtMs;
-      if (this.isRunning) await this.sleepers.sleep(untilMs, undefined);
+      if (this.isRunning) await this.sleepers.waitUntil(this.settings.env.clock, untilMs);
     }
   }
 
@@ -236,7 +236,7 @@ export class Runner implements MemberOwner {
     const current = member.subscription.find(partition);
     if (current !== undefined && !member.revoked.has(current)) {
       current.isHeld = false;
-      fetcher.lineUp(current);
+      fetcher.enqueueIfReady(current);
     }
     member.wake();
   }

@@ -3,50 +3,50 @@ import { toInt64 } from '../../../base/int64.ts';
 import type { Env } from '../../../env/env.ts';
 import { COMPRESSION_NAMES } from '../../../wire/kafka/records/batch.ts';
 import type { TopicInfo } from '../../kafka/cluster/cluster-metadata.ts';
-import { isRetriable } from '../../kafka/kafka-error.ts';
-import type { RecordMetadata as Acknowledged } from '../../kafka/producer/prepared-record.ts';
-import type { ProducerRecord as Outgoing } from '../../kafka/producer/producer-record.ts';
-import { type TimestampFields, timestampFields } from '../../kafka/timestamp-fields.ts';
-import { type CompatCluster, clusterOptions, partitionsOf } from '../compat-cluster.ts';
-import { toKafkaJSError } from '../error-types.ts';
-import { KafkaJSNonRetriableError, KafkaJSNumberOfRetriesExceeded } from '../errors.ts';
-import { MIN_BACKOFF_MS, retryPauseMs } from '../retrier.ts';
+import { isRetriable } from '../../kafka/common/kafka-error.ts';
+import { type TimestampFields, timestampFields } from '../../kafka/common/timestamp-fields.ts';
+import type { RecordMetadata as Acknowledged } from '../../kafka/producer/state/prepared-record.ts';
+import type { ProducerRecord as Outgoing } from '../../kafka/producer/state/producer-record.ts';
+import { type CompatCluster, clusterOptions, partitionsOf } from '../common/compat-cluster.ts';
+import { toKafkaJSError } from '../common/error-types.ts';
+import { MIN_BACKOFF_MS, retryPauseMs } from '../common/retrier.ts';
 import type { IHeaders, Message, RetryOptions } from '../types/common.ts';
+import { KafkaJSNonRetriableError, KafkaJSNumberOfRetriesExceeded } from '../types/errors.ts';
 import type { PartitionerArgs, ProducerBatch, RecordMetadata, TopicMessages } from '../types/producer.ts';
 import { NativeProducer } from './native-producer.ts';
 import type { ProducerTally } from './producer-tally.ts';
 import { isTimeout, SendTimeouts } from './send-timeouts.ts';
 
-export interface MessageSenderParts {
+export interface MessageSenderDependencies {
   readonly env: Env;
   readonly cluster: CompatCluster;
   readonly retry: RetryOptions;
   readonly partitioner: (args: PartitionerArgs) => number;
   readonly isIdempotent: boolean;
-  /** No limit of the user's where it is falsy. */
+  /** Falsy if the application sets no limit. */
   readonly maxInFlightRequests: number | undefined;
   readonly tally: ProducerTally;
 }
 
 /** As many records of a call as possible go in one batch, as they do in kafkajs. */
 const BATCH_BYTES = 512 * 1024;
-/** Whether a record is too large is the broker's to say. */
+/** High enough that the broker decides whether a record is too large. */
 const MAX_REQUEST_BYTES = 128 * 1024 * 1024;
 const DEFAULT_RETRIES = 5;
-/** Brokers recognize duplicates of so many batches of a producer. */
+/** Brokers detect duplicates among this many batches per producer. */
 const MAX_IDEMPOTENT_IN_FLIGHT = 5;
 const MIN_DELIVERY_TIMEOUT_MS = 120_000;
 
 /** Chooses the partitions of messages and hands them to native producers, in the order of the calls for each topic. */
 export class MessageSender {
-  private readonly parts: MessageSenderParts;
+  private readonly parts: MessageSenderDependencies;
   /** By `acks`, which kafkajs lets each call choose. */
   private readonly producers = new Map<number, NativeProducer>();
   /** By topic, while calls wait for metadata: resolves when the last of them has been handed over or has failed. */
   private readonly tails = new Map<string, Promise<unknown>>();
   private readonly timeouts: SendTimeouts;
 
-  constructor(parts: MessageSenderParts) {
+  constructor(parts: MessageSenderDependencies) {
     this.parts = parts;
     this.timeouts = new SendTimeouts(parts.cluster.options.config);
   }
@@ -178,14 +178,17 @@ function contentOf(message: Message, nowMs: number) {
   };
 }
 
-/** A text of digits may say more than a number can. */
+/** A numeric string may exceed the precision of a number. */
 function timestampOf(given: string | number): TimestampFields {
   return /^-?\d+$/.test(String(given))
     ? timestampFields(toInt64(BigInt(given)))
     : { timestamp: Number(given) };
 }
 
-/** Throws a TypeError for anything but text and bytes, as kafkajs: an object would be stored as `[object Object]`. */
+/**
+ * Throws a TypeError for anything but strings and bytes, like kafkajs. An object would be stored as `[object
+ * Object]`.
+ */
 function bytesOf(value: unknown, what: string): Buffer | string | null {
   if (value === null || value === undefined) return null;
   if (typeof value === 'string' || Buffer.isBuffer(value)) return value;
@@ -195,7 +198,7 @@ function bytesOf(value: unknown, what: string): Buffer | string | null {
   );
 }
 
-/** A list under a key becomes as many headers. */
+/** An array value becomes one header per element. */
 function headersOf(headers: IHeaders): { key: string; value: Buffer | string | null }[] {
   return Object.entries(headers).flatMap(([key, value]) =>
     (Array.isArray(value) ? value : [value]).map((each) => ({ key, value: bytesOf(each, `header ${key}`) })),
@@ -221,7 +224,7 @@ function reportsOf(
       partition,
       errorCode: 0,
       baseOffset: String(offset),
-      // The broker's clock, where the topic has it so.
+      // The broker's timestamp for a `LogAppendTime` topic, otherwise -1.
       logAppendTime: timestamp === records[index]?.timestamp ? '-1' : String(exactTimestamp),
       logStartOffset: '0',
     });

@@ -3,18 +3,18 @@ import type { Env } from '../../../env/env.ts';
 import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
 import { EndTxnRequest, EndTxnResponse } from '../../../wire/kafka/messages/26-end-txn.ts';
 import type { TopicInfo } from '../../kafka/cluster/cluster-metadata.ts';
-import { BrokerError } from '../../kafka/kafka-error.ts';
+import { BrokerError } from '../../kafka/common/kafka-error.ts';
 import { Producer } from '../../kafka/producer/producer.ts';
-import type { ProducerIdAndEpoch } from '../../kafka/producer/producer-batch.ts';
 import type { ProducerOptions } from '../../kafka/producer/producer-options.ts';
-import { isFencing, toKafkaJSError } from '../error-types.ts';
-import { KafkaJSMetadataNotLoaded, KafkaJSNumberOfRetriesExceeded } from '../errors.ts';
-import { Bail, createRetrier } from '../retrier.ts';
+import type { ProducerIdAndEpoch } from '../../kafka/producer/state/producer-batch.ts';
+import { isFencing, toKafkaJSError } from '../common/error-types.ts';
+import { Bail, createRetrier } from '../common/retrier.ts';
 import type { RetryOptions } from '../types/common.ts';
+import { KafkaJSMetadataNotLoaded, KafkaJSNumberOfRetriesExceeded } from '../types/errors.ts';
 
 type Options = ProducerOptions & { readonly deliveryTimeoutMs: number };
 
-/** What a transactional producer leaves to the one that replaces it after `disconnect` or a fatal error. */
+/** The state that a transactional producer passes to its replacement after `disconnect` or a fatal error. */
 export interface Predecessor {
   readonly producer: ProducerIdAndEpoch;
   readonly canBumpEpoch: boolean;
@@ -67,7 +67,7 @@ export class NativeProducer extends Producer {
   /** Retries as kafkajs's `retry` option says, for `deliveryTimeoutMs` at most. Concurrent calls share the requests. */
   lookUpTopic(name: string): Promise<TopicInfo> {
     return getOrPut(this.lookups, name, () =>
-      this.askForTopic(name).finally(() => this.lookups.delete(name)),
+      this.requestTopic(name).finally(() => this.lookups.delete(name)),
     );
   }
 
@@ -89,7 +89,7 @@ export class NativeProducer extends Producer {
   }
 
   protected override recordRefused(): void {
-    // In kafkajs a send that has failed leaves it to the program whether to commit.
+    // In kafkajs a failed send does not fail the transaction: the program decides whether to commit.
   }
 
   /** Rejects if another producer has taken over. */
@@ -133,7 +133,7 @@ export class NativeProducer extends Producer {
     });
   }
 
-  private askForTopic(name: string): Promise<TopicInfo> {
+  private requestTopic(name: string): Promise<TopicInfo> {
     const { cluster, given } = this;
     const { env } = cluster;
     const endMs = env.clock.monotonicMs() + given.deliveryTimeoutMs;

@@ -1,12 +1,12 @@
 import type { Env } from '../../../env/env.ts';
-import { bindMethods } from '../bind-methods.ts';
-import { type CompatCluster, DEFAULT_CLIENT_ID } from '../compat-cluster.ts';
-import { KafkaJSError, KafkaJSNonRetriableError } from '../errors.ts';
-import type { Instrumentation } from '../instrumentation.ts';
-import { measuredProducers } from '../measured.ts';
-import type { OffsetTable } from '../offset-table.ts';
-import { partitionerWith } from '../partitioners.ts';
+import { bindMethods } from '../common/bind-methods.ts';
+import { type CompatCluster, DEFAULT_CLIENT_ID } from '../common/compat-cluster.ts';
+import type { Instrumentation } from '../common/instrumentation.ts';
+import { measuredProducers } from '../common/measured.ts';
+import type { OffsetTable } from '../common/offset-table.ts';
+import { partitionerWith } from '../common/partitioners.ts';
 import type { RetryOptions } from '../types/common.ts';
+import { KafkaJSError, KafkaJSNonRetriableError } from '../types/errors.ts';
 import type { Logger } from '../types/logging.ts';
 import type {
   Producer,
@@ -30,37 +30,37 @@ export const PRODUCER_EVENTS: ProducerEvents = {
   REQUEST_QUEUE_SIZE: 'producer.network.request_queue_size',
 };
 
-export interface ProducerParts {
+export interface ProducerDependencies {
   readonly env: Env;
   readonly cluster: CompatCluster;
   readonly logger: Logger;
   readonly instrumentation: Instrumentation<ProducerEvents>;
   readonly retry: RetryOptions;
-  /** What is known to be committed by a group. */
+  /** Returns the offsets that transactions have sent for a group. */
   readonly committedOf: (groupId: string) => OffsetTable;
 }
 
 /**
- * kafkajs's producer on the native one: concurrent calls share batches and requests. Of `connect` and `disconnect` the
- * last call decides, awaited or not.
+ * The kafkajs producer, built on the native one. Concurrent calls share batches and requests. The last call
+ * of `connect` or `disconnect` wins, awaited or not.
  *
- *     disconnected --connect--> connected --disconnect--> disconnecting --earlier sends done--> disconnected
+ *   disconnected --connect--> connected --disconnect--> disconnecting --earlier sends done--> disconnected
  */
 export class CompatProducer implements Producer {
   readonly events = PRODUCER_EVENTS;
-  private readonly parts: ProducerParts;
+  private readonly parts: ProducerDependencies;
   private readonly config: ProducerConfig;
   private readonly log: Logger;
   private readonly sender: MessageSender;
   private readonly transactions: Transactions | undefined;
   private status: 'connected' | 'disconnecting' | 'disconnected' = 'disconnected';
-  /** From `disconnect` to the next `connect`. */
+  /** True from `disconnect` until the next `connect`. */
   private isClosed = false;
   /** The last call of `disconnect`. */
   private disconnecting: Promise<void> | undefined;
 
-  /** Throws a KafkaJSNonRetriableError for a configuration that cannot work. */
-  constructor(parts: ProducerParts, config: ProducerConfig) {
+  /** Throws a KafkaJSNonRetriableError for an invalid configuration. */
+  constructor(parts: ProducerDependencies, config: ProducerConfig) {
     this.parts = parts;
     this.config = config;
     this.log = parts.logger.namespace('Producer');

@@ -1,27 +1,27 @@
 import { getOrPut } from '../../../base/get-or-put.ts';
-import { toKafkaJSError } from '../error-types.ts';
-import { KafkaJSError, KafkaJSNonRetriableError } from '../errors.ts';
-import type { OffsetTable } from '../offset-table.ts';
+import { toKafkaJSError } from '../common/error-types.ts';
+import type { OffsetTable } from '../common/offset-table.ts';
 import type { Offsets } from '../types/common.ts';
+import { KafkaJSError, KafkaJSNonRetriableError } from '../types/errors.ts';
 import type { ProducerBatch, RecordMetadata, Transaction } from '../types/producer.ts';
 import type { MessageSender } from './message-sender.ts';
 import type { NativeProducer, Predecessor } from './native-producer.ts';
 import type { ProducerTally } from './producer-tally.ts';
 
-export interface TransactionsParts {
+export interface TransactionsDependencies {
   readonly sender: MessageSender;
   readonly tally: ProducerTally;
   readonly transactionalId: string;
   readonly transactionTimeoutMs: number;
   readonly connect: () => Promise<unknown>;
-  /** Throws what is wrong with a batch, or with the producer. */
+  /** Throws if the batch is invalid or the producer is not connected. */
   readonly check: (batch: ProducerBatch) => void;
   readonly committedOf: (groupId: string) => OffsetTable;
 }
 
 /** One transaction, from the call of `transaction()` on. */
 interface Current {
-  /** `ended` from the call of `abort` on. */
+  /** Becomes `ended` as soon as `abort` is called. */
   phase: 'open' | 'committing' | 'ended';
   /** The last call of `commit` or `abort`. */
   ending?: Promise<void>;
@@ -39,13 +39,13 @@ interface Current {
  *     committing --failed--> open --abort, disconnect--> ended
  */
 export class Transactions {
-  private readonly given: TransactionsParts;
+  private readonly given: TransactionsDependencies;
   private producer: NativeProducer | undefined;
   private predecessor: Predecessor | undefined;
   private retiring: Promise<void> = Promise.resolve();
   private current: Current | undefined;
 
-  constructor(given: TransactionsParts) {
+  constructor(given: TransactionsDependencies) {
     this.given = given;
   }
 
@@ -69,7 +69,7 @@ export class Transactions {
   async close(): Promise<void> {
     const own = this.current;
     if (own?.phase === 'open') this.giveUp(own);
-    // Its caller gets the error.
+    // The caller of `commit` or `abort` gets its error.
     else await own?.ending?.catch(() => this.giveUp(own));
     if (own !== undefined) this.release(own);
     await this.retire();
@@ -160,7 +160,7 @@ export class Transactions {
     );
     await producer.sendOffsetsToTransaction(entries, { groupId });
     if (own.phase === 'ended') return;
-    // A consumer of the same `Kafka` need not commit them again.
+    // Record the offsets, so that a consumer of the same `Kafka` does not commit them again.
     for (const { topic, partition, offset } of entries) {
       const committed = getOrPut(this.given.committedOf(groupId), topic, () => new Map<number, number>());
       const before = committed.get(partition);

@@ -1,6 +1,6 @@
 import type { ByteReader } from '../../../base/byte-reader.ts';
 import type { ByteWriter } from '../../../base/byte-writer.ts';
-import { Budget, type Compile } from '../format.ts';
+import { Budget, type Compile } from '../common/format.ts';
 import { AvroReader } from './avro-reader.ts';
 import { type AvroType, parseAvro } from './avro-types.ts';
 import { AvroWriter, type Form } from './avro-writer.ts';
@@ -10,13 +10,13 @@ export const compileAvro: Compile = (text, referred, maxValues) => {
   const parsed = parseAvro(text, referred);
   const name = parsed.name === parsed.kind ? undefined : parsed.name;
   const budget = new Budget(maxValues);
-  // Serializers write a record that is nothing but bytes without their length.
+  // Confluent's serializers write a top-level `bytes` value without a length prefix.
   const typeFor = (size: number): AvroType =>
     parsed.kind === 'bytes' ? { kind: 'fixed', name: 'bytes', size } : parsed;
   const read = (reader: ByteReader, isJson: boolean): unknown => {
     budget.renew();
     const value = new AvroReader(reader, budget, isJson).read(typeFor(reader.remaining));
-    if (reader.remaining > 0) throw new Error(`${reader.remaining} bytes are left behind its end`);
+    if (reader.remaining > 0) throw new Error(`${reader.remaining} bytes are left after its end`);
     return value;
   };
   const write = (writer: ByteWriter, value: unknown, form: Form): void => {

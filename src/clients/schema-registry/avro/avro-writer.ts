@@ -1,22 +1,22 @@
 import type { ByteWriter } from '../../../base/byte-writer.ts';
 import { shortened } from '../../../base/shortened.ts';
-import { isPlain } from '../definitions.ts';
-import type { Budget } from '../format.ts';
-import { type AvroType, LOOKS, MOST_DEPTH, type Union } from './avro-types.ts';
+import { isPlain } from '../common/definitions.ts';
+import type { Budget } from '../common/format.ts';
+import { type AvroType, JS_TYPES, MAX_DEPTH, type Union } from './avro-types.ts';
 
-/** A default is as JSON, but that its unions do not name their branch. */
+/** The form of the input. `default` is like `json`, except that unions do not name their branch. */
 export type Form = 'value' | 'json' | 'default';
 
 const REALS_AS_TEXT = ['NaN', 'Infinity', '-Infinity', '-0'];
 
-function lookOf(value: unknown): string {
+function jsTypeOf(value: unknown): string {
   if (value === null || value === undefined) return 'null';
   if (value instanceof Uint8Array) return 'bytes';
   if (Array.isArray(value)) return 'array';
   return typeof value === 'bigint' ? 'number' : typeof value;
 }
 
-/** Writes one record, and says where in it something does not fit. */
+/** Encodes one record. Errors name the path of the mismatched value. */
 export class AvroWriter {
   private readonly bytes: ByteWriter;
   private readonly budget: Budget;
@@ -89,7 +89,7 @@ export class AvroWriter {
   }
 
   private within(key: string | number, type: AvroType, value: unknown, form: Form): void {
-    if (this.path.push(key) > MOST_DEPTH) throw new Error(`it is nested deeper than ${MOST_DEPTH}`);
+    if (this.path.push(key) > MAX_DEPTH) throw new Error(`it is nested deeper than ${MAX_DEPTH}`);
     this.write(type, value, form);
     this.path.pop();
   }
@@ -100,7 +100,7 @@ export class AvroWriter {
 
   private text(value: string): void {
     const length = Buffer.byteLength(value);
-    // A default is written anew for each record that lacks its field.
+    // Charge for long strings: a default is written again for every record that omits its field.
     this.budget.spend(length >> 8);
     this.bytes.varint(length);
     this.bytes.utf8(value);
@@ -147,9 +147,9 @@ export class AvroWriter {
 
   private record(type: AvroType & { kind: 'record' }, value: unknown, form: Form): void {
     if (!isPlain(value)) throw this.misfit(`has to be an object with the fields of ${type.name}`);
-    // A name that is misspelt would give way to the default without a word.
+    // Reject unknown fields, or a misspelled name would silently be replaced by the default.
     const unknown = Object.keys(value).find((key) => !type.fieldNames.has(key) && value[key] !== undefined);
-    if (unknown !== undefined) throw this.misfit(`is no field of ${type.name}`, unknown);
+    if (unknown !== undefined) throw this.misfit(`is not a field of ${type.name}`, unknown);
     for (const { name, type: inner, default: otherwise } of type.fields) {
       const given = Object.hasOwn(value, name) ? value[name] : undefined;
       if (given !== undefined) this.within(name, inner, given, form);
@@ -164,11 +164,11 @@ export class AvroWriter {
       const named = other === undefined ? branches.find((branch) => branch.name === name) : undefined;
       if (named !== undefined) return [named, value[named.name]];
     }
-    const look = lookOf(value);
-    const alike = branches.filter(({ kind }) => LOOKS[kind] === look);
+    const jsType = jsTypeOf(value);
+    const alike = branches.filter(({ kind }) => JS_TYPES[kind] === jsType);
     const isFirst =
       form === 'default' &&
-      (alike.length === 0 || (look === 'string' && LOOKS[branches[0]?.kind ?? 'null'] === 'bytes'));
+      (alike.length === 0 || (jsType === 'string' && JS_TYPES[branches[0]?.kind ?? 'null'] === 'bytes'));
     const branch = isFirst ? branches[0] : alike[0];
     if (branch !== undefined && (alike.length === 1 || form === 'default')) return [branch, value];
     const names = shortened(branches.map(({ name }) => name).join(', '));

@@ -1,9 +1,9 @@
 import type { ByteReader } from '../../../base/byte-reader.ts';
 import type { ByteWriter } from '../../../base/byte-writer.ts';
 import { parseJson } from '../../../base/json.ts';
-import { isObject } from '../definitions.ts';
-import type { Compile, FormatOptions } from '../format.ts';
-import { failure } from '../registry-error.ts';
+import { isObject } from '../common/definitions.ts';
+import type { Compile, FormatOptions } from '../common/format.ts';
+import { failure } from '../common/registry-error.ts';
 import { validatorOf } from './validator.ts';
 
 const UTF8 = new TextDecoder('utf-8', { fatal: true });
@@ -11,7 +11,7 @@ const UTF8 = new TextDecoder('utf-8', { fatal: true });
 export const compileJsonSchema: Compile = (text, referred, maxValues) => {
   const schema: unknown = parseJson(text);
   const name = isObject(schema) && typeof schema.title === 'string' ? schema.title : undefined;
-  // Made when it is first needed: records can be read whatever their schema says.
+  // Compiled lazily, so that records can be read even if their schema does not compile.
   let validator: ((value: unknown) => void) | Error | undefined;
   const check = (value: unknown): void => {
     try {
@@ -19,7 +19,7 @@ export const compileJsonSchema: Compile = (text, referred, maxValues) => {
     } catch (error) {
       validator = failure(
         'INVALID_SCHEMA',
-        'nothing can be checked by this JSON Schema (validate: false does without)',
+        'this JSON Schema cannot be used for validation (set validate: false to skip it)',
         error,
       );
     }
@@ -32,7 +32,7 @@ export const compileJsonSchema: Compile = (text, referred, maxValues) => {
     if (validate) check(value);
     return { name, value, json };
   };
-  // The text goes as it is, with all digits of its numbers.
+  // Writes the text unchanged, which preserves all digits of its numbers.
   const writeJson = (writer: ByteWriter, json: string, { validate = true }: FormatOptions): void => {
     const value: unknown = parseJson(json);
     if (validate) check(value);

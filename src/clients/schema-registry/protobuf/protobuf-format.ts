@@ -3,17 +3,17 @@ import protojson from 'protobufjs/ext/protojson.js';
 import type { ByteReader } from '../../../base/byte-reader.ts';
 import type { ByteWriter } from '../../../base/byte-writer.ts';
 import { shortened } from '../../../base/shortened.ts';
-import { Budget, type Compile } from '../format.ts';
+import { Budget, type Compile } from '../common/format.ts';
 import { checkMessage } from './check-message.ts';
 import { valueOfMessage, withoutInherited } from './message-value.ts';
 import { type Message, parseProto } from './proto-file.ts';
 
-const MOST_INDEXES = 100;
+const MAX_INDEXES = 100;
 
-/** The first message of a file, which most are, is a single zero. */
+/** Reads the message indexes. The common case, the file's first message, is encoded as a single zero. */
 function readIndexes(reader: ByteReader): number[] {
   const count = reader.varint();
-  if (count < 0 || count > MOST_INDEXES) throw new Error(`it announces ${count} message indexes`);
+  if (count < 0 || count > MAX_INDEXES) throw new Error(`it announces ${count} message indexes`);
   return count === 0 ? [0] : Array.from({ length: count }, () => reader.varint());
 }
 
@@ -59,7 +59,7 @@ export const compileProtobuf: Compile = (text, referred, maxValues) => {
     writeJson(writer, json, options) {
       const target = chosen(options.message);
       const message = protojson.fromJsonString(target.type, json);
-      // The library does not miss a required field.
+      // protobufjs does not check for missing required fields.
       checkMessage(target.type, valueOfMessage(target.type, message), []);
       write(writer, target, message);
     },

@@ -1,12 +1,12 @@
 import { unlessAborted } from '../../../base/unless-aborted.ts';
-import { childOf, childrenIn, inContainer, isRetriable, withRetries } from '../retry.ts';
-import type { ZooKeeperClient } from '../zookeeper-client.ts';
-import { isZooKeeperError } from '../zookeeper-error.ts';
+import { childOf, childrenIn, inContainer, isRetriable, withRetries } from '../core/retry.ts';
+import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
+import { isZooKeeperError } from '../core/zookeeper-error.ts';
 import { watchOnce } from './contender.ts';
-import { Holding } from './holding.ts';
+import { Ownership } from './ownership.ts';
 import { RecipeError } from './recipe-error.ts';
 
-/** Who is there: members by id, for as long as their sessions live. */
+/** Group membership: each member is listed by id for as long as its session is alive. */
 export class Membership {
   private readonly client: ZooKeeperClient;
   private readonly path: string;
@@ -17,10 +17,10 @@ export class Membership {
   }
 
   /**
-   * Joins under an id of one's own. Rejects with TAKEN while another has the id, which may be one's own former
-   * session that has not expired yet.
+   * Joins under `id`. Rejects with TAKEN while the id is in use, possibly by the caller's own unexpired
+   * earlier session.
    */
-  async join(id: string, data: Buffer | null = null): Promise<Holding> {
+  async join(id: string, data: Buffer | null = null): Promise<Ownership> {
     const { client } = this;
     const path = childOf(this.path, id);
     let mayBeDone = false;
@@ -28,7 +28,7 @@ export class Membership {
       try {
         const create = () => client.create2(path, data, { mode: 'ephemeral' });
         const { stat } = await inContainer(client, this.path, create);
-        return new Holding(client, { path, czxid: stat.czxid });
+        return new Ownership(client, { path, czxid: stat.czxid });
       } catch (error) {
         if (isRetriable(error)) {
           mayBeDone = true;
@@ -37,7 +37,7 @@ export class Membership {
           const stat = await withRetries(client, () => client.exists(path));
           if (stat === null) continue;
           if (mayBeDone && stat.ephemeralOwner === client.sessionId) {
-            return new Holding(client, { path, czxid: stat.czxid });
+            return new Ownership(client, { path, czxid: stat.czxid });
           }
           throw new RecipeError('TAKEN', path, `there is a member ${id} already`);
         } else throw error;
@@ -45,12 +45,12 @@ export class Membership {
     }
   }
 
-  /** The ids of those who are there, sorted. */
+  /** The ids of the current members, sorted. */
   async members(): Promise<string[]> {
     return (await childrenIn(this.client, this.path)).sort();
   }
 
-  /** The members, now and after every change, until the loop is left or the signal aborted. */
+  /** Yields the members now and after every change, until the loop exits or the signal is aborted. */
   async *changes({ signal }: { signal?: AbortSignal } = {}): AsyncGenerator<string[], void> {
     let last: string | undefined;
     for (;;) {

@@ -1,14 +1,14 @@
-import type { ZooKeeperClient } from '../zookeeper-client.ts';
-import { ZooKeeperError } from '../zookeeper-error.ts';
+import type { ZooKeeperClient } from '../core/zookeeper-client.ts';
+import { ZooKeeperError } from '../core/zookeeper-error.ts';
 import { type Claim, type ContendOptions, contend } from './contender.ts';
-import type { Holding } from './holding.ts';
+import type { Ownership } from './ownership.ts';
 
 export function permitOf(permits: number): Claim {
-  // Whichever holder goes first makes room: there is no single one to wait for.
+  // Any holder can free a permit, so there is no single node to watch.
   return { label: 'permit', blockerOf: (_, mine) => (mine < permits ? undefined : 'any') };
 }
 
-/** Up to `permits` holders at a time, fair. All that use one path have to agree on the number. */
+/** A fair semaphore with up to `permits` holders. All clients of a path must use the same number. */
 export class Semaphore {
   private readonly client: ZooKeeperClient;
   private readonly path: string;
@@ -16,7 +16,7 @@ export class Semaphore {
 
   constructor(client: ZooKeeperClient, path: string, permits: number) {
     if (!Number.isSafeInteger(permits) || permits < 1) {
-      const text = `${permits} permits: a semaphore has a whole number of them, from 1 on`;
+      const text = `${permits} permits: a semaphore needs an integer of at least 1`;
       throw new ZooKeeperError('BADARGUMENTS', path, { text });
     }
     this.client = client;
@@ -24,8 +24,8 @@ export class Semaphore {
     this.permits = permits;
   }
 
-  /** Waits for a permit, as {@link Lock.acquire}. */
-  acquire(options: ContendOptions = {}): Promise<Holding> {
+  /** Waits for a permit, like {@link Lock.acquire}. */
+  acquire(options: ContendOptions = {}): Promise<Ownership> {
     return contend(this.client, { container: this.path, ...permitOf(this.permits) }, options);
   }
 }

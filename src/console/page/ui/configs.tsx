@@ -1,9 +1,9 @@
 import { useState } from 'preact/hooks';
 import type { ConfigRow } from '../../api/configs.ts';
 import { holds } from '../../api/lists.ts';
-import { call, type Input } from '../calls.ts';
-import { useRead } from '../hooks.ts';
-import { texts } from '../language.ts';
+import { call, type Input } from '../common/calls.ts';
+import { useRead } from '../common/hooks.ts';
+import { texts } from '../common/language.ts';
 import { fromCodes, withCodes } from './codes.ts';
 import { NONE } from './format.ts';
 import { ChangeButton, Field } from './forms.tsx';
@@ -23,7 +23,7 @@ const t = texts({
   save: ['Save', '保存'],
   reset: ['Use default', '恢复默认'],
   resetText: [
-    'The value set here is removed, and the default counts again.',
+    'The override is removed, and the default applies again.',
     '将删除此处设置的值，恢复使用默认值。',
   ],
   own: ['set here', '在此设置'],
@@ -46,7 +46,7 @@ function Source({ row }: { row: ConfigRow }) {
   return <span class="badge faint">{known === undefined ? row.source : t[known]}</span>;
 }
 
-/** The configuration of a topic, or of a broker by its id, to read and to change. */
+/** Shows and edits the configuration of a topic or broker. For a broker, `name` is its id. */
 export function Configs({ type, name }: Input<'configs'>) {
   const reading = useRead('configs', { type, name }, { everyMs: 5000 });
   const [search, setSearch] = useState('');

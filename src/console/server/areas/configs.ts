@@ -1,9 +1,9 @@
 import type { ConfigEntry } from '../../../clients/kafka/admin/config-entry.ts';
 import type { ConfigRow, configCalls } from '../../api/configs.ts';
 import { byText } from '../../api/lists.ts';
-import type { AreaParts, Handlers } from '../handlers.ts';
+import type { AreaDependencies, Handlers } from '../common/handlers.ts';
 
-export function configHandlers({ clusters }: AreaParts): Handlers<typeof configCalls> {
+export function configHandlers({ clusters }: AreaDependencies): Handlers<typeof configCalls> {
   return {
     async configs(resource, signal) {
       const options = { includeSynonyms: true, includeDocumentation: true, signal };
@@ -28,7 +28,7 @@ export function configHandlers({ clusters }: AreaParts): Handlers<typeof configC
 function rowOf(entry: ConfigEntry, ownSource: string): ConfigRow {
   const { name, value, source, isSensitive, isReadOnly, synonyms } = entry;
   const fallback = synonyms.find((synonym) => synonym.source !== ownSource)?.value ?? null;
-  // Apache's brokers write theirs in HTML.
+  // Strip tags, because Apache's brokers return documentation as HTML.
   const documentation = entry.documentation?.replace(/<\/?[a-z][^<>]*>/g, '').slice(0, 2000) ?? null;
   return {
     name,

@@ -4,13 +4,13 @@ import type { GroupState, MemberIdentity } from '../../../clients/kafka/admin/gr
 import { consumerPartitions, sharePartitions } from '../../../clients/kafka/admin/group-positions.ts';
 import type { StreamsGroupDescription } from '../../../clients/kafka/admin/streams-groups.ts';
 import type { TopicPartition } from '../../../clients/kafka/cluster/cluster-metadata.ts';
-import { isKafkaError, KafkaError } from '../../../clients/kafka/kafka-error.ts';
+import { isKafkaError, KafkaError } from '../../../clients/kafka/common/kafka-error.ts';
 import type { PositionRow } from '../../api/groups.ts';
 import { FIGURES_WITHIN_MS } from './topics-facts.ts';
 
-const MOST_READERS = 5;
+const MAX_READERS = 5;
 
-/** What groups of all kinds have in common. */
+/** The fields common to all group types. */
 export interface Group extends GroupState {
   readonly kind: string;
   readonly isShare: boolean;
@@ -21,7 +21,7 @@ export interface Group extends GroupState {
   })[];
 }
 
-/** Those that are not there are left out. */
+/** Groups that do not exist are omitted. */
 export async function describeGroups(admin: Admin, ids: readonly string[], signal: AbortSignal) {
   const groups = new Map<string, Group | KafkaError>();
   const [missing, ofOtherProtocols]: [string[], string[]] = [[], []];
@@ -39,7 +39,7 @@ export async function describeGroups(admin: Admin, ids: readonly string[], signa
       id,
       described(found, (one) => ({ ...one, kind: one.protocolType, isShare: false, assignor: one.protocol })),
     );
-  // Whatever is said against it here, the group is of no kind that the brokers serve.
+  // Ignore errors here: they mean that the group is of no type that the brokers support.
   for (const [id, found] of await admin.describeStreamsGroups(missing, { signal }).settled())
     if (!(found instanceof KafkaError) && found.state !== 'Dead') groups.set(id, ofStreams(found));
   return groups;
@@ -49,7 +49,7 @@ function described<Found>(found: Found | KafkaError, asGroup: (found: Found) => 
   return found instanceof KafkaError ? found : asGroup(found);
 }
 
-/** A task reads its partition of each source of its subtopology. */
+/** Each task reads its partition of every source topic of its subtopology. */
 function ofStreams(group: StreamsGroupDescription): Group {
   const sources = new Map(
     group.subtopologies.map((one) => [
@@ -79,7 +79,7 @@ export async function positionsOf(admin: Admin, group: Group, signal: AbortSigna
   const options = { signal, timeoutMs: FIGURES_WITHIN_MS };
   const clients = new Map(group.members.map(({ memberId, clientId }) => [memberId, clientId || memberId]));
   const named = (members: readonly string[]) =>
-    members.slice(0, MOST_READERS).map((id) => clients.get(id) ?? id);
+    members.slice(0, MAX_READERS).map((id) => clients.get(id) ?? id);
   if (group.isShare)
     return (await sharePartitions(admin, group, options)).map(({ start, members, ...row }) => ({
       ...row,
@@ -93,7 +93,10 @@ export async function positionsOf(admin: Admin, group: Group, signal: AbortSigna
   }));
 }
 
-/** Null without offsets, and where that of one partition is not known: a part of the sum would look like progress. */
+/**
+ * Returns the total lag, or null if there are no offsets or any partition's lag is unknown. A partial sum
+ * would look like progress.
+ */
 export function lagOf(positions: readonly PositionRow[]): number | null {
   const begun = positions.filter(({ offset }) => offset !== null);
   if (begun.length === 0 || begun.some(({ lag }) => lag === null)) return null;

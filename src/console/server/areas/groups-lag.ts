@@ -1,10 +1,10 @@
-import { KafkaError } from '../../../clients/kafka/kafka-error.ts';
+import { KafkaError } from '../../../clients/kafka/common/kafka-error.ts';
 import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
 
 const EVERY_MS = 5000;
 const SPAN_MS = 30 * 60_000;
-const MOST_GROUPS = 20;
+const MAX_GROUPS = 20;
 
 interface Watched {
   readonly points: { readonly atMs: number; readonly value: number }[];
@@ -13,11 +13,11 @@ interface Watched {
   isAsking: boolean;
 }
 
-/** The lag over time of the groups that were looked at last. */
+/** Samples consumer lag over time for the most recently viewed groups. */
 export class LagHistory {
   private readonly env: Pick<Env, 'clock' | 'timers' | 'log'>;
   private readonly measure: (id: string) => Promise<number | null>;
-  /** The one looked at last is last. */
+  /** In LRU order, most recently viewed last. */
   private readonly watched = new Map<string, Watched>();
 
   constructor(env: Pick<Env, 'clock' | 'timers' | 'log'>, measure: (id: string) => Promise<number | null>) {
@@ -25,8 +25,8 @@ export class LagHistory {
     this.measure = measure;
   }
 
-  /** Has the group sampled from now on, and gives its samples up to `lag`, which is that of this moment. */
-  look(id: string, lag: number | null): Watched['points'] {
+  /** Starts or continues sampling a group. Returns its samples, followed by the current `lag`. */
+  track(id: string, lag: number | null): Watched['points'] {
     const { clock, timers } = this.env;
     const now = lag === null ? [] : [{ atMs: clock.nowMs(), value: lag }];
     const group: Watched = this.watched.get(id) ?? {
@@ -37,7 +37,7 @@ export class LagHistory {
     };
     group.lookedAtMs = clock.monotonicMs();
     this.watched.delete(id);
-    for (const oldest of this.watched.keys()) if (this.watched.size >= MOST_GROUPS) this.forget(oldest);
+    for (const oldest of this.watched.keys()) if (this.watched.size >= MAX_GROUPS) this.forget(oldest);
     this.watched.set(id, group);
     return group.points === now ? [...now] : [...group.points, ...now];
   }
@@ -61,7 +61,7 @@ export class LagHistory {
       if (value !== null) group.points.push({ atMs: clock.nowMs(), value });
       if (group.points.length > SPAN_MS / EVERY_MS) group.points.shift();
     } catch (error) {
-      // The sample is left out. What brokers say against it, the group's page shows to whoever looks.
+      // Skip this sample. Broker errors are not logged, because the group's page shows them.
       if (!(error instanceof KafkaError) && this.watched.has(id))
         log.warn(`the lag of a group was not sampled: ${error}`);
     } finally {

@@ -1,12 +1,12 @@
 import type { Admin } from '../../../clients/kafka/admin/admin.ts';
 import type { GroupListing } from '../../../clients/kafka/admin/group-description.ts';
 import type { TopicPartition } from '../../../clients/kafka/cluster/cluster-metadata.ts';
-import { KafkaError } from '../../../clients/kafka/kafka-error.ts';
-import { groupMetadataTopic } from '../../../kafka/metadata/topic-name.ts';
+import { KafkaError } from '../../../clients/kafka/common/kafka-error.ts';
+import { groupMetadataTopic } from '../../../wire/kafka/topic-name.ts';
 import type { Failure, Given, Taken } from '../../api/call.ts';
 import type { GroupRow, groupCalls, PositionRow } from '../../api/groups.ts';
 import { byText, holds, pageOf } from '../../api/lists.ts';
-import { told } from '../console-error.ts';
+import { toFailure } from '../common/console-error.ts';
 import { describeGroups, type Group, lagOf, positionsOf } from './groups-facts.ts';
 import { FIGURES_WITHIN_MS, unlessFailed } from './topics-facts.ts';
 
@@ -25,7 +25,7 @@ export async function listGroups(
   ]);
   const byBroker = [...listings.values()];
   const silent = byBroker.find((outcome) => outcome instanceof KafkaError);
-  // A group that is just moving may be listed by two brokers.
+  // Two brokers may list a group while its coordinator is moving.
   const byId = new Map(
     byBroker.flatMap((outcome) => unlessFailed(outcome) ?? []).map((one) => [one.groupId, one]),
   );
@@ -52,10 +52,14 @@ export async function listGroups(
       return bareRow(listing, error);
     }
   });
-  return { ...page, rows: await Promise.all(rows), failure: silent === undefined ? unserved : told(silent) };
+  return {
+    ...page,
+    rows: await Promise.all(rows),
+    failure: silent === undefined ? unserved : toFailure(silent),
+  };
 }
 
-/** No broker lists the groups of a partition that nobody leads, and none says so. */
+/** Reports offline offsets partitions. No broker lists their groups, and none returns an error. */
 async function withoutCoordinator(admin: Admin, signal: AbortSignal): Promise<Failure | null> {
   const found = await admin.describeTopics([groupMetadataTopic], { signal }).settled();
   const partitions = unlessFailed(found.get(groupMetadataTopic))?.partitions ?? [];
@@ -77,11 +81,14 @@ function bareRow(
   { groupId: id, type = 'Classic', state = '' }: GroupListing,
   error: KafkaError | undefined,
 ): GroupRow {
-  const failure = error === undefined ? null : told(error);
+  const failure = error === undefined ? null : toFailure(error);
   return { id, kind: type.toLowerCase(), state, members: null, topics: null, lag: null, failure };
 }
 
-/** Brokers have no index of it: every group is asked for its offsets and, if it has members, for their partitions. */
+/**
+ * Finds the groups that consume a topic. Brokers have no index for this, so each group's offsets and
+ * assignments are fetched.
+ */
 async function readersOf(admin: Admin, topic: string, all: readonly GroupListing[], signal: AbortSignal) {
   const readers = new Set<string>();
   const note = (id: string, partitions: Iterable<TopicPartition>) => {

@@ -1,17 +1,17 @@
 import { byText } from '../../api/lists.ts';
 import type { overviewCalls } from '../../api/overview.ts';
-import { ConsoleError, told } from '../console-error.ts';
-import type { AreaParts, Handlers } from '../handlers.ts';
+import { ConsoleError, toFailure } from '../common/console-error.ts';
+import type { AreaDependencies, Handlers } from '../common/handlers.ts';
 
 type Calls = Pick<typeof overviewCalls, 'brokerLogDirectories' | 'brokerLoggers' | 'setLogLevel'>;
 
-export function brokerHandlers({ clusters }: AreaParts): Handlers<Calls> {
-  /** The client would wait for a broker that is not there until its time is up. */
+export function brokerHandlers({ clusters }: AreaDependencies): Handlers<Calls> {
+  /** Check that the broker exists, because the admin client would otherwise wait until it times out. */
   const adminFor = async (id: number, signal: AbortSignal) => {
     const admin = clusters.admin();
     const { brokers } = await admin.describeCluster({ signal });
     if (brokers.some((broker) => broker.id === id)) return admin;
-    throw new ConsoleError('NO_BROKER', `no broker ${id} serves in this cluster`, 404);
+    throw new ConsoleError('NO_BROKER', `broker ${id} is not online in this cluster`, 404);
   };
   return {
     async brokerLogDirectories({ id }, signal) {
@@ -19,7 +19,7 @@ export function brokerHandlers({ clusters }: AreaParts): Handlers<Calls> {
       return (found.get(id) ?? []).map(
         ({ path, error, replicas, usableBytes = null, totalBytes = null }) => ({
           path,
-          failure: error === undefined ? null : told(error),
+          failure: error === undefined ? null : toFailure(error),
           replicas: replicas.length,
           bytes: replicas.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
           usableBytes,

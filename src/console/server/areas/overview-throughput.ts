@@ -1,52 +1,55 @@
 import type { Admin } from '../../../clients/kafka/admin/admin.ts';
 import { partitionKey } from '../../../clients/kafka/admin/item-results.ts';
-import { KafkaError } from '../../../clients/kafka/kafka-error.ts';
+import { KafkaError } from '../../../clients/kafka/common/kafka-error.ts';
 import type { Env } from '../../../env/env.ts';
 import type { Rates, Throughput } from '../../api/overview.ts';
-import { told } from '../console-error.ts';
+import { toFailure } from '../common/console-error.ts';
 
-const LEAST_PAUSE_MS = 900;
-/** However large the cluster and however many look, sampling takes a tenth of the time at most. */
+const MIN_PAUSE_MS = 900;
+/** Limits sampling to a tenth of the time, regardless of cluster size and number of viewers. */
 const PAUSE_PER_WORK = 9;
-const LONGEST_PAUSE_MS = 30_000;
-/** Nobody has looked: a rate over such a time would say little. */
-const GAP_MS = 2 * LONGEST_PAUSE_MS;
-const MOST_RATES = 150;
-const PATIENCE_MS = 3000;
+const MAX_PAUSE_MS = 30_000;
+/** After a gap this long, the history is discarded, because a rate over it would be meaningless. */
+const GAP_MS = 2 * MAX_PAUSE_MS;
+const MAX_RATES = 150;
+const TIMEOUT_MS = 3000;
 
-/** Ends and sizes of the leaders' logs, by partition. */
+/** End offsets and sizes of the leaders' logs, by partition. */
 interface Sample extends Pick<Throughput, 'sizes' | 'failure'> {
   readonly atMs: number;
   readonly offsets: ReadonlyMap<string, number>;
   readonly bytes: ReadonlyMap<string, number>;
 }
 
-/** What comes into users' topics, from what every broker tells: no metrics are needed. It has no timer: who looks drives it. */
+/**
+ * Computes the write rate of user topics from end offsets and log sizes, so no broker metrics are needed.
+ * Page requests trigger the sampling.
+ */
 export class ThroughputSampler {
   private readonly clock: Env['clock'];
   private last: Sample | undefined;
   private rates: readonly Rates[] = [];
-  private answer: Promise<Throughput> | undefined;
+  private result: Promise<Throughput> | undefined;
   private nextAtMs = 0;
 
   constructor(clock: Env['clock']) {
     this.clock = clock;
   }
 
-  look(admin: Admin, signal: AbortSignal): Promise<Throughput> {
+  read(admin: Admin, signal: AbortSignal): Promise<Throughput> {
     const beganMs = this.clock.monotonicMs();
-    if (this.answer !== undefined && beganMs < this.nextAtMs) return this.answer;
+    if (this.result !== undefined && beganMs < this.nextAtMs) return this.result;
     this.nextAtMs = Number.POSITIVE_INFINITY;
-    this.answer = this.sample(admin, signal)
+    this.result = this.sample(admin, signal)
       .then((sample) => this.add(sample))
       .finally(() => {
         const nowMs = this.clock.monotonicMs();
-        // Waiting for a broker that is gone is no work.
-        const workMs = nowMs - beganMs < PATIENCE_MS ? nowMs - beganMs : PATIENCE_MS / PAUSE_PER_WORK;
-        const pauseMs = Math.max(LEAST_PAUSE_MS, workMs * PAUSE_PER_WORK);
-        this.nextAtMs = nowMs + Math.min(LONGEST_PAUSE_MS, pauseMs);
+        // Time spent waiting for an unreachable broker does not count as work.
+        const workMs = nowMs - beganMs < TIMEOUT_MS ? nowMs - beganMs : TIMEOUT_MS / PAUSE_PER_WORK;
+        const pauseMs = Math.max(MIN_PAUSE_MS, workMs * PAUSE_PER_WORK);
+        this.nextAtMs = nowMs + Math.min(MAX_PAUSE_MS, pauseMs);
       });
-    return this.answer;
+    return this.result;
   }
 
   private add(sample: Sample): Throughput {
@@ -60,7 +63,7 @@ export class ThroughputSampler {
         recordsPerSecond: growth(last.offsets, sample.offsets) / seconds,
         bytesPerSecond: growth(last.bytes, sample.bytes) / seconds,
       };
-      this.rates = [...this.rates, rates].slice(-MOST_RATES);
+      this.rates = [...this.rates, rates].slice(-MAX_RATES);
     }
     return { rates: this.rates, sizes: sample.sizes, failure: sample.failure };
   }
@@ -76,7 +79,7 @@ export class ThroughputSampler {
       ),
     );
     const atMs = this.clock.monotonicMs();
-    const options = { signal, timeoutMs: PATIENCE_MS };
+    const options = { signal, timeoutMs: TIMEOUT_MS };
     const [ends, directories] = await Promise.all([
       admin.listOffsets(led, options).settled(),
       admin
@@ -103,15 +106,19 @@ export class ThroughputSampler {
       sizes.push({ id, bytes: replicas.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) });
       for (const replica of replicas) {
         const key = partitionKey(replica);
-        // Replicas of a partition differ in size: a new leader's is not compared with the old one's.
+        // The key includes the broker id, because replica sizes differ and a new leader must not be compared
+        // with the old one.
         if (leaders.get(key) === id && !replica.isFuture) bytes.set(`${key}@${id}`, replica.sizeBytes);
       }
     }
-    return { atMs, offsets, bytes, sizes, failure: error === undefined ? null : told(error) };
+    return { atMs, offsets, bytes, sizes, failure: error === undefined ? null : toFailure(error) };
   }
 }
 
-/** Partition by partition, so that one that was cut, deleted or not heard of takes nothing from the others. */
+/**
+ * Sums the growth per partition, so that a truncated, deleted or unreachable partition does not reduce the
+ * total.
+ */
 function growth(before: ReadonlyMap<string, number>, now: ReadonlyMap<string, number>): number {
   let sum = 0;
   for (const [key, value] of now) sum += Math.max(0, value - (before.get(key) ?? value));

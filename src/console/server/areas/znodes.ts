@@ -1,9 +1,9 @@
-import { parseConnectString } from '../../../clients/zookeeper/connect-string.ts';
-import { childOf } from '../../../clients/zookeeper/retry.ts';
-import { ZooKeeperError } from '../../../clients/zookeeper/zookeeper-error.ts';
+import { parseConnectString } from '../../../clients/zookeeper/core/connect-string.ts';
+import { childOf } from '../../../clients/zookeeper/core/retry.ts';
+import { ZooKeeperError } from '../../../clients/zookeeper/core/zookeeper-error.ts';
 import type { ZnodeChild, znodeCalls } from '../../api/znodes.ts';
-import { ConsoleError } from '../console-error.ts';
-import type { AreaParts, Handlers } from '../handlers.ts';
+import { ConsoleError } from '../common/console-error.ts';
+import type { AreaDependencies, Handlers } from '../common/handlers.ts';
 import { createNode, deleteNode, setAcl, setData } from './znodes/changes.ts';
 import { contestAt } from './znodes/contest.ts';
 import { exported } from './znodes/export.ts';
@@ -15,7 +15,7 @@ import { search } from './znodes/search.ts';
 
 const CONTENDERS_SHOWN = 100;
 
-export function znodeHandlers(parts: AreaParts): Handlers<typeof znodeCalls> {
+export function znodeHandlers(parts: AreaDependencies): Handlers<typeof znodeCalls> {
   const { env, clusters, options } = parts;
   const listings = new Listings(env);
   const live = new Live(parts);
@@ -56,7 +56,7 @@ export function znodeHandlers(parts: AreaParts): Handlers<typeof znodeCalls> {
     },
     async exportZnodes(input, signal) {
       if (input.withSecrets && options.isReadOnly)
-        throw new ConsoleError('READ_ONLY', 'a console that is read-only gives no secrets away', 403);
+        throw new ConsoleError('READ_ONLY', 'a read-only console does not export secrets', 403);
       await treeWith(input.path, signal);
       return {
         fileName: `znodes${input.path === '/' ? '' : input.path.replaceAll('/', '-')}.${input.format}`,

@@ -1,13 +1,13 @@
 import { MalformedError } from '../../../base/malformed-error.ts';
 import type { Log } from '../../../env/log.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
+import { topicNameError } from '../../../wire/kafka/topic-name.ts';
 import type { MetadataCache } from '../../metadata/metadata-cache.ts';
-import { topicNameError } from '../../metadata/topic-name.ts';
-import { ControllerMovedError } from '../../zk/guarded.ts';
+import { ControllerMovedError } from '../../zk/fenced-writes.ts';
 import type { ZkStores } from '../../zk/stores.ts';
 import { defaultEntity, groupEntity } from '../../zk/znodes/entity-config.ts';
-import { type ApiError, apiError, isApiError, noError } from '../api-error.ts';
-import { configSizeError } from '../znode-size.ts';
+import { type ApiError, apiError, isApiError, noError } from '../common/api-error.ts';
+import { configSizeError } from '../common/znode-size.ts';
 import { ConfigAlterations } from './config-alterations.ts';
 import {
   type AlterOutcome,
@@ -26,33 +26,33 @@ export interface Resource {
   resourceName: string;
 }
 
-export interface ConfigAdminParts {
+export interface ConfigAdminDependencies {
   brokerId: number;
   metadata: MetadataCache;
   configs: Pick<ZkStores['configs'], 'get' | 'set' | 'setOrRemove'>;
   rules: ConfigRules;
   loggers: LoggerLevels;
-  /** Told before the client is, which may start the group's members at once. */
+  /** Called before the response is sent, because the client may start the group's members immediately. */
   groupWritten(groupId: string, overrides: ReadonlyMap<string, string>): void;
   log: Log;
 }
 
-/** Where the overrides of a resource are kept. */
+/** The config entity in ZooKeeper that stores a resource's overrides. */
 type Target =
   | { type: 'topics'; entity: string }
   | { type: 'groups'; entity: string; groupId: string }
   | { type: 'brokers'; entity: string; scope: 'broker' | 'default' };
 
 /**
- * Describes and alters configuration (`ConfigHelper`, `ConfigAdminManager` and `ZkAdminManager`, 3.9). Changes are
- * written to ZooKeeper and take effect when their notification comes back, here as on every broker. Alterations
- * are done one at a time, for an incremental one starts from what is there.
+ * Describes and alters configuration (`ConfigHelper`, `ConfigAdminManager` and `ZkAdminManager`, 3.9).
+ * Changes are written to ZooKeeper and take effect on every broker, including this one, when the notification
+ * arrives. Alterations run one at a time, because an incremental one starts from the stored value.
  */
 export class ConfigAdmin {
-  readonly #parts: ConfigAdminParts;
+  readonly #parts: ConfigAdminDependencies;
   readonly #alterations = new ConfigAlterations();
 
-  constructor(parts: ConfigAdminParts) {
+  constructor(parts: ConfigAdminDependencies) {
     this.#parts = parts;
   }
 
@@ -96,7 +96,8 @@ export class ConfigAdmin {
     validateOnly: boolean,
   ): Promise<ApiError> {
     if (resource.resourceType === ResourceType.brokerLogger) {
-      // Not in turn with the others, which may wait for ZooKeeper: that is when more of the log is wanted.
+      // Not queued behind other alterations: they may be stuck on ZooKeeper, which is when more logging is
+      // needed.
       const malformed = malformation(alterations);
       if (malformed !== undefined) return apiError(ErrorCode.INVALID_REQUEST, malformed);
       const refusal = nodeError(resource.resourceName, this.#parts.brokerId);
@@ -114,7 +115,7 @@ export class ConfigAdmin {
     }).catch(ofDamagedZnode);
   }
 
-  /** AlterConfigs of one resource: what is not given goes back to its default. */
+  /** AlterConfigs for one resource: omitted keys revert to their defaults. */
   replace(resource: Resource, given: readonly GivenConfig[], validateOnly: boolean): Promise<ApiError> {
     return this.#change(resource, validateOnly, async (target) => {
       const { rules } = this.#parts;
@@ -131,7 +132,7 @@ export class ConfigAdmin {
     resource: Resource,
     validateOnly: boolean,
     decide: (target: Target) => Promise<{
-      /** What the change started from; undefined when it replaces whatever is there. */
+      /** The configuration that the change is based on; undefined for a full replacement. */
       current: ReadonlyMap<string, string> | undefined;
       outcome: AlterOutcome;
     }>,
@@ -198,16 +199,18 @@ export class ConfigAdmin {
   }
 }
 
-/** It concerns this resource alone, and is no fault of the request, for which the connection would be closed. */
+/**
+ * Reports a corrupt znode as an error of this resource only. Otherwise it would count as a malformed request
+ * and close the connection.
+ */
 function ofDamagedZnode(error: unknown): ApiError {
   if (!(error instanceof MalformedError)) throw error;
-  return apiError(
-    ErrorCode.UNKNOWN_SERVER_ERROR,
-    `${error.message}: write the znode anew with zookeeper-shell`,
-  );
+  return apiError(ErrorCode.UNKNOWN_SERVER_ERROR, `${error.message}: rewrite the znode with zookeeper-shell`);
 }
 
-/** Departs from `RuntimeLoggerManager` (3.9), whose message has the broker's own id as the one received. */
+/**
+ * Differs from `RuntimeLoggerManager` (3.9), whose message reports the broker's own id as the one received.
+ */
 function nodeError(name: string, brokerId: number): ApiError | null {
   if (!/^[+-]?\d+$/.test(name)) return brokerError(name, brokerId, 'Node id', '');
   if (Number(name) === brokerId) return null;
@@ -217,7 +220,7 @@ function nodeError(name: string, brokerId: number): ApiError | null {
   );
 }
 
-/** Only a broker itself knows (and changes) its own configuration. */
+/** A broker describes and alters only its own configuration. */
 function brokerError(name: string, brokerId: number, what: string, expected: string): ApiError | null {
   if (!/^[+-]?\d+$/.test(name)) {
     return apiError(ErrorCode.INVALID_REQUEST, `${what} must be an integer, but it is: ${name}`);

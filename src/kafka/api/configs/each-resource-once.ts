@@ -1,12 +1,14 @@
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
-import type { Asker } from '../../authorizer/access.ts';
-import { type ApiError, apiError, withText } from '../api-error.ts';
+import type { Requester } from '../../authorizer/access.ts';
+import { type ApiError, apiError, withText } from '../common/api-error.ts';
 import { configDenial } from './config-access.ts';
 import type { Resource } from './config-admin.ts';
 
-/** Alters the resources of a request in order, as far as the asker may; one that is named more than once is refused each time. */
+/**
+ * Authorizes and alters a request's resources in order. Every occurrence of a duplicate resource is rejected.
+ */
 export async function eachResourceOnce<R extends Resource>(
-  asker: Asker,
+  requester: Requester,
   resources: readonly R[],
   handle: (resource: R) => Promise<ApiError>,
 ): Promise<(ApiError & Resource)[]> {
@@ -14,9 +16,9 @@ export async function eachResourceOnce<R extends Resource>(
   const counts = new Map<string, number>();
   for (const resource of resources) counts.set(keyOf(resource), (counts.get(keyOf(resource)) ?? 0) + 1);
   const handleAllowed = (resource: R) => {
-    const denied = configDenial(asker, 'ALTER_CONFIGS', resource);
+    const denied = configDenial(requester, 'ALTER_CONFIGS', resource);
     if (denied === undefined) return handle(resource);
-    // Those of groups are answered as by 4.3, which has a sentence.
+    // Group errors include a message, as in 4.3.
     return denied === ErrorCode.GROUP_AUTHORIZATION_FAILED ? withText(denied) : apiError(denied);
   };
   const results: (ApiError & Resource)[] = [];

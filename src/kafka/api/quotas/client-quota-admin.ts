@@ -2,15 +2,15 @@ import type { Log } from '../../../env/log.ts';
 import type { Net } from '../../../env/net.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { unlessDamaged } from '../../zk/config-store.ts';
-import { ControllerMovedError } from '../../zk/guarded.ts';
+import { ControllerMovedError } from '../../zk/fenced-writes.ts';
 import type { ZkStores } from '../../zk/stores.ts';
 import { defaultEntity, desanitize, sanitize } from '../../zk/znodes/entity-config.ts';
-import { type ApiError, apiError, isApiError, noError } from '../api-error.ts';
+import { type ApiError, apiError, isApiError, noError } from '../common/api-error.ts';
 import type { ConfigAlterations } from '../configs/config-alterations.ts';
 import type { EntityMatch, QuotaFilter } from './quota-filter.ts';
 import { clientQuotaKeys, ipQuotaKeys, quotaText } from './quota-keys.ts';
 
-/** One part of what a quota is for; a null name is that of the default entity. */
+/** One component of a quota entity; a null name means the default entity. */
 export interface EntityPart {
   readonly entityType: string;
   readonly entityName: string | null;
@@ -27,15 +27,15 @@ export interface QuotaOp {
   readonly value: number | null;
 }
 
-export interface ClientQuotaAdminParts {
+export interface ClientQuotaAdminDependencies {
   readonly configs: Pick<ZkStores['configs'], 'get' | 'entities' | 'clientsOf' | 'setOrRemove'>;
   readonly net: Pick<Net, 'resolve'>;
-  /** Shared by all who change the configuration of users. */
+  /** Shared with everything else that alters user configuration. */
   readonly alterations: ConfigAlterations;
   readonly log: Log;
 }
 
-/** Where quotas of an entity are kept, and which it may have. */
+/** The config entity that stores the quotas, and its valid keys. */
 interface Target {
   readonly type: 'users' | 'clients' | 'ips';
   /** Sanitized path below the type. */
@@ -45,9 +45,9 @@ interface Target {
 
 /** Describes and alters quotas in ZooKeeper (KIP-546; `ZkAdminManager`, 3.9). */
 export class ClientQuotaAdmin {
-  readonly #parts: ClientQuotaAdminParts;
+  readonly #parts: ClientQuotaAdminDependencies;
 
-  constructor(parts: ClientQuotaAdminParts) {
+  constructor(parts: ClientQuotaAdminDependencies) {
     this.#parts = parts;
   }
 
@@ -105,7 +105,7 @@ export class ClientQuotaAdmin {
     return (await Promise.all(found)).flat();
   }
 
-  /** Sanitized names that match. Nothing has the empty name. */
+  /** Returns the matching sanitized names. The empty name matches nothing. */
   async #names(match: EntityMatch | undefined, all: () => Promise<string[]>): Promise<string[]> {
     if (match === undefined || match === 'any') return all();
     return match.name === '' ? [] : [pathName(match.name)];
@@ -165,7 +165,7 @@ export class ClientQuotaAdmin {
     if (ip !== undefined) {
       if (names.size > 1) return invalid('An ip cannot have quotas together with user or client-id.');
       if (!(await this.#isAddress(ip)))
-        return invalid(`${ip} is no address, and no host of that name is known.`);
+        return invalid(`${ip} is not an IP address or a resolvable host name.`);
       return { type: 'ips', entity: ip, keys: ipQuotaKeys };
     }
     if (user !== undefined && clientId !== undefined) {
@@ -176,7 +176,7 @@ export class ClientQuotaAdmin {
     return invalid('The entity is empty.');
   }
 
-  /** Apache too takes the name as it stands in the path, so that IPv6 addresses are none. */
+  /** Like Apache, this resolves the sanitized name, so IPv6 addresses are rejected. */
   async #isAddress(ip: string): Promise<boolean> {
     if (ip === defaultEntity) return true;
     try {
@@ -187,7 +187,7 @@ export class ClientQuotaAdmin {
   }
 }
 
-/** A quota in ZooKeeper is no number, which only happens when it was written past the brokers. */
+/** A quota in ZooKeeper is not a number. This happens only if it was written to ZooKeeper directly. */
 class BadQuotaError extends Error {
   override name = 'BadQuotaError';
 }
@@ -195,7 +195,7 @@ class BadQuotaError extends Error {
 function readQuota(key: string, text: string): number {
   const value = Number(text);
   if (text.trim() === '' || Number.isNaN(value)) {
-    throw new BadQuotaError(`The quota ${key} in ZooKeeper is no number: ${text}`);
+    throw new BadQuotaError(`The quota ${key} in ZooKeeper is not a number: ${text}`);
   }
   return value;
 }
@@ -209,7 +209,7 @@ function checkedText({ type, keys }: Target, key: string, value: number): string
   if (text === undefined) {
     return apiError(ErrorCode.INVALID_REQUEST, `Configuration ${key} must be a ${quotaType} value`);
   }
-  // Apache's answer to this is UNKNOWN_SERVER_ERROR.
+  // Apache returns UNKNOWN_SERVER_ERROR here.
   if (type === 'ips' && value < 0) {
     return apiError(ErrorCode.INVALID_REQUEST, `Configuration ${key} must be at least 0`);
   }

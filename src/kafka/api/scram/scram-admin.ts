@@ -9,10 +9,10 @@ import {
 } from '../../../security/sasl/scram-credential.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { unlessDamaged } from '../../zk/config-store.ts';
-import { ControllerMovedError } from '../../zk/guarded.ts';
+import { ControllerMovedError } from '../../zk/fenced-writes.ts';
 import type { ZkStores } from '../../zk/stores.ts';
 import { desanitize, sanitize } from '../../zk/znodes/entity-config.ts';
-import { type ApiError, apiError } from '../api-error.ts';
+import { type ApiError, apiError } from '../common/api-error.ts';
 import type { ConfigAlterations } from '../configs/config-alterations.ts';
 
 export interface ScramDeletion {
@@ -31,22 +31,22 @@ export interface UserCredentials extends ApiError {
   readonly credentialInfos: readonly { readonly mechanism: number; readonly iterations: number }[];
 }
 
-export interface ScramAdminParts {
+export interface ScramAdminDependencies {
   readonly configs: Pick<ZkStores['configs'], 'get' | 'entities' | 'setOrRemove'>;
-  /** Shared by all who change the configuration of users. */
+  /** Shared with everything else that alters user configuration. */
   readonly alterations: ConfigAlterations;
   readonly log: Log;
 }
 
 /** Describes and alters SCRAM credentials in the configuration of users (KIP-554; `ZkAdminManager`, 3.9). */
 export class ScramAdmin {
-  readonly #parts: ScramAdminParts;
+  readonly #parts: ScramAdminDependencies;
 
-  constructor(parts: ScramAdminParts) {
+  constructor(parts: ScramAdminDependencies) {
     this.#parts = parts;
   }
 
-  /** Null or none for all users that have credentials. */
+  /** A null or empty list describes all users that have credentials. */
   async describe(users: readonly string[] | null): Promise<UserCredentials[]> {
     if (users === null || users.length === 0) {
       const all = (await this.#parts.configs.entities('users')).map(desanitize).sort();
@@ -81,7 +81,7 @@ export class ScramAdmin {
     return credentialInfos.length === 0 ? undefined : { user, ...done, credentialInfos };
   }
 
-  /** Applies what is asked for user by user: all that concerns one user, or nothing. Gives the result by user. */
+  /** Applies the changes atomically per user, and returns the result for each user. */
   async alter(
     deletions: readonly ScramDeletion[],
     upsertions: readonly ScramUpsertion[],
@@ -123,23 +123,23 @@ export class ScramAdmin {
       throw error;
     }
     if (before === undefined)
-      log.warn('replaced the damaged configuration of a user: set its quotas anew', { user });
+      log.warn('replaced the damaged configuration of a user: set its quotas again', { user });
     log.info('changed SCRAM credentials', { user });
     return done;
   }
 }
 
-/** No error, as answers about credentials carry it. */
+/** Success, as SCRAM responses report it: with an empty message. */
 const done: ApiError = { errorCode: ErrorCode.NONE, errorMessage: '' };
 
 function damaged(user: string, what: string): UserCredentials {
-  const text = `The ${what} in ZooKeeper is damaged: set the credential anew.`;
+  const text = `The ${what} in ZooKeeper is damaged: set the credential again.`;
   return { user, ...apiError(ErrorCode.UNKNOWN_SERVER_ERROR, text), credentialInfos: [] };
 }
 
 const EMPTY_NAME = 'The name of a user must not be empty.';
 
-/** What is wrong with all that is asked for one user. Where several things are, the last counts, as in Apache. */
+/** Validates all changes for one user. If several are invalid, the last error wins, as in Apache. */
 function refusal(
   user: string,
   deletions: readonly ScramDeletion[],

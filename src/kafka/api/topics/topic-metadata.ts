@@ -1,20 +1,20 @@
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { MetadataResponse } from '../../../wire/kafka/messages/03-metadata.ts';
 import type { Draft } from '../../../wire/kafka/schema/index.ts';
+import { isInternalTopic } from '../../../wire/kafka/topic-name.ts';
 import type { ClusterImage, PartitionImage, TopicImage } from '../../metadata/cluster-image.ts';
 import type { Broker, BrokerEndpoint } from '../../metadata/model.ts';
-import { isInternalTopic } from '../../metadata/topic-name.ts';
 
 type TopicDraft = Draft<typeof MetadataResponse>['topics'][number];
 type PartitionDraft = TopicDraft['partitions'][number];
 
-/** What old clients are to see instead of brokers that they cannot reach. */
+/** Controls how unreachable brokers are reported, which depends on the request version. */
 export interface ViewOptions {
   /** The client's listener: addresses are those of this listener. */
   listenerName: string;
-  /** Version 0: leave out unreachable replicas and say so. */
+  /** Version 0: omit unreachable replicas and set an error. */
   errorUnavailableEndpoints: boolean;
-  /** Version 6 and later: tell a leader without this listener from one that is down. */
+  /** Version 6 and later: distinguish a leader that lacks this listener from one that is down. */
   errorUnavailableListeners: boolean;
 }
 

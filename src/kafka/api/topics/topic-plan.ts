@@ -3,30 +3,30 @@ import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { assignReplicas, assignReplicasRackAware } from '../../controller/replica-assignment.ts';
 import type { Broker } from '../../metadata/model.ts';
 import { MAX_ZNODE_BYTES } from '../../zk/port.ts';
-import { type ApiError, apiError } from '../api-error.ts';
+import { type ApiError, apiError } from '../common/api-error.ts';
 
 /** Replicas by partition. */
 export type Replicas = ReadonlyMap<number, readonly number[]>;
 
-export interface AssignmentWish {
+export interface AssignmentSpec {
   brokers: readonly Broker[];
   partitions: number;
   replicationFactor: number;
-  /** Where the first replica goes, by place among the brokers; random when not given. */
+  /** Index of the broker that gets the first replica; random by default. */
   startIndex?: number;
   startPartition?: number;
 }
 
-/** Whether the topic's node can hold entries such as `"12345":[1,2],`, before any of them is made. */
+/** Estimates whether entries such as `"12345":[1,2],` fit in the topic's znode, before any are built. */
 function fitsIntoZnode(partitions: number, replicationFactor: number): boolean {
   const digits = String(partitions).length;
   return partitions * (digits + 5 + 2 * replicationFactor) <= MAX_ZNODE_BYTES;
 }
 
 /** Spreads new partitions over brokers by Apache's rules; rack-aware when brokers have racks. */
-export function planAssignment(wish: AssignmentWish, random: Random): { replicas: Replicas } | ApiError {
-  const { partitions, replicationFactor } = wish;
-  const brokers = [...wish.brokers].sort((left, right) => left.id - right.id);
+export function planAssignment(spec: AssignmentSpec, random: Random): { replicas: Replicas } | ApiError {
+  const { partitions, replicationFactor } = spec;
+  const brokers = [...spec.brokers].sort((left, right) => left.id - right.id);
   if (partitions <= 0) {
     return apiError(ErrorCode.INVALID_PARTITIONS, 'Number of partitions must be larger than 0.');
   }
@@ -39,18 +39,18 @@ export function planAssignment(wish: AssignmentWish, random: Random): { replicas
       `Replication factor: ${replicationFactor} larger than available brokers: ${brokers.length}.`,
     );
   }
-  if (!fitsIntoZnode((wish.startPartition ?? 0) + partitions, replicationFactor)) {
+  if (!fitsIntoZnode((spec.startPartition ?? 0) + partitions, replicationFactor)) {
     return apiError(
       ErrorCode.INVALID_PARTITIONS,
-      `An assignment of ${partitions} partitions does not fit into a znode: make topics of fewer partitions.`,
+      `An assignment of ${partitions} partitions does not fit into a znode: use fewer partitions per topic.`,
     );
   }
   const request = {
     partitions,
     replicationFactor,
-    startIndex: wish.startIndex ?? random.below(brokers.length),
-    firstShift: wish.startIndex ?? random.below(brokers.length),
-    startPartition: wish.startPartition ?? 0,
+    startIndex: spec.startIndex ?? random.below(brokers.length),
+    firstShift: spec.startIndex ?? random.below(brokers.length),
+    startPartition: spec.startPartition ?? 0,
   };
   const racks = new Map<number, string>();
   for (const { id, rack } of brokers) if (rack !== null) racks.set(id, rack);
@@ -71,7 +71,7 @@ export function planAssignment(wish: AssignmentWish, random: Random): { replicas
   return { replicas: assignReplicasRackAware(racks, request) };
 }
 
-/** Checks an assignment that a client gives for a new topic; null when it is good. */
+/** Validates a client's assignment for a new topic. Returns null if it is valid. */
 export function newTopicAssignmentError(replicas: Replicas): ApiError | null {
   const invalid = (text: string) => apiError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, text);
   if (new Set([...replicas.values()].map((list) => list.length)).size !== 1) {
@@ -89,7 +89,7 @@ export function newTopicAssignmentError(replicas: Replicas): ApiError | null {
   return null;
 }
 
-/** Checks an assignment that a client gives for partitions to be added; null when it is good. */
+/** Validates a client's assignment for added partitions. Returns null if it is valid. */
 export function addedPartitionsError(
   added: Replicas,
   replicationFactor: number,

@@ -1,28 +1,31 @@
-import type { Pace } from '../../../base/pace.ts';
+import type { TimeSlicer } from '../../../base/time-slicer.ts';
 import type { Clock } from '../../../env/clock.ts';
 import type { Log } from '../../../env/log.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { ClusterImage } from '../../metadata/cluster-image.ts';
 import type { GroupSettings } from '../../metadata/group-settings.ts';
-import type { CoordinatorGuards } from '../guards.ts';
+import type { CoordinatorSafetyChecks } from '../safety-checks.ts';
 import type { CoordinatorShard, RecordPosition, ShardContext } from '../shard.ts';
 import type { TimerTable } from '../timer-table.ts';
-import { epochWriteError } from './append-errors.ts';
-import type { ClassicGroup } from './classic-group.ts';
-import { ClassicMembers } from './epoch/classic-members.ts';
-import { ConsumerGroups } from './epoch/consumer-groups.ts';
-import { Conversions } from './epoch/conversions.ts';
-import { Draft } from './epoch/draft.ts';
-import type { EpochGroup } from './epoch/epoch-group.ts';
-import { EpochMembers } from './epoch/epoch-members.ts';
-import type { Patterns } from './epoch/patterns.ts';
-import { answer, Refusal } from './epoch/requests.ts';
-import { ShareGroups } from './epoch/share-groups.ts';
-import type { Targets } from './epoch/targets.ts';
-import type { GroupConfig } from './group-config.ts';
-import { NO_BYTES } from './group-member.ts';
-import { GroupStore } from './group-store.ts';
-import { GroupTable } from './group-table.ts';
+import { Membership } from './classic/membership.ts';
+import { Rebalancer } from './classic/rebalancer.ts';
+import { ClassicMembers } from './modern/classic-members.ts';
+import { ConsumerGroups } from './modern/consumer-groups.ts';
+import { Conversions } from './modern/conversions.ts';
+import { Draft } from './modern/draft.ts';
+import { ModernMembers } from './modern/modern-members.ts';
+import type { Patterns } from './modern/patterns.ts';
+import { Refusal, respondNow } from './modern/requests.ts';
+import { ShareGroups } from './modern/share-groups.ts';
+import type { Targets } from './modern/targets.ts';
+import { OffsetRemoval } from './offset-removal.ts';
+import { Offsets } from './offsets.ts';
+import { modernWriteError } from './state/append-errors.ts';
+import type { ClassicGroup } from './state/classic-group.ts';
+import type { GroupConfig } from './state/group-config.ts';
+import { NO_BYTES } from './state/group-member.ts';
+import { GroupStore } from './state/group-store.ts';
+import { GroupTable } from './state/group-table.ts';
 import {
   type ClassicTimer,
   type DutyTimer,
@@ -30,12 +33,9 @@ import {
   type GroupTimer,
   type Sweep,
   timerKeyOf,
-} from './group-timers.ts';
-import { Membership } from './membership.ts';
-import { OffsetRemoval } from './offset-removal.ts';
-import { Offsets } from './offsets.ts';
-import { Rebalancer } from './rebalancer.ts';
-import type { GroupRecord } from './records.ts';
+} from './state/group-timers.ts';
+import type { ModernGroup } from './state/modern-group.ts';
+import type { GroupRecord } from './state/records.ts';
 import {
   type DescribedGroup,
   type HeartbeatRequest,
@@ -50,14 +50,14 @@ import {
   syncError,
   type TopicPartitions,
   UNKNOWN_MEMBER_ID,
-} from './results.ts';
-import { WriteGate } from './write-gate.ts';
+} from './state/results.ts';
+import { WriteGate } from './state/write-gate.ts';
 
 const EXPIRY_TIMER = 'expire-offsets';
 const FORGETTING = 'forget-topics';
 const DISABLED_GROUPS = 'delete-disabled-groups';
-const LOOK_AGAIN_MS = 100;
-/** What KIP-848 calls the groups of JoinGroup and SyncGroup. */
+const TIMER_RETRY_MS = 100;
+/** KIP-848's name for groups that use JoinGroup and SyncGroup. */
 const CLASSIC_GROUP_TYPE = 'classic';
 
 export interface GroupShardOptions {
@@ -70,19 +70,21 @@ export interface GroupShardOptions {
   readonly settingsOf: (groupId: string) => GroupSettings;
   readonly patterns: Patterns;
   readonly targets: Targets;
-  readonly guards: CoordinatorGuards;
+  readonly guards: CoordinatorSafetyChecks;
 }
 
-/** The groups of one partition of `__consumer_offsets`: what the log says of them, and how they live. */
+/**
+ * The groups of one partition of `__consumer_offsets`: their stored state and their live, in-memory state.
+ */
 export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
   readonly store = new GroupStore();
   readonly offsets: Offsets;
   readonly removal: OffsetRemoval;
   readonly consumers: ConsumerGroups;
   readonly shares: ShareGroups;
-  /** Whatever may change who is in a group goes through it. */
+  /** Serializes all operations that may change a group's membership. */
   readonly gate: WriteGate;
-  private readonly members: EpochMembers;
+  private readonly members: ModernMembers;
   private readonly conversions: Conversions;
   private readonly classicMembers: ClassicMembers;
   private readonly log: Log;
@@ -92,8 +94,8 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
   private readonly config: GroupConfig;
   private readonly clock: Clock;
   private readonly timers: TimerTable<GroupTimer>;
-  private readonly pace: Pace;
-  /** Sweeps under way, by name. */
+  private readonly pace: TimeSlicer;
+  /** Names of the sweeps in progress. */
   private readonly sweeping = new Set<string>();
 
   constructor(options: GroupShardOptions, { timers, pace }: ShardContext<GroupTimer>) {
@@ -113,12 +115,12 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
     const parts = { ...options, timers, pace, store: this.store, groups, gate, rebalancer };
     this.removal = new OffsetRemoval(parts);
     this.offsets = new Offsets({ ...parts, membership: this.membership, removal: this.removal });
-    this.members = new EpochMembers(parts);
+    this.members = new ModernMembers(parts);
     this.conversions = new Conversions(parts);
-    const epochParts = { ...parts, members: this.members, conversions: this.conversions };
-    this.consumers = new ConsumerGroups(epochParts);
-    this.shares = new ShareGroups(epochParts);
-    this.classicMembers = new ClassicMembers({ ...epochParts, consumers: this.consumers });
+    const modernDependencies = { ...parts, members: this.members, conversions: this.conversions };
+    this.consumers = new ConsumerGroups(modernDependencies);
+    this.shares = new ShareGroups(modernDependencies);
+    this.classicMembers = new ClassicMembers({ ...modernDependencies, consumers: this.consumers });
   }
 
   replay(record: GroupRecord, position: RecordPosition): void {
@@ -133,14 +135,14 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
     yield* this.groups.load(this.clock.nowMs());
     for (const group of this.groups.all) {
       if (group.size > this.config.maxSize) {
-        // The maximum has been lowered. A rebalance lets members commit before some are turned away. It waits for
-        // members, none of which has joined yet, so that nothing is to be written.
-        this.rebalancer.prepare(group, `${group.size} members are over the maximum`);
+        // The maximum was lowered. A rebalance lets members commit before some are rejected. No member has
+        // rejoined yet, so `prepare` returns nothing to write.
+        this.rebalancer.prepare(group, `${group.size} members exceed the maximum group size`);
       }
       for (const member of group.members) this.rebalancer.touch(group, member);
       yield 1 + group.size;
     }
-    for (const { groupId, members } of this.groups.epochGroups) {
+    for (const { groupId, members } of this.groups.modernGroups) {
       for (const memberId of members.keys()) this.members.watch(groupId, memberId);
       yield 1 + 4 * members.size;
     }
@@ -154,8 +156,8 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
       const { members } = group;
       group.transitionTo('Dead', this.clock.nowMs());
       for (const member of members) {
-        group.answerJoin(member, joinError(member.memberId, ErrorCode.NOT_COORDINATOR));
-        group.answerSync(member, syncError(ErrorCode.NOT_COORDINATOR));
+        group.respondToJoin(member, joinError(member.memberId, ErrorCode.NOT_COORDINATOR));
+        group.respondToSync(member, syncError(ErrorCode.NOT_COORDINATOR));
       }
     }
   }
@@ -167,7 +169,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
     }
     if (event.type === 'sweep') return this.sweepOn(event.name, event.sweep);
     if (event.type === 'next-in-line') return this.gate.nextInLine(event.groupId);
-    if (!this.gate.isOpen(event.groupId)) return this.lookAgain(event);
+    if (!this.gate.isOpen(event.groupId)) return this.postpone(event);
     if (event.type === 'duty') return this.dutyTimer(event);
     const group = this.groups.find(event.groupId);
     if (group === undefined || group.is('Dead')) return undefined;
@@ -176,21 +178,21 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
     return result;
   }
 
-  /** What is under way for the group may be the very thing that the timer waits for, and cancels it then. */
-  private lookAgain(event: ClassicTimer | DutyTimer): undefined {
-    this.timers.set(timerKeyOf(event), this.clock.monotonicMs() + LOOK_AGAIN_MS, event);
+  /** Delays a timer while the group has a write in flight, because that write may cancel it. */
+  private postpone(event: ClassicTimer | DutyTimer): undefined {
+    this.timers.set(timerKeyOf(event), this.clock.monotonicMs() + TIMER_RETRY_MS, event);
     return undefined;
   }
 
   private dutyTimer({ groupId, memberId, duty }: DutyTimer): GroupResult {
-    const group = this.groups.findEpochGroup(groupId);
+    const group = this.groups.findModernGroup(groupId);
     if (group?.members.has(memberId) !== true) return undefined;
     const draft = new Draft(group);
     const reason = `did not ${duty} in time`;
-    // Its time begins anew then.
+    // If the write fails, the member's timeout restarts.
     const whenWritten = (result: unknown): void => {
       if (result instanceof Refusal)
-        this.log.warn('could not write that a member is gone', {
+        this.log.warn('could not write the removal of a member', {
           group: groupId,
           memberId,
           error: result.error,
@@ -219,13 +221,13 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
     this.timers.set(EXPIRY_TIMER, deadlineMs, { type: 'expire-offsets' });
   }
 
-  /** Topics are gone: see {@link OffsetRemoval.partitionsDeleted}. */
+  /** Handles deleted topics. See {@link OffsetRemoval.partitionsDeleted}. */
   partitionsDeleted(deleted: readonly TopicPartitions[]): GroupResult {
     this.removal.partitionsDeleted(deleted);
     return this.sweep(FORGETTING, () => this.removal.forgetTopics());
   }
 
-  /** Begins a sweep, unless one of that name is under way still. */
+  /** Starts a sweep, unless one with that name is in progress. */
   private sweep(name: string, begin: () => Sweep): GroupResult {
     if (this.sweeping.has(name)) return undefined;
     this.sweeping.add(name);
@@ -239,7 +241,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
     this.timers.set(`sweep/${name}`, this.clock.monotonicMs(), { type: 'sweep', name, sweep });
   }
 
-  /** The next portion. The one behind it follows once this one is out of the way. */
+  /** Runs the next portion of a sweep. The following one starts once its write has settled. */
   private sweepOn(name: string, sweep: Sweep): GroupResult {
     const { done, value: result } = sweep.next();
     if (done === true) {
@@ -258,8 +260,8 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
   }
 
   join(request: JoinRequest, respond: (result: JoinResult) => void): GroupResult {
-    const epochGroup = this.groups.findEpochGroup(request.groupId);
-    if (epochGroup !== undefined) return this.joinEpochGroup(epochGroup, request, respond);
+    const modernGroup = this.groups.findModernGroup(request.groupId);
+    if (modernGroup !== undefined) return this.joinModernGroup(modernGroup, request, respond);
     const known = this.groups.find(request.groupId);
     if (known === undefined && request.memberId !== UNKNOWN_MEMBER_ID) {
       respond(joinError(request.memberId, ErrorCode.UNKNOWN_MEMBER_ID));
@@ -271,33 +273,36 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
     return result;
   }
 
-  /** A consumer group without members makes way for a classic one, which has its offsets. */
-  private joinEpochGroup(
-    group: EpochGroup,
+  /**
+   * Handles JoinGroup for a modern group. An empty consumer group is replaced by a classic one, which keeps
+   * its offsets.
+   */
+  private joinModernGroup(
+    group: ModernGroup,
     request: JoinRequest,
     respond: (result: JoinResult) => void,
   ): GroupResult {
     if (group.kind === 'share')
-      return answer(respond, joinError(UNKNOWN_MEMBER_ID, ErrorCode.INCONSISTENT_GROUP_PROTOCOL));
+      return respondNow(respond, joinError(UNKNOWN_MEMBER_ID, ErrorCode.INCONSISTENT_GROUP_PROTOCOL));
     if (!group.isEmpty) return this.classicMembers.join(group, request, respond);
     return this.gate.hold(group.groupId, {
-      ...this.conversions.makeWay(group),
+      ...this.conversions.replaceWithClassic(group),
       committed: (error) =>
         error === ErrorCode.NONE
           ? this.join(request, respond)
-          : answer(respond, joinError(request.memberId, epochWriteError(error))),
+          : respondNow(respond, joinError(request.memberId, modernWriteError(error))),
     });
   }
 
-  /** The consumer group in which classic members of that id are served, if any. */
-  private consumerGroup(groupId: string): EpochGroup | undefined {
-    const group = this.groups.findEpochGroup(groupId);
+  /** The consumer group with this id, which also serves classic members. */
+  private consumerGroup(groupId: string): ModernGroup | undefined {
+    const group = this.groups.findModernGroup(groupId);
     return group?.kind === 'consumer' ? group : undefined;
   }
 
   sync(request: SyncRequest, respond: (result: SyncResult) => void): GroupResult {
     const consumers = this.consumerGroup(request.groupId);
-    if (consumers !== undefined) return answer(respond, this.classicMembers.sync(consumers, request));
+    if (consumers !== undefined) return respondNow(respond, this.classicMembers.sync(consumers, request));
     const group = this.groups.find(request.groupId);
     if (group !== undefined) return this.membership.sync(group, request, respond);
     respond(syncError(ErrorCode.UNKNOWN_MEMBER_ID));
@@ -334,11 +339,11 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
   }
 
   describe(groupId: string): DescribedGroup {
-    const group = this.groups.findEpochGroup(groupId) === undefined ? this.groups.find(groupId) : undefined;
+    const group = this.groups.findModernGroup(groupId) === undefined ? this.groups.find(groupId) : undefined;
     const head = { error: ErrorCode.NONE, groupId };
     if (group === undefined) return { ...head, state: 'Dead', protocolType: '', protocol: '', members: [] };
     const { protocolName } = group;
-    // Metadata and assignments are told of stable groups only; before, they belong to no generation.
+    // Only stable groups report metadata and assignments. Before that, they belong to no generation.
     const stable = group.is('Stable') && protocolName !== null;
     return {
       ...head,
@@ -358,7 +363,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
 
   list(): ListedGroup[] {
     const classic = this.groups.all.filter(
-      ({ groupId }) => this.groups.findEpochGroup(groupId) === undefined,
+      ({ groupId }) => this.groups.findModernGroup(groupId) === undefined,
     );
     return [
       ...classic.map(({ groupId, protocolType, state }) => ({
@@ -367,7 +372,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
         state,
         groupType: CLASSIC_GROUP_TYPE,
       })),
-      ...this.epochGroups.map(({ groupId, kind, state }) => ({
+      ...this.modernGroups.map(({ groupId, kind, state }) => ({
         groupId,
         protocolType: kind,
         state,
@@ -376,16 +381,16 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
     ];
   }
 
-  get epochGroups(): EpochGroup[] {
-    return this.groups.epochGroups;
+  get modernGroups(): ModernGroup[] {
+    return this.groups.modernGroups;
   }
 
-  /** As it is committed. */
-  findEpochGroup(groupId: string): EpochGroup | undefined {
-    return this.groups.findEpochGroup(groupId);
+  /** Returns the group's committed state. */
+  findModernGroup(groupId: string): ModernGroup | undefined {
+    return this.groups.findModernGroup(groupId);
   }
 
-  /** For checks from outside: a group as it lives, undefined when there is none. */
+  /** Returns a classic group's live state, for inspection. */
   find(groupId: string): ClassicGroup | undefined {
     return this.groups.find(groupId);
   }

@@ -2,19 +2,19 @@ import { addInt64, type Int64 } from '../../../base/int64.ts';
 import type { Clock } from '../../../env/clock.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { ClusterImage } from '../../metadata/cluster-image.ts';
-import type { CoordinatorGuards } from '../guards.ts';
+import type { CoordinatorSafetyChecks } from '../safety-checks.ts';
 import type { InTransaction } from '../shard.ts';
-import { offsetWriteError } from './append-errors.ts';
-import type { ClassicGroup } from './classic-group.ts';
-import { checkEpochCommit, checkEpochFetch } from './epoch/offset-rights.ts';
-import type { GroupConfig } from './group-config.ts';
-import type { GroupStore, StoredOffset } from './group-store.ts';
-import type { GroupTable } from './group-table.ts';
-import type { GroupResult } from './group-timers.ts';
-import type { Membership } from './membership.ts';
+import type { Membership } from './classic/membership.ts';
+import type { Rebalancer } from './classic/rebalancer.ts';
+import { checkModernCommit, checkModernFetch } from './modern/offset-rights.ts';
 import type { OffsetRemoval } from './offset-removal.ts';
-import type { Rebalancer } from './rebalancer.ts';
-import type { OffsetRecord } from './records.ts';
+import { offsetWriteError } from './state/append-errors.ts';
+import type { ClassicGroup } from './state/classic-group.ts';
+import type { GroupConfig } from './state/group-config.ts';
+import type { GroupStore, StoredOffset } from './state/group-store.ts';
+import type { GroupTable } from './state/group-table.ts';
+import type { GroupResult } from './state/group-timers.ts';
+import type { OffsetRecord } from './state/records.ts';
 import {
   type FetchedOffset,
   type FetchingMember,
@@ -24,13 +24,16 @@ import {
   type OffsetToCommit,
   type TopicPartitions,
   UNKNOWN_MEMBER_ID,
-} from './results.ts';
+} from './state/results.ts';
 
 const NOT_COMMITTED = { offset: -1, leaderEpoch: -1, metadata: '' };
 
 const LAST_TIMESTAMP = 2n ** 63n - 1n;
 
-/** -1 where the broker's retention holds. The longest there is never ends; in Kafka 3.9 it is over at once. */
+/**
+ * Returns -1 if the broker's retention applies. The maximum retention never expires; in Kafka 3.9 it
+ * overflows and expires immediately.
+ */
 function expiryOf(nowMs: number, retentionMs: Int64): Int64 {
   if (retentionMs === -1) return -1;
   const expiry = addInt64(nowMs, retentionMs);
@@ -38,10 +41,10 @@ function expiryOf(nowMs: number, retentionMs: Int64): Int64 {
 }
 
 /**
- * Committed offsets: OffsetCommit and OffsetFetch, as Kafka 3.9's `GroupMetadataManager` does them.
+ * Handles OffsetCommit and OffsetFetch, like Kafka 3.9's `GroupMetadataManager`.
  *
- * Departure: a commit that timed out still takes effect when the log commits it. Kafka forgets it, and a restart brings
- * it back.
+ * Difference from Kafka: a commit that timed out still takes effect when the log commits it. Kafka ignores it
+ * until a restart.
  */
 export class Offsets {
   private readonly config: GroupConfig;
@@ -52,7 +55,7 @@ export class Offsets {
   private readonly rebalancer: Rebalancer;
   private readonly removal: Pick<OffsetRemoval, 'isForgotten'>;
   private readonly image: () => ClusterImage;
-  private readonly guards: CoordinatorGuards;
+  private readonly guards: CoordinatorSafetyChecks;
 
   constructor(options: {
     config: GroupConfig;
@@ -63,7 +66,7 @@ export class Offsets {
     rebalancer: Rebalancer;
     removal: Pick<OffsetRemoval, 'isForgotten'>;
     image: () => ClusterImage;
-    guards: CoordinatorGuards;
+    guards: CoordinatorSafetyChecks;
   }) {
     this.guards = options.guards;
     this.image = options.image;
@@ -83,8 +86,9 @@ export class Offsets {
     };
     let group = this.groups.find(request.groupId);
     if (group === undefined) {
-      // Without a generation the group only keeps its offsets here. With one, it was a group in an earlier life.
-      if (request.generation >= 0 && this.groups.findEpochGroup(request.groupId) === undefined)
+      // Without a generation, the client only stores offsets here. With one, it belongs to a group that no
+      // longer exists.
+      if (request.generation >= 0 && this.groups.findModernGroup(request.groupId) === undefined)
         return refuse(ErrorCode.ILLEGAL_GENERATION);
       group = this.groups.obtain(request.groupId, this.clock.nowMs());
     }
@@ -93,15 +97,16 @@ export class Offsets {
       this.groups.dropIfUnused(group);
       return refuse(error);
     }
-    // Members commit while a rebalance waits for them; their heartbeats tell them of it. Once all have joined they know.
+    // Commits are allowed while a rebalance waits for members, who learn of it by heartbeat. Once all have
+    // rejoined, they know.
     if (group.is('CompletingRebalance')) return refuse(ErrorCode.REBALANCE_IN_PROGRESS);
     if (group.is('Stable', 'PreparingRebalance')) this.rebalancer.touch(group, group.get(request.memberId));
     return this.writeOffsets(group, request, respond);
   }
 
   /**
-   * As {@link Offsets.commit}, in a producer's transaction: the offsets take effect with its commit. Who commits need be no
-   * member, unless it says that it is one.
+   * Like {@link Offsets.commit}, but the offsets take effect when the producer's transaction commits.
+   * Membership is checked only if the request claims it.
    */
   commitInTransaction(
     request: OffsetCommit,
@@ -125,12 +130,15 @@ export class Offsets {
     return generation === group.generation ? ErrorCode.NONE : ErrorCode.ILLEGAL_GENERATION;
   }
 
-  /** `who` commits for a group that has members: old producers cannot tell for whom they do. */
+  /**
+   * `who` may commit for a group that has members. `anybody` is for old producers, which send no member
+   * identity.
+   */
   private checkCommit(group: ClassicGroup, request: OffsetCommit, who: 'members' | 'anybody'): number {
     if (group.is('Dead')) return ErrorCode.COORDINATOR_NOT_AVAILABLE;
-    const epochGroup = this.groups.findEpochGroup(group.groupId);
-    if (epochGroup !== undefined)
-      return checkEpochCommit(epochGroup, request, who === 'anybody', this.image());
+    const modernGroup = this.groups.findModernGroup(group.groupId);
+    if (modernGroup !== undefined)
+      return checkModernCommit(modernGroup, request, who === 'anybody', this.image());
     const { generation, memberId, groupInstanceId } = request;
     if (generation < 0 && group.is('Empty')) return ErrorCode.NONE;
     if (generation < 0 && memberId === UNKNOWN_MEMBER_ID && groupInstanceId === null) {
@@ -146,19 +154,19 @@ export class Offsets {
   ): GroupResult {
     const fits = ({ metadata }: OffsetToCommit): boolean =>
       metadata === null || metadata.length <= this.config.offsetMetadataMaxBytes;
-    const answer = (error: number): void =>
+    const respondWith = (error: number): void =>
       respond(request.offsets.map((each) => (fits(each) ? error : ErrorCode.OFFSET_METADATA_TOO_LARGE)));
     const offsets = request.offsets.filter(fits);
     if (offsets.length === 0) {
       this.groups.dropIfUnused(group);
-      answer(ErrorCode.NONE);
+      respondWith(ErrorCode.NONE);
       return undefined;
     }
     for (const { topic, partition } of offsets) group.countInFlight(topic, partition, 1);
     return {
       records: offsets.map((each) => this.commitRecord(request, each)),
       committed: (error) => {
-        answer(offsetWriteError(error));
+        respondWith(offsetWriteError(error));
         return undefined;
       },
       settled: () => {
@@ -186,8 +194,8 @@ export class Offsets {
   }
 
   /**
-   * Committed offsets of the partitions asked for, or of all. With `requireStable`, partitions whose offset is about to
-   * change (a transaction is open, or a commit under way) answer UNSTABLE_OFFSET_COMMIT.
+   * Returns the committed offsets of the given partitions, or of all. With `requireStable`, a partition with
+   * an open transaction or a commit in flight gets UNSTABLE_OFFSET_COMMIT.
    */
   fetch(
     groupId: string,
@@ -195,8 +203,8 @@ export class Offsets {
     requireStable: boolean,
     member: FetchingMember | undefined,
   ): OffsetFetchResult {
-    const epochGroup = this.groups.findEpochGroup(groupId);
-    const error = epochGroup?.kind === 'consumer' ? checkEpochFetch(epochGroup, member) : ErrorCode.NONE;
+    const modernGroup = this.groups.findModernGroup(groupId);
+    const error = modernGroup?.kind === 'consumer' ? checkModernFetch(modernGroup, member) : ErrorCode.NONE;
     if (error !== ErrorCode.NONE) return { error, topics: [] };
     const found = this.groups.find(groupId);
     const group = found?.is('Dead') ? undefined : found;
@@ -210,7 +218,7 @@ export class Offsets {
     };
   }
 
-  /** Where the group has committed offsets. */
+  /** The partitions for which the group has committed offsets. */
   private topicsOf(group: ClassicGroup): TopicPartitions[] {
     const topics: TopicPartitions[] = [];
     for (const [topic, offsets] of this.store.offsets(group.groupId)) {

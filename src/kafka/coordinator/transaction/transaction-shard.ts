@@ -3,7 +3,7 @@ import type { Clock } from '../../../env/clock.ts';
 import type { Log } from '../../../env/log.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { NO_PRODUCER_EPOCH } from '../../../wire/kafka/records/batch.ts';
-import type { CoordinatorGuards } from '../guards.ts';
+import type { CoordinatorSafetyChecks } from '../safety-checks.ts';
 import type { CoordinatorResult, CoordinatorShard, ShardContext } from '../shard.ts';
 import type { TimerTable } from '../timer-table.ts';
 import { transactionWriteError } from './append-errors.ts';
@@ -36,11 +36,11 @@ import {
 } from './verdicts.ts';
 
 const EXPIRY_TIMER = 'expire';
-/** Ids that are taken away at a time. */
-const EXPIRED_AT_ONCE = 1000;
-/** How long after a failed write it is tried again. */
+/** Maximum number of transactional ids expired in one write. */
+const MAX_EXPIRED_PER_WRITE = 1000;
+/** Delay before retrying a failed write. */
 const RETRY_MS = 100;
-/** What setting a timer takes, in microseconds. */
+/** Estimated microseconds to set a timer. */
 const LOAD_US = 2;
 
 export type TransactionTimer =
@@ -48,10 +48,10 @@ export type TransactionTimer =
   | { readonly type: 'expire' };
 export type TransactionResult = CoordinatorResult<TransactionRecord> | undefined;
 
-/** How a transaction ended, which all its partitions have to be told. */
+/** A transaction's outcome, which must be written to all its partitions as markers. */
 export interface EndedTransaction extends ProducerIdentity {
   readonly transactionalId: string;
-  /** Of `__transaction_state`. */
+  /** The partition of `__transaction_state`. */
   readonly statePartition: number;
   readonly committed: boolean;
   readonly protocol: TransactionProtocol;
@@ -61,28 +61,30 @@ export interface EndedTransaction extends ProducerIdentity {
 export interface TransactionShardOptions {
   readonly clock: Clock;
   readonly log: Log;
-  readonly guards: CoordinatorGuards;
+  readonly guards: CoordinatorSafetyChecks;
   /** `transactional.id.expiration.ms` */
   readonly expirationMs: number;
   /** `transaction.remove.expired.transaction.cleanup.interval.ms` */
   readonly expiryIntervalMs: number;
-  /** Has all partitions told; {@link TransactionShard.told} is to be called when they have been. */
+  /**
+   * Starts writing the markers. {@link TransactionShard.markersWritten} must be called when they are written.
+   */
   readonly tell: (ended: EndedTransaction) => void;
 }
 
 export interface InitRequest {
   readonly transactionalId: string;
   readonly timeoutMs: number;
-  /** Who the producer says it was. */
+  /** The producer id and epoch that the producer claims to have had. */
   readonly expected: ProducerIdentity | undefined;
 }
 
-/** Who the producer is from now on, unless there is an error. */
+/** The producer's new id and epoch, unless there is an error. */
 export interface InitResult extends ProducerIdentity {
   readonly error: number;
 }
 
-/** In the place of an answer: a producer id is needed that nobody has had. */
+/** Returned instead of a result when the request needs a newly allocated producer id. */
 export const NEEDS_PRODUCER_ID = Symbol('needs a producer id');
 
 export function initError(error: number): InitResult {
@@ -94,22 +96,22 @@ export interface EndRequest extends ProtocolRequest {
 }
 
 /**
- * The transactional ids of one partition of `__transaction_state`, as Kafka 3.9's `TransactionCoordinator` keeps them,
- * and that of 4.3 for producers of protocol 2.
+ * The transactional ids of one partition of `__transaction_state`. Behaves like Kafka 3.9's
+ * `TransactionCoordinator`, and like 4.3's for protocol 2 producers.
  *
- * Departures: a transaction whose time is over is aborted at once, and not by the next look at all of them. A write that
- * timed out and takes effect later has the consequences of any other.
+ * Differences from Kafka: a timed-out transaction is aborted immediately, not by a periodic scan. A write
+ * that times out but commits later has the same effects as any other.
  */
 export class TransactionShard implements CoordinatorShard<TransactionRecord, TransactionTimer> {
   private readonly options: TransactionShardOptions;
   private readonly partition: number;
   private readonly timers: TimerTable<TransactionTimer>;
   private readonly transactions = new Map<string, Transaction>();
-  /** Of whom a write is under way. */
+  /** Transactional ids with a write in flight. */
   private readonly changing = new Set<string>();
-  /** Epochs that were to fence a producer and could not be written: it is fenced here all the same. */
+  /** Fencing epochs whose write failed. The producer is still fenced in memory. */
   private readonly fences = new Map<string, number>();
-  /** Whose partitions are being told of the end, or have been. */
+  /** Transactional ids whose markers are being written, or have been. */
   private readonly endings = new Map<string, 'telling' | 'told'>();
   private isActive = false;
 
@@ -123,7 +125,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     return this.transactions;
   }
 
-  /** As it is for whoever asks now. */
+  /** The stored transaction, with any in-memory fencing epoch applied. */
   find(transactionalId: string): Transaction | undefined {
     const transaction = this.transactions.get(transactionalId);
     const producerEpoch = this.fences.get(transactionalId);
@@ -131,7 +133,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     return { ...transaction, producerEpoch, lastProducerEpoch: NO_PRODUCER_EPOCH };
   }
 
-  // --- what the log says
+  // --- replay
 
   replay({ transactionalId, value }: TransactionRecord): void {
     if (value === null) this.transactions.delete(transactionalId);
@@ -142,7 +144,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     this.watchTimeout(transactionalId, value);
   }
 
-  /** Nothing here is written in transactions. */
+  /** This topic has no transactional writes. */
   replayEndTransaction(): void {}
 
   *loaded(): Generator<number, void> {
@@ -154,7 +156,8 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
       yield LOAD_US;
     }
     this.setExpiry();
-    // In the turn from which on the partition serves: that all have been told is heard by none that still loads.
+    // Do this in the turn in which the partition becomes active, because a loading shard would miss the
+    // markers' completion.
     for (const transactionalId of decided)
       this.endIfDecided(transactionalId, this.options.guards.keepsDecisions);
   }
@@ -163,11 +166,9 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     this.isActive = false;
   }
 
-  // --- what producers ask
+  // --- producer requests
 
-  /**
-   * Gives a producer its id and epoch, in which nobody else writes any more. `newId` is there when the last try needed one.
-   */
+  /** Gives a producer its id and an exclusive epoch. `newId` is set if the previous attempt needed one. */
   init(
     request: InitRequest,
     newId: bigint | undefined,
@@ -191,7 +192,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
       // `TransactionCoordinator` (4.3) aborts here too, so the epoch bump of a fenced producer fences its successor.
       if (expected !== undefined && expected.producerEpoch !== known.producerEpoch)
         return refuse(ErrorCode.PRODUCER_FENCED);
-      // The epoch of the fence is told to nobody: asked again, the producer gets one behind it.
+      // The fencing epoch is never returned. When the producer retries, it gets a later one.
       const why = expected === undefined ? 'replaced' : 'given up';
       return this.fence({ transactionalId, why }, known, (error) =>
         respond(initError(error === ErrorCode.NONE ? ErrorCode.CONCURRENT_TRANSACTIONS : error)),
@@ -221,27 +222,27 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     return renewed(newTransaction(newId, renewal.timeoutMs, renewal.nowMs), renewal);
   }
 
-  /** The transaction is about to write to these partitions. */
+  /** Adds partitions that the transaction is about to write to. */
   addPartitions(
     request: ProtocolRequest,
     partitions: PartitionsByTopic,
     respond: (error: number) => void,
   ): TransactionResult {
     const { transactionalId, protocol } = request;
-    const answer = (error: number): undefined => {
+    const respondNow = (error: number): undefined => {
       respond(error);
       return undefined;
     };
     const transaction = this.find(transactionalId);
-    if (transaction === undefined) return answer(ErrorCode.INVALID_PRODUCER_ID_MAPPING);
+    if (transaction === undefined) return respondNow(ErrorCode.INVALID_PRODUCER_ID_MAPPING);
     const error = additionError(transaction, request, this.changing.has(transactionalId));
-    if (error !== ErrorCode.NONE) return answer(error);
-    if (transaction.state === 'Ongoing' && hasAll(transaction, partitions)) return answer(ErrorCode.NONE);
+    if (error !== ErrorCode.NONE) return respondNow(error);
+    if (transaction.state === 'Ongoing' && hasAll(transaction, partitions)) return respondNow(ErrorCode.NONE);
     const nowMs = this.options.clock.nowMs();
     return this.write(transactionalId, extended(transaction, partitions, { protocol, nowMs }), respond);
   }
 
-  /** Whether the transaction may write to a partition: an error for each, for a leader that has not seen it yet. */
+  /** Checks whether the transaction may write to a partition, for a leader that has not seen it yet. */
   verify(request: TransactionRequest, topic: string, partition: number): number {
     const transaction = this.find(request.transactionalId);
     if (transaction === undefined) return ErrorCode.INVALID_PRODUCER_ID_MAPPING;
@@ -253,8 +254,8 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
   }
 
   /**
-   * Commits or aborts. The answer comes when that is certain; the partitions hear of it later. `newId` is there when the last
-   * try needed one.
+   * Commits or aborts. Responds once the decision is committed; markers are written afterwards. `newId` is
+   * set if the previous attempt needed one.
    */
   end(
     request: EndRequest,
@@ -262,17 +263,17 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     respond: (result: InitResult | typeof NEEDS_PRODUCER_ID) => void,
   ): TransactionResult {
     const { transactionalId, protocol, isCommit } = request;
-    const answer = (result: InitResult | typeof NEEDS_PRODUCER_ID): undefined => {
+    const respondNow = (result: InitResult | typeof NEEDS_PRODUCER_ID): undefined => {
       respond(result);
       return undefined;
     };
     const transaction = this.find(transactionalId);
-    if (transaction === undefined) return answer(initError(ErrorCode.INVALID_PRODUCER_ID_MAPPING));
+    if (transaction === undefined) return respondNow(initError(ErrorCode.INVALID_PRODUCER_ID_MAPPING));
     const verdict = endVerdict(transaction, request, this.changing.has(transactionalId));
-    if (verdict === 'repeated') return answer({ error: ErrorCode.NONE, ...producerAfter(transaction) });
-    if (verdict !== 'end') return answer(initError(verdict));
+    if (verdict === 'repeated') return respondNow({ error: ErrorCode.NONE, ...producerAfter(transaction) });
+    if (verdict !== 'end') return respondNow(initError(verdict));
     const needsId = protocol === 2 && isExhausted(transaction.producerEpoch);
-    if (needsId && newId === undefined) return answer(NEEDS_PRODUCER_ID);
+    if (needsId && newId === undefined) return respondNow(NEEDS_PRODUCER_ID);
     const step = { protocol, nowMs: this.options.clock.nowMs(), nextProducerId: needsId ? newId : undefined };
     const decided = ending(transaction, isCommit, step);
     return this.write(transactionalId, decided, (error) =>
@@ -281,9 +282,10 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
   }
 
   /**
-   * Aborts a transaction in an epoch of its own, so that its producer cannot go on with it. One of protocol 2 is told that epoch
-   * when it aborts too, and goes on in it; not one that is replaced, nor in its last epoch. `TransactionCoordinator` (4.3) tells
-   * those too, and the replaced one may begin again each time before its successor has asked again.
+   * Aborts a transaction in a new epoch, so that its producer cannot continue it. A protocol 2 producer
+   * learns that epoch when it aborts too, and continues in it, unless it was replaced or is in its last
+   * epoch. `TransactionCoordinator` (4.3) returns the epoch to those too, so a replaced producer can keep
+   * restarting before its successor retries.
    */
   private fence(
     { transactionalId, why }: { transactionalId: string; why: 'replaced' | 'given up' },
@@ -293,7 +295,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     const nowMs = this.options.clock.nowMs();
     if (transaction.protocol === 2 && why === 'given up' && !isExhausted(transaction.producerEpoch))
       return this.write(transactionalId, ending(transaction, false, { protocol: 2, nowMs }), respond);
-    // One that could not be written was told to nobody, and is used again.
+    // Reuse a fencing epoch whose write failed, since no producer has seen it.
     const isRetry = this.fences.has(transactionalId);
     const aborted = fenced(transaction, transaction.producerEpoch + (isRetry ? 0 : 1), nowMs);
     return this.write(transactionalId, aborted, (error) => {
@@ -321,7 +323,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     };
   }
 
-  // --- the end of transactions
+  // --- completing transactions
 
   private endIfDecided(transactionalId: string, mayCommit = true): void {
     const transaction = this.transactions.get(transactionalId);
@@ -335,8 +337,8 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     this.options.tell({ ...producer, statePartition, committed, protocol, partitions });
   }
 
-  /** All partitions have the end of this transaction. */
-  told({ transactionalId, producerId, producerEpoch }: TransactionRequest): TransactionResult {
+  /** Called when all partitions have the transaction's marker. */
+  markersWritten({ transactionalId, producerId, producerEpoch }: TransactionRequest): TransactionResult {
     const transaction = this.transactions.get(transactionalId);
     if (transaction?.producerId !== producerId || transaction.producerEpoch !== producerEpoch)
       return undefined;
@@ -362,7 +364,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     this.timers.set(`complete/${transactionalId}`, deadlineMs, { type: 'complete', transactionalId });
   }
 
-  // --- what takes too long
+  // --- timeouts and expiry
 
   timer(event: TransactionTimer): TransactionResult {
     if (event.type === 'expire') return this.expire();
@@ -394,8 +396,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     }
     const { log } = this.options;
     return this.fence({ transactionalId, why: 'given up' }, transaction, (error) => {
-      if (error === ErrorCode.NONE)
-        log.info('aborted a transaction whose time was over', { transactionalId });
+      if (error === ErrorCode.NONE) log.info('aborted a transaction that timed out', { transactionalId });
       else if (this.isActive) again();
     });
   }
@@ -404,7 +405,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     this.timers.set(EXPIRY_TIMER, this.options.clock.monotonicMs() + inMs, { type: 'expire' });
   }
 
-  /** Takes ids away that nobody has used for long. */
+  /** Deletes transactional ids that have expired. */
   private expire(): TransactionResult {
     const latestMs = this.options.clock.nowMs() - this.options.expirationMs;
     const expired: string[] = [];
@@ -412,9 +413,9 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
       if (transaction.state === 'Ongoing' || isEnding(transaction) || transaction.updatedMs > latestMs)
         continue;
       if (!this.changing.has(transactionalId)) expired.push(transactionalId);
-      if (expired.length === EXPIRED_AT_ONCE) break;
+      if (expired.length === MAX_EXPIRED_PER_WRITE) break;
     }
-    this.setExpiry(expired.length === EXPIRED_AT_ONCE ? RETRY_MS : undefined);
+    this.setExpiry(expired.length === MAX_EXPIRED_PER_WRITE ? RETRY_MS : undefined);
     if (expired.length === 0) return undefined;
     for (const transactionalId of expired) this.changing.add(transactionalId);
     return {

@@ -1,3 +1,5 @@
+import { errorMessage } from '../../../base/error-message.ts';
+import { groupBy } from '../../../base/group-by.ts';
 import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
 import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
@@ -8,27 +10,27 @@ import {
   OffsetForLeaderEpochResponse,
 } from '../../../wire/kafka/messages/23-offset-for-leader-epoch.ts';
 import type { Infer, Message } from '../../../wire/kafka/schema/index.ts';
-import { LogError } from '../../log/log-error.ts';
-import { ListOffsetsTimestamp } from '../../log/log-types.ts';
-import { topicPartitionKey } from '../../log/topic-partition.ts';
+import { topicPartitionKey } from '../../../wire/kafka/topic-partition.ts';
+import { LogError } from '../../log/common/log-error.ts';
+import { ListOffsetsTimestamp } from '../../log/common/log-types.ts';
 import type { UnifiedLog } from '../../log/unified-log.ts';
 import type { ReplicaQuota } from '../../quota/replication-quota.ts';
-import { type Entry, entryOf, type FollowedPartition, isAnswerFor } from './followed-partition.ts';
-import { FollowerCuts } from './follower-cuts.ts';
+import { type Entry, entryOf, type FollowedPartition, isResponseCurrent } from './followed-partition.ts';
+import { FollowerTruncator } from './follower-truncator.ts';
 import type { LeaderPort, ReplicationProtocol } from './leader-port.ts';
 import { RequestingSession, type WantedPartition } from './requesting-session.ts';
 import { type Truncation, truncationFor } from './truncation.ts';
 
 export interface FetcherSettings {
   readonly brokerId: number;
-  /** Epoch of this broker's registration (KIP-903). */
+  /** This broker's epoch (KIP-903). */
   readonly brokerEpoch: () => number;
   readonly protocol: ReplicationProtocol;
   /** `replica.fetch.wait.max.ms` */
   readonly waitMaxMs: number;
   /** `replica.fetch.min.bytes` */
   readonly minBytes: number;
-  /** `replica.fetch.max.bytes`, of one partition. */
+  /** `replica.fetch.max.bytes`, per partition. */
   readonly maxBytes: number;
   /** `replica.fetch.response.max.bytes` */
   readonly responseMaxBytes: number;
@@ -44,22 +46,24 @@ const Fetch = { request: FetchRequest, response: FetchResponse };
 type FetchedPartition = Infer<typeof FetchResponse>['responses'][number]['partitions'][number];
 
 /**
- * A fetch that leaves without the partitions whose records are being stored waits at the leader, for the other
- * partitions, and they with it. So it leaves with them, unless a disk is very slow.
+ * How long a fetch is delayed for partitions whose records are still being stored. A fetch sent without them
+ * would wait at the leader for the other partitions and hold them back too, so this is done only for very
+ * slow disks.
  */
 const SETTLE_MS = 20;
-/** From here on topics go by id (KIP-516). */
+/** First Fetch version that uses topic ids (KIP-516). */
 const TOPIC_ID_VERSION = 13;
-/** From here on the replica names itself with its epoch (KIP-903). */
+/** First Fetch version that includes the follower's broker epoch (KIP-903). */
 const REPLICA_STATE_VERSION = 15;
 
 /**
- * Copies partitions from one leader (Apache's ReplicaFetcherThread), one request under way at a time.
+ * Replicates partitions from one leader, with one request in flight at a time (Apache's
+ * ReplicaFetcherThread).
  *
- * States: idle -> asking (an epoch's end, an offset, records) -> idle; idle waits for a partition, for a delay to
- * pass, or after a failed request for the back-off; closed is the end. An answer counts only for partitions that
- * are still followed in the same leader epoch from the same offset: whatever else changed meanwhile was decided by
- * the controller.
+ * States: idle -> requesting (OffsetForLeaderEpoch, ListOffsets or Fetch) -> idle, until closed. While idle
+ * it waits for a partition, a partition's delay, or the backoff after a failed request. A response applies
+ * only to partitions still followed in the same leader epoch from the same offset, because any other change
+ * came from the controller.
  */
 export class ReplicaFetcher {
   private readonly env: Env;
@@ -68,13 +72,13 @@ export class ReplicaFetcher {
   private readonly leaderId: number;
   private readonly entries = new Map<string, Entry>();
   private readonly session = new RequestingSession();
-  private readonly cuts: FollowerCuts;
-  private asking = false;
+  private readonly truncator: FollowerTruncator;
+  private isRequestInFlight = false;
   private closed = false;
   private failing = false;
   /** Monotonic time of the next attempt after a failed one. */
   private pausedUntilMs = 0;
-  /** Until then all partitions wait for those whose records are being stored. */
+  /** Until this time, the next fetch waits for partitions whose records are being stored. */
   private settledByMs = 0;
   private timer: Timer | undefined;
   private isScheduled = false;
@@ -84,7 +88,7 @@ export class ReplicaFetcher {
     this.settings = settings;
     this.leaderId = leaderId;
     this.port = port;
-    this.cuts = new FollowerCuts(env.timers);
+    this.truncator = new FollowerTruncator(env.timers);
   }
 
   get size(): number {
@@ -95,7 +99,7 @@ export class ReplicaFetcher {
     return [...this.entries.values()];
   }
 
-  /** Follows a partition in a leader epoch; one that is followed in this epoch goes on as it was. */
+  /** Follows a partition in a leader epoch. Does nothing if it is already followed in that epoch. */
   add(followed: FollowedPartition): void {
     const key = topicPartitionKey(followed.partition.topicPartition);
     const before = this.entries.get(key);
@@ -115,8 +119,8 @@ export class ReplicaFetcher {
     this.entries.delete(key);
   }
 
-  /** The leader may be reachable again: no need to wait for the back-off. */
-  nudge(): void {
+  /** Ends the backoff, because the leader may be reachable again. */
+  skipBackoff(): void {
     this.pausedUntilMs = 0;
     this.schedule();
   }
@@ -128,7 +132,7 @@ export class ReplicaFetcher {
     this.port.close();
   }
 
-  /** Works at the end of the turn, so that partitions that come together are asked for together. */
+  /** Defers work to the end of the turn, so that partitions added together share a request. */
   private schedule(): void {
     if (this.isScheduled || this.closed) return;
     this.isScheduled = true;
@@ -139,7 +143,7 @@ export class ReplicaFetcher {
   }
 
   private work(): void {
-    if (this.asking || this.closed) return;
+    if (this.isRequestInFlight || this.closed) return;
     this.timer?.cancel();
     this.timer = undefined;
     const nowMs = this.env.clock.monotonicMs();
@@ -156,7 +160,9 @@ export class ReplicaFetcher {
     this.timer = this.env.timers.after(delayMs, () => this.work());
   }
 
-  /** What is neither delayed nor asked for is throttled, and looked at again after the back-off. */
+  /**
+   * A partition that is neither delayed nor requested is throttled, and is checked again after the backoff.
+   */
   private untilNextMs(nowMs: number): number {
     const { backoffMs } = this.settings;
     let nextMs = nowMs + backoffMs;
@@ -166,15 +172,15 @@ export class ReplicaFetcher {
     return Math.max(1, nextMs - nowMs);
   }
 
-  private ask<Q extends Message, R extends Message>(
+  private send<Q extends Message, R extends Message>(
     messages: { readonly request: Q; readonly response: R },
     version: number,
     body: Parameters<LeaderPort['request']>[2],
-    answered: (answer: Infer<R>) => void,
+    onResponse: (answer: Infer<R>) => void,
   ): void {
-    this.asking = true;
+    this.isRequestInFlight = true;
     const settle = (action: () => void): void => {
-      this.asking = false;
+      this.isRequestInFlight = false;
       if (this.closed) return;
       action();
       this.work();
@@ -183,16 +189,16 @@ export class ReplicaFetcher {
       (answer) =>
         settle(() => {
           this.failing = false;
-          answered(answer);
+          onResponse(answer);
         }),
-      (error: unknown) => settle(() => this.pause(error instanceof Error ? error.message : String(error))),
+      (error: unknown) => settle(() => this.pause(errorMessage(error))),
     );
   }
 
   private pause(reason: string): void {
     const { log, clock } = this.env;
     const text = `Cannot fetch from broker ${this.leaderId}: ${reason}`;
-    // Told once, not again with every attempt.
+    // Warn once, not on every attempt.
     if (this.failing) log.debug(text);
     else log.warn(text);
     this.failing = true;
@@ -204,7 +210,7 @@ export class ReplicaFetcher {
     entry.notBeforeMs = this.env.clock.monotonicMs() + this.settings.backoffMs;
   }
 
-  /** The leader is in a later epoch: only the controller can tell us who leads now. */
+  /** The leader has a newer epoch. Stops fetching until the controller sends the new state. */
   private fenced(entry: Entry): void {
     this.entries.delete(entry.key);
     this.env.log.info(
@@ -212,7 +218,7 @@ export class ReplicaFetcher {
     );
   }
 
-  /** An error of one partition that is not a reason to do anything but wait. */
+  /** Handles a partition error that needs only a backoff. */
   private retryLater(entry: Entry, errorCode: number): void {
     if (errorCode === ErrorCode.FENCED_LEADER_EPOCH) {
       this.fenced(entry);
@@ -222,7 +228,7 @@ export class ReplicaFetcher {
     this.delay(entry);
   }
 
-  // --- finding where the log parts from the leader's, before anything is fetched
+  // --- finding where the log diverges from the leader's, before fetching
 
   private truncate(nowMs: number): boolean {
     const asked = new Map<string, { entry: Entry; leaderEpoch: number }>();
@@ -232,7 +238,7 @@ export class ReplicaFetcher {
       if (leaderEpoch !== undefined && this.settings.protocol.knowsLeaderEpochs) {
         asked.set(entry.key, { entry, leaderEpoch });
       } else {
-        this.cut(entry, { offset: entry.fetchOffset, complete: true });
+        this.truncateLog(entry, { offset: entry.fetchOffset, complete: true });
       }
     }
     if (asked.size === 0) return false;
@@ -249,63 +255,63 @@ export class ReplicaFetcher {
         })),
       })),
     };
-    this.ask(OffsetForLeaderEpoch, version, body, (answer) => {
+    this.send(OffsetForLeaderEpoch, version, body, (answer) => {
       for (const { topic, partitions } of answer.topics) {
         for (const { partition, errorCode, leaderEpoch, endOffset } of partitions) {
           const entry = asked.get(topicPartitionKey({ topic, partition }))?.entry;
           if (entry === undefined || this.entries.get(entry.key) !== entry) continue;
           asked.delete(entry.key);
           if (errorCode !== ErrorCode.NONE) this.retryLater(entry, errorCode);
-          else this.cutByAnswer(entry, { leaderEpoch, endOffset });
+          else this.truncateToEpochEnd(entry, { leaderEpoch, endOffset });
         }
       }
-      // What the leader has said nothing about.
+      // Retry the partitions that are missing from the response.
       for (const { entry } of asked.values()) this.delay(entry);
     });
     return true;
   }
 
-  private cutByAnswer(entry: Entry, answer: { leaderEpoch: number; endOffset: number }): void {
+  private truncateToEpochEnd(entry: Entry, answer: { leaderEpoch: number; endOffset: number }): void {
     const { localLog } = entry.partition;
-    if (localLog !== undefined) this.cut(entry, truncationFor(localLog, answer, entry.fetchOffset));
+    if (localLog !== undefined) this.truncateLog(entry, truncationFor(localLog, answer, entry.fetchOffset));
   }
 
-  private cut(entry: Entry, { offset, complete }: Truncation): void {
+  private truncateLog(entry: Entry, { offset, complete }: Truncation): void {
     const { partition } = entry;
     const log = partition.localLog;
     if (log === undefined) return;
     const next = complete || this.settings.protocol.truncatesOnFetch ? 'fetching' : 'truncating';
     if (offset < log.logEndOffset)
-      this.awaitCut(entry, next, (isWanted) => this.cuts.truncateTo(partition, offset, isWanted));
-    else if (this.guard(entry, () => partition.truncateTo(offset))) this.goOnFrom(entry, log, next);
+      this.awaitTruncation(entry, next, (isWanted) => this.truncator.truncateTo(partition, offset, isWanted));
+    else if (this.guard(entry, () => partition.truncateTo(offset))) this.resumeFrom(entry, log, next);
   }
 
-  /** The other partitions go on meanwhile. */
-  private awaitCut(
+  /** Truncates in the background while the other partitions keep fetching. */
+  private awaitTruncation(
     entry: Entry,
     next: Entry['phase'],
-    cut: (isWanted: () => boolean) => Promise<void>,
+    truncateLog: (isWanted: () => boolean) => Promise<void>,
   ): void {
     entry.phase = 'cutting';
-    cut(() => this.entries.get(entry.key) === entry)
+    truncateLog(() => this.entries.get(entry.key) === entry)
       .then(
         () => {
           const log = entry.partition.localLog;
-          if (log !== undefined) this.goOnFrom(entry, log, next);
+          if (log !== undefined) this.resumeFrom(entry, log, next);
         },
         (error: unknown) => this.failed(entry, error),
       )
       .then(() => this.schedule());
   }
 
-  // --- the leader does not have the offset: `AbstractFetcherThread.fetchOffsetAndTruncate`
+  // --- offset out of range, as in `AbstractFetcherThread.fetchOffsetAndTruncate`
 
   private findOffsets(nowMs: number): boolean {
     const isAsked = (entry: Entry) => entry.phase === 'out-of-range' && entry.notBeforeMs <= nowMs;
     const outside = [...this.entries.values()].filter(isAsked);
     const first = outside[0];
     if (first === undefined) return false;
-    // All of one kind at a time.
+    // One request asks for either log end offsets or log start offsets.
     const wantsEnd = first.leaderEndOffset === undefined;
     const asked = outside.filter(({ leaderEndOffset }) => (leaderEndOffset === undefined) === wantsEnd);
     const timestamp = wantsEnd ? ListOffsetsTimestamp.LATEST : ListOffsetsTimestamp.EARLIEST;
@@ -320,7 +326,7 @@ export class ReplicaFetcher {
         })),
       })),
     };
-    this.ask(ListOffsets, this.settings.protocol.listOffsetsVersion, body, (answer) => {
+    this.send(ListOffsets, this.settings.protocol.listOffsetsVersion, body, (answer) => {
       const waiting = new Set(asked);
       for (const { name: topic, partitions } of answer.topics) {
         for (const { partitionIndex, errorCode, offset, oldStyleOffsets } of partitions) {
@@ -347,25 +353,27 @@ export class ReplicaFetcher {
     }
     if (!isEnd) {
       if (offset <= log.logEndOffset) {
-        // The leader has the offset after all, or cannot tell yet where the logs part.
-        this.goOnFrom(entry, log);
+        // The leader has the offset after all, or cannot yet say where the logs diverge.
+        this.resumeFrom(entry, log);
         this.delay(entry);
       } else
-        this.awaitCut(entry, 'fetching', (isWanted) => this.cuts.startAt(entry.partition, offset, isWanted));
+        this.awaitTruncation(entry, 'fetching', (isWanted) =>
+          this.truncator.startAt(entry.partition, offset, isWanted),
+        );
       return;
     }
     if (offset >= log.logEndOffset) {
       entry.leaderEndOffset = offset;
       return;
     }
-    // An unclean election has made a shorter log the leader's.
+    // An unclean election chose a leader with a shorter log.
     this.env.log.warn(
-      `The log of ${entry.key} is cut from ${log.logEndOffset} to its leader's end, ${offset}`,
+      `Truncating the log of ${entry.key} from ${log.logEndOffset} to the leader's log end offset, ${offset}`,
     );
-    this.cut(entry, { offset, complete: true });
+    this.truncateLog(entry, { offset, complete: true });
   }
 
-  private goOnFrom(entry: Entry, log: UnifiedLog, phase: Entry['phase'] = 'fetching'): void {
+  private resumeFrom(entry: Entry, log: UnifiedLog, phase: Entry['phase'] = 'fetching'): void {
     entry.phase = phase;
     entry.leaderEndOffset = undefined;
     entry.fetchOffset = log.logEndOffset;
@@ -413,13 +421,13 @@ export class ReplicaFetcher {
         : { replicaId: settings.brokerId };
     const { waitMaxMs: maxWaitMs, minBytes, responseMaxBytes: maxBytes } = settings;
     const body = { maxWaitMs, minBytes, maxBytes, ...replica, ...session };
-    this.ask(Fetch, version, body, (answer) => this.fetched(answer));
+    this.send(Fetch, version, body, (answer) => this.fetched(answer));
     return true;
   }
 
   /**
-   * The next fetch acknowledges what came before, and has to wait until that is stored: in this leader epoch and by this
-   * fetcher, or earlier.
+   * The next fetch acknowledges all earlier records, so it must wait until they are stored. That includes
+   * records from an earlier leader epoch or another fetcher.
    */
   private isSettling(entry: Entry): boolean {
     if (entry.settling) return true;
@@ -427,7 +435,7 @@ export class ReplicaFetcher {
     if (settled === undefined) return false;
     entry.settling = true;
     settled.then((isDone) => {
-      // Without the log there is nothing to go on with.
+      // The log is gone, so stop fetching.
       if (!isDone) return;
       entry.settling = false;
       this.schedule();
@@ -435,7 +443,7 @@ export class ReplicaFetcher {
     return true;
   }
 
-  /** A replica that is in sync is never held back, so that it stays so. */
+  /** A caught-up replica is never throttled, so that it stays in sync. */
   private isThrottled(entry: Entry, nowMs: number): boolean {
     const { quota } = this.settings;
     if (entry.lag !== undefined && entry.lag <= 0) return false;
@@ -448,7 +456,7 @@ export class ReplicaFetcher {
       const isSessions =
         errorCode === ErrorCode.FETCH_SESSION_ID_NOT_FOUND ||
         errorCode === ErrorCode.INVALID_FETCH_SESSION_EPOCH;
-      if (!isSessions) this.pause(`a fetch was answered by ${errorOf(errorCode).name}`);
+      if (!isSessions) this.pause(`a fetch failed with ${errorOf(errorCode).name}`);
       return;
     }
     for (const { topic: name, topicId, partitions } of response.responses) {
@@ -456,7 +464,7 @@ export class ReplicaFetcher {
         const asked = this.session.asked(name, topicId, fetched.partitionIndex);
         if (asked === undefined) continue;
         const entry = this.entries.get(topicPartitionKey(asked));
-        if (entry !== undefined && isAnswerFor(entry, asked)) this.take(entry, fetched);
+        if (entry !== undefined && isResponseCurrent(entry, asked)) this.take(entry, fetched);
       }
     }
   }
@@ -473,7 +481,7 @@ export class ReplicaFetcher {
     }
     const { epoch, endOffset } = fetched.divergingEpoch;
     if (epoch >= 0 && this.settings.protocol.truncatesOnFetch) {
-      this.cutByAnswer(entry, { leaderEpoch: epoch, endOffset });
+      this.truncateToEpochEnd(entry, { leaderEpoch: epoch, endOffset });
       return;
     }
     const records = fetched.records ?? Buffer.alloc(0);
@@ -484,7 +492,7 @@ export class ReplicaFetcher {
     if (quota.isThrottled(entry.partition.topicPartition)) {
       quota.record(records.length, this.env.clock.monotonicMs());
     }
-    // The others come first next time, so that none starves.
+    // Move it to the end, so that no partition starves.
     if (this.entries.delete(entry.key)) this.entries.set(entry.key, entry);
   }
 
@@ -495,9 +503,9 @@ export class ReplicaFetcher {
     if (log === undefined) return;
     if (log.logEndOffset !== entry.fetchOffset) {
       this.env.log.error(
-        `The log of ${entry.key} ends at ${log.logEndOffset}, not at ${entry.fetchOffset}: looking again where it stands`,
+        `The log of ${entry.key} ends at ${log.logEndOffset}, not at ${entry.fetchOffset}: resetting the fetch position`,
       );
-      this.lookAgain(entry);
+      this.resetPosition(entry);
       return;
     }
     const info = partition.appendFetched(records, { highWatermark, logStartOffset }, entry.leaderEpoch);
@@ -511,8 +519,8 @@ export class ReplicaFetcher {
   }
 
   /**
-   * Runs what changes the log. After an error it is tried again: records are damaged on their way, descriptors are
-   * wanting for a moment, settings change. A failed log directory takes the replica away.
+   * Runs a log operation, and retries after an error: corruption in transit, a lack of file descriptors and
+   * wrong settings can all be transient. A failed log directory removes the replica.
    */
   private guard(entry: Entry, action: () => void): boolean {
     try {
@@ -527,11 +535,11 @@ export class ReplicaFetcher {
   private failed(entry: Entry, error: unknown): void {
     if (!(error instanceof LogError)) throw error;
     this.env.log.error(`Cannot replicate ${entry.key} from broker ${this.leaderId} now: ${error.message}`);
-    this.lookAgain(entry);
+    this.resetPosition(entry);
   }
 
-  /** Begins from where the log stands, after the back-off. */
-  private lookAgain(entry: Entry): void {
+  /** Restarts from the log's current state, after the backoff. */
+  private resetPosition(entry: Entry): void {
     const log = entry.partition.localLog;
     if (log !== undefined) Object.assign(entry, entryOf(entry.key, entry, log, this.settings.protocol));
     this.delay(entry);
@@ -539,12 +547,5 @@ export class ReplicaFetcher {
 }
 
 function byTopic<T>(items: readonly T[], topicOf: (item: T) => string): { topic: string; items: T[] }[] {
-  const groups = new Map<string, T[]>();
-  for (const item of items) {
-    const topic = topicOf(item);
-    const group = groups.get(topic);
-    if (group === undefined) groups.set(topic, [item]);
-    else group.push(item);
-  }
-  return Array.from(groups, ([topic, group]) => ({ topic, items: group }));
+  return Array.from(groupBy(items, topicOf), ([topic, group]) => ({ topic, items: group }));
 }

@@ -1,4 +1,5 @@
 import { ConfigError } from '../../../base/config-keys/config-error.ts';
+import { errorMessage } from '../../../base/error-message.ts';
 import { lazyImport } from '../../../base/lazy-import.ts';
 import type { Env } from '../../../env/env.ts';
 import { withLogger } from '../../../env/log.ts';
@@ -6,9 +7,9 @@ import type { ProcessFacts } from '../../../env/process-facts.ts';
 import type { MetricsEndpoint } from '../../../metrics/endpoint.ts';
 import { gauge, type MetricFamily, type MetricSource } from '../../../metrics/families.ts';
 import type { Observed } from '../../../metrics/routes.ts';
-import { METRICS_LISTENER, metricsAddress } from '../config/metrics-listener.ts';
-import { RequestCounts } from './request-counts.ts';
-import type { ServingMetrics, ServingParts } from './serving-metrics.ts';
+import { METRICS_LISTENER, metricsAddress } from '../../config/broker-defs/metrics-listener.ts';
+import { RequestCounts } from '../../network/request-counts.ts';
+import type { ServingDependencies, ServingMetrics } from './serving-metrics.ts';
 
 const importServingMetrics = lazyImport(() => import('./serving-metrics.ts'));
 
@@ -16,19 +17,19 @@ const importServingMetrics = lazyImport(() => import('./serving-metrics.ts'));
 const PHASES = {
   starting: { state: 1, whyNotReady: 'the broker is starting' },
   recovering: { state: 2, whyNotReady: 'the broker is recovering its logs' },
-  joining: { state: 1, whyNotReady: 'the broker is waiting to be registered and told of the cluster' },
+  joining: { state: 1, whyNotReady: 'the broker is waiting for its registration and the cluster metadata' },
   serving: { state: 3, whyNotReady: undefined },
-  leaving: { state: 6, whyNotReady: 'the broker is stopping, and hands its partitions over' },
+  leaving: { state: 6, whyNotReady: 'the broker is in controlled shutdown' },
   stopping: { state: 7, whyNotReady: 'the broker is stopping' },
 } as const;
 
-/** How a broker is, from before it starts until it has stopped: its readiness, its metrics, and its own port for them. */
+/** A broker's readiness, metrics and metrics endpoint, from before startup until shutdown. */
 export class BrokerStatus implements Observed, MetricSource {
   phase: keyof typeof PHASES = 'starting';
   readonly requests: RequestCounts;
   private readonly env: Env;
   private readonly process: ProcessFacts | undefined;
-  private parts: ServingParts | undefined;
+  private parts: ServingDependencies | undefined;
   private serving: ServingMetrics | undefined;
   private endpoint: MetricsEndpoint | undefined;
 
@@ -48,7 +49,7 @@ export class BrokerStatus implements Observed, MetricSource {
     const observed = { sources: () => this.sources(), whyNotReady: () => this.whyNotReady() };
     const options = { ...metricsAddress(listener), ...observed, process: this.process };
     this.endpoint = await openMetricsEndpoint(this.env, options).catch((error: unknown) => {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = errorMessage(error);
       throw new ConfigError(
         `${METRICS_LISTENER}: cannot listen on ${listener} (${reason}): name another address`,
         METRICS_LISTENER,
@@ -57,12 +58,12 @@ export class BrokerStatus implements Observed, MetricSource {
     this.env.log.info('metrics are served', { url: this.url });
   }
 
-  serve(parts: ServingParts): void {
+  serve(parts: ServingDependencies): void {
     this.parts = parts;
     this.phase = 'serving';
   }
 
-  /** Before the parts are closed: nothing is read from them any more. */
+  /** Stops reading metrics from the components. Call before closing them. */
   stop(): void {
     this.phase = 'stopping';
     this.serving?.close();
@@ -76,12 +77,12 @@ export class BrokerStatus implements Observed, MetricSource {
 
   whyNotReady(): string | undefined {
     if (this.phase !== 'serving' || this.parts === undefined) return PHASES[this.phase].whyNotReady;
-    const { zk, presence, metadata, brokerId } = this.parts;
+    const { zk, registrar, metadata, brokerId } = this.parts;
     if (!zk.isConnected) return 'the broker has no connection to ZooKeeper';
-    if (!presence.isRegistered)
-      return 'the broker is fenced: its session has expired, and it is not registered again';
+    if (!registrar.isRegistered)
+      return 'the broker is fenced: its session has expired, and it has not registered again';
     if (metadata.image.broker(brokerId) === undefined)
-      return 'the broker is fenced: the controller does not count it';
+      return 'the broker is fenced: the controller does not list it as live';
     return undefined;
   }
 
@@ -97,7 +98,7 @@ export class BrokerStatus implements Observed, MetricSource {
   }
 
   *metrics(): Iterable<MetricFamily> {
-    const help = '1 starting, 2 recovering, 3 running, 6 handing partitions over, 7 stopping.';
+    const help = '1 starting, 2 recovering, 3 running, 6 in controlled shutdown, 7 stopping.';
     yield gauge('kafka_server_kafkaserver_brokerstate', help, PHASES[this.phase].state);
     if (this.serving !== undefined) yield* this.serving.metrics();
   }

@@ -1,21 +1,25 @@
-import type { Pace } from '../../../base/pace.ts';
 import type { Steps } from '../../../base/steps.ts';
+import type { TimeSlicer } from '../../../base/time-slicer.ts';
 import { gauge, type MetricFamily, type Sample } from '../../../metrics/families.ts';
+import { topicPartitionKey } from '../../../wire/kafka/topic-partition.ts';
 import type { GroupShard } from '../../coordinator/group/group-shard.ts';
-import { topicPartitionKey } from '../../log/topic-partition.ts';
+import {
+  localHighWatermark,
+  type PartitionEndsDependencies,
+  remoteHighWatermarks,
+} from '../../inter-broker/partition-ends.ts';
 import type { PartitionImage } from '../../metadata/cluster-image.ts';
-import { endHere, endsElsewhere, type PartitionEndsParts } from '../partition-ends.ts';
 import { countOf, each } from './series.ts';
 
 const MANAGER = 'kafka_coordinator_group_groupmetadatamanager';
 const STATES = ['Stable', 'Empty', 'PreparingRebalance', 'CompletingRebalance', 'Dead'];
-/** What a group takes, and each of its offsets. */
+/** Estimated cost of one group or one offset, in microseconds. */
 const STEP_US = 1;
 
 interface Group {
   readonly consumergroup: string;
   readonly state: string;
-  /** Undefined for a share group, of which kafka_exporter knows nothing. */
+  /** Undefined for share groups, which kafka_exporter does not support. */
   readonly members: number | undefined;
 }
 
@@ -26,30 +30,34 @@ interface Progress {
 }
 
 /** The groups that a broker coordinates, as they were when a scrape began. */
-export interface GroupCensus {
+export interface GroupSnapshot {
   readonly groups: Group[];
   readonly progress: Progress[];
-  /** Partitions with offsets that other brokers lead. */
+  /** Partitions with committed offsets that other brokers lead. */
   readonly elsewhere: Set<PartitionImage>;
 }
 
-export async function takeCensus(
+export async function snapshotGroups(
   shards: readonly GroupShard[],
-  parts: PartitionEndsParts,
-  pace: Pace,
-): Promise<GroupCensus> {
-  const census: GroupCensus = { groups: [], progress: [], elsewhere: new Set() };
-  for (const shard of shards) await pace.run(readShard(shard, parts, census), () => true);
-  // The ends after the offsets: none is then behind an offset that a consumer has come to by reading.
-  const ends = await endsElsewhere(parts, census.elsewhere);
-  await pace.run(findLags(census.progress, parts, ends), () => true);
-  return census;
+  parts: PartitionEndsDependencies,
+  pace: TimeSlicer,
+): Promise<GroupSnapshot> {
+  const snapshot: GroupSnapshot = { groups: [], progress: [], elsewhere: new Set() };
+  for (const shard of shards) await pace.run(readShard(shard, parts, snapshot), () => true);
+  // Read high watermarks after the offsets, so that none is behind an offset that a consumer has reached.
+  const ends = await remoteHighWatermarks(parts, snapshot.elsewhere);
+  await pace.run(findLags(snapshot.progress, parts, ends), () => true);
+  return snapshot;
 }
 
-function* readShard(shard: GroupShard, parts: PartitionEndsParts, census: GroupCensus): Steps<void> {
+function* readShard(
+  shard: GroupShard,
+  parts: PartitionEndsDependencies,
+  snapshot: GroupSnapshot,
+): Steps<void> {
   for (const { groupId: consumergroup, state, groupType } of shard.list()) {
-    const size = shard.findEpochGroup(consumergroup)?.members.size ?? shard.find(consumergroup)?.size;
-    census.groups.push({ consumergroup, state, members: groupType === 'share' ? undefined : size });
+    const size = shard.findModernGroup(consumergroup)?.members.size ?? shard.find(consumergroup)?.size;
+    snapshot.groups.push({ consumergroup, state, members: groupType === 'share' ? undefined : size });
     let count = 1;
     for (const [topic, offsets] of shard.store.offsets(consumergroup)) {
       const known = parts.metadata.image.topic(topic)?.partitions;
@@ -57,10 +65,10 @@ function* readShard(shard: GroupShard, parts: PartitionEndsParts, census: GroupC
       for (const [partition, stored] of offsets) {
         const image = known?.get(partition);
         if (image === undefined || stored.offset < 0 || shard.removal.isForgotten(stored)) continue;
-        if (image.leader !== parts.brokerId) census.elsewhere.add(image);
+        if (image.leader !== parts.brokerId) snapshot.elsewhere.add(image);
         partitions.push({ partition, offset: Number(stored.offset), lag: undefined });
       }
-      if (partitions.length > 0) census.progress.push({ labels: { consumergroup, topic }, partitions });
+      if (partitions.length > 0) snapshot.progress.push({ labels: { consumergroup, topic }, partitions });
       count += offsets.size;
     }
     yield count * STEP_US;
@@ -69,26 +77,30 @@ function* readShard(shard: GroupShard, parts: PartitionEndsParts, census: GroupC
 
 function* findLags(
   progress: readonly Progress[],
-  parts: PartitionEndsParts,
+  parts: PartitionEndsDependencies,
   ends: ReadonlyMap<string, number>,
 ): Steps<void> {
   for (const { labels, partitions } of progress) {
     for (const one of partitions) {
       const topicPartition = { topic: labels.topic, partition: one.partition };
-      const end = ends.get(topicPartitionKey(topicPartition)) ?? endHere(parts, topicPartition);
+      const end = ends.get(topicPartitionKey(topicPartition)) ?? localHighWatermark(parts, topicPartition);
       if (end !== undefined) one.lag = Math.max(0, end - one.offset);
       yield STEP_US;
     }
   }
 }
 
-export function* groupMetrics({ groups, progress }: GroupCensus): Iterable<MetricFamily> {
+export function* groupMetrics({ groups, progress }: GroupSnapshot): Iterable<MetricFamily> {
   const offsets = progress.reduce((sum, { partitions }) => sum + partitions.length, 0);
   yield gauge(`${MANAGER}_numgroups`, 'Groups that this broker coordinates.', groups.length);
-  yield gauge(`${MANAGER}_numoffsets`, 'Their committed offsets.', offsets);
+  yield gauge(
+    `${MANAGER}_numoffsets`,
+    'Committed offsets of the groups that this broker coordinates.',
+    offsets,
+  );
   for (const state of STATES) {
     const count = countOf(groups, (group) => group.state === state);
-    yield gauge(`${MANAGER}_numgroups${state.toLowerCase()}`, `Those in the state ${state}.`, count);
+    yield gauge(`${MANAGER}_numgroups${state.toLowerCase()}`, `Groups in the state ${state}.`, count);
   }
   const members = each(
     groups,
@@ -103,10 +115,14 @@ export function* groupMetrics({ groups, progress }: GroupCensus): Iterable<Metri
   );
   yield gauge(
     'kafka_consumergroup_current_offset_sum',
-    'Their sum in a topic.',
+    'Sum of the committed offsets in a topic.',
     ofTopics(progress, 'offset'),
   );
-  yield gauge('kafka_consumergroup_lag', 'From there to the high watermark.', ofPartitions(progress, 'lag'));
+  yield gauge(
+    'kafka_consumergroup_lag',
+    'Offsets from the committed offset to the high watermark.',
+    ofPartitions(progress, 'lag'),
+  );
   yield gauge('kafka_consumergroup_lag_sum', 'The sum of the lags in a topic.', ofTopics(progress, 'lag'));
 }
 

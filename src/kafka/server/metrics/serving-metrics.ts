@@ -1,35 +1,35 @@
-import { Pace } from '../../../base/pace.ts';
+import { TimeSlicer } from '../../../base/time-slicer.ts';
 import type { Env } from '../../../env/env.ts';
 import type { ProcessFacts } from '../../../env/process-facts.ts';
 import { counter, gauge, type MetricFamily, type MetricSource } from '../../../metrics/families.ts';
 import type { Controller } from '../../controller/controller.ts';
 import type { GroupCoordinator } from '../../coordinator/group/group-coordinator.ts';
+import type { Dial } from '../../inter-broker/broker-link.ts';
+import { BrokerLinks } from '../../inter-broker/broker-links.ts';
 import type { LogManager } from '../../log/log-manager.ts';
 import type { MetadataCache } from '../../metadata/metadata-cache.ts';
+import type { RequestCounts } from '../../network/request-counts.ts';
 import type { ReplicaManager } from '../../replica/replica-manager.ts';
 import type { ZkConnection } from '../../zk/zk-connection.ts';
-import type { Dial } from '../broker-link.ts';
-import type { BrokerPresence } from '../broker-presence.ts';
-import { BrokerLinks } from '../transactions/broker-links.ts';
+import type { BrokerRegistrar } from '../startup/broker-registration.ts';
 import { clusterMetrics, leaderMetrics } from './cluster-metrics.ts';
 import { controllerMetrics } from './controller-metrics.ts';
-import { type GroupCensus, groupMetrics, takeCensus } from './group-metrics.ts';
+import { type GroupSnapshot, groupMetrics, snapshotGroups } from './group-metrics.ts';
 import { IdleShare } from './idle-share.ts';
 import { logMetrics } from './log-metrics.ts';
 import { replicaMetrics } from './replica-metrics.ts';
-import type { RequestCounts } from './request-counts.ts';
 import { requestMetrics } from './request-metrics.ts';
 import { histogram } from './series.ts';
 
-/** Well within the 10 s for which Prometheus waits. */
-const LEADER_PATIENCE_MS = 2000;
+/** Well below Prometheus's 10 s scrape timeout. */
+const LEADER_TIMEOUT_MS = 2000;
 
-/** The parts of a broker that serves. */
-export interface ServingParts {
+/** The components of a running broker. */
+export interface ServingDependencies {
   readonly brokerId: number;
   readonly metadata: MetadataCache;
   readonly zk: ZkConnection;
-  readonly presence: BrokerPresence;
+  readonly registrar: BrokerRegistrar;
   readonly logs: LogManager;
   readonly replicas: ReplicaManager;
   readonly controller: Controller;
@@ -38,51 +38,56 @@ export interface ServingParts {
   readonly dial: Dial;
 }
 
-/** All that a broker which serves has to tell. */
+/** All metrics of a running broker. */
 export class ServingMetrics implements MetricSource {
   private readonly env: Env;
-  private readonly parts: ServingParts;
+  private readonly parts: ServingDependencies;
   private readonly requests: RequestCounts;
   private readonly process: ProcessFacts | undefined;
   private readonly links: BrokerLinks;
   private readonly idleShare = new IdleShare();
-  private census: GroupCensus | undefined;
+  private census: GroupSnapshot | undefined;
 
-  constructor(env: Env, parts: ServingParts, requests: RequestCounts, process: ProcessFacts | undefined) {
+  constructor(
+    env: Env,
+    parts: ServingDependencies,
+    requests: RequestCounts,
+    process: ProcessFacts | undefined,
+  ) {
     this.env = env;
     this.parts = parts;
     this.requests = requests;
     this.process = process;
     this.links = new BrokerLinks({
       ...parts,
-      connectTimeouts: { firstMs: LEADER_PATIENCE_MS, maxMs: LEADER_PATIENCE_MS },
-      requestTimeoutMs: LEADER_PATIENCE_MS,
+      connectTimeouts: { firstMs: LEADER_TIMEOUT_MS, maxMs: LEADER_TIMEOUT_MS },
+      requestTimeoutMs: LEADER_TIMEOUT_MS,
     });
   }
 
   async prepareMetrics(): Promise<void> {
     const { env, parts, links } = this;
-    this.census = await takeCensus(
+    this.census = await snapshotGroups(
       parts.groups.shards,
       { ...parts, links, log: env.log },
-      new Pace(env.timers),
+      new TimeSlicer(env.timers),
     );
   }
 
   *metrics(): Iterable<MetricFamily> {
-    const { metadata, zk, presence, logs, replicas, controller } = this.parts;
-    const listeners = presence.listeners.map(({ listenerName }) => listenerName);
+    const { metadata, zk, registrar, logs, replicas, controller } = this.parts;
+    const listeners = registrar.listeners.map(({ listenerName }) => listenerName);
     yield* requestMetrics(this.requests, listeners);
     yield* this.idleMetrics();
     const disk = this.process?.diskBytes?.();
     yield gauge(
       'kafka_server_kafkaserver_linux_disk_read_bytes',
-      'Read from disks by the process.',
+      'Bytes that the process has read from disk.',
       disk?.read,
     );
     yield gauge(
       'kafka_server_kafkaserver_linux_disk_write_bytes',
-      'Written to disks by the process.',
+      'Bytes that the process has written to disk.',
       disk?.written,
     );
     yield* replicaMetrics(replicas);
@@ -94,12 +99,12 @@ export class ServingMetrics implements MetricSource {
     if (this.census !== undefined) yield* groupMetrics(this.census);
   }
 
-  /** One event loop does the work of both of Apache's pools of threads. */
+  /** One event loop does the work of Apache's network and I/O thread pools. */
   private *idleMetrics(): Iterable<MetricFamily> {
     const idleSeconds = this.process?.idleSeconds?.();
     if (idleSeconds === undefined) return;
     const share = this.idleShare.at(this.env.clock.monotonicMs(), idleSeconds);
-    const help = 'Share of the latest time in which the event loop was idle, from 0 to 1.';
+    const help = 'Fraction of recent time in which the event loop was idle, from 0 to 1.';
     yield gauge('kafka_network_socketserver_networkprocessoravgidlepercent', help, share);
     // As Strimzi's rules spell them.
     yield gauge('kafka_network_socketserver_networkprocessoravgidle_percent', help, share);
@@ -118,13 +123,17 @@ export class ServingMetrics implements MetricSource {
 
 function* zookeeperMetrics({ counts, isConnected }: ZkConnection): Iterable<MetricFamily> {
   const prefix = 'kafka_server_sessionexpirelistener_zookeeper';
-  yield gauge('streamkeeper_zookeeper_connected', 'Whether the session has a server.', Number(isConnected));
-  yield counter(`${prefix}syncconnects_total`, 'Connections to ZooKeeper that were made.', counts.connects);
+  yield gauge(
+    'streamkeeper_zookeeper_connected',
+    'Whether the broker is connected to ZooKeeper.',
+    Number(isConnected),
+  );
+  yield counter(`${prefix}syncconnects_total`, 'Connections established to ZooKeeper.', counts.connects);
   yield counter(`${prefix}disconnects_total`, 'Connections to ZooKeeper that were lost.', counts.disconnects);
   yield counter(`${prefix}expires_total`, 'Sessions that have expired.', counts.expiries);
   yield* histogram(
     'kafka_server_zookeeperclientmetrics_zookeeperrequestlatencyms',
-    'Milliseconds until ZooKeeper has answered.',
+    'Latency of ZooKeeper requests, in milliseconds.',
     [{ summary: counts.latencyMs }],
   );
 }

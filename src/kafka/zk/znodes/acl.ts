@@ -12,7 +12,7 @@ import {
   type ResourcePattern,
   type ResourceType,
 } from '../../../wire/kafka/acl.ts';
-import { encodeJson, members, ZnodeObject } from '../json.ts';
+import { encodeJson, members, ZnodeObject } from './json.ts';
 
 const VERSION = 1;
 const ROOTS = { LITERAL: '/kafka-acl', PREFIXED: '/kafka-acl-extended/prefixed' } as const;
@@ -25,7 +25,7 @@ export const aclChangesPaths = {
 } as const;
 export const aclChangePrefix = 'acl_changes_';
 
-/** Its children are named as the resources, or the prefixes. */
+/** The parent znode whose children are named after the resources or prefixes. */
 export function aclTypePath(patternType: PatternType, resourceType: ResourceType): string {
   return `${ROOTS[patternType]}/${FOLDER_NAMES.get(resourceType)}`;
 }
@@ -57,17 +57,21 @@ function wordReader<Word extends string>(words: readonly Word[], what: string) {
   const known = new Map(words.map((word) => [plain(word), word]));
   return (path: string, text: string): Word => {
     const word = known.get(plain(text));
-    if (word === undefined) throw new MalformedError(`znode ${path}: "${shortened(text)}" is no ${what}`);
+    if (word === undefined)
+      throw new MalformedError(`znode ${path}: "${shortened(text)}" is not a valid ${what}`);
     return word;
   };
 }
 
 const readOperation = wordReader(concrete(OPERATIONS), 'operation');
 const readPermission = wordReader(concrete(PERMISSION_TYPES), 'permission');
-const readResourceType = wordReader(concrete(RESOURCE_TYPES), 'type of resource');
-const readPatternType = wordReader(concrete(PATTERN_TYPES), 'type of pattern');
+const readResourceType = wordReader(concrete(RESOURCE_TYPES), 'resource type');
+const readPatternType = wordReader(concrete(PATTERN_TYPES), 'pattern type');
 
-/** Throws MalformedError also where `AclEntry.fromBytes` (3.9) passes over what it cannot read, which may be a denial. */
+/**
+ * Throws MalformedError even for entries that `AclEntry.fromBytes` (3.9) skips, because an unreadable entry
+ * may be a denial.
+ */
 export function decodeAcls(path: string, data: Buffer | null): AclEntry[] {
   if (data === null || data.length === 0) return [];
   return versioned(path, data)

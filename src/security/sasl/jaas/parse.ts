@@ -17,7 +17,7 @@ const FORM = 'write LOGIN_MODULE required name="value" ...;';
 const ENDING = 'end it with ;, and in a file each of its lines but the last with \\';
 const QUOTES = 'write name="value", with double quotes around the value and \\ before a " or \\ in it';
 
-/** Where Apache's errors quote what they have found, which may be part of a password, these tell the place alone. */
+/** Errors report only the position. Apache's quote the token, which may be part of a password. */
 type Refuse = (token: Token, problem: string, remedy: string) => never;
 
 function refuser(source: string, what: string, key?: string): Refuse {
@@ -51,7 +51,7 @@ export function parseJaasConfig(source: string, key = 'sasl.jaas.config'): JaasE
   }
   const more = next();
   if (more.kind !== 'end')
-    refuse(more, 'there is more behind the ; of the login module', 'give one module alone');
+    refuse(more, 'unexpected text after the ; of the login module', 'specify only one module');
   return { module: module.text, flag, options };
 }
 
@@ -89,7 +89,8 @@ export function parseJaasFile(
       const value = expanded(takeText('a value', QUOTES), properties);
       options.set(
         name,
-        value ?? refuse(place, 'the value names a system property that is not set', 'set it by -Dname=value'),
+        value ??
+          refuse(place, 'the value names a system property that is not set', 'set it with -Dname=value'),
       );
     }
     take();
@@ -104,14 +105,16 @@ export function parseJaasFile(
     while (!isAt('}')) entries.push(entry());
     take();
     takeSign(';', 'end the section with };');
-    if (sections.has(name.text ?? ''))
-      refuse(name, 'a section of this name is there already', 'make one of the two');
+    if (sections.has(name.text ?? '')) refuse(name, 'duplicate section name', 'merge the two sections');
     sections.set(name.text ?? '', entries);
   }
   return new Map([...sections].filter(([name, entries]) => name !== '' && entries.length > 0));
 }
 
-/** As the JDK's PropertyExpander; undefined where a property is missing, or nothing is left. */
+/**
+ * Follows the JDK's PropertyExpander. Returns undefined if a property is missing or the value expands to
+ * nothing.
+ */
 function expanded(value: string, properties: ReadonlyMap<string, string>): string | undefined {
   let isMissing = false;
   const result = value.replace(

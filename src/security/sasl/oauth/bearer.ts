@@ -8,19 +8,22 @@ import {
   type SaslServer,
   type ServerSteps,
   shownName,
-} from '../exchange.ts';
-import { escapeName, isSaslName, unescapeName } from '../scram-messages.ts';
+} from '../common/exchange.ts';
+import { escapeName, isSaslName, unescapeName } from '../common/scram-messages.ts';
 
-/** RFC 7628 as Kafka's OAuthBearerSaslServer and OAuthBearerSaslClient have it. */
+/** RFC 7628, as implemented by Kafka's OAuthBearerSaslServer and OAuthBearerSaslClient. */
 
 const SEPARATOR = '\x01';
-/** Kafka has no bound but the size of a frame; a session keeps its extensions. */
-const MOST_PAIRS = 1000;
+/** Bounded because a session retains its extensions. Kafka limits only the frame size. */
+const MAX_PAIRS = 1000;
 const KEY = /^[A-Za-z]+$/;
 const VALUE = /^[ -~\t\r\n]+$/;
 const TOKEN = /^[\w~+/.-]+=*$/;
 
-/** Gives whom a token is for, or throws a `MalformedError` that says what is wrong with it and quotes nothing of it. */
+/**
+ * Returns the token's principal, or throws a `MalformedError` that explains the problem without quoting the
+ * token.
+ */
 export type TokenValidator = (token: string) => { readonly name: string; readonly expiresAtMs: number };
 
 export class InsufficientScope extends MalformedError {
@@ -33,8 +36,8 @@ export class InsufficientScope extends MalformedError {
 }
 
 function parseFirst(bytes: Buffer) {
-  const [header = '', ...pairs] = bytes.toString('latin1').split(SEPARATOR, MOST_PAIRS + 4);
-  if (pairs.length > MOST_PAIRS + 2 || pairs.pop() !== '' || pairs.pop() !== '') return undefined;
+  const [header = '', ...pairs] = bytes.toString('latin1').split(SEPARATOR, MAX_PAIRS + 4);
+  if (pairs.length > MAX_PAIRS + 2 || pairs.pop() !== '' || pairs.pop() !== '') return undefined;
   const authorizationId = header.slice('n,a='.length, -1);
   if (header !== 'n,,' && (header !== `n,a=${authorizationId},` || !isSaslName(authorizationId)))
     return undefined;
@@ -55,7 +58,7 @@ function parseFirst(bytes: Buffer) {
 export function bearerServer(validate: TokenValidator): SaslServer {
   return exchangeOf(function* (response): ServerSteps {
     const first = parseFirst(response);
-    if (first === undefined) return failed('the first message is not one of OAUTHBEARER');
+    if (first === undefined) return failed('the first message is not valid OAUTHBEARER');
     const { authorizationId, token, extensions } = first;
     let holder: ReturnType<TokenValidator>;
     try {
@@ -66,11 +69,12 @@ export function bearerServer(validate: TokenValidator): SaslServer {
         error instanceof InsufficientScope
           ? `{"status":"insufficient_scope", "scope":"[${error.required.join(', ')}]"}`
           : '{"status":"invalid_token"}';
-      const answer = yield { kind: 'challenge', bytes: Buffer.from(status) };
-      // OAuthBearerSaslServer (3.9.2) takes another token in the place of the acknowledgement: guesses without the delay of a failure.
+      const reply = yield { kind: 'challenge', bytes: Buffer.from(status) };
+      // Always fail here. OAuthBearerSaslServer (3.9.2) accepts another token instead of the acknowledgement,
+      // which allows guessing without the failure delay.
       return failed(
         `the token is refused: ${error.message}`,
-        answer.toString('latin1') === SEPARATOR ? status : undefined,
+        reply.toString('latin1') === SEPARATOR ? status : undefined,
       );
     }
     if (authorizationId !== '' && authorizationId !== holder.name) {
@@ -83,21 +87,24 @@ export function bearerServer(validate: TokenValidator): SaslServer {
   });
 }
 
-/** What a client logs in with. */
+/** A client's OAUTHBEARER token. */
 export interface BearerToken {
   readonly value: string;
   readonly extensions?: Readonly<Record<string, string>> | undefined;
   readonly authorizationId?: string | undefined;
-  /** A token that tells its end is used for all connections and renewed in time; any other is asked for at each login. */
+  /**
+   * A token with an expiry is shared by all connections and refreshed in time. Without one, the provider is
+   * called for each authentication.
+   */
   readonly expiresAtMs?: number | undefined;
   readonly issuedAtMs?: number | undefined;
 }
 
-/** Why extensions cannot be sent, if so. */
+/** Validates extensions. Returns the problem, if any. */
 export function extensionsProblem(extensions: Readonly<Record<string, string>>): string | undefined {
   for (const [name, value] of Object.entries(extensions)) {
     if (name === 'auth' || !KEY.test(name)) {
-      return `Extension name ${shownName(name)} is invalid: use letters alone, and not "auth"`;
+      return `Extension name ${shownName(name)} is invalid: use only letters, and not "auth"`;
     }
     if (!VALUE.test(value))
       return `The value of the extension ${name} is invalid: use printable ASCII, one character or more`;
@@ -105,10 +112,10 @@ export function extensionsProblem(extensions: Readonly<Record<string, string>>):
   return undefined;
 }
 
-/** Why a token cannot be sent, if so. Programs without types give anything. */
+/** Validates a token, which may come from untyped code. Returns the problem, if any. */
 export function tokenProblem(token: BearerToken | undefined): string | undefined {
   if (typeof token?.value !== 'string' || !VALUE.test(token.value)) {
-    return 'it has no value of printable ASCII: give { value: "the token" }';
+    return 'its value must be printable ASCII: use { value: "the token" }';
   }
   return extensionsProblem(token.extensions ?? {});
 }
@@ -117,11 +124,11 @@ export function bearerClient({ value, extensions = {}, authorizationId }: Bearer
   return exchangeOf(function* (): ClientSteps {
     const header = `n,${authorizationId ? `a=${escapeName(authorizationId)}` : ''},`;
     const pairs = Object.entries(extensions).map(([name, text]) => `${name}=${text}`);
-    const answer = yield {
+    const reply = yield {
       kind: 'send',
       bytes: Buffer.from([header, `auth=Bearer ${value}`, ...pairs, '', ''].join(SEPARATOR)),
     };
-    if (answer.length === 0) return { kind: 'done' };
+    if (reply.length === 0) return { kind: 'done' };
     yield { kind: 'send', bytes: Buffer.from(SEPARATOR) };
     return failed('the server has refused the token');
   });

@@ -1,35 +1,36 @@
 import { ConfigError } from '../../../base/config-keys/config-error.ts';
+import { errorMessage } from '../../../base/error-message.ts';
 import type { Env } from '../../../env/env.ts';
 import { tlsContext } from '../../../env/tls.ts';
 import { withJdkSettings } from '../../tls/jdk-settings.ts';
 import { kafkaTlsSettings } from '../../tls/kafka-settings.ts';
 import { withJvmTrustStore } from '../../tls/store-settings.ts';
-import type { ServerMechanism } from '../exchange.ts';
+import type { ServerMechanism } from '../common/exchange.ts';
+import type { SaslSettings } from '../common/settings.ts';
 import type { JaasEntry } from '../jaas/parse.ts';
-import type { SaslSettings } from '../settings.ts';
 import { bearerServer } from './bearer.ts';
-import { type Endpoint, fetchText, type Post, shownUrl, textOfError } from './endpoint.ts';
+import { type Endpoint, fetchText, type Post, shownUrl } from './endpoint.ts';
 import { type ClaimNames, checkedClaims, parseJwt, parseObject } from './jwt.ts';
 import { KeySet } from './key-set.ts';
 import { signedValidator } from './signed.ts';
 import { DEFAULT_REFRESH, type RefreshRule, type TokenProvider } from './token-login.ts';
 import { extensionsOf } from './unsecured.ts';
 
-/** What Kafka's `sasl.oauthbearer.*` and `sasl.login.*` mean for identity providers. */
+/** Configures identity provider access from Kafka's `sasl.oauthbearer.*` and `sasl.login.*` settings. */
 
 export const JWKS_URL = 'sasl.oauthbearer.jwks.endpoint.url';
 const TOKEN_URL = 'sasl.oauthbearer.token.endpoint.url';
 const ALLOWED_URLS = 'org.apache.kafka.sasl.oauthbearer.allowed.urls';
-/** jose4j's. Kafka waits for a token for ever unless it is told otherwise. */
+/** jose4j's default. By default, Kafka waits for a token indefinitely. */
 const TIMEOUT_MS = 20_000;
-const LONGEST_MS = 2 ** 31 - 1;
+const MAX_DELAY_MS = 2 ** 31 - 1;
 
 function urlOf(settings: SaslSettings, key: string): URL {
   const text = settings.text(key) ?? '';
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url === undefined || !['http:', 'https:', 'file:'].includes(url.protocol)) {
-    const problem = text === '' ? 'is not set' : 'is no URL that can be used';
-    throw new ConfigError(`${key} ${problem}: give one that begins with https://, http:// or file:/`, key);
+    const problem = text === '' ? 'is not set' : 'is not a supported URL';
+    throw new ConfigError(`${key} ${problem}: use a URL that begins with https://, http:// or file:/`, key);
   }
   const allowed = settings.systemProperty(ALLOWED_URLS)?.split(',');
   if (allowed?.every((item) => item.trim() !== text)) {
@@ -60,14 +61,14 @@ function endpointOf(
     return tlsContext(env, await withJdkSettings(env, trusting, 'client', flag));
   };
   const timeoutMs = (key: string) =>
-    (urlKey === TOKEN_URL && settings.number(key, 0, 0, LONGEST_MS)) || TIMEOUT_MS;
+    (urlKey === TOKEN_URL && settings.number(key, 0, 0, MAX_DELAY_MS)) || TIMEOUT_MS;
   return {
     url,
     tls: url.protocol === 'https:' ? tls : undefined,
     connectTimeoutMs: timeoutMs('sasl.login.connect.timeout.ms'),
     readTimeoutMs: timeoutMs('sasl.login.read.timeout.ms'),
     backoffMs: settings.number(`${retryPrefix}.retry.backoff.ms`, 100, 0),
-    backoffMaxMs: Math.min(settings.number(`${retryPrefix}.retry.backoff.max.ms`, 10_000, 0), LONGEST_MS),
+    backoffMaxMs: Math.min(settings.number(`${retryPrefix}.retry.backoff.max.ms`, 10_000, 0), MAX_DELAY_MS),
   };
 }
 
@@ -82,7 +83,7 @@ function claimNamesOf(settings: SaslSettings): ClaimNames {
 export function jwksServer(env: Env, entry: JaasEntry, settings: SaslSettings): ServerMechanism {
   const endpoint = endpointOf(env, entry, settings, JWKS_URL, 'sasl.oauthbearer.jwks.endpoint');
   const refreshMs = settings.number('sasl.oauthbearer.jwks.endpoint.refresh.ms', 3_600_000, 1);
-  const keys = new KeySet(env, endpoint, Math.min(refreshMs, LONGEST_MS));
+  const keys = new KeySet(env, endpoint, Math.min(refreshMs, MAX_DELAY_MS));
   const audiences = settings.text('sasl.oauthbearer.expected.audience')?.split(',') ?? [];
   const validate = signedValidator(env.clock, keys, {
     issuer: settings.text('sasl.oauthbearer.expected.issuer'),
@@ -94,8 +95,8 @@ export function jwksServer(env: Env, entry: JaasEntry, settings: SaslSettings): 
     name: 'OAUTHBEARER',
     prepare: () =>
       keys.load().catch((error: unknown) => {
-        const problem = `No keys from ${shownUrl(endpoint.url)} (${textOfError(error)})`;
-        throw new ConfigError(`${problem}: let ${JWKS_URL} name a JWKS that can be fetched`, JWKS_URL);
+        const problem = `No keys from ${shownUrl(endpoint.url)} (${errorMessage(error)})`;
+        throw new ConfigError(`${problem}: set ${JWKS_URL} to a reachable JWKS`, JWKS_URL);
       }),
     start: () => bearerServer(validate),
     close: () => keys.close(),
@@ -129,7 +130,10 @@ function credentialsPost({ options }: JaasEntry, settings: SaslSettings): Post {
   };
 }
 
-/** As OAuthBearerLoginCallbackHandler, which in 3.9.2 reads a file once and so never sees a newer token in it. */
+/**
+ * Follows OAuthBearerLoginCallbackHandler, but rereads a token file; 3.9.2 reads it once and never sees a
+ * newer token.
+ */
 export function endpointTokens(env: Env, entry: JaasEntry, settings: SaslSettings): TokenProvider {
   const endpoint = endpointOf(env, entry, settings, TOKEN_URL, 'sasl.login');
   const post = endpoint.url.protocol === 'file:' ? undefined : credentialsPost(entry, settings);
@@ -139,14 +143,14 @@ export function endpointTokens(env: Env, entry: JaasEntry, settings: SaslSetting
     try {
       const text = await fetchText(env, endpoint, signal, post);
       const token = post === undefined ? text : parseObject(text)?.get('access_token');
-      if (typeof token !== 'string') throw new Error('the answer has no access_token');
+      if (typeof token !== 'string') throw new Error('the response has no access_token');
       const value = token.trim();
       const { expiresAtMs, issuedAtMs } = checkedClaims(parseJwt(value).claims, claimNames);
       return { value, extensions, expiresAtMs, issuedAtMs };
     } catch (cause) {
       const remedy = `check ${TOKEN_URL}${post === undefined ? '' : ', clientId and clientSecret'}`;
       throw new Error(
-        `${shownUrl(endpoint.url)} gives none that can be used (${textOfError(cause)}): ${remedy}`,
+        `${shownUrl(endpoint.url)} returned no usable token (${errorMessage(cause)}): ${remedy}`,
         { cause },
       );
     }

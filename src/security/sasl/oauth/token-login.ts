@@ -1,10 +1,10 @@
+import { errorMessage } from '../../../base/error-message.ts';
 import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
-import { type ClientLogin, type SaslClient, SaslLoginError } from '../exchange.ts';
+import { type ClientLogin, type SaslClient, SaslLoginError } from '../common/exchange.ts';
 import { type BearerToken, bearerClient, tokenProblem } from './bearer.ts';
-import { textOfError } from './endpoint.ts';
 
-/** `signal` tells that the client is closed. */
+/** `signal` is aborted when the client closes. */
 export type TokenProvider = (signal: AbortSignal) => BearerToken | Promise<BearerToken>;
 
 /** Kafka's `sasl.login.refresh.*`. */
@@ -23,15 +23,17 @@ export const DEFAULT_REFRESH: RefreshRule = {
 };
 
 const RETRY_MS = 10_000;
-/** A provider that never answers one call must not keep all later logins waiting for that. */
-const MOST_MS_SHARED = 30_000;
-/** A provider that gives the same token until it ends would be asked ever more often. */
-const LEAST_REFRESH_MS = 500;
-const MOST_REFRESH_MS = 2 ** 31 - 1;
+/** How long a pending fetch is shared, so that one hung provider call does not block all later logins. */
+const MAX_SHARED_FETCH_MS = 30_000;
+/**
+ * Without a minimum, a provider that returns the same token until it expires would be called ever more often.
+ */
+const MIN_REFRESH_MS = 500;
+const MAX_REFRESH_MS = 2 ** 31 - 1;
 
 type LoginEnv = Pick<Env, 'clock' | 'timers' | 'random' | 'log'>;
 
-/** When a token is renewed, as by Kafka's ExpiringCredentialRefreshingLogin. */
+/** Computes the refresh time like Kafka's ExpiringCredentialRefreshingLogin. */
 function refreshAtMs(env: LoginEnv, rule: RefreshRule, endMs: number, startMs: number | undefined): number {
   const nowMs = env.clock.nowMs();
   if (nowMs >= endMs) return nowMs + RETRY_MS;
@@ -42,7 +44,7 @@ function refreshAtMs(env: LoginEnv, rule: RefreshRule, endMs: number, startMs: n
   return Math.max(earliestMs, Math.min(latestMs, fromMs + (endMs - fromMs) * share));
 }
 
-/** OAUTHBEARER with the tokens of a provider, which is first asked when the first connection logs in. */
+/** OAUTHBEARER with tokens from a provider, which is first called when a connection authenticates. */
 export function bearerLogin(env: LoginEnv, provider: TokenProvider, rule = DEFAULT_REFRESH): ClientLogin {
   const closing = new AbortController();
   let kept: BearerToken | undefined;
@@ -57,10 +59,10 @@ export function bearerLogin(env: LoginEnv, provider: TokenProvider, rule = DEFAU
     const refresh = () =>
       fetchOnce().catch((error: unknown) => {
         if (closing.signal.aborted) return;
-        env.log.warn('The token for OAUTHBEARER cannot be renewed', { reason: textOfError(error) });
+        env.log.warn('The token for OAUTHBEARER cannot be renewed', { reason: errorMessage(error) });
         refreshIn(RETRY_MS);
       });
-    const boundedMs = Math.min(Math.max(delayMs, LEAST_REFRESH_MS), MOST_REFRESH_MS);
+    const boundedMs = Math.min(Math.max(delayMs, MIN_REFRESH_MS), MAX_REFRESH_MS);
     timer = env.timers.after(boundedMs, () => void refresh(), { inBackground: true });
   }
 
@@ -69,7 +71,7 @@ export function bearerLogin(env: LoginEnv, provider: TokenProvider, rule = DEFAU
     try {
       token = await provider(closing.signal);
     } catch (cause) {
-      throw new SaslLoginError(`No token for OAUTHBEARER: ${textOfError(cause)}`, { cause });
+      throw new SaslLoginError(`No token for OAUTHBEARER: ${errorMessage(cause)}`, { cause });
     }
     const problem = tokenProblem(token);
     if (problem !== undefined)
@@ -83,7 +85,7 @@ export function bearerLogin(env: LoginEnv, provider: TokenProvider, rule = DEFAU
 
   function fetchOnce(): Promise<BearerToken> {
     const nowMs = env.clock.monotonicMs();
-    if (fetching !== undefined && nowMs - fetching.sinceMs < MOST_MS_SHARED) return fetching.token;
+    if (fetching !== undefined && nowMs - fetching.sinceMs < MAX_SHARED_FETCH_MS) return fetching.token;
     const token = fetchToken().finally(() => {
       if (fetching?.token === token) fetching = undefined;
     });

@@ -5,7 +5,7 @@ import type { JaasEntry } from '../jaas/parse.ts';
 import { type BearerToken, extensionsProblem, InsufficientScope, type TokenValidator } from './bearer.ts';
 import { parseJwt, refuse, timeClaim, toMs, trimmed } from './jwt.ts';
 
-/** Tokens without a signature, for development: anybody can make one for any name. */
+/** Unsigned tokens, for development only: anyone can create one for any name. */
 
 const nameOption = ({ options }: JaasEntry, option: string, otherwise: string): string =>
   options.get(option)?.trim() || otherwise;
@@ -17,7 +17,10 @@ function badOption(option: string, remedy: string): never {
 /** A value as Jackson's `asText` gives it. */
 const asText = (value: unknown): string => (typeof value === 'object' && value !== null ? '' : String(value));
 
-/** As OAuthBearerUnsecuredValidatorCallbackHandler, whose options are checked here at once and not at each login. */
+/**
+ * Follows OAuthBearerUnsecuredValidatorCallbackHandler, but validates options once instead of on each
+ * authentication.
+ */
 export function unsecuredValidator(clock: Clock, entry: JaasEntry): TokenValidator {
   const subjectClaim = nameOption(entry, 'unsecuredValidatorPrincipalClaimName', 'sub');
   const scopeClaim = nameOption(entry, 'unsecuredValidatorScopeClaimName', 'scope');
@@ -25,7 +28,7 @@ export function unsecuredValidator(clock: Clock, entry: JaasEntry): TokenValidat
   if (!required.every((scope) => /^[!#-[\]-~]+$/.test(scope))) {
     badOption(
       'unsecuredValidatorRequiredScope',
-      'give scopes of printable ASCII without " and \\, with blanks between',
+      'use space-separated scopes of printable ASCII without " and \\',
     );
   }
   const skew = nameOption(entry, 'unsecuredValidatorAllowableClockSkewMs', '0');
@@ -40,7 +43,7 @@ export function unsecuredValidator(clock: Clock, entry: JaasEntry): TokenValidat
     }
     const subject = claims.get(subjectClaim);
     const name = subject === undefined || typeof subject === 'number' ? '' : asText(subject);
-    if (trimmed(name) === '') refuse(`its claim ${subjectClaim} names nobody`);
+    if (trimmed(name) === '') refuse(`its claim ${subjectClaim} is missing, empty or not a string`);
     const scope = claims.get(scopeClaim);
     if (typeof scope === 'number') refuse(`its claim ${scopeClaim} is a number`);
     const expiry = timeClaim(claims, 'exp') ?? refuse('it has no claim exp');
@@ -55,7 +58,7 @@ export function unsecuredValidator(clock: Clock, entry: JaasEntry): TokenValidat
   };
 }
 
-/** The options with a prefix as extensions of a login. */
+/** Reads the options with a prefix as SASL extensions. */
 export function extensionsOf(entry: JaasEntry, prefix: string): Record<string, string> {
   const extensions = Object.fromEntries(optionsWith(entry, prefix));
   const problem = extensionsProblem(extensions);
@@ -69,14 +72,14 @@ function claimsOf(entry: JaasEntry): Map<string, unknown> {
       badOption(`unsecuredLoginNumberClaim_${name}`, 'give a number');
     claims.set(name, Number(text));
   }
-  // The first character is the one between the items.
+  // The first character is the list delimiter.
   for (const [name, text] of optionsWith(entry, 'unsecuredLoginListClaim_')) {
     claims.set(name, text.length <= 1 ? [] : text.slice(1).split(text.charAt(0)));
   }
   claims.delete('');
   const reserved = ['iat', 'exp'].find((name) => claims.has(name));
   if (reserved !== undefined)
-    badOption(`for the claim ${reserved}`, 'it is set by itself; see unsecuredLoginLifetimeSeconds');
+    badOption(`for the claim ${reserved}`, 'it is set automatically; see unsecuredLoginLifetimeSeconds');
   return claims;
 }
 
@@ -88,12 +91,12 @@ export function unsecuredTokens(clock: Clock, entry: JaasEntry): () => BearerTok
   const subject = claims.get(subjectClaim);
   if (typeof subject !== 'string' || trimmed(subject) === '') {
     throw new ConfigError(
-      `OAUTHBEARER has nobody to log in as: give the JAAS option unsecuredLoginStringClaim_${subjectClaim}="NAME", or for an identity provider set sasl.login.callback.handler.class`,
+      `OAUTHBEARER has no principal: set the JAAS option unsecuredLoginStringClaim_${subjectClaim}="NAME", or for an identity provider set sasl.login.callback.handler.class`,
     );
   }
   const scopeClaim = nameOption(entry, 'unsecuredLoginScopeClaimName', 'scope');
   if (typeof claims.get(scopeClaim) === 'number')
-    badOption(`unsecuredLoginNumberClaim_${scopeClaim}`, 'a scope is a text or a list');
+    badOption(`unsecuredLoginNumberClaim_${scopeClaim}`, 'a scope must be a string or a list');
   const lifetime = entry.options.get('unsecuredLoginLifetimeSeconds') ?? '3600';
   if (!/^[+-]?\d{1,18}$/.test(lifetime)) badOption('unsecuredLoginLifetimeSeconds', 'give whole seconds');
   const part = (members: object): string => Buffer.from(JSON.stringify(members)).toString('base64url');

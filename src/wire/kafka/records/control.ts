@@ -3,7 +3,7 @@ import { buildBatch } from './builder.ts';
 import { InvalidRecordError } from './errors.ts';
 import type { LogRecord } from './record.ts';
 
-/** Types of control records, as their key says them; others are to be skipped. */
+/** Control record types, stored in the key. Readers skip unknown types. */
 export const ControlType = {
   ABORT: 0,
   COMMIT: 1,
@@ -17,7 +17,7 @@ export type ControlTypeName = keyof typeof ControlType;
 
 const NAMES = Object.keys(ControlType) as ControlTypeName[];
 
-/** The end of a transaction in one partition. */
+/** A commit or abort marker in one partition. */
 export interface EndTransactionMarker {
   type: 'COMMIT' | 'ABORT';
   /** Epoch of the transaction coordinator that wrote it, for fencing older ones. */
@@ -40,7 +40,7 @@ export function readEndTransactionMarker(record: LogRecord): EndTransactionMarke
   if (type !== 'COMMIT' && type !== 'ABORT') return undefined;
   const value = record.value;
   if (value === null || value.length < 6)
-    throw new MalformedError('an end-of-transaction marker is cut short');
+    throw new MalformedError('an end-of-transaction marker is truncated');
   const version = value.readInt16BE(0);
   if (version < 0) throw new MalformedError(`end-of-transaction marker of version ${version}`);
   return { type, coordinatorEpoch: value.readInt32BE(2) };

@@ -3,16 +3,16 @@ import { LegacyField, type RecordBatch } from './batch.ts';
 import { DEFAULT_UNCOMPRESSED_LIMIT_BYTES } from './compression.ts';
 import { AT_ONCE_BYTES, decompressInSteps } from './compression-steps.ts';
 import { CorruptBatchError } from './errors.ts';
-import { checksumOf, messagesIn, packedMessages, readInner } from './legacy.ts';
+import { checksumOf, compressedMessages, messagesIn, readInner } from './legacy.ts';
 import type { LogRecord } from './record.ts';
-import { packedBody, readBatch, readBody } from './records.ts';
+import { rawBody, readBatch, readBody } from './records.ts';
 
-/** About what it takes to read a record and write it anew, and how many of its bytes take a microsecond more. */
+/** Approximate cost of reading and rewriting a record: a fixed part, and bytes per additional microsecond. */
 const RECORD_US = 1;
 const BYTES_PER_US = 500;
 const STEP_US = 3000;
 
-/** Tells who goes through records when they come to a step. */
+/** Accumulates the estimated cost of records, so that a loop knows when to yield. */
 export class RecordTally {
   private us = 0;
 
@@ -22,7 +22,7 @@ export class RecordTally {
     return this.us >= STEP_US;
   }
 
-  /** What to yield. */
+  /** Returns the cost to yield, and resets it. */
   take(): number {
     const { us } = this;
     this.us = 0;
@@ -30,30 +30,33 @@ export class RecordTally {
   }
 }
 
-/** The records part of a magic 2 batch or the messages of a wrapper, unpacked. */
+/** Decompresses the records section of a magic 2 batch, or the inner messages of a wrapper. */
 export function bodyInSteps(
   batch: RecordBatch,
   limitBytes = DEFAULT_UNCOMPRESSED_LIMIT_BYTES,
 ): Steps<Buffer> {
-  const packed = batch.magic === 2 ? packedBody(batch) : packedMessages(batch);
-  return decompressInSteps(batch.compression, packed, batch.magic, limitBytes);
+  const compressed = batch.magic === 2 ? rawBody(batch) : compressedMessages(batch);
+  return decompressInSteps(batch.compression, compressed, batch.magic, limitBytes);
 }
 
 interface ReadOptions {
   readonly limitBytes?: number;
-  /** Looks at the checksums that messages inside a wrapper have of their own. */
+  /** Verifies the checksums of a wrapper's inner messages. */
   readonly checksInner?: boolean;
-  /** Told how long the body of a compressed batch is. */
+  /** Receives the decompressed size of a compressed batch. */
   readonly onUnpacked?: (bytes: number) => void;
 }
 
-/** As {@link readBatch}. Between the records of a large batch come numbers: {@link Steps} for the caller to yield. */
+/**
+ * Like {@link readBatch}, but a large batch also produces numbers between its records: {@link Steps} for the
+ * caller to yield.
+ */
 export function* readInSteps(
   batch: RecordBatch,
   options: ReadOptions = {},
 ): Generator<LogRecord | number, void> {
   const tally = new RecordTally();
-  for (const record of yield* unpacked(batch, options)) {
+  for (const record of yield* decompressed(batch, options)) {
     yield record;
     const { key, value, headers } = record;
     const headerBytes = headers.reduce((sum, header) => sum + BYTES_PER_US + header.key.length, 0);
@@ -61,7 +64,7 @@ export function* readInSteps(
   }
 }
 
-function* unpacked(
+function* decompressed(
   batch: RecordBatch,
   { limitBytes, checksInner, onUnpacked }: ReadOptions,
 ): Steps<Iterable<LogRecord>> {

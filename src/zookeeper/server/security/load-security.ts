@@ -4,43 +4,43 @@ import { RefusalLog } from '../../../base/refusal-log.ts';
 import type { Env } from '../../../env/env.ts';
 import { faultOfUnverifiedChain, nameOf } from '../../../env/handshake/certificates.ts';
 import type { Net } from '../../../env/net.ts';
+import type { ServerMechanism } from '../../../security/sasl/common/exchange.ts';
 import {
   digestLogin,
   digestServer,
   ZOOKEEPER_CLIENT_PORT,
   ZOOKEEPER_QUORUM,
 } from '../../../security/sasl/digest-md5.ts';
-import type { ServerMechanism } from '../../../security/sasl/exchange.ts';
 import { JAAS_FILE_PROPERTY, readJaasFile } from '../../../security/sasl/jaas/jaas-file.ts';
 import { userAndPasswordOf, usersOf } from '../../../security/sasl/jaas/login-modules.ts';
 import type { JaasEntry, JaasSections } from '../../../security/sasl/jaas/parse.ts';
-import { ZooKeeperConfigError, type ZooKeeperServerConfig } from '../config.ts';
-import { guardedListen } from './guarded-listen.ts';
+import { ZooKeeperConfigError, type ZooKeeperServerConfig } from '../config/config.ts';
+import { enforcedSchemes, hasClientTls } from '../config/security-config.ts';
 import { type PeerSecurity, type PeerSecurityOptions, peerSecurity } from './peer-security.ts';
 import { PortTls } from './port-tls.ts';
-import { enforcedSchemes, hasClientTls } from './security-config.ts';
+import { securedListen } from './secured-listen.ts';
 
-/** TLS of the ports for clients. */
+/** TLS for the client ports. */
 export interface ClientTls {
   readonly port: PortTls;
-  /** As Java prints it. Throws MalformedError. */
+  /** Returns the certificate's subject in Java's format. Throws MalformedError. */
   subjectOf(certificate: Buffer): string;
 }
 
-/** What a server has read of stores and JAAS, ready for use. */
+/** A server's loaded key stores, trust stores and JAAS settings. */
 export interface ServerSecurity {
   readonly clientTls: ClientTls | undefined;
-  /** Of the ports for clients; undefined without users. */
+  /** SASL for the client ports; undefined if no users are configured. */
   readonly sasl: ServerMechanism | undefined;
   readonly peers: PeerSecurity;
   readonly adminListen: Net['listen'];
-  /** The subject of a certificate shown to the AdminServer, where the trust store for clients believes it too. */
-  believedSubject(certificates: readonly Buffer[]): string | undefined;
+  /** The subject of a certificate presented to the AdminServer, if the client trust store also trusts it. */
+  trustedSubject(certificates: readonly Buffer[]): string | undefined;
   close(): void;
 }
 
-/** Apache's limit for telling TLS from the rest. */
-const LEAST_PEER_TIMEOUT_MS = 5000;
+/** Apache's timeout for detecting TLS on a connection. */
+const MIN_PEER_TIMEOUT_MS = 5000;
 
 /** Rejects with ZooKeeperConfigError. */
 export async function loadSecurity(env: Env, config: ZooKeeperServerConfig): Promise<ServerSecurity> {
@@ -60,11 +60,11 @@ async function load(env: Env, config: ZooKeeperServerConfig): Promise<ServerSecu
   const hasKey =
     config.quorumTls?.identity !== undefined || Boolean(properties.get('ssl.quorum.keyStore.location'));
   const forPeers = ensemble !== undefined && (sslQuorum || (quorumPortUnification && hasKey));
-  // It shuts nobody out, and Apache's server starts with it too.
+  // Only warn: this setting restricts nothing, and Apache's server also starts with it.
   if (ensemble !== undefined && quorumPortUnification && !forPeers)
-    env.log.warn('portUnification takes no TLS without a key: add ssl.quorum.keyStore.location');
+    env.log.warn('portUnification cannot accept TLS without a key: add ssl.quorum.keyStore.location');
   const forAdmin = config.adminEnabled && (adminForceHttps || config.adminPortUnification === true);
-  const askedBy = forPeers ? (sslQuorum ? 'sslQuorum' : 'portUnification') : 'HTTPS of the AdminServer';
+  const askedBy = forPeers ? (sslQuorum ? 'sslQuorum' : 'portUnification') : 'HTTPS on the AdminServer';
   const asksAdmins = forAdmin && config.adminNeedClientAuth === true;
   const systemProperties = forPeers || asksAdmins ? config.systemProperties : undefined;
   const quorumTls =
@@ -79,13 +79,13 @@ async function load(env: Env, config: ZooKeeperServerConfig): Promise<ServerSecu
       : undefined;
   const asksPeers = forPeers && quorumTls?.checks.clientAuth !== 'none';
   if ((asksPeers || asksAdmins) && quorumTls?.stores.trusted === undefined) {
-    env.log.warn('a certificate of any public authority is believed: add ssl.quorum.trustStore.location');
+    env.log.warn('certificates from any public CA are trusted: add ssl.quorum.trustStore.location');
   }
-  const judgesAdmins = forAdmin && config.authSchemes?.includes('x509') === true;
+  const verifiesAdmins = forAdmin && config.authSchemes?.includes('x509') === true;
   const clientTls =
-    hasClientTls(config) || judgesAdmins ? await loadClientTls(env, config, properties) : undefined;
+    hasClientTls(config) || verifiesAdmins ? await loadClientTls(env, config, properties) : undefined;
   if (forAdmin && config.adminNeedClientAuth === true && !adminForceHttps) {
-    env.log.warn('admin.needClientAuth does not keep out who speaks plain HTTP: add admin.forceHttps=true');
+    env.log.warn('admin.needClientAuth does not apply to plain HTTP clients: add admin.forceHttps=true');
   }
   // NettyServerCnxnFactory reads the stores for each connection, also without `client.certReload`.
   clientTls?.port.stores.watch();
@@ -98,17 +98,17 @@ async function load(env: Env, config: ZooKeeperServerConfig): Promise<ServerSecu
       tls: forPeers ? quorumTls : undefined,
       allowsPlain: quorumPortUnification,
       connectsByTls: sslQuorum,
-      timeoutMs: Math.max(LEAST_PEER_TIMEOUT_MS, config.tickTimeMs * (ensemble?.syncLimit ?? 0)),
+      timeoutMs: Math.max(MIN_PEER_TIMEOUT_MS, config.tickTimeMs * (ensemble?.syncLimit ?? 0)),
       ...logins,
     }),
     adminListen: adminListen(env, config, forAdmin ? quorumTls : undefined),
-    believedSubject(certificates) {
+    trustedSubject(certificates) {
       const [own, ...signers] = certificates.map((certificate) => new X509Certificate(certificate));
       if (own === undefined || clientTls === undefined) return undefined;
       const trusted = (clientTls.port.stores.trusted ?? []).map((pem) => new X509Certificate(pem));
       const reason = faultOfUnverifiedChain('client', [own, ...signers], trusted, env.clock.nowMs())?.message;
       if (reason === undefined) return clientTls.subjectOf(own.raw);
-      refusals.warn('a certificate shown to the AdminServer is no identity of x509', {
+      refusals.warn('a client certificate presented to the AdminServer is not accepted as an x509 identity', {
         subject: nameOf(own),
         reason,
       });
@@ -130,9 +130,7 @@ async function loadClientTls(
   const askedBy = hasClientTls(config) ? key : undefined;
   const port = await PortTls.load(env, { prefix: 'ssl.', properties, given: config.clientTls, askedBy });
   if (port.checks.clientAuth !== 'none' && port.stores.trusted?.length === 0) {
-    env.log.warn(
-      'no certificate of a client is believed: add ssl.trustStore.location, or ssl.clientAuth=none',
-    );
+    env.log.warn('no client certificate is trusted: add ssl.trustStore.location, or ssl.clientAuth=none');
   }
   const { subjectOf } = await import('../../../security/tls/certificate-names.ts');
   return { port, subjectOf };
@@ -140,7 +138,7 @@ async function loadClientTls(
 
 function adminListen(env: Env, config: ZooKeeperServerConfig, tls: PortTls | undefined): Net['listen'] {
   if (tls === undefined) return (where, accept) => env.net.listen(where, accept);
-  return guardedListen(env, 'the AdminServer', (socket, turn) =>
+  return securedListen(env, 'the AdminServer', (socket, turn) =>
     tls.stores.context.accept(socket, {
       clientAuth: config.adminNeedClientAuth === true ? 'need' : 'none',
       allowsPlain: config.adminForceHttps !== true,
@@ -163,7 +161,7 @@ function clientSasl(
   if (users === undefined) {
     if (enforcedSchemes(config).includes('sasl') || config.saslSection !== undefined) {
       env.log.warn(
-        `nobody can log in by SASL: let -D${JAAS_FILE_PROPERTY} name a file with a section ${saslSection}`,
+        `no client can authenticate with SASL: set -D${JAAS_FILE_PROPERTY} to a file with a section ${saslSection}`,
       );
     }
     return undefined;
@@ -184,7 +182,7 @@ function quorumSasl(
     const entries = jaas?.get(name);
     if (entries !== undefined) return [entries, `the JAAS section ${name}`];
     throw new ConfigError(
-      `quorum.auth.enableSasl=true needs a JAAS section ${name}: let -D${JAAS_FILE_PROPERTY} name a file that has it`,
+      `quorum.auth.enableSasl=true needs a JAAS section ${name}: set -D${JAAS_FILE_PROPERTY} to a file that has it`,
     );
   };
   const {

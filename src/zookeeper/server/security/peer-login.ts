@@ -1,6 +1,6 @@
 import { MalformedError } from '../../../base/malformed-error.ts';
 import type { Connection } from '../../../env/net.ts';
-import { NO_BYTES, type SaslClient, type SaslServer } from '../../../security/sasl/exchange.ts';
+import { NO_BYTES, type SaslClient, type SaslServer } from '../../../security/sasl/common/exchange.ts';
 import {
   AuthStatus,
   beginsWithAuthPacket,
@@ -8,16 +8,18 @@ import {
   encodeAuthPacket,
 } from '../../../wire/zookeeper/quorum-auth.ts';
 
-/** One side of SASL between two servers, which reads the beginning of their connection. */
+/** One side of SASL authentication between two servers. It consumes the start of their connection. */
 export interface PeerLogin {
-  /** What is left for the owner of the connection once the login is over; until then undefined. Throws MalformedError. */
+  /**
+   * Returns undefined until authentication is complete, and then the remaining bytes. Throws MalformedError.
+   */
   data(bytes: Buffer): Buffer | undefined;
 }
 
 type Output = Pick<Connection, 'write'>;
 
-/** The side that is connected to (SaslQuorumAuthServer). */
-export class AnsweringLogin implements PeerLogin {
+/** The accepting side (SaslQuorumAuthServer). */
+export class AcceptorLogin implements PeerLogin {
   private readonly output: Output;
   private readonly exchange: SaslServer;
   private readonly isRequired: boolean;
@@ -30,7 +32,7 @@ export class AnsweringLogin implements PeerLogin {
     this.isRequired = isRequired;
   }
 
-  /** Whether the other server may be taken as it is, should it say no more. */
+  /** Whether the peer may be accepted without authentication if it sends nothing more. */
   get isDispensable(): boolean {
     return !this.isRequired && this.received.length === 0 && !this.hasBegun;
   }
@@ -39,7 +41,9 @@ export class AnsweringLogin implements PeerLogin {
     this.received = Buffer.concat([this.received, bytes]);
     if (!this.hasBegun && beginsWithAuthPacket(this.received) === false) {
       if (!this.isRequired) return this.received;
-      throw new MalformedError('it does not log in: set quorum.auth.learnerRequireSasl=true there');
+      throw new MalformedError(
+        'the peer did not authenticate: set quorum.auth.learnerRequireSasl=true there',
+      );
     }
     for (let packet = decodeAuthPacket(this.received); packet; packet = decodeAuthPacket(this.received)) {
       this.hasBegun = true;
@@ -47,7 +51,7 @@ export class AnsweringLogin implements PeerLogin {
       const step = this.exchange.step(packet.token);
       if (step.kind === 'failed') {
         this.output.write([encodeAuthPacket(AuthStatus.ERROR, NO_BYTES)]);
-        throw new MalformedError(`its login failed: ${step.reason}`);
+        throw new MalformedError(`the peer failed to authenticate: ${step.reason}`);
       }
       const isDone = step.kind === 'done';
       this.output.write([encodeAuthPacket(isDone ? AuthStatus.SUCCESS : AuthStatus.IN_PROGRESS, step.bytes)]);
@@ -57,8 +61,8 @@ export class AnsweringLogin implements PeerLogin {
   }
 }
 
-/** The side that connects (SaslQuorumAuthLearner). It begins at once. */
-export class CallingLogin implements PeerLogin {
+/** The connecting side (SaslQuorumAuthLearner). It sends its first message immediately. */
+export class InitiatorLogin implements PeerLogin {
   private readonly output: Output;
   private readonly exchange: SaslClient;
   private received: Buffer = NO_BYTES;
@@ -72,7 +76,9 @@ export class CallingLogin implements PeerLogin {
   data(bytes: Buffer): Buffer | undefined {
     this.received = Buffer.concat([this.received, bytes]);
     if (beginsWithAuthPacket(this.received) === false) {
-      throw new MalformedError('it does not answer the login: set quorum.auth.enableSasl=true there');
+      throw new MalformedError(
+        'the peer did not respond to SASL authentication: set quorum.auth.enableSasl=true there',
+      );
     }
     for (let packet = decodeAuthPacket(this.received); packet; packet = decodeAuthPacket(this.received)) {
       this.received = packet.rest;
@@ -81,17 +87,18 @@ export class CallingLogin implements PeerLogin {
     return undefined;
   }
 
-  /** True when both sides have shown that they know the password. */
+  /** Returns true when both sides have proved that they know the password. */
   private step(status: number, token: Buffer): boolean {
     if (status !== AuthStatus.IN_PROGRESS && status !== AuthStatus.SUCCESS) {
       throw new MalformedError(
-        'it refuses the login: its QuorumServer needs the user and password of QuorumLearner',
+        'the peer rejected the credentials: its QuorumServer needs the user and password of QuorumLearner',
       );
     }
     const step = this.exchange.step(token);
     if (step.kind === 'failed') throw new MalformedError(step.reason);
     const isDone = step.kind === 'done';
-    if (isDone !== (status === AuthStatus.SUCCESS)) throw new MalformedError('its login is out of step');
+    if (isDone !== (status === AuthStatus.SUCCESS))
+      throw new MalformedError('the peer sent an unexpected SASL status');
     if (!isDone) this.output.write([encodeAuthPacket(AuthStatus.IN_PROGRESS, step.bytes)]);
     return isDone;
   }

@@ -1,37 +1,43 @@
+import { errorMessage } from '../../../base/error-message.ts';
 import { MalformedError } from '../../../base/malformed-error.ts';
 import { RefusalLog } from '../../../base/refusal-log.ts';
 import type { Env } from '../../../env/env.ts';
 import { Relay } from '../../../env/handshake/relay.ts';
 import type { Connection, ConnectOptions, Net } from '../../../env/net.ts';
 import { TlsError } from '../../../env/tls.ts';
-import type { SaslClient, ServerMechanism } from '../../../security/sasl/exchange.ts';
-import { guardedListen } from './guarded-listen.ts';
-import { AnsweringLogin, CallingLogin, type PeerLogin } from './peer-login.ts';
-import type { Opening } from './port-lobby.ts';
+import type { SaslClient, ServerMechanism } from '../../../security/sasl/common/exchange.ts';
+import { AcceptorLogin, InitiatorLogin, type PeerLogin } from './peer-login.ts';
+import type { Opening } from './port-pre-auth-limiter.ts';
 import type { PortTls } from './port-tls.ts';
+import { securedListen } from './secured-listen.ts';
 
 export type PeerNet = Pick<Net, 'listen' | 'connect'>;
 
-/** How a member of an ensemble meets the others. */
+/** Secures the connections between ensemble members. */
 export interface PeerSecurity {
-  /** Between leader and learners: its connections are through with handshake and login. */
+  /** For connections between leader and learners. They are returned after the TLS handshake and SASL. */
   readonly quorumNet: PeerNet;
-  /** Its connections are through with the handshake. The login follows the first message. */
+  /**
+   * For election connections. They are returned after the TLS handshake; SASL follows the initial message.
+   */
   readonly electionNet: PeerNet;
-  /** Undefined where no logins are answered. */
-  readonly answerLogin?: ((connection: Connection) => AnsweringLogin) | undefined;
-  /** Sends the first message of an election connection and logs in; undefined where this server does not. */
+  /** Undefined if this server does not accept SASL from peers. */
+  readonly answerLogin?: ((connection: Connection) => AcceptorLogin) | undefined;
+  /**
+   * Sends the initial message of an election connection and authenticates. Undefined if this server does not
+   * authenticate.
+   */
   readonly logIn?: ((connection: Connection, hello: Buffer) => Promise<Connection>) | undefined;
 }
 
 export interface PeerSecurityOptions {
-  /** For those who connect; undefined without `sslQuorum` and `portUnification`. */
+  /** Undefined without `sslQuorum` and `portUnification`. */
   readonly tls: PortTls | undefined;
   readonly allowsPlain: boolean;
   readonly connectsByTls: boolean;
   readonly answers: { readonly mechanism: ServerMechanism; readonly isRequired: boolean } | undefined;
   readonly login: { start(): SaslClient } | undefined;
-  /** For a handshake, and for a login. */
+  /** Applies separately to the TLS handshake and to SASL. */
   readonly timeoutMs: number;
 }
 
@@ -39,41 +45,41 @@ export function peerSecurity(env: Env, options: PeerSecurityOptions): PeerSecuri
   const { tls, allowsPlain, connectsByTls, answers, login, timeoutMs } = options;
   if (tls === undefined && answers === undefined) return { quorumNet: env.net, electionNet: env.net };
   const refusals = new RefusalLog(env);
-  const told = (socket: Connection, opening: Promise<Connection>): Promise<Connection> =>
+  const logFailure = (socket: Connection, opening: Promise<Connection>): Promise<Connection> =>
     opening.catch((error: unknown) => {
       refusals.warn('a connection to another server cannot be secured', {
         remote: `${socket.remoteHost}:${socket.remotePort}`,
-        reason: error instanceof Error ? error.message : String(error),
+        reason: errorMessage(error),
       });
       throw error;
     });
   const answerLogin =
     answers &&
     ((connection: Connection) =>
-      new AnsweringLogin(connection, answers.mechanism.start(), answers.isRequired));
+      new AcceptorLogin(connection, answers.mechanism.start(), answers.isRequired));
   const logIn =
     login &&
     ((connection: Connection, hello?: Buffer) => {
       const call = (relay: Connection): PeerLogin => {
         if (hello !== undefined) relay.write([hello]);
-        return new CallingLogin(relay, login.start());
+        return new InitiatorLogin(relay, login.start());
       };
-      return told(connection, afterLogin(env, connection, call, timeoutMs));
+      return logFailure(connection, afterLogin(env, connection, call, timeoutMs));
     });
   const accept: Opening = async (socket, turn) =>
     (await tls?.accept(socket, { allowsPlain, timeoutMs, turn })) ?? socket;
   const connect = async (to: ConnectOptions): Promise<Connection> => {
     const socket = await env.net.connect(to);
     return tls !== undefined && connectsByTls
-      ? told(socket, tls.connect(socket, to.host, timeoutMs))
+      ? logFailure(socket, tls.connect(socket, to.host, timeoutMs))
       : socket;
   };
   return {
     answerLogin,
     logIn,
-    electionNet: { listen: guardedListen(env, 'the election port', accept), connect },
+    electionNet: { listen: securedListen(env, 'the election port', accept), connect },
     quorumNet: {
-      listen: guardedListen(env, 'the quorum port', async (socket, turn) => {
+      listen: securedListen(env, 'the quorum port', async (socket, turn) => {
         const connection = await accept(socket, turn);
         return answerLogin === undefined ? connection : afterLogin(env, connection, answerLogin, timeoutMs);
       }),
@@ -85,7 +91,7 @@ export function peerSecurity(env: Env, options: PeerSecurityOptions): PeerSecuri
   };
 }
 
-/** The connection to use once a login on it has succeeded; else it is closed. */
+/** Resolves with the connection to use after successful authentication. Otherwise closes it and rejects. */
 function afterLogin(
   { timers }: Env,
   connection: Connection,
@@ -97,7 +103,7 @@ function afterLogin(
     const login = begin(relay);
     let hasFailed = false;
     const timer = timers.after(timeoutMs, () => {
-      reject(new Error(`no login within ${timeoutMs} ms`));
+      reject(new Error(`authentication did not complete within ${timeoutMs} ms`));
       relay.destroy();
     });
     relay.readBy({
@@ -113,7 +119,7 @@ function afterLogin(
           if (!(error instanceof MalformedError)) throw error;
           hasFailed = true;
           reject(error);
-          // Behind the refusal, for the other side's log.
+          // Flush the rejection first, so that the peer can log it.
           relay.end();
           return undefined;
         }
@@ -122,7 +128,10 @@ function afterLogin(
         timer.cancel();
         reject(
           error ??
-            new TlsError('closed', 'it was closed during the login: compare quorum.auth.* and sslQuorum'),
+            new TlsError(
+              'closed',
+              'the connection was closed during authentication: compare quorum.auth.* and sslQuorum',
+            ),
         );
       },
     });

@@ -1,4 +1,5 @@
 import { ConfigError } from '../../../base/config-keys/config-error.ts';
+import { errorMessage } from '../../../base/error-message.ts';
 import type { Env } from '../../../env/env.ts';
 import { statAsync } from '../../../env/off-thread.ts';
 import type { Timer } from '../../../env/timers.ts';
@@ -6,13 +7,13 @@ import { type TlsContext, TlsError, type TlsSettings, tlsContext } from '../../.
 import { withJdkSettings } from '../../../security/tls/jdk-settings.ts';
 import { withJvmTrustStore } from '../../../security/tls/store-settings.ts';
 import { zooKeeperTlsSettings } from '../../../security/tls/zookeeper-settings.ts';
-import type { PortTlsConfig } from './security-config.ts';
+import type { PortTlsConfig } from '../config/security-config.ts';
 
 export interface TlsStoresOptions {
   readonly prefix: 'ssl.' | 'ssl.quorum.';
   readonly properties: ReadonlyMap<string, string>;
   readonly given: PortTlsConfig | undefined;
-  /** The key that asks for TLS; undefined where no more than the trust store is needed. */
+  /** The setting that requires TLS; undefined if only the trust store is needed. */
   readonly askedBy: string | undefined;
   /** JVM flags, for ports that verify peers and fall back on the JVM's trust store. */
   readonly systemProperties?: ReadonlyMap<string, string> | undefined;
@@ -23,14 +24,14 @@ interface Loaded {
   readonly trusted: readonly string[] | undefined;
 }
 
-const LOOK_INTERVAL_MS = 1000;
+const POLL_INTERVAL_MS = 1000;
 const FILES = [
   'keyStore.location',
   'keyStore.passwordPath',
   'trustStore.location',
   'trustStore.passwordPath',
 ];
-/** Those of X509Util 3.9.5, in its order. */
+/** The default ciphers of X509Util 3.9.5, in its order. */
 const DEFAULT_CIPHERS = [
   ...[
     '128_GCM_SHA256',
@@ -45,7 +46,7 @@ const DEFAULT_CIPHERS = [
   'TLS_CHACHA20_POLY1305_SHA256',
 ];
 
-/** The key store and the trust store of one kind of port, as they were when they could last be read. */
+/** The key store and trust store of the client or quorum ports, as of their last successful load. */
 export class TlsStores {
   private readonly env: Env;
   private readonly options: TlsStoresOptions;
@@ -69,20 +70,20 @@ export class TlsStores {
     return this.loaded.context;
   }
 
-  /** Undefined for those of the system. */
+  /** Undefined if the system's CAs are used. */
   get trusted(): readonly string[] | undefined {
     return this.loaded.trusted;
   }
 
-  /** From now on files that change are read anew, for the handshakes to come. */
+  /** Starts polling the files, and reloads changed ones for later handshakes. */
   watch(): void {
     const { prefix, properties } = this.options;
     if (!FILES.some((word) => properties.has(prefix + word))) return;
-    const look = async (): Promise<void> => {
+    const poll = async (): Promise<void> => {
       await this.reload();
       if (this.timer !== undefined) this.watch();
     };
-    this.timer = this.env.timers.after(LOOK_INTERVAL_MS, () => void look(), { inBackground: true });
+    this.timer = this.env.timers.after(POLL_INTERVAL_MS, () => void poll(), { inBackground: true });
   }
 
   close(): void {
@@ -97,16 +98,16 @@ export class TlsStores {
     this.stamp = stamp;
     try {
       this.loaded = await read(env, options);
-      env.log.info('the stores of TLS have been read anew', { keys: `${options.prefix}*` });
+      env.log.info('reloaded the TLS key store and trust store', { keys: `${options.prefix}*` });
     } catch (error) {
-      env.log.error('the stores of TLS have changed and cannot be used: those of before stay in use', {
-        reason: error instanceof Error ? error.message : String(error),
+      env.log.error('cannot reload the changed TLS stores: the previous ones stay in use', {
+        reason: errorMessage(error),
       });
     }
   }
 }
 
-/** Differs when a file does. Why one cannot be looked at is told when it is read. */
+/** A fingerprint that changes when a file does. A stat error is reported later, when the file is read. */
 async function stampOf({ disk }: Env, { prefix, properties }: TlsStoresOptions): Promise<string> {
   const paths = FILES.flatMap((word) => properties.get(prefix + word) || []);
   const stats = await Promise.all(paths.map((path) => statAsync(disk, path).catch(String)));
@@ -117,12 +118,12 @@ async function read(env: Env, options: TlsStoresOptions): Promise<Loaded> {
   const { prefix, properties, given, askedBy, systemProperties } = options;
   const stored = await zooKeeperTlsSettings(env, (name) => properties.get(name), { side: 'server', prefix });
   const isForClients = prefix === 'ssl.';
-  // For clients ClientX509Util takes `protocol` for the only one, not for the highest.
+  // On client ports, ClientX509Util treats `protocol` as the only version rather than the highest.
   const isNewestAlone =
     isForClients && properties.get('ssl.protocol') === 'TLSv1.3' && !properties.get('ssl.enabledProtocols');
   const configured: TlsSettings = {
     identity: given?.identity ?? stored.identity,
-    // X509AuthenticationProvider believes nobody without a trust store.
+    // X509AuthenticationProvider trusts no certificate without a trust store.
     trusted: given?.trusted ?? stored.trusted ?? (isForClients ? [] : undefined),
     trustStore: given?.trusted ? undefined : (stored.trustStore ?? `${prefix}trustStore.location is not set`),
     versions: given?.versions ?? (isNewestAlone ? ['TLSv1.3'] : stored.versions),

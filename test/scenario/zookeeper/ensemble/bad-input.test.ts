@@ -13,8 +13,8 @@ import { startZooKeeperServer } from '../../../../src/zookeeper/index.ts';
 import { makeZxid } from '../../../../src/zookeeper/pipeline/zxid.ts';
 import { ackEpochPacket, helloPacket, plainPacket } from '../../../../src/zookeeper/zab/packets.ts';
 import { goldenLines } from '../../../support/golden.ts';
-import { RawZkClient } from '../../../support/raw-zk-client.ts';
-import { write, ZkEnsemble, type ZkEnsembleOptions } from '../../../support/zk-ensemble.ts';
+import { RawZkClient } from '../../../support/zookeeper/raw-zk-client.ts';
+import { write, ZkEnsemble, type ZkEnsembleOptions } from '../../../support/zookeeper/zk-ensemble.ts';
 
 const QUORUM_PORT = 2888;
 const ELECTION_PORT = 3888;
@@ -339,7 +339,7 @@ describe('Two servers with one id', () => {
         await zk.sim.advance(1000);
         await write(client, `/n-${i}`);
       }
-      assert.notDeepEqual(complaints(zk, /another server the same myid/), []);
+      assert.notDeepEqual(complaints(zk, /check for a duplicate myid/), []);
       assert.equal(double.mode, undefined, 'the double serves');
       assert.equal(double.tree.get('/before'), undefined, 'the double has been given data');
       await double.close();

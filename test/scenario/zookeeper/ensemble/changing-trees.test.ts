@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { OpCode } from '../../../../src/wire/zookeeper/op-codes.ts';
-import type { ZabGuards } from '../../../../src/zookeeper/zab/guards.ts';
-import { mustCall, type Session, write, ZkEnsemble } from '../../../support/zk-ensemble.ts';
-import { setData } from '../../../support/zk-simulation.ts';
+import type { ZabSafetyChecks } from '../../../../src/zookeeper/zab/safety-checks.ts';
+import { mustCall, type Session, write, ZkEnsemble } from '../../../support/zookeeper/zk-ensemble.ts';
+import { setData } from '../../../support/zookeeper/zk-simulation.ts';
 
 /**
  * Trees that change while they are written out, to disk or to a learner. Each story is told with the rule that guards
@@ -16,7 +16,7 @@ const COUNT = 20;
 /** What the second half of them gets is never committed. */
 const COMMITTED = 12;
 
-type Guards = Partial<ZabGuards>;
+type Guards = Partial<ZabSafetyChecks>;
 
 /** Node and child are made anew while server 1 gets the tree. Gives its children there. */
 async function childrenAtLearner(guards: Guards): Promise<string[]> {

@@ -5,11 +5,11 @@ import '../../../../src/security/tls/read-stores.ts';
 import { ErrorCode } from '../../../../src/wire/zookeeper/errors.ts';
 import { OpCode } from '../../../../src/wire/zookeeper/op-codes.ts';
 import type { ZooKeeperServerOptions } from '../../../../src/zookeeper/index.ts';
-import { RawZkClient } from '../../../support/raw-zk-client.ts';
 import { Pki } from '../../../support/security/pki.ts';
 import { logIn } from '../../../support/security/zk-logins.ts';
-import { write, ZkEnsemble } from '../../../support/zk-ensemble.ts';
-import { create, setData } from '../../../support/zk-simulation.ts';
+import { RawZkClient } from '../../../support/zookeeper/raw-zk-client.ts';
+import { write, ZkEnsemble } from '../../../support/zookeeper/zk-ensemble.ts';
+import { create, setData } from '../../../support/zookeeper/zk-simulation.ts';
 
 type Options = Partial<ZooKeeperServerOptions>;
 
@@ -117,12 +117,12 @@ describe('a secured ensemble', () => {
     [
       'a wrong password',
       () => ({ quorumLogin: { username: 'peer', password: 'x-secret' } }),
-      /wrong password of/,
+      /wrong password for/,
     ],
     [
       'no login',
       () => ({ quorumLearnerRequireSasl: false, quorumServerRequireSasl: false }),
-      /does not log in/,
+      /did not authenticate/,
     ],
     ['no TLS', () => ({ sslQuorum: false }), /refusing a connection to the election port/],
     [
@@ -179,7 +179,7 @@ describe('a secured ensemble', () => {
       await zk.start(1, 2);
       await zk.serving(1, 2);
       assert.match(zk.logged, /add ssl.quorum.keyStore.location/);
-      assert.match(zk.logged, /any public authority is believed: add ssl.quorum.trustStore.location/);
+      assert.match(zk.logged, /any public CA are trusted: add ssl.quorum.trustStore.location/);
     });
   });
 

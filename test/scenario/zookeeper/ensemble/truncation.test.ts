@@ -4,8 +4,8 @@ import { OpCode } from '../../../../src/wire/zookeeper/op-codes.ts';
 import { listLogs, listSnapshots } from '../../../../src/zookeeper/persistence/file-names.ts';
 import { STORE_DEFAULTS, Store } from '../../../../src/zookeeper/persistence/store.ts';
 import { DataTree } from '../../../../src/zookeeper/tree/data-tree.ts';
-import { write, ZkEnsemble } from '../../../support/zk-ensemble.ts';
-import { create, setData } from '../../../support/zk-simulation.ts';
+import { write, ZkEnsemble } from '../../../support/zookeeper/zk-ensemble.ts';
+import { create, setData } from '../../../support/zookeeper/zk-simulation.ts';
 
 const DATA = '/data/version-2';
 
@@ -86,7 +86,9 @@ describe('a server that has logged what was never committed', { timeout: 60_000 
         await write(await zk.client(old), '/after');
         await zk.settled();
         zk.assertSameTrees();
-        const asked = zk.sim.logLines.filter(({ text }) => text === 'asking the leader for its whole tree');
+        const asked = zk.sim.logLines.filter(
+          ({ text }) => text === 'requesting a full snapshot from the leader',
+        );
         assert.equal(asked.length, 1);
       });
       zk.assertNoFailures();

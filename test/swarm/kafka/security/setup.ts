@@ -1,8 +1,8 @@
 // Brokers import these late, and virtual time does not wait for a module to load.
-import '../../../../src/kafka/server/security/secured-listeners.ts';
+import '../../../../src/kafka/authentication/secured-listeners.ts';
 import '../../../../src/security/tls/principal-mapper.ts';
 import '../../../../src/security/tls/read-stores.ts';
-import { ZooKeeperClient } from '../../../../src/clients/zookeeper/zookeeper-client.ts';
+import { ZooKeeperClient } from '../../../../src/clients/zookeeper/core/zookeeper-client.ts';
 import type { Env } from '../../../../src/env/env.ts';
 import type { SimRandom } from '../../../../src/env/sim/sim-random.ts';
 import { aclPath, encodeAcls } from '../../../../src/kafka/zk/znodes/acl.ts';
@@ -10,8 +10,8 @@ import { JAAS_FILE_PROPERTY } from '../../../../src/security/sasl/jaas/jaas-file
 import type { ScramMechanism } from '../../../../src/security/sasl/scram-credential.ts';
 import { PASSWORDS, saslSettings, storedUser } from '../../../support/security/listener-users.ts';
 import { Pki } from '../../../support/security/pki.ts';
+import { certificates, identity } from '../../../support/security/tls-fixtures.ts';
 import { jaasSection } from '../../../support/security/zk-logins.ts';
-import { certificates, identity } from '../../../support/tls-fixtures.ts';
 import { pick } from '../../clients/draw.ts';
 import { BROKER_PORT, type BrokerChanges, ZK_PORT } from '../cluster/servers.ts';
 import { ENTRIES } from '../movers/ledger.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Pace } from '../../../../src/base/pace.ts';
+import { TimeSlicer } from '../../../../src/base/time-slicer.ts';
 import { addPartitionsToTxnHandler } from '../../../../src/kafka/api/24-add-partitions-to-txn.ts';
 import { TransactionCoordinator } from '../../../../src/kafka/coordinator/transaction/transaction-coordinator.ts';
 import { ClusterImage } from '../../../../src/kafka/metadata/cluster-image.ts';
@@ -9,8 +9,8 @@ import {
   AddPartitionsToTxnRequest,
   AddPartitionsToTxnResponse,
 } from '../../../../src/wire/kafka/messages/24-add-partitions-to-txn.ts';
-import { MemoryPartitionLog, quietLog } from '../../../support/group-harness.ts';
 import { callHandler } from '../../../support/kafka/call-handler.ts';
+import { MemoryPartitionLog, quietLog } from '../../../support/kafka/group-harness.ts';
 import { VirtualTime } from '../../../support/virtual-time.ts';
 
 describe('AddPartitionsToTxn', () => {
@@ -19,7 +19,7 @@ describe('AddPartitionsToTxn', () => {
     const partitionLog = new MemoryPartitionLog();
     const coordinator = new TransactionCoordinator({
       env: { clock: time, timers: time, log: quietLog },
-      pace: new Pace(time, Number.POSITIVE_INFINITY),
+      pace: new TimeSlicer(time, Number.POSITIVE_INFINITY),
       config: {
         maxTimeoutMs: () => 900_000,
         expirationMs: 900_000,

@@ -4,8 +4,8 @@ import { Simulation } from '../../../../src/env/sim/simulation.ts';
 import { may, mayOnSome } from '../../../../src/kafka/authorizer/access.ts';
 import { AclAuthorizer } from '../../../../src/kafka/authorizer/acl-authorizer.ts';
 import { AclTable, PatternAcls } from '../../../../src/kafka/authorizer/acl-table.ts';
-import { ACL_AUTHORIZER } from '../../../../src/kafka/server/config/authorizer-config.ts';
-import { loadBrokerConfig } from '../../../../src/kafka/server/config/broker-config.ts';
+import { ACL_AUTHORIZER } from '../../../../src/kafka/config/authorizer-config.ts';
+import { loadBrokerConfig } from '../../../../src/kafka/config/broker-config.ts';
 import type { AclEntry, PatternType } from '../../../../src/wire/kafka/acl.ts';
 
 function bed({ allowsWithoutAcls = false } = {}) {
@@ -126,16 +126,12 @@ describe('the settings of the authorizer', () => {
     [
       'authorizer.class.name',
       'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
-      /KRaft.*write kafka\.security/,
+      /KRaft.*use kafka\.security/,
     ],
-    [
-      'authorizer.class.name',
-      'com.example.Mine',
-      /com\.example\.Mine: classes of Java.*write kafka\.security/,
-    ],
+    ['authorizer.class.name', 'com.example.Mine', /com\.example\.Mine: Java classes.*use kafka\.security/],
     ['super.users', 'User:a;b', /such as User:b/],
-    ['allow.everyone.if.no.acl.found', 'yes', /=yes: give true or false/],
-    ['authorizer.zookeeper.url', 'other:2181', /another ZooKeeper/],
+    ['allow.everyone.if.no.acl.found', 'yes', /=yes: must be true or false/],
+    ['authorizer.zookeeper.url', 'other:2181', /separate ZooKeeper/],
   ] as const) {
     it(`stop the start for ${key}=${value}`, () => {
       assert.throws(() => load({ [key]: value }), { name: 'ConfigError', message });
@@ -149,7 +145,7 @@ describe('the settings of the authorizer', () => {
     assert.match(load({ 'super.user': 'User:a' }).warnings.join(), /did you mean super\.users/);
     assert.match(
       load({ ...good, 'authorizer.class.name': '' }).warnings.join(),
-      /everybody may do everything/,
+      /all operations are allowed/,
     );
   });
 });

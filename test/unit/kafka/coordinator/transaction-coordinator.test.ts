@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Pace } from '../../../../src/base/pace.ts';
+import { TimeSlicer } from '../../../../src/base/time-slicer.ts';
 import {
   LAST_EPOCH,
   newTransaction,
@@ -17,7 +17,7 @@ import { ErrorCode, errorOf } from '../../../../src/wire/kafka/errors.ts';
 import { batchAt } from '../../../../src/wire/kafka/records/batch.ts';
 import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
 import { readBatch } from '../../../../src/wire/kafka/records/records.ts';
-import { flush, MemoryPartitionLog, quietLog } from '../../../support/group-harness.ts';
+import { flush, MemoryPartitionLog, quietLog } from '../../../support/kafka/group-harness.ts';
 import { VirtualTime } from '../../../support/virtual-time.ts';
 
 const EXPIRATION_MS = 86_400_000;
@@ -31,7 +31,7 @@ function coordinatorOn(
   let producerId = 0n;
   const coordinator = new TransactionCoordinator({
     env: { clock: time, timers: time, log: quietLog },
-    pace: new Pace(time, parts.shareUs),
+    pace: new TimeSlicer(time, parts.shareUs),
     config: {
       maxTimeoutMs: () => 900_000,
       expirationMs: EXPIRATION_MS,

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Int64 } from '../../../../src/base/int64.ts';
-import { ListOffsetsTimestamp } from '../../../../src/kafka/log/log-types.ts';
-import { RecordFile } from '../../../../src/kafka/log/record-file.ts';
+import { ListOffsetsTimestamp } from '../../../../src/kafka/log/common/log-types.ts';
+import { RecordFile } from '../../../../src/kafka/log/segment/record-file.ts';
 import type { UnifiedLog } from '../../../../src/kafka/log/unified-log.ts';
 import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
 import { readBatch } from '../../../../src/wire/kafka/records/records.ts';
-import { appendKeyed, batchesOf, compactedConfig } from '../../../support/compaction.ts';
-import { testBatch } from '../../../support/log-batches.ts';
-import { type LogEnv, loadedManager, logConfig, logEnv } from '../../../support/log-env.ts';
+import { appendKeyed, batchesOf, compactedConfig } from '../../../support/kafka/compaction.ts';
+import { testBatch } from '../../../support/kafka/log-batches.ts';
+import { type LogEnv, loadedManager, logConfig, logEnv } from '../../../support/kafka/log-env.ts';
 import { settle } from '../../../support/settle.ts';
 
 const TOPIC = { topic: 't', partition: 0 };

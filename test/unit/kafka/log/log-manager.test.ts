@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parseDirectoryName } from '../../../../src/kafka/log/directory-names.ts';
-import { LogError } from '../../../../src/kafka/log/log-error.ts';
+import { parseDirectoryName } from '../../../../src/kafka/log/common/directory-names.ts';
+import { LogError } from '../../../../src/kafka/log/common/log-error.ts';
 import { LogManager } from '../../../../src/kafka/log/log-manager.ts';
 import {
   checkMetaProperties,
@@ -9,8 +9,8 @@ import {
   writeMetaProperties,
 } from '../../../../src/kafka/log/meta-properties.ts';
 import { BreakableDisk } from '../../../support/breakable-disk.ts';
-import { testBatch } from '../../../support/log-batches.ts';
-import { loadedManager, logConfig, logEnv, logManagerOptions } from '../../../support/log-env.ts';
+import { testBatch } from '../../../support/kafka/log-batches.ts';
+import { loadedManager, logConfig, logEnv, logManagerOptions } from '../../../support/kafka/log-env.ts';
 import { settle } from '../../../support/settle.ts';
 
 const NEW = { isNew: true, topicId: undefined };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Pace } from '../../../../src/base/pace.ts';
+import { TimeSlicer } from '../../../../src/base/time-slicer.ts';
 import {
   Fetch,
   type FetchParams,
@@ -8,7 +8,7 @@ import {
   type PartitionFetch,
 } from '../../../../src/kafka/replica/fetch.ts';
 import type { Purgatory } from '../../../../src/kafka/replica/purgatory.ts';
-import { logEnv } from '../../../support/log-env.ts';
+import { logEnv } from '../../../support/kafka/log-env.ts';
 import { settle } from '../../../support/settle.ts';
 
 type Read = (options: { startOffset: number }) => unknown;
@@ -18,7 +18,7 @@ function fetching(readSoon: Read, readAsync: Read) {
   const turns: (() => void)[] = [];
   const source = {
     clock: logEnv().clock,
-    readPace: new Pace({ soon: (action) => turns.push(action) }),
+    readPace: new TimeSlicer({ soon: (action) => turns.push(action) }),
     lookup: () => ({ logFor: () => ({ isHot: () => false, readSoon, readAsync }), followerFetched: () => 0 }),
     isCounted: () => true,
     countSent: () => undefined,

@@ -1,17 +1,17 @@
 import { strict as assert } from 'node:assert';
 import { describe, test } from 'node:test';
 import { RefusalLog } from '../../../../src/base/refusal-log.ts';
-import { closeConnection, noResponse } from '../../../../src/kafka/api/handler.ts';
-import { AnswerBudget } from '../../../../src/kafka/server/answer-budget.ts';
-import { ClientConnection } from '../../../../src/kafka/server/client-connection.ts';
-import { RequestBudget } from '../../../../src/kafka/server/request-budget.ts';
-import type { DispatchResult } from '../../../../src/kafka/server/request-dispatcher.ts';
+import { closeConnection, noResponse } from '../../../../src/kafka/api/common/handler.ts';
+import { ClientConnection } from '../../../../src/kafka/network/client-connection.ts';
+import { RequestBudget } from '../../../../src/kafka/network/request-budget.ts';
+import type { DispatchResult } from '../../../../src/kafka/network/request-dispatcher.ts';
+import { ResponseMemoryPool } from '../../../../src/kafka/network/response-memory-pool.ts';
 import { ApiKey } from '../../../../src/wire/kafka/apis.ts';
 import { frame } from '../../../../src/wire/kafka/frame.ts';
 import { RequestHeader } from '../../../../src/wire/kafka/headers.ts';
 import { ProduceRequest } from '../../../../src/wire/kafka/messages/00-produce.ts';
 import { FakeConnection } from '../../../support/kafka/fake-connection.ts';
-import { logEnv } from '../../../support/log-env.ts';
+import { logEnv } from '../../../support/kafka/log-env.ts';
 
 function request(apiKey: number, name: string): Buffer {
   const head = Buffer.alloc(2);
@@ -51,7 +51,7 @@ function serve(requests = new RequestBudget(-1)) {
     },
     maxRequestBytes: 1000,
     requests,
-    answers: new AnswerBudget(1_000_000),
+    answers: new ResponseMemoryPool(1_000_000),
     refusals: new RefusalLog(env),
     onClose: () => undefined,
   });

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { RefusalLog } from '../../../../src/base/refusal-log.ts';
 import type { DiskFile } from '../../../../src/env/disk.ts';
-import type { FileSlice, FileSlices } from '../../../../src/kafka/log/file-slices.ts';
-import { RecordFile } from '../../../../src/kafka/log/record-file.ts';
-import { AnswerBudget } from '../../../../src/kafka/server/answer-budget.ts';
-import { ClientConnection } from '../../../../src/kafka/server/client-connection.ts';
-import { RequestBudget } from '../../../../src/kafka/server/request-budget.ts';
+import type { FileSlice, FileSlices } from '../../../../src/kafka/log/common/file-slices.ts';
+import { RecordFile } from '../../../../src/kafka/log/segment/record-file.ts';
+import { ClientConnection } from '../../../../src/kafka/network/client-connection.ts';
+import { RequestBudget } from '../../../../src/kafka/network/request-budget.ts';
+import { ResponseMemoryPool } from '../../../../src/kafka/network/response-memory-pool.ts';
 import { FakeConnection } from '../../../support/kafka/fake-connection.ts';
-import { type LogEnv, logEnv } from '../../../support/log-env.ts';
+import { type LogEnv, logEnv } from '../../../support/kafka/log-env.ts';
 import { settle } from '../../../support/settle.ts';
 
 /** Pieces of 100 bytes, or 13 where memory is short; an answer has up to 200 in memory. */
@@ -20,7 +20,7 @@ const RECORDS = Buffer.from(Array.from({ length: 100 }, (_, i) => `record ${i}; 
 /** A broker with one file of records, which it answers to `late`; to `ready` it answers from memory. */
 class Stage {
   readonly env: LogEnv = logEnv();
-  readonly budget = new AnswerBudget(BUDGET_BYTES);
+  readonly budget = new ResponseMemoryPool(BUDGET_BYTES);
   readonly slices: FileSlices;
 
   constructor() {
@@ -95,7 +95,7 @@ describe('an answer that is not in memory', () => {
 
   it('leaves its pieces to the next answer, but not those that a socket or a read may still have', async (t) => {
     const stage = new Stage();
-    const taken = t.mock.method(stage.budget, 'takePiece');
+    const taken = t.mock.method(stage.budget, 'takeChunk');
     const made = () => new Set(taken.mock.calls.map(({ result }) => result?.buffer)).size;
     const gone = stage.client();
     gone.connection.send(request('late'));

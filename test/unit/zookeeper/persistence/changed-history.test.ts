@@ -8,7 +8,7 @@ import { planSync } from '../../../../src/zookeeper/zab/synchronisation.ts';
 import { BreakableDisk } from '../../../support/breakable-disk.ts';
 import { memoryEnv } from '../../../support/memory-env.ts';
 import { settle } from '../../../support/settle.ts';
-import { createTxn, DIRECTORY, StoredServer, serverWith } from '../../../support/stored-server.ts';
+import { createTxn, DIRECTORY, StoredServer, serverWith } from '../../../support/zookeeper/stored-server.ts';
 
 /** Chunks of one node each, so that what is written meanwhile is in the snapshot. */
 const pace = { chunkBytes: 1, pauseMs: 0 };
@@ -59,7 +59,7 @@ describe('a server that goes back', () => {
     const files = server.files();
     await assert.rejects(server.store.truncateAfter(11, server.tree), {
       name: 'CannotTruncateError',
-      message: /log\.a goes on with transaction 0xa after 0x2/,
+      message: /log\.a continues with transaction 0xa after 0x2/,
     });
     assert.deepEqual(server.files(), files);
     await server.store.close();

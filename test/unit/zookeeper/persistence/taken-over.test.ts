@@ -4,7 +4,7 @@ import { OpCode } from '../../../../src/wire/zookeeper/op-codes.ts';
 import { LOG_HEADER_BYTES } from '../../../../src/zookeeper/persistence/txn-log-file.ts';
 import { DataTree } from '../../../../src/zookeeper/tree/data-tree.ts';
 import { memoryEnv } from '../../../support/memory-env.ts';
-import { createTxn, DIRECTORY, StoredServer, serverWith } from '../../../support/stored-server.ts';
+import { createTxn, DIRECTORY, StoredServer, serverWith } from '../../../support/zookeeper/stored-server.ts';
 
 const MEBIBYTE = 1024 * 1024;
 
@@ -93,7 +93,8 @@ describe('transactions that are missing', () => {
     server.env.disk.remove(`${DIRECTORY}/log.5`);
     await assert.rejects(new StoredServer(server.env).recover(), {
       name: 'PersistenceError',
-      message: /log\.7 goes on with transaction 0x7 after 0x4: what was between is in no log\. Restore/,
+      message:
+        /log\.7 continues with transaction 0x7 after 0x4: the transactions in between are missing\. Restore/,
     });
   });
 
@@ -112,7 +113,8 @@ describe('transactions that are missing', () => {
     server.damage('snapshot.9', 60);
     await assert.rejects(new StoredServer(server.env).recover(), {
       name: 'PersistenceError',
-      message: /the snapshot of transaction 0x9 is damaged, and the logs do not have all that it held/,
+      message:
+        /the snapshot of transaction 0x9 is damaged, and the logs do not contain all of its transactions/,
     });
   });
 });

@@ -4,12 +4,15 @@ import { describe, it } from 'node:test';
 import {
   ENSEMBLE_KEYS,
   SETTINGS,
-  UNSUPPORTED_GUARDS,
+  UNSUPPORTED_SECURITY_KEYS,
   WITHOUT_EFFECT,
   WITHOUT_EFFECT_PREFIXES,
-} from '../../../../src/zookeeper/server/config-keys.ts';
+} from '../../../../src/zookeeper/server/config/config-keys.ts';
 
-const page = readFileSync(new URL('../../../../../docs/zookeeper-config.md', import.meta.url), 'utf8');
+const page = readFileSync(
+  new URL('../../../../../docs/reference/zookeeper-settings.md', import.meta.url),
+  'utf8',
+);
 
 /** The keys of a section's list, as the page has them. */
 function listed(heading: string): string[] {
@@ -18,11 +21,11 @@ function listed(heading: string): string[] {
   return [...section.matchAll(/^- `([^`]+)`/gm)].map(([, key]) => key ?? '');
 }
 
-describe('docs/zookeeper-config.md', () => {
+describe('docs/reference/zookeeper-settings.md', () => {
   for (const [heading, keys] of [
     ['Keys with effect', SETTINGS.map(({ name }) => name)],
     ['Keys of ensembles', [...ENSEMBLE_KEYS.keys()]],
-    ['Keys that are refused', [...UNSUPPORTED_GUARDS.keys()]],
+    ['Keys that are refused', [...UNSUPPORTED_SECURITY_KEYS.keys()]],
     ['Keys without effect', [...WITHOUT_EFFECT, ...WITHOUT_EFFECT_PREFIXES.map((prefix) => `${prefix}*`)]],
   ] as const) {
     it(`lists under "${heading}" what the server knows, in the order of names`, () => {

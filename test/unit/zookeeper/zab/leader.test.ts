@@ -16,8 +16,8 @@ import {
   revalidatePacket,
 } from '../../../../src/zookeeper/zab/packets.ts';
 import { ZabMetrics } from '../../../../src/zookeeper/zab/zab-metrics.ts';
-import { configOf } from '../../../support/election-net.ts';
 import { memoryEnv } from '../../../support/memory-env.ts';
+import { configOf } from '../../../support/zookeeper/election-net.ts';
 
 const TICK_MS = 1000;
 
@@ -44,7 +44,7 @@ class Wire {
       remote: 'test',
       remoteHost,
       send: (bytes) => this.write(bytes),
-      sendRow: (pieces) => {
+      sendStream: (pieces) => {
         for (let next = pieces.next(); next.done !== true; next = pieces.next()) this.write(next.value);
       },
       sendTree: () => this.sent.push('SNAP and the tree'),
@@ -337,7 +337,7 @@ describe('A leader', () => {
         assert.deepEqual([subject.take(), stranded.take()], [[], ['LEADERINFO 5.0']], `epoch ${votedEpoch}`);
         continue;
       }
-      const reason = 'server 2 has accepted epoch 7, and can follow in later ones alone';
+      const reason = 'server 2 has accepted epoch 7, and can follow only in a later epoch';
       assert.deepEqual(subject.take(), ['accept epoch 7', `ended: ${reason}`], `epoch ${votedEpoch}`);
       subject.leader.end('again');
     }
@@ -370,7 +370,7 @@ describe('A leader', () => {
     assert.deepEqual(subject.take(), []);
     second.handler.disconnected();
     subject.halfTicks(2);
-    assert.deepEqual(subject.take(), ['ended: not enough followers answer']);
+    assert.deepEqual(subject.take(), ['ended: not enough followers respond']);
   });
 
   it('drops a follower that answers pings and never acknowledges', () => {

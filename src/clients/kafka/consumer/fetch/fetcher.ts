@@ -4,33 +4,33 @@ import { ErrorCode } from '../../../../wire/kafka/errors.ts';
 import { FetchRequest, FetchResponse } from '../../../../wire/kafka/messages/01-fetch.ts';
 import { batchesIn } from '../../../../wire/kafka/records/batch.ts';
 import { type Infer, ZERO_UUID } from '../../../../wire/kafka/schema/index.ts';
-import { BrokerError, isRetriable, KafkaError } from '../../kafka-error.ts';
-import type { AssignedPartition, FetchedChunk } from '../assigned-partition.ts';
-import type { ConsumerContext } from '../consumer-ports.ts';
-import { backOff } from '../partition-backoff.ts';
+import { BrokerError, isRetriable, KafkaError } from '../../common/kafka-error.ts';
+import type { AssignedPartition, FetchedChunk } from '../state/assigned-partition.ts';
+import type { ConsumerContext } from '../state/consumer-ports.ts';
+import { backOff } from '../state/partition-backoff.ts';
 import { FetchSession, type SessionRequest, type WantedPartition } from './fetch-session.ts';
 
 const API = { request: FetchRequest, response: FetchResponse };
-/** The last version that calls topics by name. */
+/** The last version that identifies topics by name. */
 const LAST_BY_NAME = 12;
-/** 16 brought the addresses of new leaders. */
+/** Version 16 added the addresses of new leaders. */
 const FIRST_WITH_LEADERS = 16;
-/** 4 brought transactions and the current format. */
+/** Version 4 added transactions and record format v2. */
 const FIRST_VERSION = 4;
 
-type FetchAnswer = Infer<typeof FetchResponse>;
-type PartitionAnswer = FetchAnswer['responses'][number]['partitions'][number];
+type FetchResponseData = Infer<typeof FetchResponse>;
+type PartitionResponse = FetchResponseData['responses'][number]['partitions'][number];
 
-/** A partition that was asked for, and where it stood then. */
-interface Asked {
+/** A partition in a fetch request, with its state when the request was sent. */
+interface RequestedPartition {
   readonly partition: AssignedPartition;
   readonly jumps: number;
   readonly fetchOffset: number;
   readonly leaderEpoch: number;
 }
 
-/** What brokers say of a partition when they are not, or not now, the ones to ask. */
-const ASK_ANOTHER: ReadonlySet<number> = new Set([
+/** Partition errors which mean that the metadata is stale and another broker may be the leader. */
+const STALE_METADATA_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.NOT_LEADER_OR_FOLLOWER,
   ErrorCode.REPLICA_NOT_AVAILABLE,
   ErrorCode.KAFKA_STORAGE_ERROR,
@@ -40,8 +40,8 @@ const ASK_ANOTHER: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_TOPIC_ID,
   ErrorCode.INCONSISTENT_TOPIC_ID,
 ]);
-/** What passes by itself. */
-const ASK_AGAIN: ReadonlySet<number> = new Set([
+/** Transient errors that need only a retry. */
+const TRANSIENT_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_LEADER_EPOCH,
   ErrorCode.UNKNOWN_SERVER_ERROR,
 ]);
@@ -55,10 +55,11 @@ export interface FetchHooks {
 }
 
 /**
- * Asks brokers for the records of assigned partitions, one fetch under way per broker, ahead of what is handed out.
- * What waits is bounded: a broker is not asked while one of its partitions has `maxPartitionFetchBytes` waiting, and
- * nobody is while `fetchMaxBytes` wait altogether, what is paused left aside. (Fetches without that partition would hold it up when it is wanted
- * again: they wait at the broker for others.) One that slow handlers hold does not keep the others from being asked for.
+ * Prefetches records of the assigned partitions, with one fetch in flight per broker.
+ *
+ * Buffering is bounded. A broker is skipped while one of its partitions has `maxPartitionFetchBytes`
+ * buffered, because a long poll without that partition would delay its next fetch. Partitions held by slow
+ * handlers are exempt. All fetching stops while unpaused partitions have `fetchMaxBytes` buffered in total.
  */
 export class Fetcher {
   private readonly context: ConsumerContext;
@@ -66,9 +67,9 @@ export class Fetcher {
   private readonly sessions = new Map<number, FetchSession>();
   private readonly busy = new Set<number>();
   private readonly notBeforeMs = new Map<number, number>();
-  /** By broker, while it is asked without a partition that is held: how long that fetch may wait. */
+  /** The reduced fetch wait for each broker whose fetch omits a held partition. */
   private readonly shortWaitsMs = new Map<number, number>();
-  /** The row of those that have something to hand out. */
+  /** The queue of partitions that have records to deliver. */
   private readonly line: AssignedPartition[] = [];
 
   constructor(context: ConsumerContext, hooks?: FetchHooks) {
@@ -76,50 +77,50 @@ export class Fetcher {
     this.hooks = hooks;
   }
 
-  /** Asks those brokers that have something to be asked for. */
+  /** Sends a fetch to every broker that has fetchable partitions. */
   pump(): void {
     if (this.context.cluster.isClosed) return;
-    for (const [nodeId, partitions] of this.askable()) {
+    for (const [nodeId, partitions] of this.fetchablePartitions()) {
       if (this.hooks?.mayFetch(partitions) !== false) void this.fetch(nodeId, partitions);
     }
   }
 
-  /** The next partition that has something to hand out, those in turn. */
+  /** The next partition with records to deliver, in round-robin order. */
   ready(): AssignedPartition | undefined {
     for (;;) {
       const partition = this.line[0];
       if (partition === undefined) return undefined;
-      if (hasToGive(partition)) return partition;
+      if (hasDeliverableRecords(partition)) return partition;
       this.line.shift();
       partition.inLine = false;
     }
   }
 
-  /** Puts a partition at the end of the row if it has something to hand out. */
-  lineUp(partition: AssignedPartition): void {
-    if (partition.inLine || !hasToGive(partition)) return;
+  /** Queues a partition if it has records to deliver. */
+  enqueueIfReady(partition: AssignedPartition): void {
+    if (partition.inLine || !hasDeliverableRecords(partition)) return;
     partition.inLine = true;
     this.line.push(partition);
   }
 
-  /** Takes the first chunk of the partition whose turn it is, and lets the next have its turn. */
+  /** Removes the partition's first chunk and moves the partition to the back of the queue. */
   take(partition: AssignedPartition): FetchedChunk | undefined {
     const chunk = partition.chunks.shift();
     if (this.line[0] === partition) {
       this.line.shift();
       partition.inLine = false;
-      this.lineUp(partition);
+      this.enqueueIfReady(partition);
     }
     return chunk;
   }
 
-  /** A chunk has been handed out, or fallen away. */
+  /** Releases the buffer space of a delivered or discarded chunk. */
   release(partition: AssignedPartition, chunk: FetchedChunk): void {
     partition.bufferedBytes -= chunk.bytes.length;
     partition.handedBytes += chunk.bytes.length;
   }
 
-  /** Tells the brokers that there will be no more fetches. */
+  /** Closes the fetch sessions. */
   async close(): Promise<void> {
     const open = [...this.sessions].filter(([nodeId]) => !this.busy.has(nodeId));
     await Promise.allSettled(
@@ -130,8 +131,8 @@ export class Fetcher {
     );
   }
 
-  /** By broker. */
-  private askable(): Map<number, AssignedPartition[]> {
+  /** The partitions to fetch now, by broker. */
+  private fetchablePartitions(): Map<number, AssignedPartition[]> {
     const { subscription, settings, cluster } = this.context;
     const nowMs = cluster.env.clock.monotonicMs();
     const byNode = new Map<number, AssignedPartition[]>();
@@ -166,13 +167,13 @@ export class Fetcher {
     return byNode;
   }
 
-  /** The longer the data of a partition has lasted, the later it will want more. */
+  /** The longer a partition's buffered data has lasted, the longer a fetch without it may wait. */
   private shortenWait(nodeId: number, lastedMs: number): void {
     const beforeMs = this.shortWaitsMs.get(nodeId) ?? this.context.settings.fetchMaxWaitMs;
     this.shortWaitsMs.set(nodeId, Math.min(beforeMs, 1 + Math.floor(lastedMs / 2)));
   }
 
-  /** Nobody may take it for long, and others need the memory: it is fetched again once it is wanted. */
+  /** Frees the buffers of paused partitions for use by others. Their data is fetched again on resume. */
   private forgetPaused(): void {
     for (const partition of this.context.subscription.partitions) {
       if (partition.paused && partition.chunks.length > 0) partition.forgetFetched();
@@ -195,7 +196,7 @@ export class Fetcher {
     const { cluster, metrics } = this.context;
     const { clock } = cluster.env;
     const session = getOrPut(this.sessions, nodeId, () => new FetchSession());
-    const asked = new Map<string, Asked>();
+    const asked = new Map<string, RequestedPartition>();
     for (const partition of partitions) {
       const { jumps, fetchOffset, leaderEpoch } = partition;
       asked.set(String(partition), { partition, jumps, fetchOffset, leaderEpoch });
@@ -214,8 +215,8 @@ export class Fetcher {
         this.sessionFailed(session, response.errorCode);
         this.backOffFrom(nodeId, cluster.settings.retryBackoffMs);
       } else {
-        session.answered(response.sessionId);
-        this.takeIn(response, version, asked);
+        session.handleResponse(response.sessionId);
+        this.handleResponse(response, version, asked);
       }
     } catch (error) {
       session.failed(true);
@@ -262,7 +263,7 @@ export class Fetcher {
       },
       {
         timeoutMs: cluster.settings.requestTimeoutMs + settings.fetchMaxWaitMs,
-        // Ahead of who reads: whoever waits for records holds the process.
+        // A prefetch does not keep the process alive; a pending read does.
         inBackground: true,
         versions: { min: FIRST_VERSION, max: byId ? FetchRequest.versions.max : LAST_BY_NAME },
       },
@@ -271,7 +272,7 @@ export class Fetcher {
 
   private sessionFailed(session: FetchSession, errorCode: number): void {
     session.failed(errorCode !== ErrorCode.FETCH_SESSION_ID_NOT_FOUND);
-    if (ASK_ANOTHER.has(errorCode)) this.context.refreshMetadata();
+    if (STALE_METADATA_ERRORS.has(errorCode)) this.context.refreshMetadata();
   }
 
   private requestFailed(nodeId: number, error: unknown): void {
@@ -293,27 +294,32 @@ export class Fetcher {
     this.notBeforeMs.set(nodeId, clock.monotonicMs() + delayMs);
   }
 
-  private takeIn(response: FetchAnswer, version: number, asked: ReadonlyMap<string, Asked>): void {
+  private handleResponse(
+    response: FetchResponseData,
+    version: number,
+    asked: ReadonlyMap<string, RequestedPartition>,
+  ): void {
     const { metadata } = this.context.cluster;
     this.learnLeaders(response, version);
-    // Within a session, those of which there is nothing new are left out.
-    const heard = new Set(asked.values());
+    // An incremental response omits partitions without changes.
+    const succeeded = new Set(asked.values());
     for (const { topic, topicId, partitions } of response.responses) {
       const name = version > LAST_BY_NAME ? metadata.topicName(topicId) : topic;
-      for (const answer of partitions) {
-        const one = asked.get(`${name}-${answer.partitionIndex}`);
+      for (const result of partitions) {
+        const one = asked.get(`${name}-${result.partitionIndex}`);
         if (one === undefined || isStale(one)) continue;
-        if (answer.errorCode === ErrorCode.NONE) this.takeRecords(one, answer);
+        if (result.errorCode === ErrorCode.NONE) this.takeRecords(one, result);
         else {
-          heard.delete(one);
-          this.partitionFailed(one, answer);
+          succeeded.delete(one);
+          this.partitionFailed(one, result);
         }
       }
     }
-    for (const one of heard) {
+    for (const one of succeeded) {
       const { partition, fetchOffset } = one;
       partition.wantedSinceMs = undefined;
-      // It has come back in a rebalance, and the session, which had it all the while, does not say its end again.
+      // The partition was reassigned in a rebalance but never left the session, so the broker does not resend
+      // its end offset.
       const isAtEnd = partition.highWatermark < 0 && !isStale(one) && response.throttleTimeMs === 0;
       if (!isAtEnd) continue;
       partition.highWatermark = fetchOffset;
@@ -321,8 +327,8 @@ export class Fetcher {
     }
   }
 
-  /** Of partitions that have moved, newer brokers say where to (KIP-951). */
-  private learnLeaders(response: FetchAnswer, version: number): void {
+  /** Applies the new leaders that recent brokers report for moved partitions (KIP-951). */
+  private learnLeaders(response: FetchResponseData, version: number): void {
     if (version < FIRST_WITH_LEADERS || response.nodeEndpoints.length === 0) return;
     const { cluster } = this.context;
     const leaders = response.responses.flatMap(({ topicId, partitions }) => {
@@ -347,24 +353,24 @@ export class Fetcher {
     );
   }
 
-  private takeRecords({ partition, fetchOffset }: Asked, answer: PartitionAnswer): void {
+  private takeRecords({ partition, fetchOffset }: RequestedPartition, result: PartitionResponse): void {
     const { cluster, metrics } = this.context;
-    partition.highWatermark = answer.highWatermark;
-    partition.lastStableOffset = answer.lastStableOffset;
-    partition.logStartOffset = answer.logStartOffset;
-    if (answer.preferredReadReplica >= 0) {
+    partition.highWatermark = result.highWatermark;
+    partition.lastStableOffset = result.lastStableOffset;
+    partition.logStartOffset = result.logStartOffset;
+    if (result.preferredReadReplica >= 0) {
       const untilMs = cluster.env.clock.monotonicMs() + cluster.settings.metadataMaxAgeMs;
-      partition.preferredReplica = { nodeId: answer.preferredReadReplica, untilMs };
+      partition.preferredReplica = { nodeId: result.preferredReadReplica, untilMs };
       // The broker responds at once, and may name a replica that is unknown here or that redirects to the leader again.
       backOff(cluster, partition, 1);
-      if (!cluster.metadata.brokers.has(answer.preferredReadReplica)) this.context.refreshMetadata();
+      if (!cluster.metadata.brokers.has(result.preferredReadReplica)) this.context.refreshMetadata();
     }
-    const bytes = answer.records;
+    const bytes = result.records;
     if (bytes === null || bytes.length === 0) {
-      if (answer.preferredReadReplica < 0) partition.failures = 0;
+      if (result.preferredReadReplica < 0) partition.failures = 0;
       return;
     }
-    const chunk = chunkOf(partition, fetchOffset, bytes, answer.abortedTransactions);
+    const chunk = chunkOf(partition, fetchOffset, bytes, result.abortedTransactions);
     if (chunk instanceof KafkaError) {
       this.context.fail(chunk);
       backOff(cluster, partition);
@@ -377,17 +383,17 @@ export class Fetcher {
     partition.fetchOffset = chunk.endOffset;
     partition.fetchEpoch = chunk.leaderEpoch;
     partition.chunks.push(chunk);
-    this.lineUp(partition);
+    this.enqueueIfReady(partition);
     this.context.wake();
   }
 
   private partitionFailed(
-    { partition, leaderEpoch }: Asked,
-    { errorCode, currentLeader }: PartitionAnswer,
+    { partition, leaderEpoch }: RequestedPartition,
+    { errorCode, currentLeader }: PartitionResponse,
   ): void {
     const { cluster } = this.context;
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
-      // A follower may be behind: the leader knows.
+      // A follower may be lagging, so retry at the leader first.
       if (partition.preferredReplica !== undefined) partition.preferredReplica = undefined;
       else partition.outOfRange = true;
       backOff(cluster, partition, 1);
@@ -395,16 +401,16 @@ export class Fetcher {
     }
     const known = cluster.metadata.partition(partition.topic, partition.partition);
     const hasMoved = known?.leader === currentLeader.leaderId && known.leaderEpoch > leaderEpoch;
-    if (ASK_ANOTHER.has(errorCode) && hasMoved) {
-      // The answer has named the new leader: it is asked at once.
+    if (STALE_METADATA_ERRORS.has(errorCode) && hasMoved) {
+      // The response named the new leader, so fetch from it without backoff.
       partition.preferredReplica = undefined;
       return;
     }
     backOff(cluster, partition);
-    if (ASK_ANOTHER.has(errorCode)) {
+    if (STALE_METADATA_ERRORS.has(errorCode)) {
       partition.preferredReplica = undefined;
       this.context.refreshMetadata();
-    } else if (!ASK_AGAIN.has(errorCode)) {
+    } else if (!TRANSIENT_ERRORS.has(errorCode)) {
       this.context.fail(
         new BrokerError(errorCode, `fetch of ${partition} at offset ${partition.fetchOffset}`),
         partition.topic,
@@ -417,11 +423,11 @@ export class Fetcher {
  * Whether a response no longer applies: the partition was revoked, its position was changed, or another broker has returned
  * its records meanwhile. The last happens when the leader changes while a fetch is in flight.
  */
-function isStale({ partition, jumps, fetchOffset }: Asked): boolean {
+function isStale({ partition, jumps, fetchOffset }: RequestedPartition): boolean {
   return partition.gone || partition.jumps !== jumps || partition.fetchOffset !== fetchOffset;
 }
 
-function hasToGive({ gone, isWithheld, chunks }: AssignedPartition): boolean {
+function hasDeliverableRecords({ gone, isWithheld, chunks }: AssignedPartition): boolean {
   return !gone && !isWithheld && chunks.length > 0;
 }
 
@@ -440,15 +446,18 @@ function chunkOf(
     }
   } catch (error) {
     if (!(error instanceof MalformedError)) throw error;
-    // What stands before it is handed out; the next fetch begins with it.
+    // Deliver the batches before the corrupt one; the next fetch starts at it.
     if (endOffset <= fromOffset) return corrupt(partition, fromOffset, error.message);
   }
-  if (endOffset <= fromOffset) return corrupt(partition, fromOffset, 'no whole batch came');
+  if (endOffset <= fromOffset) return corrupt(partition, fromOffset, 'the response has no complete batch');
   return { fromOffset, endOffset, leaderEpoch, bytes, abortedTransactions };
 }
 
 function corrupt(partition: AssignedPartition, offset: number, why: string): KafkaError {
-  return new KafkaError('CORRUPT_MESSAGE', `${partition} at offset ${offset}: ${why}: seek past it to go on`);
+  return new KafkaError(
+    'CORRUPT_MESSAGE',
+    `${partition} at offset ${offset}: ${why}: seek past it to continue`,
+  );
 }
 
 function byTopic<T>(partitions: readonly WantedPartition[], make: (partition: WantedPartition) => T) {

@@ -1,19 +1,19 @@
 import { inBackground, type Timer, type Timers } from '../../../../env/timers.ts';
 import { backoffMs } from '../../cluster/backoff.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
-import { KafkaError } from '../../kafka-error.ts';
+import { KafkaError } from '../../common/kafka-error.ts';
 import {
   type AsyncDeserializer,
   type Deserializer,
   isAsyncDeserializer,
+  isRetriableSerdeError,
   isThenable,
-  mayPass,
-} from '../../serde.ts';
-import type { UnparsedRecord } from '../consumer-record.ts';
-import { type RecordRules, refused } from './make-record.ts';
+} from '../../common/serde.ts';
+import type { UnparsedRecord } from '../state/consumer-record.ts';
 import type { RawRecord } from './record-decoder.ts';
+import { type RecordRules, refused } from './record-factory.ts';
 
-/** A record on its way through the deserializers. */
+/** The deserialization state of one record. */
 export interface Parse<K, V> {
   readonly raw: RawRecord;
   key: K | null;
@@ -21,18 +21,18 @@ export interface Parse<K, V> {
   unparsed: UnparsedRecord | undefined;
   /** The part that is to be deserialized next; undefined once both are. */
   part: 'key' | 'value' | undefined;
-  /** The last failure that may pass. */
+  /** The last retriable error. */
   trouble: unknown;
 }
 
 /**
- * Deserializes some records side by side, for `apiTimeoutMs` at the most. A failure that may pass says nothing of the
- * record, and is tried again.
+ * Deserializes records concurrently, for at most `apiTimeoutMs`. Retriable errors are retried and not
+ * attributed to the record.
  */
 export class Parsing<K, V> {
-  /** In the order in which they were given. */
+  /** In input order. */
   readonly parses: readonly Parse<K, V>[];
-  /** The time is over: those that are not done by now never will be. */
+  /** The deadline has passed, and unfinished records are abandoned. */
   isLate = false;
   private readonly cluster: Cluster;
   private readonly timers: Timers;
@@ -44,12 +44,12 @@ export class Parsing<K, V> {
   private retry: Timer | undefined;
   private deadline: Timer | undefined;
   private isStopped = false;
-  private isTelling = false;
+  private isNotifying = false;
 
-  /** `onChange` is called in a turn of its own, once for all that have been done together, and when the time is over. */
+  /** `onChange` is called in a later turn, once for all records that finish together, and at the deadline. */
   constructor(cluster: Cluster, rules: RecordRules<K, V>, raws: readonly RawRecord[], onChange: () => void) {
     this.cluster = cluster;
-    // Whoever waits for records holds the process.
+    // These timers do not keep the process alive; a pending read does.
     this.timers = inBackground(cluster.env.timers);
     this.rules = rules;
     this.onChange = onChange;
@@ -75,20 +75,20 @@ export class Parsing<K, V> {
     return this.left === 0;
   }
 
-  /** Nobody wants the rest: what deserializers still give falls away. */
+  /** Abandons the remaining records and ignores late results. */
   stop(): void {
     this.isStopped = true;
     this.retry?.cancel();
     this.deadline?.cancel();
   }
 
-  /** For a record that was not done in time. */
-  lateError({ raw, part, trouble }: Parse<K, V>): KafkaError {
+  /** The error for a record that missed the deadline. */
+  timeoutError({ raw, part, trouble }: Parse<K, V>): KafkaError {
     const what = `the ${part} of ${raw.topic}-${raw.partition} at offset ${raw.offset}`;
-    const why = trouble instanceof Error ? trouble.message : 'the deserializer has given no answer';
+    const why = trouble instanceof Error ? trouble.message : 'the deserializer has not returned';
     return new KafkaError(
       'TIMED_OUT',
-      `${what} was not deserialized within ${this.cluster.settings.apiTimeoutMs} ms: ${why}; read on to try it again`,
+      `${what} was not deserialized within ${this.cluster.settings.apiTimeoutMs} ms: ${why}; poll again to retry`,
       { cause: trouble, retriable: true },
     );
   }
@@ -109,7 +109,7 @@ export class Parsing<K, V> {
     if (--this.left === 0) this.stop();
   }
 
-  /** What a synchronous deserializer gives is the value, whatever it is. */
+  /** The result of a synchronous deserializer is never awaited, even if it is a promise. */
   private mustWait(part: 'key' | 'value', result: unknown): result is PromiseLike<unknown> {
     return isThenable(result) && isAsyncDeserializer<unknown>(this.rules[DESERIALIZERS[part]]);
   }
@@ -127,7 +127,7 @@ export class Parsing<K, V> {
       if (this.isStopped || !this.failed(parse, part, error)) return;
     }
     this.advance(parse);
-    this.tell();
+    this.notify();
   }
 
   private took(parse: Parse<K, V>, part: 'key' | 'value', result: unknown): void {
@@ -136,9 +136,9 @@ export class Parsing<K, V> {
     parse.part = part === 'key' ? 'value' : undefined;
   }
 
-  /** Returns whether that is the last word on the part. */
+  /** Returns true if the failure is final, and false if the part will be retried. */
   private failed(parse: Parse<K, V>, part: 'key' | 'value', error: unknown): boolean {
-    if (!mayPass(error)) {
+    if (!isRetriableSerdeError(error)) {
       parse.unparsed ??= refused(parse.raw, part, error);
       this.took(parse, part, null);
       return true;
@@ -153,22 +153,22 @@ export class Parsing<K, V> {
     const { env, settings } = this.cluster;
     if (this.retries++ === 0) {
       const fields = { topic, partition, offset, error: trouble };
-      env.log.warn('a record cannot be deserialized at the moment, and is tried again', fields);
+      env.log.warn('a record cannot be deserialized at the moment; retrying', fields);
     }
     const waitMs = backoffMs(env.random, settings.retryBackoffMs, settings.retryBackoffMaxMs, this.retries);
     return this.timers.after(Math.max(1, Math.ceil(waitMs)), () => {
       this.retry = undefined;
       if (this.cluster.isClosed) return;
       for (const parse of this.troubled.splice(0)) this.advance(parse);
-      this.tell();
+      this.notify();
     });
   }
 
-  private tell(): void {
-    if (this.isTelling) return;
-    this.isTelling = true;
+  private notify(): void {
+    if (this.isNotifying) return;
+    this.isNotifying = true;
     this.timers.soon(() => {
-      this.isTelling = false;
+      this.isNotifying = false;
       this.onChange();
     });
   }

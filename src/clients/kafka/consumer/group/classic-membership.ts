@@ -3,17 +3,17 @@ import { type Timer, together } from '../../../../env/timers.ts';
 import { ErrorCode } from '../../../../wire/kafka/errors.ts';
 import { backoffMs, repeatBackoffMs } from '../../cluster/backoff.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
-import { BrokerError, isRetriable, KafkaError } from '../../kafka-error.ts';
+import { BrokerError, isRetriable, KafkaError } from '../../common/kafka-error.ts';
 import { isRefusal } from '../../network/authentication-error.ts';
-import type { GroupMetadata } from '../consumer-offsets.ts';
+import type { GroupMetadata } from '../state/consumer-offsets.ts';
+import { AssignmentLease } from './assignment-lease.ts';
 import { type Assignor, type MemberAssignment, protocolOf } from './assignors/assignor.ts';
 import { hasUnreadPartitions } from './classic-coverage.ts';
 import type { ClassicHooks } from './classic-hooks.ts';
 import { ClassicRequests, type Joined, type JoinOptions } from './classic-requests.ts';
 import { decodeAssignment, decodeSubscription, encodeSubscription } from './consumer-protocol.ts';
 import { GroupLeader } from './group-leader.ts';
-import type { Goodbye, GroupMembership, MembershipHost } from './group-membership.ts';
-import { Tenure } from './tenure.ts';
+import type { GroupMembership, LeavePolicy, MembershipHost } from './group-membership.ts';
 
 export interface ClassicOptions {
   readonly groupId: string;
@@ -28,7 +28,7 @@ export interface ClassicOptions {
 
 type State = 'unjoined' | 'joining' | 'joined' | 'stable' | 'failed' | 'left';
 
-/** Errors that say that the coordinator does not know this member, or not in this generation. */
+/** Errors which mean that the coordinator does not know this member, or not in this generation. */
 const LOST: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.ILLEGAL_GENERATION]);
 
 /** Errors whose cause lies with the other members or with the ACLs, and may be gone by the next read. */
@@ -43,19 +43,19 @@ const NO_GENERATION = -1;
 const IMMEDIATE_JOINS = 4;
 
 /**
- * A member of a classic group: JoinGroup, SyncGroup, heartbeats. As `AbstractCoordinator` and `ConsumerCoordinator`.
+ * Membership in a classic group: JoinGroup, SyncGroup and heartbeats. Corresponds to `AbstractCoordinator`
+ * and `ConsumerCoordinator`.
  *
- *     unjoined --turn: joins--> joining --JoinGroup and SyncGroup answered--> joined --turn: takes over--> stable
- *     joined, stable --a rebalance, another subscription--> the same, with a reason to rejoin --turn--> joining
- *     joining, joined, stable --unknown member or generation, no poll in time--> unjoined, lost --turn--> joining
- *     all --an error that does not pass--> failed
- *     all --leave--> left
+ *   unjoined --turn--> joining --JoinGroup and SyncGroup succeed--> joined --turn--> stable
+ *   joined, stable --rebalance or new subscription, then a turn--> joining
+ *   joining, joined, stable --unknown member or generation, poll timeout--> unjoined, lost
+ *   any --fatal error--> failed;  any --leave--> left
  *
- * Eager members give up everything before they join, cooperative ones (KIP-429) only what turns out to go elsewhere,
- * and join once more then.
+ * Eager members revoke all partitions before they join. Cooperative members (KIP-429) revoke only those that
+ * move, and then rejoin.
  */
 export class ClassicMembership implements GroupMembership {
-  readonly tenure: Tenure;
+  readonly tenure: AssignmentLease;
   private readonly cluster: Cluster;
   private readonly options: ClassicOptions;
   private readonly host: MembershipHost;
@@ -72,10 +72,10 @@ export class ClassicMembership implements GroupMembership {
   private memberId = '';
   private generationId = NO_GENERATION;
   private protocolName: string | null = null;
-  /** What was joined with, sorted. */
+  /** The sorted topics of the last JoinGroup request. */
   private joinedTopics = '';
   private assignment: MemberAssignment = { partitions: [], userData: null };
-  /** Of the join under way; a later one, or a leave, makes it void. */
+  /** Identifies the join in progress. A later join or a leave increments it, which cancels that join. */
   private attempt = 0;
   /** JoinGroup requests since the last usable assignment. */
   private joins = 0;
@@ -96,7 +96,7 @@ export class ClassicMembership implements GroupMembership {
     this.host = host;
     this.hooks = hooks;
     this.rebalanceTimeoutMs = hooks?.rebalanceTimeoutMs ?? options.maxPollIntervalMs;
-    this.tenure = new Tenure(this.rebalanceTimeoutMs);
+    this.tenure = new AssignmentLease(this.rebalanceTimeoutMs);
     this.requests = new ClassicRequests(cluster, options.groupId);
     this.leader = new GroupLeader(cluster, options, host.subscription);
     this.cooperative = hooks?.assignment.isCooperative ?? protocolOf(options.assignors) === 'cooperative';
@@ -147,7 +147,7 @@ export class ClassicMembership implements GroupMembership {
 
   async turn(): Promise<void> {
     while (this.needsTurn) {
-      if (this.state === 'failed') throw this.tellFailure();
+      if (this.state === 'failed') throw this.takeFailure();
       if (this.lost) {
         this.lost = false;
         await this.host.lose([...this.host.subscription.partitions]);
@@ -181,7 +181,7 @@ export class ClassicMembership implements GroupMembership {
     this.refused(errorCode, 'a commit');
   }
 
-  async leave(reason: string, goodbye: Goodbye): Promise<void> {
+  async leave(reason: string, goodbye: LeavePolicy): Promise<void> {
     const { identity, state } = this;
     this.attempt++;
     this.state = 'left';
@@ -189,8 +189,8 @@ export class ClassicMembership implements GroupMembership {
     if (identity.memberId === '' || state === 'left') return;
     // After an error of the member's own, such as one of its assignor, the group is still waiting for it.
     if (state === 'failed' && (this.failure instanceof BrokerError || isRefusal(this.failure))) return;
-    const isTold = goodbye === 'if-dynamic' ? identity.groupInstanceId === null : goodbye === 'always';
-    if (isTold) await this.tellLeaving(identity, reason);
+    const sendsLeave = goodbye === 'if-dynamic' ? identity.groupInstanceId === null : goodbye === 'always';
+    if (sendsLeave) await this.sendLeave(identity, reason);
     this.forgetMember();
   }
 
@@ -210,7 +210,7 @@ export class ClassicMembership implements GroupMembership {
     const owned = [...subscription.partitions];
     const given = this.cooperative ? owned.filter(({ topic }) => !subscription.topics.has(topic)) : owned;
     if (given.length > 0) await this.host.revoke(given);
-    // Meanwhile it may have lost its place.
+    // The member may have been fenced or left during the revocation.
     if (this.state !== state || this.lost) return;
     const reason = this.rejoinReason ?? '';
     this.rejoinReason = undefined;
@@ -219,7 +219,7 @@ export class ClassicMembership implements GroupMembership {
     this.joining = this.join(attempt, reason);
   }
 
-  /** Joins until it has an assignment, or something that needs a turn. Never rejects. */
+  /** Repeats the join until there is an assignment or an event that needs a turn. Never rejects. */
   private async join(attempt: number, reason: string): Promise<void> {
     const { env, settings } = this.cluster;
     for (let failures = 0; ; ) {
@@ -256,7 +256,7 @@ export class ClassicMembership implements GroupMembership {
     }
   }
 
-  /** Undefined when it has got a member id to come back with. */
+  /** Returns undefined if the join must be repeated with the assigned member id. */
   private async joinOnce(attempt: number, reason: string): Promise<MemberAssignment | undefined> {
     if (this.leavesBeforeJoin) {
       await this.requests
@@ -272,33 +272,33 @@ export class ClassicMembership implements GroupMembership {
     // A static member stays in the group when it misses a rebalance, and so does one whose JoinGroup response is lost.
     const mayMissGeneration = this.options.groupInstanceId !== null || this.isJoinOpen;
     this.isJoinOpen = true;
-    const answer = await this.requests.join(this.identity, {
+    const response = await this.requests.join(this.identity, {
       sessionTimeoutMs: this.options.sessionTimeoutMs,
       rebalanceTimeoutMs: this.rebalanceTimeoutMs,
       reason,
       protocols: this.protocols(),
     });
     if (attempt !== this.attempt) {
-      await this.leaveAsVoid(answer);
+      await this.leaveAfterClose(response);
       return undefined;
     }
     this.isJoinOpen = false;
-    this.memberId = answer.memberId;
-    if (answer.errorCode === ErrorCode.MEMBER_ID_REQUIRED) return undefined;
+    this.memberId = response.memberId;
+    if (response.errorCode === ErrorCode.MEMBER_ID_REQUIRED) return undefined;
     // Others may have owned its partitions in between. A gap alone proves nothing: the epochs of KIP-848 have gaps.
-    const hasGap = answer.generationId > this.generationId + 1;
+    const hasGap = response.generationId > this.generationId + 1;
     if (mayMissGeneration && hasGap && this.host.subscription.size > 0) this.lost = true;
-    this.generationId = answer.generationId;
-    this.protocolName = answer.protocolName;
+    this.generationId = response.generationId;
+    this.protocolName = response.protocolName;
     this.startHeartbeats();
-    const isLeader = answer.leader === answer.memberId;
+    const isLeader = response.leader === response.memberId;
     const custom = this.hooks?.assignment;
-    const assignments = isLeader ? await this.leader.assign(answer, custom) : this.leader.follow();
-    const askedMs = this.cluster.env.clock.monotonicMs();
-    const bytes = await this.requests.sync(this.identity, answer.protocolName, assignments);
+    const assignments = isLeader ? await this.leader.assign(response, custom) : this.leader.follow();
+    const sentMs = this.cluster.env.clock.monotonicMs();
+    const bytes = await this.requests.sync(this.identity, response.protocolName, assignments);
     const { sessionTimeoutMs, heartbeatIntervalMs } = this.options;
-    if (attempt === this.attempt) this.tenure.confirm(askedMs, sessionTimeoutMs, heartbeatIntervalMs);
-    return custom?.readAssignment(bytes, answer) ?? readAssignment(bytes, this.options.groupId);
+    if (attempt === this.attempt) this.tenure.confirm(sentMs, sessionTimeoutMs, heartbeatIntervalMs);
+    return custom?.readAssignment(bytes, response) ?? readAssignment(bytes, this.options.groupId);
   }
 
   private protocols(): JoinOptions['protocols'] {
@@ -317,7 +317,7 @@ export class ClassicMembership implements GroupMembership {
     }));
   }
 
-  /** Once, so that an assignor that leaves partitions out on purpose causes only one more rebalance. */
+  /** Runs only once, so that an assignor that omits partitions on purpose causes only one extra rebalance. */
   private async checkCoverage(attempt: number): Promise<void> {
     this.hasCheckedCoverage = true;
     const { cluster, identity } = this;
@@ -335,11 +335,11 @@ export class ClassicMembership implements GroupMembership {
     this.rejoin('the group has partitions that no member reads');
   }
 
-  /** The consumer was closed while it was joining: nobody is to wait for this member. */
-  private async leaveAsVoid(answer: Joined): Promise<void> {
+  /** Leaves if the consumer was closed during the join, so that the group does not wait for this member. */
+  private async leaveAfterClose(response: Joined): Promise<void> {
     const { groupInstanceId } = this.options;
-    if (this.state !== 'left' || groupInstanceId !== null || answer.memberId === '') return;
-    await this.tellLeaving({ ...this.identity, memberId: answer.memberId }, 'the consumer is closed');
+    if (this.state !== 'left' || groupInstanceId !== null || response.memberId === '') return;
+    await this.sendLeave({ ...this.identity, memberId: response.memberId }, 'the consumer is closed');
   }
 
   private async takeOver(): Promise<void> {
@@ -355,7 +355,7 @@ export class ClassicMembership implements GroupMembership {
   private async take(partitions: MemberAssignment['partitions']): Promise<void> {
     const { subscription } = this.host;
     if (partitions.some(({ topic }) => !subscription.topics.has(topic))) {
-      // It is for a subscription that has changed meanwhile.
+      // The assignment is for an outdated subscription.
       this.rejoin('the assignment has topics that are not subscribed to');
       return;
     }
@@ -365,8 +365,8 @@ export class ClassicMembership implements GroupMembership {
     try {
       if (this.cooperative && revoked.length > 0) await this.host.revoke(revoked);
     } finally {
-      // Whatever a listener throws, this member has its partitions, and others are given theirs.
-      if (this.cooperative && revoked.length > 0) this.rejoin('partitions have been given up for others');
+      // Even if a listener throws, take the assignment and rejoin, so that others get the revoked partitions.
+      if (this.cooperative && revoked.length > 0) this.rejoin('partitions were revoked');
       if (!this.lost) await this.host.assign(partitions);
     }
   }
@@ -396,7 +396,7 @@ export class ClassicMembership implements GroupMembership {
     if (this.wasPolled || this.host.isWaiting) this.polledAtMs = nowMs;
     this.wasPolled = false;
     if (nowMs - this.polledAtMs > this.options.maxPollIntervalMs) {
-      void this.leaveForNow();
+      void this.leaveOnPollTimeout();
       return;
     }
     this.heartbeatInFlight ??= this.heartbeat().finally(() => {
@@ -407,18 +407,18 @@ export class ClassicMembership implements GroupMembership {
   private async heartbeat(): Promise<void> {
     const { identity, tenure } = this;
     const { sessionTimeoutMs, heartbeatIntervalMs } = this.options;
-    const askedMs = this.cluster.env.clock.monotonicMs();
+    const sentMs = this.cluster.env.clock.monotonicMs();
     const isStale = (): boolean =>
       identity.memberId !== this.memberId || identity.generationId !== this.generationId;
-    this.heartbeatSentMs = askedMs;
+    this.heartbeatSentMs = sentMs;
     try {
       await this.requests.heartbeat(identity, sessionTimeoutMs);
       if (isStale()) return;
-      tenure.confirm(askedMs, sessionTimeoutMs, heartbeatIntervalMs);
+      tenure.confirm(sentMs, sessionTimeoutMs, heartbeatIntervalMs);
       this.hooks?.onHeartbeat();
     } catch (error) {
       if (isStale()) return;
-      if (isRebalance(error)) tenure.prolong(askedMs, sessionTimeoutMs, heartbeatIntervalMs);
+      if (isRebalance(error)) tenure.prolong(sentMs, sessionTimeoutMs, heartbeatIntervalMs);
       if (this.state === 'joining') return;
       if (error instanceof BrokerError) this.refused(error.errorCode, 'a heartbeat');
       else if (!isRetriable(error)) this.fail(error);
@@ -426,24 +426,24 @@ export class ClassicMembership implements GroupMembership {
     }
   }
 
-  /** Nobody has asked for records for too long: others shall have the partitions. */
-  private async leaveForNow(): Promise<void> {
+  /** Leaves the group after `maxPollIntervalMs` without a read, so that other members get the partitions. */
+  private async leaveOnPollTimeout(): Promise<void> {
     const { identity } = this;
     const { maxPollIntervalMs } = this.options;
-    const reason = `no record was asked for within maxPollIntervalMs (${maxPollIntervalMs} ms)`;
+    const reason = `the consumer did not poll within maxPollIntervalMs (${maxPollIntervalMs} ms)`;
     if (this.hooks === undefined) this.cluster.env.log.warn(`left group ${identity.groupId}: ${reason}`);
     else this.hooks.onPollTimeout();
     this.attempt++;
     this.lose(reason);
-    if (identity.groupInstanceId === null) await this.tellLeaving(identity, reason);
+    if (identity.groupInstanceId === null) await this.sendLeave(identity, reason);
   }
 
-  /** The coordinator notices by itself when it cannot be told. */
-  private async tellLeaving(identity: GroupMetadata, reason: string): Promise<void> {
+  /** A failure is only logged: the coordinator removes the member when its session times out. */
+  private async sendLeave(identity: GroupMetadata, reason: string): Promise<void> {
     try {
       await this.requests.leave(identity, reason, this.options.sessionTimeoutMs);
     } catch (error) {
-      this.cluster.env.log.info(`could not say that group ${identity.groupId} is left: ${String(error)}`);
+      this.cluster.env.log.info(`could not leave group ${identity.groupId}: ${String(error)}`);
     }
   }
 
@@ -469,8 +469,11 @@ export class ClassicMembership implements GroupMembership {
     this.generationId = NO_GENERATION;
   }
 
-  /** After a refusal the next poll tries again, as with Apache's consumer. Without heartbeats its partitions may be gone. */
-  private tellFailure(): unknown {
+  /**
+   * After an authorization or join error the next poll retries, as in Apache's consumer. Heartbeats have
+   * stopped, so the partitions count as lost.
+   */
+  private takeFailure(): unknown {
     const { failure } = this;
     if (isRefusal(failure) || (failure instanceof BrokerError && JOIN_REFUSED.has(failure.errorCode))) {
       this.state = 'unjoined';

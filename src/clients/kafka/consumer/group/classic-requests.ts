@@ -5,11 +5,13 @@ import { LeaveGroupRequest, LeaveGroupResponse } from '../../../../wire/kafka/me
 import { SyncGroupRequest, SyncGroupResponse } from '../../../../wire/kafka/messages/14-sync-group.ts';
 import type { Infer } from '../../../../wire/kafka/schema/index.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
-import { BrokerError } from '../../kafka-error.ts';
-import type { GroupMetadata } from '../consumer-offsets.ts';
+import { BrokerError } from '../../common/kafka-error.ts';
+import type { GroupMetadata } from '../state/consumer-offsets.ts';
 
 const PROTOCOL_TYPE = 'consumer';
-/** A join takes as long as the slowest member, and then some (`JOIN_GROUP_TIMEOUT_LAPSE`). */
+/**
+ * Added to the rebalance timeout, because a join waits for the slowest member (`JOIN_GROUP_TIMEOUT_LAPSE`).
+ */
 const JOIN_LAPSE_MS = 5000;
 const FIRST_STATIC = { join: 5, heartbeat: 3, sync: 3 };
 const FIRST_LEAVE_OF_MEMBERS = 3;
@@ -23,7 +25,10 @@ export interface JoinOptions {
   readonly reason: string;
 }
 
-/** The requests of a member of a classic group to its coordinator. Each rejects with the {@link BrokerError} of its answer. */
+/**
+ * The requests of a classic group member to its coordinator. Each rejects with the response's
+ * {@link BrokerError}.
+ */
 export class ClassicRequests {
   private readonly cluster: Cluster;
   private readonly target: { readonly coordinator: 'group'; readonly key: string };
@@ -33,11 +38,11 @@ export class ClassicRequests {
     this.target = { coordinator: 'group', key: groupId };
   }
 
-  /** Resolves with the answer also for MEMBER_ID_REQUIRED, which carries the id to come back with (KIP-394). */
+  /** Also resolves for MEMBER_ID_REQUIRED, whose response carries the id for the next attempt (KIP-394). */
   async join(identity: GroupMetadata, options: JoinOptions): Promise<Joined> {
     const { memberId, groupInstanceId } = identity;
     const { rebalanceTimeoutMs } = options;
-    const answer = await this.cluster.request(
+    const response = await this.cluster.request(
       this.target,
       { request: JoinGroupRequest, response: JoinGroupResponse },
       {
@@ -58,17 +63,17 @@ export class ClassicRequests {
         },
       },
     );
-    if (answer.errorCode !== ErrorCode.MEMBER_ID_REQUIRED) this.check(answer.errorCode, 'join of');
-    return answer;
+    if (response.errorCode !== ErrorCode.MEMBER_ID_REQUIRED) this.check(response.errorCode, 'join of');
+    return response;
   }
 
-  /** Gives this member's assignment, encoded. */
+  /** Resolves to this member's encoded assignment. */
   async sync(
     { memberId, generationId, groupInstanceId }: GroupMetadata,
     protocolName: string | null,
     assignments: readonly { readonly memberId: string; readonly assignment: Buffer }[],
   ): Promise<Buffer> {
-    const answer = await this.cluster.request(
+    const response = await this.cluster.request(
       this.target,
       { request: SyncGroupRequest, response: SyncGroupResponse },
       {
@@ -87,13 +92,13 @@ export class ClassicRequests {
         },
       },
     );
-    this.check(answer.errorCode, 'sync of');
-    return answer.assignment;
+    this.check(response.errorCode, 'sync of');
+    return response.assignment;
   }
 
   async heartbeat(identity: GroupMetadata, timeoutMs: number): Promise<void> {
     const { memberId, generationId, groupInstanceId } = identity;
-    const answer = await this.cluster.request(
+    const response = await this.cluster.request(
       this.target,
       { request: HeartbeatRequest, response: HeartbeatResponse },
       { groupId: this.target.key, generationId, memberId, groupInstanceId },
@@ -105,7 +110,7 @@ export class ClassicRequests {
         },
       },
     );
-    this.check(answer.errorCode, 'heartbeat to');
+    this.check(response.errorCode, 'heartbeat to');
   }
 
   async leave(
@@ -113,7 +118,7 @@ export class ClassicRequests {
     reason: string,
     timeoutMs: number,
   ): Promise<void> {
-    const answer = await this.cluster.request(
+    const response = await this.cluster.request(
       this.target,
       { request: LeaveGroupRequest, response: LeaveGroupResponse },
       (version) =>
@@ -122,8 +127,8 @@ export class ClassicRequests {
           : { groupId: this.target.key, members: [{ memberId, groupInstanceId, reason }] },
       { timeoutMs },
     );
-    this.check(answer.errorCode, 'leave of');
-    this.check(answer.members[0]?.errorCode ?? ErrorCode.NONE, 'leave of');
+    this.check(response.errorCode, 'leave of');
+    this.check(response.members[0]?.errorCode ?? ErrorCode.NONE, 'leave of');
   }
 
   private check(errorCode: number, what: string): void {

@@ -1,5 +1,6 @@
 import { ByteReader } from '../../../../base/byte-reader.ts';
 import { ByteWriter } from '../../../../base/byte-writer.ts';
+import { groupBy } from '../../../../base/group-by.ts';
 import { MalformedError } from '../../../../base/malformed-error.ts';
 import type { Message } from '../../../../wire/kafka/schema/index.ts';
 import {
@@ -10,7 +11,10 @@ import type { TopicPartition } from '../../cluster/cluster-metadata.ts';
 import type { MemberAssignment, MemberSubscription } from './assignors/assignor.ts';
 import { comparePartitions, compareStrings } from './assignors/members.ts';
 
-/** What members of classic groups tell each other: a version, then the message. As `internals.ConsumerProtocol`. */
+/**
+ * The messages between members of a classic group: a version, then the body. See Apache's
+ * `internals.ConsumerProtocol`.
+ */
 
 export type OwnSubscription = Omit<MemberSubscription, 'memberId' | 'groupInstanceId'>;
 
@@ -37,7 +41,7 @@ export function encodeAssignment({ partitions, userData }: MemberAssignment): Bu
   return encode(ConsumerProtocolAssignment, { assignedPartitions: byTopic(partitions), userData });
 }
 
-/** No bytes are no partitions. Throws {@link MalformedError}. */
+/** An empty buffer decodes to an empty assignment. Throws {@link MalformedError}. */
 export function decodeAssignment(bytes: Buffer): MemberAssignment {
   if (bytes.length === 0) return { partitions: [], userData: null };
   const { reader, version } = open(ConsumerProtocolAssignment, bytes);
@@ -53,7 +57,7 @@ function encode(message: Message, body: unknown): Buffer {
   return writer.toBuffer();
 }
 
-/** Later versions only add at the end: they are read as the last that is known. */
+/** Later versions only append fields, so they are read as the latest known version. */
 function open(message: Message, bytes: Buffer): { reader: ByteReader; version: number } {
   const reader = new ByteReader(bytes);
   const version = reader.int16();
@@ -62,13 +66,8 @@ function open(message: Message, bytes: Buffer): { reader: ByteReader; version: n
 }
 
 function byTopic(partitions: readonly TopicPartition[]): { topic: string; partitions: number[] }[] {
-  const topics = new Map<string, number[]>();
-  for (const { topic, partition } of [...partitions].sort(comparePartitions)) {
-    const known = topics.get(topic);
-    if (known === undefined) topics.set(topic, [partition]);
-    else known.push(partition);
-  }
-  return [...topics].map(([topic, numbers]) => ({ topic, partitions: numbers }));
+  const topics = groupBy([...partitions].sort(comparePartitions), ({ topic }) => topic);
+  return Array.from(topics, ([topic, group]) => ({ topic, partitions: group.map((one) => one.partition) }));
 }
 
 function flat(

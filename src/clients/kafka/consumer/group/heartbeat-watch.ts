@@ -1,18 +1,21 @@
 import type { Timer } from '../../../../env/timers.ts';
-import type { ConsumerContext } from '../consumer-ports.ts';
-import type { HeartbeatListener } from './heartbeat-listener.ts';
+import type { ConsumerContext } from '../state/consumer-ports.ts';
+import type { HeartbeatListener } from '../state/heartbeat-listener.ts';
 
-/** Two in a row are missing then, and the third is late. */
+/** After three intervals, two heartbeats are missing and the third is late. */
 const HEARTBEATS_TO_A_STALL = 3;
-const LONGEST_TIMER_MS = 0x7fff_ffff;
+const MAX_TIMER_MS = 0x7fff_ffff;
 
-/** Tells a listener when the heartbeats of one membership stall and resume, from the first answer on. */
+/**
+ * Notifies a listener when a membership's heartbeats stall and resume. Starts with the first accepted
+ * heartbeat.
+ */
 export class HeartbeatWatch {
   private readonly context: ConsumerContext;
   private readonly groupId: string;
   private readonly listener: HeartbeatListener;
   private timer: Timer | undefined;
-  private answeredMs = 0;
+  private acceptedMs = 0;
   private isStalled = false;
   private isStopped = false;
 
@@ -22,15 +25,15 @@ export class HeartbeatWatch {
     this.listener = listener;
   }
 
-  answered(heartbeatMs: number): void {
+  heartbeatAccepted(heartbeatMs: number): void {
     if (this.isStopped) return;
     const { clock, timers } = this.context.cluster.env;
     const { stalledAfterMs = HEARTBEATS_TO_A_STALL * heartbeatMs } = this.listener;
     this.timer?.cancel();
-    const afterMs = Math.min(Math.ceil(stalledAfterMs), LONGEST_TIMER_MS);
-    this.timer = timers.after(afterMs, () => void this.tell('onStalled'), { inBackground: true });
-    if (this.isStalled) void this.tell('onResumed');
-    this.answeredMs = clock.monotonicMs();
+    const afterMs = Math.min(Math.ceil(stalledAfterMs), MAX_TIMER_MS);
+    this.timer = timers.after(afterMs, () => void this.notify('onStalled'), { inBackground: true });
+    if (this.isStalled) void this.notify('onResumed');
+    this.acceptedMs = clock.monotonicMs();
   }
 
   stop(): void {
@@ -38,11 +41,11 @@ export class HeartbeatWatch {
     this.timer?.cancel();
   }
 
-  private async tell(event: 'onStalled' | 'onResumed'): Promise<void> {
+  private async notify(event: 'onStalled' | 'onResumed'): Promise<void> {
     const { cluster } = this.context;
     if (cluster.isClosed) return;
     this.isStalled = event === 'onStalled';
-    const silentMs = Math.round(cluster.env.clock.monotonicMs() - this.answeredMs);
+    const silentMs = Math.round(cluster.env.clock.monotonicMs() - this.acceptedMs);
     try {
       await this.listener[event]?.({ groupId: this.groupId, silentMs });
     } catch (error) {

@@ -7,8 +7,8 @@ import {
   OPERATIONS_ON,
   OPERATIONS_ON_NEW_GROUPS,
 } from '../../../api/access.ts';
-import { call } from '../../calls.ts';
-import { useRead } from '../../hooks.ts';
+import { call } from '../../common/calls.ts';
+import { useRead } from '../../common/hooks.ts';
 import { ChangeButton, Field } from '../../ui/forms.tsx';
 import { Facts } from '../../ui/layout.tsx';
 import type { List } from '../../ui/lists.tsx';
@@ -39,7 +39,7 @@ function shown(acl: AclRow, part: keyof AclRow) {
 export function Acls({ list, resource }: { list: List; resource: string | undefined }) {
   const resourceType = ACL_RESOURCES.find((type) => type === resource);
   const reading = useRead('acls', { search: list.search, from: list.from, resourceType }, REFRESH);
-  // The words are checked by the server.
+  // The server validates the values.
   const change = (name: 'createAcl' | 'deleteAcl', acl: object) =>
     call(name, acl as AclInput).then(reading.reload);
   const deletion = (acl: AclRow) => (

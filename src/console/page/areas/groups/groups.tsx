@@ -1,13 +1,13 @@
 import type { GroupRow } from '../../../api/groups.ts';
-import { type Address, href } from '../../address.ts';
-import { useRead } from '../../hooks.ts';
+import { type Address, href } from '../../common/address.ts';
+import { useRead } from '../../common/hooks.ts';
+import type { View } from '../../common/view.ts';
 import { count } from '../../ui/format.ts';
 import { Heading } from '../../ui/layout.tsx';
 import { ListPager, listAt, SearchBox } from '../../ui/lists.tsx';
 import { Loaded, Trouble } from '../../ui/notices.tsx';
 import { Table } from '../../ui/table.tsx';
 import { Text } from '../../ui/text.tsx';
-import type { View } from '../../view.ts';
 import { t } from './texts.ts';
 
 export const groupsView: View = {
@@ -22,7 +22,7 @@ export const groupsView: View = {
   ),
 };
 
-/** All groups; on the page of a `topic`, those that read it. */
+/** Lists all groups or, with `topic`, the groups that consume it. */
 export function GroupList({ topic, query }: { topic?: string; query: Address['query'] }) {
   const list = listAt(topic === undefined ? 'groups' : 'topic', query);
   const { search, from } = list;

@@ -1,8 +1,8 @@
 import { useRef, useState } from 'preact/hooks';
 import type { GroupDetails, ResetRow } from '../../../api/groups.ts';
 import { PAGE_ROWS } from '../../../api/lists.ts';
-import { call, type Input } from '../../calls.ts';
-import { useAction } from '../../hooks.ts';
+import { call, type Input } from '../../common/calls.ts';
+import { useAction } from '../../common/hooks.ts';
 import { fromCodes, withCodes } from '../../ui/codes.ts';
 import { count } from '../../ui/format.ts';
 import { Field } from '../../ui/forms.tsx';
@@ -29,7 +29,7 @@ function questionOf(id: string, to: Target, form: FormData): Input<'previewReset
   };
 }
 
-/** Only a preview can be applied, and any change of the form takes it away. */
+/** The offset reset form. A reset must be previewed first, and editing the form discards the preview. */
 export function Reset({ group, onEnd }: { group: GroupDetails; onEnd(): void }) {
   const { id } = group;
   const [to, setTo] = useState<Target>('earliest');

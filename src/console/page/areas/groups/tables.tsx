@@ -1,5 +1,5 @@
 import type { MemberRow, PositionRow } from '../../../api/groups.ts';
-import { href } from '../../address.ts';
+import { href } from '../../common/address.ts';
 import { count, NONE } from '../../ui/format.ts';
 import { Table } from '../../ui/table.tsx';
 import { Text } from '../../ui/text.tsx';
@@ -55,7 +55,7 @@ export function Members({ rows, empty }: { rows: readonly MemberRow[]; empty: st
   );
 }
 
-/** A line for each topic. */
+/** Formats an assignment with one line per topic. */
 function assignmentOf({ assignment, partitions }: MemberRow): string {
   const text = assignment
     .map(({ topic, partition }, at) =>

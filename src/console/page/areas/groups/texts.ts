@@ -1,4 +1,4 @@
-import { texts } from '../../language.ts';
+import { texts } from '../../common/language.ts';
 
 export const t = texts({
   groups: ['Groups', '消费组'],
@@ -35,12 +35,12 @@ export const t = texts({
   more: [(n: string) => `and ${n} more`, (n: string) => `另有 ${n} 个`],
   delete: ['Delete', '删除'],
   deleteText: [
-    'The group is deleted for good, with all its offsets.',
+    'The group and all its offsets will be permanently deleted.',
     '该消费组及其所有偏移量将被永久删除。',
   ],
   deleteOffsets: ['Delete offsets', '删除偏移量'],
   deleteOffsetsHint: [
-    'The group forgets for good where it stands in this topic.',
+    "The group's offsets for this topic will be permanently deleted.",
     '该消费组在此主题中的偏移量将被永久删除。',
   ],
   hasMembers: ['The group has members. Stop them first.', '该消费组仍有成员，请先停止它们。'],
@@ -51,14 +51,14 @@ export const t = texts({
   time: ['Time', '时间'],
   shift: ['Shift by', '平移'],
   shiftHint: ['Negative to read records again', '负数表示重新读取消息'],
-  allTopics: ['all of the group', '该组的全部主题'],
-  allPartitions: ['all, or such as 0, 2', '全部，或如 0, 2'],
+  allTopics: ['all topics of the group', '该组的全部主题'],
+  allPartitions: ['all, or a list such as 0, 2', '全部，或如 0, 2'],
   preview: ['Preview', '预览'],
   apply: ['Apply', '应用'],
   cancel: ['Cancel', '取消'],
-  before: ['Offset now', '当前偏移量'],
+  before: ['Current offset', '当前偏移量'],
   after: ['New offset', '新偏移量'],
-  lagBefore: ['Lag now', '当前积压'],
+  lagBefore: ['Current lag', '当前积压'],
   lagAfter: ['New lag', '新积压'],
   summary: [
     (n: string, lag: string) => `Partitions to reset: ${n}. Their lag becomes ${lag}.`,

@@ -1,6 +1,6 @@
 import type { BrokerSummary, Overview, Throughput, TroubledPartition } from '../../../api/overview.ts';
-import { href } from '../../address.ts';
-import { useAbout, useRead } from '../../hooks.ts';
+import { href } from '../../common/address.ts';
+import { useAbout, useRead } from '../../common/hooks.ts';
 import { Chart } from '../../ui/chart.tsx';
 import { bytes, count, NONE } from '../../ui/format.ts';
 import { Facts, Heading } from '../../ui/layout.tsx';
@@ -31,7 +31,7 @@ function Kafka() {
   );
 }
 
-/** Offsets and sizes are asked for only now: in a large cluster they would hold up the rest. */
+/** Requests offsets and sizes after the overview has loaded, because they are slow in a large cluster. */
 function Cluster({ overview, isStale }: { overview: Overview; isStale: boolean }) {
   const { data, failure } = useRead('throughput', {}, { everyMs: 2000 });
   const { clusterId, controllerId, missingBrokers, raft } = overview;

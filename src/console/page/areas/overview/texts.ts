@@ -1,4 +1,4 @@
-import { texts } from '../../language.ts';
+import { texts } from '../../common/language.ts';
 
 export const t = texts({
   overview: ['Overview', '概览'],
@@ -7,9 +7,9 @@ export const t = texts({
   none: ['none', '无'],
   broker: ['Broker', 'Broker'],
   brokers: ['Brokers', 'Broker'],
-  noBrokers: ['No broker serves.', '没有正在服务的 Broker。'],
+  noBrokers: ['No broker is online.', '没有正在服务的 Broker。'],
   missing: [
-    (ids: string) => `Not serving, though replicas are assigned there: ${ids}`,
+    (ids: string) => `Offline, with replicas assigned: ${ids}`,
     (ids: string) => `持有副本但未在服务：${ids}`,
   ],
   topic: ['Topic', '主题'],
@@ -18,7 +18,7 @@ export const t = texts({
   partitions: ['Partitions', '分区'],
   offline: ['Offline', '离线'],
   underReplicated: ['Under-replicated', '副本不足'],
-  troubled: ['Partitions in trouble', '异常分区'],
+  troubled: ['Unhealthy partitions', '异常分区'],
   firstOnly: [
     (count: number) => `The first ${count} are shown.`,
     (count: number) => `仅显示前 ${count} 个。`,
@@ -33,7 +33,7 @@ export const t = texts({
   znode: ['Znode', 'Znode'],
   recordsIn: ['Records in, per second', '每秒写入消息数'],
   bytesIn: ['Bytes in, per second', '每秒写入字节数'],
-  raft: ['Quorum of KRaft', 'KRaft 仲裁'],
+  raft: ['KRaft quorum', 'KRaft 仲裁'],
   node: ['Node', '节点'],
   role: ['Role', '角色'],
   leader: ['leader', '领导者'],
@@ -41,7 +41,7 @@ export const t = texts({
   observer: ['observer', '观察者'],
   voter: ['voter', '投票者'],
   standalone: ['standalone', '单机'],
-  logEnd: ['End of log', '日志末端'],
+  logEnd: ['Log end offset', '日志末端'],
   lag: ['Lag', '滞后'],
   server: ['Server', '服务器'],
   version: ['Version', '版本'],
@@ -49,14 +49,14 @@ export const t = texts({
   connections: ['Connections', '连接数'],
   silent: ['down, without quorum, or srvr is not allowed', '已停止、没有仲裁或不允许 srvr'],
   members: ['Members of the ensemble', 'ZooKeeper 集群成员'],
-  forClients: ['For clients', '客户端地址'],
+  forClients: ['Client address', '客户端地址'],
   config: ['Configuration', '配置'],
   directories: ['Log directories', '日志目录'],
   levels: ['Log levels', '日志级别'],
   path: ['Path', '路径'],
   free: ['Free', '可用'],
   volume: ['Volume', '卷容量'],
-  noDirectories: ['This broker tells of no directory.', '该 Broker 未报告任何目录。'],
+  noDirectories: ['This broker reports no log directories.', '该 Broker 未报告任何目录。'],
   search: ['Search loggers', '搜索日志记录器'],
   noLoggers: ['No logger has that in its name.', '没有名称匹配的日志记录器。'],
   logger: ['Logger', '日志记录器'],

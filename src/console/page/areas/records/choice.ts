@@ -1,9 +1,9 @@
 import type { Origin, Selection } from '../../../api/records.ts';
-import { type Address, href } from '../../address.ts';
+import { type Address, href } from '../../common/address.ts';
 
 export const FROM = ['newest', 'beginning', 'offset', 'time'] as const;
 
-/** What the address says of the records to show. */
+/** The record selection encoded in the URL. */
 export interface Choice {
   readonly selection: Selection;
   readonly from: Origin;

@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { ShownBytes, ShownRecord } from '../../../api/records.ts';
-import { call } from '../../calls.ts';
-import { useAbout, useAction } from '../../hooks.ts';
+import { call } from '../../common/calls.ts';
+import { useAbout, useAction } from '../../common/hooks.ts';
 import { fromBase64, hexOf, utf8Of } from '../../ui/byte-forms.ts';
 import { BytesView } from '../../ui/bytes.tsx';
 import { bytes, count, time } from '../../ui/format.ts';
@@ -14,7 +14,7 @@ import { type Place, recordHref } from './choice.ts';
 import { ProduceDialog, TargetFields, targetOf } from './produce.tsx';
 import { t } from './texts.ts';
 
-/** Up to this a record is loaded whole as it is opened. */
+/** Records up to this size are loaded in full when opened. */
 const SMALL_BYTES = 256 * 1024;
 
 interface DetailProps {

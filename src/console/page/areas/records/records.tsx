@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import type { Cursor } from '../../../api/records.ts';
-import { type Address, href } from '../../address.ts';
-import { useAbout } from '../../hooks.ts';
+import { type Address, href } from '../../common/address.ts';
+import { useAbout } from '../../common/hooks.ts';
 import { Browse } from './browse.tsx';
 import { choiceOf, type Place, recordHref } from './choice.ts';
 import { Chooser } from './chooser.tsx';
@@ -10,11 +10,11 @@ import { Tail } from './tail.tsx';
 import { t } from './texts.ts';
 
 interface Mode {
-  /** The address whose records are tailed: a link to another one ends that. */
+  /** The URL whose records are being tailed. Navigating elsewhere stops the tail. */
   readonly liveAt?: string | undefined;
-  /** Each begins anew. */
+  /** Incremented to restart the view. */
   readonly round: number;
-  /** Where a tail was left, and under which address. */
+  /** The position and URL at which a tail was stopped. */
   readonly left?: { readonly before: Cursor; readonly address: string };
 }
 

@@ -1,13 +1,13 @@
 import { useEffect, useState } from 'preact/hooks';
-import { call } from '../../calls.ts';
-import { useAbout, useAction, useRead } from '../../hooks.ts';
+import { call } from '../../common/calls.ts';
+import { useAbout, useAction, useRead } from '../../common/hooks.ts';
 import { count } from '../../ui/format.ts';
 import { Trouble } from '../../ui/notices.tsx';
 import { t } from './texts.ts';
 
 const COLOURS = { running: '', done: 'good', stopped: 'warn', failed: 'bad' } as const;
 
-/** How far the records of a clone have come; nothing for other topics. */
+/** Shows the copy progress of a cloned topic. Renders nothing for other topics. */
 export function CopyProgress({ name, onEnd }: { name: string; onEnd(): void }) {
   const [isRunning, setRunning] = useState(false);
   const { data: copy } = useRead('topicCopy', { name }, isRunning ? { everyMs: 500 } : {});

@@ -1,30 +1,33 @@
 import { type ComponentChildren, createContext } from 'preact';
 import { useContext, useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { Failure } from '../../../api/call.ts';
-import { MOST_WATCHED, type WatchState, type ZnodeMark } from '../../../api/znodes.ts';
-import { failureOf, follow, type Input, type Output } from '../../calls.ts';
-import { type Reading, useRead } from '../../hooks.ts';
+import { MAX_WATCHED, type WatchState, type ZnodeMark } from '../../../api/znodes.ts';
+import { failureOf, follow, type Input, type Output } from '../../common/calls.ts';
+import { type Reading, useRead } from '../../common/hooks.ts';
 
-/** Branches that open together ask for one stream. */
+/** Debounce delay, so that branches that open together share one stream request. */
 const SETTLE_MS = 40;
 const RETRY_MS = 2000;
 const CATCH_UP_MS = 1000;
-/** For what no watch of the page tells: the children of a branch that is shut. */
+/** Polling interval for changes that no watch reports, such as the children of a collapsed branch. */
 const REFRESH_MS = 15_000;
 
-interface Heard {
+interface WatchStatus {
   readonly state: WatchState | 'connecting';
   readonly failure?: Failure;
   readonly marks: ReadonlyMap<string, ZnodeMark>;
-  /** Counts the interruptions: what has failed during one is read again. */
+  /** Number of outages so far. Reads that failed during one are repeated. */
   readonly outages: number;
 }
 
-const NOTHING: Heard = { state: 'connecting', marks: new Map(), outages: 0 };
-const HeardContext = createContext(NOTHING);
+const NOTHING: WatchStatus = { state: 'connecting', marks: new Map(), outages: 0 };
+const WatchStatusContext = createContext(NOTHING);
 const WatchContext = createContext<(path: string) => () => void>(() => () => undefined);
 
-/** One stream for all that its children watch, and none while the tab is hidden: a browser's tabs share six connections. */
+/**
+ * Provides one watch stream to all child components, and closes it while the tab is hidden, because browser
+ * tabs share six connections.
+ */
 export function Watching({ children }: { children: ComponentChildren }) {
   const [wanted, setWanted] = useState<readonly { path: string }[]>([]);
   const [heard, setHeard] = useState(NOTHING);
@@ -42,7 +45,7 @@ export function Watching({ children }: { children: ComponentChildren }) {
     document.addEventListener('visibilitychange', changed);
     return () => document.removeEventListener('visibilitychange', changed);
   }, []);
-  const paths = [...new Set(wanted.map(({ path }) => path).reverse())].slice(0, MOST_WATCHED).sort();
+  const paths = [...new Set(wanted.map(({ path }) => path).reverse())].slice(0, MAX_WATCHED).sort();
   useEffect(() => {
     if (isHidden || paths.length === 0) return;
     const left = new AbortController();
@@ -73,20 +76,20 @@ export function Watching({ children }: { children: ComponentChildren }) {
   }, [JSON.stringify(paths), isHidden]);
   return (
     <WatchContext.Provider value={watch}>
-      <HeardContext.Provider value={heard}>{children}</HeardContext.Provider>
+      <WatchStatusContext.Provider value={heard}>{children}</WatchStatusContext.Provider>
     </WatchContext.Provider>
   );
 }
 
-export function isInterrupted(state: Heard['state']): boolean {
+export function isInterrupted(state: WatchStatus['state']): boolean {
   return state === 'disconnected' || state === 'expired';
 }
 
-export function useHeard(): Heard {
-  return useContext(HeardContext);
+export function useWatchStatus(): WatchStatus {
+  return useContext(WatchStatusContext);
 }
 
-/** As `useRead`, and again when the node has changed: one read at a time, however fast it changes. */
+/** Like `useRead`, but reloads when the znode changes. At most one read is in flight. */
 export function useLive<Name extends 'znode' | 'znodeChildren' | 'znodeContest'>(
   name: Name,
   input: Input<Name> & { path: string },
@@ -96,10 +99,10 @@ export function useLive<Name extends 'znode' | 'znodeChildren' | 'znodeContest'>
   const { failure, reload } = reading;
   const data = reading.data as { stamp: string; isBehind?: boolean } | undefined;
   const watch = useContext(WatchContext);
-  // A path that the server has refused would end the stream of all.
+  // Do not watch a path that the server rejected, because it would fail the shared stream.
   const isPath = failure?.code !== 'BADARGUMENTS' && failure?.code !== 'BAD_INPUT';
   useEffect(() => (isPath ? watch(path) : undefined), [path, isPath]);
-  const { marks, outages } = useHeard();
+  const { marks, outages } = useWatchStatus();
   const stamp = marks.get(path)?.stamp;
   const news = `${outages} ${stamp} ${path}`;
   const asked = useRef<{ news?: string; whileShown?: unknown }>({});

@@ -1,4 +1,4 @@
-import { texts } from '../../language.ts';
+import { texts } from '../../common/language.ts';
 
 export const t = texts({
   znodes: ['Znodes', 'Znode'],
@@ -11,7 +11,10 @@ export const t = texts({
   expired: ['session expired', '会话已过期'],
   disconnectedNote: ['The connection to ZooKeeper is lost.', '与 ZooKeeper 的连接已断开。'],
   expiredNote: ["The console's session has expired.", '控制台的会话已过期。'],
-  staleNote: ['What is shown may be old; it goes on by itself.', '显示的内容可能已过时；恢复后会自动继续。'],
+  staleNote: [
+    'The data shown may be stale. Updates resume automatically.',
+    '显示的内容可能已过时；恢复后会自动继续。',
+  ],
   noAccess: ['no access', '无权访问'],
   listing: ['Listing…', '正在列出…'],
   notListed: ['Not listed: see why', '无法列出：查看原因'],
@@ -47,17 +50,17 @@ export const t = texts({
   lifetime: ['Kind', '类型'],
   created: ['Created', '创建时间'],
   modified: ['Modified', '修改时间'],
-  dataChanges: ['Changes of data', '数据变更次数'],
-  childChanges: ['Changes of children', '子节点变更次数'],
-  aclChanges: ['Changes of ACL', 'ACL 变更次数'],
+  dataChanges: ['Data changes', '数据变更次数'],
+  childChanges: ['Child changes', '子节点变更次数'],
+  aclChanges: ['ACL changes', 'ACL 变更次数'],
   ephemeral: ['ephemeral', '临时'],
   persistent: ['persistent', '持久'],
   ephemeralNote: [
-    (id: string) => `It goes when session ${id} ends.`,
+    (id: string) => `It is deleted when session ${id} ends.`,
     (id: string) => `会话 ${id} 结束时它将被删除。`,
   ],
   persistentNote: [
-    'Containers and nodes with a TTL look the same: ZooKeeper does not tell its clients.',
+    'Container and TTL nodes also appear as persistent: ZooKeeper does not report the difference.',
     '容器节点和 TTL 节点看起来也是这样：ZooKeeper 不向客户端透露区别。',
   ],
   name: ['Name', '名称'],
@@ -77,22 +80,25 @@ export const t = texts({
     'Hex needs two of the digits 0-9, a-f for each byte.',
     '每个字节需要两位十六进制数字（0-9、a-f）。',
   ],
-  badJson: ['This begins like JSON, but is none.', '内容以 JSON 的形式开头，但不是有效的 JSON。'],
+  badJson: ['This starts like JSON, but is not valid JSON.', '内容以 JSON 的形式开头，但不是有效的 JSON。'],
   conflict: [
     (version: number) => `Somebody else has written version ${version} meanwhile.`,
     (version: number) => `其他人在此期间写入了版本 ${version}。`,
   ],
-  keepMine: ['Let mine replace it', '用我的内容覆盖'],
+  keepMine: ['Overwrite with mine', '用我的内容覆盖'],
   theirs: ['Their value', '对方的值'],
   kafkaWarning: [
-    'This belongs to Kafka. A change by hand passes by its checks, and can lose data or stop the cluster.',
+    "This node belongs to Kafka. A manual change bypasses Kafka's checks, and can lose data or stop the cluster.",
     '这是 Kafka 的节点。手动修改会绕过它的检查，可能导致数据丢失或集群停止。',
   ],
   zookeeperWarning: [
     'This belongs to ZooKeeper itself, which keeps its members and quotas here.',
     '这是 ZooKeeper 自己的节点，其中保存着成员和配额。',
   ],
-  otherCluster: ["It is another cluster than this console's.", '它不属于此控制台连接的集群。'],
+  otherCluster: [
+    'It belongs to a different cluster than the one this console is connected to.',
+    '它不属于此控制台连接的集群。',
+  ],
 
   who: ['Who', '身份'],
   may: ['May', '权限'],
@@ -109,23 +115,23 @@ export const t = texts({
   password: ['Password', '密码'],
   emptyAcl: ['An ACL needs at least one entry.', 'ACL 至少需要一个条目。'],
   lockOut: [
-    'Unless the console is among those who may change the ACL, it cannot take this back.',
+    'Unless the console keeps permission to change the ACL, it cannot undo this.',
     '除非控制台自己有权修改 ACL，否则它无法撤销此更改。',
   ],
   aclConflict: ['Somebody else has changed the ACL meanwhile, to this:', '其他人在此期间将 ACL 改成了：'],
-  startOver: ['Take it, with my new entries', '采用它并保留我新增的条目'],
+  startOver: ['Use it and keep my new entries', '采用它并保留我新增的条目'],
 
   newChild: ['New child', '新建子节点'],
   newChildOf: [(path: string) => `New child of ${path}`, (path: string) => `在 ${path} 下新建子节点`],
   create: ['Create', '创建'],
-  noSlash: ['A name has no slash.', '名称不能包含斜杠。'],
-  persistentSequential: ['sequential: a number is put behind the name', '顺序：名称后追加序号'],
-  container: ['container: goes after its last child', '容器：最后一个子节点删除后消失'],
+  noSlash: ['A name cannot contain a slash.', '名称不能包含斜杠。'],
+  persistentSequential: ['sequential: a number is appended to the name', '顺序：名称后追加序号'],
+  container: ['container: deleted after its last child', '容器：最后一个子节点删除后消失'],
   persistentWithTTL: ['with a TTL', '带 TTL'],
   persistentSequentialWithTTL: ['sequential, with a TTL', '顺序，带 TTL'],
   ttl: ['TTL in seconds', 'TTL（秒）'],
   ttlHint: [
-    'It goes when it has no children and was not changed for so long.',
+    'The node is deleted when it has no children and has not changed for this long.',
     '没有子节点且在这段时间内未被修改时，它将被删除。',
   ],
   parentAcl: ["the same as its parent's", '与父节点相同'],
@@ -134,11 +140,11 @@ export const t = texts({
   deleteTitle: [(path: string) => `Delete ${path}?`, (path: string) => `删除 ${path}？`],
   deletesLeaf: ['It has no children. This cannot be undone.', '它没有子节点。此操作无法撤销。'],
   deletesTree: [
-    (n: string) => `All nodes below it go too: ${n}. This cannot be undone.`,
+    (n: string) => `Descendants that will also be deleted: ${n}. This cannot be undone.`,
     (n: string) => `它下面的 ${n} 个节点也将被删除。此操作无法撤销。`,
   ],
   deletesEphemeral: [
-    'A session that is alive owns it, and may go on as if it still had it.',
+    'A live session owns this node, and may continue as if it still existed.',
     '它属于一个仍然存活的会话，该会话可能仍以为自己持有它。',
   ],
   stillCounting: ['The nodes below it are still being counted.', '仍在统计它下面的节点。'],
@@ -151,7 +157,7 @@ export const t = texts({
   ],
   withSecrets: ["With Kafka's credentials and the hashes of passwords", '包含 Kafka 的凭据和密码哈希'],
 
-  contenders: ['Who holds it, who waits', '持有者与等待者'],
+  contenders: ['Holders and waiters', '持有者与等待者'],
   standing: ['State', '状态'],
   holds: ['holds', '持有'],
   leads: ['leads', '领导者'],
@@ -165,10 +171,10 @@ export const t = texts({
   permit: ['permit', '许可'],
   identifier: ['Identifier', '标识'],
   session: ['Session', '会话'],
-  since: ['In line since', '排队时间'],
+  since: ['Queued since', '排队时间'],
   moreContenders: [(n: string) => `And ${n} behind them.`, (n: string) => `后面还有 ${n} 个。`],
   permitsNote: [
-    'The first ones hold a permit. How many there are is known to the contenders alone.',
+    'The first contenders hold a permit. Only the contenders know the number of permits.',
     '排在前面的持有许可。许可的数量只有竞争者自己知道。',
   ],
 
@@ -178,18 +184,18 @@ export const t = texts({
   nameSearch: ['Names', '名称'],
   dataSearch: ['Data', '数据'],
   contendersSearch: ['Locks and elections', '锁和选举'],
-  searchHint: ['Looks through this node and all below it.', '在此节点及其下所有节点中查找。'],
+  searchHint: ['Searches this node and its descendants.', '在此节点及其下所有节点中查找。'],
   findLocks: ['Find all locks and elections', '查找所有锁和选举'],
   hits: ['Found', '搜索结果'],
   progress: [
     (hits: string, all: string) => `${hits} found in ${all} nodes.`,
     (hits: string, all: string) => `在 ${all} 个节点中找到 ${hits} 个。`,
   ],
-  skipped: [(n: string) => `Not looked into: ${n}.`, (n: string) => `${n} 个无法查看。`],
+  skipped: [(n: string) => `Skipped: ${n}.`, (n: string) => `${n} 个无法查看。`],
   searching: ['Searching…', '搜索中…'],
   done: ['Done.', '已完成。'],
   limit: [
-    'That is the limit: search for more text, or further down.',
+    'Result limit reached: use more specific text or a deeper path.',
     '已达上限：请输入更具体的文本，或从更深的路径搜索。',
   ],
   stopped: ['Stopped.', '已停止。'],

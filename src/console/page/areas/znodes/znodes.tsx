@@ -1,16 +1,16 @@
 import { useRef } from 'preact/hooks';
 import type { Znode } from '../../../api/znodes.ts';
-import { type Address, go } from '../../address.ts';
-import type { Reading } from '../../hooks.ts';
+import { type Address, go } from '../../common/address.ts';
+import type { Reading } from '../../common/hooks.ts';
+import type { View } from '../../common/view.ts';
 import { fromCodes, withCodes } from '../../ui/codes.ts';
 import { count } from '../../ui/format.ts';
 import { Tabs } from '../../ui/layout.tsx';
 import { Loaded } from '../../ui/notices.tsx';
 import { Text } from '../../ui/text.tsx';
-import type { View } from '../../view.ts';
 import { CreateButton, DeleteButton, ExportButton } from './actions.tsx';
 import { Children } from './children.tsx';
-import { isInterrupted, useHeard, useLive, Watching } from './live.tsx';
+import { isInterrupted, useLive, useWatchStatus, Watching } from './live.tsx';
 import { NodeDetails } from './node.tsx';
 import { Explanation } from './owners.tsx';
 import { ancestorsOf, nameOf, nodeHref, tidyPath } from './paths.ts';
@@ -32,7 +32,7 @@ export const znodesView: View = {
 function Znodes({ query }: Pick<Address, 'query'>) {
   const path = tidyPath(query.path ?? '/');
   const reading = useLive('znode', { path });
-  const { state, failure } = useHeard();
+  const { state, failure } = useWatchStatus();
   const isDown = isInterrupted(state);
   return (
     <>
@@ -86,7 +86,7 @@ function Chosen({
   query,
   reading,
 }: Pick<Address, 'query'> & { path: string; reading: Reading<Znode> }) {
-  // What is deleted under somebody's eyes stays in sight, and what they were typing with it.
+  // Keep showing a znode that is deleted while open, so that the user's unsaved input is not lost.
   const lastSeen = useRef<Znode>(undefined);
   if (reading.data?.exists) lastSeen.current = reading.data;
   const node = lastSeen.current;

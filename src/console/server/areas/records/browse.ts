@@ -1,17 +1,25 @@
 import type { StoredRecord } from '../../../../clients/kafka/consumer/record-json.ts';
 import type { Origin, RecordPage, ShownRecord } from '../../../api/records.ts';
 import { type Reading, reportOf } from './reading.ts';
-import { cursorOf, givenCursor, goesBackwards, type Lane, lanesAt, type Slice, scan } from './scan.ts';
+import {
+  cursorOf,
+  givenCursor,
+  goesBackwards,
+  type PartitionScan,
+  partitionScansAt,
+  type Slice,
+  scan,
+} from './scan.ts';
 import { IN_LIST, shownRecord } from './shown-record.ts';
 
 const PROGRESS_EVERY_MS = 250;
 
-/** The `limit` matching records that are next to a line, and what has been found so far every now and then. */
+/** Finds the `limit` matching records nearest to a position, and periodically yields intermediate results. */
 export async function* browse(reading: Reading, from: Origin, limit: number): AsyncGenerator<RecordPage> {
   const { log } = reading;
   const isBackwards = goesBackwards(from);
   const watermarks = await log.ends(true);
-  const lanes = await lanesAt(log, from);
+  const lanes = await partitionScansAt(log, from);
   const given = givenCursor(log, from);
   const near = cursorOf(lanes, given);
   const hasBehind = lanes.some(({ position, start, end }) =>
@@ -40,19 +48,22 @@ export async function* browse(reading: Reading, from: Origin, limit: number): As
       : { records, low: near, high: far, hasOlder: hasBehind, hasNewer: hasAhead, ...common };
   };
 
-  let toldAtMs = log.env.clock.monotonicMs();
+  let reportedAtMs = log.env.clock.monotonicMs();
   for await (const slice of scan(log, lanes, isBackwards, (lane) => nearest.mayGainBy(lane))) {
     await nearest.take(slice);
-    if (log.env.clock.monotonicMs() - toldAtMs < PROGRESS_EVERY_MS) continue;
+    if (log.env.clock.monotonicMs() - reportedAtMs < PROGRESS_EVERY_MS) continue;
     yield page(false);
-    toldAtMs = log.env.clock.monotonicMs();
+    reportedAtMs = log.env.clock.monotonicMs();
   }
   yield page(true);
 }
 
 interface Ranked {
   readonly partition: number;
-  /** The farthest time that the scan had met in the partition: so records keep their order, whatever their timestamps. */
+  /**
+   * The most extreme timestamp seen so far in the partition. Ranking by it keeps offset order even if
+   * timestamps are out of order.
+   */
   readonly rank: number;
 }
 
@@ -60,14 +71,14 @@ interface Candidate extends Ranked {
   readonly offset: number;
 }
 
-/** Merges partitions by time without holding anything of each: only the best so far are kept. */
+/** Merges partitions by timestamp, keeping only the best records so far instead of a buffer per partition. */
 class Nearest {
   private readonly reading: Reading;
   private readonly limit: number;
   private readonly sign: 1 | -1;
   private kept: (Candidate & { readonly shown: ShownRecord })[] = [];
   private readonly ranks = new Map<number, number>();
-  /** Of each partition the nearest match for which there was no room. */
+  /** For each partition, the offset of the nearest match that did not fit. */
   private readonly dropped = new Map<number, number>();
 
   constructor(reading: Reading, limit: number, isBackwards: boolean) {
@@ -80,14 +91,14 @@ class Nearest {
     return this.kept.map(({ shown }) => shown);
   }
 
-  /** Up to where all matches are kept. */
-  edgeOf({ partition, position }: Lane): number {
+  /** Returns the offset up to which all of a partition's matches are kept. */
+  edgeOf({ partition, position }: PartitionScan): number {
     const dropped = this.dropped.get(partition);
     if (dropped === undefined) return position;
     return this.sign > 0 ? dropped : dropped + 1;
   }
 
-  mayGainBy({ partition }: Lane): boolean {
+  mayGainBy({ partition }: PartitionScan): boolean {
     const [last, rank] = [this.kept[this.limit - 1], this.ranks.get(partition)];
     return last === undefined || rank === undefined || this.compare({ partition, rank }, last) < 0;
   }

@@ -1,9 +1,9 @@
 import { isUtf8 } from 'node:buffer';
 import { recordJson, type StoredRecord } from '../../../../clients/kafka/consumer/record-json.ts';
 import type { Cursor, Decoded, Origin } from '../../../api/records.ts';
-import { ConsoleError } from '../../console-error.ts';
+import { ConsoleError } from '../../common/console-error.ts';
 import type { Reading } from './reading.ts';
-import { givenCursor, goesBackwards, type Lane, lanesAt, scan } from './scan.ts';
+import { givenCursor, goesBackwards, type PartitionScan, partitionScansAt, scan } from './scan.ts';
 
 interface Format {
   readonly contentType: string;
@@ -22,7 +22,7 @@ export const FORMATS: Readonly<Record<'ndjson' | 'csv', Format>> = {
   },
   csv: {
     contentType: 'text/csv; charset=utf-8',
-    // Without the mark Excel takes the file for one of the machine's code page.
+    // Without the byte order mark, Excel reads the file in the system code page.
     head: '\ufeffpartition,offset,timestamp,key,value,headers,key_encoding,value_encoding\r\n',
     line(record, decodedKey, decodedValue) {
       const [key, value] = [written(record.key, decodedKey), written(record.value, decodedValue)];
@@ -34,7 +34,9 @@ export const FORMATS: Readonly<Record<'ndjson' | 'csv', Format>> = {
   },
 };
 
-/** Parsing it would round its numbers. Line ends in JSON are blanks between tokens. */
+/**
+ * Embeds the JSON as text, because parsing would round its numbers. Line breaks in JSON are only whitespace.
+ */
 function member(name: string, decoded: Decoded | undefined): string {
   return decoded === undefined ? '' : `,"${name}":${decoded.json.replace(/[\r\n]/g, ' ')}`;
 }
@@ -47,12 +49,16 @@ function written(bytes: Buffer | null, decoded: Decoded | undefined) {
 }
 
 /**
- * A spreadsheet would carry out what begins like a formula, also behind blanks and in the wide signs of East Asia. Very many blanks
- * count as one whatever follows: millions would overflow the stack of the search.
+ * Matches text that a spreadsheet would run as a formula, also after whitespace and with full-width signs. A
+ * very long run of whitespace always matches, because scanning millions of characters would overflow the
+ * regex stack.
  */
 const formulaBehind = (blank: string): string => `(?:${blank}){0,999}[=+\\-@＝＋－＠]|(?:${blank}){1000}`;
 const FORMULA = new RegExp(String.raw`^(?:[\t\r\n]|${formulaBehind(String.raw`[\s\p{Cc}\p{Cf}]`)})`, 'u');
-/** One that divides at semicolons or tabs misses the quotation marks, and begins a cell behind each of those and with each line. */
+/**
+ * A spreadsheet that splits at semicolons or tabs ignores the quotes, and starts a cell after each of them
+ * and on each line.
+ */
 const FORMULA_WITHIN = new RegExp(
   String.raw`[;\t\r\n](?=${formulaBehind(String.raw`(?![\t\r\n])[\s"\p{Cc}\p{Cf}]`)})`,
   'gu',
@@ -69,19 +75,19 @@ function dateOf({ timestamp, exactTimestamp }: StoredRecord): string {
   return Number.isNaN(date.getTime()) ? `${exactTimestamp ?? timestamp}` : date.toISOString();
 }
 
-/** What there is now, from the origin on or, for one that looks back, up to it. */
-export async function lanesToExport(
+/** Returns the current offset ranges to export: from the origin on, or up to it for a backward origin. */
+export async function partitionScansToExport(
   { log }: Reading,
   from: Origin,
   until: Cursor | undefined,
-): Promise<Lane[]> {
+): Promise<PartitionScan[]> {
   const [starts, ends] = [new Map(givenCursor(log, from)), until && new Map(until)];
   const missing = log.leaderless.filter((one) => !ends || (ends.get(one) ?? 0) > (starts.get(one) ?? 0));
   if (missing.length > 0) {
-    const text = `${missing.length} partitions have no leader that answers and would be missing: wait, or export the others one by one`;
+    const text = `${missing.length} partitions have no available leader and would be missing: wait, or export the others one by one`;
     throw new ConsoleError('LEADER_NOT_AVAILABLE', text, 409);
   }
-  return (await lanesAt(log, from)).map((lane) => {
+  return (await partitionScansAt(log, from)).map((lane) => {
     const { partition, start, end, position } = goesBackwards(from)
       ? { ...lane, position: lane.start, end: lane.position }
       : lane;
@@ -91,7 +97,7 @@ export async function lanesToExport(
 
 export async function* exported(
   reading: Reading,
-  lanes: readonly Lane[],
+  lanes: readonly PartitionScan[],
   format: Format,
 ): AsyncGenerator<Buffer> {
   const decoded = async (bytes: Buffer | null) => {

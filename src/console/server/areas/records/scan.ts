@@ -1,8 +1,8 @@
 import { MalformedError } from '../../../../base/malformed-error.ts';
+import { KafkaError } from '../../../../clients/kafka/common/kafka-error.ts';
+import { timestampFields } from '../../../../clients/kafka/common/timestamp-fields.ts';
 import { AbortedTransactions } from '../../../../clients/kafka/consumer/fetch/aborted-transactions.ts';
 import type { StoredRecord } from '../../../../clients/kafka/consumer/record-json.ts';
-import { KafkaError } from '../../../../clients/kafka/kafka-error.ts';
-import { timestampFields } from '../../../../clients/kafka/timestamp-fields.ts';
 import { batchesIn, type RecordBatch } from '../../../../wire/kafka/records/batch.ts';
 import { readBatch } from '../../../../wire/kafka/records/records.ts';
 import type { Cursor, Origin } from '../../../api/records.ts';
@@ -11,32 +11,32 @@ import type { Fetched, TopicLog } from './topic-log.ts';
 const PARTITIONS_AT_ONCE = 256;
 const FIRST_FETCH_BYTES = 64 * 1024;
 const USUAL_FETCH_BYTES = 1024 * 1024;
-const MOST_FETCH_BYTES = 8 * 1024 * 1024;
+const MAX_FETCH_BYTES = 8 * 1024 * 1024;
 const FIRST_SPAN = 64;
 const SLICE_RECORDS = 1000;
 const SLICE_BYTES = 1024 * 1024;
-/** A compressed batch can hold millions. */
-const MOST_REVERSED = 20_000;
+/** Limits the records buffered for a backward scan. A compressed batch can hold millions. */
+const MAX_REVERSED = 20_000;
 
-/** The way of a scan through one partition. */
-export interface Lane {
+/** The progress of a scan through one partition. */
+export interface PartitionScan {
   readonly partition: number;
   start: number;
   end: number;
-  /** The line between what was handed out and what was not. */
+  /** The boundary between the offsets already returned and the rest. */
   position: number;
 }
 
 export interface Slice {
-  readonly lane: Lane;
-  /** In the direction of the scan; none where it has passed markers, aborted records or a gap. */
+  readonly lane: PartitionScan;
+  /** In scan order. Empty if the slice covered only markers, aborted records or a gap. */
   readonly records: readonly StoredRecord[];
 }
 
 interface Reader {
-  readonly lane: Lane;
+  readonly lane: PartitionScan;
   maxBytes: number;
-  /** Brokers read forwards: so many offsets before the position a step backwards begins. */
+  /** How many offsets before the position a backward step starts. Brokers can only read forward. */
   span: number;
   hasStepped: boolean;
 }
@@ -45,8 +45,8 @@ export function goesBackwards(from: Origin): boolean {
   return from === 'newest' || (typeof from === 'object' && 'before' in from);
 }
 
-/** A partition that a cursor does not name is younger than it. */
-export async function lanesAt(log: TopicLog, from: Origin): Promise<Lane[]> {
+/** A partition missing from a cursor is assumed to be newer than the cursor. */
+export async function partitionScansAt(log: TopicLog, from: Origin): Promise<PartitionScan[]> {
   const [starts, ends] = await Promise.all([log.starts(), log.ends()]);
   let wanted: (partition: number) => number;
   if (typeof from === 'string') wanted = () => (from === 'newest' ? Number.POSITIVE_INFINITY : 0);
@@ -67,7 +67,10 @@ export async function lanesAt(log: TopicLog, from: Origin): Promise<Lane[]> {
   });
 }
 
-/** What is known of the line at an origin without asking leaders: else a partition that has none would pass for a new one, with all its records. */
+/**
+ * Returns the positions known from the origin alone. Without them, a leaderless partition would later look
+ * new and all its records would be shown.
+ */
 export function givenCursor({ leaderless }: TopicLog, from: Origin): Cursor {
   const all = (offset: number): Cursor => leaderless.map((partition) => [partition, offset]);
   if (typeof from === 'string') return from === 'newest' ? all(Number.MAX_SAFE_INTEGER) : [];
@@ -75,35 +78,39 @@ export function givenCursor({ leaderless }: TopicLog, from: Origin): Cursor {
   return 'before' in from ? from.before : 'after' in from ? from.after : [];
 }
 
-/** Partitions that are without a leader for now stay where they were in `before`. */
-export function cursorOf(lanes: readonly Lane[], before: Cursor = []): Cursor {
+/** Partitions that currently have no leader keep their position from `before`. */
+export function cursorOf(lanes: readonly PartitionScan[], before: Cursor = []): Cursor {
   return [...new Map([...before, ...lanes.map(({ partition, position }) => [partition, position] as const)])];
 }
 
-export function offsetsLeft({ start, end, position }: Lane, isBackwards: boolean): number {
+export function offsetsLeft({ start, end, position }: PartitionScan, isBackwards: boolean): number {
   return Math.max(0, isBackwards ? position - start : end - position);
 }
 
 /**
- * Moves the lanes to their ends by turns, for as long as each `isWanted`. It holds one answer of the brokers and one unpacked batch,
- * and others get their turn after each slice.
+ * Scans the partitions round-robin to their ends, while `isWanted` returns true for them. Holds one fetch
+ * response and one decompressed batch at a time, and yields to the event loop after each slice.
  */
 export async function* scan(
   log: TopicLog,
-  lanes: readonly Lane[],
+  lanes: readonly PartitionScan[],
   isBackwards = false,
-  isWanted: (lane: Lane) => boolean = () => true,
+  isWanted: (lane: PartitionScan) => boolean = () => true,
 ): AsyncGenerator<Slice> {
-  const goesOn = ({ lane }: Reader) => offsetsLeft(lane, isBackwards) > 0 && isWanted(lane);
+  const shouldContinue = ({ lane }: Reader) => offsetsLeft(lane, isBackwards) > 0 && isWanted(lane);
   let waiting = lanes.map((lane) => ({
     lane,
     maxBytes: FIRST_FETCH_BYTES,
     span: FIRST_SPAN,
     hasStepped: false,
   }));
-  for (waiting = waiting.filter(goesOn); waiting.length > 0; waiting = waiting.filter(goesOn)) {
+  for (
+    waiting = waiting.filter(shouldContinue);
+    waiting.length > 0;
+    waiting = waiting.filter(shouldContinue)
+  ) {
     const turn = waiting.splice(0, PARTITIONS_AT_ONCE);
-    const answers = await log.fetch(
+    const responses = await log.fetch(
       turn.map((reader) => ({
         partition: reader.lane.partition,
         offset: fetchOffset(reader, isBackwards),
@@ -114,13 +121,13 @@ export async function* scan(
     for (const reader of turn) {
       const { lane } = reader;
       const { position } = lane;
-      const answer = answers.get(lane.partition);
-      if (!goesOn(reader)) continue;
-      for (const records of answer === undefined ? [] : step(log.topic, reader, answer, isBackwards)) {
+      const response = responses.get(lane.partition);
+      if (!shouldContinue(reader)) continue;
+      for (const records of response === undefined ? [] : step(log.topic, reader, response, isBackwards)) {
         yield { lane, records };
         await new Promise<void>((resolve) => log.env.timers.soon(resolve));
         log.signal.throwIfAborted();
-        if (!goesOn(reader)) break;
+        if (!shouldContinue(reader)) break;
       }
       (lane.position === position ? unserved : served).push(reader);
     }
@@ -132,16 +139,16 @@ function fetchOffset({ lane, span }: Reader, isBackwards: boolean): number {
   return isBackwards ? Math.max(lane.start, lane.position - span) : lane.position;
 }
 
-/** Moves the lane with each slice that it gives. */
+/** Yields slices and advances the partition's position with each. */
 function* step(
   topic: string,
   reader: Reader,
-  answer: Fetched,
+  response: Fetched,
   isBackwards: boolean,
 ): Generator<StoredRecord[]> {
   const { lane } = reader;
   try {
-    const range = rangeOf(reader, answer, isBackwards);
+    const range = rangeOf(reader, response, isBackwards);
     if (range === undefined) return;
     let slice: StoredRecord[] = [];
     let bytes = 0;
@@ -169,13 +176,15 @@ function* step(
   }
 }
 
-/** As many as may be held. Those before the offset `cutAt` are for the next step. */
+/**
+ * Returns the last records that fit the buffer limit. Those before offset `cutAt` are left for the next step.
+ */
 function lastOf(all: Iterable<StoredRecord>): { records: StoredRecord[]; cutAt: number | undefined } {
   const records: StoredRecord[] = [];
   let isCut = false;
   for (const record of all) {
-    if (records.push(record) < 2 * MOST_REVERSED) continue;
-    records.splice(0, MOST_REVERSED);
+    if (records.push(record) < 2 * MAX_REVERSED) continue;
+    records.splice(0, MAX_REVERSED);
     isCut = true;
   }
   return { records, cutAt: isCut ? records[0]?.offset : undefined };
@@ -184,18 +193,21 @@ function lastOf(all: Iterable<StoredRecord>): { records: StoredRecord[]; cutAt: 
 interface Range {
   readonly low: number;
   readonly high: number;
-  /** Without markers and aborted ones. */
+  /** Excludes transaction markers and aborted batches. */
   readonly batches: RecordBatch[];
 }
 
-/** What an answer tells in full, next to the position; undefined where it has to be asked otherwise. Sizes the next fetch. */
-function rangeOf(reader: Reader, answer: Fetched, isBackwards: boolean): Range | undefined {
+/**
+ * Returns the offset range next to the position that a response fully covers, or undefined if another fetch
+ * is needed. Also sizes the next fetch.
+ */
+function rangeOf(reader: Reader, response: Fetched, isBackwards: boolean): Range | undefined {
   const { lane, maxBytes } = reader;
   const from = fetchOffset(reader, isBackwards);
   const bound = isBackwards ? lane.position : lane.end;
-  const all = 'bytes' in answer ? [...batchesIn(answer.bytes)] : [];
-  const reached = 'bytes' in answer ? (all.at(-1)?.nextOffset ?? from) : answer.emptyUntil;
-  const most = reached > from ? Math.max(maxBytes, USUAL_FETCH_BYTES) : MOST_FETCH_BYTES;
+  const all = 'bytes' in response ? [...batchesIn(response.bytes)] : [];
+  const reached = 'bytes' in response ? (all.at(-1)?.nextOffset ?? from) : response.emptyUntil;
+  const most = reached > from ? Math.max(maxBytes, USUAL_FETCH_BYTES) : MAX_FETCH_BYTES;
   reader.maxBytes = Math.min(most, 4 * maxBytes);
   if (reached <= from) return undefined;
   if (isBackwards && reached < bound) {
@@ -203,10 +215,11 @@ function rangeOf(reader: Reader, answer: Fetched, isBackwards: boolean): Range |
     return undefined;
   }
   const inside = all.filter((_, at) => (all[at - 1]?.nextOffset ?? from) < bound);
-  const aborted = new AbortedTransactions('bytes' in answer ? answer.aborted : []);
+  const aborted = new AbortedTransactions('bytes' in response ? response.aborted : []);
   const batches = inside.filter((batch) => !aborted.covers(batch));
   if (!isBackwards) return { low: from, high: Math.min(bound, reached), batches };
-  // The first step may be the only one; those of a longer scan take whole batches, lest each be unpacked many times.
+  // The first step may be the only one needed. Later steps take whole batches, to avoid decompressing a batch
+  // repeatedly.
   const low = reader.hasStepped ? Math.max(lane.start, Math.min(from, all[0]?.baseOffset ?? from)) : from;
   const growth = Math.min(4, (0.75 * reader.maxBytes) / (inside.at(-1)?.end ?? 1));
   reader.span = Math.ceil((bound - low) * growth);

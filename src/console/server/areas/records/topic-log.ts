@@ -3,33 +3,39 @@ import { pause } from '../../../../base/pause.ts';
 import { Cluster } from '../../../../clients/kafka/cluster/cluster.ts';
 import type { ClusterMetadata } from '../../../../clients/kafka/cluster/cluster-metadata.ts';
 import type { ClusterOptions } from '../../../../clients/kafka/cluster/cluster-options.ts';
+import { BrokerError, isRetriable, throwIfError } from '../../../../clients/kafka/common/kafka-error.ts';
 import type { AbortedTransaction } from '../../../../clients/kafka/consumer/fetch/aborted-transactions.ts';
 import {
   EARLIEST_TIMESTAMP,
   findOffsets,
   LATEST_TIMESTAMP,
   listOffsets,
-} from '../../../../clients/kafka/consumer/list-offsets.ts';
-import { BrokerError, isRetriable, throwIfError } from '../../../../clients/kafka/kafka-error.ts';
+} from '../../../../clients/kafka/consumer/state/list-offsets.ts';
 import type { Env } from '../../../../env/env.ts';
 import { ErrorCode } from '../../../../wire/kafka/errors.ts';
 import { FetchRequest, FetchResponse } from '../../../../wire/kafka/messages/01-fetch.ts';
 import type { Selection } from '../../../api/records.ts';
-import { ConsoleError } from '../../console-error.ts';
+import { ConsoleError } from '../../common/console-error.ts';
 
 const API = { request: FetchRequest, response: FetchResponse };
-/** With isolation levels, and topics by name. */
+/** The Fetch versions that have isolation levels and topic names. */
 const VERSIONS = { min: 4, max: 12 };
-/** Of all brokers together. */
-const MOST_FETCH_BYTES = 8 * 1024 * 1024;
-/** A broker that has died stays the leader until its session has run out, and its machine may not even refuse. */
+/** Total over all brokers. */
+const MAX_FETCH_BYTES = 8 * 1024 * 1024;
+/**
+ * Short, because a crashed broker stays leader until its session expires, and its host may not even refuse
+ * connections.
+ */
 const CONNECT_MS = 3000;
-/** For a new connection while other partitions wait. One that takes longer is there at the next look. */
+/**
+ * Connect timeout while other partitions are waiting. A slower connection is used at the next metadata
+ * refresh.
+ */
 const RECONNECT_MS = 250;
-/** The most that a fetch grows by from one to the next. */
+/** Maximum factor by which one fetch is larger than the previous one. */
 const GROWTH = 4;
 
-export interface Want {
+export interface PartitionFetch {
   readonly partition: number;
   readonly offset: number;
   readonly maxBytes: number;
@@ -37,15 +43,15 @@ export interface Want {
 
 export type Fetched =
   | { readonly bytes: Buffer; readonly aborted: readonly AbortedTransaction[] }
-  /** There is nothing from the offset that was asked for to this one. */
+  /** There are no records between the requested offset and this one. */
   | { readonly emptyUntil: number };
 
 export type Offsets = ReadonlyMap<number, number>;
 
 type Leader = number | undefined;
 
-/** How long answers of one kind are waited for: some seconds, and longer where the last were slow, as over a thin line. */
-class Patience {
+/** A request timeout of a few seconds that grows after slow responses, as on a low-bandwidth link. */
+class AdaptiveTimeout {
   private readonly cluster: Cluster;
   private lastTookMs = 0;
 
@@ -65,17 +71,24 @@ class Patience {
   }
 }
 
-/** Reads a topic at any offsets, for one call. A consumer reads ahead, and forwards alone. */
+/**
+ * Random access to a topic for one call. A consumer is unsuitable because it prefetches and only reads
+ * forward.
+ */
 export class TopicLog {
   readonly env: Env;
   readonly topic: string;
   readonly signal: AbortSignal;
   private readonly cluster: Cluster;
   private readonly selection: Omit<Selection, 'filter'>;
-  /** Fetches go by leader: the small answers of one say nothing of the large ones of another. */
-  private following: { readonly offsets: Patience; readonly fetches: Map<Leader, Patience> } | undefined;
+  /**
+   * Fetch timeouts are per leader, because one leader's small responses do not predict another's large ones.
+   */
+  private following:
+    | { readonly offsets: AdaptiveTimeout; readonly fetches: Map<Leader, AdaptiveTimeout> }
+    | undefined;
   partitionCount = 0;
-  /** Those of the selection whose leader answers. */
+  /** The selected partitions that have a reachable leader. */
   partitions: readonly number[] = [];
   leaderless: readonly number[] = [];
 
@@ -92,14 +105,14 @@ export class TopicLog {
   }
 
   /**
-   * From now on leaders are asked once, so that none holds up the others: partitions for which one fails are `leaderless` until
-   * they are described again.
+   * Switches to tail mode, in which requests are not retried, so that one leader cannot delay the others. A
+   * failed leader's partitions are `leaderless` until the next `describe`.
    */
   follow(): void {
-    this.following = { offsets: new Patience(this.cluster), fetches: new Map() };
+    this.following = { offsets: new AdaptiveTimeout(this.cluster), fetches: new Map() };
   }
 
-  /** Finds out which partitions there are now. */
+  /** Refreshes the list of partitions. */
   async describe(): Promise<void> {
     const { cluster, topic, signal, env } = this;
     const beganMs = env.clock.monotonicMs();
@@ -107,7 +120,7 @@ export class TopicLog {
       throwIfError(topicErrors.get(topic) ?? ErrorCode.NONE, `topic ${topic}`);
     const ask = async () => {
       const answer = await cluster.askMetadata([topic], false);
-      // A broker that has just come back knows no topic yet.
+      // Retry, because a broker that has just restarted knows no topics yet.
       if (this.following) check(answer);
       return answer;
     };
@@ -120,7 +133,7 @@ export class TopicLog {
     const chosen = only === undefined ? all : [only];
     this.partitionCount = all.length;
     const leaderOf = (partition: number) => metadata.leaderOf(topic, partition)?.id;
-    // Where a login is slow, the first has been.
+    // Add the time that the first request took, to allow for slow authentication.
     const patienceMs = this.following ? RECONNECT_MS : CONNECT_MS + env.clock.monotonicMs() - beganMs;
     const living = await this.living(new Set(chosen.flatMap((one) => leaderOf(one) ?? [])), patienceMs);
     const isLed = (partition: number) => living.has(leaderOf(partition) ?? -1);
@@ -128,7 +141,9 @@ export class TopicLog {
     this.leaderless = chosen.filter((partition) => !isLed(partition));
   }
 
-  /** It costs nothing where all live: the connections are those that are read by. */
+  /**
+   * Returns the reachable brokers. This adds no cost if all are up, because fetches reuse the connections.
+   */
   private async living(brokers: ReadonlySet<number>, patienceMs: number): Promise<ReadonlySet<number>> {
     const living = new Set<number>();
     const attempts = [...brokers].map((id) =>
@@ -138,12 +153,12 @@ export class TopicLog {
       ),
     );
     const over = new AbortController();
-    const patience = pause(this.env.timers, patienceMs, over.signal);
-    await Promise.race([Promise.all(attempts), patience]).finally(() => over.abort());
+    const timeout = pause(this.env.timers, patienceMs, over.signal);
+    await Promise.race([Promise.all(attempts), timeout]).finally(() => over.abort());
     return living;
   }
 
-  /** Throws an error that will not pass. */
+  /** Marks partitions as leaderless. Rethrows a non-retriable error. */
   private leaveOut(partitions: readonly number[], error: unknown): void {
     if (!isRetriable(error)) throw error;
     const out = new Set([...this.leaderless, ...partitions]);
@@ -159,7 +174,7 @@ export class TopicLog {
     return this.offsetsAt(LATEST_TIMESTAMP, this.partitions, uncommitted);
   }
 
-  /** -1 where no record is as new. */
+  /** The offset is -1 if no record is at or after the timestamp. */
   async offsetsAt(timestamp: number, partitions = this.partitions, uncommitted = true): Promise<Offsets> {
     const { cluster, topic, signal } = this;
     const queries = partitions.map((partition) => ({ topic, partition, timestamp }));
@@ -179,8 +194,11 @@ export class TopicLog {
     return new Map(found.map(({ partition, offset }) => [partition, offset]));
   }
 
-  /** The first partition of each leader gets a whole batch; others may get a part of one, or nothing. */
-  fetch(wants: readonly Want[]): Promise<ReadonlyMap<number, Fetched>> {
+  /**
+   * Each leader returns at least one whole batch for its first partition. Other partitions may get a partial
+   * batch or nothing.
+   */
+  fetch(wants: readonly PartitionFetch[]): Promise<ReadonlyMap<number, Fetched>> {
     const { cluster, topic, signal, following } = this;
     if (following) return this.fetchOnce(wants);
     let isRepeated = false;
@@ -193,17 +211,17 @@ export class TopicLog {
     return cluster.retry(attempt, { signal });
   }
 
-  private async fetchOnce(wants: readonly Want[]): Promise<ReadonlyMap<number, Fetched>> {
+  private async fetchOnce(wants: readonly PartitionFetch[]): Promise<ReadonlyMap<number, Fetched>> {
     const { cluster, following } = this;
-    const byLeader = new Map<Leader, Want[]>();
+    const byLeader = new Map<Leader, PartitionFetch[]>();
     for (const want of wants)
       getOrPut(byLeader, cluster.metadata.leaderOf(this.topic, want.partition)?.id, () => []).push(want);
-    const maxBytes = Math.ceil(MOST_FETCH_BYTES / byLeader.size);
+    const maxBytes = Math.ceil(MAX_FETCH_BYTES / byLeader.size);
     const parts = [...byLeader].map(([leader, own]) => {
       const ask = (timeoutMs: number) => this.fetchFrom(leader, own, maxBytes, timeoutMs);
       if (!following) return ask(cluster.settings.requestTimeoutMs);
-      const patience = getOrPut(following.fetches, leader, () => new Patience(cluster));
-      return patience.with(ask).catch((error: unknown) => {
+      const timeout = getOrPut(following.fetches, leader, () => new AdaptiveTimeout(cluster));
+      return timeout.with(ask).catch((error: unknown) => {
         this.leaveOut(
           own.map(({ partition }) => partition),
           error,
@@ -214,7 +232,12 @@ export class TopicLog {
     return new Map((await Promise.all(parts)).flat());
   }
 
-  private async fetchFrom(leader: Leader, wants: readonly Want[], maxBytes: number, timeoutMs: number) {
+  private async fetchFrom(
+    leader: Leader,
+    wants: readonly PartitionFetch[],
+    maxBytes: number,
+    timeoutMs: number,
+  ) {
     const { cluster, topic, signal } = this;
     if (leader === undefined)
       throw new BrokerError(ErrorCode.LEADER_NOT_AVAILABLE, `${topic}-${wants[0]?.partition}`);
@@ -234,25 +257,26 @@ export class TopicLog {
     throwIfError(response.errorCode, `fetch of ${topic}`);
     const isThrottled = response.throttleTimeMs > 0;
     if (isThrottled) await pause(this.env.timers, response.throttleTimeMs, signal);
-    const answers = response.responses.flatMap((one) => one.partitions);
-    const hasNothing = !isThrottled && answers.every(({ records }) => (records?.length ?? 0) === 0);
+    const partitionResponses = response.responses.flatMap((one) => one.partitions);
+    const hasNothing =
+      !isThrottled && partitionResponses.every(({ records }) => (records?.length ?? 0) === 0);
     const offsets = new Map(wants.map(({ partition, offset }) => [partition, offset]));
-    const outside = answers.filter(({ errorCode }) => errorCode === ErrorCode.OFFSET_OUT_OF_RANGE);
+    const outside = partitionResponses.filter(({ errorCode }) => errorCode === ErrorCode.OFFSET_OUT_OF_RANGE);
     const starts =
       outside.length === 0
         ? undefined
         : await this.starts(outside.map(({ partitionIndex }) => partitionIndex));
-    return answers.map((answer): [number, Fetched] => {
+    return partitionResponses.map((answer): [number, Fetched] => {
       const { partitionIndex: partition, records, abortedTransactions } = answer;
       const offset = offsets.get(partition) ?? 0;
       const what = `${topic}-${partition} at offset ${offset}`;
       const start = answer.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE ? starts?.get(partition) : 0;
       if (start === undefined) throw new BrokerError(ErrorCode.LEADER_NOT_AVAILABLE, what);
-      // Retention has been faster.
+      // Retention has already deleted the requested offset.
       if (start > offset) return [partition, { emptyUntil: start }];
       throwIfError(answer.errorCode, what);
       const end = uncommitted ? answer.highWatermark : answer.lastStableOffset;
-      // A new leader takes a moment to know how much is committed.
+      // A new leader's high watermark may lag briefly.
       if (offset >= end && !isThrottled) throw new BrokerError(ErrorCode.OFFSET_NOT_AVAILABLE, what);
       if (hasNothing) return [partition, { emptyUntil: end }];
       return [partition, { bytes: records ?? Buffer.alloc(0), aborted: abortedTransactions ?? [] }];

@@ -1,23 +1,26 @@
 import { createHash } from 'node:crypto';
 import { hex } from '../../../../base/hex.ts';
-import { OPEN_ACL } from '../../../../clients/zookeeper/multi-operations.ts';
-import { checkSequentialPath } from '../../../../clients/zookeeper/path.ts';
-import { parentOf } from '../../../../clients/zookeeper/retry.ts';
-import { isZooKeeperError, ZooKeeperError } from '../../../../clients/zookeeper/zookeeper-error.ts';
+import { OPEN_ACL } from '../../../../clients/zookeeper/core/multi-operations.ts';
+import { checkSequentialPath } from '../../../../clients/zookeeper/core/path.ts';
+import { parentOf } from '../../../../clients/zookeeper/core/retry.ts';
+import { isZooKeeperError, ZooKeeperError } from '../../../../clients/zookeeper/core/zookeeper-error.ts';
 import type { ACL, Stat } from '../../../../wire/zookeeper/data.ts';
 import type { Taken } from '../../../api/call.ts';
 import type { znodeCalls } from '../../../api/znodes.ts';
-import { ConsoleError } from '../../console-error.ts';
+import { ConsoleError } from '../../common/console-error.ts';
 import type { Tree } from './nodes.ts';
 import { walk } from './walk.ts';
 
 type Input<Name extends keyof typeof znodeCalls> = Taken<(typeof znodeCalls)[Name]>;
 
-/** What is done within the time of one call. */
-const MOST_DELETED = 250_000;
+/** The number of znodes that can be deleted within one call's timeout. */
+const MAX_DELETED = 250_000;
 const DELETES_AT_ONCE = 500;
 const BUILT_IN = ['/zookeeper', '/zookeeper/config', '/zookeeper/quota'];
-/** A server ends the connection over a request beyond its `jute.maxbuffer`, by default a little more than this. */
+/**
+ * A server closes the connection if a request exceeds `jute.maxbuffer`, which defaults to slightly more than
+ * this.
+ */
 const SAFE_DATA_BYTES = 1_000_000;
 
 export async function createNode({ zk }: Tree, input: Input<'createZnode'>): Promise<{ path: string }> {
@@ -80,8 +83,11 @@ export async function deleteNode(tree: Tree, input: Input<'deleteZnode'>): Promi
   const { path, descendants } = input;
   if (path === '/' || BUILT_IN.includes(chroot + path))
     throw new ConsoleError('BUILT_IN', `${path} cannot be deleted: delete what is below it`);
-  if (descendants > MOST_DELETED)
-    throw new ConsoleError('TOO_MANY', `at most ${MOST_DELETED} nodes go at once: use deleteall of zkCli`);
+  if (descendants > MAX_DELETED)
+    throw new ConsoleError(
+      'TOO_MANY',
+      `at most ${MAX_DELETED} nodes can be deleted at once: use deleteall in zkCli`,
+    );
   const { stat } = await zk.getACL(path);
   checkSeen(input, stat, stat.version);
   const paths: string[] = [];

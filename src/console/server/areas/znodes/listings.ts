@@ -1,32 +1,35 @@
 import type { ByteReader } from '../../../../base/byte-reader.ts';
-import type { ZooKeeperOperations } from '../../../../clients/zookeeper/zookeeper-client.ts';
-import { isZooKeeperError, ZooKeeperError } from '../../../../clients/zookeeper/zookeeper-error.ts';
+import type { ZooKeeperOperations } from '../../../../clients/zookeeper/core/zookeeper-client.ts';
+import { isZooKeeperError, ZooKeeperError } from '../../../../clients/zookeeper/core/zookeeper-error.ts';
 import type { Env } from '../../../../env/env.ts';
 import type { Timer } from '../../../../env/timers.ts';
 import { Stat } from '../../../../wire/zookeeper/data.ts';
 import type { FromListing } from '../../../api/znodes.ts';
-import { ConsoleError } from '../../console-error.ts';
+import { ConsoleError } from '../../common/console-error.ts';
 import { LARGE, Names } from './names.ts';
 import { stampOf } from './nodes.ts';
 
-/** With names of usual length these fill the 64 MiB that the client takes in one answer. */
-export const MOST_CHILDREN = 1_000_000;
-const MOST_KEPT_BYTES = 96 * 1024 * 1024;
+/** With typical name lengths, this many children reach the client's 64 MiB response limit. */
+export const MAX_CHILDREN = 1_000_000;
+const MAX_KEPT_BYTES = 96 * 1024 * 1024;
 const KEPT_MS = 60_000;
-/** A node whose children come and go is listed for at most this share of the time. */
+/** Maximum fraction of time spent relisting a znode whose children keep changing. */
 const DUTY = 1 / 10;
-const LEAST_REST_MS = 1000;
+const MIN_REST_MS = 1000;
 
 interface Kept {
   readonly names: Promise<Names>;
   readonly expiry: Timer;
-  /** These are known once the names are. */
+  /** This and the following fields are set once the names are loaded. */
   pzxid?: number | bigint;
   restsUntilMs: number;
   bytes: number;
 }
 
-/** ZooKeeper lists all children or none: the listings of large nodes are kept for a while, for their pages and filters. */
+/**
+ * Caches the children of large znodes for paging and filtering, because ZooKeeper can only list all children
+ * at once.
+ */
 export class Listings {
   private readonly env: Pick<Env, 'clock' | 'timers'>;
   private readonly kept = new Map<string, Kept>();
@@ -35,12 +38,12 @@ export class Listings {
     this.env = env;
   }
 
-  /** `zk` is without a call's signal, for others may wait for the same listing. */
+  /** `zk` must not be bound to a call's signal, because other calls may wait for the same listing. */
   async of(zk: ZooKeeperOperations, path: string): Promise<FromListing & { names: Names }> {
     const stat = await zk.exists(path);
     if (stat === null) return { names: Names.none(), stamp: stampOf('absent'), isBehind: false };
     const stamp = stampOf(stat);
-    if (stat.numChildren > MOST_CHILDREN) throw tooLarge(path, stat.numChildren);
+    if (stat.numChildren > MAX_CHILDREN) throw tooLarge(path, stat.numChildren);
     if (stat.numChildren < LARGE)
       return { names: (await zk.readChildren(path, readListing)).children, stamp, isBehind: false };
     const known = this.kept.get(path);
@@ -58,14 +61,14 @@ export class Listings {
         listing.pzxid = stat.pzxid;
         listing.bytes = children.sizeBytes;
         const nowMs = clock.monotonicMs();
-        listing.restsUntilMs = nowMs + Math.max(LEAST_REST_MS, (nowMs - beganMs) / DUTY);
-        this.makeRoom(listing);
+        listing.restsUntilMs = nowMs + Math.max(MIN_REST_MS, (nowMs - beganMs) / DUTY);
+        this.evict(listing);
         return children;
       },
       (error: unknown) => {
-        // An answer that is too large costs the connection, which all pages share: that failure is kept too.
+        // An oversized response closes the connection that all pages share, so this failure is cached too.
         if (isZooKeeperError(error, 'CONNECTIONLOSS')) {
-          const text = `the connection ended while ${numChildren} children were listed, whose names may exceed the 64 MiB of an answer: try again in a minute, or open a child by its path`;
+          const text = `the connection ended while ${numChildren} children were listed, whose names may exceed the 64 MiB response limit: try again in a minute, or open a child by its path`;
           throw new ZooKeeperError('CONNECTIONLOSS', path, { text });
         }
         this.forget(path, listing);
@@ -79,10 +82,10 @@ export class Listings {
     return listing;
   }
 
-  private makeRoom(newest: Kept): void {
+  private evict(newest: Kept): void {
     let bytes = [...this.kept.values()].reduce((sum, each) => sum + each.bytes, 0);
     for (const [path, listing] of this.kept) {
-      if (bytes <= MOST_KEPT_BYTES) return;
+      if (bytes <= MAX_KEPT_BYTES) return;
       if (listing === newest) continue;
       bytes -= listing.bytes;
       this.forget(path, listing);
@@ -100,6 +103,6 @@ function readListing(body: ByteReader) {
 }
 
 function tooLarge(path: string, numChildren: number): ConsoleError {
-  const text = `${path} has ${numChildren} children, and at most ${MOST_CHILDREN} are listed: open a child by its path`;
+  const text = `${path} has ${numChildren} children, and at most ${MAX_CHILDREN} are listed: open a child by its path`;
   return new ConsoleError('TOO_MANY_CHILDREN', text);
 }

@@ -10,7 +10,7 @@ import { parseConsumerConfig } from '../../../../../src/clients/kafka/config/con
 import { consumerDefs } from '../../../../../src/clients/kafka/config/consumer-defs.ts';
 import { parseProducerConfig } from '../../../../../src/clients/kafka/config/producer-config.ts';
 import { producerDefs } from '../../../../../src/clients/kafka/config/producer-defs.ts';
-import { consumerSettings } from '../../../../../src/clients/kafka/consumer/consumer-options.ts';
+import { consumerSettings } from '../../../../../src/clients/kafka/consumer/state/consumer-options.ts';
 import { producerSettings } from '../../../../../src/clients/kafka/producer/producer-options.ts';
 
 const bootstrap = { 'bootstrap.servers': 'a:9092' };
@@ -271,9 +271,9 @@ describe('settings of clients under the names of Apache', () => {
   });
 });
 
-test('docs/kafka-client-config.md lists the keys without effect', () => {
+test('docs/reference/client-settings.md lists the keys without effect', () => {
   const page = readFileSync(
-    new URL('../../../../../../docs/kafka-client-config.md', import.meta.url),
+    new URL('../../../../../../docs/reference/client-settings.md', import.meta.url),
     'utf8',
   );
   const listed = [...page.matchAll(/^- `([a-zA-Z0-9.]+)`$/gm)].map(([, key]) => key);

@@ -4,7 +4,7 @@ import {
   type CleanerConfig,
   DEFAULT_CLEANER_CONFIG,
 } from '../../../../../src/kafka/log/cleaner/cleaner-config.ts';
-import type { LogConfig } from '../../../../../src/kafka/log/log-config.ts';
+import type { LogConfig } from '../../../../../src/kafka/log/common/log-config.ts';
 import { readBatch } from '../../../../../src/wire/kafka/records/records.ts';
 import {
   appendKeyed,
@@ -12,9 +12,9 @@ import {
   compactedConfig,
   dataOf,
   type KeyValue,
-} from '../../../../support/compaction.ts';
-import { endMarker } from '../../../../support/log-batches.ts';
-import { loadedManager, logEnv } from '../../../../support/log-env.ts';
+} from '../../../../support/kafka/compaction.ts';
+import { endMarker } from '../../../../support/kafka/log-batches.ts';
+import { loadedManager, logEnv } from '../../../../support/kafka/log-env.ts';
 import { settle } from '../../../../support/settle.ts';
 
 const TOPIC = { topic: 'table', partition: 0 };

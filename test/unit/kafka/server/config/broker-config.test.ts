@@ -7,8 +7,8 @@ import {
   loadBrokerConfig,
   readServerProperties,
   withDynamicConfig,
-} from '../../../../../src/kafka/server/config/broker-config.ts';
-import { describeBroker } from '../../../../../src/kafka/server/config/describe-configs.ts';
+} from '../../../../../src/kafka/config/broker-config.ts';
+import { describeBroker } from '../../../../../src/kafka/config/describe-configs.ts';
 
 function load(text: string) {
   return loadBrokerConfig(
@@ -92,7 +92,7 @@ describe('broker configuration', () => {
 
   test('settings of listeners and plug-ins are left alone', () => {
     assert.deepEqual(load('listener.name.internal.foo=1\nrsm.config.bucket=b').warnings, []);
-    assert.match(load('listener.name.OUT.ssl.client.auth=required').warnings[0] ?? '', /in small letters/);
+    assert.match(load('listener.name.OUT.ssl.client.auth=required').warnings[0] ?? '', /in lowercase/);
   });
 });
 

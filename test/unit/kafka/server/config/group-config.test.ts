@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { replaceGroupConfigs } from '../../../../../src/kafka/server/config/alter-configs.ts';
-import { loadBrokerConfig } from '../../../../../src/kafka/server/config/broker-config.ts';
-import { describeGroup } from '../../../../../src/kafka/server/config/describe-configs.ts';
-import { groupSettings } from '../../../../../src/kafka/server/config/group-config.ts';
+import { replaceGroupConfigs } from '../../../../../src/kafka/config/alter-configs.ts';
+import { loadBrokerConfig } from '../../../../../src/kafka/config/broker-config.ts';
+import { describeGroup } from '../../../../../src/kafka/config/describe-configs.ts';
+import { groupSettings } from '../../../../../src/kafka/config/group-config.ts';
 import { ErrorCode } from '../../../../../src/wire/kafka/errors.ts';
 
 type Texts = Readonly<Record<string, string>>;
@@ -105,7 +105,7 @@ describe('the configuration of a group', () => {
 
 describe("the broker's keys of groups", () => {
   for (const [key, value, complaint] of [
-    ['group.coordinator.rebalance.protocols', 'share', /should have classic/],
+    ['group.coordinator.rebalance.protocols', 'share', /should include classic/],
     [
       'group.consumer.heartbeat.interval.ms',
       '1000',
@@ -134,7 +134,7 @@ describe("the broker's keys of groups", () => {
     const range = 'org.apache.kafka.coordinator.group.assignor.RangeAssignor';
     const { config, warnings } = load({ 'group.consumer.assignors': `com.example.Sticky,${range},uniform` });
     assert.deepEqual(config.groupConsumerAssignors, [range, 'uniform']);
-    assert.match(warnings.join(), /com.example.Sticky is left out.*uniform and range/);
+    assert.match(warnings.join(), /com.example.Sticky is ignored.*uniform and range/);
     assert.deepEqual(load({ 'group.consumer.assignors': 'x' }).config.groupConsumerAssignors, [
       'uniform',
       'range',

@@ -3,17 +3,17 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { type ConfigDef, camelCase } from '../../../../../src/base/config-keys/config-def.ts';
 import { KAFKA_TLS_KEYS } from '../../../../../src/clients/zookeeper/security-properties.ts';
-import { brokerDefs } from '../../../../../src/kafka/server/config/broker-defs/index.ts';
-import { groupBounds } from '../../../../../src/kafka/server/config/group-rules.ts';
-import { topicDefs } from '../../../../../src/kafka/server/config/topic-defs.ts';
+import { brokerDefs } from '../../../../../src/kafka/config/broker-defs/index.ts';
+import { groupBounds } from '../../../../../src/kafka/config/group-rules.ts';
+import { topicDefs } from '../../../../../src/kafka/config/topic-defs.ts';
 
 const root = new URL('../../../../../../', import.meta.url);
 
 /** `src/security` puts these names together. */
 const NAMED_IN_PARTS = /^ssl\.(key|trust)store\.(type|password)$|^sasl\..*\.retry\.backoff\./;
 
-test('docs/kafka-config.md lists the keys without effect', () => {
-  const page = readFileSync(new URL('docs/kafka-config.md', root), 'utf8');
+test('docs/reference/broker-settings.md lists the keys without effect', () => {
+  const page = readFileSync(new URL('docs/reference/broker-settings.md', root), 'utf8');
   const listed = [...page.matchAll(/^- `([a-zA-Z0-9.]+)`$/gm)].map(([, key]) => key);
   const inert = Object.entries<ConfigDef>(brokerDefs).filter(([, definition]) => definition.inert);
   assert.deepEqual(listed, inert.map(([key]) => key).sort());

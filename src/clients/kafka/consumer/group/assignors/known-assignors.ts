@@ -1,33 +1,36 @@
-import { KafkaError } from '../../../kafka-error.ts';
+import { KafkaError } from '../../../common/kafka-error.ts';
 import type { Assignor } from './assignor.ts';
 import { rangeAssignor } from './range.ts';
 import { roundRobinAssignor } from './round-robin.ts';
 import { cooperativeStickyAssignor, stickyAssignor } from './sticky.ts';
 
-/** Those that come with the client, as `partitionAssignors` names them. */
+/** The names of the built-in assignors, for `partitionAssignors`. */
 export type AssignorName = 'range' | 'roundrobin' | 'sticky' | 'cooperative-sticky';
 
-const MAKERS: Readonly<Record<AssignorName, () => Assignor>> = {
+const FACTORIES: Readonly<Record<AssignorName, () => Assignor>> = {
   range: () => rangeAssignor,
   roundrobin: () => roundRobinAssignor,
   sticky: stickyAssignor,
   'cooperative-sticky': cooperativeStickyAssignor,
 };
 
-/** The assignors of a member: its own, and those that it names. Throws a {@link KafkaError} of code INVALID_ARGUMENT. */
+/**
+ * Resolves assignor names and passes custom assignors through. Throws a {@link KafkaError} of code
+ * INVALID_ARGUMENT.
+ */
 export function assignorsOf(wanted: readonly (AssignorName | Assignor)[]): Assignor[] {
   if (wanted.length === 0) {
     throw new KafkaError('INVALID_ARGUMENT', 'partitionAssignors is empty: name at least one');
   }
   const assignors = wanted.map((one) => {
     if (typeof one === 'object') return one;
-    if (!Object.hasOwn(MAKERS, one)) {
+    if (!Object.hasOwn(FACTORIES, one)) {
       throw new KafkaError(
         'INVALID_ARGUMENT',
-        `partitionAssignors has ${one}: known are ${Object.keys(MAKERS).join(', ')}`,
+        `partitionAssignors has ${one}: known are ${Object.keys(FACTORIES).join(', ')}`,
       );
     }
-    return MAKERS[one]();
+    return FACTORIES[one]();
   });
   const names = assignors.map(({ name }) => name);
   const twice = names.find((name, index) => names.indexOf(name) !== index);

@@ -4,9 +4,9 @@ import type { AssignablePartition, Assignor, MemberSubscription } from './assign
 import { compareMembers, comparePartitions, plainAssignments } from './members.ts';
 
 /**
- * Of each topic a range of partitions to each of its members, in the order of their ids, as `RangeAssignor`. Where
- * members tell racks, they get partitions that have a replica there as far as balance allows (KIP-881), the same
- * numbers of topics that have equal counts and members.
+ * Gives each subscriber a contiguous range of each topic's partitions, in member order, like `RangeAssignor`.
+ * With racks, members get partitions that have a replica in their rack as far as balance allows (KIP-881),
+ * and co-partitioned topics stay aligned.
  */
 export const rangeAssignor: Assignor = {
   name: 'range',
@@ -26,11 +26,11 @@ export const rangeAssignor: Assignor = {
   },
 };
 
-/** One topic's partitions on their way to its members. */
+/** The assignment state of one topic. */
 class TopicShares {
   readonly topic: string;
   readonly partitionCount: number;
-  /** In the order in which they are served. */
+  /** In assignment order. */
   readonly memberIds: readonly string[];
   /** Whether racks of members and replicas are known, and make a difference. */
   readonly needsRacks: boolean;
@@ -74,14 +74,14 @@ class TopicShares {
   }
 
   /** How many more partitions a member may get. */
-  room(memberId: string): number {
+  remainingCapacity(memberId: string): number {
     return Math.max(0, this.each + (this.extras > 0 ? 1 : 0) - (this.counts.get(memberId) ?? 0));
   }
 
   assignRanges(may: (memberId: string, partition: number) => boolean): void {
     for (const memberId of this.memberIds) {
       const partitions = [...this.unassigned].filter((partition) => may(memberId, partition));
-      this.assign(memberId, partitions.slice(0, this.room(memberId)));
+      this.assign(memberId, partitions.slice(0, this.remainingCapacity(memberId)));
     }
   }
 
@@ -116,10 +116,10 @@ function matchRacksTogether(shares: readonly TopicShares[], first: TopicShares):
   const remaining = new Set(first.memberIds);
   for (let partition = 0; partition < first.partitionCount; partition++) {
     const match = [...remaining].find((memberId) =>
-      shares.every((share) => share.racksMatch(memberId, partition) && share.room(memberId) > 0),
+      shares.every((share) => share.racksMatch(memberId, partition) && share.remainingCapacity(memberId) > 0),
     );
     if (match === undefined) continue;
     for (const share of shares) share.assign(match, [partition]);
-    if (shares.every((share) => share.room(match) === 0)) remaining.delete(match);
+    if (shares.every((share) => share.remainingCapacity(match) === 0)) remaining.delete(match);
   }
 }

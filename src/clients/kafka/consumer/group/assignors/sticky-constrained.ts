@@ -2,15 +2,16 @@ import { assert } from '../../../../../base/assert.ts';
 import { compareStrings } from './members.ts';
 import { remove, type StickyInput, type Unit } from './sticky-input.ts';
 
-/** What came out, and which partitions go from one member to another. */
+/** The assignment, and the partitions that change owner. */
 export interface StickyResult {
   readonly assignment: ReadonlyMap<string, Unit[]>;
   readonly moving: ReadonlyMap<Unit, string>;
 }
 
 /**
- * Divides partitions among members that all want the same topics: each keeps what it had up to its share, and the rest
- * is dealt out one by one. As `AbstractStickyAssignor.ConstrainedAssignmentBuilder`.
+ * Sticky assignment for members with identical subscriptions. Each member keeps its partitions up to its
+ * quota, and the rest are assigned round-robin. Corresponds to
+ * `AbstractStickyAssignor.ConstrainedAssignmentBuilder`.
  */
 export function assignConstrained(input: StickyInput): StickyResult {
   return new Constrained(input).run();
@@ -18,25 +19,25 @@ export function assignConstrained(input: StickyInput): StickyResult {
 
 class Constrained {
   private readonly input: StickyInput;
-  /** The least and the most that a member gets, and how many get the most. */
-  private readonly least: number;
-  private readonly most: number;
+  /** The minimum and maximum partitions per member, and how many members get the maximum. */
+  private readonly minQuota: number;
+  private readonly maxQuota: number;
   private readonly fullWanted: number;
   private full = 0;
-  /** Members below the least, and members that have exactly that and may get one more. */
+  /** Members below the minimum quota, and members at the minimum that may get one more partition. */
   private readonly below: string[] = [];
   private readonly atLeast: string[] = [];
   private readonly assignment = new Map<string, Unit[]>();
   private readonly kept = new Set<Unit>();
-  /** Partitions that their owners do not keep, unless they get them again. */
+  /** Partitions taken from their previous owners, which may get them back. */
   private readonly givenUp = new Map<Unit, string>();
   private readonly moving = new Map<Unit, string>();
 
   constructor(input: StickyInput) {
     this.input = input;
     const members = input.owned.size;
-    this.least = Math.floor(input.units.count / members);
-    this.most = Math.ceil(input.units.count / members);
+    this.minQuota = Math.floor(input.units.count / members);
+    this.maxQuota = Math.ceil(input.units.count / members);
     this.fullWanted = input.units.count % members;
   }
 
@@ -47,7 +48,7 @@ class Constrained {
     this.atLeast.sort(compareStrings);
     const all = units.all([...units.topics.keys()].sort(compareStrings));
     const free = racks.sortByMembers(all.filter((unit) => !this.kept.has(unit)));
-    this.dealOut(racks.isAware ? this.dealOutNear(free) : free);
+    this.assignRoundRobin(racks.isAware ? this.assignByRack(free) : free);
     return { assignment: this.assignment, moving: this.moving };
   }
 
@@ -57,14 +58,14 @@ class Constrained {
     const owned = all
       .filter((unit) => !racks.mismatch(memberId, unit) && !contested.has(unit))
       .sort((a, b) => a.partition - b.partition || compareStrings(a.topic, b.topic));
-    if (owned.length < this.least) {
+    if (owned.length < this.minQuota) {
       this.keep(memberId, owned, owned.length);
       this.below.push(memberId);
-    } else if (owned.length >= this.most && this.full < this.fullWanted) {
+    } else if (owned.length >= this.maxQuota && this.full < this.fullWanted) {
       this.countFull();
-      this.keep(memberId, owned, this.most);
+      this.keep(memberId, owned, this.maxQuota);
     } else {
-      this.keep(memberId, owned, this.least);
+      this.keep(memberId, owned, this.minQuota);
       if (this.full < this.fullWanted) this.atLeast.push(memberId);
     }
   }
@@ -76,14 +77,16 @@ class Constrained {
     for (const unit of owned.slice(count)) this.givenUp.set(unit, memberId);
   }
 
-  /** One more member has the most; when enough have, those with the least stay as they are. */
+  /**
+   * Counts a member that has reached the maximum quota. Once enough have, members at the minimum get no more.
+   */
   private countFull(): void {
     this.full++;
     if (this.full === this.fullWanted) this.atLeast.length = 0;
   }
 
-  /** Gives partitions to members in the racks of their replicas, in turn. Returns those that are left. */
-  private dealOutNear(free: readonly Unit[]): Unit[] {
+  /** Assigns partitions round-robin to members in a replica's rack. Returns the unassigned partitions. */
+  private assignByRack(free: readonly Unit[]): Unit[] {
     const { racks } = this.input;
     let turn = 0;
     return free.filter((unit) => {
@@ -97,7 +100,7 @@ class Constrained {
       const other = racks.nextNear(unit, this.atLeast, 0);
       if (other < 0) return true;
       const memberId = this.atLeast[other] ?? '';
-      if (this.countOf(memberId) + 1 === this.most) {
+      if (this.countOf(memberId) + 1 === this.maxQuota) {
         this.atLeast.splice(other, 1);
         this.countFull();
       }
@@ -106,19 +109,19 @@ class Constrained {
     });
   }
 
-  /** A member below the least gets one more: gives whose turn it is next. */
+  /** Accounts for one more partition of a member below the minimum. Returns the index of the next member. */
   private passTurn(memberId: string, index: number): number {
     const count = this.countOf(memberId) + 1;
     let next = index + 1;
-    if (count >= this.least) {
+    if (count >= this.minQuota) {
       this.below.splice(index, 1);
-      if (count < this.most && this.full < this.fullWanted) this.atLeast.push(memberId);
+      if (count < this.maxQuota && this.full < this.fullWanted) this.atLeast.push(memberId);
       next = index;
     }
     return this.below.length === 0 ? 0 : next % this.below.length;
   }
 
-  private dealOut(free: readonly Unit[]): void {
+  private assignRoundRobin(free: readonly Unit[]): void {
     let turn = 0;
     for (const unit of free) {
       if (turn >= this.below.length) turn = 0;
@@ -126,12 +129,12 @@ class Constrained {
       const memberId = fromBelow ? this.below[turn] : this.atLeast.shift();
       assert(memberId !== undefined, 'shares that add up to all partitions');
       const count = this.give(unit, memberId);
-      if (count === this.least) {
+      if (count === this.minQuota) {
         if (fromBelow) this.below.splice(turn, 1);
         this.atLeast.push(memberId);
       } else {
         if (fromBelow) turn++;
-        if (count === this.most) this.full++;
+        if (count === this.maxQuota) this.full++;
       }
     }
   }
@@ -151,7 +154,7 @@ class Constrained {
   }
 }
 
-/** Takes those that another member must give up first out of what comes next. */
+/** Removes the partitions that their previous owner must revoke first. */
 export function withoutMoving({ assignment, moving }: StickyResult): ReadonlyMap<string, Unit[]> {
   for (const [unit, memberId] of moving) remove(assignment.get(memberId) ?? [], unit);
   return assignment;

@@ -1,0 +1,79 @@
+import { allowClosedOutput } from '../../env/node/standard-output.ts';
+
+/** An error that the user can fix. It is printed as one line without a stack trace, with exit code 1. */
+export class CliError extends Error {
+  override name = 'CliError';
+}
+
+/** Errors whose message states the problem and the remedy. Any other error of ours is a bug. */
+const EXPECTED: ReadonlySet<string> = new Set([
+  'AddressTakenError',
+  'BrokerIdTakenError',
+  'CheckpointError',
+  'CliError',
+  'ConfigChangedError',
+  'ConfigError',
+  'ConnectStringError',
+  'ElectionPortError',
+  'LogDirectoryError',
+  'MetaPropertiesError',
+  'PersistenceError',
+  'PropertiesError',
+  'StartError',
+  'ZooKeeperConfigError',
+]);
+
+/** Remedies for system errors that can occur at startup, by error code. */
+const REMEDIES: Readonly<Record<string, string>> = {
+  EACCES: 'grant this user permission, or choose another path',
+  EADDRINUSE: 'the port is taken: stop the program that has it, or choose another port',
+  EADDRNOTAVAIL: 'this machine has no such address: use one of its local addresses',
+  EDQUOT: "this user's disk quota is exceeded: free some space, or choose another path",
+  EISDIR: 'a directory is where a file should be: name a file',
+  EMFILE: 'too many open files: raise the limit (ulimit -n)',
+  ENAMETOOLONG: 'the path is too long: choose a shorter one',
+  ENOENT: 'the path does not exist: check it',
+  ENOSPC: 'the disk is full: free some space, or choose another path',
+  ENOTDIR: 'a file is where a directory should be: move it, or choose another path',
+  ENOTFOUND: 'unknown host: check the name',
+  EPERM: 'grant this user permission, or choose another path',
+  EROFS: 'the file system is read-only: choose another path',
+};
+
+/**
+ * Runs a command and sets its exit code. An error is printed as one line on standard error and exits with 1,
+ * or with the code that `exitCodes` has for its name.
+ */
+export async function runCommand(
+  command: () => Promise<number>,
+  exitCodes: Readonly<Record<string, number>> = {},
+): Promise<void> {
+  allowClosedOutput(endUnprinted);
+  try {
+    process.exitCode = await command();
+  } catch (error) {
+    console.error(describeFailure(error));
+    process.exitCode = (error instanceof Error ? exitCodes[error.name] : undefined) ?? 1;
+  }
+}
+
+/** Exits if output cannot be written, as on a full disk, so that the result is not silently incomplete. */
+export function endUnprinted(error: Error): void {
+  console.error(`the output cannot be written: ${describeFailure(error)}`);
+  process.exit(1);
+}
+
+/** Formats an error as one line with a remedy. A bug keeps its stack trace. */
+export function describeFailure(error: unknown): string {
+  if (!(error instanceof Error)) return String(error);
+  if (EXPECTED.has(error.name)) return error.message;
+  if (error.name === 'ZooKeeperError') {
+    if (/^(NOAUTH|SESSIONCLOSEDREQUIRESASLAUTH)/.test(error.message)) {
+      return `${error.message}: authenticate to ZooKeeper as an authorized user, with the JAAS Client section or a certificate`;
+    }
+    const isLost = /^(CONNECTIONLOSS|SESSIONEXPIRED)/.test(error.message);
+    return isLost ? `${error.message}: check the address, and that ZooKeeper runs there` : error.message;
+  }
+  const remedy = 'code' in error ? REMEDIES[String(error.code)] : undefined;
+  return remedy === undefined ? (error.stack ?? error.message) : `${error.message}: ${remedy}`;
+}

@@ -1,0 +1,6 @@
+import { reportUnsupportedTool } from '../argparse/unsupported-tool.ts';
+
+reportUnsupportedTool(
+  'kafka-metadata-shell',
+  'it reads the metadata log of KRaft, and the metadata of this cluster is in ZooKeeper. Use zookeeper-shell',
+);

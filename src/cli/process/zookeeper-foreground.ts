@@ -1,0 +1,37 @@
+import type { Env } from '../../env/env.ts';
+import { nodeProcessFacts } from '../../env/node/node-process-facts.ts';
+import { announceReady, closeOnSignal, tuneEngineForServer } from '../../env/node/processes.ts';
+import { ZooKeeperConfigError } from '../../zookeeper/server/config/config.ts';
+import type { ServerConfigFile } from '../../zookeeper/server/config/config-file.ts';
+import { startPauseMonitor } from './pause-monitor.ts';
+
+/** Apache's exit codes for an invalid invocation, an unusable data directory and an election port in use. */
+export const ZOOKEEPER_EXIT_CODES = { ZooKeeperConfigError: 2, PersistenceError: 3, ElectionPortError: 14 };
+
+/** Runs a ZooKeeper server in this process until it receives a signal or fails. */
+export async function serveZooKeeper(
+  env: Env,
+  { path, options, warnings }: ServerConfigFile,
+): Promise<number> {
+  if (options.clientPort === undefined && options.secureClientPort === undefined) {
+    throw new ZooKeeperConfigError(`${path}: clientPort is missing: add a line such as clientPort=2181`);
+  }
+  tuneEngineForServer();
+  for (const warning of warnings) env.log.warn(warning);
+  // Imported late, so that subcommands that do not run a server start faster.
+  const { startZooKeeperServer } = await import('../../zookeeper/server/start.ts');
+  const server = await startZooKeeperServer(env, options, { process: nodeProcessFacts });
+  closeOnSignal(
+    () => server.close(),
+    (error) => env.log.error('the server could not be closed cleanly', { error }),
+  );
+  server.failure.then((error) => {
+    env.log.error('the server has failed and is exiting', { error });
+    process.exit(1);
+  });
+  startPauseMonitor(env);
+  console.log(`ZooKeeper  ${server.address}`);
+  console.log(`Ready in ${(env.clock.monotonicMs() / 1000).toFixed(2)} s`);
+  announceReady();
+  return 0;
+}

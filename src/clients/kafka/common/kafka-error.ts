@@ -1,0 +1,95 @@
+import { ErrorCode, type ErrorName, errorOf } from '../../../wire/kafka/errors.ts';
+
+/** Codes of client-side and network errors, which do not come from a broker. */
+export type ClientErrorCode =
+  /** No connection to the cluster or broker could be established. */
+  | 'UNREACHABLE'
+  /** The connection closed before the response arrived. The request may or may not have taken effect. */
+  | 'DISCONNECTED'
+  /** The operation timed out. */
+  | 'TIMED_OUT'
+  /** The TLS handshake failed: a certificate was rejected, or there is no common version or cipher. */
+  | 'SSL_AUTHENTICATION_FAILED'
+  /** The broker's response cannot be parsed. */
+  | 'MALFORMED'
+  /** The broker does not support the API, or no version of it that can express the request. */
+  | 'UNSUPPORTED'
+  /** The client was closed. */
+  | 'CLOSED'
+  /** An argument is invalid. The message names it and the remedy. */
+  | 'INVALID_ARGUMENT'
+  /** The call is not allowed in the client's current state, such as a send outside a transaction. */
+  | 'INVALID_STATE'
+  /** The transaction was aborted before the record or the offsets were acknowledged. */
+  | 'TRANSACTION_ABORTED'
+  /** A key, value or header could not be serialized or deserialized. */
+  | 'SERIALIZATION';
+
+/** The base class of all Kafka client errors. Errors returned by a broker are {@link BrokerError}s. */
+export class KafkaError extends Error {
+  override name = 'KafkaError';
+  /** The name of the protocol error, or a client-side code. */
+  readonly code: ErrorName | ClientErrorCode;
+  /**
+   * Whether the same call may succeed later. A write that failed with a retriable error may still have taken
+   * effect.
+   */
+  readonly retriable: boolean;
+
+  constructor(
+    code: ErrorName | ClientErrorCode,
+    message: string,
+    options: ErrorOptions & { readonly retriable?: boolean } = {},
+  ) {
+    super(message, options);
+    this.code = code;
+    this.retriable = options.retriable ?? false;
+  }
+}
+
+/** The producer's buffer stayed full for too long (Apache's `BufferExhaustedException`). */
+export class BufferFullError extends KafkaError {
+  constructor(message: string) {
+    super('TIMED_OUT', message, { retriable: true });
+  }
+}
+
+/** A protocol error returned by a broker. */
+export class BrokerError extends KafkaError {
+  override name = 'BrokerError';
+  declare readonly code: ErrorName;
+  /** The numeric protocol error code. */
+  readonly errorCode: number;
+  /** The subject of the request, such as `topic orders`. */
+  readonly subject: string;
+  /** The broker's error message, if it sent one. */
+  readonly brokerMessage: string | undefined;
+
+  /**
+   * `what` is the subject of the request, such as `topic orders`. `text` is the broker's message. `reason`
+   * overrides it when the client knows the cause.
+   */
+  constructor(errorCode: number, what: string, text?: string | null, reason?: string) {
+    const error = errorOf(errorCode);
+    const why = reason ?? (text || error.text);
+    super(error.name, `${what}: ${why} (${error.name})`, { retriable: error.retriable });
+    this.errorCode = error.code;
+    this.subject = what;
+    this.brokerMessage = text ?? undefined;
+  }
+}
+
+/** Throws the {@link BrokerError} of an error code, unless it is NONE. */
+export function throwIfError(errorCode: number, what: string, text?: string | null): void {
+  if (errorCode !== ErrorCode.NONE) throw new BrokerError(errorCode, what, text);
+}
+
+/** Whether an error carries this code. */
+export function isKafkaError(error: unknown, code: ErrorName | ClientErrorCode): error is KafkaError {
+  return error instanceof KafkaError && error.code === code;
+}
+
+/** Whether the same call may succeed later. */
+export function isRetriable(error: unknown): boolean {
+  return error instanceof KafkaError && error.retriable;
+}

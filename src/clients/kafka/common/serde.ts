@@ -1,0 +1,147 @@
+import { parseJson } from '../../../base/json.ts';
+import { KafkaError } from './kafka-error.ts';
+
+/** The topic and record part being serialized or deserialized. */
+export interface SerdeContext {
+  readonly topic: string;
+  readonly part: 'key' | 'value';
+}
+
+/** Converts values to bytes. Never called with null or undefined, which are sent as null. */
+export interface Serializer<T> {
+  /** If this throws, the send rejects with a {@link KafkaError} of code SERIALIZATION. */
+  serialize(value: T, context: SerdeContext): Uint8Array;
+}
+
+/** Converts bytes to values. Never called for a null key or value, which stays null. */
+export interface Deserializer<T> {
+  /**
+   * If this throws, the consumer's `onUnparsable` policy applies. It is safe to keep a reference to `bytes`.
+   */
+  deserialize(bytes: Buffer, context: SerdeContext): T;
+}
+
+export interface Serde<T> extends Serializer<T>, Deserializer<T> {}
+
+export interface SerializeContext extends SerdeContext {
+  /**
+   * The record's headers. The list may be changed, and is sent as it is after key and value are serialized.
+   */
+  readonly headers: { readonly key: string; readonly value: Uint8Array | string | null }[];
+}
+
+export interface DeserializeContext extends SerdeContext {
+  /** The record's headers, in order. */
+  readonly headers: readonly { readonly key: string; readonly value: Buffer | null }[];
+}
+
+/** A serializer that can read and change headers and may return a promise. Records keep their order. */
+export interface AsyncSerializer<T> {
+  serializeAsync(value: T, context: SerializeContext): Uint8Array | PromiseLike<Uint8Array>;
+}
+
+/**
+ * A deserializer that can read headers and may return a promise. It may be called more than once for a
+ * record.
+ */
+export interface AsyncDeserializer<T> {
+  /**
+   * An error with `retriable: true` marks a transient failure. The call is retried, whatever the
+   * `onUnparsable` policy.
+   */
+  deserializeAsync(bytes: Buffer, context: DeserializeContext): T | PromiseLike<T>;
+}
+
+export interface AsyncSerde<T> extends AsyncSerializer<T>, AsyncDeserializer<T> {}
+
+/**
+ * An object that also has `serialize` counts as synchronous: its `serializeAsync` may have another purpose.
+ */
+export function isAsyncSerializer<T>(
+  serializer: Serializer<T> | AsyncSerializer<T> | undefined,
+): serializer is AsyncSerializer<T> {
+  return 'serializeAsync' in Object(serializer) && !('serialize' in Object(serializer));
+}
+
+/** As {@link isAsyncSerializer}. */
+export function isAsyncDeserializer<T>(
+  deserializer: Deserializer<T> | AsyncDeserializer<T>,
+): deserializer is AsyncDeserializer<T> {
+  return 'deserializeAsync' in Object(deserializer) && !('deserialize' in Object(deserializer));
+}
+
+export function isThenable(value: unknown): value is PromiseLike<unknown> {
+  return typeof (value as { then?: unknown } | null | undefined)?.then === 'function';
+}
+
+/** Whether a serde's error is marked as retriable. */
+export function isRetriableSerdeError(error: unknown): boolean {
+  return (error as { retriable?: unknown } | null | undefined)?.retriable === true;
+}
+
+/** UTF-8. */
+export const stringSerde: Serde<string> = {
+  serialize: (value) => Buffer.from(value, 'utf8'),
+  deserialize: (bytes) => bytes.toString('utf8'),
+};
+
+/** Passes bytes through unchanged. */
+export const bytesSerde: Serde<Buffer> = {
+  serialize: (value) => value,
+  deserialize: (bytes) => bytes,
+};
+
+/** JSON in UTF-8. Parsed values are assumed to be of type `T`; `check` can validate them and throw. */
+export function jsonSerde<T>(check?: (value: unknown) => T): Serde<T> {
+  return {
+    serialize(value) {
+      const text: string | undefined = JSON.stringify(value);
+      if (text === undefined)
+        throw new KafkaError('SERIALIZATION', `cannot serialize ${typeof value} as JSON`);
+      return Buffer.from(text, 'utf8');
+    },
+    deserialize(bytes) {
+      const value: unknown = parseJson(bytes.toString('utf8'));
+      return check === undefined ? (value as T) : check(value);
+    },
+  };
+}
+
+/** 4 bytes, big-endian (`IntegerSerializer`). */
+export const int32Serde: Serde<number> = fixed(
+  4,
+  (bytes, value) => bytes.writeInt32BE(value),
+  (bytes) => bytes.readInt32BE(),
+);
+
+/** 8 bytes, big-endian (`LongSerializer`). */
+export const int64Serde: Serde<bigint> = fixed(
+  8,
+  (bytes, value) => bytes.writeBigInt64BE(value),
+  (bytes) => bytes.readBigInt64BE(),
+);
+
+/** 8 bytes, big-endian (`DoubleSerializer`). */
+export const float64Serde: Serde<number> = fixed(
+  8,
+  (bytes, value) => bytes.writeDoubleBE(value),
+  (bytes) => bytes.readDoubleBE(),
+);
+
+function fixed<T>(
+  size: number,
+  write: (bytes: Buffer, value: T) => void,
+  read: (bytes: Buffer) => T,
+): Serde<T> {
+  return {
+    serialize(value) {
+      const bytes = Buffer.alloc(size);
+      write(bytes, value);
+      return bytes;
+    },
+    deserialize(bytes) {
+      if (bytes.length === size) return read(bytes);
+      throw new KafkaError('SERIALIZATION', `${bytes.length} bytes where ${size} are expected`);
+    },
+  };
+}

@@ -1,0 +1,173 @@
+import type { TopicPartition } from '../../cluster/cluster-metadata.ts';
+import type { OffsetReset } from './consumer-options.ts';
+
+/** One partition's data from one fetch response, buffered for delivery. */
+export interface FetchedChunk {
+  /** The offset that was fetched. The chunk is valid only at this position. */
+  readonly fromOffset: number;
+  /** The offset after its last complete batch. */
+  readonly endOffset: number;
+  /** The leader epoch of its last batch. */
+  readonly leaderEpoch: number;
+  readonly bytes: Buffer;
+  readonly abortedTransactions: readonly { producerId: bigint; firstOffset: number }[] | null;
+}
+
+/**
+ * The state of a partition's position:
+ *
+ *   unknown --committed offset found--> fetching
+ *   unknown, fetching --no offset, seekToBeginning, seekToEnd--> resetting --ListOffsets--> fetching
+ *   unknown, resetting, fetching --seek--> fetching
+ *   fetching --a transaction with its offset has an unknown outcome--> unknown
+ *   fetching --new leader epoch--> validating --OffsetForLeaderEpoch--> fetching, resetting
+ */
+export type PartitionPhase = 'unknown' | 'resetting' | 'validating' | 'fetching';
+
+/** The target of a position reset. */
+export type ResetTarget = Exclude<OffsetReset, 'none'>;
+
+/**
+ * The state of an assigned partition. It has three offsets, in ascending order: `consumed` (after the
+ * processed records), `position` (the next record to return) and `fetchOffset` (the next record to fetch).
+ * `chunks` buffers the records between the last two.
+ */
+export class AssignedPartition implements TopicPartition {
+  readonly topic: string;
+  readonly partition: number;
+  /** The id of the topic that the offsets belong to, once known. A recreated topic has a different id. */
+  topicId: string | undefined;
+  phase: PartitionPhase = 'unknown';
+  resetTo: ResetTarget | undefined;
+  position = -1;
+  /** Leader epoch of the record before `position`; -1 where it is not known. */
+  positionEpoch = -1;
+  consumed = -1;
+  consumedEpoch = -1;
+  /** The group's committed offset as far as this consumer knows, or -1 if there is none. */
+  committed = -1;
+  /** The metadata of the committed offset. */
+  committedMetadata: string | null = '';
+  /**
+   * The offset in a transaction with an unknown outcome. Cleared once the committed offset has been fetched.
+   */
+  perhapsCommitted: number | undefined;
+  fetchOffset = -1;
+  fetchEpoch = -1;
+  /** The leader epoch for which the position has been validated; initially -1. */
+  leaderEpoch = -1;
+  /** -1 until a fetch response reports it. */
+  highWatermark = -1;
+  lastStableOffset = -1;
+  logStartOffset = -1;
+  readonly chunks: FetchedChunk[] = [];
+  bufferedBytes = 0;
+  /** The total size of all delivered chunks. */
+  handedBytes = 0;
+  paused = false;
+  /** Set while the handlers' backlog is full: the partition is prefetched but not delivered. */
+  isHeld = false;
+  /**
+   * When the last chunk arrived, and since when data has been needed without a broker response. On the
+   * monotonic clock.
+   */
+  fetchedAtMs = 0;
+  wantedSinceMs: number | undefined;
+  /** Whether the partition is in the fetcher's delivery queue. */
+  inLine = false;
+  /** The read replica that the leader has named, and when that choice expires (KIP-392). */
+  preferredReplica: { readonly nodeId: number; readonly untilMs: number } | undefined;
+  /** The end of the backoff after a failure, on the monotonic clock. */
+  notBeforeMs = 0;
+  /** Failed requests since the last successful fetch. */
+  failures = 0;
+  /** `fetchOffset` is out of range. The position is reset after the buffered records have been delivered. */
+  outOfRange = false;
+  /** Incremented whenever buffered data is discarded, which invalidates requests in flight. */
+  jumps = 0;
+  /** Incremented by each seek of the application. */
+  seeks = 0;
+  /** The application has chosen the position, and no transform has committed it yet. */
+  isSought = false;
+  /**
+   * Set while records are withheld until the group's offset has been fetched again: a producer that has been fenced since
+   * the first fetch may have committed more. `on-read` becomes `due` with the next read.
+   */
+  recheck: 'on-read' | 'due' | 'in-flight' | undefined;
+  /** No longer assigned. */
+  gone = false;
+
+  constructor({ topic, partition }: TopicPartition) {
+    this.topic = topic;
+    this.partition = partition;
+  }
+
+  /** Moves the position, and discards buffered data and fetches in flight. */
+  jump(offset: number, epoch = -1): void {
+    this.phase = 'fetching';
+    this.resetTo = undefined;
+    this.perhapsCommitted = undefined;
+    this.position = offset;
+    this.positionEpoch = epoch;
+    this.consumed = offset;
+    this.consumedEpoch = epoch;
+    this.forgetFetched();
+  }
+
+  /**
+   * Looks up the committed offset. Reading continues at `offset` if that was committed, and otherwise at the
+   * position.
+   */
+  doubt(offset: number): void {
+    this.phase = 'unknown';
+    this.perhapsCommitted = offset;
+    this.forgetFetched();
+  }
+
+  /** Starts a position reset. */
+  reset(to: ResetTarget): void {
+    this.phase = 'resetting';
+    this.resetTo = to;
+    this.forgetFetched();
+  }
+
+  /** Discards buffered data. The next fetch starts at the position. */
+  forgetFetched(): void {
+    this.jumps++;
+    this.fetchOffset = this.position;
+    this.fetchEpoch = this.positionEpoch;
+    this.chunks.length = 0;
+    this.bufferedBytes = 0;
+    this.outOfRange = false;
+  }
+
+  /** Marks all returned records as processed. */
+  consume(): void {
+    if (this.phase !== 'fetching' && this.phase !== 'validating') return;
+    this.consumed = this.position;
+    this.consumedEpoch = this.positionEpoch;
+  }
+
+  /**
+   * Marks the records before `offset` as processed. Ignored unless it lies between `consumed` and the
+   * position.
+   */
+  consumeTo(offset: number, epoch: number): void {
+    if (!this.hasPosition || offset > this.position || offset <= this.consumed) return;
+    this.consumed = offset;
+    this.consumedEpoch = epoch;
+  }
+
+  /** Whether fetched records must not be delivered now. */
+  get isWithheld(): boolean {
+    return this.paused || this.isHeld || this.recheck !== undefined;
+  }
+
+  get hasPosition(): boolean {
+    return this.phase === 'fetching' || this.phase === 'validating';
+  }
+
+  toString(): string {
+    return `${this.topic}-${this.partition}`;
+  }
+}

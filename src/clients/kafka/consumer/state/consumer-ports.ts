@@ -1,0 +1,29 @@
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { TopicPartition } from '../../cluster/cluster-metadata.ts';
+import type { ClientMetrics } from './consumer-metrics.ts';
+import type { ConsumerSettings, OffsetReset } from './consumer-options.ts';
+import type { ConsumerTraces } from './consumer-traces.ts';
+import type { Subscription } from './subscription.ts';
+
+/** The state and callbacks shared by the components of a consumer. */
+export interface ConsumerContext {
+  readonly cluster: Cluster;
+  readonly settings: ConsumerSettings<unknown, unknown>;
+  readonly subscription: Subscription;
+  readonly metrics: ClientMetrics;
+  readonly traces: ConsumerTraces;
+  /** Schedules a check for pending work, after `delayMs` if given. */
+  drive(delayMs?: number): void;
+  /** Wakes a read that is waiting for records. */
+  wake(): void;
+  /** The next read rejects with this error. `topic` is given when the error concerns only that topic. */
+  fail(error: unknown, topic?: string): void;
+  /** Requests a metadata refresh. */
+  refreshMetadata(): void;
+  /** @internal Replaces `autoOffsetReset`: kafkajs has a policy per topic. */
+  resetPolicyOf?(topic: string): OffsetReset;
+  /** @internal The position is about to be reset, because the log does not have it. */
+  onOutOfRange?(partition: TopicPartition): void;
+  /** @internal The log was truncated below the position; to `endOffset`, if that is known. */
+  onTruncated?(partition: TopicPartition, endOffset: number | undefined): void;
+}

@@ -1,0 +1,16 @@
+import { KafkaError } from '../../common/kafka-error.ts';
+
+/**
+ * A topic pattern that the brokers evaluate, in RE2J syntax. Needs the `consumer` group protocol (Apache
+ * Kafka 4.0 or later). (`SubscriptionPattern`)
+ */
+export class SubscriptionPattern {
+  readonly pattern: string;
+
+  /** Throws INVALID_ARGUMENT for an empty pattern. */
+  constructor(pattern: string) {
+    if (pattern === '')
+      throw new KafkaError('INVALID_ARGUMENT', 'the pattern is empty: .* matches all topics');
+    this.pattern = pattern;
+  }
+}

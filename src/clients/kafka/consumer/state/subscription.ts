@@ -1,0 +1,136 @@
+import type { ClusterMetadata, TopicPartition } from '../../cluster/cluster-metadata.ts';
+import { KafkaError } from '../../common/kafka-error.ts';
+import { AssignedPartition } from './assigned-partition.ts';
+import { SubscriptionPattern } from './subscription-pattern.ts';
+
+export type SubscriptionKind = 'none' | 'topics' | 'pattern' | 'manual';
+
+/**
+ * A consumer's subscription and current assignment. It subscribes to topics or a pattern through its group,
+ * or assigns partitions manually.
+ *
+ *   none --subscribe(topics), subscribe(pattern), assign--> topics, pattern, manual --unsubscribe--> none
+ */
+export class Subscription {
+  kind: SubscriptionKind = 'none';
+  /** The subscribed topics: those named, or those that the pattern currently matches. */
+  topics: ReadonlySet<string> = new Set();
+  pattern: RegExp | undefined;
+  /** A server-side (RE2J) pattern, for the `consumer` group protocol. */
+  brokerPattern: string | undefined;
+  /** The topics of all group members, while this member is the leader. */
+  groupTopics: ReadonlySet<string> = new Set();
+  /** By `topic-partition`. */
+  private readonly assigned = new Map<string, AssignedPartition>();
+  private hasRechecks = false;
+
+  get partitions(): IterableIterator<AssignedPartition> {
+    return this.assigned.values();
+  }
+
+  get size(): number {
+    return this.assigned.size;
+  }
+
+  get usesGroup(): boolean {
+    return this.kind === 'topics' || this.kind === 'pattern';
+  }
+
+  /** The topics whose metadata is needed. */
+  get topicsToKnow(): ReadonlySet<string> {
+    if (this.kind === 'manual') return new Set([...this.partitions].map(({ topic }) => topic));
+    return new Set([...this.topics, ...this.groupTopics]);
+  }
+
+  find({ topic, partition }: TopicPartition): AssignedPartition | undefined {
+    return this.assigned.get(`${topic}-${partition}`);
+  }
+
+  /** Throws INVALID_STATE for a partition that is not assigned. */
+  get(wanted: TopicPartition): AssignedPartition {
+    const partition = this.find(wanted);
+    if (partition !== undefined) return partition;
+    const remedy =
+      typeof wanted.topic !== 'string' || typeof wanted.partition !== 'number'
+        ? "give a partition as { topic: 'orders', partition: 0 }"
+        : 'see assignment(); a group assigns partitions only during a read, so use rebalanceListener.onAssigned to seek or pause at the start';
+    throw new KafkaError(
+      'INVALID_STATE',
+      `${wanted.topic}-${wanted.partition} is not assigned to this consumer: ${remedy}`,
+    );
+  }
+
+  /** Like {@link get}, and records a seek by the application. */
+  sought(wanted: TopicPartition): AssignedPartition {
+    const partition = this.get(wanted);
+    partition.seeks++;
+    partition.isSought = true;
+    return partition;
+  }
+
+  /** Withholds these partitions until the next read has fetched the group's offsets again. A seek takes precedence. */
+  recheckOnRead(partitions: Iterable<AssignedPartition>): void {
+    for (const partition of partitions) {
+      if (partition.isSought) continue;
+      partition.recheck = 'on-read';
+      this.hasRechecks = true;
+    }
+  }
+
+  /** Called by every read. Returns whether an offset has to be fetched. */
+  beginRechecks(): boolean {
+    if (!this.hasRechecks) return false;
+    this.hasRechecks = false;
+    for (const partition of this.partitions) if (partition.recheck === 'on-read') partition.recheck = 'due';
+    return true;
+  }
+
+  /** Replaces the subscribed topics or pattern. */
+  want(topics: ReadonlySet<string> | RegExp | SubscriptionPattern): void {
+    const isPattern = topics instanceof RegExp || topics instanceof SubscriptionPattern;
+    this.kind = isPattern ? 'pattern' : 'topics';
+    this.topics = isPattern ? new Set() : topics;
+    this.pattern = topics instanceof RegExp ? topics : undefined;
+    this.brokerPattern = topics instanceof SubscriptionPattern ? topics.pattern : undefined;
+  }
+
+  /** Clears the subscription and the assignment. */
+  clear(): void {
+    this.setAssigned([]);
+    this.kind = 'none';
+    this.topics = new Set();
+    this.groupTopics = new Set();
+    this.pattern = undefined;
+    this.brokerPattern = undefined;
+  }
+
+  /** Replaces the assignment. Partitions that remain keep their positions. */
+  setAssigned(partitions: readonly TopicPartition[]): void {
+    const wanted = new Set(partitions.map(({ topic, partition }) => `${topic}-${partition}`));
+    for (const [key, partition] of this.assigned) {
+      if (wanted.has(key)) continue;
+      partition.gone = true;
+      partition.forgetFetched();
+      this.assigned.delete(key);
+    }
+    for (const partition of partitions) {
+      const key = `${partition.topic}-${partition.partition}`;
+      if (!this.assigned.has(key)) this.assigned.set(key, new AssignedPartition(partition));
+    }
+  }
+
+  /** Updates the topics that match the pattern. Returns whether they have changed. */
+  matchPattern(metadata: ClusterMetadata, excludeInternal: boolean): boolean {
+    const { pattern } = this;
+    if (pattern === undefined) return false;
+    const matches = new Set<string>();
+    for (const { name, isInternal } of metadata.topics.values()) {
+      // Reset, because a global or sticky RegExp would continue from its last match.
+      pattern.lastIndex = 0;
+      if (!(isInternal && excludeInternal) && pattern.test(name)) matches.add(name);
+    }
+    const same = matches.size === this.topics.size && [...matches].every((topic) => this.topics.has(topic));
+    if (!same) this.topics = matches;
+    return !same;
+  }
+}

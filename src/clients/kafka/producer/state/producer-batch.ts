@@ -1,0 +1,312 @@
+import { assert } from '../../../../base/assert.ts';
+import { type Int64, subtractInt64, writeInt64 } from '../../../../base/int64.ts';
+import {
+  BATCH_OVERHEAD,
+  BatchField,
+  Compression,
+  type CompressionName,
+  incrementSequence,
+  LOG_OVERHEAD,
+  NO_LEADER_EPOCH,
+  NO_PRODUCER_EPOCH,
+  NO_PRODUCER_ID,
+  NO_SEQUENCE,
+  RecordBatch,
+  TRANSACTIONAL_BIT,
+} from '../../../../wire/kafka/records/batch.ts';
+import { compress } from '../../../../wire/kafka/records/compression.ts';
+import { timestampFields } from '../../common/timestamp-fields.ts';
+import type { PreparedRecord } from './prepared-record.ts';
+import { putRecord } from './write-record.ts';
+
+/** A producer id with its epoch. */
+export interface ProducerIdAndEpoch {
+  readonly id: bigint;
+  readonly epoch: number;
+}
+
+export const NO_PRODUCER: ProducerIdAndEpoch = { id: NO_PRODUCER_ID, epoch: NO_PRODUCER_EPOCH };
+
+export interface BatchFormat {
+  readonly compression: CompressionName;
+  readonly compressionLevel: number | undefined;
+  readonly transactional: boolean;
+}
+
+/**
+ * A batch of one partition's records, encoded directly into the buffer that is sent.
+ *
+ *   open --seal()--> sealed --setProducer()--> unsigned --bytes()--> sealed
+ *   open, sealed --acknowledge(), fail()--> settled
+ */
+export class ProducerBatch {
+  readonly topic: string;
+  readonly partition: number;
+  readonly createdMs: number;
+  readonly format: BatchFormat;
+  private memory: Buffer;
+  private end = BATCH_OVERHEAD;
+  private readonly records: PreparedRecord[] = [];
+  private baseTimestamp: Int64 = 0;
+  private maxTimestamp: Int64 = 0;
+  /** The bytes to send: the header, then the records, compressed if configured. */
+  private packed: Buffer | undefined;
+  private isSigned = false;
+  private producer = NO_PRODUCER;
+  private firstSequence = NO_SEQUENCE;
+  private settled = false;
+  private waiters: (() => void)[] | undefined;
+  /** The number of send attempts. */
+  attempts = 0;
+  /** The end of the retry backoff, on the monotonic clock. */
+  notBeforeMs = 0;
+  /** The leader epoch of the last attempt; -1 before the first. */
+  lastLeaderEpoch = -1;
+  /** Whether its sequence has changed since its last attempt was sent. */
+  sequenceWasReset = false;
+  /** The number of later batches of its partition that were acknowledged while this one is unfinished. */
+  overtakenBy = 0;
+  /** Whether it results from splitting an oversized batch. */
+  isSplit = false;
+  /** The size that the accumulator has charged to the buffer for it. */
+  accountedBytes = 0;
+
+  constructor(
+    place: { readonly topic: string; readonly partition: number },
+    memory: Buffer,
+    createdMs: number,
+    format: BatchFormat,
+  ) {
+    this.topic = place.topic;
+    this.partition = place.partition;
+    this.memory = memory;
+    this.createdMs = createdMs;
+    this.format = format;
+  }
+
+  get count(): number {
+    return this.records.length;
+  }
+
+  get isDone(): boolean {
+    return this.settled;
+  }
+
+  get isSealed(): boolean {
+    return this.packed !== undefined;
+  }
+
+  /** The size before compression. */
+  get uncompressedBytes(): number {
+    return this.end;
+  }
+
+  get memoryBytes(): number {
+    return this.memory.length;
+  }
+
+  /** The size of a sealed batch in a request. */
+  get sizeBytes(): number {
+    return this.packed?.length ?? this.end;
+  }
+
+  get producerIdAndEpoch(): ProducerIdAndEpoch {
+    return this.producer;
+  }
+
+  get baseSequence(): number {
+    return this.firstSequence;
+  }
+
+  get hasSequence(): boolean {
+    return this.firstSequence !== NO_SEQUENCE;
+  }
+
+  get lastSequence(): number {
+    return incrementSequence(this.firstSequence, this.count - 1);
+  }
+
+  /** The number of bytes by which the buffer must grow to hold the record. */
+  growthFor(record: PreparedRecord): number {
+    const needed = this.end + record.maxBytes;
+    const { length } = this.memory;
+    return needed <= length ? 0 : Math.max(needed, 2 * length) - length;
+  }
+
+  /** Appends a record, growing the buffer if needed. */
+  append(record: PreparedRecord): void {
+    assert(this.packed === undefined && !this.settled, 'a batch that is sealed takes no records');
+    const growth = this.growthFor(record);
+    if (growth > 0) this.grow(growth);
+    const { records } = this;
+    const { timestamp } = record;
+    if (records.length === 0) {
+      this.baseTimestamp = timestamp;
+      this.maxTimestamp = timestamp;
+    } else if (timestamp > this.maxTimestamp) this.maxTimestamp = timestamp;
+    const place = {
+      timestampDelta: subtractInt64(timestamp, this.baseTimestamp),
+      offsetDelta: records.length,
+    };
+    this.end = putRecord(this.memory, this.end, record, place);
+    records.push(record);
+  }
+
+  /** Closes the batch and compresses its records. */
+  seal(): void {
+    if (this.packed !== undefined) return;
+    const { compression, compressionLevel } = this.format;
+    if (compression === 'none') {
+      this.packed = this.memory.subarray(0, this.end);
+      return;
+    }
+    const plain = this.memory.subarray(BATCH_OVERHEAD, this.end);
+    const compressed = compress(compression, plain, 2, compressionLevel);
+    const packed = Buffer.allocUnsafe(BATCH_OVERHEAD + compressed.length);
+    compressed.copy(packed, BATCH_OVERHEAD);
+    this.packed = packed;
+  }
+
+  /** Sets the producer id, epoch and base sequence. May be called again before a retry (KIP-360). */
+  setProducer(producer: ProducerIdAndEpoch, sequence: number): void {
+    this.sequenceWasReset = this.attempts > 0;
+    this.producer = producer;
+    this.firstSequence = sequence;
+    this.isSigned = false;
+  }
+
+  /** The bytes of the batch, for a request. */
+  bytes(): Buffer {
+    this.seal();
+    let { packed } = this;
+    assert(packed !== undefined, 'sealed');
+    if (this.isSigned) return packed;
+    // Copy before rewriting the header: an earlier request may still be in the socket's buffer.
+    if (this.attempts > 0) packed = Buffer.from(packed);
+    this.packed = packed;
+    this.sign(packed);
+    return packed;
+  }
+
+  /** Moves the records to smaller batches, keeping their sequence numbers, and completes this batch. */
+  split(targetBytes: number, createBatch: (bytes: number) => ProducerBatch): ProducerBatch[] {
+    const batches: ProducerBatch[] = [];
+    let batch: ProducerBatch | undefined;
+    for (const record of this.records) {
+      if (batch === undefined || batch.end + record.maxBytes > targetBytes) {
+        batch = createBatch(Math.max(targetBytes, BATCH_OVERHEAD + record.maxBytes));
+        batch.isSplit = true;
+        batches.push(batch);
+      }
+      batch.append(record);
+    }
+    if (this.hasSequence) {
+      let sequence = this.firstSequence;
+      for (const part of batches) {
+        part.setProducer(this.producer, sequence);
+        sequence = incrementSequence(sequence, part.count);
+      }
+    }
+    this.records.length = 0;
+    this.handOver(batches);
+    this.settle();
+    return batches;
+  }
+
+  /** An upper bound of the size of its largest record. */
+  get maxRecordBytes(): number {
+    return this.records.reduce((most, { maxBytes }) => Math.max(most, maxBytes), 0);
+  }
+
+  /**
+   * Completes the records as written from `baseOffset` (-1 if unknown). Returns false if already completed.
+   */
+  acknowledge(baseOffset: number, logAppendTimeMs: Int64): boolean {
+    if (this.settled) return false;
+    const { topic, partition, records } = this;
+    for (let index = 0; index < records.length; index++) {
+      const record = records[index];
+      if (record === undefined) break;
+      const timestamp = logAppendTimeMs >= 0 ? logAppendTimeMs : record.timestamp;
+      const offset = baseOffset < 0 ? -1 : baseOffset + index;
+      record.receipt.acknowledged(
+        record.slot,
+        typeof timestamp === 'number'
+          ? { topic, partition, offset, timestamp }
+          : { topic, partition, offset, ...timestampFields(timestamp) },
+      );
+    }
+    this.settle();
+    return true;
+  }
+
+  /** Fails the records, which may or may not have been written. Returns false if already completed. */
+  fail(errorOf: (index: number) => Error): boolean {
+    if (this.settled) return false;
+    for (const [index, record] of this.records.entries()) record.receipt.failed(record.slot, errorOf(index));
+    this.settle();
+    return true;
+  }
+
+  /** Calls `action` once the batch has completed. */
+  whenDone(action: () => void): void {
+    if (this.settled) action();
+    else {
+      this.waiters ??= [];
+      this.waiters.push(action);
+    }
+  }
+
+  /** Returns the buffer for reuse. No request may still refer to it. */
+  takeMemory(): Buffer {
+    assert(this.settled, 'a batch that is done');
+    return this.memory;
+  }
+
+  /** Makes this batch's waiters wait for all of its parts. */
+  private handOver(parts: readonly ProducerBatch[]): void {
+    const { waiters } = this;
+    if (waiters === undefined) return;
+    this.waiters = undefined;
+    let left = parts.length;
+    for (const part of parts) {
+      part.whenDone(() => {
+        left--;
+        if (left === 0) for (const action of waiters) action();
+      });
+    }
+  }
+
+  private settle(): void {
+    this.settled = true;
+    for (const action of this.waiters ?? []) action();
+    this.waiters = undefined;
+  }
+
+  private grow(bytes: number): void {
+    const larger = Buffer.allocUnsafeSlow(this.memory.length + bytes);
+    this.memory.copy(larger, 0, 0, this.end);
+    this.memory = larger;
+  }
+
+  private sign(packed: Buffer): void {
+    const { format, producer, records } = this;
+    writeInt64(packed, BatchField.baseOffset, 0);
+    packed.writeInt32BE(packed.length - LOG_OVERHEAD, BatchField.length);
+    packed.writeInt32BE(NO_LEADER_EPOCH, BatchField.leaderEpoch);
+    packed.writeInt8(2, BatchField.magic);
+    packed.writeInt16BE(
+      Compression[format.compression] | (format.transactional ? TRANSACTIONAL_BIT : 0),
+      BatchField.attributes,
+    );
+    packed.writeInt32BE(records.length - 1, BatchField.lastOffsetDelta);
+    writeInt64(packed, BatchField.baseTimestamp, this.baseTimestamp);
+    writeInt64(packed, BatchField.maxTimestamp, this.maxTimestamp);
+    packed.writeBigInt64BE(producer.id, BatchField.producerId);
+    packed.writeInt16BE(producer.epoch, BatchField.producerEpoch);
+    packed.writeInt32BE(this.firstSequence, BatchField.baseSequence);
+    packed.writeInt32BE(records.length, BatchField.count);
+    new RecordBatch(packed, 0, packed.length, 2).updateCrc();
+    this.isSigned = true;
+  }
+}

@@ -1,0 +1,16 @@
+import type { HeadersInput } from './prepared-record.ts';
+
+/** A record to be sent. */
+export interface ProducerRecord<K, V> {
+  readonly topic: string;
+  /** Default: the partitioner chooses. */
+  readonly partition?: number | undefined;
+  readonly key?: K | null | undefined;
+  /** Null or undefined sends a tombstone. */
+  readonly value?: V | null | undefined;
+  readonly headers?: HeadersInput | undefined;
+  /** Milliseconds since the epoch. Default: now. */
+  readonly timestamp?: number | undefined;
+  /** Replaces `timestamp` for values beyond 2^53, as in a consumer's records. */
+  readonly exactTimestamp?: bigint | undefined;
+}

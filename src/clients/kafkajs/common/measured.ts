@@ -1,0 +1,8 @@
+import type { ConsumerMetrics } from '../../kafka/consumer/state/consumer-metrics.ts';
+import type { ProducerMetricsSnapshot } from '../../kafka/producer/producer-metrics.ts';
+
+/**
+ * The metrics of the facade's clients. Stored outside them, so that they have only the members of kafkajs.
+ */
+export const measuredProducers = new WeakMap<object, { metrics(): ProducerMetricsSnapshot }>();
+export const measuredConsumers = new WeakMap<object, { metrics(): ConsumerMetrics }>();

@@ -1,0 +1,81 @@
+export type SchemaType = 'AVRO' | 'PROTOBUF' | 'JSON';
+
+export interface SchemaReference {
+  /** The name used in the schema: an Avro type's full name, an import path or a `$ref` URL. */
+  readonly name: string;
+  readonly subject: string;
+  readonly version: number;
+}
+
+export interface SchemaDefinition {
+  readonly type: SchemaType;
+  /** The schema text. Avro and JSON schemas may also be passed as objects. */
+  readonly schema: string | object;
+  readonly references?: readonly SchemaReference[] | undefined;
+}
+
+/** A schema as returned by a registry. */
+export interface StoredSchema extends SchemaDefinition {
+  readonly schema: string;
+  readonly references: readonly SchemaReference[];
+}
+
+export interface SubjectVersion extends StoredSchema {
+  readonly id: number;
+  readonly subject: string;
+  readonly version: number;
+}
+
+export const isObject = (value: unknown): value is Record<string, unknown> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+/** Excludes Date, Map and Set, which have no own keys and would be written as empty. */
+export const isPlain = (value: unknown): value is Record<string, unknown> =>
+  isObject(value) && Object.prototype.toString.call(value) === '[object Object]';
+
+/** Sets a property with an untrusted key, without prototype pollution. */
+export function put(object: Record<string, unknown>, key: string, value: unknown): void {
+  if (key === '__proto__')
+    Object.defineProperty(object, key, { value, enumerable: true, writable: true, configurable: true });
+  else object[key] = value;
+}
+
+export const isId = (value: unknown): value is number =>
+  typeof value === 'number' && Number.isInteger(value) && value >= 0 && value < 2 ** 31;
+
+export const isSchemaType = (value: unknown): value is SchemaType =>
+  value === 'AVRO' || value === 'PROTOBUF' || value === 'JSON';
+
+// This and the following functions parse registry responses, and return undefined for an unexpected shape.
+
+export function listIn<T>(response: unknown, read: (element: unknown) => T | undefined): T[] | undefined {
+  if (!Array.isArray(response)) return undefined;
+  const list = response.map(read);
+  return list.every((element) => element !== undefined) ? list : undefined;
+}
+
+function referenceIn(response: unknown): SchemaReference | undefined {
+  const { name, subject, version } = isObject(response) ? response : {};
+  // -1 means the latest version.
+  const isVersion = isId(version) || version === -1;
+  return typeof name === 'string' && typeof subject === 'string' && isVersion
+    ? { name, subject, version }
+    : undefined;
+}
+
+export function schemaIn(response: unknown): StoredSchema | undefined {
+  const { schema, schemaType, references: listed } = isObject(response) ? response : {};
+  const type = schemaType ?? 'AVRO';
+  const references = listIn(listed ?? [], referenceIn);
+  return typeof schema === 'string' && isSchemaType(type) && references
+    ? { type, schema, references }
+    : undefined;
+}
+
+export function versionIn(response: unknown): SubjectVersion | undefined {
+  const { id, subject, version } = isObject(response) ? response : {};
+  const stored = schemaIn(response);
+  return stored && isId(id) && typeof subject === 'string' && isId(version)
+    ? { id, subject, version, ...stored }
+    : undefined;
+}

@@ -1,0 +1,12 @@
+import type { ClusterAddresses } from './clusters.ts';
+
+export interface ConsoleOptions extends ClusterAddresses {
+  readonly host: string;
+  /** 0 picks a free port. */
+  readonly port: number;
+  /**
+   * The token that every call must present. Without one, only requests for a loopback host name are accepted.
+   */
+  readonly token?: string | undefined;
+  readonly isReadOnly?: boolean | undefined;
+}

@@ -1,0 +1,12 @@
+interface Topic {
+  readonly name: string;
+  readonly partitions: readonly { readonly partitionIndex: number }[];
+}
+
+/** Builds offset response topics with the same error for every partition. */
+export function refusedTopics(topics: readonly Topic[], errorCode: number) {
+  return topics.map(({ name, partitions }) => ({
+    name,
+    partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),
+  }));
+}

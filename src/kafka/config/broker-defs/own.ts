@@ -1,0 +1,34 @@
+import { int, long, string } from '../../../base/config-keys/config-def.ts';
+import { atLeast, oneOf } from '../../../base/config-keys/validators.ts';
+import { metricsAddress } from './metrics-listener.ts';
+
+/**
+ * Streamkeeper's own keys, which Apache's broker ignores. DescribeConfigs lists them only if they are set.
+ */
+export const ownDefs = {
+  'streamkeeper.login.max.connections': int(4096, {
+    valid: atLeast(1),
+    doc: 'Maximum number of unauthenticated connections to secured listeners. Above it, the slowest connection of the address with the most connections is closed.',
+  }),
+  'streamkeeper.login.timeout.ms': int(30_000, {
+    valid: atLeast(1),
+    doc: 'Time allowed from connecting to a secured listener until the TLS handshake and SASL authentication are complete.',
+  }),
+  'streamkeeper.metrics.listener': string('', {
+    valid: { text: 'HOST:PORT', check: (_, { text }) => void (text && metricsAddress(text)) },
+    doc: 'Address that serves /metrics, /health and /ready over HTTP; empty disables them.',
+  }),
+  'streamkeeper.queued.max.response.bytes': long(33_554_432, {
+    valid: atLeast(1024),
+    doc: 'Memory limit for responses that clients have not read yet, across all connections.',
+  }),
+  'streamkeeper.slow.request.ms': int(5000, {
+    valid: atLeast(-1),
+    update: 'cluster-wide',
+    doc: 'Requests that take this long, excluding the wait time that the client asked for, are logged. -1 disables this.',
+  }),
+  'streamkeeper.transactions.v2': string('off', {
+    valid: oneOf('off', 'served', 'on'),
+    doc: 'Transaction protocol 2: served accepts it from clients that request it; on makes producers use it. No broker may be off while another is on.',
+  }),
+};

@@ -1,0 +1,33 @@
+import type { BrokerConfig } from './broker-config.ts';
+import { cleanerConfig } from './cleaner-config.ts';
+
+/** Cache for recently appended bytes over all partitions, sized for followers that keep up. */
+const HOT_TAIL_BYTES = 8 * 1024 * 1024;
+
+/** The log manager's settings, read once at startup. */
+export function logOptions(config: BrokerConfig) {
+  return {
+    logDirs: config.logDirectories,
+    retentionCheckIntervalMs: config.logRetentionCheckIntervalMs,
+    flushSchedulerIntervalMs: config.logFlushSchedulerIntervalMs,
+    flushOffsetCheckpointIntervalMs: config.logFlushOffsetCheckpointIntervalMs,
+    flushStartOffsetCheckpointIntervalMs: config.logFlushStartOffsetCheckpointIntervalMs,
+    highWatermarkCheckpointIntervalMs: config.replicaHighWatermarkCheckpointIntervalMs,
+    producerIdExpirationCheckIntervalMs: config.producerIdExpirationCheckIntervalMs,
+    initialTaskDelayMs: config.logInitialTaskDelayMs,
+    recoveryThreadsPerDataDir: config.numRecoveryThreadsPerDataDir,
+    cleaner: cleanerConfig(config),
+    hotTailBytes: HOT_TAIL_BYTES,
+  };
+}
+
+/** The socket server's settings, read once at startup. */
+export function socketOptions(config: BrokerConfig) {
+  return {
+    requestMaxBytes: config.socketRequestMaxBytes,
+    backlog: config.socketListenBacklogSize,
+    connectionsMaxIdleMs: config.connectionsMaxIdleMs,
+    queuedMaxRequestBytes: config.queuedMaxRequestBytes,
+    queuedMaxResponseBytes: config.streamkeeperQueuedMaxResponseBytes,
+  };
+}

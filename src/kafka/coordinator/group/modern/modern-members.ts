@@ -1,0 +1,242 @@
+import { isDeepStrictEqual } from 'node:util';
+import { getOrPut } from '../../../../base/get-or-put.ts';
+import type { Clock } from '../../../../env/clock.ts';
+import type { Log } from '../../../../env/log.ts';
+import { ErrorCode } from '../../../../wire/kafka/errors.ts';
+import type { ClusterImage } from '../../../metadata/cluster-image.ts';
+import type { GroupSettings } from '../../../metadata/group-settings.ts';
+import type { CoordinatorSafetyChecks } from '../../safety-checks.ts';
+import type { TimerTable } from '../../timer-table.ts';
+import { modernWriteError } from '../state/append-errors.ts';
+import type { GroupTable } from '../state/group-table.ts';
+import { type Duty, type GroupResult, type GroupTimer, memberTimerKey } from '../state/group-timers.ts';
+import type { ModernGroup } from '../state/modern-group.ts';
+import type { MemberProfile } from '../state/modern-records.ts';
+import { eachPartition, hasPartition, listPartitions, type Partitions } from '../state/partitions.ts';
+import { areSameNames, NO_PROFILE } from '../state/profile.ts';
+import type { WriteGate } from '../state/write-gate.ts';
+import { AssignmentDelivery, type MemberReport } from './assignment-delivery.ts';
+import type { Draft } from './draft.ts';
+import { reconcile } from './reconcile.ts';
+import { type HeartbeatResult, JOIN_EPOCH, Refusal, type Respond } from './requests.ts';
+import type { PatternResolver, Targets } from './targets.ts';
+
+const DUTIES: readonly Duty[] = ['heartbeat', 'revoke', 'rejoin', 'resync'];
+
+/**
+ * Minimum timeout, so that a client's timeout of 0 cannot cause a busy loop when the removal fails to be
+ * written.
+ */
+const MIN_TIMEOUT_MS = 1000;
+
+export interface ModernMembersDependencies {
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly timers: TimerTable<GroupTimer>;
+  readonly groups: GroupTable;
+  readonly gate: WriteGate;
+  readonly targets: Targets;
+  readonly guards: CoordinatorSafetyChecks;
+  readonly image: () => ClusterImage;
+  readonly settingsOf: (groupId: string) => GroupSettings;
+}
+
+export function unknownMember({ groupId }: ModernGroup, memberId: string): Refusal {
+  return new Refusal(ErrorCode.UNKNOWN_MEMBER_ID, `Member ${memberId} is not in group ${groupId}.`);
+}
+
+export function checkCapacity(group: ModernGroup, memberId: string, maxSize: number): Refusal | undefined {
+  if (group.members.size < maxSize || group.members.has(memberId)) return undefined;
+  const message = `The group has ${maxSize} members, as many as group.${group.kind}.max.size allows.`;
+  return new Refusal(ErrorCode.GROUP_MAX_SIZE_REACHED, message);
+}
+
+/**
+ * Validates a member's epoch. The previous epoch is accepted, in case the response with the new one was lost,
+ * if all of the `owned` partitions are still assigned to the member.
+ */
+export function checkEpoch(
+  group: ModernGroup,
+  memberId: string,
+  received: number,
+  owned: Partitions | null,
+): Refusal | undefined {
+  const { epoch, previousEpoch, assigned } = group.progressOf(memberId);
+  if (received === JOIN_EPOCH || received === epoch) return undefined;
+  const isOneBehind = received < epoch && received === previousEpoch;
+  if (
+    isOneBehind &&
+    owned !== null &&
+    [...eachPartition(owned)].every((each) => hasPartition(assigned, ...each))
+  )
+    return undefined;
+  const message = `The member's epoch is ${epoch}, not ${received}: it has to give up its partitions and join again.`;
+  return new Refusal(ErrorCode.FENCED_MEMBER_EPOCH, message);
+}
+
+/** Writes the member's metadata if it changed. Returns true if its subscription changed. */
+function updateProfile(draft: Draft, memberId: string, profile: MemberProfile): boolean {
+  const known = draft.group.members.get(memberId);
+  if (isDeepStrictEqual(known, profile)) return false;
+  draft.write({ type: 'profile', memberId, value: profile });
+  const { topicNames, pattern } = known ?? NO_PROFILE;
+  return pattern !== profile.pattern || !areSameNames(topicNames, profile.topicNames);
+}
+
+/** Member handling shared by consumer groups and share groups: heartbeats, removal and timeouts. */
+export class ModernMembers {
+  private readonly parts: ModernMembersDependencies;
+  /** By the key of the member's heartbeat timer. */
+  private readonly deliveries = new Map<string, AssignmentDelivery>();
+
+  constructor(parts: ModernMembersDependencies) {
+    this.parts = parts;
+  }
+
+  /**
+   * Applies a heartbeat: updates the member's metadata, the group epoch and the targets, then reconciles the
+   * member.
+   */
+  applyHeartbeat(
+    draft: Draft,
+    memberId: string,
+    profile: MemberProfile,
+    { owned, sight }: { owned: Partitions | null; sight: PatternResolver['sight'] | undefined },
+  ): void {
+    const { targets, gate, image, guards } = this.parts;
+    const hasSubscriptionChanged = updateProfile(draft, memberId, profile);
+    targets.advance(draft, hasSubscriptionChanged, sight && { pattern: profile.pattern, sight });
+    targets.assign(draft, gate.hasWaiting(draft.group.groupId));
+    reconcile(draft, { memberId, image: image(), owned, hasSubscriptionChanged, guards });
+  }
+
+  /** Writes what a heartbeat has changed, and responds to it. */
+  respondToHeartbeat(
+    draft: Draft,
+    memberId: string,
+    report: MemberReport,
+    respond: Respond<HeartbeatResult>,
+  ): GroupResult {
+    const { kind, groupId } = draft.group;
+    const { epoch, assigned } = draft.group.progressOf(memberId);
+    const settings = this.parts.settingsOf(groupId);
+    const heartbeatIntervalMs =
+      kind === 'share' ? settings.shareHeartbeatIntervalMs : settings.consumerHeartbeatIntervalMs;
+    const delivery = getOrPut(
+      this.deliveries,
+      memberTimerKey('heartbeat', groupId, memberId),
+      () => new AssignmentDelivery(draft.base.progressOf(memberId).assigned),
+    );
+    const nowMs = this.parts.clock.monotonicMs();
+    const hasAssignment = delivery.onHeartbeat(draft, memberId, report, nowMs, heartbeatIntervalMs);
+    this.touch(draft.base, memberId);
+    return this.write(draft, respond, {
+      memberId,
+      memberEpoch: epoch,
+      heartbeatIntervalMs,
+      assignment: hasAssignment ? listPartitions(assigned) : null,
+    });
+  }
+
+  remove(draft: Draft, memberIds: readonly string[], reason: string): void {
+    for (const memberId of memberIds) {
+      this.parts.log.info('removing member', { group: draft.group.groupId, memberId, reason });
+      draft.removeMember(memberId);
+    }
+    this.parts.targets.advance(draft, true);
+    const { isEmpty, assignmentEpoch } = draft.group;
+    // Offset retention counts from this time.
+    if (isEmpty) {
+      draft.write({
+        type: 'target-epoch',
+        value: { epoch: assignmentEpoch, timestampMs: this.parts.clock.nowMs() },
+      });
+    }
+  }
+
+  /**
+   * Writes the draft and responds with `result` once it is committed. `concerned` lists further members whose
+   * timers may change.
+   */
+  write<T>(draft: Draft, respond: Respond<T>, result: T, concerned: readonly string[] = []): GroupResult {
+    const { groupId } = draft.group;
+    const named = draft.records.flatMap((each) =>
+      each.type === 'profile' || each.type === 'progress' ? [each.memberId] : [],
+    );
+    let isLate = false;
+    return this.parts.gate.hold(groupId, {
+      records: draft.records,
+      settled: () => {
+        draft.whenSettled?.();
+        const group = this.parts.groups.findModernGroup(groupId);
+        for (const each of draft.records) {
+          // Each reconciliation step gets a fresh timeout.
+          if (each.type === 'progress' && group?.progressOf(each.memberId) === each.value)
+            this.release(groupId, each.memberId, 'revoke');
+        }
+        // All requests were rejected while the write was overdue, so restart every member's timeouts.
+        const all = isLate ? [...(group?.members.keys() ?? [])] : [];
+        for (const memberId of all) for (const duty of DUTIES) this.release(groupId, memberId, duty);
+        for (const memberId of new Set([...named, ...concerned, ...all])) this.watch(groupId, memberId);
+      },
+      committed: (error) => {
+        isLate = error === ErrorCode.REQUEST_TIMED_OUT;
+        respond(error === ErrorCode.NONE ? result : new Refusal(modernWriteError(error)));
+        return undefined;
+      },
+    });
+  }
+
+  /** Restarts the member's session timer. */
+  touch(group: ModernGroup, memberId: string): void {
+    const profile = group.members.get(memberId);
+    if (profile === undefined) return;
+    const settings = this.parts.settingsOf(group.groupId);
+    const usualMs =
+      group.kind === 'share' ? settings.shareSessionTimeoutMs : settings.consumerSessionTimeoutMs;
+    this.expect(group.groupId, memberId, 'heartbeat', profile.classic?.sessionTimeoutMs ?? usualMs);
+  }
+
+  /** Sets and cancels the member's timers according to its committed state. */
+  watch(groupId: string, memberId: string): void {
+    const group = this.parts.groups.findModernGroup(groupId);
+    const profile = group?.members.get(memberId);
+    if (group === undefined || profile === undefined) {
+      for (const duty of DUTIES) this.release(groupId, memberId, duty);
+      this.deliveries.delete(memberTimerKey('heartbeat', groupId, memberId));
+      return;
+    }
+    this.touch(group, memberId);
+    if (profile.classic === null) {
+      this.release(groupId, memberId, 'rejoin');
+      this.release(groupId, memberId, 'resync');
+    }
+    // For a classic member, the rejoin timeout covers revocation.
+    const mustRevoke = profile.classic === null && group.progressOf(memberId).revoking.size > 0;
+    if (mustRevoke) this.expectOnce(groupId, memberId, 'revoke', profile.rebalanceTimeoutMs);
+    else this.release(groupId, memberId, 'revoke');
+  }
+
+  expect(groupId: string, memberId: string, duty: Duty, withinMs: number): void {
+    const { timers, clock } = this.parts;
+    const event = { type: 'duty', groupId, memberId, duty } as const;
+    timers.set(
+      memberTimerKey(duty, groupId, memberId),
+      clock.monotonicMs() + Math.max(withinMs, MIN_TIMEOUT_MS),
+      event,
+    );
+  }
+
+  /** Starts the timer unless it is already running. */
+  expectOnce(groupId: string, memberId: string, duty: Duty, withinMs: number): void {
+    if (!this.isExpected(groupId, memberId, duty)) this.expect(groupId, memberId, duty, withinMs);
+  }
+
+  isExpected(groupId: string, memberId: string, duty: Duty): boolean {
+    return this.parts.timers.deadlineOf(memberTimerKey(duty, groupId, memberId)) !== undefined;
+  }
+
+  release(groupId: string, memberId: string, duty: Duty): void {
+    this.parts.timers.cancel(memberTimerKey(duty, groupId, memberId));
+  }
+}

@@ -1,0 +1,405 @@
+import { assert } from '../../../../base/assert.ts';
+import { getOrPut } from '../../../../base/get-or-put.ts';
+import { ErrorCode } from '../../../../wire/kafka/errors.ts';
+import { GroupMember } from './group-member.ts';
+import type { StoredGroup } from './records.ts';
+import {
+  type JoinedMember,
+  type JoinResult,
+  joinError,
+  type MemberProtocol,
+  type SyncResult,
+  syncError,
+} from './results.ts';
+import { subscribedTopics } from './subscription.ts';
+
+/**
+ * States of a group and where each can come from:
+ *
+ * - Empty: no members, only offsets. From PreparingRebalance, when all members have gone.
+ * - PreparingRebalance: waits for members to join. From Empty, CompletingRebalance, Stable.
+ * - CompletingRebalance: waits for the leader's assignment. From PreparingRebalance.
+ * - Stable: every member has, or can fetch, its assignment. From CompletingRebalance.
+ * - Dead: being deleted, or unloaded. From any state; back to Empty only when the deletion could not be written.
+ */
+export type GroupState = 'Empty' | 'PreparingRebalance' | 'CompletingRebalance' | 'Stable' | 'Dead';
+
+const PREVIOUS_STATES: Readonly<Record<GroupState, readonly GroupState[]>> = {
+  Empty: ['PreparingRebalance', 'Dead'],
+  PreparingRebalance: ['Empty', 'CompletingRebalance', 'Stable'],
+  CompletingRebalance: ['PreparingRebalance'],
+  Stable: ['CompletingRebalance'],
+  Dead: ['Empty', 'PreparingRebalance', 'CompletingRebalance', 'Stable', 'Dead'],
+};
+
+/** Protocol type of groups of consumers, whose subscriptions the coordinator can read. */
+export const CONSUMER_PROTOCOL_TYPE = 'consumer';
+
+/**
+ * The in-memory state of a classic group: members, generation, leader and pending requests. It makes no
+ * decisions and sets no timers; {@link Membership} drives it. Offsets are in {@link GroupStore}.
+ */
+export class ClassicGroup {
+  readonly groupId: string;
+  private currentState: GroupState = 'Empty';
+  /** Wall clock time of the last transition. Undefined if the group was loaded from a record without one. */
+  stateTimestampMs: number | undefined;
+  protocolType: string | null = null;
+  protocolName: string | null = null;
+  generation = 0;
+  leaderId: string | null = null;
+  /** A new member arrived during the initial rebalance delay. */
+  newMemberAdded = false;
+  /** The rebalance is in its initial delay, even if all members have joined. */
+  inInitialDelay = false;
+  private readonly memberTable = new Map<string, GroupMember>();
+  /** Member ids by `group.instance.id`. */
+  private readonly staticMembers = new Map<string, string>();
+  /** Member ids that were issued but not yet used to join (KIP-394). */
+  readonly pendingMembers = new Set<string>();
+  /** Members that have not sent SyncGroup in this generation. */
+  readonly pendingSync = new Set<string>();
+  /** How many members support each protocol. */
+  private readonly protocolCounts = new Map<string, number>();
+  private awaitingJoinCount = 0;
+  /** The topics that the members subscribe to. Undefined if unknown. */
+  private topics: ReadonlySet<string> | undefined;
+  /** Offset commits that have been appended and are not yet committed, by topic and partition. */
+  private readonly inFlight = new Map<string, Map<number, number>>();
+
+  constructor(groupId: string, stateTimestampMs: number | undefined) {
+    this.groupId = groupId;
+    this.stateTimestampMs = stateTimestampMs;
+  }
+
+  /** Loads a stored generation: Stable with its members, or Empty. No request may be pending. */
+  become(stored: StoredGroup): void {
+    for (const { memberId } of this.members) this.remove(memberId);
+    const timestamp = stored.currentStateTimestampMs;
+    this.stateTimestampMs = timestamp === -1 ? undefined : timestamp;
+    this.generation = stored.generation;
+    this.protocolType = stored.protocolType === '' ? null : stored.protocolType;
+    this.protocolName = stored.protocol;
+    this.inInitialDelay = false;
+    for (const member of stored.members) {
+      const loaded = new GroupMember({
+        ...member,
+        protocolType: stored.protocolType,
+        protocols: [{ name: stored.protocol ?? '', metadata: member.subscription }],
+      });
+      loaded.assignment = member.assignment;
+      this.add(loaded, undefined);
+    }
+    if (stored.leader !== null && this.has(stored.leader)) this.leaderId = stored.leader;
+    if (stored.members.length > 0) this.currentState = 'Stable';
+    else if (this.currentState !== 'Dead') this.currentState = 'Empty';
+    this.topics = this.computeTopics();
+  }
+
+  /** Builds the stored form of this generation, with the given assignments. */
+  toStored(assignments: ReadonlyMap<string, Buffer>): StoredGroup {
+    return {
+      protocolType: this.protocolType ?? '',
+      generation: this.generation,
+      protocol: this.protocolName,
+      leader: this.leaderId,
+      currentStateTimestampMs: this.stateTimestampMs ?? -1,
+      members: this.members.map((member) => {
+        const assignment = assignments.get(member.memberId);
+        assert(assignment !== undefined, `member ${member.memberId} of ${this.groupId} has an assignment`);
+        assert(this.protocolName !== null, `group ${this.groupId} with members has a protocol`);
+        return {
+          memberId: member.memberId,
+          groupInstanceId: member.groupInstanceId,
+          clientId: member.clientId,
+          clientHost: member.clientHost,
+          rebalanceTimeoutMs: member.rebalanceTimeoutMs,
+          sessionTimeoutMs: member.sessionTimeoutMs,
+          subscription: member.metadataFor(this.protocolName),
+          assignment,
+        };
+      }),
+    };
+  }
+
+  get state(): GroupState {
+    return this.currentState;
+  }
+
+  is(...states: readonly GroupState[]): boolean {
+    return states.includes(this.currentState);
+  }
+
+  transitionTo(state: GroupState, nowMs: number): void {
+    assert(
+      PREVIOUS_STATES[state].includes(this.currentState),
+      `group ${this.groupId} cannot go from ${this.currentState} to ${state}`,
+    );
+    this.currentState = state;
+    this.stateTimestampMs = nowMs;
+  }
+
+  /** Reverts a transition to Dead after the deletion failed to be written. */
+  reviveEmpty(stateTimestampMs: number | undefined): void {
+    assert(this.currentState === 'Dead' && this.size === 0, `group ${this.groupId} was being deleted`);
+    this.currentState = 'Empty';
+    this.stateTimestampMs = stateTimestampMs;
+  }
+
+  get canRebalance(): boolean {
+    return PREVIOUS_STATES.PreparingRebalance.includes(this.currentState);
+  }
+
+  get members(): GroupMember[] {
+    return [...this.memberTable.values()];
+  }
+
+  get size(): number {
+    return this.memberTable.size;
+  }
+
+  get staticMemberCount(): number {
+    return this.staticMembers.size;
+  }
+
+  get awaitingJoin(): number {
+    return this.awaitingJoinCount;
+  }
+
+  has(memberId: string): boolean {
+    return this.memberTable.has(memberId);
+  }
+
+  find(memberId: string): GroupMember | undefined {
+    return this.memberTable.get(memberId);
+  }
+
+  get(memberId: string): GroupMember {
+    const member = this.memberTable.get(memberId);
+    assert(member !== undefined, `${memberId} is a member of group ${this.groupId}`);
+    return member;
+  }
+
+  isLeader(memberId: string): boolean {
+    return this.leaderId === memberId;
+  }
+
+  staticMemberId(groupInstanceId: string): string | undefined {
+    return this.staticMembers.get(groupInstanceId);
+  }
+
+  /** Whether every member has sent JoinGroup and no issued member id is still unused. */
+  get allJoined(): boolean {
+    return this.size === this.awaitingJoinCount && this.pendingMembers.size === 0;
+  }
+
+  /** The longest rebalance timeout of the members: how long a rebalance may take. */
+  get rebalanceTimeoutMs(): number {
+    return this.members.reduce((longest, member) => Math.max(longest, member.rebalanceTimeoutMs), 0);
+  }
+
+  add(member: GroupMember, respond: ((result: JoinResult) => void) | undefined): void {
+    const { groupInstanceId } = member;
+    if (groupInstanceId !== null) {
+      assert(
+        !this.staticMembers.has(groupInstanceId),
+        `instance ${groupInstanceId} is new to ${this.groupId}`,
+      );
+      this.staticMembers.set(groupInstanceId, member.memberId);
+    }
+    if (this.size === 0) this.protocolType = member.protocolType;
+    assert(
+      this.protocolType === member.protocolType,
+      `members of ${this.groupId} agree on the protocol type`,
+    );
+    this.leaderId ??= member.memberId;
+    this.memberTable.set(member.memberId, member);
+    this.countProtocols(member, 1);
+    member.awaitingJoin = respond;
+    if (respond !== undefined) this.awaitingJoinCount++;
+    this.pendingMembers.delete(member.memberId);
+  }
+
+  /** Removes a member or a pending member id. If it was the leader, another member takes over. */
+  remove(memberId: string): void {
+    const member = this.memberTable.get(memberId);
+    if (member !== undefined) {
+      this.memberTable.delete(memberId);
+      this.countProtocols(member, -1);
+      if (member.isAwaitingJoin) this.awaitingJoinCount--;
+      if (member.groupInstanceId !== null) this.staticMembers.delete(member.groupInstanceId);
+    }
+    if (this.isLeader(memberId)) this.leaderId = this.memberTable.keys().next().value ?? null;
+    this.pendingMembers.delete(memberId);
+    this.pendingSync.delete(memberId);
+  }
+
+  /** Updates a member from its new JoinGroup request. */
+  update(
+    member: GroupMember,
+    news: { protocols: readonly MemberProtocol[]; rebalanceTimeoutMs: number; sessionTimeoutMs: number },
+    respond: ((result: JoinResult) => void) | undefined,
+  ): void {
+    this.countProtocols(member, -1);
+    member.protocols = news.protocols;
+    this.countProtocols(member, 1);
+    member.rebalanceTimeoutMs = news.rebalanceTimeoutMs;
+    member.sessionTimeoutMs = news.sessionTimeoutMs;
+    if (respond !== undefined && !member.isAwaitingJoin) this.awaitingJoinCount++;
+    if (respond === undefined && member.isAwaitingJoin) this.awaitingJoinCount--;
+    member.awaitingJoin = respond;
+  }
+
+  /**
+   * Gives a static member a new id. Requests pending under the old id fail with FENCED_INSTANCE_ID. The
+   * member keeps its position in the member order.
+   */
+  replaceStaticMember(groupInstanceId: string, oldMemberId: string, newMemberId: string): GroupMember {
+    const member = this.get(oldMemberId);
+    this.respondToJoin(member, joinError(oldMemberId, ErrorCode.FENCED_INSTANCE_ID));
+    this.respondToSync(member, syncError(ErrorCode.FENCED_INSTANCE_ID));
+    const members = [...this.memberTable.values()];
+    member.memberId = newMemberId;
+    this.memberTable.clear();
+    for (const each of members) this.memberTable.set(each.memberId, each);
+    if (this.isLeader(oldMemberId)) this.leaderId = newMemberId;
+    if (this.pendingSync.delete(oldMemberId)) this.pendingSync.add(newMemberId);
+    this.staticMembers.set(groupInstanceId, newMemberId);
+    return member;
+  }
+
+  /**
+   * Ensures that the leader is a member that has rejoined. Returns false if there is no leader or no member
+   * has rejoined.
+   */
+  electJoinedLeader(): boolean {
+    if (this.leaderId === null) return false;
+    if (this.get(this.leaderId).isAwaitingJoin) return true;
+    const joined = this.members.find((member) => member.isAwaitingJoin);
+    if (joined === undefined) return false;
+    this.leaderId = joined.memberId;
+    return true;
+  }
+
+  /** Whether a member with these protocols can join. */
+  supportsProtocols(protocolType: string, protocols: readonly MemberProtocol[]): boolean {
+    if (this.currentState === 'Empty') return protocolType !== '' && protocols.length > 0;
+    return (
+      this.protocolType === protocolType &&
+      protocols.some((protocol) => (this.protocolCounts.get(protocol.name) ?? 0) === this.size)
+    );
+  }
+
+  /**
+   * The protocol with the most votes among those that all members support. On a tie, the first one voted for
+   * wins.
+   */
+  selectProtocol(): string {
+    const candidates = new Set<string>();
+    for (const [name, count] of this.protocolCounts) if (count === this.size) candidates.add(name);
+    const votes = new Map<string, number>();
+    for (const member of this.members) {
+      const choice = member.vote(candidates);
+      votes.set(choice, (votes.get(choice) ?? 0) + 1);
+    }
+    let winner: string | undefined;
+    for (const [name, count] of votes) {
+      if (winner === undefined || count > (votes.get(winner) ?? 0)) winner = name;
+    }
+    assert(winner !== undefined, `group ${this.groupId} has members that vote`);
+    return winner;
+  }
+
+  /** Starts the next generation: CompletingRebalance, or Empty if there are no members. */
+  nextGeneration(nowMs: number): void {
+    this.generation++;
+    this.protocolName = this.size > 0 ? this.selectProtocol() : null;
+    this.topics = this.computeTopics();
+    this.pendingSync.clear();
+    this.inInitialDelay = false;
+    this.transitionTo(this.size > 0 ? 'CompletingRebalance' : 'Empty', nowMs);
+  }
+
+  /** All members with their metadata, as the leader gets them. */
+  joinedMembers(): JoinedMember[] {
+    const { protocolName } = this;
+    assert(protocolName !== null, `group ${this.groupId} has chosen a protocol`);
+    return this.members.map((member) => ({
+      memberId: member.memberId,
+      groupInstanceId: member.groupInstanceId,
+      metadata: member.metadataFor(protocolName),
+    }));
+  }
+
+  respondToJoin(member: GroupMember, result: JoinResult): void {
+    const respond = member.awaitingJoin;
+    if (respond === undefined) return;
+    member.awaitingJoin = undefined;
+    // A removed member is no longer included in the count.
+    if (this.memberTable.get(member.memberId) === member) this.awaitingJoinCount--;
+    respond(result);
+  }
+
+  /** Responds to a pending SyncGroup. Returns false if there is none. */
+  respondToSync(member: GroupMember, result: SyncResult): boolean {
+    const respond = member.awaitingSync;
+    if (respond === undefined) return false;
+    member.awaitingSync = undefined;
+    respond(result);
+    return true;
+  }
+
+  /** Whether any member subscribes to the topic. True if the subscriptions are unknown. */
+  isSubscribedTo(topic: string): boolean {
+    return this.topics === undefined || this.topics.has(topic);
+  }
+
+  get knowsSubscriptions(): boolean {
+    return this.topics !== undefined;
+  }
+
+  offsetInFlight(topic: string, partition: number): boolean {
+    return this.inFlight.get(topic)?.has(partition) ?? false;
+  }
+
+  get hasOffsetsInFlight(): boolean {
+    return this.inFlight.size > 0;
+  }
+
+  *offsetsInFlight(): IterableIterator<{ topic: string; partition: number }> {
+    for (const [topic, partitions] of this.inFlight) {
+      for (const partition of partitions.keys()) yield { topic, partition };
+    }
+  }
+
+  /** Counts an offset commit as appended (+1) or settled (-1). */
+  countInFlight(topic: string, partition: number, change: 1 | -1): void {
+    const partitions = getOrPut(this.inFlight, topic, () => new Map<number, number>());
+    const count = (partitions.get(partition) ?? 0) + change;
+    assert(count >= 0, `commits in flight of ${topic}-${partition} are counted`);
+    if (count > 0) partitions.set(partition, count);
+    else partitions.delete(partition);
+    if (partitions.size === 0) this.inFlight.delete(topic);
+  }
+
+  private countProtocols(member: GroupMember, change: 1 | -1): void {
+    for (const { name } of member.protocols) {
+      const count = (this.protocolCounts.get(name) ?? 0) + change;
+      if (count === 0) this.protocolCounts.delete(name);
+      else this.protocolCounts.set(name, count);
+    }
+  }
+
+  private computeTopics(): ReadonlySet<string> | undefined {
+    if (this.protocolType !== CONSUMER_PROTOCOL_TYPE) return undefined;
+    if (this.size === 0) return new Set();
+    if (this.protocolName === null) return undefined;
+    const all = new Set<string>();
+    for (const member of this.members) {
+      const topics = subscribedTopics(member.metadataFor(this.protocolName));
+      if (topics === undefined) return undefined;
+      for (const topic of topics) all.add(topic);
+    }
+    return all;
+  }
+}

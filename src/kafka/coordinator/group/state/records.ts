@@ -1,0 +1,57 @@
+import type { Int64 } from '../../../../base/int64.ts';
+import type { ModernGroupRecord } from './modern-records.ts';
+
+/** A committed position of one group in one partition. */
+export interface CommittedOffset {
+  readonly offset: Int64;
+  /** Leader epoch of the last consumed record. -1 if the client sent none. */
+  readonly leaderEpoch: number;
+  readonly metadata: string;
+  readonly commitTimestampMs: Int64;
+  /** When the offset expires by the client's own retention (OffsetCommit 2-4); -1 when the broker's applies. */
+  readonly expireTimestampMs: Int64;
+}
+
+/** A group member as stored in the log. */
+export interface StoredMember {
+  readonly memberId: string;
+  readonly groupInstanceId: string | null;
+  readonly clientId: string;
+  readonly clientHost: string;
+  readonly rebalanceTimeoutMs: number;
+  readonly sessionTimeoutMs: number;
+  /** The member's metadata for the chosen protocol. */
+  readonly subscription: Buffer;
+  readonly assignment: Buffer;
+}
+
+/** A group generation as stored in the log: Stable if it has members, otherwise Empty. */
+export interface StoredGroup {
+  /** Empty text when no member has ever joined. */
+  readonly protocolType: string;
+  readonly generation: number;
+  readonly protocol: string | null;
+  readonly leader: string | null;
+  /** -1 in records of old versions. */
+  readonly currentStateTimestampMs: number;
+  readonly members: readonly StoredMember[];
+}
+
+export interface OffsetRecord {
+  readonly type: 'offset';
+  readonly group: string;
+  readonly topic: string;
+  readonly partition: number;
+  /** Null deletes the offset. */
+  readonly value: CommittedOffset | null;
+}
+
+interface GroupMetadataRecord {
+  readonly type: 'group';
+  readonly group: string;
+  /** Null deletes the group. */
+  readonly value: StoredGroup | null;
+}
+
+/** A record of `__consumer_offsets`. */
+export type GroupRecord = OffsetRecord | GroupMetadataRecord | ModernGroupRecord;

@@ -1,0 +1,127 @@
+import type { Log } from '../../env/log.ts';
+import { ErrorCode } from '../../wire/kafka/errors.ts';
+import type {
+  CommandHeader,
+  CommandResult,
+  CommandTarget,
+  LeaderAndIsrCommand,
+  StopReplicaCommand,
+  UpdateMetadataCommand,
+} from '../metadata/controller-commands.ts';
+import type { MetadataCache } from '../metadata/metadata-cache.ts';
+import { isRefused } from '../replica/partition/partition.ts';
+import type { ReplicaManager } from '../replica/replica-manager.ts';
+
+/** Sent by controllers that predate broker epochs (KIP-380). */
+const NO_BROKER_EPOCH = -1;
+
+export interface BrokerCommandsDependencies {
+  readonly brokerId: number;
+  readonly log: Log;
+  readonly metadata: MetadataCache;
+  readonly replicas: Pick<
+    ReplicaManager,
+    'lookup' | 'accepts' | 'applyLeaderAndIsr' | 'applyStopReplica' | 'abandon'
+  >;
+  /**
+   * Resolves when this process has registered. Earlier commands may be meant for a previous process, whose
+   * registration lasts until its session expires, so they wait and are checked then.
+   */
+  readonly registered: Promise<void>;
+  /** Returns the current broker epoch. */
+  readonly brokerEpoch: () => number;
+  /** Loads a topic's configuration before this broker creates a replica of it. */
+  readonly loadTopic: (topic: string) => Promise<void>;
+}
+
+/**
+ * Applies controller commands, whether local or from the network, one at a time. Rejects commands with a
+ * stale broker epoch or controller epoch.
+ */
+export class BrokerCommands implements CommandTarget {
+  private readonly parts: BrokerCommandsDependencies;
+  private tail: Promise<unknown>;
+
+  constructor(parts: BrokerCommandsDependencies) {
+    this.parts = parts;
+    this.tail = parts.registered;
+  }
+
+  leaderAndIsr(command: LeaderAndIsrCommand): Promise<CommandResult> {
+    return this.enqueue(command, async () => {
+      const { replicas, loadTopic } = this.parts;
+      // A new replica's log needs its topic's configuration, for which there has been no notification yet.
+      const missing = command.partitions.filter((partition) => isRefused(replicas.lookup(partition)));
+      await Promise.all([...new Set(missing.map(({ topic }) => topic))].map(loadTopic));
+      this.logCommand('LeaderAndIsr', command, command.partitions);
+      return replicas.applyLeaderAndIsr(command);
+    });
+  }
+
+  stopReplica(command: StopReplicaCommand): Promise<CommandResult> {
+    return this.enqueue(command, () => {
+      this.logCommand('StopReplica', command, command.partitions);
+      return this.parts.replicas.applyStopReplica(command);
+    });
+  }
+
+  updateMetadata(command: UpdateMetadataCommand): Promise<CommandResult> {
+    return this.enqueue(command, () => {
+      const { replicas, metadata } = this.parts;
+      if (!replicas.accepts(command)) return refused(ErrorCode.STALE_CONTROLLER_EPOCH);
+      this.logCommand('UpdateMetadata', command, command.change.partitions ?? []);
+      metadata.apply(command.change);
+      this.abandonReplaced(command);
+      return { errorCode: ErrorCode.NONE, partitions: [] };
+    });
+  }
+
+  /**
+   * Drops replicas that were reassigned while the previous controller could not reach this broker. The new
+   * controller contacts only the current replicas, so Apache's broker keeps serving them until it restarts.
+   */
+  private abandonReplaced({ change }: UpdateMetadataCommand): void {
+    const { replicas, brokerId, log } = this.parts;
+    for (const state of change.partitions ?? []) {
+      if (state.replicas.includes(brokerId)) continue;
+      const own = replicas.lookup(state);
+      if (isRefused(own) || own.leaderEpoch >= state.leaderEpoch) continue;
+      const { topic, partition } = state;
+      log.info('a partition has been reassigned to other brokers', { topic, partition });
+      replicas.abandon(state);
+    }
+  }
+
+  private logCommand(
+    name: string,
+    { controllerId, controllerEpoch }: CommandHeader,
+    partitions: readonly object[],
+  ): void {
+    const { log } = this.parts;
+    log.debug(`handling ${name}`, { controllerId, controllerEpoch, partitions: partitions.length });
+    if (!log.isEnabled('trace')) return;
+    for (const state of partitions) log.trace(`${name} of a partition`, { controllerEpoch, ...state });
+  }
+
+  private enqueue(
+    { controllerId, controllerEpoch, brokerEpoch }: CommandHeader,
+    apply: () => CommandResult | Promise<CommandResult>,
+  ): Promise<CommandResult> {
+    const result = this.tail.then(() => {
+      const current = this.parts.brokerEpoch();
+      // A larger epoch can arrive before this broker has seen the result of its new registration.
+      if (brokerEpoch !== NO_BROKER_EPOCH && brokerEpoch < current) {
+        const from = { controllerId, controllerEpoch, brokerEpoch, current };
+        this.parts.log.info('rejected a controller request with a stale broker epoch', from);
+        return refused(ErrorCode.STALE_BROKER_EPOCH);
+      }
+      return apply();
+    });
+    this.tail = result.catch(() => undefined);
+    return result;
+  }
+}
+
+function refused(errorCode: ErrorCode): CommandResult {
+  return { errorCode, partitions: [] };
+}

@@ -1,0 +1,116 @@
+import type { DiskFile } from '../../../env/disk.ts';
+
+export type ReadableFile = Pick<DiskFile, 'read' | 'readAsync' | 'readCached'>;
+
+/** A read requested by a {@link FileComputation}. */
+export interface FileRead {
+  readonly file: ReadableFile;
+  readonly position: number;
+  readonly length: number;
+  /** The buffer may be reused once the computation reads again or ends. */
+  readonly isGlance?: boolean;
+}
+
+const PEEK_BYTES = 8 * 1024;
+const MAX_POOLED_PEEK_BUFFERS = 64;
+/**
+ * Pooled, because buffers that wait for the disk reach the old generation, where hundreds of megabytes of
+ * them would pile up.
+ */
+const peekBufferPool: Buffer[] = [];
+
+/**
+ * A generator that yields file reads and receives their bytes (fewer at the end of the file). The same code
+ * can run blocking ({@link runBlocking}) or off the main thread ({@link runAsync}).
+ */
+export type FileComputation<T> = Generator<FileRead, T, Buffer>;
+
+export function* readAt(file: ReadableFile, position: number, length: number): FileComputation<Buffer> {
+  return yield { file, position, length };
+}
+
+/** Like {@link readAt}, for at most {@link PEEK_BYTES}. The buffer is valid only until the next read. */
+export function* peekAt(file: ReadableFile, position: number, length: number): FileComputation<Buffer> {
+  return yield { file, position, length: Math.min(length, PEEK_BYTES), isGlance: true };
+}
+
+/**
+ * Lets a long computation yield to the event loop: even a one-byte asynchronous read completes in a later
+ * turn.
+ */
+export function* yieldTurn(file: ReadableFile): FileComputation<void> {
+  yield* readAt(file, 0, 1);
+}
+
+/** Abandons a computation and returns undefined if `holds` returns false after a read. */
+export function* asLongAs<T>(
+  holds: () => boolean,
+  computation: FileComputation<T>,
+): FileComputation<T | undefined> {
+  let step = computation.next();
+  while (!step.done) {
+    const bytes = yield step.value;
+    if (!holds()) return undefined;
+    step = computation.next(bytes);
+  }
+  return step.value;
+}
+
+export function runBlocking<T>(computation: FileComputation<T>): T {
+  let step = computation.next();
+  while (!step.done) {
+    const { file, position, length } = step.value;
+    const target = Buffer.allocUnsafe(length);
+    const count = file.read(target, position);
+    step = computation.next(count === length ? target : target.subarray(0, count));
+  }
+  return step.value;
+}
+
+/** Larger reads are worth handing to another thread. */
+const MAX_CACHED_BYTES = 64 * 1024;
+const cachedPeekBuffer = Buffer.allocUnsafeSlow(PEEK_BYTES);
+
+/**
+ * Runs a computation synchronously while its reads are small and in the page cache. `rest` continues from the
+ * first other read.
+ */
+export function runCached<T>(
+  computation: FileComputation<T>,
+): { readonly result: T } | { readonly rest: FileComputation<T> } {
+  let leftBytes = MAX_CACHED_BYTES;
+  let step = computation.next();
+  while (!step.done) {
+    const { file, position, length, isGlance } = step.value;
+    leftBytes -= length;
+    if (leftBytes < 0) break;
+    const target = isGlance === true ? cachedPeekBuffer.subarray(0, length) : Buffer.allocUnsafe(length);
+    if (file.readCached?.(target, position) !== true) break;
+    step = computation.next(target);
+  }
+  return step.done ? { result: step.value } : { rest: resumed(computation, step.value) };
+}
+
+function* resumed<T>(computation: FileComputation<T>, wanted: FileRead): FileComputation<T> {
+  let step = computation.next(yield wanted);
+  while (!step.done) step = computation.next(yield step.value);
+  return step.value;
+}
+
+/** `onRead` receives the size of each read, for progress reports. */
+export async function runAsync<T>(
+  computation: FileComputation<T>,
+  onRead?: (bytes: number) => void,
+): Promise<T> {
+  let step = computation.next();
+  while (!step.done) {
+    const { file, position, length, isGlance } = step.value;
+    const lent = isGlance === true ? (peekBufferPool.pop() ?? Buffer.allocUnsafe(PEEK_BYTES)) : undefined;
+    const target = lent?.subarray(0, length) ?? Buffer.allocUnsafe(length);
+    const count = await file.readAsync(target, position);
+    onRead?.(count);
+    step = computation.next(count === length ? target : target.subarray(0, count));
+    if (lent !== undefined && peekBufferPool.length < MAX_POOLED_PEEK_BUFFERS) peekBufferPool.push(lent);
+  }
+  return step.value;
+}

@@ -1,0 +1,63 @@
+import { MalformedError } from '../../../base/malformed-error.ts';
+import { isOutOfDescriptors } from '../../../base/out-of-descriptors.ts';
+
+/** The protocol errors that a log itself can raise, by their names in Kafka's error table. */
+export type LogErrorName =
+  | 'CORRUPT_MESSAGE'
+  | 'INCONSISTENT_TOPIC_ID'
+  | 'INVALID_PRODUCER_EPOCH'
+  | 'INVALID_RECORD'
+  | 'INVALID_TXN_STATE'
+  | 'KAFKA_STORAGE_ERROR'
+  | 'OFFSET_OUT_OF_RANGE'
+  | 'OUT_OF_ORDER_SEQUENCE_NUMBER'
+  | 'RECORD_LIST_TOO_LARGE'
+  | 'TRANSACTION_COORDINATOR_FENCED'
+  | 'UNSUPPORTED_FOR_MESSAGE_FORMAT';
+
+/**
+ * A request that the log cannot serve. `error` names the protocol error that the API handler returns for the
+ * partition.
+ */
+export class LogError extends Error {
+  override name = 'LogError';
+  readonly error: LogErrorName;
+
+  constructor(error: LogErrorName, message: string, options?: ErrorOptions) {
+    super(message, options);
+    this.error = error;
+  }
+}
+
+/** The log directory has failed, now or earlier: nothing in it can be served until a restart. */
+export function storageError(message: string, cause?: unknown): LogError {
+  return new LogError('KAFKA_STORAGE_ERROR', message, cause === undefined ? undefined : { cause });
+}
+
+/** Whether an exception came from the disk (`ENOSPC`, `EIO`, `ENOENT`, ...) rather than from a bug. */
+export function isDiskError(error: unknown): error is Error & { code: string } {
+  return (
+    error instanceof Error &&
+    'code' in error &&
+    typeof error.code === 'string' &&
+    /^E[A-Z0-9]+$/.test(error.code)
+  );
+}
+
+/** Whether a file was not found, as when a rename overtakes an asynchronous call. */
+export function isMissing(error: unknown): boolean {
+  return isDiskError(error) && error.code === 'ENOENT';
+}
+
+/** The message of a disk error, plus the remedy if the process is out of file descriptors. */
+export function describeDiskError(error: Error): string {
+  if (!isOutOfDescriptors(error)) return error.message;
+  return `${error.message}: raise the limit of open files (ulimit -n) above the number of segments and connections`;
+}
+
+/** Converts malformed segment data to CORRUPT_MESSAGE for the reader. Returns other errors unchanged. */
+export function damageAsLogError(error: unknown): unknown {
+  return error instanceof MalformedError
+    ? new LogError('CORRUPT_MESSAGE', error.message, { cause: error })
+    : error;
+}

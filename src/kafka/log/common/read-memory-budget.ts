@@ -1,0 +1,12 @@
+import type { FileSlice } from './file-slices.ts';
+
+/** Memory and file slices that a fetch may hold until its response is sent. The creator releases them. */
+export interface ReadRoom {
+  /** Reserves memory for `bytes`. If it returns false, the data must stay in its file. */
+  take(bytes: number): boolean;
+  /** Whether this many committed bytes should be sent straight from the file (zero-copy). */
+  prefersFile?(bytes: number, otherwise: 'read' | 'in memory'): boolean;
+  keep(slice: FileSlice): void;
+  /** Releases everything read so far, because it will be read again. */
+  clear(): void;
+}

@@ -1,0 +1,258 @@
+import { batchesIn } from '../../../wire/kafka/records/batch.ts';
+
+/** The buffer of one append (whole batches) and its position in the log. */
+export interface HotChunk {
+  readonly buffer: Buffer;
+  readonly baseOffset: number;
+  readonly lastOffset: number;
+  readonly segmentBaseOffset: number;
+  readonly position: number;
+}
+
+export interface HotRead {
+  readonly chunks: readonly Buffer[];
+  readonly bytes: number;
+  /** Last offset of the last batch returned. Undefined if there is none. */
+  readonly lastOffset: number | undefined;
+  readonly segmentBaseOffset: number;
+  readonly position: number;
+  readonly firstEntryIncomplete: boolean;
+}
+
+export interface HotReadOptions {
+  readonly startOffset: number;
+  /** Batches that end at or after this offset are not returned. */
+  readonly limitOffset: number;
+  readonly maxBytes: number;
+  readonly minOneMessage: boolean;
+}
+
+/** A slice that pins a much larger buffer is copied instead. */
+const MIN_BUFFER_FRACTION = 0.5;
+/**
+ * A log that grows by this much without being read stops keeping a tail. Retained buffers survive minor
+ * garbage collections, so dropping them saves a write-only broker most of its full collections.
+ */
+const UNREAD_LIMIT_BYTES = 8 * 1024 * 1024;
+/** Fixed cost per chunk, so that very small chunks are accounted for realistically. */
+const CHUNK_OVERHEAD_BYTES = 256;
+
+/** Limits the memory of all hot tails on a broker. Evicts the oldest append across all logs first. */
+export class HotTailBudget {
+  private readonly limitBytes: number;
+  private usedBytes = 0;
+  private queue: HotTail[] = [];
+  private head = 0;
+
+  constructor(limitBytes: number) {
+    this.limitBytes = limitBytes;
+  }
+
+  get bytes(): number {
+    return this.usedBytes;
+  }
+
+  /** Called when a tail adds a chunk. The queue has one entry per chunk, in append order. */
+  added(tail: HotTail, bytes: number): void {
+    this.usedBytes += bytes;
+    this.queue.push(tail);
+    for (;;) {
+      const oldest = this.queue[this.head];
+      if (oldest === undefined || (this.usedBytes <= this.limitBytes && !oldest.hasForgotten)) break;
+      this.head += 1;
+      oldest.dropOldest();
+    }
+    if (this.head > 1024 && this.head * 2 > this.queue.length) {
+      this.queue = this.queue.slice(this.head);
+      this.head = 0;
+    }
+  }
+
+  released(bytes: number): void {
+    this.usedBytes -= bytes;
+  }
+}
+
+/**
+ * Caches the most recently appended buffers of one log, so that caught-up consumers and followers need no
+ * file reads. The chunks are contiguous. A truncation empties the cache, and so does a long period without
+ * reads, until the next read.
+ */
+export class HotTail {
+  private readonly budget: HotTailBudget;
+  /** Entries before `head` are undefined, so that evicted buffers can be garbage collected. */
+  private chunks: (HotChunk | undefined)[] = [];
+  private head = 0;
+  /** Chunks that were cleared but still have an entry in the budget's queue. */
+  private forgotten = 0;
+  /** Bytes appended since the last read. */
+  private unreadBytes = 0;
+
+  constructor(budget: HotTailBudget) {
+    this.budget = budget;
+  }
+
+  /** The first cached offset. */
+  get startOffset(): number | undefined {
+    return this.chunks[this.head]?.baseOffset;
+  }
+
+  get hasForgotten(): boolean {
+    return this.forgotten > 0;
+  }
+
+  /** Records a read, so that later appends are cached again. */
+  noteReader(): void {
+    this.unreadBytes = 0;
+  }
+
+  add(chunk: HotChunk): void {
+    const { buffer } = chunk;
+    this.unreadBytes += buffer.length;
+    if (this.unreadBytes > UNREAD_LIMIT_BYTES) {
+      this.clear();
+      return;
+    }
+    const { baseOffset, lastOffset, segmentBaseOffset, position } = chunk;
+    const own = buffer.length < buffer.buffer.byteLength * MIN_BUFFER_FRACTION ? Buffer.from(buffer) : buffer;
+    const kept = { buffer: own, baseOffset, lastOffset, segmentBaseOffset, position };
+    this.chunks.push(kept);
+    this.budget.added(this, costOf(kept));
+  }
+
+  /** Called by the budget, once for each chunk added. */
+  dropOldest(): void {
+    if (this.forgotten > 0) {
+      this.forgotten -= 1;
+      return;
+    }
+    const chunk = this.chunks[this.head];
+    if (chunk === undefined) return;
+    this.chunks[this.head] = undefined;
+    this.head += 1;
+    this.budget.released(costOf(chunk));
+    if (this.head > 64 && this.head * 2 > this.chunks.length) {
+      this.chunks = this.chunks.slice(this.head);
+      this.head = 0;
+    }
+  }
+
+  clear(): void {
+    if (this.chunks.length === 0) return;
+    for (const chunk of this.chunks) {
+      if (chunk === undefined) continue;
+      this.forgotten += 1;
+      this.budget.released(costOf(chunk));
+    }
+    this.chunks = [];
+    this.head = 0;
+  }
+
+  /** Undefined when the tail does not reach back to the start offset. */
+  read(options: HotReadOptions): HotRead | undefined {
+    const start = this.startOffset;
+    if (start === undefined || options.startOffset < start) return undefined;
+    const first = this.find(options.startOffset);
+    const chunk = this.chunks[first];
+    if (chunk === undefined) return undefined;
+    return new HotReader(chunk, options).readFrom(this.chunks, first);
+  }
+
+  /** Index of the first chunk that ends at or after an offset. */
+  private find(offset: number): number {
+    let low = this.head;
+    let high = this.chunks.length;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if ((this.chunks[middle]?.lastOffset ?? 0) < offset) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+}
+
+function costOf(chunk: HotChunk): number {
+  return chunk.buffer.length + CHUNK_OVERHEAD_BYTES;
+}
+
+/** Collects whole batches for one read, until a limit is reached. */
+class HotReader {
+  private readonly options: HotReadOptions;
+  private readonly result: Buffer[] = [];
+  private bytes = 0;
+  private lastOffset: number | undefined;
+  private readonly segmentBaseOffset: number;
+  private position: number;
+  private incomplete = false;
+
+  constructor(first: HotChunk, options: HotReadOptions) {
+    this.options = options;
+    this.segmentBaseOffset = first.segmentBaseOffset;
+    this.position = first.position;
+  }
+
+  readFrom(chunks: readonly (HotChunk | undefined)[], first: number): HotRead {
+    for (let index = first; index < chunks.length; index++) {
+      const chunk = chunks[index];
+      // Stop at a segment boundary, like file reads, so that a follower's segments line up with the leader's.
+      if (chunk === undefined || chunk.segmentBaseOffset !== this.segmentBaseOffset) break;
+      if (!this.take(chunk, index === first)) break;
+    }
+    return {
+      chunks: this.result,
+      bytes: this.bytes,
+      lastOffset: this.lastOffset,
+      segmentBaseOffset: this.segmentBaseOffset,
+      position: this.position,
+      firstEntryIncomplete: this.incomplete,
+    };
+  }
+
+  /** Returns false when the read is complete. */
+  private take(chunk: HotChunk, isFirst: boolean): boolean {
+    const { limitOffset, maxBytes } = this.options;
+    const whole = chunk.lastOffset < limitOffset && this.bytes + chunk.buffer.length <= maxBytes;
+    if (whole && (!isFirst || this.options.startOffset <= chunk.baseOffset)) {
+      this.push(chunk.buffer, chunk.lastOffset);
+      return true;
+    }
+    return this.takeBatches(chunk, isFirst);
+  }
+
+  private takeBatches(chunk: HotChunk, isFirst: boolean): boolean {
+    const { startOffset, limitOffset, maxBytes, minOneMessage } = this.options;
+    let from = -1;
+    let to = 0;
+    let last: number | undefined;
+    let ended = false;
+    for (const batch of batchesIn(chunk.buffer)) {
+      const { lastOffset } = batch;
+      if (lastOffset < startOffset) continue;
+      if (from < 0) {
+        from = batch.start;
+        to = from;
+        if (isFirst) this.position = chunk.position + from;
+      }
+      const isFirstBatch = this.bytes === 0 && to === from;
+      const tooLarge = this.bytes + batch.end - from > maxBytes && !(isFirstBatch && minOneMessage);
+      if (lastOffset >= limitOffset || tooLarge) {
+        ended = true;
+        if (tooLarge && lastOffset < limitOffset && isFirstBatch && maxBytes > 0) {
+          this.incomplete = true;
+          to = from + maxBytes;
+        }
+        break;
+      }
+      to = batch.end;
+      last = lastOffset;
+    }
+    if (to > from && from >= 0) this.push(chunk.buffer.subarray(from, to), last);
+    return !ended;
+  }
+
+  private push(buffer: Buffer, lastOffset: number | undefined): void {
+    this.result.push(buffer);
+    this.bytes += buffer.length;
+    this.lastOffset = lastOffset ?? this.lastOffset;
+  }
+}

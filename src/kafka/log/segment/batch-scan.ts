@@ -1,0 +1,98 @@
+import {
+  BATCH_OVERHEAD,
+  BatchField,
+  batchAt,
+  HEADER_SIZE_UP_TO_MAGIC,
+  LOG_OVERHEAD,
+  MIN_RECORD_SIZE,
+  RecordBatch,
+} from '../../../wire/kafka/records/batch.ts';
+import { CorruptBatchError } from '../../../wire/kafka/records/errors.ts';
+import { type FileComputation, peekAt, type ReadableFile, readAt } from '../common/file-io.ts';
+
+/** Chunk size for scanning a whole segment. Large, because each asynchronous read costs a turn. */
+const WHOLE_CHUNK_BYTES = 4 * 1024 * 1024;
+const LEGACY_HEADER_BYTES = 26;
+
+/** Stops the scan by returning false. `position` is the batch's place in the file. */
+export type BatchVisitor = (batch: RecordBatch, position: number) => boolean | undefined;
+
+export interface ScanRange {
+  readonly from: number;
+  readonly to: number;
+}
+
+/**
+ * Visits the whole batches in a range of a segment file. Returns the position where it stopped: at the batch
+ * for which the visitor returned false, at a partial last batch, or at the end. Throws CorruptBatchError for
+ * an invalid header.
+ */
+export function* scanBatches(
+  file: ReadableFile,
+  range: ScanRange,
+  visit: BatchVisitor,
+  chunkBytes = WHOLE_CHUNK_BYTES,
+): FileComputation<number> {
+  let position = range.from;
+  let wanted = chunkBytes;
+  while (position < range.to) {
+    const length = Math.min(wanted, range.to - position);
+    const buffer = yield* readAt(file, position, length);
+    let at = 0;
+    for (let batch = batchAt(buffer, at); batch !== undefined; batch = batchAt(buffer, at)) {
+      if (visit(batch, position + at) === false) return position + at;
+      at = batch.end;
+    }
+    if (at === 0) {
+      if (length < wanted || buffer.length < length) return position;
+      wanted = LOG_OVERHEAD + buffer.readInt32BE(BatchField.length);
+      if (wanted > range.to - position) return position;
+    } else {
+      wanted = chunkBytes;
+    }
+    position += at;
+  }
+  return position;
+}
+
+/**
+ * Like {@link scanBatches}, but reads only headers. The visitor must not use a batch's records or keep the
+ * batch.
+ */
+export function* scanHeaders(
+  file: ReadableFile,
+  range: ScanRange,
+  visit: BatchVisitor,
+): FileComputation<number> {
+  let position = range.from;
+  while (position < range.to) {
+    const buffer = yield* peekAt(file, position, range.to - position);
+    const chunkStart = position;
+    while (position - chunkStart < buffer.length) {
+      const at = position - chunkStart;
+      const batch = headerAt(buffer, at, range.to - position);
+      if (batch === undefined) {
+        // The header crosses the end of the chunk, not of the file: read the next chunk from here.
+        if (at > 0 && chunkStart + buffer.length < range.to) break;
+        return position;
+      }
+      if (visit(batch, position) === false) return position;
+      position = chunkStart + batch.end;
+    }
+    if (buffer.length === 0) return position;
+  }
+  return position;
+}
+
+/** Returns the batch at `at` if its header is in the buffer and the whole batch is in the file. */
+export function headerAt(buffer: Buffer, at: number, leftInFile: number): RecordBatch | undefined {
+  const left = buffer.length - at;
+  if (left < HEADER_SIZE_UP_TO_MAGIC) return undefined;
+  const length = buffer.readInt32BE(at + BatchField.length);
+  if (length < MIN_RECORD_SIZE) throw new CorruptBatchError(`batch length ${length} is too small`);
+  const magic = buffer.readInt8(at + BatchField.magic);
+  if (magic !== 0 && magic !== 1 && magic !== 2) throw new CorruptBatchError(`unknown magic ${magic}`);
+  if (left < (magic === 2 ? BATCH_OVERHEAD : LEGACY_HEADER_BYTES)) return undefined;
+  if (length + LOG_OVERHEAD > leftInFile) return undefined;
+  return new RecordBatch(buffer, at, length + LOG_OVERHEAD, magic);
+}

@@ -1,0 +1,569 @@
+import type { Int64 } from '../../../base/int64.ts';
+import { MalformedError } from '../../../base/malformed-error.ts';
+import { isOutOfDescriptors } from '../../../base/out-of-descriptors.ts';
+import type { Clock } from '../../../env/clock.ts';
+import type { Disk } from '../../../env/disk.ts';
+import type { Random } from '../../../env/random.ts';
+import type { RecordBatch } from '../../../wire/kafka/records/batch.ts';
+import { CorruptBatchError } from '../../../wire/kafka/records/errors.ts';
+import { type FileComputation, type ReadableFile, runBlocking } from '../common/file-io.ts';
+import { FileSuffix, offsetFileName } from '../common/file-names.ts';
+import { renameSegmentFile } from '../common/file-renames.ts';
+import type { FileSlices } from '../common/file-slices.ts';
+import type { LogConfig } from '../common/log-config.ts';
+import { maxSegmentMs } from '../common/log-config.ts';
+import { SegmentOverflowError } from '../common/segment-errors.ts';
+import { scanBatches, scanHeaders } from './batch-scan.ts';
+import type { InBackground, IndexFile } from './index-file.ts';
+import { OffsetIndex } from './offset-index.ts';
+import { ReadEnds } from './read-ends.ts';
+import { RecordFile, type WriteListener } from './record-file.ts';
+import { TimeIndex, type TimestampOffset } from './time-index.ts';
+import { TransactionIndex } from './transaction-index.ts';
+
+export interface SegmentContext {
+  readonly disk: Disk;
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+export interface SegmentPlace {
+  readonly directory: string;
+  readonly baseOffset: number;
+  readonly suffix?: string;
+  /** Write new index files beside the existing ones, until {@link LogSegment.adoptIndexes}. */
+  readonly rebuildsIndexes?: boolean;
+  /** Initial size of a new file, which is trimmed when the segment is sealed (`preallocate`). */
+  readonly preallocatedBytes?: number;
+}
+
+/** The batch metadata that a segment needs for its indexes. */
+export interface AppendedBatch {
+  readonly lastOffset: number;
+  readonly maxTimestamp: Int64;
+  readonly bytes: number;
+}
+
+export interface RollParams {
+  readonly config: LogConfig;
+  readonly nowMs: number;
+  readonly bytes: number;
+  readonly maxTimestamp: Int64;
+  readonly lastOffset: number;
+}
+
+/**
+ * What recovery truncates: everything from the first corrupt batch on, as after a crash (`damage`); only a
+ * malformed tail, after which nothing could be appended (`end`); or `nothing`.
+ */
+export type RecoveryTruncation = 'damage' | 'end' | 'nothing';
+
+export interface BatchPlace {
+  readonly position: number;
+  readonly bytes: number;
+  readonly lastOffset: number;
+}
+
+/** The data that must be read before a segment is truncated. Valid until the next truncation. */
+export interface SegmentTruncation {
+  readonly segment: LogSegment;
+  readonly offset: number;
+  readonly keptBytes: number;
+  /** Largest timestamp of the remaining batches. */
+  readonly largest: TimestampOffset;
+}
+
+const SUFFIXES = [
+  FileSuffix.log,
+  FileSuffix.offsetIndex,
+  FileSuffix.timeIndex,
+  FileSuffix.transactionIndex,
+] as const;
+
+/**
+ * One segment of a log: a `.log` file of batches and its indexes. Only the log's last (active) segment is
+ * appended to.
+ */
+export class LogSegment {
+  readonly baseOffset: number;
+  private readonly context: SegmentContext;
+  private readonly indexIntervalBytes: number;
+  private directory: string;
+  private suffix: string;
+  private indexSuffix: string;
+  private readonly file: RecordFile;
+  readonly offsetIndex: OffsetIndex;
+  readonly timeIndex: TimeIndex;
+  readonly transactionIndex: TransactionIndex;
+  /** Shortens the age limit, so that segments of many partitions do not roll all at once. */
+  private readonly rollJitterMs: number;
+  private createdMs: number;
+  private bytesSinceIndexEntry = 0;
+  /** Cleared on truncation. */
+  readonly readEnds = new ReadEnds();
+  /** Number of truncations. */
+  cuts = 0;
+  private largest: TimestampOffset | undefined;
+  private firstBatchTimestamp: Int64 | undefined;
+  /** How many of the segment's file names are known to be durable. */
+  private syncedNames = 0;
+
+  /** Opens the files of a segment, creating those that are missing. */
+  constructor(context: SegmentContext, place: SegmentPlace, config: LogConfig) {
+    this.context = context;
+    this.baseOffset = place.baseOffset;
+    this.directory = place.directory;
+    this.suffix = place.suffix ?? '';
+    this.indexSuffix = place.rebuildsIndexes === true ? FileSuffix.cleaned : this.suffix;
+    this.indexIntervalBytes = config.indexIntervalBytes;
+    const { disk } = context;
+    const { baseOffset } = this;
+    try {
+      this.offsetIndex = new OffsetIndex(
+        disk,
+        this.indexPath(FileSuffix.offsetIndex),
+        baseOffset,
+        config.segmentIndexBytes,
+      );
+      this.timeIndex = new TimeIndex(
+        disk,
+        this.indexPath(FileSuffix.timeIndex),
+        baseOffset,
+        config.segmentIndexBytes,
+      );
+      this.transactionIndex = new TransactionIndex(
+        disk,
+        this.indexPath(FileSuffix.transactionIndex),
+        baseOffset,
+      );
+      // Open this last, so that no descriptor leaks if an index cannot be opened.
+      this.file = new RecordFile(disk.open(this.path(FileSuffix.log), 'write'));
+    } catch (error) {
+      // The log stays online, and loading would take a leftover `.cleaned` file for a sign that later swaps are incomplete.
+      if (isOutOfDescriptors(error) && this.suffix.endsWith(FileSuffix.cleaned))
+        for (const path of this.files) disk.remove(path);
+      throw error;
+    }
+    if (place.preallocatedBytes !== undefined && this.sizeBytes === 0) {
+      this.file.preallocate(place.preallocatedBytes);
+    }
+    this.rollJitterMs =
+      config.segmentJitterMs === 0
+        ? 0
+        : context.random.below(Math.min(config.segmentJitterMs, config.segmentMs));
+    this.createdMs = context.clock.nowMs();
+  }
+
+  get sizeBytes(): number {
+    return this.file.length;
+  }
+
+  /** Makes later batch writes asynchronous. */
+  writeBehind(listener: WriteListener): void {
+    this.file.writeBehind(listener);
+  }
+
+  /** Makes later index writes asynchronous. */
+  indexBehind(inBackground: InBackground): void {
+    this.offsetIndex.file.inBackground = inBackground;
+    this.timeIndex.file.inBackground = inBackground;
+    this.transactionIndex.inBackground = inBackground;
+  }
+
+  /** See {@link RecordFile.holdUntil}. */
+  holdWritesUntil(isReady: Promise<void>): void {
+    this.file.holdUntil(isReady);
+  }
+
+  /** Bytes of the `.log` file that are in the page cache. */
+  get writtenBytes(): number {
+    return this.file.written;
+  }
+
+  /** No write or truncation is pending. */
+  get isSettled(): boolean {
+    return this.file.isSettled;
+  }
+
+  /** Resolves when all earlier appends and truncations have reached the file. */
+  settled(): Promise<void> {
+    return this.file.settled();
+  }
+
+  /** The file ranges that pending responses still have to read. */
+  get slices(): FileSlices {
+    return this.file.slices;
+  }
+
+  /** The `.log` file, for file computations. */
+  get records(): ReadableFile {
+    return this.file;
+  }
+
+  get modifiedMs(): number {
+    return this.context.disk.stat(this.path(FileSuffix.log))?.modifiedMs ?? this.createdMs;
+  }
+
+  /** The latest timestamp and the last offset of its batch; (-1, base offset) when there is none. */
+  get largestTimestampAndOffset(): TimestampOffset {
+    this.largest ??= this.timeIndex.lastEntry;
+    return this.largest;
+  }
+
+  /** For retention: the largest record timestamp, or the file's modification time if there is none. */
+  get largestTimestampMs(): Int64 {
+    const { timestamp } = this.largestTimestampAndOffset;
+    return timestamp >= 0 ? timestamp : this.modifiedMs;
+  }
+
+  /** Timestamp of the first batch, or -1. */
+  get firstBatchTimestampMs(): Int64 {
+    if (this.firstBatchTimestamp === undefined) runBlocking(this.readFirstBatchTimestamp());
+    return this.firstBatchTimestamp ?? -1;
+  }
+
+  shouldRoll(params: RollParams): boolean {
+    const { config } = params;
+    if (this.sizeBytes > 0 && this.sizeBytes > config.segmentBytes - params.bytes) return true;
+    if (this.sizeBytes > 0 && this.ageMs(params) > maxSegmentMs(config) - this.rollJitterMs) return true;
+    return this.offsetIndex.isFull || this.timeIndex.isFull || !this.offsetIndex.fits(params.lastOffset);
+  }
+
+  /** Age of the first record, by record timestamps if there are any. */
+  private ageMs(params: RollParams): number {
+    const first = this.firstBatchTimestampMs;
+    return first >= 0 ? Number(params.maxTimestamp) - Number(first) : params.nowMs - this.createdMs;
+  }
+
+  /** Caches {@link LogSegment.firstBatchTimestampMs}, so that it needs no blocking read. */
+  *readFirstBatchTimestamp(): FileComputation<void> {
+    yield* scanHeaders(this.file, { from: 0, to: this.sizeBytes }, (batch) => {
+      this.firstBatchTimestamp = batch.maxTimestamp;
+      return false;
+    });
+  }
+
+  /** Appends batches; returns the position of the first. */
+  append(chunk: Buffer, batches: readonly AppendedBatch[]): number {
+    const start = this.sizeBytes;
+    this.largest ??= this.timeIndex.lastEntry;
+    this.file.append(chunk);
+    if (start === 0) this.firstBatchTimestamp = batches[0]?.maxTimestamp;
+    let position = start;
+    for (const batch of batches) {
+      this.noteTimestamp(batch.maxTimestamp, batch.lastOffset);
+      if (this.bytesSinceIndexEntry > this.indexIntervalBytes) {
+        this.addIndexEntry(batch.lastOffset, position);
+        this.bytesSinceIndexEntry = 0;
+      }
+      position += batch.bytes;
+      this.bytesSinceIndexEntry += batch.bytes;
+    }
+    return start;
+  }
+
+  private noteTimestamp(timestamp: Int64, offset: number): void {
+    if (timestamp > this.largestTimestampAndOffset.timestamp) this.largest = { timestamp, offset };
+  }
+
+  private addIndexEntry(offset: number, position: number): void {
+    // An index can fill up early if `index.interval.bytes` was lowered. It then becomes sparser.
+    if (this.offsetIndex.isFull || this.timeIndex.isFull) return;
+    this.offsetIndex.append(offset, position);
+    const { timestamp, offset: ofLargest } = this.largestTimestampAndOffset;
+    this.timeIndex.maybeAppend(timestamp, ofLargest);
+  }
+
+  /** The file position from which to scan for an offset. */
+  positionBefore(offset: number): FileComputation<number> {
+    return this.offsetIndex.file.paged(() => this.offsetIndex.lookup(offset).position);
+  }
+
+  /** The first batch whose last offset is at or after `offset`. */
+  *locate(offset: number): FileComputation<BatchPlace | undefined> {
+    const from = yield* this.positionBefore(offset);
+    let found: BatchPlace | undefined;
+    yield* scanHeaders(this.file, { from, to: this.sizeBytes }, (batch, position) => {
+      const { lastOffset } = batch;
+      if (lastOffset < offset) return true;
+      found = { position, bytes: batch.sizeInBytes, lastOffset };
+      return false;
+    });
+    return found;
+  }
+
+  /** The offset after the last record; the base offset when there is none. */
+  *readNextOffset(): FileComputation<number> {
+    const from = this.offsetIndex.lookup(this.offsetIndex.lastOffset).position;
+    let next = this.baseOffset;
+    yield* scanHeaders(this.file, { from, to: this.sizeBytes }, (batch) => {
+      next = Math.max(next, batch.nextOffset);
+      return true;
+    });
+    return next;
+  }
+
+  /** Reports each batch's leader epoch and offsets, reading only headers. */
+  *readEpochs(
+    onBatch: (epoch: number, baseOffset: number, lastOffset: number) => void,
+    from = 0,
+  ): FileComputation<void> {
+    yield* scanHeaders(this.file, { from, to: this.sizeBytes }, (batch) => {
+      if (batch.leaderEpoch >= 0) onBatch(batch.leaderEpoch, batch.baseOffset, batch.lastOffset);
+      return true;
+    });
+  }
+
+  /** The leader epoch of the last batch, or -1. */
+  *readLastEpoch(): FileComputation<number> {
+    let last = -1;
+    yield* this.readEpochs((epoch) => {
+      last = epoch;
+    }, this.offsetIndex.lookup(this.offsetIndex.lastOffset).position);
+    return last;
+  }
+
+  /**
+   * Rebuilds all three indexes, calls `visit` for each valid batch, and truncates corrupt data as far as
+   * `cuts` allows. Returns the number of bytes truncated.
+   */
+  *recover(
+    cuts: RecoveryTruncation,
+    visit: (batch: RecordBatch) => void,
+    onDamage: (at: number, error: Error) => void,
+  ): FileComputation<number> {
+    this.offsetIndex.reset();
+    this.timeIndex.reset();
+    this.transactionIndex.reset();
+    this.largest = { timestamp: -1, offset: this.baseOffset };
+    let validBytes = 0;
+    let lastIndexEntry = 0;
+    let highest = this.baseOffset - 1;
+    try {
+      yield* scanBatches(this.file, { from: 0, to: this.sizeBytes }, (batch, position) => {
+        if (cuts !== 'damage' && !batch.isValid()) {
+          onDamage(position, new CorruptBatchError('its checksum is wrong; the batch is left unchanged'));
+          validBytes = position + batch.sizeInBytes;
+          return true;
+        }
+        batch.ensureValid();
+        const { lastOffset } = batch;
+        if (!this.offsetIndex.fits(lastOffset)) throw new SegmentOverflowError(this.baseOffset, lastOffset);
+        const follows = lastOffset > highest;
+        if (follows) highest = lastOffset;
+        this.noteTimestamp(batch.maxTimestamp, highest);
+        // A batch with an out-of-order offset, as old brokers could write, stays in the file but is not
+        // indexed.
+        if (follows && position - lastIndexEntry > this.indexIntervalBytes) {
+          this.addIndexEntry(lastOffset, position);
+          lastIndexEntry = position;
+        }
+        validBytes = position + batch.sizeInBytes;
+        if (follows) visit(batch);
+        return true;
+      });
+    } catch (error) {
+      if (!(error instanceof MalformedError)) throw error;
+      onDamage(validBytes, error);
+    }
+    const truncatedBytes = cuts === 'nothing' ? 0 : this.sizeBytes - validBytes;
+    if (truncatedBytes > 0) this.truncateFile(validBytes);
+    this.closeTimeIndex();
+    this.bytesSinceIndexEntry = 0;
+    return truncatedBytes;
+  }
+
+  /** Replaces the old indexes with the rebuilt ones. A crash in between only causes another rebuild. */
+  adoptIndexes(): void {
+    const { disk } = this.context;
+    for (const index of this.indexFiles) index.syncNow();
+    for (const name of [FileSuffix.transactionIndex, FileSuffix.offsetIndex, FileSuffix.timeIndex]) {
+      if (disk.stat(this.indexPath(name)) === undefined) disk.remove(this.path(name));
+      else disk.rename(this.indexPath(name), this.path(name));
+    }
+    disk.syncDirectory(this.directory);
+    this.indexSuffix = this.suffix;
+    this.updateIndexPaths();
+  }
+
+  private get indexFiles(): IndexFile[] {
+    const files = [this.offsetIndex.file, this.timeIndex.file, this.transactionIndex.file];
+    return files.filter((file) => file !== undefined);
+  }
+
+  /** Checks the length and ends of each index. Returns the problem, or undefined. */
+  indexDamage(nextBaseOffset = Number.POSITIVE_INFINITY): string | undefined {
+    const offset = this.offsetIndex.damage();
+    if (offset !== undefined) return `the offset index is damaged, ${offset}`;
+    const time = this.timeIndex.damage();
+    if (time !== undefined) return `the time index is damaged, ${time}`;
+    // An index write that raced with a truncation leaves such entries if the broker is killed before it
+    // handles the completion.
+    if (Math.max(this.offsetIndex.lastOffset, this.timeIndex.lastEntry.offset) >= nextBaseOffset)
+      return 'an index has entries beyond its segment';
+    const transaction = this.transactionIndex.damage(nextBaseOffset);
+    return transaction === undefined ? undefined : `the transaction index is damaged, ${transaction}`;
+  }
+
+  private truncateFile(length: number): void {
+    this.file.truncateTo(length);
+    this.cuts += 1;
+    this.readEnds.clear();
+  }
+
+  private closeTimeIndex(): void {
+    if (this.largest === undefined) return;
+    const { timestamp, offset } = this.largest;
+    this.timeIndex.maybeAppend(timestamp, offset, true);
+  }
+
+  /**
+   * Plans a truncation without changing anything. Each offset index entry came with a time index entry for
+   * the largest timestamp so far, so the scan can start at the last entry that is kept.
+   */
+  *planTruncation(offset: number): FileComputation<SegmentTruncation> {
+    const from = yield* this.positionBefore(offset - 1);
+    let largest = yield* this.timeIndex.file.paged(() => this.timeIndex.lastBefore(offset));
+    let keptBytes = this.sizeBytes;
+    yield* scanHeaders(this.file, { from, to: keptBytes }, ({ lastOffset, maxTimestamp }, position) => {
+      if (lastOffset >= offset) keptBytes = position;
+      else if (maxTimestamp > largest.timestamp) largest = { timestamp: maxTimestamp, offset: lastOffset };
+      return lastOffset < offset;
+    });
+    return { segment: this, offset, keptBytes, largest };
+  }
+
+  /** Removes the batch that contains the offset and all later ones. */
+  truncate({ offset, keptBytes, largest }: SegmentTruncation): void {
+    this.offsetIndex.truncateTo(offset);
+    this.timeIndex.truncateTo(offset);
+    this.transactionIndex.truncateTo(offset);
+    if (keptBytes < this.sizeBytes) this.truncateFile(keptBytes);
+    if (this.sizeBytes === 0) {
+      this.createdMs = this.context.clock.nowMs();
+      this.firstBatchTimestamp = undefined;
+    }
+    this.bytesSinceIndexEntry = 0;
+    this.largest = largest;
+  }
+
+  /** Ends appends: adds the last timestamp to the time index and writes the indexes. */
+  seal(when: 'now' | 'soon' = 'now'): void {
+    this.file.truncateTo(this.sizeBytes);
+    this.closeTimeIndex();
+    for (const index of this.indexFiles) {
+      if (when === 'now') index.persist();
+      else index.persistSoon();
+    }
+  }
+
+  get fileCount(): number {
+    return this.transactionIndex.file === undefined ? 3 : 4;
+  }
+
+  /** Files were created since {@link namesSynced}: they are durable only once the directory has been synced. */
+  get hasNewFiles(): boolean {
+    return this.syncedNames < this.fileCount;
+  }
+
+  /** Records a directory sync that covered `count` files. */
+  namesSynced(count = this.fileCount): void {
+    this.syncedNames = Math.max(this.syncedNames, count);
+  }
+
+  /** Makes everything appended before the call durable. */
+  async sync(): Promise<void> {
+    await Promise.all([
+      this.file.sync(),
+      this.offsetIndex.file.sync(),
+      this.timeIndex.file.sync(),
+      this.transactionIndex.file?.sync(),
+    ]);
+  }
+
+  /** Like {@link LogSegment.sync} without the indexes, so it needs no further file descriptor. */
+  syncRecords(): Promise<void> {
+    return this.file.sync();
+  }
+
+  /** Blocking version of {@link LogSegment.sync}. */
+  syncNow(): void {
+    this.file.syncNow();
+    for (const index of this.indexFiles) index.syncNow();
+  }
+
+  syncIndexesNow(): void {
+    for (const index of this.indexFiles) if (index.entries > 0) index.syncNow();
+  }
+
+  /** Seals the segment and closes its file. */
+  close(): void {
+    this.seal();
+    this.file.close();
+  }
+
+  /** Closes the file without writing anything more. */
+  release(): void {
+    this.retire();
+    this.file.close();
+  }
+
+  /** Marks the segment as being removed: index writes stop, and index reads throw SegmentGoneError. */
+  retire(): void {
+    for (const index of this.indexFiles) index.retire();
+  }
+
+  /** Called after the log's directory is renamed. */
+  moved(directory: string): void {
+    this.directory = directory;
+    this.updateIndexPaths();
+  }
+
+  /** Renames all files, for example to add `.deleted`. */
+  changeSuffix(suffix: string): void {
+    const from = SUFFIXES.map((name) => this.path(name));
+    this.suffix = suffix;
+    this.indexSuffix = suffix;
+    for (const [index, path] of from.entries()) {
+      if (this.context.disk.stat(path) === undefined) continue;
+      renameSegmentFile(this.context.disk, this.context.random, path, this.path(SUFFIXES[index] ?? ''));
+    }
+    this.updateIndexPaths();
+  }
+
+  /** Sets the modification time, so that a cleaned segment keeps the age of the ones it replaces. */
+  setModified(modifiedMs: number): void {
+    for (const suffix of [FileSuffix.log, FileSuffix.offsetIndex, FileSuffix.timeIndex]) {
+      this.context.disk.setModified(this.path(suffix), modifiedMs);
+    }
+  }
+
+  get isMarkedDeleted(): boolean {
+    return this.suffix === FileSuffix.deleted;
+  }
+
+  /** Closes and removes the files. */
+  remove(): void {
+    this.release();
+    for (const path of this.files) this.context.disk.remove(path);
+  }
+
+  /** The paths of all the segment's files. Some may not exist. */
+  get files(): readonly string[] {
+    return SUFFIXES.map((suffix) => this.path(suffix));
+  }
+
+  path(suffix: string): string {
+    return `${this.directory}/${offsetFileName(this.baseOffset, suffix)}${this.suffix}`;
+  }
+
+  private indexPath(suffix: string): string {
+    return `${this.directory}/${offsetFileName(this.baseOffset, suffix)}${this.indexSuffix}`;
+  }
+
+  private updateIndexPaths(): void {
+    this.offsetIndex.file.moved(this.indexPath(FileSuffix.offsetIndex));
+    this.timeIndex.file.moved(this.indexPath(FileSuffix.timeIndex));
+    this.transactionIndex.moved(this.indexPath(FileSuffix.transactionIndex));
+  }
+}

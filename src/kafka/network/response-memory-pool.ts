@@ -1,0 +1,119 @@
+import type { FileSlice } from '../log/common/file-slices.ts';
+import type { ReadRoom } from '../log/common/read-memory-budget.ts';
+
+const KIB = 1024;
+/** Chunks kept for reuse. Allocating for each response would keep the garbage collector busy. */
+const MAX_SPARE_CHUNKS = 8;
+
+/** Memory for the unsent responses of all connections. */
+export class ResponseMemoryPool {
+  /** Maximum bytes that one response may hold in memory: about what a socket accepts at once. */
+  readonly responseBytes: number;
+  /** Size of the chunks in which a larger response is read. */
+  readonly chunkBytes: number;
+  /**
+   * Chunk size when the pool is exhausted. Such chunks, and responses this small, are not counted, so stalled
+   * clients cannot block clients that read.
+   */
+  readonly minChunkBytes: number;
+  /** Minimum size of a file slice that is worth sending directly to the socket, without reading it. */
+  readonly directBytes: number;
+  private readonly limitBytes: number;
+  private takenBytes = 0;
+  private readonly spare: Buffer[] = [];
+
+  constructor(limitBytes: number) {
+    this.limitBytes = limitBytes;
+    this.responseBytes = Math.min(1024 * KIB, Math.ceil(limitBytes / 32));
+    this.chunkBytes = Math.min(512 * KIB, Math.ceil(limitBytes / 64));
+    this.minChunkBytes = Math.min(64 * KIB, Math.ceil(limitBytes / 512));
+    this.directBytes = 2 * this.minChunkBytes;
+  }
+
+  get usedBytes(): number {
+    return this.takenBytes;
+  }
+
+  take(bytes: number): boolean {
+    if (this.takenBytes + bytes > this.limitBytes) return false;
+    this.takenBytes += bytes;
+    return true;
+  }
+
+  release(bytes: number): void {
+    this.takenBytes -= bytes;
+  }
+
+  /** Reserves a chunk until it is released. Returns undefined if the pool is exhausted. */
+  takeChunk(): Buffer | undefined {
+    if (!this.take(this.chunkBytes)) return undefined;
+    return this.spare.pop() ?? Buffer.allocUnsafeSlow(this.chunkBytes);
+  }
+
+  /** Recycles a chunk that no socket or read uses any more. */
+  recycleChunk(chunk: Buffer): void {
+    if (this.spare.length < MAX_SPARE_CHUNKS) this.spare.push(chunk);
+  }
+}
+
+/** The pool memory and log file slices held by a connection's current response. */
+export class ResponseReservation implements ReadRoom {
+  private readonly budget: ResponseMemoryPool;
+  private heldBytes = 0;
+  private slices: FileSlice[] = [];
+  private isClosed = false;
+  /** Whether the connection can send directly from files. True until it first declines. */
+  sendsFiles: boolean;
+
+  constructor(budget: ResponseMemoryPool, sendsFiles: boolean) {
+    this.sendsFiles = sendsFiles;
+    this.budget = budget;
+  }
+
+  /** Whether the response is too small to be counted. */
+  get isSmall(): boolean {
+    return this.heldBytes <= this.budget.minChunkBytes;
+  }
+
+  /** Whether the response still reads from a file that the log has deleted. */
+  get hasLeftOvers(): boolean {
+    return this.slices.some((slice) => slice.isLeftOver);
+  }
+
+  take(bytes: number): boolean {
+    if (this.isClosed || this.heldBytes + bytes > this.budget.responseBytes) return false;
+    if (!this.budget.take(bytes)) return false;
+    this.heldBytes += bytes;
+    return true;
+  }
+
+  /** Releases sent bytes, some of which may never have been counted. */
+  release(bytes: number): void {
+    const counted = Math.min(bytes, this.heldBytes);
+    this.heldBytes -= counted;
+    this.budget.release(counted);
+  }
+
+  prefersFile(bytes: number, otherwise: 'read' | 'in memory'): boolean {
+    const { directBytes, chunkBytes } = this.budget;
+    return this.sendsFiles && bytes >= (otherwise === 'read' ? directBytes : chunkBytes);
+  }
+
+  keep(slice: FileSlice): void {
+    if (this.isClosed) slice.close();
+    else this.slices.push(slice);
+  }
+
+  clear(): void {
+    this.budget.release(this.heldBytes);
+    this.heldBytes = 0;
+    for (const slice of this.slices) slice.close();
+    this.slices = [];
+  }
+
+  /** Called when the client disconnects. Reads that complete later reserve nothing. */
+  close(): void {
+    this.clear();
+    this.isClosed = true;
+  }
+}

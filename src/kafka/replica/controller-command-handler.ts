@@ -1,0 +1,359 @@
+import type { TimeSlicer } from '../../base/time-slicer.ts';
+import type { Env } from '../../env/env.ts';
+import type { Timer } from '../../env/timers.ts';
+import { ErrorCode } from '../../wire/kafka/errors.ts';
+import { type TopicPartition, topicPartitionKey } from '../../wire/kafka/topic-partition.ts';
+import { LogError, storageError } from '../log/common/log-error.ts';
+import type { LogManager } from '../log/log-manager.ts';
+import type { UnifiedLog } from '../log/unified-log.ts';
+import type {
+  CommandHeader,
+  CommandResult,
+  LeaderAndIsrCommand,
+  LeaderAndIsrPartition,
+  StopReplicaCommand,
+} from '../metadata/controller-commands.ts';
+import { zeroUuid } from '../metadata/model.ts';
+import type { Fetchers } from './fetcher/fetcher-manager.ts';
+import type { LogDirMoves } from './log-dir-moves.ts';
+import type { Partition } from './partition/partition.ts';
+import { isStrayLog } from './stray-logs.ts';
+
+/** Notified synchronously of role changes and high watermark advances. */
+export interface ReplicaListener {
+  becameLeader?(partition: Partition): void;
+  becameFollower?(partition: Partition): void;
+  /** The replica was stopped or deleted (`isGone`), or its log directory failed. */
+  resigned?(partition: Partition, isGone: boolean): void;
+  highWatermarkAdvanced?(partition: Partition): void;
+}
+
+export interface CommandHandlerDependencies {
+  readonly env: Env;
+  readonly brokerId: number;
+  readonly logManager: LogManager;
+  /** The broker's replicas, by `topic-partition`. */
+  readonly partitions: Map<string, Partition>;
+  readonly fetchers: Fetchers;
+  readonly pace: TimeSlicer;
+  readonly moves: LogDirMoves;
+  readonly listeners: ReadonlySet<ReplicaListener>;
+  readonly setsStrayLogsAside: boolean;
+  createPartition(topicPartition: TopicPartition, topicId: string): Partition;
+  /** Asks the controller to resend the roles of this broker's replicas. */
+  askController(): void;
+  /** Rechecks the delayed operations that wait on a partition. */
+  wake(partition: Partition): void;
+}
+
+/**
+ * A StopReplica leader epoch at or below this is not compared: it is absent, or the topic is being deleted.
+ */
+const NO_EPOCH = -1;
+/** Estimated microseconds of a turn to create a log (the whole time slice), remove one, and change a role. */
+const BEGIN_US = 3000;
+const REMOVE_US = 1000;
+const ROLE_US = 20;
+/** Delay before asking the controller to resend the state of a replica that could not be opened. */
+const RESEND_REQUEST_DELAY_MS = 5_000;
+
+/**
+ * Applies the controller's commands to lead, follow, stop or delete replicas, one command at a time. A
+ * command for thousands of partitions spans many turns, so that clients, other partitions and disk failures
+ * are still handled, and no turn waits for the disk. Each partition changes role within one turn, and leads
+ * only once its log can accept records.
+ */
+export class ControllerCommandHandler {
+  private readonly parts: CommandHandlerDependencies;
+  private controllerEpoch = 0;
+  private resendTimer: Timer | undefined;
+  private isClosed = false;
+
+  constructor(parts: CommandHandlerDependencies) {
+    this.parts = parts;
+  }
+
+  close(): void {
+    this.isClosed = true;
+    this.resendTimer?.cancel();
+  }
+
+  /** Returns false for a command from a stale controller epoch. Otherwise records the epoch. */
+  accepts({ controllerEpoch }: CommandHeader): boolean {
+    if (controllerEpoch < this.controllerEpoch) return false;
+    this.controllerEpoch = controllerEpoch;
+    return true;
+  }
+
+  /** Applies LeaderAndIsr. A leader epoch that is not newer than the known one changes nothing. */
+  leaderAndIsr(command: LeaderAndIsrCommand): Promise<CommandResult> {
+    return this.execute(command, command.partitions, (state) => {
+      const obstacle = this.setStrayAside(state, command.brokerEpoch !== NO_EPOCH);
+      if (obstacle === undefined) return this.applyState(state);
+      return obstacle.then((code) => (code === ErrorCode.NONE ? this.applyState(state) : { code }));
+    });
+  }
+
+  /** Applies StopReplica: stops replicas, and deletes their logs if requested. */
+  stopReplica(command: StopReplicaCommand): Promise<CommandResult> {
+    return this.execute(command, command.partitions, ({ topic, partition, ...stop }) => ({
+      code: this.stop({ topic, partition }, stop.leaderEpoch, stop.deletePartition),
+    }));
+  }
+
+  /** Starts on the partitions one at a time, then awaits their disk I/O together. */
+  private async execute<T extends TopicPartition>(
+    command: CommandHeader,
+    items: readonly T[],
+    begin: (item: T) => PartitionOutcome | Promise<PartitionOutcome>,
+  ): Promise<CommandResult> {
+    if (!this.accepts(command)) return { errorCode: ErrorCode.STALE_CONTROLLER_EPOCH, partitions: [] };
+    const { pace, fetchers } = this.parts;
+    const results: Promise<CommandResult['partitions'][number]>[] = [];
+    for (const item of items) {
+      if (pace.isSpent) await pace.nextTurn();
+      const { topic, partition } = item;
+      const begun = begin(item);
+      const { code } = begun instanceof Promise ? await begun : begun;
+      results.push(Promise.resolve(code).then((errorCode) => ({ topic, partition, errorCode })));
+    }
+    const partitions = await Promise.all(results);
+    fetchers.closeIdle();
+    return { errorCode: ErrorCode.NONE, partitions };
+  }
+
+  private applyState(state: LeaderAndIsrPartition): PartitionOutcome | Promise<PartitionOutcome> {
+    const { topicId } = state;
+    const { partitions, logManager, brokerId } = this.parts;
+    const key = topicPartitionKey(state);
+    const topicPartition = { topic: state.topic, partition: state.partition };
+    const hosted = partitions.get(key);
+    if (hosted !== undefined) {
+      if (hosted.isOffline) return { code: ErrorCode.KAFKA_STORAGE_ERROR };
+      if (!hosted.isOfTopic(topicId)) return { code: ErrorCode.INCONSISTENT_TOPIC_ID };
+      if (state.leaderEpoch < hosted.leaderEpoch) return { code: ErrorCode.STALE_CONTROLLER_EPOCH };
+      const isKnown = state.leaderEpoch === hosted.leaderEpoch && !hosted.isStopped;
+      if (isKnown) return { code: this.learnTopicId(hosted, topicId) };
+    }
+    if (!state.replicas.includes(brokerId)) return { code: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION };
+    const partition = hosted ?? this.parts.createPartition(topicPartition, topicId);
+    this.parts.pace.spend(logManager.get(topicPartition) === undefined ? BEGIN_US : ROLE_US);
+    const earlier = logManager.forgetEarlier(topicPartition);
+    if (earlier === undefined) return this.open(partition, state);
+    return earlier.then(() => this.open(partition, state));
+  }
+
+  private open(partition: Partition, state: LeaderAndIsrPartition): PartitionOutcome {
+    const { topicPartition } = partition;
+    const { topicId } = state;
+    try {
+      const known = topicId === zeroUuid ? undefined : topicId;
+      const log = this.parts.logManager.getOrCreate(topicPartition, { isNew: state.isNew, topicId: known });
+      const isReady = [log.topicIdWritten(), partition.pendingTruncationCheckpoint].filter(
+        (each) => each !== undefined,
+      );
+      if (isReady.length > 0) return { code: this.assumeLater(partition, state, log, Promise.all(isReady)) };
+      this.assume(partition, state, log);
+      return { code: ErrorCode.NONE };
+    } catch (error) {
+      return { code: this.cannotOpen(partition, state, error) };
+    }
+  }
+
+  private async assumeLater(
+    partition: Partition,
+    state: LeaderAndIsrPartition,
+    log: UnifiedLog,
+    isReady: Promise<unknown>,
+  ): Promise<ErrorCode> {
+    try {
+      await isReady;
+      // A multi-step truncation may have continued meanwhile.
+      while (partition.pendingTruncationCheckpoint !== undefined) await partition.pendingTruncationCheckpoint;
+      this.assume(partition, state, log);
+      return ErrorCode.NONE;
+    } catch (error) {
+      return this.cannotOpen(partition, state, error);
+    }
+  }
+
+  private assume(partition: Partition, state: LeaderAndIsrPartition, log: UnifiedLog): void {
+    const { brokerId, fetchers, listeners, partitions } = this.parts;
+    // The log directory may have failed, or the broker closed, since the command started.
+    if (this.isClosed || log.isClosed) throw storageError(`the log in ${log.directory} is closed`);
+    const key = topicPartitionKey(partition.topicPartition);
+    partitions.set(key, partition);
+    partition.topicId = log.topicId ?? zeroUuid;
+    if (state.leader === brokerId) {
+      fetchers.unfollow(key);
+      partition.makeLeader(state, log);
+      for (const listener of listeners) listener.becameLeader?.(partition);
+    } else {
+      partition.makeFollower(state, log);
+      this.follow(partition);
+      for (const listener of listeners) listener.becameFollower?.(partition);
+    }
+    this.parts.wake(partition);
+    this.parts.moves.resume(partition);
+  }
+
+  private cannotOpen(partition: Partition, state: LeaderAndIsrPartition, error: unknown): ErrorCode {
+    if (!(error instanceof LogError)) throw error;
+    const { env, logManager, partitions } = this.parts;
+    const { topicPartition } = partition;
+    const key = topicPartitionKey(topicPartition);
+    env.log.error('a replica cannot be opened', { partition: key, reason: error.message });
+    const isUnreadable = logManager.isUnreadable(topicPartition);
+    if (error.error !== 'KAFKA_STORAGE_ERROR' || isUnreadable) partitions.delete(key);
+    else if (logManager.mayOpenLater(topicPartition, state.isNew)) this.retryOpenLater(partition);
+    else {
+      partitions.set(key, partition);
+      this.takeOffline(partition);
+    }
+    return ErrorCode[error.error];
+  }
+
+  /**
+   * Sets aside the log of a deleted topic that has the new topic's name. Returns undefined if there is none.
+   */
+  private setStrayAside(
+    state: LeaderAndIsrPartition,
+    isForThisLife: boolean,
+  ): Promise<ErrorCode> | undefined {
+    const { logManager, brokerId, partitions, setsStrayLogsAside } = this.parts;
+    const log = logManager.get(state);
+    const hosted = partitions.get(topicPartitionKey(state));
+    const at = { brokerId, isHosted: hosted !== undefined, isForThisLife };
+    const isInTheWay = setsStrayLogsAside && log !== undefined && isStrayLog(log, state, at);
+    return isInTheWay ? this.setAside(log.topicPartition, hosted) : undefined;
+  }
+
+  private async setAside(topicPartition: TopicPartition, hosted: Partition | undefined): Promise<ErrorCode> {
+    const { env, logManager, moves } = this.parts;
+    this.parts.pace.spend(REMOVE_US);
+    try {
+      const isAside = Promise.all([moves.cancel(topicPartition), logManager.setAside(topicPartition)]);
+      if (hosted !== undefined && logManager.get(topicPartition) === undefined) this.remove(hosted);
+      await isAside;
+      return ErrorCode.NONE;
+    } catch (error) {
+      if (!(error instanceof LogError)) throw error;
+      const { message: reason } = error;
+      env.log.error('cannot set aside the log of a deleted topic with the same name', {
+        ...topicPartition,
+        reason,
+      });
+      return ErrorCode[error.error];
+    }
+  }
+
+  /**
+   * Handles a transient failure to open a replica: forgets it and asks the controller to resend its state.
+   */
+  private retryOpenLater(partition: Partition): void {
+    this.remove(partition);
+    if (this.isClosed) return;
+    this.resendTimer ??= this.parts.env.timers.after(RESEND_REQUEST_DELAY_MS, () => {
+      this.resendTimer = undefined;
+      this.parts.askController();
+    });
+  }
+
+  /**
+   * Drops a replica that was reassigned to other brokers. Its log stays, because only the controller orders
+   * deletions.
+   */
+  abandon(topicPartition: TopicPartition): void {
+    const partition = this.parts.partitions.get(topicPartitionKey(topicPartition));
+    // If the move continued, it would end by removing a log that the replica writes to once it returns.
+    void this.parts.moves.cancel(topicPartition);
+    if (partition !== undefined) this.remove(partition);
+    this.parts.fetchers.closeIdle();
+  }
+
+  private remove(partition: Partition): void {
+    const { fetchers, partitions, listeners } = this.parts;
+    const key = topicPartitionKey(partition.topicPartition);
+    fetchers.unfollow(key);
+    partitions.delete(key);
+    partition.stop();
+    this.parts.wake(partition);
+    for (const listener of listeners) listener.resigned?.(partition, true);
+  }
+
+  /** An upgraded controller sends the ids of existing topics without a new leader epoch. */
+  private learnTopicId(partition: Partition, topicId: string): ErrorCode {
+    if (topicId === zeroUuid || partition.topicId !== zeroUuid) return ErrorCode.STALE_CONTROLLER_EPOCH;
+    partition.localLog?.assignTopicId(topicId);
+    partition.topicId = topicId;
+    if (!partition.isLeader) this.follow(partition);
+    return ErrorCode.NONE;
+  }
+
+  /** The fetcher finds out whether the leader is reachable. */
+  private follow(partition: Partition): void {
+    const { leaderId, leaderEpoch, topicId } = partition;
+    const { fetchers } = this.parts;
+    if (leaderId >= 0) fetchers.follow(leaderId, { partition, topicId, leaderEpoch });
+    else fetchers.unfollow(topicPartitionKey(partition.topicPartition));
+  }
+
+  private stop(
+    topicPartition: TopicPartition,
+    leaderEpoch: number,
+    deleteLog: boolean,
+  ): ErrorCode | Promise<ErrorCode> {
+    const { partitions, fetchers, listeners } = this.parts;
+    const key = topicPartitionKey(topicPartition);
+    const partition = partitions.get(key);
+    this.parts.pace.spend(deleteLog ? REMOVE_US : ROLE_US);
+    if (partition?.isOffline === true) return ErrorCode.KAFKA_STORAGE_ERROR;
+    if (partition !== undefined && leaderEpoch > NO_EPOCH && leaderEpoch < partition.leaderEpoch) {
+      return ErrorCode.FENCED_LEADER_EPOCH;
+    }
+    if (partition !== undefined && deleteLog) this.remove(partition);
+    else if (partition !== undefined) {
+      fetchers.unfollow(key);
+      partition.stop();
+      this.parts.wake(partition);
+      for (const listener of listeners) listener.resigned?.(partition, false);
+    }
+    return deleteLog ? this.deleteLog(topicPartition) : ErrorCode.NONE;
+  }
+
+  private async deleteLog(topicPartition: TopicPartition): Promise<ErrorCode> {
+    const { env, logManager, moves } = this.parts;
+    const hasLog = logManager.get(topicPartition) !== undefined || logManager.isUnreadable(topicPartition);
+    try {
+      await Promise.all([moves.cancel(topicPartition), hasLog && logManager.delete(topicPartition)]);
+      return ErrorCode.NONE;
+    } catch (error) {
+      if (!(error instanceof LogError)) throw error;
+      const partition = topicPartitionKey(topicPartition);
+      env.log.error('the log of a replica cannot be removed', { partition, reason: error.message });
+      return ErrorCode[error.error];
+    }
+  }
+
+  /** Takes the partitions of a failed log directory offline. */
+  markOffline(topicPartitions: readonly TopicPartition[]): void {
+    for (const topicPartition of topicPartitions) {
+      const partition = this.parts.partitions.get(topicPartitionKey(topicPartition));
+      if (partition !== undefined) this.takeOffline(partition);
+    }
+  }
+
+  private takeOffline(partition: Partition): void {
+    const { fetchers, moves, listeners } = this.parts;
+    fetchers.unfollow(topicPartitionKey(partition.topicPartition));
+    moves.failed(partition.topicPartition);
+    partition.markOffline();
+    this.parts.wake(partition);
+    for (const listener of listeners) listener.resigned?.(partition, false);
+  }
+}
+
+/** The result for one partition, possibly still pending. */
+interface PartitionOutcome {
+  readonly code: ErrorCode | Promise<ErrorCode>;
+}

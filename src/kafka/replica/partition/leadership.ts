@@ -1,0 +1,328 @@
+import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
+import type { TopicPartition } from '../../../wire/kafka/topic-partition.ts';
+import type { LogOffsetMetadata } from '../../log/common/log-types.ts';
+import type { UnifiedLog } from '../../log/unified-log.ts';
+import type { LeaderAndIsrPartition } from '../../metadata/controller-commands.ts';
+import type { LeaderAndIsr } from '../../metadata/model.ts';
+import { type FollowerFetch, FollowerState, UNKNOWN_BROKER_EPOCH } from './follower-state.ts';
+import type { IsrChange, IsrChangeOutcome } from './isr-changes.ts';
+import { committedIsr, type IsrState, pendingIsr } from './isr-state.ts';
+import type { PartitionContext } from './partition-context.ts';
+import { storedEnd } from './stored-end.ts';
+
+/** Errors that mean the change was not applied, so the previous ISR still holds. */
+const NOT_APPLIED: ReadonlySet<number> = new Set([
+  ErrorCode.OPERATION_NOT_ATTEMPTED,
+  ErrorCode.INELIGIBLE_REPLICA,
+]);
+/**
+ * Errors that mean the leader's state is stale. The change stays pending until the controller's next command.
+ */
+const OUT_OF_DATE: ReadonlySet<number> = new Set([
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  ErrorCode.UNKNOWN_TOPIC_ID,
+  ErrorCode.FENCED_LEADER_EPOCH,
+  ErrorCode.INVALID_UPDATE_VERSION,
+  ErrorCode.INVALID_REQUEST,
+  ErrorCode.NEW_LEADER_ELECTED,
+]);
+
+export interface LeadershipDependencies {
+  readonly context: PartitionContext;
+  readonly topicPartition: TopicPartition;
+  readonly topicId: () => string;
+  /** Called when the ISR, or the set of replicas needed to commit, changes. */
+  readonly onChange: () => void;
+}
+
+/**
+ * The leader's state for a partition: its followers, the ISR and any pending ISR change
+ * (`kafka.cluster.Partition`). Exists as long as this broker is the leader, possibly across several leader
+ * epochs.
+ */
+export class Leadership {
+  private readonly parts: LeadershipDependencies;
+  private log: UnifiedLog;
+  private readonly followers = new Map<number, FollowerState>();
+  private current: IsrState = committedIsr([]);
+  private state: LeaderAndIsrPartition;
+  private partitionEpoch: number;
+  /** Start offset of the current leader epoch. */
+  private epochStart: number;
+  /** Messages logged since the ISR was last set. */
+  private readonly logged = new Set<string>();
+
+  constructor(parts: LeadershipDependencies, log: UnifiedLog, state: LeaderAndIsrPartition) {
+    this.parts = parts;
+    this.log = log;
+    this.state = state;
+    this.partitionEpoch = state.partitionEpoch;
+    this.epochStart = log.logEndOffset;
+    this.assume(state, true);
+  }
+
+  get epochStartOffset(): number {
+    return this.epochStart;
+  }
+
+  /** The ISR that the controller has confirmed. */
+  get isr(): ReadonlySet<number> {
+    return this.current.isr;
+  }
+
+  get isrState(): IsrState {
+    return this.current;
+  }
+
+  /** The state of each follower, by broker id. */
+  get followerStates(): ReadonlyMap<number, FollowerState> {
+    return this.followers;
+  }
+
+  /** Called when the log has moved to another log directory. */
+  moveTo(log: UnifiedLog): void {
+    this.log = log;
+    // The copy has only the epochs that contain records.
+    const { leaderEpoch } = this.state;
+    if (log.latestEpoch !== leaderEpoch) log.assignEpochStartOffset(leaderEpoch, this.epochStart);
+  }
+
+  /** Called when the controller reelects this leader in a higher epoch. */
+  reelected(state: LeaderAndIsrPartition): void {
+    this.epochStart = this.log.logEndOffset;
+    this.assume(state, false);
+  }
+
+  private assume(state: LeaderAndIsrPartition, isNewLeader: boolean): void {
+    const { log } = this;
+    const { context } = this.parts;
+    this.state = state;
+    this.partitionEpoch = state.partitionEpoch;
+    this.current = committedIsr(state.isr);
+    this.logged.clear();
+    for (const id of this.followers.keys()) if (!state.replicas.includes(id)) this.followers.delete(id);
+    for (const id of state.replicas) {
+      if (id !== context.brokerId && !this.followers.has(id)) this.followers.set(id, new FollowerState());
+    }
+    // With successive elections, a follower may ask about this epoch before it has any records.
+    log.assignEpochStartOffset(state.leaderEpoch, this.epochStart);
+    const nowMs = context.clock.monotonicMs();
+    for (const [id, follower] of this.followers) {
+      const inSync = this.current.isr.has(id);
+      follower.reset({ nowMs, leaderEndOffset: this.epochStart, isNewLeader, inSync });
+    }
+  }
+
+  /** `min.insync.replicas`, capped at the number of replicas. */
+  private get effectiveMinIsr(): number {
+    const { context, topicPartition } = this.parts;
+    return Math.min(context.minInsyncReplicas(topicPartition.topic), this.followers.size + 1);
+  }
+
+  get isUnderMinIsr(): boolean {
+    return this.current.isr.size < this.effectiveMinIsr;
+  }
+
+  get isAtMinIsr(): boolean {
+    return this.current.isr.size === this.effectiveMinIsr;
+  }
+
+  /** Excludes replicas that a reassignment is adding, so they do not count as under-replicated. */
+  get replicationFactor(): number {
+    return this.state.replicas.length - this.state.addingReplicas.length;
+  }
+
+  get isUnderReplicated(): boolean {
+    return this.current.isr.size < this.replicationFactor;
+  }
+
+  get isReassigning(): boolean {
+    return this.state.addingReplicas.length + this.state.removingReplicas.length > 0;
+  }
+
+  /** Whether the maximal ISR is large enough to acknowledge a write. */
+  get hasEnoughToAcknowledge(): boolean {
+    return this.current.maximal.size >= this.effectiveMinIsr;
+  }
+
+  /** Records a follower's fetch. Returns an error code if the fetch is rejected. */
+  fetched(replicaId: number, fetch: FollowerFetch): ErrorCode {
+    const follower = this.followers.get(replicaId);
+    if (follower === undefined) return ErrorCode.UNKNOWN_LEADER_EPOCH;
+    if (this.hasStaleBrokerEpoch(replicaId, follower, fetch.brokerEpoch))
+      return ErrorCode.NOT_LEADER_OR_FOLLOWER;
+    follower.record(fetch);
+    if (this.hasLostRecords(replicaId, follower)) this.change(this.isrWithout(replicaId));
+    else this.maybeExpand(replicaId, follower);
+    return ErrorCode.NONE;
+  }
+
+  /**
+   * An ISR member once had every committed record, so fetching below the high watermark means it lost some:
+   * its machine lost power and no controller noticed. It must not be elected until it catches up. Apache's
+   * `Partition` (3.9) leaves it in the ISR.
+   */
+  private hasLostRecords(id: number, { logEnd }: FollowerState): boolean {
+    const { kind, isr } = this.current;
+    if (!this.parts.context.guards.noticesLostRecords || kind !== 'committed') return false;
+    return isr.has(id) && logEnd.messageOffset < this.log.highWatermark;
+  }
+
+  private isrWithout(id: number): number[] {
+    return [...this.current.isr].filter((member) => member !== id);
+  }
+
+  /** Whether the fetch has an older broker epoch than the leader knows for that broker (KIP-903). */
+  private hasStaleBrokerEpoch(replicaId: number, follower: FollowerState, brokerEpoch: number): boolean {
+    const { guards } = this.parts.context;
+    if (!guards.comparesBrokerEpochs || brokerEpoch === UNKNOWN_BROKER_EPOCH) return false;
+    const registered = this.parts.context.liveBrokerEpoch(replicaId) ?? UNKNOWN_BROKER_EPOCH;
+    return brokerEpoch < registered || brokerEpoch < (follower.brokerEpoch ?? UNKNOWN_BROKER_EPOCH);
+  }
+
+  /**
+   * The offset up to which all required replicas have the log. Undefined while the ISR is too small to
+   * commit.
+   */
+  committableEnd(): LogOffsetMetadata | undefined {
+    if (this.isUnderMinIsr) return undefined;
+    const { log } = this;
+    const { context } = this.parts;
+    const { logEnd } = log;
+    let min = storedEnd(log, context.guards);
+    const { maximal } = context.guards.waitsForMaximalIsr ? this.current : { maximal: this.proposedIsr() };
+    for (const [id, follower] of this.followers) {
+      if (follower.logEnd.messageOffset >= min.messageOffset) continue;
+      if (maximal.has(id) || this.isAboutToJoin(id, follower, logEnd.messageOffset)) min = follower.logEnd;
+    }
+    return min.messageOffset < 0 ? undefined : min;
+  }
+
+  /** Treats a proposed ISR as already accepted: the bug that KIP-497 fixed. */
+  private proposedIsr(): ReadonlySet<number> {
+    const { change, isr } = this.current;
+    return change === undefined ? isr : new Set(change.isr.map(({ brokerId }) => brokerId));
+  }
+
+  /**
+   * The high watermark also waits for a caught-up follower that is not yet in the ISR. Otherwise a busy
+   * leader that is alone in the ISR would stay ahead of it forever.
+   */
+  private isAboutToJoin(id: number, follower: FollowerState, leaderEndOffset: number): boolean {
+    const { clock, replicaLagTimeMaxMs } = this.parts.context;
+    return (
+      follower.isCaughtUp(leaderEndOffset, clock.monotonicMs(), replicaLagTimeMaxMs) &&
+      this.isEligible(id, follower)
+    );
+  }
+
+  private maybeExpand(id: number, follower: FollowerState): void {
+    if (this.current.kind !== 'committed' || this.current.isr.has(id)) return;
+    const { log } = this;
+    const { context } = this.parts;
+    const { messageOffset } = follower.logEnd;
+    const needed = context.guards.joinsFromEpochStart ? this.epochStart : 0;
+    if (messageOffset < log.highWatermark || messageOffset < needed || !this.isEligible(id, follower)) return;
+    this.change([...this.current.isr, id]);
+  }
+
+  /** Whether the broker is registered, with the same broker epoch as in its last fetch. */
+  private isEligible(id: number, follower: FollowerState): boolean {
+    const { guards } = this.parts.context;
+    const registered = this.parts.context.liveBrokerEpoch(id);
+    if (registered === undefined) return false;
+    if (!guards.comparesBrokerEpochs || registered === UNKNOWN_BROKER_EPOCH) return true;
+    const { brokerEpoch } = follower;
+    return brokerEpoch === undefined || brokerEpoch === UNKNOWN_BROKER_EPOCH || brokerEpoch === registered;
+  }
+
+  /** Removes followers from the ISR that have not been caught up for `replica.lag.time.max.ms`. */
+  maybeShrink(): void {
+    if (this.current.kind !== 'committed') return;
+    const { context } = this.parts;
+    const nowMs = context.clock.monotonicMs();
+    const { logEndOffset } = this.log;
+    const isBehind = (id: number): boolean =>
+      id !== context.brokerId &&
+      this.followers.get(id)?.isCaughtUp(logEndOffset, nowMs, context.replicaLagTimeMaxMs) !== true;
+    const remaining = [...this.current.isr].filter((id) => !isBehind(id));
+    if (remaining.length < this.current.isr.size) this.change(remaining);
+  }
+
+  private change(isr: readonly number[]): void {
+    const { topicPartition, topicId } = this.parts;
+    const change: IsrChange = {
+      ...topicPartition,
+      topicId: topicId(),
+      leaderEpoch: this.state.leaderEpoch,
+      isr: isr.map((brokerId) => ({ brokerId, brokerEpoch: this.epochOf(brokerId) })),
+      leaderRecovering: false,
+      partitionEpoch: this.partitionEpoch,
+      controllerEpoch: this.state.controllerEpoch,
+    };
+    this.logOnce(
+      `ISR of ${topicPartition.topic}-${topicPartition.partition}: asking for ${isr} instead of ${[...this.current.isr]}`,
+    );
+    const pending = pendingIsr(this.current, change);
+    this.current = pending;
+    this.submit(pending, change);
+  }
+
+  /** Logs a line only once, because a rejected change is retried on every fetch. */
+  private logOnce(line: string): void {
+    if (!this.logged.has(line)) this.parts.context.log.info(line);
+    this.logged.add(line);
+  }
+
+  /** The broker epoch in which the replica was in sync. Unknown for a follower that has not fetched yet. */
+  private epochOf(brokerId: number): number {
+    const { context } = this.parts;
+    if (!context.guards.comparesBrokerEpochs) return UNKNOWN_BROKER_EPOCH;
+    if (brokerId === context.brokerId) return context.brokerEpoch();
+    return this.followers.get(brokerId)?.brokerEpoch ?? UNKNOWN_BROKER_EPOCH;
+  }
+
+  private submit(pending: IsrState, change: IsrChange): void {
+    this.parts.context.isrChanges.submit(change, (outcome) => {
+      // Ignore the result if the controller has sent a newer state meanwhile.
+      if (this.current === pending) this.onResponse(pending, change, outcome);
+    });
+  }
+
+  private onResponse(pending: IsrState, change: IsrChange, outcome: IsrChangeOutcome): void {
+    if ('state' in outcome) {
+      this.granted(outcome.state);
+      return;
+    }
+    this.parts.context.counts.failedIsrUpdates += 1;
+    const { error } = outcome;
+    const { topic, partition } = change;
+    this.logOnce(`The ISR of ${topic}-${partition} is not changed: ${errorOf(error).name}`);
+    if (NOT_APPLIED.has(error)) {
+      this.current = committedIsr(pending.isr);
+      this.parts.onChange();
+    } else if (!OUT_OF_DATE.has(error)) {
+      this.submit(pending, change);
+    }
+  }
+
+  private granted(state: LeaderAndIsr): void {
+    if (state.leaderEpoch !== this.state.leaderEpoch || state.partitionEpoch < this.partitionEpoch) return;
+    const { counts } = this.parts.context;
+    if (state.isr.length < this.current.isr.size) counts.isrShrinks += 1;
+    else if (state.isr.length > this.current.isr.size) counts.isrExpands += 1;
+    this.current = committedIsr(state.isr);
+    this.logged.clear();
+    this.partitionEpoch = state.partitionEpoch;
+    this.parts.onChange();
+  }
+
+  /** The lowest log start offset among live replicas, for DeleteRecords. */
+  lowWatermark(): number {
+    let min = this.log.logStartOffset;
+    for (const [id, { logStartOffset }] of this.followers) {
+      if (logStartOffset < min && this.parts.context.liveBrokerEpoch(id) !== undefined) min = logStartOffset;
+    }
+    return min;
+  }
+}

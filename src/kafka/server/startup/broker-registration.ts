@@ -1,0 +1,121 @@
+import { isDeepStrictEqual } from 'node:util';
+import { addressOf } from '../../../base/address.ts';
+import type { Env } from '../../../env/env.ts';
+import type { BrokerConfig } from '../../config/broker-config.ts';
+import { connectionLimits } from '../../config/connection-limits.ts';
+import type { BoundListener, SocketServer } from '../../network/socket-server.ts';
+import type { ZkStores } from '../../zk/stores.ts';
+import type { BrokerRegistration } from '../../zk/znodes/broker-id.ts';
+import { checkAdvertisedAddresses } from './advertised-addresses.ts';
+
+/**
+ * How long beyond the session timeout to wait for the registration of this broker's previous process to
+ * expire.
+ */
+const REGISTRATION_GRACE_MS = 2_000;
+
+export interface RegistrarDependencies {
+  readonly env: Env;
+  readonly brokerId: number;
+  /** Returns the current configuration. */
+  readonly config: () => BrokerConfig;
+  readonly brokers: ZkStores['brokers'];
+}
+
+/** Manages a broker's listeners and its registration in ZooKeeper. */
+export class BrokerRegistrar {
+  listeners: readonly BoundListener[] = [];
+  /** The current broker epoch (KIP-380). */
+  epoch = -1;
+  /** False from session expiry until the next session has registered. */
+  isRegistered = false;
+  /** This process's sessions. A registration owned by one of them is not a conflict. */
+  readonly ownSessions = new Set<bigint>();
+  private readonly parts: RegistrarDependencies;
+  private ownName = '';
+
+  constructor(parts: RegistrarDependencies) {
+    this.parts = parts;
+  }
+
+  get bootstrapServers(): string {
+    return this.registration().endpoints.map(addressOf).join(',');
+  }
+
+  /** Resolves when no other process is registered under this broker's id. */
+  async vacant(): Promise<void> {
+    await this.parts.brokers.vacant(this.parts.brokerId, this.registrationTimeoutMs(), this.ownSessions);
+  }
+
+  /** Opens the ports, then registers them. */
+  async open(sockets: SocketServer): Promise<void> {
+    const { env, brokers, config } = this.parts;
+    await checkAdvertisedAddresses(env, brokers, this.registration(), this.registrationTimeoutMs());
+    this.listeners = await sockets.start(config().resolvedListeners.endpoints);
+    await this.findOwnName();
+    await this.register();
+  }
+
+  async register(): Promise<void> {
+    this.epoch = await this.parts.brokers.register(
+      this.registration(),
+      this.registrationTimeoutMs(),
+      this.ownSessions,
+    );
+    this.isRegistered = true;
+  }
+
+  /** Applies dynamic changes to connection limits, listeners and advertised listeners. */
+  async reconfigure(sockets: SocketServer, config: BrokerConfig, before: BrokerConfig): Promise<void> {
+    const { env, brokers } = this.parts;
+    try {
+      sockets.setLimits(await connectionLimits(config, env.net));
+    } catch (error) {
+      env.log.error('cannot apply the new connection limits; the previous limits stay in effect', { error });
+    }
+    const [now, then] = [config.resolvedListeners, before.resolvedListeners];
+    try {
+      if (!isDeepStrictEqual(now.endpoints, then.endpoints)) {
+        this.listeners = await sockets.setListeners(now.endpoints);
+      }
+      if (isDeepStrictEqual(now, then)) return;
+      await checkAdvertisedAddresses(env, brokers, this.registration(), 0);
+    } catch (error) {
+      const text = 'cannot apply the changed listeners; the previous listeners are still advertised';
+      env.log.error(text, { error });
+      return;
+    }
+    await this.findOwnName();
+    await brokers.update(this.registration());
+    env.log.info('listeners have changed', { bootstrapServers: this.bootstrapServers });
+  }
+
+  /** How long the registration of a killed broker may remain. */
+  private registrationTimeoutMs(): number {
+    return this.parts.config().zookeeperSessionTimeoutMs + REGISTRATION_GRACE_MS;
+  }
+
+  /** Looks up the host name to advertise for listeners without a host. */
+  private async findOwnName(): Promise<void> {
+    const { net } = this.parts.env;
+    const isAskedFor = this.parts.config().resolvedListeners.advertised.some(({ host }) => host === '');
+    if (isAskedFor) this.ownName = (await net.canonicalHostname?.()) ?? net.hostname();
+  }
+
+  private registration(): BrokerRegistration {
+    const { resolvedListeners, brokerRack } = this.parts.config();
+    const ports = new Map(this.listeners.map(({ listenerName, port }) => [listenerName, port]));
+    return {
+      brokerId: this.parts.brokerId,
+      endpoints: resolvedListeners.advertised.map(({ listenerName, securityProtocol, host, port }) => ({
+        listenerName,
+        securityProtocol,
+        host: host === '' ? this.ownName : host,
+        // Port 0 is known only once it is bound.
+        port: port === 0 ? (ports.get(listenerName) ?? 0) : port,
+      })),
+      rack: brokerRack,
+      jmxPort: -1,
+    };
+  }
+}

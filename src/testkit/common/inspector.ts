@@ -1,0 +1,107 @@
+import { Admin } from '../../clients/kafka/admin/admin.ts';
+import type { NewTopic } from '../../clients/kafka/admin/topics.ts';
+import type { ClusterOptions } from '../../clients/kafka/cluster/cluster-options.ts';
+import { Producer } from '../../clients/kafka/producer/producer.ts';
+import { ZooKeeperClient } from '../../clients/zookeeper/core/zookeeper-client.ts';
+import type { Env } from '../../env/env.ts';
+import type { ClusterImage } from '../../kafka/metadata/cluster-image.ts';
+import type { Nodes } from './nodes.ts';
+import type { Waiting, WaitOptions } from './waiting.ts';
+
+/** Client id of the test kit's own clients. */
+export const KIT_CLIENT_ID = 'streamkeeper-testkit';
+
+/** Timeout for server operations. They take milliseconds, but the host may be heavily loaded. */
+export const SERVER_TIMEOUT = { within: 30_000 } as const;
+
+/** Short backoffs, because all servers are local. */
+export const QUICK_RETRIES = {
+  retryBackoffMs: 2,
+  retryBackoffMaxMs: 100,
+  reconnectBackoffMs: 2,
+  reconnectBackoffMaxMs: 100,
+} as const;
+
+/** The test kit's own access to a cluster. The topic, group and znode helpers are built on it. */
+export class Inspector {
+  readonly env: Env;
+  readonly nodes: Nodes;
+  readonly waiting: Waiting;
+  readonly clientOptions: ClusterOptions;
+  private readonly ownAdmin: Admin;
+  private ownProducer: Producer | undefined;
+
+  constructor(env: Env, nodes: Nodes, waiting: Waiting) {
+    this.env = env;
+    this.nodes = nodes;
+    this.waiting = waiting;
+    const { bootstrapServers } = nodes.blueprint;
+    this.clientOptions = { bootstrapServers, clientId: KIT_CLIENT_ID, ...QUICK_RETRIES };
+    this.ownAdmin = new Admin(env, this.clientOptions);
+  }
+
+  get admin(): Admin {
+    this.requireBroker();
+    return this.ownAdmin;
+  }
+
+  get producer(): Producer {
+    this.requireBroker();
+    this.ownProducer ??= new Producer(this.env, { lingerMs: 0, ...this.clientOptions });
+    return this.ownProducer;
+  }
+
+  /** Runs `work` in a new session, because a test may have ended the previous one. */
+  async inZooKeeper<T>(work: (client: ZooKeeperClient) => Promise<T>): Promise<T> {
+    const { blueprint } = this.nodes;
+    const serving = blueprint.layout.zookeeperIds.find((id) => this.nodes.modeOf(id) !== undefined);
+    if (serving === undefined) throw new Error('no ZooKeeper server is serving: start a quorum first');
+    const connectString = blueprint.addressOf({ role: 'zookeeper', id: serving });
+    const client = await ZooKeeperClient.connect(this.env, { connectString });
+    try {
+      return await work(client);
+    } finally {
+      await client.close();
+    }
+  }
+
+  /** The cluster metadata of one running broker. */
+  get image(): ClusterImage {
+    return this.requireBroker();
+  }
+
+  /**
+   * Waits until the check passes on the metadata of every running broker, so that clients get the same view
+   * from each.
+   */
+  agreed(
+    expected: string,
+    findProblem: (image: ClusterImage) => string | undefined,
+    options?: WaitOptions,
+  ): Promise<void> {
+    const check = () => this.nodes.images().map(findProblem).find(Boolean);
+    return this.waiting.until(expected, check, options);
+  }
+
+  /** Creates topics and waits until all brokers know them. */
+  async create(topics: readonly NewTopic[]): Promise<void> {
+    await this.admin.createTopics(topics);
+    const unknown = (image: ClusterImage) =>
+      topics.find(({ name }) => image.topic(name) === undefined)?.name.concat(' is not');
+    await this.agreed('the topics should be known to all brokers', unknown, SERVER_TIMEOUT);
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.ownAdmin.close(), this.ownProducer?.close({ timeoutMs: 0 })]);
+  }
+
+  /**
+   * Fails fast if no broker is running. A client would retry for a minute, and the test would time out with
+   * no explanation.
+   */
+  private requireBroker(): ClusterImage {
+    const [image] = this.nodes.images();
+    if (image === undefined) throw new Error('no broker is running: start one first');
+    return image;
+  }
+}

@@ -1,0 +1,89 @@
+import type { NewTopic } from '../../clients/kafka/admin/topics.ts';
+import { texts } from '../../embedded/settings.ts';
+import { refuseUnknown, wholeNumber } from './checks.ts';
+
+/** Config settings. Values are strings as in a config file, numbers or booleans. */
+export type Settings = Readonly<Record<string, string | number | boolean | undefined>>;
+
+export interface TopicOptions {
+  /** Default: `num.partitions`, which is 1. */
+  readonly partitions?: number;
+  /** Default: `default.replication.factor`, which is the number of brokers, at most 3. */
+  readonly replicas?: number;
+  /** Topic configs, such as `'cleanup.policy': 'compact'`. */
+  readonly config?: Settings;
+}
+
+/** The servers, topics and settings of a cluster. */
+export interface LayoutOptions {
+  /** Number of brokers. Ids start at 1. Default 1. */
+  readonly brokers?: number;
+  /** Number of ZooKeeper servers. Ids start at 1. Default 1. */
+  readonly zookeeper?: number;
+  /** Topics to create at startup, each with a partition count or options. */
+  readonly topics?: Readonly<Record<string, number | TopicOptions>>;
+  /** server.properties settings for all brokers. */
+  readonly config?: Settings;
+  /** zoo.cfg settings. */
+  readonly zookeeperConfig?: Settings;
+}
+
+export const LAYOUT_OPTIONS = ['brokers', 'zookeeper', 'topics', 'config', 'zookeeperConfig'] as const;
+
+/** The validated options. */
+export interface Layout {
+  readonly brokerIds: readonly number[];
+  readonly zookeeperIds: readonly number[];
+  readonly topics: readonly NewTopic[];
+  readonly config: Readonly<Record<string, string>>;
+  readonly zookeeperConfig: Readonly<Record<string, string>>;
+}
+
+const MAX_BROKERS = 32;
+const MAX_ZOOKEEPERS = 9;
+const MAX_PARTITIONS = 10_000;
+
+/** Settings that users cannot override, because the test kit manages addresses and directories. */
+export const OWN_BROKER_KEYS =
+  /^(?:(?:advertised\.)?listeners|broker\.id|log\.dirs?|zookeeper\.connect|inter\.broker\.listener\.name|listener\.security\.protocol\.map)$/;
+const OWN_ZOOKEEPER_KEYS = /^(?:(?:secureC|c)lientPort(?:Address)?|data(?:Log)?Dir|server\.\d+)$/;
+
+export function layoutOf(options: LayoutOptions): Layout {
+  const idsUpTo = (length: number) => Array.from({ length }, (_, index) => index + 1);
+  const brokers = wholeNumber('brokers', options.brokers ?? 1, 1, MAX_BROKERS);
+  const { topics = {} } = options;
+  if (typeof topics !== 'object' || Array.isArray(topics))
+    throw new TypeError('topics names each topic with its number of partitions: { orders: 3 }');
+  return {
+    brokerIds: idsUpTo(brokers),
+    zookeeperIds: idsUpTo(wholeNumber('zookeeper', options.zookeeper ?? 1, 1, MAX_ZOOKEEPERS)),
+    topics: Object.entries(topics).map(([name, given]) => newTopicOf(name, given, brokers)),
+    config: settingsOf('config', options.config, OWN_BROKER_KEYS),
+    zookeeperConfig: settingsOf('zookeeperConfig', options.zookeeperConfig, OWN_ZOOKEEPER_KEYS),
+  };
+}
+
+export function newTopicOf(name: string, given: number | TopicOptions, brokers: number): NewTopic {
+  const options = typeof given === 'number' ? { partitions: given } : given;
+  refuseUnknown(`topic ${name}`, options, ['partitions', 'replicas', 'config']);
+  const { partitions, replicas, config } = options;
+  return {
+    name,
+    configs: texts(config),
+    ...(partitions !== undefined && {
+      partitions: wholeNumber(`partitions of topic ${name}`, partitions, 1, MAX_PARTITIONS),
+    }),
+    ...(replicas !== undefined && {
+      replicationFactor: wholeNumber(`replicas of topic ${name}`, replicas, 1, brokers),
+    }),
+  };
+}
+
+function settingsOf(option: string, given: Settings | undefined, own: RegExp): Record<string, string> {
+  const settings = texts(given);
+  const taken = Object.keys(settings).find((key) => own.test(key));
+  if (taken === undefined) return settings;
+  throw new TypeError(
+    `${option} has ${taken}, which the test kit sets itself: leave it out, or use start() of streamkeeper`,
+  );
+}

@@ -1,0 +1,19 @@
+import type { Env } from '../../env/env.ts';
+
+export interface MachineName {
+  readonly role: 'broker' | 'zookeeper';
+  readonly id: number;
+}
+
+/** Ensemble members have a quorum port and an election port in addition to the client port. */
+export type PortName = 'client' | 'quorum' | 'election';
+
+/** The hosts of a cluster's servers: either ports of this process or simulated hosts. */
+export interface Machines {
+  /** The address stays the same across restarts. */
+  addressOf(machine: MachineName, port: PortName): { readonly host: string; readonly port: number };
+  /** Starts a new process with the disk that the previous one left. */
+  boot(machine: MachineName): Env;
+  /** Kills the machine's process, if any. It sends, logs and writes nothing afterwards. */
+  kill(machine: MachineName): void;
+}

@@ -1,0 +1,208 @@
+import * as lz4 from 'lz4-napi';
+import { DecompressionError, DecompressionLimitError } from './errors.ts';
+
+/**
+ * The standard LZ4 frame format. Magic 0 has a historical bug: its header checksum also covers the frame's
+ * magic number, so writers must reproduce the wrong byte and readers must not check it (KIP-57).
+ */
+const FRAME_MAGIC = 0x184d2204;
+const BLOCK_CHECKSUM = 0x10;
+const CONTENT_SIZE = 0x08;
+const CONTENT_CHECKSUM = 0x04;
+const DICTIONARY_ID = 0x01;
+const RESERVED_FLAGS = 0x02;
+const RESERVED_IN_DESCRIPTOR = 0x8f;
+const UNCOMPRESSED_BLOCK = 0x8000_0000;
+const MAX_BLOCK_BYTES = [64 * 1024, 256 * 1024, 1024 * 1024, 4 * 1024 * 1024];
+/** Maximum expansion of one compressed byte: a length byte of a long match. */
+const MAX_RATIO = 255;
+/** How far back a block may refer. */
+const WINDOW_BYTES = 64 * 1024;
+const INDEPENDENT_BLOCKS = 0x20;
+
+interface FrameHeader {
+  flags: number;
+  maxBlockBytes: number;
+  /** Index of the header checksum. */
+  checksumAt: number;
+}
+
+export function compressLz4(bytes: Buffer, historicHeaderChecksum: boolean): Buffer {
+  const frame = lz4.compressFrameSync(bytes);
+  if (historicHeaderChecksum) {
+    const { checksumAt } = readHeader(frame);
+    frame[checksumAt] = headerChecksum(frame.subarray(0, checksumAt));
+  }
+  return frame;
+}
+
+/**
+ * The header for independent blocks of up to 64 KiB, as Java clients write it. Four zero bytes end the frame.
+ */
+export function lz4FrameHeader(historicHeaderChecksum: boolean): Buffer {
+  const header = Buffer.from('04224d18604000', 'hex');
+  header[6] = headerChecksum(header.subarray(historicHeaderChecksum ? 0 : 4, 6));
+  return header;
+}
+
+/** One block of such a frame. */
+export function lz4Block(bytes: Buffer): Buffer {
+  // The library prepends the uncompressed length.
+  const packed = lz4.compressSync(bytes).subarray(4);
+  const isSmaller = packed.length < bytes.length;
+  const length = Buffer.allocUnsafe(4);
+  length.writeUInt32LE(isSmaller ? packed.length : UNCOMPRESSED_BLOCK + bytes.length);
+  return Buffer.concat([length, isSmaller ? packed : bytes]);
+}
+
+export function decompressLz4(bytes: Buffer, limitBytes: number, historicHeaderChecksum: boolean): Buffer {
+  const header = readHeader(bytes);
+  const right = headerChecksum(bytes.subarray(4, header.checksumAt));
+  const frame = bytes.subarray(0, checkBlocks(bytes, header, limitBytes));
+  if (bytes[header.checksumAt] === right) return decompressFrame(frame, limitBytes);
+  if (!historicHeaderChecksum) throw new DecompressionError('LZ4 frame header has a wrong checksum');
+  const corrected = Buffer.from(frame);
+  corrected[header.checksumAt] = right;
+  return decompressFrame(corrected, limitBytes);
+}
+
+/**
+ * Decompresses a frame block by block. Content checksums are not verified, because the batch CRC covers the
+ * compressed bytes.
+ */
+export function* lz4Chunks(bytes: Buffer, historicHeaderChecksum: boolean): Generator<Buffer, void> {
+  const header = readHeader(bytes);
+  const right = headerChecksum(bytes.subarray(4, header.checksumAt));
+  if (bytes[header.checksumAt] !== right && !historicHeaderChecksum) {
+    throw new DecompressionError('LZ4 frame header has a wrong checksum');
+  }
+  const isLinked = (header.flags & INDEPENDENT_BLOCKS) === 0;
+  let window = Buffer.alloc(0);
+  for (const { start, end, compressed } of blocksIn(bytes, header)) {
+    // Java consumers treat an empty block as the end mark, so anything after it would be accepted but never
+    // read.
+    if (start === end) return;
+    const block = bytes.subarray(start, end);
+    // The library allocates this maximum for the block.
+    const mostBytes = Math.min(header.maxBlockBytes, block.length * MAX_RATIO);
+    const chunk = compressed ? decompressBlock(block, mostBytes, window) : block;
+    yield chunk;
+    if (isLinked) window = Buffer.concat([window, chunk]).subarray(-WINDOW_BYTES);
+  }
+}
+
+/**
+ * Whether all blocks are stored uncompressed, as happens with encrypted or already compressed data, and there
+ * is no checksum to verify.
+ */
+export function isStoredLz4(bytes: Buffer): boolean {
+  const header = readHeader(bytes);
+  if (
+    (header.flags & (BLOCK_CHECKSUM | CONTENT_CHECKSUM | CONTENT_SIZE | INDEPENDENT_BLOCKS)) !==
+    INDEPENDENT_BLOCKS
+  )
+    return false;
+  for (const { compressed } of blocksIn(bytes, header)) if (compressed) return false;
+  return true;
+}
+
+/** Iterates the blocks without decompressing them. */
+export function lz4Blocks(bytes: Buffer): Iterable<unknown> {
+  return blocksIn(bytes, readHeader(bytes));
+}
+
+function decompressBlock(block: Buffer, maxBytes: number, window: Buffer): Buffer {
+  const withSize = Buffer.allocUnsafe(4 + block.length);
+  withSize.writeUInt32LE(maxBytes);
+  block.copy(withSize, 4);
+  try {
+    return lz4.uncompressSync(withSize, window.length === 0 ? undefined : window);
+  } catch (error) {
+    throw new DecompressionError('LZ4 block is damaged', { cause: error });
+  }
+}
+
+function decompressFrame(frame: Buffer, limitBytes: number): Buffer {
+  let result: Buffer;
+  try {
+    result = lz4.decompressFrameSync(frame);
+  } catch (error) {
+    throw new DecompressionError('LZ4 frame is damaged', { cause: error });
+  }
+  if (result.length > limitBytes) throw new DecompressionLimitError(limitBytes);
+  return result;
+}
+
+function readHeader(bytes: Buffer): FrameHeader {
+  if (bytes.length < 7 || bytes.readUInt32LE(0) !== FRAME_MAGIC) {
+    throw new DecompressionError('no LZ4 frame');
+  }
+  const flags = bytes.readUInt8(4);
+  const descriptor = bytes.readUInt8(5);
+  const maxBlockBytes = MAX_BLOCK_BYTES[((descriptor >> 4) & 0x07) - 4];
+  const unknown = (flags & (DICTIONARY_ID | RESERVED_FLAGS)) | (descriptor & RESERVED_IN_DESCRIPTOR);
+  if (flags >> 6 !== 1 || unknown !== 0 || maxBlockBytes === undefined) {
+    throw new DecompressionError(`LZ4 frame with flags ${flags} and block descriptor ${descriptor}`);
+  }
+  const checksumAt = 6 + ((flags & CONTENT_SIZE) === 0 ? 0 : 8);
+  if (bytes.length <= checksumAt) throw new DecompressionError('LZ4 frame header is truncated');
+  return { flags, maxBlockBytes, checksumAt };
+}
+
+/**
+ * Returns the end of the frame. Block sizes bound the output, so a decompression bomb is rejected up front.
+ */
+function checkBlocks(bytes: Buffer, header: FrameHeader, limitBytes: number): number {
+  let bound = 0;
+  let at = header.checksumAt + 1;
+  for (const { start, end, compressed, next } of blocksIn(bytes, header)) {
+    bound += compressed ? Math.min(header.maxBlockBytes, (end - start) * MAX_RATIO) : end - start;
+    if (bound > limitBytes) throw new DecompressionLimitError(limitBytes);
+    at = next;
+  }
+  const end = at + 4 + ((header.flags & CONTENT_CHECKSUM) === 0 ? 0 : 4);
+  if (end > bytes.length) throw new DecompressionError('LZ4 frame ends without its content checksum');
+  return end;
+}
+
+interface Block {
+  readonly start: number;
+  readonly end: number;
+  readonly compressed: boolean;
+  /** Index after its checksum. */
+  readonly next: number;
+}
+
+/** The blocks of a frame up to its end mark. */
+function* blocksIn(bytes: Buffer, header: FrameHeader): Generator<Block, void> {
+  const trailer = (header.flags & BLOCK_CHECKSUM) === 0 ? 0 : 4;
+  for (let at = header.checksumAt + 1; ; ) {
+    if (bytes.length - at < 4) throw new DecompressionError('LZ4 frame ends without its end mark');
+    const word = bytes.readUInt32LE(at);
+    if (word === 0) return;
+    const start = at + 4;
+    const size = word & ~UNCOMPRESSED_BLOCK;
+    if (size > header.maxBlockBytes || size + trailer > bytes.length - start) {
+      throw new DecompressionError(`LZ4 block of ${size} bytes at ${start}, ${bytes.length - start} left`);
+    }
+    at = start + size + trailer;
+    yield { start, end: start + size, compressed: word < UNCOMPRESSED_BLOCK, next: at };
+  }
+}
+
+/** The second byte of the XXH32 of a frame descriptor, which is always shorter than 16 bytes. */
+function headerChecksum(bytes: Buffer): number {
+  let hash = (0x1656_67b1 + bytes.length) | 0;
+  let at = 0;
+  for (; at + 4 <= bytes.length; at += 4) {
+    hash = (hash + Math.imul(bytes.readInt32LE(at), 0xc2b2_ae3d)) | 0;
+    hash = Math.imul((hash << 17) | (hash >>> 15), 0x27d4_eb2f);
+  }
+  for (; at < bytes.length; at++) {
+    hash = (hash + Math.imul(bytes.readUInt8(at), 0x1656_67b1)) | 0;
+    hash = Math.imul((hash << 11) | (hash >>> 21), 0x9e37_79b1);
+  }
+  hash = Math.imul(hash ^ (hash >>> 15), 0x85eb_ca77);
+  hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2_ae3d);
+  return ((hash ^ (hash >>> 16)) >>> 8) & 0xff;
+}

@@ -1,0 +1,94 @@
+import * as zlib from 'node:zlib';
+import { isOutOfDescriptors } from '../../../base/out-of-descriptors.ts';
+import { DecompressionError, DecompressionLimitError } from './errors.ts';
+import { measureFrame } from './zstd-frame.ts';
+import { useZstd } from './zstd-program.ts';
+
+/** The zstd API of `node:zlib` since Node 22.15 and 23.8. Older versions use WebAssembly. */
+interface NativeZstd {
+  zstdCompressSync(bytes: Buffer, options?: { params: Record<number, number> }): Buffer;
+  zstdDecompressSync(bytes: Buffer, options: { maxOutputLength: number }): Buffer;
+}
+
+const native: Partial<NativeZstd> = zlib as unknown as Partial<NativeZstd>;
+
+/** Matches the WebAssembly library's error for an output buffer that is too small. */
+const DESTINATION_TOO_SMALL = /code (-70|4294967226)$/;
+
+/** `ZSTD_c_compressionLevel` */
+const LEVEL_PARAMETER = 100;
+const DICTIONARY_MAGIC = Buffer.from('37a430ec', 'hex');
+
+export function compressZstd(bytes: Buffer, level?: number): Buffer {
+  if (native.zstdCompressSync !== undefined) {
+    return native.zstdCompressSync(
+      bytes,
+      level === undefined ? undefined : { params: { [LEVEL_PARAMETER]: level } },
+    );
+  }
+  const result = useZstd((library) => library.compress(bytes, level));
+  return Buffer.from(result.buffer, result.byteOffset, result.byteLength);
+}
+
+/**
+ * Compresses a frame that may refer back to `history`. Uses WebAssembly, because not every `node:zlib`
+ * accepts a dictionary.
+ */
+export function compressZstdBehind(history: Buffer, bytes: Buffer, level: number): Buffer {
+  // Data that starts with the dictionary magic would be parsed as a trained dictionary.
+  const content = history.subarray(0, 4).equals(DICTIONARY_MAGIC) ? history.subarray(1) : history;
+  const result = useZstd((library) => {
+    const context = library.createCCtx();
+    try {
+      return library.compressUsingDict(context, bytes, content, level);
+    } finally {
+      library.freeCCtx(context);
+    }
+  });
+  return Buffer.from(result.buffer, result.byteOffset, result.byteLength);
+}
+
+export function decompressZstd(bytes: Buffer, limitBytes: number): Buffer {
+  const parts: Buffer[] = [];
+  let total = 0;
+  for (let at = 0; at < bytes.length; ) {
+    const frame = measureFrame(bytes, at);
+    if (!frame.skippable) {
+      const left = limitBytes - total;
+      // A declared size must be exact, so a size above the blocks' bound means corruption.
+      if (frame.contentBytes !== undefined && frame.contentBytes > Math.min(left, frame.boundBytes)) {
+        if (frame.contentBytes > left) throw new DecompressionLimitError(limitBytes);
+        throw new DecompressionError(`zstd frame announces ${frame.contentBytes} bytes`);
+      }
+      const part = decompressFrame(
+        bytes.subarray(at, frame.end),
+        Math.min(left, frame.boundBytes),
+        limitBytes,
+      );
+      total += part.length;
+      parts.push(part);
+    }
+    at = frame.end;
+  }
+  const only = parts[0];
+  return parts.length === 1 && only !== undefined ? only : Buffer.concat(parts, total);
+}
+
+function decompressFrame(frame: Buffer, roomBytes: number, limitBytes: number): Buffer {
+  try {
+    if (native.zstdDecompressSync !== undefined) {
+      return native.zstdDecompressSync(frame, { maxOutputLength: Math.max(roomBytes, 1) });
+    }
+    const result = useZstd((library) => library.decompress(frame, { defaultHeapSize: roomBytes }));
+    return Buffer.from(result.buffer, result.byteOffset, result.byteLength);
+  } catch (error) {
+    // The library could not be loaded, which says nothing about the frame.
+    if (isOutOfDescriptors(error)) throw error;
+    const tooLarge =
+      error instanceof Error &&
+      ((error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE' ||
+        DESTINATION_TOO_SMALL.test(error.message));
+    if (tooLarge) throw new DecompressionLimitError(limitBytes);
+    throw new DecompressionError('zstd frame is damaged', { cause: error });
+  }
+}

@@ -1,0 +1,82 @@
+import { checkFrameLength } from '../jute/limits.ts';
+
+const LENGTH_BYTES = 4;
+
+/** Returns the length, or throws MalformedError. */
+type LengthCheck = (length: number, maxBytes: number) => number;
+
+/** Splits a byte stream into frames, each with an int32 length prefix. */
+export class FrameAssembler {
+  private readonly maxFrameBytes: number;
+  private readonly checkLength: LengthCheck;
+  /** Received and not yet consumed; more than one only while a frame is incomplete. */
+  private chunks: Buffer[] = [];
+  private size = 0;
+
+  constructor(maxFrameBytes: number, checkLength: LengthCheck = checkFrameLength) {
+    this.maxFrameBytes = maxFrameBytes;
+    this.checkLength = checkLength;
+  }
+
+  get bufferedBytes(): number {
+    return this.size;
+  }
+
+  push(bytes: Buffer): void {
+    this.chunks.push(bytes);
+    this.size += bytes.length;
+  }
+
+  /** Pushes `bytes` and returns all frames that are now complete. Throws MalformedError. */
+  read(bytes: Buffer): Buffer[] {
+    this.push(bytes);
+    const frames: Buffer[] = [];
+    for (let frame = this.next(); frame !== undefined; frame = this.next()) frames.push(frame);
+    return frames;
+  }
+
+  /** Peeks at the next int32; undefined until it has arrived. */
+  peekInt32(): number | undefined {
+    if (this.size < LENGTH_BYTES) return undefined;
+    return this.front(LENGTH_BYTES).readInt32BE(0);
+  }
+
+  /** Peeks at the next `bytes` bytes; undefined until they have arrived. */
+  peek(bytes: number): Buffer | undefined {
+    return this.size < bytes ? undefined : this.front(bytes).subarray(0, bytes);
+  }
+
+  skip(bytes: number): void {
+    const front = this.front(bytes);
+    this.consume(front, bytes);
+  }
+
+  /** The next frame, a view of the received bytes; undefined until it is complete. Throws MalformedError. */
+  next(): Buffer | undefined {
+    if (this.size < LENGTH_BYTES) return undefined;
+    const length = this.checkLength(this.front(LENGTH_BYTES).readInt32BE(0), this.maxFrameBytes);
+    const end = LENGTH_BYTES + length;
+    if (this.size < end) return undefined;
+    const front = this.front(end);
+    const frame = front.subarray(LENGTH_BYTES, end);
+    this.consume(front, end);
+    return frame;
+  }
+
+  /**
+   * Returns the first chunk, merged to hold at least `bytes`. A frame is merged once, when it is complete.
+   */
+  private front(bytes: number): Buffer {
+    const [first] = this.chunks;
+    if (first !== undefined && first.length >= bytes) return first;
+    const joined = Buffer.concat(this.chunks);
+    this.chunks = [joined];
+    return joined;
+  }
+
+  private consume(front: Buffer, bytes: number): void {
+    if (front.length === bytes) this.chunks.shift();
+    else this.chunks[0] = front.subarray(bytes);
+    this.size -= bytes;
+  }
+}

@@ -1,0 +1,101 @@
+import type { Env } from '../../../env/env.ts';
+import { storedLimitBytes } from '../../../wire/jute/limits.ts';
+import type { QuorumVerifier } from '../../election/quorum-verifier.ts';
+import type { TxnLog } from '../../pipeline/group-commit.ts';
+import type { ZooKeeperServerConfig } from '../config/config.ts';
+import type { EnsembleConfig } from '../config/ensemble-config.ts';
+import type { ServerCore } from '../core/server-core.ts';
+import type { ServerRole } from '../core/server-role.ts';
+import { LocalSessionServer } from '../roles/local-session-server.ts';
+import type { PeerDatabase } from './peer-database.ts';
+import type { PeerEpochs } from './peer-epochs.ts';
+
+const DESIGNATED_LEADER_BYTES = 8;
+
+/** The server's interface to its leader and learner terms. */
+export interface TermHost {
+  readonly env: Env;
+  readonly core: ServerCore;
+  readonly database: PeerDatabase;
+  readonly epochs: PeerEpochs;
+  readonly ensemble: EnsembleConfig;
+  /** The last committed configuration. */
+  readonly config: QuorumVerifier;
+  /** The last proposed configuration. */
+  readonly lastSeenConfig: QuorumVerifier;
+  /** Records a proposed configuration. */
+  proposeConfig(config: QuorumVerifier): void;
+  /** Resolves when the proposed configuration is durable. The server acknowledges nothing until then. */
+  configRemembered(): Promise<void>;
+  /**
+   * Commits a configuration as of `zxid`. `leader` is the new leader, or undefined to keep the current one.
+   * Returns true if this server's role or leader changes.
+   */
+  activateConfig(config: QuorumVerifier, leader: number | undefined, zxid: number): boolean;
+  /** Another server's current epoch, from its vote for itself since the last call. */
+  takeVotedEpoch(id: number): number | undefined;
+  /** Called when the server starts serving in this epoch. */
+  serving(epoch: number): void;
+  /** Ends the term and starts a new election. */
+  over(reason: string): void;
+  /** Ends the term and starts another with the same leader, without an election. */
+  rejoin(reason: string): void;
+  /** Stops the server after a disk failure. */
+  failed(error: unknown): void;
+}
+
+/** The leader's view of an observer connection. Packet counts are since the last reset. */
+export interface ObserverView {
+  readonly id: number;
+  /** `host:port` */
+  readonly remote: string;
+  /** Wall-clock time. */
+  readonly establishedMs: number;
+  readonly queued: { readonly packets: number; readonly bytes: number };
+  readonly packetsSent: number;
+  readonly received: { readonly packets: number; readonly requests: number; readonly lastZxid: number };
+  reset(): void;
+}
+
+/** One term as leader, follower or observer. */
+export interface PeerTerm {
+  start(): void;
+  /**
+   * Ends the term. Resolves when all logged transactions, committed or not, are durable and applied to the
+   * tree.
+   */
+  stop(): Promise<void>;
+  /** The observers that are in sync with this leader. */
+  readonly observers: readonly ObserverView[];
+  /** For the command `mntr`. */
+  readonly phase: 'discovery' | 'synchronization' | 'broadcast';
+}
+
+/**
+ * A member's log. Its sync also waits for the proposed configuration, so that synced transactions can be
+ * acknowledged.
+ */
+export function memberLog(host: TermHost): TxnLog {
+  const { storage } = host.database;
+  return {
+    append: (txn) => storage.append(txn),
+    sync: async () => {
+      await Promise.all([storage.sync(), host.configRemembered()]);
+    },
+  };
+}
+
+/** Wraps a role with local session handling. Returns undefined if local sessions are disabled. */
+export function localSessionsOf(
+  core: ServerCore,
+  { localSessions, serverId }: EnsembleConfig,
+  inner: ServerRole,
+): LocalSessionServer | undefined {
+  if (localSessions === undefined) return undefined;
+  return new LocalSessionServer({ core, serverId, inner, isUpgrading: localSessions === 'upgrading' });
+}
+
+/** Maximum data size of a quorum packet: one transaction, preceded by a leader id. */
+export function maxPacketBytes({ maxBufferBytes, maxBufferExtraBytes }: ZooKeeperServerConfig): number {
+  return storedLimitBytes(maxBufferBytes, maxBufferExtraBytes) + DESIGNATED_LEADER_BYTES;
+}
