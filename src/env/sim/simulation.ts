@@ -249,7 +249,8 @@ export class Simulation implements HostWorld {
   private runEvent(event: SimEvent): void {
     this.events++;
     this.eventsAtOnce = event.atMs > this.virtualMs ? 0 : this.eventsAtOnce + 1;
-    if (this.eventsAtOnce > MAX_EVENTS_AT_ONCE) throw this.failure(`time stands still: ${textOf(event)}`);
+    if (this.eventsAtOnce > MAX_EVENTS_AT_ONCE)
+      throw this.failure(`simulated time does not advance: ${textOf(event)}`);
     this.virtualMs = event.atMs;
     this.mark(event.sequence);
     this.mark(event.atMs * 1000);

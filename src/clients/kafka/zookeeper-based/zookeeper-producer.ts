@@ -278,7 +278,7 @@ export class ZooKeeperProducer implements AsyncDisposable {
     }
     const messages = { request: ProduceRequest, response: ProduceResponse };
     const response = (await connection.request(messages, version, body)).responses[0]?.partitionResponses[0];
-    assert(response !== undefined, 'an answer for the only partition');
+    assert(response !== undefined, 'a response for the only partition');
     throwIfError(response.errorCode, what, response.errorMessage);
     return response.baseOffset;
   }
