@@ -12,6 +12,7 @@ import { curves } from './curves/measure-curves.ts';
 import { ensembles } from './ensembles.ts';
 import { handlers } from './handlers.ts';
 import { headline } from './headline.ts';
+import { cleanUpOnSignal } from './interruption.ts';
 import { metrics } from './metrics-cost.ts';
 import { processes } from './processes.ts';
 import { Tool } from './program.ts';
@@ -152,6 +153,7 @@ async function main(): Promise<number> {
   // With it, every Node process parses those certificates at startup. The downloads above may need it.
   delete process.env.NODE_EXTRA_CA_CERTS;
   const workspace = new Workspace();
+  cleanUpOnSignal(workspace);
   try {
     const job = { toolbox, baseline, workspace, rounds, quick, chosen, samples: new Samples() };
     const failed = await measureAll(sections, job, written);
