@@ -50,11 +50,11 @@ export const finished = runCommand(async () => {
   if (env.disk.stat(path)?.kind !== 'file')
     throw new CliError(`${path}: no such file: specify a server.properties`);
   if (daemon) return startDaemon(args.slice(1), 'kafkaServer.out');
-  tuneEngineForServer();
-  keepYoungGenerationSmall();
   // Imported late, so that usage errors are reported without loading the broker.
   const { startBroker } = await import('../../kafka/server/broker.ts');
   const { loadBrokerConfig, readServerProperties } = await import('../../kafka/config/broker-config.ts');
+  tuneEngineForServer();
+  keepYoungGenerationSmall();
   const content = env.disk.readFile(path);
   for (const warning of encodingWarnings(content, resolve(path))) env.log.warn(warning);
   const file = readServerProperties(content, resolve(path));

@@ -16,10 +16,10 @@ export async function serveZooKeeper(
   if (options.clientPort === undefined && options.secureClientPort === undefined) {
     throw new ZooKeeperConfigError(`${path}: clientPort is missing: add a line such as clientPort=2181`);
   }
-  tuneEngineForServer();
   for (const warning of warnings) env.log.warn(warning);
   // Imported late, so that subcommands that do not run a server start faster.
   const { startZooKeeperServer } = await import('../../zookeeper/server/start.ts');
+  tuneEngineForServer();
   const server = await startZooKeeperServer(env, options, { process: nodeProcessFacts });
   closeOnSignal(
     () => server.close(),

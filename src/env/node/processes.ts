@@ -183,7 +183,8 @@ const keptTicks: object[] = [];
  * For dedicated server processes: lets the heap grow further between full GCs. A server's heap is small, but
  * V8 also counts its short-lived buffers, and by default would run a full GC for every 25 MB of network
  * traffic. After a flag has changed, V8 rejects all cached code, including that of Node's own modules. So call
- * this after the start if its time matters most, and before it if the server may load a lot of data.
+ * this after the start if its time matters most. If the server may load a lot of data, call it between importing
+ * the server and starting it.
  */
 export function tuneEngineForServer(): void {
   saveCodeCache();

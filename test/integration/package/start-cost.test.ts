@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { readdirSync, statSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
+import { CacheFileReader } from '../../../src/env/node/code-cache-file.ts';
+import { Daemon } from '../../../tools/peers/process.ts';
 import { Workspace } from '../../../tools/workspace.ts';
 import { launcher } from '../../support/command.ts';
 
@@ -72,3 +74,33 @@ for (const [entry, call] of [
     costOf(t, `require(${path}).${call}.then(() => setImmediate(report));`);
   });
 }
+
+it("the servers of Apache's scripts are in the code cache", async (t) => {
+  const workspace = new Workspace('start-cost');
+  const daemons: Daemon[] = [];
+  t.after(async () => {
+    for (const daemon of daemons) await daemon.stop('SIGKILL');
+    workspace.remove();
+  });
+  const start = async (script: string, properties: string) => {
+    const home = workspace.dir(script);
+    const args = [launcher(script), workspace.file(`${script}.properties`, properties)];
+    const options = { logFile: join(home, 'log'), env: { XDG_CACHE_HOME: home } };
+    const daemon = new Daemon(process.execPath, args, options);
+    daemons.push(daemon);
+    const [, address] = await daemon.shows(/^(?:Kafka|ZooKeeper) +(\S+)\n/m, 60_000);
+    const [file = ''] = readdirSync(join(home, 'streamkeeper'));
+    const names = new CacheFileReader(join(home, 'streamkeeper', file)).names();
+    return { address, code: names.map((name) => readFileSync(join(BUNDLES, name), 'utf8')).join('') };
+  };
+  const zookeeper = await start(
+    'zookeeper-server-start.sh',
+    `dataDir=${workspace.dir('zookeeper')}\nclientPort=0\nclientPortAddress=127.0.0.1\nadmin.enableServer=false`,
+  );
+  assert.ok(zookeeper.code.includes('function startZooKeeperServer('));
+  const broker = await start(
+    'kafka-server-start.sh',
+    `log.dirs=${workspace.dir('kafka')}\nlisteners=PLAINTEXT://127.0.0.1:0\nzookeeper.connect=${zookeeper.address}`,
+  );
+  assert.ok(broker.code.includes('function startBroker('));
+});
