@@ -25,6 +25,8 @@ import { crc32 } from 'node:zlib';
 /** Above this total size, the oldest files are deleted. A server's file has about 3 MiB. */
 const MAX_DIRECTORY_BYTES = 64 * 2 ** 20;
 const OWN_FILE = /\.v8cache(?:\.\w+)?$/;
+/** A temporary file that is this much older than the newest file belongs to a process that was killed. */
+const ABANDONED_AFTER_MS = 60_000;
 const HEADER_BYTES = 8;
 
 export interface CacheEntry {
@@ -171,10 +173,13 @@ function deleteOldestFiles(directory: string): void {
       const path = join(directory, name);
       const stats = statSync(path, { throwIfNoEntry: false });
       return stats?.isFile() ? [{ path, size: stats.size, writtenAtMs: stats.mtimeMs }] : [];
-    });
+    })
+    .sort((a, b) => b.writtenAtMs - a.writtenAtMs);
+  const newestMs = files[0]?.writtenAtMs ?? 0;
   let bytes = 0;
-  for (const { path, size } of files.sort((a, b) => b.writtenAtMs - a.writtenAtMs)) {
-    bytes += size;
-    if (bytes > MAX_DIRECTORY_BYTES) rmSync(path, { force: true });
+  for (const { path, size, writtenAtMs } of files) {
+    const isAbandoned = !path.endsWith('.v8cache') && newestMs - writtenAtMs > ABANDONED_AFTER_MS;
+    if (!isAbandoned) bytes += size;
+    if (isAbandoned || bytes > MAX_DIRECTORY_BYTES) rmSync(path, { force: true });
   }
 }

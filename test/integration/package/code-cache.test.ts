@@ -149,6 +149,14 @@ describe('the code cache', { skip: process.platform === 'win32' }, () => {
       assert.ok(!fs.existsSync(directory));
     });
 
+    it('removes the temporary file of a killed process, but not one that is being written', () => {
+      fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
+      for (const name of ['b.v8cache.1', 'b.v8cache.2']) fs.writeFileSync(join(directory, name), '');
+      fs.utimesSync(join(directory, 'b.v8cache.1'), 1000, 1000);
+      writeCacheFile(path(), entries);
+      assert.deepEqual(files().sort(), ['a.v8cache', 'b.v8cache.2']);
+    });
+
     it('displaces the oldest files above 64 MiB', () => {
       fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
       for (const [age, name] of ['new.v8cache', 'old.v8cache', 'abandoned.v8cache.1', 'foreign'].entries()) {
