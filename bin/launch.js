@@ -10,6 +10,8 @@ const NOT_BUILT =
  * has its own file in the code cache.
  */
 module.exports = (bundle, subcommand = '') => {
+  // Each of the three native addons has its own allocator, which would take a huge page of 2 MiB when it loads.
+  process.env.MIMALLOC_ALLOW_THP ??= '0';
   try {
     const { useCodeCache, saveCodeCache } = require('../dist/bundle/code-cache.js');
     const suffix = /^[a-z][a-z-]{0,20}$/.test(subcommand) ? `-${subcommand}` : '';
