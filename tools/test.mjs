@@ -201,6 +201,8 @@ async function main(args) {
   // No test leaves this machine, and with this variable each of a thousand processes would first parse all
   // root certificates.
   delete process.env.NODE_EXTRA_CA_CERTS;
+  // The tests would displace the user's own files from the code cache.
+  process.env.XDG_CACHE_HOME = join(ROOT, '.cache/test');
   const prepared = await Promise.all([build(isWhole), !isWhole || lint()]);
   if (!prepared.every(Boolean)) process.exit(1);
 

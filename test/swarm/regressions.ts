@@ -1,4 +1,4 @@
-/** A seed that once violated an invariant. `npm test` runs them all. */
+/** A seed that once violated an invariant. `npm run test:seeds` runs them all. */
 export interface Regression {
   readonly system: string;
   readonly seed: number;

@@ -6,6 +6,7 @@ import { OpCode } from '../../../src/wire/zookeeper/op-codes.ts';
 import { parseQuorumConfig } from '../../../src/zookeeper/election/quorum-config.ts';
 import type { QuorumVerifier } from '../../../src/zookeeper/election/quorum-verifier.ts';
 import { ZooKeeperConfigError } from '../../../src/zookeeper/index.ts';
+import { RUNS_ALL_SEEDS, seedRange, sweep } from '../../support/seeds.ts';
 import type { RawZkClient } from '../../support/zookeeper/raw-zk-client.ts';
 import { ZkEnsemble } from '../../support/zookeeper/zk-ensemble.ts';
 
@@ -170,7 +171,7 @@ class Trial {
 describe('reconfigurations among faults', () => {
   let reconfigs = 0;
   let writes = 0;
-  for (let seed = 1; seed <= 6; seed++) {
+  for (const seed of sweep(seedRange(1, 6))) {
     it(`lose no acknowledged write, and end with servers that agree (seed ${seed})`, async () => {
       const trial = new Trial(seed);
       await trial.zk.sim.run(() => trial.run(), { withinMs: 3_600_000 });
@@ -179,6 +180,7 @@ describe('reconfigurations among faults', () => {
     });
   }
 
+  if (!RUNS_ALL_SEEDS) return;
   it('do take place', () => {
     assert.ok(reconfigs > 10, `${reconfigs} reconfigurations`);
     assert.ok(writes > 200, `${writes} writes`);

@@ -13,6 +13,7 @@ import { startZooKeeperServer } from '../../../../src/zookeeper/index.ts';
 import { makeZxid } from '../../../../src/zookeeper/pipeline/zxid.ts';
 import { ackEpochPacket, helloPacket, plainPacket } from '../../../../src/zookeeper/zab/packets.ts';
 import { goldenLines } from '../../../support/golden.ts';
+import { sweep } from '../../../support/seeds.ts';
 import { RawZkClient } from '../../../support/zookeeper/raw-zk-client.ts';
 import { write, ZkEnsemble, type ZkEnsembleOptions } from '../../../support/zookeeper/zk-ensemble.ts';
 
@@ -149,7 +150,7 @@ describe('The quorum port', () => {
   });
 
   it('survives data corrupted in transit', async () => {
-    for (const seed of [1, 2, 3]) {
+    for (const seed of sweep([1, 2, 3])) {
       await withEnsemble({ participants: 3, seed }, async (zk) => {
         await zk.startAll();
         await zk.serving();
@@ -277,7 +278,7 @@ describe('The client port of a follower', () => {
     .map((line) => Buffer.from(line.hex ?? '', 'hex'));
 
   it('forwards no malformed write that would crash its leader', async () => {
-    for (const seed of [1, 2]) {
+    for (const seed of sweep([1, 2])) {
       await withEnsemble(
         { participants: 3, seed, server: { extendedTypesEnabled: true, enforceQuota: true } },
         async (zk) => {
