@@ -112,13 +112,15 @@ class BundleLoader {
       const data = script.createCachedData();
       entries.set(name, { checksum: crc32(data, sourceCrc), data });
     }
-    // The same command may need the other entries with other flags.
-    for (const name of this.cacheFile.names()) {
+    // The same command may need the other entries with other flags. The file is read again, because a
+    // server that this process started with -daemon has added to it.
+    const current = new CacheFileReader(this.cachePath);
+    for (const name of current.names()) {
       if (entries.has(name) || !existsSync(this.directory + name)) continue;
-      const entry = this.cacheFile.entry(name, Buffer.allocUnsafe);
+      const entry = current.entry(name, Buffer.allocUnsafe);
       if (entry !== undefined) entries.set(name, entry);
     }
-    this.cacheFile.close();
+    current.close();
     return entries;
   }
 }

@@ -102,6 +102,14 @@ describe('the code cache', { skip: process.platform === 'win32' }, () => {
       assert.deepEqual(files(), []);
     });
 
+    it('keeps what a child process of the same command has added', () => {
+      workspace.file('dist/bundle/server.js', '');
+      writeProgram(`if (process.argv[2]) require('./server.js');
+        else require('node:child_process').execFileSync(process.execPath, ['bin/command', 'server']);`);
+      assert.equal(run(), '');
+      assert.deepEqual(new CacheFileReader(onlyFile()).names(), ['command.js', 'server.js']);
+    });
+
     it('is complete after concurrent first runs', async () => {
       const start = () => runScript(join(workspace.path, 'bin/command'), [], { env: variables() });
       for (const result of await Promise.all([start(), start(), start()]))
