@@ -4,12 +4,19 @@ import { join } from 'node:path';
 
 /** A directory of its own for one test, scenario or measurement; its owner removes it. */
 export class Workspace {
+  private static readonly existing = new Set<Workspace>();
   readonly path: string;
   /** Set to make {@link remove} leave the logs and data for inspection. */
   isKept = process.env.KEEP_WORKSPACES !== undefined;
 
   constructor(purpose = 'scratch') {
     this.path = mkdtempSync(join(realpathSync(tmpdir()), `streamkeeper-${purpose}-`));
+    Workspace.existing.add(this);
+  }
+
+  /** For a process that exits before the owners have finished. */
+  static removeAll(): void {
+    for (const workspace of Workspace.existing) workspace.remove();
   }
 
   dir(name: string): string {
@@ -25,10 +32,11 @@ export class Workspace {
   }
 
   remove(): void {
+    Workspace.existing.delete(this);
     if (this.isKept) {
       console.log(`kept ${this.path}`);
       return;
     }
-    rmSync(this.path, { recursive: true, force: true });
+    rmSync(this.path, { recursive: true, force: true, maxRetries: 3 });
   }
 }

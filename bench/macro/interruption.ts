@@ -1,13 +1,13 @@
 import type { ChildProcess } from 'node:child_process';
 import { subscribe } from 'node:diagnostics_channel';
 import { constants } from 'node:os';
-import type { Workspace } from '../../tools/workspace.ts';
+import { Workspace } from '../../tools/workspace.ts';
 
 /**
  * On SIGINT and SIGTERM, kills the processes that are started after this call, removes their data and exits.
  * Servers that are left running would distort the next run.
  */
-export function cleanUpOnSignal(workspace: Workspace): void {
+export function cleanUpOnSignal(): void {
   const children = new Set<ChildProcess>();
   subscribe('child_process', (message) => {
     const child = (message as { readonly process: ChildProcess }).process;
@@ -16,7 +16,7 @@ export function cleanUpOnSignal(workspace: Workspace): void {
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     process.on(signal, () => {
       for (const child of children) child.kill('SIGKILL');
-      workspace.remove();
+      Workspace.removeAll();
       process.exit(128 + constants.signals[signal]);
     });
   }

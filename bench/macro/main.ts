@@ -153,7 +153,7 @@ async function main(): Promise<number> {
   // With it, every Node process parses those certificates at startup. The downloads above may need it.
   delete process.env.NODE_EXTRA_CA_CERTS;
   const workspace = new Workspace();
-  cleanUpOnSignal(workspace);
+  cleanUpOnSignal();
   try {
     const job = { toolbox, baseline, workspace, rounds, quick, chosen, samples: new Samples() };
     const failed = await measureAll(sections, job, written);
