@@ -1,3 +1,4 @@
+import { StartError } from '../../embedded/common/start-error.ts';
 import { type Companion, startCompanion } from '../../env/node/companions.ts';
 import { shownArgument } from '../../security/secret-settings.ts';
 import { additionalBrokerPort, additionalBrokerSettings } from './broker-settings.ts';
@@ -118,12 +119,13 @@ function addressesIn(
   line: string | undefined,
   index: number,
 ): Pick<AdditionalBroker, 'bootstrapServers' | 'metricsUrl'> {
-  if (line === undefined) throw new Error(`broker ${index} exited during startup: see its log for the cause`);
+  if (line === undefined)
+    throw new StartError(`broker ${index} exited during startup: see its log for the cause`);
   const text = JSON.parse(line) as {
     bootstrapServers?: string;
     metricsUrl?: string;
     error?: { message: string };
   };
-  if (text.bootstrapServers === undefined) throw new Error(`broker ${index}: ${text.error?.message}`);
+  if (text.bootstrapServers === undefined) throw new StartError(`broker ${index}: ${text.error?.message}`);
   return { bootstrapServers: text.bootstrapServers, metricsUrl: text.metricsUrl };
 }

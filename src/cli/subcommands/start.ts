@@ -1,5 +1,5 @@
 import { type Servers, type StartOptions, start } from '../../embedded/index.ts';
-import { closeAsCompanion } from '../../env/node/companions.ts';
+import { closeAsCompanion, exitWithParent } from '../../env/node/companions.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
 import { closeOnSignal, tuneEngineForServer } from '../../env/node/processes.ts';
 import { reportSlowWait } from '../../env/slow-wait.ts';
@@ -34,6 +34,7 @@ interface StartFlags
  * brokers run in child processes.
  */
 export async function startServers({ env, output, flags }: SubcommandContext<StartFlags>): Promise<number> {
+  exitWithParent();
   const config = { ...multiBrokerSettings(flags.brokers), ...flags.override };
   const ofConsole = await consoleOfFlags(env, flags);
   const ofConnect = await connectOfFlags(env, flags);

@@ -47,12 +47,28 @@ export function startCompanion(script: string, args: readonly string[]): Compani
   };
 }
 
+const isCompanion = (): boolean => process.env[MARK] !== undefined && process.send !== undefined;
+const exitAsOrphan = (): never => process.exit(1);
+
+/**
+ * Makes a companion exit immediately if its parent exits before {@link closeAsCompanion} is called. Does nothing
+ * in other processes.
+ */
+export function exitWithParent(): void {
+  if (!isCompanion()) return;
+  if (!process.connected) exitAsOrphan();
+  process.once('disconnect', exitAsOrphan);
+  // The listener would keep the process running after a failed start.
+  process.channel?.unref();
+}
+
 /**
  * In a companion, calls `close` when the parent requests it or exits. If the parent has exited, the shutdown
  * has a timeout, because the servers that it waits for may be gone too. Does nothing in other processes.
  */
 export function closeAsCompanion(close: () => Promise<void>): void {
-  if (process.env[MARK] === undefined || process.send === undefined) return;
+  if (!isCompanion()) return;
+  process.off('disconnect', exitAsOrphan);
   let isClosing = false;
   const end = (): void => {
     if (isClosing) return;
@@ -70,6 +86,6 @@ export function closeAsCompanion(close: () => Promise<void>): void {
   });
   process.once('disconnect', () => {
     end();
-    setTimeout(() => process.exit(1), ORPHAN_TIMEOUT_MS).unref();
+    setTimeout(exitAsOrphan, ORPHAN_TIMEOUT_MS).unref();
   });
 }

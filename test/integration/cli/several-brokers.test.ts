@@ -1,12 +1,22 @@
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { type AddressInfo, createServer } from 'node:net';
 import { createInterface } from 'node:readline';
 import { after, before, describe, it } from 'node:test';
 import { createAdmin, createProducer } from '../../../src/clients/kafka/index.ts';
 import { listProcesses } from '../../../src/env/node/processes.ts';
 import { until } from '../../../tools/until.ts';
-import { launcher } from '../../support/command.ts';
+import { Workspace } from '../../../tools/workspace.ts';
+import { launcher, runScript } from '../../support/command.ts';
+
+const ONLY_BROKERS = [
+  '--kafka-port=0',
+  '--no-console',
+  '--no-metrics',
+  '--no-schema-registry',
+  '--log-level=silent',
+];
 
 interface Started {
   readonly child: ChildProcess;
@@ -86,5 +96,36 @@ describe('several brokers by one command', { timeout: 60_000 }, () => {
     assert.equal(further(zookeeperConnect).length, 2);
     child.kill('SIGKILL');
     await until('the further brokers have ended', () => further(zookeeperConnect).length === 0);
+  });
+
+  it('stop when the command is killed while they start', async (t) => {
+    // A ZooKeeper server that never responds keeps the broker from becoming ready.
+    const silent = createServer((socket) => socket.on('error', () => socket.destroy()).resume());
+    await once(silent.listen(0, '127.0.0.1'), 'listening');
+    const address = `127.0.0.1:${(silent.address() as AddressInfo).port}`;
+    const args = ['start', '--zookeeper-connect', address, '--memory', ...ONLY_BROKERS];
+    args.push('--override', 'zookeeper.connection.timeout.ms=600000');
+    const program = `import('${import.meta.resolve('../../../src/env/node/companions.js')}').then((module) =>
+      module.startCompanion(...${JSON.stringify([launcher('streamkeeper'), args])}))`;
+    const parent = spawn(process.execPath, ['-e', program], { stdio: 'ignore' });
+    t.after(() => {
+      parent.kill('SIGKILL');
+      for (const pid of further(address)) process.kill(pid, 'SIGKILL');
+      silent.close();
+    });
+    await once(silent, 'connection');
+    assert.equal(further(address).length, 1);
+    parent.kill('SIGKILL');
+    await until('the broker has exited', () => further(address).length === 0);
+  });
+
+  it('report a broker that cannot start, without a stack trace', async (t) => {
+    const workspace = new Workspace('brokers');
+    t.after(() => workspace.remove());
+    workspace.file('kafka-1', 'not a directory');
+    const args = ['start', '--brokers=2', '--zookeeper-port=0', '--data', workspace.path, ...ONLY_BROKERS];
+    const { code, stderr } = await runScript(launcher('streamkeeper'), args);
+    assert.equal(code, 1);
+    assert.match(stderr, /^error: broker 1: .*\n$/);
   });
 });
