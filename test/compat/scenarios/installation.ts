@@ -42,7 +42,7 @@ async function withTarball(
   try {
     // In the checkout, `prepare` would rebuild the files that other scenarios are using.
     const copy = workspace.dir('checkout');
-    for (const path of ['package.json', 'bin', 'config', 'dist/bundle', 'dist/page', 'tools/prepare.mjs'])
+    for (const path of ['package.json', 'bin', 'config', 'dist/bundle', 'dist/page', 'tools'])
       cpSync(join(root, path), join(copy, path), { recursive: true });
     provideDeclarations(copy);
     const { stdout } = await run('npm', ['pack', '--silent'], { cwd: copy });
