@@ -264,4 +264,11 @@ export const regressions: readonly Regression[] = [
     story:
       'without transactions, a crash kept a new sliding window in its changelog and lost its update downstream, which was never repeated; changelogs are written after the output now, downstream stores first',
   },
+  {
+    system: 'clients-kafkajs-producer',
+    seed: 632,
+    steps: 1500,
+    story:
+      'with an initialRetryTime of 0, records for a deleted topic caused Metadata requests without a backoff',
+  },
 ];

@@ -28,6 +28,9 @@ const METADATA_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.INCONSISTENT_TOPIC_ID,
 ]);
 
+/** Limits the backoff while a partition has no leader, so that a new leader is still found quickly. */
+const LEADERLESS_BACKOFF_MS = 100;
+
 export interface Drop {
   readonly error: KafkaError;
   /**
@@ -77,6 +80,8 @@ export class Sender {
   private isRefreshing = false;
   private refreshPause: Timer | undefined;
   private refreshFailures = 0;
+  /** Consecutive refreshes after which a partition still had no leader. */
+  private leaderlessRefreshes = 0;
   private closed = false;
 
   constructor(options: SenderOptions) {
@@ -392,13 +397,22 @@ export class Sender {
       )
       .finally(() => {
         if (this.closed) return;
+        this.leaderlessRefreshes = this.leaderless().length === 0 ? 0 : this.leaderlessRefreshes + 1;
         // A leader election takes time, so back off before the next request.
-        this.refreshPause = env.timers.after(this.pauseMs(1 + this.refreshFailures), () => {
+        this.refreshPause = env.timers.after(this.refreshPauseMs(), () => {
           this.isRefreshing = false;
           this.wake();
         });
         this.wake();
       });
+  }
+
+  /** The first backoff of a `pace` can be 0, so it must also grow while responses have no leader. */
+  private refreshPauseMs(): number {
+    const pauseMs = this.pauseMs(1 + this.refreshFailures);
+    const { pace } = this.options.settings;
+    if (pace === undefined || this.leaderlessRefreshes <= 1) return pauseMs;
+    return Math.max(pauseMs, Math.min(pace.retryPauseMs(this.leaderlessRefreshes), LEADERLESS_BACKOFF_MS));
   }
 
   private leaderless(): PartitionQueue[] {
