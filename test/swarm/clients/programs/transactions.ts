@@ -41,9 +41,9 @@ interface Action {
   run(client: TransactionalClient, transaction: ModelTransaction): Promise<unknown>;
 }
 
-/** A call of `initTransactions` that timed out may have succeeded since. */
+/** A call of `initTransactions` that timed out may have succeeded since, and a transaction may have failed. */
 function unlessInitialized(error: unknown): void {
-  if (!isKafkaError(error, 'INVALID_STATE')) throw error;
+  if (!isKafkaError(error, 'INVALID_STATE') && !isKafkaError(error, 'TRANSACTION_ABORTABLE')) throw error;
 }
 
 /** Producers in two processes that share one transactional id. */
