@@ -66,6 +66,10 @@ class KafkaJSProducerRun implements ProgramRun {
   private readonly weights: Readonly<Record<'single' | 'takeover' | 'lifecycle' | 'admin', number>>;
   /** InitProducerId requests that took the transactional id without naming an epoch. */
   private takeovers = 0;
+  /** By producer id and epoch: the number of broker starts when InitProducerId assigned it. */
+  private readonly assignedAt = new Map<string, number>();
+  /** The retry of an epoch bump was fenced, because a restarted coordinator does not know the previous epoch. */
+  private hasLostBump = false;
 
   constructor(world: World, random: SimRandom) {
     this.world = world;
@@ -86,6 +90,11 @@ class KafkaJSProducerRun implements ProgramRun {
     };
     this.description = this.apps.map(({ options }) => JSON.stringify(options)).join('; ');
     world.requestListeners.push((exchange) => this.requested(exchange));
+    world.servedListeners.push((apiKey, response) => {
+      if (apiKey !== ApiKey.InitProducerId) return;
+      const { producerId, producerEpoch } = response as { producerId: bigint; producerEpoch: number };
+      this.assignedAt.set(`${producerId} ${producerEpoch}`, this.brokerStarts());
+    });
     world.logs.offsetListeners.push(({ offset = 0, topic, partition }) => {
       if (offset < 0)
         world.violate('a committed offset is a real one', `${topic}-${partition} has ${offset}`);
@@ -184,22 +193,33 @@ class KafkaJSProducerRun implements ProgramRun {
 
   private requested({ apiKey, request, response }: Exchange): void {
     if (apiKey !== ApiKey.InitProducerId) return;
-    const { transactionalId, producerId = -1n } = request as {
+    const {
+      transactionalId,
+      producerId = -1n,
+      producerEpoch = -1,
+    } = request as {
       transactionalId: unknown;
       producerId?: bigint;
+      producerEpoch?: number;
     };
     const { errorCode = 0 } = typeof response === 'object' ? (response as { errorCode: number }) : {};
     // A delayed attempt fences its own producer, also when the response is CONCURRENT_TRANSACTIONS.
     const hasEffect =
       errorCode === 0 || (errorCode === ErrorCode.CONCURRENT_TRANSACTIONS && this.takeovers > 0);
     if (transactionalId !== null && producerId < 0n && hasEffect) this.takeovers++;
+    const bumpedAt = this.assignedAt.get(`${producerId} ${producerEpoch + 1}`) ?? Number.POSITIVE_INFINITY;
+    if (errorCode === ErrorCode.PRODUCER_FENCED && bumpedAt < this.brokerStarts()) this.hasLostBump = true;
+  }
+
+  private brokerStarts(): number {
+    return this.world.brokers.servers.reduce((sum, { life }) => sum + life, 0);
   }
 
   /** A producer cannot distinguish a successor from its own timeout after an EndTxn that got no response. */
   private async replaceFenced(app: App): Promise<void> {
     const { transactionTimeout = 0 } = app.options.producer;
     const hasRivals = this.takeovers > 1 || this.clients.some((one) => one !== app.client && one.hasBegun);
-    if (!hasRivals && transactionTimeout > this.world.sim.nowMs)
+    if (!hasRivals && !this.hasLostBump && transactionTimeout > this.world.sim.nowMs)
       this.world.violate('only a successor or a timeout fences', `${app.process.name} is fenced`);
     app.client = this.create(app.process, app.options);
     await app.client.connect();
