@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { createAdmin, createProducer } from '../../../src/clients/kafka/index.ts';
 import { createSchemaRegistry } from '../../../src/clients/schema-registry/index.ts';
+import { until } from '../../../tools/until.ts';
 import type { Stage, Tour } from './tour.ts';
 
 const NAMES = ['Ann Weber', 'Li Wei', 'José Ortiz', 'Priya Nair', 'Tom Berg'];
@@ -95,7 +96,10 @@ async function producingBySchema(stage: Stage): Promise<void> {
   await rows.filter({ hasText: /1800000000000000007.*Protobuf/ }).waitFor();
   await button('Produce').click();
   await dialog.getByLabel('Value: Protobuf message').selectOption('shop.Return');
-  await page.waitForFunction(`[...document.querySelectorAll('textarea')].at(-1).value.includes('reason')`);
+  // Not `waitForFunction`: it polls with `eval`, which the console's content security policy blocks.
+  await until('the value has the field reason', async () =>
+    (await page.locator('textarea').last().inputValue()).includes('reason'),
+  );
   await submit();
   await page.getByRole('columnheader', { name: 'reason' }).waitFor();
 }
