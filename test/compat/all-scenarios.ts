@@ -67,6 +67,7 @@ import { securedStartScenario } from './scenarios/secured-start.ts';
 import { shareConsoleScenarios } from './scenarios/share-console.ts';
 import { shareFailoverScenario } from './scenarios/share-failover.ts';
 import { shareGroupsToolScenario } from './scenarios/share-groups-tool.ts';
+import { splitMarkersScenario } from './scenarios/split-markers.ts';
 import { streamsKillsScenarios } from './scenarios/streams-kills.ts';
 import { streamsTakeoverScenario } from './scenarios/streams-takeover.ts';
 import { testkitResetScenario } from './scenarios/testkit-reset.ts';
@@ -134,6 +135,7 @@ export const allScenarios: readonly Scenario[] = [
   ...exactlyOnceKillsScenarios,
   ...exactlyOnceProgramsScenarios,
   exactlyOnceMixedScenario,
+  splitMarkersScenario,
   handlersKillsScenario,
   ...streamsKillsScenarios,
   streamsTakeoverScenario,

@@ -1,9 +1,11 @@
+import { groupBy } from '../../base/collections.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import {
   WriteTxnMarkersRequest,
   WriteTxnMarkersResponse,
 } from '../../wire/kafka/messages/27-write-txn-markers.ts';
-import { type TopicPartition, topicPartitionKey } from '../../wire/kafka/topic-partition.ts';
+import type { Infer } from '../../wire/kafka/schema/index.ts';
+import { byTopic, type TopicPartition, topicPartitionKey } from '../../wire/kafka/topic-partition.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
 import type { TransactionEnd } from '../coordinator/shard.ts';
 import type { TransactionProtocol } from '../coordinator/transaction/transaction.ts';
@@ -43,19 +45,39 @@ export function writeTxnMarkersHandler({
             : new Map(
                 partitions.map((each) => [topicPartitionKey(each), ErrorCode.CLUSTER_AUTHORIZATION_FAILED]),
               );
-          return {
-            producerId: end.producerId,
-            topics: topics.map(({ name, partitionIndexes }) => ({
-              name,
-              partitions: partitionIndexes.map((partitionIndex) => {
-                const key = topicPartitionKey({ topic: name, partition: partitionIndex });
-                return { partitionIndex, errorCode: errors.get(key) ?? ErrorCode.UNKNOWN_SERVER_ERROR };
-              }),
-            })),
-          };
+          const results = partitions.map((each) => ({
+            errorCode: errors.get(topicPartitionKey(each)) ?? ErrorCode.UNKNOWN_SERVER_ERROR,
+            ...each,
+          }));
+          return { producerId: end.producerId, results };
         },
       );
-      return { markers: await Promise.all(markers) };
+      return { markers: mergeByProducer(await Promise.all(markers)) };
     },
   });
+}
+
+interface MarkerResults {
+  readonly producerId: bigint;
+  readonly results: readonly (TopicPartition & { readonly errorCode: ErrorCode })[];
+}
+
+/**
+ * After a leader change, Apache's coordinator can send several markers of one producer in a request. It reads
+ * only one response entry per producer, and never completes a transaction whose partitions are in another.
+ */
+function mergeByProducer(
+  markers: readonly MarkerResults[],
+): Infer<typeof WriteTxnMarkersResponse>['markers'] {
+  const byProducer = groupBy(markers, ({ producerId }) => producerId);
+  return Array.from(byProducer, ([producerId, ofProducer]) => ({
+    producerId,
+    topics: Array.from(byTopic(ofProducer.flatMap(({ results }) => results)), ([name, results]) => {
+      const errors = new Map(results.map(({ partition, errorCode }) => [partition, errorCode]));
+      return {
+        name,
+        partitions: Array.from(errors, ([partitionIndex, errorCode]) => ({ partitionIndex, errorCode })),
+      };
+    }),
+  }));
 }

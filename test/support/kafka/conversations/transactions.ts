@@ -236,6 +236,13 @@ export const endingTransactions: Conversation = {
     await talk.ask('a marker of an old coordinator', WriteTxnMarkers, 1, marker(500n, 3, 4));
     await talk.ask('a marker for nowhere', WriteTxnMarkers, 0, marker(500n, 3, 5, 'nowhere'));
     await talk.ask('no markers', WriteTxnMarkers, 1, { markers: [] });
+    const ofProducer = { producerId: 501n, producerEpoch: 0, coordinatorEpoch: 0, transactionResult: true };
+    await talk.ask('several markers of one producer', WriteTxnMarkers, 1, {
+      markers: [0, 9, 0].map((index) => ({
+        ...ofProducer,
+        topics: [{ name: 'ledger', partitionIndexes: [index] }],
+      })),
+    });
   },
 };
 
