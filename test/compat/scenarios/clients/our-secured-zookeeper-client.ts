@@ -48,7 +48,7 @@ async function ofClient(zk: SecuredApacheZooKeeper): Promise<void> {
     [{ ssl: sslOf(pki, pki.foreign()) }, /accepted a session: TLS handshake with .* failed: .*certificate/],
     [{ ssl: sslOf(pki, pki.expired()) }, /accepted a session: TLS handshake with .* failed: .*certificate/],
     [{ ssl, connectString: zk.plain, connectTimeoutMs }, /TLS handshake with .* failed/],
-    [{ connectTimeoutMs }, /wants? TLS/],
+    [{ connectTimeoutMs }, /requires? TLS/],
   ];
   for (const [options, message] of wrong) await assert.rejects(connect(zk, options), message);
 }
@@ -72,7 +72,7 @@ async function ofCommands(zk: SecuredApacheZooKeeper): Promise<void> {
     1,
     /TLS handshake with .* failed: .*= ConnectionLoss/s,
   );
-  await shows(shell([], ''), 1, /wants? TLS/);
+  await shows(shell([], ''), 1, /requires? TLS/);
   const ofKafka = [zk.secure, 'whoami', '-zk-tls-config-file', zk.tlsFile()];
   await shows(
     zk.ours('zookeeper-shell.sh', ofKafka, { KAFKA_OPTS: zk.loginFlag() }),

@@ -90,15 +90,19 @@ async function refusals(configs: Configs): Promise<void> {
   await refused(['--user', 'alice'], 'nonsense=1', /Invalid configuration key|nonsense/);
 }
 
-/** SCRAM credentials, whose password the command salts itself. */
 async function loggers(configs: Configs): Promise<void> {
   const broker = ['--entity-type', 'broker-loggers', '--entity-name', '0'];
+  const cleanerLevel = async (): Promise<string | undefined> =>
+    /kafka\.log\.LogCleaner=(\w+) /.exec(await configs(['--describe', ...broker]))?.[1];
+  const initial = await cleanerLevel();
+  assert.match(`${initial}`, /^(INFO|WARN)$/);
   await configs(['--alter', ...broker, '--add-config', 'kafka.log=ERROR']);
-  assert.match(await configs(['--describe', ...broker]), /kafka\.log\.LogCleaner=ERROR /);
+  assert.equal(await cleanerLevel(), 'ERROR');
   await configs(['--alter', ...broker, '--delete-config', 'kafka.log']);
-  assert.match(await configs(['--describe', ...broker]), /kafka\.log\.LogCleaner=INFO /);
+  assert.equal(await cleanerLevel(), initial);
 }
 
+/** SCRAM credentials, whose password the command salts itself. */
 async function credentials(configs: Configs): Promise<void> {
   const bob = ['--user', 'bob'];
   const setting = 'SCRAM-SHA-256=[iterations=8192,password=secret],SCRAM-SHA-512=[password=secret]';
