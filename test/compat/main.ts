@@ -3,7 +3,7 @@ import { parseArgs } from 'node:util';
 import { allScenarios } from './all-scenarios.ts';
 import { Job, type Verdict } from './job.ts';
 import type { Scenario } from './scenario.ts';
-import { Schedule } from './schedule.ts';
+import { type Schedule, schedulesOf } from './schedule.ts';
 
 const usage = `usage: npm run compat -- [--quick] [--only TEXT[,TEXT...]] [--target ours|apache] [--jobs N] [--list]
   --quick    one short scenario per client and server
@@ -59,8 +59,7 @@ async function main(): Promise<number> {
   }
   const which = values.target === 'apache' ? 'apache' : 'ours';
   const results: Result[] = [];
-  const schedule = new Schedule(chosen, jobs);
-  const work = async (): Promise<void> => {
+  const work = async (schedule: Schedule): Promise<void> => {
     const job = new Job();
     for (const scenario of schedule.turns()) {
       const { name, shows } = scenario;
@@ -74,7 +73,8 @@ async function main(): Promise<number> {
     }
     await job.end();
   };
-  await Promise.all(Array.from({ length: jobs }, work));
+  for (const schedule of schedulesOf(chosen, jobs))
+    await Promise.all(Array.from({ length: schedule.jobs }, () => work(schedule)));
   results.sort((a, b) => chosen.indexOf(a.scenario) - chosen.indexOf(b.scenario));
   const count = (status: Result['status']) => results.filter((result) => result.status === status).length;
   console.log(`\n${table(results)}\n`);

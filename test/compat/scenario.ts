@@ -28,6 +28,8 @@ export interface Scenario {
   readonly fullOnly?: boolean;
   /** Without one it takes less than a minute or two. */
   readonly plan?: Plan;
+  /** Its time limits assume idle cores, so no other scenario runs beside it. */
+  readonly runsAlone?: boolean;
   /** It lists or sets what holds for a whole broker: `shared` gives it servers that no other scenario sees. */
   readonly sharesNothing?: boolean;
   /** Resolves to a line for the table; throws when anything is wrong. */

@@ -14,11 +14,11 @@ const isHeavy = ({ plan }: Scenario): boolean => plan?.isHeavy === true;
 export class Schedule {
   private readonly waiting: Scenario[];
   private readonly running = new Set<Scenario>();
-  private readonly isAsListed: boolean;
+  readonly jobs: number;
 
   constructor(scenarios: readonly Scenario[], jobs: number) {
-    this.isAsListed = jobs === 1;
-    this.waiting = this.isAsListed ? [...scenarios] : scenarios.toSorted(byUrgency);
+    this.jobs = jobs;
+    this.waiting = jobs === 1 ? [...scenarios] : scenarios.toSorted(byUrgency);
   }
 
   /** The scenarios of one job; each counts as running until the next is asked for. */
@@ -32,9 +32,16 @@ export class Schedule {
 
   /** The heavy ones in a row take as long as the whole run: always one of them, and two only when nothing else is left. */
   private take(): Scenario | undefined {
-    if (this.isAsListed) return this.waiting.shift();
+    if (this.jobs === 1) return this.waiting.shift();
     const wantsHeavy = ![...this.running].some(isHeavy);
     const index = this.waiting.findIndex((scenario) => isHeavy(scenario) === wantsHeavy);
     return this.waiting.splice(Math.max(0, index), 1)[0];
   }
+}
+
+/** The schedules of a run, to be run in sequence: first the scenarios that need idle cores, then the rest. */
+export function schedulesOf(scenarios: readonly Scenario[], jobs: number): Schedule[] {
+  const alone = scenarios.filter(({ runsAlone }) => runsAlone === true);
+  const rest = scenarios.filter(({ runsAlone }) => runsAlone !== true);
+  return [new Schedule(alone, 1), new Schedule(rest, jobs)];
 }

@@ -18,6 +18,7 @@ export const sevenDaysScenario: Scenario = {
   name: 'test kit, seven days',
   shows: 'a test that spans 7 days takes less than 1 s, from the start of its cluster to the end',
   fullOnly: true,
+  runsAlone: true,
   async run({ toolbox }) {
     const bundle = (name: string) => import(pathToFileURL(join(toolbox.root, `dist/bundle/${name}.js`)).href);
     const [{ startCluster }, { Lease }] = [await bundle('testkit'), await bundle('zookeeper-client')];

@@ -13,6 +13,7 @@ export const testkitSuiteScenario: Scenario = {
   shows:
     'each produces and consumes in a group on a clean cluster, every fifth with kafkajs; all in less than 10 s',
   fullOnly: true,
+  runsAlone: true,
   async run({ toolbox }) {
     const args = ['--test-reporter=tap', join(toolbox.root, 'dist/test/support/testkit/suite-of-users.js')];
     const each = TESTS / FILES;

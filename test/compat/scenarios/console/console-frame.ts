@@ -40,6 +40,7 @@ const firstPage: Scenario = {
   name: 'console, first page',
   shows: `the overview has its data within ${LIMIT_MS} ms: right after the start, later, and with 10,000 partitions`,
   fullOnly: true,
+  runsAlone: true,
   async run({ toolbox }) {
     const workspace = new Workspace('console');
     const browser = await chromium.launch({ executablePath: await toolbox.chromium() });

@@ -39,6 +39,7 @@ export const consoleTopicsScenario: Scenario = {
   shows:
     'the lists with 10,000 partitions and 10,000 groups, and a clone of 200,000 records; all in one process',
   fullOnly: true,
+  runsAlone: true,
   async run({ say }) {
     await using servers = await start({ zookeeper: { port: 0 }, kafka: { port: 0 }, storage: 'memory' });
     const { bootstrapServers } = servers;

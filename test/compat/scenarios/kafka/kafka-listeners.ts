@@ -34,6 +34,7 @@ const halfOpen: Scenario = {
   name: 'half-open connections',
   shows: `${HALF_OPEN} connections that never log in: memory of the broker, times of a client that has and of new ones`,
   fullOnly: true,
+  runsAlone: true,
   async run(context) {
     if (context.which === 'apache') return 'of our broker alone';
     const cluster = await KafkaCluster.start(context, {

@@ -74,5 +74,6 @@ export const kafkaRequestTimeScenario: Scenario = {
   shows:
     "by a client's clock its requests take request_percentage of the time, within 5 %, on Apache's broker and ours",
   fullOnly: true,
+  runsAlone: true,
   run,
 };

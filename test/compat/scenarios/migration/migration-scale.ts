@@ -63,7 +63,7 @@ export const migrationScaleScenario: Scenario = {
   name: 'migrate: 10,000 partitions',
   shows: 'the time of a conversion grows linearly, and Apache 4.3 starts on the result',
   fullOnly: true,
-  plan: { minutes: 3, isHeavy: true },
+  runsAlone: true,
   async run(context) {
     const limit = (await run('sh', ['-c', 'ulimit -Hn'])).stdout;
     if (Number(limit) < OPEN_FILES) throw new Missing(`a limit of ${OPEN_FILES} open files`);

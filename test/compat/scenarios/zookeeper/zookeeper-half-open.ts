@@ -63,5 +63,6 @@ export const zookeeperHalfOpenScenario: Scenario = {
   name: 'ZooKeeper security, half-open connections',
   shows: '10,000 connections that stall before or in the handshake: bounded memory, clients served meanwhile',
   fullOnly: true,
+  runsAlone: true,
   run: story,
 };
