@@ -145,6 +145,38 @@ describe('a consumer', () => {
       assert.equal(await world.committed(), 2);
     }));
 
+  it('does not replace a queued commit with the auto-commit of close()', () =>
+    HandlerWorld.tell(async (world) => {
+      await world.send(['a', 'b']);
+      const consumer = world.member('a', { autoCommitIntervalMs: 60_000 });
+      assert.equal((await consumer.poll()).length, 2);
+      await Promise.all([consumer.commit(), consumer.close()]);
+      assert.equal(await world.committed(), 2);
+    }));
+
+  it('does not auto-commit an older offset while a commit is in flight', () =>
+    HandlerWorld.tell(async (world) => {
+      const consumer = world.member('a', { autoCommitIntervalMs: 1, maxPollRecords: 1 });
+      await world.send(['a', 'b']);
+      await consumer.poll();
+      await consumer.poll();
+      await consumer.commit([{ topic: 'in', partition: 0, offset: 2, metadata: 'explicit' }]);
+      await world.sleep(1000);
+      const [stored] = await consumer.committed([{ topic: 'in', partition: 0 }]);
+      assert.deepEqual([stored?.offset, stored?.metadata], [2, 'explicit']);
+    }));
+
+  it('auto-commits the processed records on close() if the commit before it fails', () =>
+    HandlerWorld.tell(async (world) => {
+      await world.send(['a', 'b']);
+      const consumer = world.member('a', { autoCommitIntervalMs: 60_000, maxPollRecords: 1 });
+      await consumer.poll();
+      await consumer.poll();
+      const commit = consumer.commit([{ topic: 'in', partition: 0, offset: 2, metadata: 'x'.repeat(5000) }]);
+      await Promise.all([assert.rejects(commit, { code: 'OFFSET_METADATA_TOO_LARGE' }), consumer.close()]);
+      assert.equal(await world.committed(), 1);
+    }));
+
   it('is not disconnected by a request that waits behind a long fetch', () =>
     HandlerWorld.tell(async (world) => {
       await world.send(['first']);

@@ -53,6 +53,8 @@ export class ConsumerGroup implements MembershipHost {
   private turnOf: GroupMembership | undefined;
   /** Partitions that were passed to `onRevoked`, with the end of that call. */
   private readonly revocations = new WeakMap<AssignedPartition, Promise<unknown>>();
+  /** The latest unfinished `commit` call of each partition. */
+  private readonly explicitCommits = new Map<AssignedPartition, Promise<void>>();
 
   constructor(context: ConsumerContext, groupId: string) {
     this.context = context;
@@ -160,7 +162,8 @@ export class ConsumerGroup implements MembershipHost {
     activeHandlers?.account();
     const isWanted = (one: AssignedPartition) => one.hasPosition && !(this.wasTransformed && mayBeStale(one));
     const wanted = offsets ?? [...this.subscription.partitions].filter(isWanted);
-    await this.commitAll(
+    const owned = this.known(wanted);
+    const done = this.commitAll(
       wanted.map((one) =>
         'position' in one
           ? {
@@ -172,6 +175,12 @@ export class ConsumerGroup implements MembershipHost {
           : one,
       ),
     );
+    for (const one of owned) this.explicitCommits.set(one, done);
+    try {
+      await done;
+    } finally {
+      for (const one of owned) if (this.explicitCommits.get(one) === done) this.explicitCommits.delete(one);
+    }
   }
 
   /** Commits the processed records. A failure is only logged, because a later commit covers them. */
@@ -180,16 +189,14 @@ export class ConsumerGroup implements MembershipHost {
     isAgain = false,
   ): Promise<void> {
     const { cluster } = this.context;
-    if (this.autoCommits === undefined) return;
-    this.activeHandlers?.account();
-    const isTransactional = this.context.settings.isolationLevel === 'read_committed';
-    const due = [...partitions].filter(
-      (one) =>
-        one.hasPosition &&
-        one.consumed >= 0 &&
-        (isAgain || one.consumed !== one.committed) &&
-        !(isTransactional && mayBeStale(one)),
-    );
+    let due = this.dueForAutoCommit(partitions, isAgain);
+    // `consumed` lags behind an explicit commit until that succeeds, and would overwrite its offset.
+    const explicit = due.flatMap((one) => this.explicitCommits.get(one) ?? []);
+    if (explicit.length > 0) {
+      await Promise.allSettled(explicit);
+      const settled = due.filter((one) => !one.gone && !this.explicitCommits.has(one));
+      due = this.dueForAutoCommit(settled, isAgain);
+    }
     if (due.length === 0) return;
     try {
       await this.commitAll(
@@ -295,6 +302,19 @@ export class ConsumerGroup implements MembershipHost {
       .finally(() => this.drop(revoked));
     for (const partition of revoked) this.revocations.set(partition, done);
     await done;
+  }
+
+  private dueForAutoCommit(partitions: Iterable<AssignedPartition>, isAgain: boolean): AssignedPartition[] {
+    if (this.autoCommits === undefined) return [];
+    this.activeHandlers?.account();
+    const isTransactional = this.context.settings.isolationLevel === 'read_committed';
+    return [...partitions].filter(
+      (one) =>
+        one.hasPosition &&
+        one.consumed >= 0 &&
+        (isAgain || one.consumed !== one.committed) &&
+        !(isTransactional && mayBeStale(one)),
+    );
   }
 
   private async commitAll(offsets: readonly (TopicPartition & OffsetToCommit)[]): Promise<void> {
