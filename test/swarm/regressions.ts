@@ -271,4 +271,10 @@ export const regressions: readonly Regression[] = [
     story:
       'with an initialRetryTime of 0, records for a deleted topic caused Metadata requests without a backoff',
   },
+  {
+    system: 'clients-consumer',
+    seed: 12,
+    steps: 6000,
+    story: 'an auto-commit during an explicit commit stored the older offset after it',
+  },
 ];

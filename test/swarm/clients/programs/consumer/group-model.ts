@@ -9,13 +9,18 @@ export function nameOf({ topic, partition }: TopicPartition): string {
   return `${topic}-${partition}`;
 }
 
-/** What the consumers of a run have processed together, and the rule for their committed offsets. */
+/** What the consumers of a run have processed together, and the rules for their committed offsets. */
 export class GroupModel {
   readonly shape: GroupShape;
   readonly processed = new Set<ModelRecord>();
   /** Values that a deserializer has refused under `onUnparsable: 'skip'`. */
   readonly unparsable = new Set<string | null>();
   delivered = 0;
+  /** Names of the partitions that the application has moved with a seek. */
+  readonly repositioned = new Set<string>();
+  /** `NAME@OFFSET` of each offset that the application has passed to `commit`. */
+  readonly requested = new Set<string>();
+  private readonly lastStored = new Map<PartitionLog, number>();
   private readonly world: World;
   /** By partition name: the application has skipped the records below, by a seek or by its reset policy. */
   private readonly skippedBelow = new Map<string, number>();
@@ -70,10 +75,20 @@ export class GroupModel {
     return undefined;
   }
 
+  private checkOrder(log: PartitionLog, offset: number): void {
+    const [name, before] = [nameOf(log), this.lastStored.get(log) ?? 0];
+    this.lastStored.set(log, offset);
+    if (offset >= before || this.repositioned.has(name) || this.requested.has(`${name}@${offset}`)) return;
+    // Without a membership, nothing fences the commits of a partition's previous reader.
+    if (this.shape.mode.startsWith('assign') || this.world.incarnations(log.topic) > 1) return;
+    this.world.violate('committed offsets do not go back', `${offset} follows ${before} for ${log.name}`);
+  }
+
   private checkCommit(stored: StoredOffset): void {
     const { offset } = stored;
     const log = this.world.log(stored);
     if (offset === undefined || log === undefined) return;
+    this.checkOrder(log, offset);
     // OffsetCommit names the topic, so a member that has not noticed the recreation commits offsets of the old one.
     const isOfOldTopic = [...(this.logs.get(nameOf(log)) ?? [])].some(
       (old) => old !== log && offset <= old.end && this.firstUnprocessed(old, offset) === undefined,

@@ -131,6 +131,7 @@ export abstract class Member {
 
   async seekToTime(timestampMs: number, partitions: readonly TopicPartition[]): Promise<void> {
     for (const one of partitions) this.sought.add(nameOf(one));
+    for (const one of partitions) this.context.model.repositioned.add(nameOf(one));
     this.timeSeeks++;
     try {
       await this.consumer.seekToTime(timestampMs, partitions);
@@ -177,6 +178,7 @@ export abstract class Member {
   }
 
   private moved(partitions: readonly TopicPartition[], from: number, isExact: boolean): void {
+    for (const one of partitions) this.context.model.repositioned.add(nameOf(one));
     for (const one of partitions) this.change([one], { from, isExact, log: undefined, seekToken: {} });
   }
 

@@ -71,6 +71,7 @@ class PollingMember extends Member {
   /** Commits the offsets after the records of the last read. */
   commitReturned(): Promise<void> {
     const last = new Map(this.returned.map(([{ log, offset }]) => [log, offset + 1]));
+    for (const [log, offset] of last) this.context.model.requested.add(`${nameOf(log)}@${offset}`);
     this.processReturned();
     return this.consumer.commit(
       [...last].map(([{ topic, partition }, offset]) => ({ topic, partition, offset })),
@@ -180,11 +181,19 @@ function drawCalls(random: SimRandom): WeightedCall<PollingMember>[] {
   };
   const loop = (member: PollingMember): Promise<void> =>
     member.loop(kind, rounds, signalOf(member), member.context.process.drawCallback(random, 500));
+  const leaveDuringCommit = async (member: PollingMember): Promise<void> => {
+    const delivered = await member.poll({ signal: signalOf(member) });
+    const { topics, context } = member;
+    if (delivered === '' || topics === undefined) return;
+    await Promise.all([member.commit(), context.process.sleep(0).then(() => member.unsubscribe())]);
+    member.subscribe(topics, 'names');
+  };
   const signal = `signal: after ${durationMs} ms`;
   return [
     [8, [`consumer.poll({ timeoutMs: ${timeoutMs} })`, (member) => member.poll({ timeoutMs })]],
     [3, [`consumer.poll({ ${signal} })`, (member) => member.poll({ signal: signalOf(member) })]],
     [5, [`for await (consumer.${kind}({ ${signal} })), break after ${rounds}`, loop]],
+    [2, ['consumer.poll(), unsubscribe() during commit(), and subscribe again', leaveDuringCommit]],
     [0.7, ['consumer.commit(the offsets after the last read)', (member) => member.commitReturned()]],
   ];
 }
