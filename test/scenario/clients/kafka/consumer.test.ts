@@ -516,6 +516,16 @@ describe('a member of a group', () => {
     });
   });
 
+  it('completes a commit that was not awaited when it closes with manual assignment', async () => {
+    await tell(async ({ consumer }) => {
+      const reader = consumer({ groupId: 'g', enableAutoCommit: false });
+      reader.assign(NUMBERS);
+      await Promise.all([reader.commit([{ topic: 'numbers', partition: 0, offset: 2 }]), reader.close()]);
+      const [committed] = await consumer({ groupId: 'g' }).committed(NUMBERS);
+      assert.equal(committed?.offset, 2);
+    });
+  });
+
   it('recommits the offsets that its coordinator has lost, with their metadata', async () => {
     await tell(async ({ consumer, produce, servers, client }) => {
       await produce('a', 'b', 'c');

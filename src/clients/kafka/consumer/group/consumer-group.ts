@@ -271,6 +271,7 @@ export class ConsumerGroup implements MembershipHost {
     const { membership } = this;
     if (membership === undefined) {
       await this.autoCommit();
+      await this.offsets.idle();
       return;
     }
     try {
