@@ -16,8 +16,8 @@ export class GroupModel {
   /** Values that a deserializer has refused under `onUnparsable: 'skip'`. */
   readonly unparsable = new Set<string | null>();
   delivered = 0;
-  /** Names of the partitions that the application has moved with a seek. */
-  readonly repositioned = new Set<string>();
+  /** Names of the partitions that have had a seek or a failed commit. */
+  readonly mayGoBack = new Set<string>();
   /** `NAME@OFFSET` of each offset that the application has passed to `commit`. */
   readonly requested = new Set<string>();
   private readonly lastStored = new Map<PartitionLog, number>();
@@ -78,7 +78,7 @@ export class GroupModel {
   private checkOrder(log: PartitionLog, offset: number): void {
     const [name, before] = [nameOf(log), this.lastStored.get(log) ?? 0];
     this.lastStored.set(log, offset);
-    if (offset >= before || this.repositioned.has(name) || this.requested.has(`${name}@${offset}`)) return;
+    if (offset >= before || this.mayGoBack.has(name) || this.requested.has(`${name}@${offset}`)) return;
     // Without a membership, nothing fences the commits of a partition's previous reader.
     if (this.shape.mode.startsWith('assign') || this.world.incarnations(log.topic) > 1) return;
     this.world.violate('committed offsets do not go back', `${offset} follows ${before} for ${log.name}`);

@@ -109,7 +109,16 @@ export abstract class Member {
   }
 
   commit(): Promise<void> {
-    return this.consumer.commit();
+    return this.observeCommit(this.consumer.commit());
+  }
+
+  /** A failed commit may have been stored, and an auto-commit may follow it with a lower offset. */
+  protected observeCommit(commit: Promise<void>): Promise<void> {
+    const names = this.consumer.assignment().map(nameOf);
+    commit.catch(() => {
+      for (const name of names) this.context.model.mayGoBack.add(name);
+    });
+    return commit;
   }
 
   seek(partition: TopicPartition, offset: number): void {
@@ -131,7 +140,7 @@ export abstract class Member {
 
   async seekToTime(timestampMs: number, partitions: readonly TopicPartition[]): Promise<void> {
     for (const one of partitions) this.sought.add(nameOf(one));
-    for (const one of partitions) this.context.model.repositioned.add(nameOf(one));
+    for (const one of partitions) this.context.model.mayGoBack.add(nameOf(one));
     this.timeSeeks++;
     try {
       await this.consumer.seekToTime(timestampMs, partitions);
@@ -178,7 +187,7 @@ export abstract class Member {
   }
 
   private moved(partitions: readonly TopicPartition[], from: number, isExact: boolean): void {
-    for (const one of partitions) this.context.model.repositioned.add(nameOf(one));
+    for (const one of partitions) this.context.model.mayGoBack.add(nameOf(one));
     for (const one of partitions) this.change([one], { from, isExact, log: undefined, seekToken: {} });
   }
 

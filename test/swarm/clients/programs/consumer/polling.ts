@@ -73,9 +73,8 @@ class PollingMember extends Member {
     const last = new Map(this.returned.map(([{ log, offset }]) => [log, offset + 1]));
     for (const [log, offset] of last) this.context.model.requested.add(`${nameOf(log)}@${offset}`);
     this.processReturned();
-    return this.consumer.commit(
-      [...last].map(([{ topic, partition }, offset]) => ({ topic, partition, offset })),
-    );
+    const offsets = [...last].map(([{ topic, partition }, offset]) => ({ topic, partition, offset }));
+    return this.observeCommit(this.consumer.commit(offsets));
   }
 
   /** A read takes its records some microtasks before its caller sees them. The consumer's counter shows that. */
