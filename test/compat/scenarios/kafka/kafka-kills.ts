@@ -180,7 +180,15 @@ async function story(
   let load: ClusterLoad | undefined;
   try {
     await new ClusterTools(context, cluster).createTopic(topic, 6);
-    load = await ClusterLoad.start(context, cluster, { topic, perSecond: 500 });
+    // While batches are in flight at a paused leader, Java's producer sends later ones to the new leader. Apache's
+    // broker remembers five, and then rejects the retries of the earlier ones until they expire.
+    const inFlight = kinds.brokers.includes('apache') ? 1 : 5;
+    const file = cluster.workspace.file(
+      'load.properties',
+      `max.in.flight.requests.per.connection=${inFlight}\n`,
+    );
+    const access = { bootstrap: cluster.bootstrap, file };
+    load = await ClusterLoad.start(context, cluster, { topic, perSecond: 500, access });
     const rounds = context.quick ? 5 : 100;
     const random = new SimRandom(seed);
     const troubles = new Troubles(random.fork());
