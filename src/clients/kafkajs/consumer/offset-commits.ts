@@ -4,6 +4,7 @@ import type { Cluster } from '../../kafka/cluster/cluster.ts';
 import type { TopicPartition } from '../../kafka/cluster/cluster-metadata.ts';
 import type { ClassicMembership } from '../../kafka/consumer/group/classic-membership.ts';
 import type { Commit, CommittedOffsets } from '../../kafka/consumer/group/committed-offsets.ts';
+import { ExplicitCommits } from '../../kafka/consumer/group/explicit-commits.ts';
 import type { AssignedPartition } from '../../kafka/consumer/state/assigned-partition.ts';
 import type { Subscription } from '../../kafka/consumer/state/subscription.ts';
 import { hasType, isOfMembership } from '../common/error-kinds.ts';
@@ -39,6 +40,7 @@ export class OffsetCommits {
   private readonly member: CommitSource;
   /** Partitions that the application has resolved an offset of, or moved by `seek`, since they were assigned. */
   private readonly resolved = new WeakSet<AssignedPartition>();
+  private readonly explicitCommits = new ExplicitCommits();
   private lastCommitMs: number;
 
   constructor(settings: ConsumerSettings, run: RunSettings, member: CommitSource) {
@@ -114,10 +116,20 @@ export class OffsetCommits {
    * Commits resolved offsets. Returns false, and leaves them to a later commit, during a rebalance and for a topic that
    * is deleted or unauthorized.
    */
-  async commitResolved(partitions?: Iterable<AssignedPartition>): Promise<boolean> {
-    if (this.member.membership.isJoining) return false;
+  async commitResolved(
+    partitions: Iterable<AssignedPartition> = this.member.subscription.partitions,
+  ): Promise<boolean> {
+    const { membership } = this.member;
+    if (membership.isJoining) return false;
+    let due = [...partitions].filter((one) => this.isUncommitted(one));
+    const conflicts = due.flatMap((one) => this.conflictingCommit(one) ?? []);
+    if (conflicts.length > 0) {
+      await Promise.allSettled(conflicts);
+      if (membership.isJoining) return false;
+      due = due.filter((one) => this.conflictingCommit(one) === undefined);
+    }
     try {
-      await this.commit(this.uncommitted(partitions));
+      await this.send(this.uncommitted(due));
       return true;
     } catch (error) {
       if (isOfMembership(error) || hasType(error, 'UNKNOWN_TOPIC_OR_PARTITION', 'TOPIC_AUTHORIZATION_FAILED'))
@@ -126,8 +138,21 @@ export class OffsetCommits {
     }
   }
 
-  /** Rejects with a kafkajs error. */
+  /** Commits the application's offsets. Rejects with a kafkajs error. */
   async commit(topics: readonly OffsetsToCommit[]): Promise<void> {
+    const { subscription } = this.member;
+    const owned = topics.flatMap(({ topic, partitions }) =>
+      partitions.flatMap(({ partition }) => subscription.find({ topic, partition: Number(partition) }) ?? []),
+    );
+    await this.explicitCommits.track(owned, this.send(topics));
+  }
+
+  /** The application's unfinished commit that a commit of the partition's start position would overwrite. */
+  private conflictingCommit(partition: AssignedPartition): Promise<void> | undefined {
+    return this.resolved.has(partition) ? undefined : this.explicitCommits.get(partition);
+  }
+
+  private async send(topics: readonly OffsetsToCommit[]): Promise<void> {
     const { env, counts, instrumentation, groupId } = this.settings;
     const { subscription, membership, offsets } = this.member;
     const commits = new Map<string, Commit & { readonly owned: AssignedPartition | undefined }>();

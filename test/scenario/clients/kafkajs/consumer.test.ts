@@ -276,6 +276,21 @@ describe('a consumer of the facade', { timeout: 120_000 }, () => {
     assert.deepEqual([commits.length, trial.seen.length], [2, 0]);
   });
 
+  scenario('does not overwrite a pending commitOffsets with its start position', 1, async (trial) => {
+    const topic = trial.name;
+    const partitions = [{ partitionIndex: 0, errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS }];
+    trial.answer(OffsetCommitRequest, () => ({ throttleTimeMs: 0, topics: [{ name: topic, partitions }] }));
+    const consumer = await trial.consume({}, {}, false);
+    const offset = { partition: 0, offset: '1', metadata: 'explicit' };
+    const calls = Promise.all([consumer.commitOffsets([{ topic, ...offset }]), consumer.stop()]);
+    await world.sim.advance(1);
+    world.answer = undefined;
+    await calls;
+    assert.deepEqual(await trial.admin().fetchOffsets({ groupId: topic, topics: [topic] }), [
+      { topic, partitions: [offset] },
+    ]);
+  });
+
   scenario('accepts the heartbeat function of a batch from before a rebalance', 1, async (trial) => {
     await trial.send();
     const { consumer } = member(trial);

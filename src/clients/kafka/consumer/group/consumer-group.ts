@@ -8,6 +8,7 @@ import type { ConsumerContext } from '../state/consumer-ports.ts';
 import type { Subscription } from '../state/subscription.ts';
 import { ClassicMembership } from './classic-membership.ts';
 import { type Commit, CommittedOffsets } from './committed-offsets.ts';
+import { ExplicitCommits } from './explicit-commits.ts';
 import type { GroupMembership, LeavePolicy, MembershipHost } from './group-membership.ts';
 import { HeartbeatWatch } from './heartbeat-watch.ts';
 import { ModernMembership } from './modern-membership.ts';
@@ -53,8 +54,7 @@ export class ConsumerGroup implements MembershipHost {
   private turnOf: GroupMembership | undefined;
   /** Partitions that were passed to `onRevoked`, with the end of that call. */
   private readonly revocations = new WeakMap<AssignedPartition, Promise<unknown>>();
-  /** The latest unfinished `commit` call of each partition. */
-  private readonly explicitCommits = new Map<AssignedPartition, Promise<void>>();
+  private readonly explicitCommits = new ExplicitCommits();
 
   constructor(context: ConsumerContext, groupId: string) {
     this.context = context;
@@ -175,12 +175,7 @@ export class ConsumerGroup implements MembershipHost {
           : one,
       ),
     );
-    for (const one of owned) this.explicitCommits.set(one, done);
-    try {
-      await done;
-    } finally {
-      for (const one of owned) if (this.explicitCommits.get(one) === done) this.explicitCommits.delete(one);
-    }
+    await this.explicitCommits.track(owned, done);
   }
 
   /** Commits the processed records. A failure is only logged, because a later commit covers them. */
@@ -194,7 +189,7 @@ export class ConsumerGroup implements MembershipHost {
     const explicit = due.flatMap((one) => this.explicitCommits.get(one) ?? []);
     if (explicit.length > 0) {
       await Promise.allSettled(explicit);
-      const settled = due.filter((one) => !one.gone && !this.explicitCommits.has(one));
+      const settled = due.filter((one) => !one.gone && this.explicitCommits.get(one) === undefined);
       due = this.dueForAutoCommit(settled, isAgain);
     }
     if (due.length === 0) return;
