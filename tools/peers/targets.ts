@@ -13,8 +13,8 @@ export interface Target {
   readonly zookeeper: string;
   /** The servers' processes. */
   readonly pids: readonly number[];
-  /** Ends the servers; `SIGKILL` for a crash. */
-  stop(signal?: NodeJS.Signals): Promise<void>;
+  /** Ends the servers; `SIGKILL` for a crash. A server that still runs after `withinMs` is killed. */
+  stop(signal?: NodeJS.Signals, withinMs?: number): Promise<void>;
 }
 
 /** Ports already handed out in this process, which may not have been opened yet. */
@@ -80,7 +80,7 @@ export async function startOurs(toolbox: Toolbox, options: OursOptions): Promise
       bootstrap,
       zookeeper,
       pids: [daemon.pid],
-      stop: (signal) => daemon.stop(signal),
+      stop: (signal, withinMs) => daemon.stop(signal, withinMs),
     };
   } catch (error) {
     await daemon.stop('SIGKILL');
@@ -256,9 +256,9 @@ export async function startApache(
       bootstrap: `127.0.0.1:${kafkaPort}`,
       zookeeper: connect,
       pids: [broker.pid, zookeeper.pid],
-      stop: async (signal) => {
-        await broker.stop(signal);
-        await zookeeper.stop(signal);
+      stop: async (signal, withinMs) => {
+        await broker.stop(signal, withinMs);
+        await zookeeper.stop(signal, withinMs);
       },
     };
   } catch (error) {

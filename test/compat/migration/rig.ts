@@ -17,6 +17,9 @@ export const LIGHT: Readonly<Record<string, string>> = {
   'log.cleaner.dedupe.buffer.size': '4000000',
 };
 
+/** A clean shutdown syncs every partition, and a scenario can have 10,000. */
+const SHUTDOWN_TIMEOUT_MS = 180_000;
+
 /** The paths of the files below a directory, sorted. */
 export function filesBelow(dir: string): string[] {
   const entries = readdirSync(dir, { recursive: true, withFileTypes: true });
@@ -93,7 +96,7 @@ export class MigrationRig {
   }
 
   async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
-    for (const server of this.servers.splice(0)) await server.stop(signal);
+    for (const server of this.servers.splice(0)) await server.stop(signal, SHUTDOWN_TIMEOUT_MS);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -42,7 +42,8 @@ async function convertBothSizes({ say }: Context, directory: StartDirectory): Pr
   await rig.start(data, port);
   await grow(directory, SMALL, LARGE);
   await rig.record(client);
-  await rig.stop();
+  const shutdown = await secondsOf(() => rig.stop());
+  say(`the broker has shut down in ${shutdown.toFixed(1)} s`);
   const large = await secondsOf(() => rig.migrate([...toKraft, '--apply']));
   say(`${LARGE} partitions converted in ${large.toFixed(1)} s`);
   assert.ok(large < 1.5 * (LARGE / SMALL) * small, `${large} s is more than linear in ${small} s`);
