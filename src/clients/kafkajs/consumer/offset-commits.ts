@@ -41,6 +41,8 @@ export class OffsetCommits {
   /** Partitions that the application has resolved an offset of, or moved by `seek`, since they were assigned. */
   private readonly resolved = new WeakSet<AssignedPartition>();
   private readonly explicitCommits = new ExplicitCommits();
+  /** Partitions for which the application has committed an offset before their position. */
+  private readonly committedEarlier = new WeakSet<AssignedPartition>();
   private lastCommitMs: number;
 
   constructor(settings: ConsumerSettings, run: RunSettings, member: CommitSource) {
@@ -83,6 +85,7 @@ export class OffsetCommits {
     if (this.member.cluster.metadata.topicErrors.get(topic) === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
       return false;
     if (this.resolved.has(partition)) return true;
+    if (this.committedEarlier.has(partition)) return false;
     if (consumed < committed && committed !== partition.committed) return false;
     return this.run.autoCommit && this.settings.fromBeginning.get(topic) !== true;
   }
@@ -90,7 +93,7 @@ export class OffsetCommits {
   uncommitted(partitions: Iterable<AssignedPartition> = this.member.subscription.partitions): TopicOffsets[] {
     const topics = new Map<string, TopicOffsets>();
     for (const one of partitions) {
-      if (!this.isUncommitted(one)) continue;
+      if (!this.isUncommitted(one) || this.conflictingCommit(one) !== undefined) continue;
       const { topic, partition, consumed } = one;
       // kafkajs returns the partition as a string, contrary to its types.
       const entry = { partition: String(partition) as never, offset: String(consumed) };
@@ -121,12 +124,11 @@ export class OffsetCommits {
   ): Promise<boolean> {
     const { membership } = this.member;
     if (membership.isJoining) return false;
-    let due = [...partitions].filter((one) => this.isUncommitted(one));
+    const due = [...partitions].filter((one) => this.isUncommitted(one));
     const conflicts = due.flatMap((one) => this.conflictingCommit(one) ?? []);
     if (conflicts.length > 0) {
       await Promise.allSettled(conflicts);
       if (membership.isJoining) return false;
-      due = due.filter((one) => this.conflictingCommit(one) === undefined);
     }
     try {
       await this.send(this.uncommitted(due));
@@ -144,7 +146,13 @@ export class OffsetCommits {
     const owned = topics.flatMap(({ topic, partitions }) =>
       partitions.flatMap(({ partition }) => subscription.find({ topic, partition: Number(partition) }) ?? []),
     );
-    await this.explicitCommits.track(owned, this.send(topics));
+    const done = this.send(topics).then(() => {
+      for (const one of owned) {
+        if (one.committed < one.consumed) this.committedEarlier.add(one);
+        else this.committedEarlier.delete(one);
+      }
+    });
+    await this.explicitCommits.track(owned, done);
   }
 
   /** The application's unfinished commit that a commit of the partition's start position would overwrite. */

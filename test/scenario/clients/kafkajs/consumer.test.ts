@@ -276,19 +276,33 @@ describe('a consumer of the facade', { timeout: 120_000 }, () => {
     assert.deepEqual([commits.length, trial.seen.length], [2, 0]);
   });
 
-  scenario('does not overwrite a pending commitOffsets with its start position', 1, async (trial) => {
-    const topic = trial.name;
-    const partitions = [{ partitionIndex: 0, errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS }];
-    trial.answer(OffsetCommitRequest, () => ({ throttleTimeMs: 0, topics: [{ name: topic, partitions }] }));
-    const consumer = await trial.consume({}, {}, false);
-    const offset = { partition: 0, offset: '1', metadata: 'explicit' };
-    const calls = Promise.all([consumer.commitOffsets([{ topic, ...offset }]), consumer.stop()]);
-    await world.sim.advance(1);
-    world.answer = undefined;
-    await calls;
-    assert.deepEqual(await trial.admin().fetchOffsets({ groupId: topic, topics: [topic] }), [
-      { topic, partitions: [offset] },
-    ]);
+  for (const explicit of ['0', '2']) {
+    scenario(`does not overwrite a pending commit of ${explicit} with start position 1`, 1, async (trial) => {
+      await trial.send();
+      const topic = trial.name;
+      const partitions = [{ partitionIndex: 0, errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS }];
+      trial.answer(OffsetCommitRequest, () => ({ throttleTimeMs: 0, topics: [{ name: topic, partitions }] }));
+      const consumer = await trial.consume({}, {}, false);
+      const offset = { partition: 0, offset: explicit, metadata: 'explicit' };
+      const calls = Promise.all([consumer.commitOffsets([{ topic, ...offset }]), consumer.stop()]);
+      await world.sim.advance(1);
+      world.answer = undefined;
+      await calls;
+      assert.deepEqual(await trial.admin().fetchOffsets({ groupId: topic, topics: [topic] }), [
+        { topic, partitions: [offset] },
+      ]);
+    });
+  }
+
+  scenario('keeps a commit before its start position until it has handled a message', 1, async (trial) => {
+    await trial.send();
+    const consumer = await trial.consume({ maxWaitTimeInMs: 200 }, {}, false);
+    await consumer.commitOffsets([{ topic: trial.name, partition: 0, offset: '0' }]);
+    await world.sim.advance(10_000);
+    assert.deepEqual(await committed(trial), ['0']);
+    await trial.send();
+    await world.sim.advance(1000);
+    assert.deepEqual([trial.seen.map(({ offset }) => offset), await committed(trial)], [['1'], ['2']]);
   });
 
   scenario('accepts the heartbeat function of a batch from before a rebalance', 1, async (trial) => {
