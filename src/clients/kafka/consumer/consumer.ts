@@ -168,10 +168,12 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     const added = partitions.filter((one) => subscription.find(one) === undefined);
     subscription.kind = 'manual';
     subscription.setAssigned(partitions);
+    const unread = added.map((one) => subscription.get(one));
+    subscription.markUnread(unread);
     // The application may commit in transactions, and fence its predecessor between this call and the first read.
     const { enableAutoCommit, isolationLevel } = this.settings;
     if (this.group !== undefined && (!enableAutoCommit || isolationLevel === 'read_committed'))
-      subscription.recheckOnRead(added.map((one) => subscription.get(one)));
+      subscription.recheckOnRead(unread);
     this.moved();
   }
 

@@ -526,6 +526,31 @@ describe('a member of a group', () => {
     });
   });
 
+  for (const enableAutoCommit of [true, false]) {
+    it(`starts at an offset committed between assign and the first read (auto-commit ${enableAutoCommit})`, async () => {
+      await tell(async ({ consumer, produce, servers }) => {
+        await produce('a', 'b', 'c');
+        const place = { topic: 'numbers', partition: 0 };
+        for (const autoOffsetReset of ['earliest', 'latest'] as const) {
+          for (const sought of [undefined, 2]) {
+            const reader = consumer({
+              groupId: `${autoOffsetReset}-${sought}`,
+              enableAutoCommit,
+              autoOffsetReset,
+            });
+            reader.assign(NUMBERS);
+            await servers.sim.advance(1000);
+            if (sought !== undefined) reader.seek(place, sought);
+            await reader.commit([{ ...place, offset: 1 }]);
+            assert.equal((await reader.poll({ timeoutMs: 5000 }))[0]?.offset, sought ?? 1);
+            await reader.commit([{ ...place, offset: 0 }]);
+            assert.deepEqual(await reader.poll({ timeoutMs: 2000 }), []);
+          }
+        }
+      });
+    });
+  }
+
   it('recommits the offsets that its coordinator has lost, with their metadata', async () => {
     await tell(async ({ consumer, produce, servers, client }) => {
       await produce('a', 'b', 'c');

@@ -175,7 +175,10 @@ export class ConsumerGroup implements MembershipHost {
           : one,
       ),
     );
-    await this.explicitCommits.track(owned, done);
+    await this.explicitCommits.track(
+      owned,
+      done.then(() => this.startUnreadAt(offsets ?? [])),
+    );
   }
 
   /** Commits the processed records. A failure is only logged, because a later commit covers them. */
@@ -298,6 +301,17 @@ export class ConsumerGroup implements MembershipHost {
       .finally(() => this.drop(revoked));
     for (const partition of revoked) this.revocations.set(partition, done);
     await done;
+  }
+
+  /** Java's consumer fetches the group's offsets in its first `poll`, so a commit before that sets the position. */
+  private startUnreadAt(offsets: readonly (TopicPartition & OffsetToCommit)[]): void {
+    for (const one of offsets) {
+      const partition = this.subscription.find(one);
+      if (partition?.isUnread !== true || one.offset < 0) continue;
+      partition.jump(one.offset, one.leaderEpoch);
+      partition.leaderEpoch = -1;
+      this.context.drive();
+    }
   }
 
   private dueForAutoCommit(partitions: Iterable<AssignedPartition>, isAgain: boolean): AssignedPartition[] {

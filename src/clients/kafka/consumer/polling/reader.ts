@@ -107,7 +107,7 @@ export class Reader {
         options.signal?.throwIfAborted();
         if (this.isClosed) return undefined;
         if (this.failure !== undefined) this.throwFailure();
-        if (context.subscription.beginRechecks()) context.drive();
+        if (context.subscription.beginRead()) context.drive();
         const taken = this.takeTurn() ? undefined : take();
         if (taken !== undefined) {
           // The cause may be gone by now; if it is not, the error recurs.

@@ -127,6 +127,7 @@ export class RecordSource<K, V> {
       return decoder.next();
     } finally {
       partition.position = decoder.nextOffset;
+      partition.isUnread = false;
       if (decoder.leaderEpoch >= 0) partition.positionEpoch = decoder.leaderEpoch;
       if (this.lastTouched !== partition) {
         this.lastTouched = partition;

@@ -24,6 +24,7 @@ export class Subscription {
   /** By `topic-partition`. */
   private readonly assigned = new Map<string, AssignedPartition>();
   private hasRechecks = false;
+  private hasUnread = false;
 
   get partitions(): IterableIterator<AssignedPartition> {
     return this.assigned.values();
@@ -62,6 +63,7 @@ export class Subscription {
   sought(wanted: TopicPartition): AssignedPartition {
     const partition = this.get(wanted);
     partition.seeks++;
+    partition.isUnread = false;
     partition.isSought = true;
     return partition;
   }
@@ -75,8 +77,15 @@ export class Subscription {
     }
   }
 
+  markUnread(partitions: Iterable<AssignedPartition>): void {
+    for (const partition of partitions) partition.isUnread = true;
+    this.hasUnread = true;
+  }
+
   /** Called by every read. Returns whether an offset has to be fetched. */
-  beginRechecks(): boolean {
+  beginRead(): boolean {
+    if (this.hasUnread) for (const partition of this.partitions) partition.isUnread = false;
+    this.hasUnread = false;
     if (!this.hasRechecks) return false;
     this.hasRechecks = false;
     for (const partition of this.partitions) if (partition.recheck === 'on-read') partition.recheck = 'due';
