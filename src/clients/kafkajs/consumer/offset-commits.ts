@@ -28,6 +28,7 @@ interface CommitSource {
   readonly membership: ClassicMembership;
   readonly offsets: CommittedOffsets;
   readonly isStopping: boolean;
+  isHandling(partition: AssignedPartition): boolean;
 }
 
 /** An unreachable coordinator must not delay `stop` for long. */
@@ -41,8 +42,8 @@ export class OffsetCommits {
   /** Partitions that the application has resolved an offset of, or moved by `seek`, since they were assigned. */
   private readonly resolved = new WeakSet<AssignedPartition>();
   private readonly explicitCommits = new ExplicitCommits();
-  /** Partitions for which the application has committed an offset before their position. */
-  private readonly committedEarlier = new WeakSet<AssignedPartition>();
+  /** The position that an explicit commit has overridden. Auto-commit resumes when the partition moves. */
+  private readonly overridden = new WeakMap<AssignedPartition, number>();
   private lastCommitMs: number;
 
   constructor(settings: ConsumerSettings, run: RunSettings, member: CommitSource) {
@@ -61,6 +62,7 @@ export class OffsetCommits {
   /** The position of the partition has been set by a seek. */
   sought(partition: AssignedPartition): void {
     this.forgetTransactionOffset(partition);
+    this.overridden.delete(partition);
     this.resolved.add(partition);
   }
 
@@ -81,11 +83,11 @@ export class OffsetCommits {
     const { gone, hasPosition, consumed, topic } = partition;
     const committed = this.committedOf(partition);
     if (gone || !hasPosition || consumed === committed) return false;
+    if (this.overridden.get(partition) === consumed) return false;
     // A partition of a deleted topic stays assigned until the next rebalance, and would delay every commit.
     if (this.member.cluster.metadata.topicErrors.get(topic) === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
       return false;
     if (this.resolved.has(partition)) return true;
-    if (this.committedEarlier.has(partition)) return false;
     if (consumed < committed && committed !== partition.committed) return false;
     return this.run.autoCommit && this.settings.fromBeginning.get(topic) !== true;
   }
@@ -93,7 +95,7 @@ export class OffsetCommits {
   uncommitted(partitions: Iterable<AssignedPartition> = this.member.subscription.partitions): TopicOffsets[] {
     const topics = new Map<string, TopicOffsets>();
     for (const one of partitions) {
-      if (!this.isUncommitted(one) || this.conflictingCommit(one) !== undefined) continue;
+      if (!this.isUncommitted(one) || this.explicitCommits.get(one) !== undefined) continue;
       const { topic, partition, consumed } = one;
       // kafkajs returns the partition as a string, contrary to its types.
       const entry = { partition: String(partition) as never, offset: String(consumed) };
@@ -125,7 +127,7 @@ export class OffsetCommits {
     const { membership } = this.member;
     if (membership.isJoining) return false;
     const due = [...partitions].filter((one) => this.isUncommitted(one));
-    const conflicts = due.flatMap((one) => this.conflictingCommit(one) ?? []);
+    const conflicts = due.flatMap((one) => this.explicitCommits.get(one) ?? []);
     if (conflicts.length > 0) {
       await Promise.allSettled(conflicts);
       if (membership.isJoining) return false;
@@ -146,18 +148,23 @@ export class OffsetCommits {
     const owned = topics.flatMap(({ topic, partitions }) =>
       partitions.flatMap(({ partition }) => subscription.find({ topic, partition: Number(partition) }) ?? []),
     );
+    // As in kafkajs, the end of a batch commits its resolved offset, whatever its handler has committed.
+    const affected = owned.filter(
+      (one) => this.run.autoCommit && !(this.resolved.has(one) && this.member.isHandling(one)),
+    );
+    const positions = affected.map((partition) => ({
+      partition,
+      consumed: partition.consumed,
+      seeks: partition.seeks,
+    }));
     const done = this.send(topics).then(() => {
-      for (const one of owned) {
-        if (one.committed < one.consumed) this.committedEarlier.add(one);
-        else this.committedEarlier.delete(one);
+      for (const { partition, consumed, seeks } of positions) {
+        if (partition.seeks !== seeks) continue;
+        // The start position may have been unknown at the time of the call.
+        this.overridden.set(partition, this.resolved.has(partition) ? consumed : partition.consumed);
       }
     });
-    await this.explicitCommits.track(owned, done);
-  }
-
-  /** The application's unfinished commit that a commit of the partition's start position would overwrite. */
-  private conflictingCommit(partition: AssignedPartition): Promise<void> | undefined {
-    return this.resolved.has(partition) ? undefined : this.explicitCommits.get(partition);
+    await this.explicitCommits.track(affected, done);
   }
 
   private async send(topics: readonly OffsetsToCommit[]): Promise<void> {
@@ -204,6 +211,7 @@ export class OffsetCommits {
 
   private setCommitted(partition: AssignedPartition, offset: number): void {
     partition.committed = offset;
+    this.overridden.delete(partition);
     this.forgetTransactionOffset(partition);
     if (!this.resolved.has(partition) && offset > partition.consumed) partition.consumed = offset;
   }

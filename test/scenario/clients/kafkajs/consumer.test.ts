@@ -305,6 +305,21 @@ describe('a consumer of the facade', { timeout: 120_000 }, () => {
     assert.deepEqual([trial.seen.map(({ offset }) => offset), await committed(trial)], [['1'], ['2']]);
   });
 
+  for (const offset of ['0', '5']) {
+    scenario(
+      `keeps a commit of ${offset} after its last batch, while idle and at a disconnect`,
+      1,
+      async (trial) => {
+        await trial.send();
+        const consumer = await trial.consume({ maxWaitTimeInMs: 200 });
+        await consumer.commitOffsets([{ topic: trial.name, partition: 0, offset }]);
+        await world.sim.advance(10_000);
+        await consumer.disconnect();
+        assert.deepEqual([trial.seen.length, await committed(trial)], [1, [offset]]);
+      },
+    );
+  }
+
   scenario('accepts the heartbeat function of a batch from before a rebalance', 1, async (trial) => {
     await trial.send();
     const { consumer } = member(trial);
