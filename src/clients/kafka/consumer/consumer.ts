@@ -391,6 +391,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
       this.driver.drive();
       await this.sleepers.waitUntil(this.env.clock, endMs, options.signal);
     }
+    assigned.isUnread = false;
     return assigned.position;
   }
 

@@ -94,7 +94,7 @@ export class BatchHandler {
     const { partition, member } = this;
     this.hasEnded = true;
     if (partition.jumps === this.jumps) member.core.fetcher.release(partition, this.chunk);
-    if (!this.isOutdated) member.commits.followCommitted(partition);
+    if (!this.isOutdated) member.commits.batchEnded(partition);
     if (partition.hasPosition && partition.consumed !== partition.position)
       partition.jump(partition.consumed);
     member.core.drive();

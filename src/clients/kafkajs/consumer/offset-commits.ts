@@ -42,7 +42,7 @@ export class OffsetCommits {
   /** Partitions that the application has resolved an offset of, or moved by `seek`, since they were assigned. */
   private readonly resolved = new WeakSet<AssignedPartition>();
   private readonly explicitCommits = new ExplicitCommits();
-  /** The position that an explicit commit has overridden. Auto-commit resumes when the partition moves. */
+  /** The position that an explicit commit has overridden. Auto-commit resumes when the partition moves or has a batch. */
   private readonly overridden = new WeakMap<AssignedPartition, number>();
   private lastCommitMs: number;
 
@@ -70,8 +70,9 @@ export class OffsetCommits {
     this.settings.committed.get(topic)?.delete(partition);
   }
 
-  /** As in kafkajs, a partition without a resolved offset continues at its committed offset. */
-  followCommitted(partition: AssignedPartition): void {
+  batchEnded(partition: AssignedPartition): void {
+    this.overridden.delete(partition);
+    // As in kafkajs, a partition without a resolved offset continues at its committed offset.
     if (!this.resolved.has(partition)) partition.consumeTo(this.committedOf(partition), -1);
   }
 
@@ -95,7 +96,9 @@ export class OffsetCommits {
   uncommitted(partitions: Iterable<AssignedPartition> = this.member.subscription.partitions): TopicOffsets[] {
     const topics = new Map<string, TopicOffsets>();
     for (const one of partitions) {
-      if (!this.isUncommitted(one) || this.explicitCommits.get(one) !== undefined) continue;
+      if (!this.isUncommitted(one)) continue;
+      // A start position must not overwrite the application's pending commit.
+      if (!this.resolved.has(one) && this.explicitCommits.get(one) !== undefined) continue;
       const { topic, partition, consumed } = one;
       // kafkajs returns the partition as a string, contrary to its types.
       const entry = { partition: String(partition) as never, offset: String(consumed) };
@@ -148,10 +151,10 @@ export class OffsetCommits {
     const owned = topics.flatMap(({ topic, partitions }) =>
       partitions.flatMap(({ partition }) => subscription.find({ topic, partition: Number(partition) }) ?? []),
     );
-    // As in kafkajs, the end of a batch commits its resolved offset, whatever its handler has committed.
-    const affected = owned.filter(
-      (one) => this.run.autoCommit && !(this.resolved.has(one) && this.member.isHandling(one)),
-    );
+    // As in kafkajs, the auto-commit of a current batch or a seek takes precedence.
+    const awaitsAutoCommit = (one: AssignedPartition): boolean =>
+      this.resolved.has(one) && (this.member.isHandling(one) || !one.hasPosition || this.isUncommitted(one));
+    const affected = this.run.autoCommit ? owned.filter((one) => !awaitsAutoCommit(one)) : [];
     const positions = affected.map((partition) => ({
       partition,
       consumed: partition.consumed,

@@ -551,6 +551,18 @@ describe('a member of a group', () => {
     });
   }
 
+  it('starts at the position that it has reported, whatever is committed before the first read', async () => {
+    await tell(async ({ consumer, produce }) => {
+      await produce('a', 'b', 'c');
+      const place = { topic: 'numbers', partition: 0 };
+      const reader = consumer({ groupId: 'g' });
+      reader.assign(NUMBERS);
+      assert.equal(await reader.position(place), 0);
+      await reader.commit([{ ...place, offset: 2 }]);
+      assert.equal((await reader.poll())[0]?.offset, 0);
+    });
+  });
+
   it('recommits the offsets that its coordinator has lost, with their metadata', async () => {
     await tell(async ({ consumer, produce, servers, client }) => {
       await produce('a', 'b', 'c');

@@ -320,6 +320,52 @@ describe('a consumer of the facade', { timeout: 120_000 }, () => {
     );
   }
 
+  scenario('commits a seek although commitOffsets follows it', 1, async (trial) => {
+    await trial.send();
+    const consumer = await trial.consume({ maxWaitTimeInMs: 200 });
+    const place = { topic: trial.name, partition: 0 };
+    consumer.pause([{ topic: trial.name }]);
+    consumer.seek({ ...place, offset: '0' });
+    await consumer.commitOffsets([{ ...place, offset: '5' }]);
+    await consumer.disconnect();
+    assert.deepEqual(await committed(trial), ['0']);
+  });
+
+  scenario('commits the offset of a failed message after commitOffsets has passed it', 1, async (trial) => {
+    await trial.send();
+    const consumer = await trial.consume(
+      { maxWaitTimeInMs: 200 },
+      {
+        eachMessage: async ({ message }) => {
+          if (message.offset === '1') throw new Error('the handler fails');
+        },
+      },
+    );
+    await consumer.commitOffsets([{ topic: trial.name, partition: 0, offset: '2' }]);
+    await trial.send();
+    await world.sim.advance(1000);
+    assert.deepEqual(await committed(trial), ['1']);
+  });
+
+  scenario('lists an offset that is resolved during a commit as uncommitted', 1, async (trial) => {
+    await trial.send();
+    const listed: (string | undefined)[] = [];
+    await trial.consume(
+      {},
+      {
+        eachBatch: async ({ commitOffsetsIfNecessary, resolveOffset, uncommittedOffsets }) => {
+          const topics = [{ topic: trial.name, partitions: [{ partition: 0, offset: '0' }] }];
+          const pending = commitOffsetsIfNecessary({ topics });
+          await world.sleep(trial.name, 0);
+          resolveOffset('0');
+          listed.push(uncommittedOffsets().topics[0]?.partitions[0]?.offset);
+          await pending;
+        },
+      },
+    );
+    assert.deepEqual(listed, ['1']);
+  });
+
   scenario('accepts the heartbeat function of a batch from before a rebalance', 1, async (trial) => {
     await trial.send();
     const { consumer } = member(trial);

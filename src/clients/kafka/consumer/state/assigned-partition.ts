@@ -98,7 +98,7 @@ export class AssignedPartition implements TopicPartition {
    * the first fetch may have committed more. `on-read` becomes `due` with the next read.
    */
   recheck: 'on-read' | 'due' | 'in-flight' | undefined;
-  /** Manually assigned, with no read or seek since. Its position is only a prefetch of the group's offset. */
+  /** Manually assigned, with no read, seek or `position` call since. Its position is only a prefetch of the group's offset. */
   isUnread = false;
   /** No longer assigned. */
   gone = false;
