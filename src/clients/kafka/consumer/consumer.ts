@@ -164,16 +164,11 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
     if (this.unsubscribing !== undefined)
       throw invalidState('unsubscribe is in progress: await it before assign');
     if (this.subscription.usesGroup) throw mixed('subscribe');
-    const { subscription } = this;
-    const added = partitions.filter((one) => subscription.find(one) === undefined);
-    subscription.kind = 'manual';
-    subscription.setAssigned(partitions);
-    const unread = added.map((one) => subscription.get(one));
-    subscription.markUnread(unread);
+    const added = this.subscription.assignManually(partitions);
     // The application may commit in transactions, and fence its predecessor between this call and the first read.
     const { enableAutoCommit, isolationLevel } = this.settings;
     if (this.group !== undefined && (!enableAutoCommit || isolationLevel === 'read_committed'))
-      subscription.recheckOnRead(unread);
+      this.subscription.recheckOnRead(added);
     this.moved();
   }
 

@@ -77,9 +77,15 @@ export class Subscription {
     }
   }
 
-  markUnread(partitions: Iterable<AssignedPartition>): void {
-    for (const partition of partitions) partition.isUnread = true;
+  /** Replaces the assignment, and returns the new partitions. */
+  assignManually(partitions: readonly TopicPartition[]): AssignedPartition[] {
+    const missing = partitions.filter((one) => this.find(one) === undefined);
+    this.kind = 'manual';
+    this.setAssigned(partitions);
+    const added = missing.map((one) => this.get(one));
+    for (const partition of added) partition.isUnread = true;
     this.hasUnread = true;
+    return added;
   }
 
   /** Called by every read. Returns whether an offset has to be fetched. */
