@@ -39,6 +39,7 @@ export class BatchHandler {
     this.jumps = partition.jumps;
     partition.position = chunk.endOffset;
     partition.positionEpoch = chunk.leaderEpoch;
+    this.member.commits.batchStarted(partition);
   }
 
   /** Rejects with the handler's error, after committing what was resolved before it. */
@@ -94,7 +95,7 @@ export class BatchHandler {
     const { partition, member } = this;
     this.hasEnded = true;
     if (partition.jumps === this.jumps) member.core.fetcher.release(partition, this.chunk);
-    if (!this.isOutdated) member.commits.batchEnded(partition);
+    member.commits.batchEnded(partition, this.isOutdated);
     if (partition.hasPosition && partition.consumed !== partition.position)
       partition.jump(partition.consumed);
     member.core.drive();

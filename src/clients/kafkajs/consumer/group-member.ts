@@ -114,10 +114,6 @@ export class GroupMember implements MembershipHost {
     return !this.owner.isRunning;
   }
 
-  isHandling(partition: AssignedPartition): boolean {
-    return this.owner.active.has(String(partition));
-  }
-
   get isStable(): boolean {
     return this.joinStartMs === undefined;
   }

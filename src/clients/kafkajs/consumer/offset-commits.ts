@@ -28,7 +28,6 @@ interface CommitSource {
   readonly membership: ClassicMembership;
   readonly offsets: CommittedOffsets;
   readonly isStopping: boolean;
-  isHandling(partition: AssignedPartition): boolean;
 }
 
 /** An unreachable coordinator must not delay `stop` for long. */
@@ -41,6 +40,10 @@ export class OffsetCommits {
   private readonly member: CommitSource;
   /** Partitions that the application has resolved an offset of, or moved by `seek`, since they were assigned. */
   private readonly resolved = new WeakSet<AssignedPartition>();
+  /** Partitions whose batch is in the application's handler. */
+  private readonly handling = new Set<AssignedPartition>();
+  /** The offsets of each auto-commit that is queued or in flight. */
+  private readonly autoCommits = new Set<ReadonlyMap<AssignedPartition, number>>();
   private readonly explicitCommits = new ExplicitCommits();
   /** The position that an explicit commit has overridden. Auto-commit resumes when the partition moves or has a batch. */
   private readonly overridden = new WeakMap<AssignedPartition, number>();
@@ -70,7 +73,13 @@ export class OffsetCommits {
     this.settings.committed.get(topic)?.delete(partition);
   }
 
-  batchEnded(partition: AssignedPartition): void {
+  batchStarted(partition: AssignedPartition): void {
+    this.handling.add(partition);
+  }
+
+  batchEnded(partition: AssignedPartition, isOutdated: boolean): void {
+    this.handling.delete(partition);
+    if (isOutdated) return;
     this.overridden.delete(partition);
     // As in kafkajs, a partition without a resolved offset continues at its committed offset.
     if (!this.resolved.has(partition)) partition.consumeTo(this.committedOf(partition), -1);
@@ -135,6 +144,8 @@ export class OffsetCommits {
       await Promise.allSettled(conflicts);
       if (membership.isJoining) return false;
     }
+    const offsets = new Map(due.map((one) => [one, one.consumed]));
+    this.autoCommits.add(offsets);
     try {
       await this.send(this.uncommitted(due));
       return true;
@@ -142,6 +153,8 @@ export class OffsetCommits {
       if (isOfMembership(error) || hasType(error, 'UNKNOWN_TOPIC_OR_PARTITION', 'TOPIC_AUTHORIZATION_FAILED'))
         return false;
       throw error;
+    } finally {
+      this.autoCommits.delete(offsets);
     }
   }
 
@@ -151,10 +164,7 @@ export class OffsetCommits {
     const owned = topics.flatMap(({ topic, partitions }) =>
       partitions.flatMap(({ partition }) => subscription.find({ topic, partition: Number(partition) }) ?? []),
     );
-    // As in kafkajs, the auto-commit of a current batch or a seek takes precedence.
-    const awaitsAutoCommit = (one: AssignedPartition): boolean =>
-      this.resolved.has(one) && (this.member.isHandling(one) || !one.hasPosition || this.isUncommitted(one));
-    const affected = this.run.autoCommit ? owned.filter((one) => !awaitsAutoCommit(one)) : [];
+    const affected = this.run.autoCommit ? owned.filter((one) => !this.awaitsAutoCommit(one)) : [];
     const positions = affected.map((partition) => ({
       partition,
       consumed: partition.consumed,
@@ -168,6 +178,14 @@ export class OffsetCommits {
       }
     });
     await this.explicitCommits.track(affected, done);
+  }
+
+  /** Whether the auto-commit of a batch or a seek is yet to be sent. As in kafkajs, it overwrites an explicit commit. */
+  private awaitsAutoCommit(partition: AssignedPartition): boolean {
+    if (!this.resolved.has(partition)) return false;
+    if (this.handling.has(partition) || !partition.hasPosition) return true;
+    const isSent = [...this.autoCommits].some((offsets) => offsets.get(partition) === partition.consumed);
+    return !isSent && this.isUncommitted(partition);
   }
 
   private async send(topics: readonly OffsetsToCommit[]): Promise<void> {

@@ -320,6 +320,30 @@ describe('a consumer of the facade', { timeout: 120_000 }, () => {
     );
   }
 
+  for (const cause of ['batch', 'seek']) {
+    scenario(`keeps a commit made while the auto-commit of a ${cause} is in flight`, 1, async (trial) => {
+      await trial.send({ messages: [{ value: 'a' }, { value: 'b' }] });
+      const consumer = await trial.consume({ maxWaitTimeInMs: 200 });
+      const topic = trial.name;
+      const partitions = [{ partitionIndex: 0, errorCode: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS }];
+      trial.answer(OffsetCommitRequest, () => ({ throttleTimeMs: 0, topics: [{ name: topic, partitions }] }));
+      const earlier = trial.asked(OffsetCommitRequest).length;
+      if (cause === 'batch') await trial.send();
+      else {
+        consumer.pause([{ topic }]);
+        consumer.seek({ topic, partition: 0, offset: '1' });
+      }
+      await world.until('an auto-commit is sent', () => trial.asked(OffsetCommitRequest).length > earlier);
+      const explicit = consumer.commitOffsets([{ topic, partition: 0, offset: '0' }]);
+      await world.sim.advance(1);
+      world.answer = undefined;
+      await explicit;
+      await world.sim.advance(10_000);
+      await consumer.disconnect();
+      assert.deepEqual(await committed(trial), ['0']);
+    });
+  }
+
   scenario('commits a seek although commitOffsets follows it', 1, async (trial) => {
     await trial.send();
     const consumer = await trial.consume({ maxWaitTimeInMs: 200 });
