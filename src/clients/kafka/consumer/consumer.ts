@@ -117,7 +117,7 @@ export class Consumer<K = Buffer, V = Buffer> implements AsyncDisposable {
       traces: new ConsumerTraces(cluster.settings.clientId, settings.groupId),
       drive: (delayMs) => (delayMs === undefined ? this.driver.drive() : this.driver.driveIn(delayMs)),
       wake: () => this.sleepers.notifyAll(),
-      fail: (error) => this.reader.fail(error),
+      fail: (error, _topic, isObsolete) => this.reader.fail(error, isObsolete),
       refreshMetadata: () => this.metadata.refresh(),
     };
     this.fetcher = new Fetcher(context);

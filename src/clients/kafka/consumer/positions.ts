@@ -10,6 +10,8 @@ import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP, listOffsets } from './state/list-
 import { backOff } from './state/partition-backoff.ts';
 import { validatePositions } from './validate-positions.ts';
 
+export type OffsetSource = Pick<CommittedOffsets, 'fetchOnce'>;
+
 /**
  * Resolves start positions in the background, from the committed offset or else the reset policy. Also
  * validates positions after a leader change.
@@ -17,12 +19,12 @@ import { validatePositions } from './validate-positions.ts';
 export class Positions {
   private readonly context: ConsumerContext;
   private readonly fetcher: Fetcher;
-  private readonly committed: CommittedOffsets | undefined;
+  private readonly committed: OffsetSource | undefined;
   /** Partitions that are being looked up. */
   private readonly inFlight = new Set<AssignedPartition>();
 
   /** `committed` is undefined for a consumer without a group. */
-  constructor(context: ConsumerContext, fetcher: Fetcher, committed: CommittedOffsets | undefined) {
+  constructor(context: ConsumerContext, fetcher: Fetcher, committed: OffsetSource | undefined) {
     this.context = context;
     this.fetcher = fetcher;
     this.committed = committed;
@@ -144,7 +146,12 @@ export class Positions {
         partition.leaderEpoch = -1;
         partition.committed = known.offset;
         partition.committedMetadata = known.metadata;
-      } else this.resetByPolicy(partition, 'the group has no committed offset');
+      } else
+        this.resetByPolicy(
+          partition,
+          'the group has no committed offset',
+          () => partition.phase !== 'unknown',
+        );
     }
     this.failed(failures);
   }
@@ -183,10 +190,10 @@ export class Positions {
   }
 
   private leaveRange(partition: AssignedPartition): void {
-    const { position } = partition;
+    const { position, seeks } = partition;
     partition.outOfRange = false;
     this.context.onOutOfRange?.(partition);
-    this.resetByPolicy(partition, `offset ${position} is out of range`);
+    this.resetByPolicy(partition, `offset ${position} is out of range`, () => partition.seeks !== seeks);
   }
 
   private policyOf({ topic }: AssignedPartition): OffsetReset {
@@ -194,7 +201,7 @@ export class Positions {
   }
 
   /** Fails the next read if the policy is `none`. */
-  private resetByPolicy(partition: AssignedPartition, why: string): void {
+  private resetByPolicy(partition: AssignedPartition, why: string, isObsolete?: () => boolean): void {
     const autoOffsetReset = this.policyOf(partition);
     if (autoOffsetReset !== 'none') {
       partition.reset(autoOffsetReset);
@@ -206,6 +213,8 @@ export class Positions {
         'OFFSET_OUT_OF_RANGE',
         `${partition}: ${why}, and autoOffsetReset is none: call seek() to set a position`,
       ),
+      partition.topic,
+      isObsolete,
     );
   }
 

@@ -1,10 +1,9 @@
 import { ZERO_UUID } from '../../../wire/kafka/schema/index.ts';
 import type { Cluster } from '../../kafka/cluster/cluster.ts';
 import { Fetcher } from '../../kafka/consumer/fetch/fetcher.ts';
-import type { CommittedOffsets } from '../../kafka/consumer/group/committed-offsets.ts';
 import { MetadataRefresher } from '../../kafka/consumer/metadata-refresher.ts';
 import { Driver } from '../../kafka/consumer/polling/driver.ts';
-import { Positions } from '../../kafka/consumer/positions.ts';
+import { type OffsetSource, Positions } from '../../kafka/consumer/positions.ts';
 import type { AssignedPartition } from '../../kafka/consumer/state/assigned-partition.ts';
 import { consumerSettings } from '../../kafka/consumer/state/consumer-options.ts';
 import type { ConsumerContext } from '../../kafka/consumer/state/consumer-ports.ts';
@@ -14,7 +13,7 @@ import type { ConsumerSettings } from './consumer-settings.ts';
 
 export interface CoreOwner {
   readonly subscription: Subscription;
-  readonly offsets: CommittedOffsets;
+  readonly commits: OffsetSource;
   wake(): void;
   fail(error: unknown, topic?: string): void;
   metadataRefreshed(): void;
@@ -70,7 +69,7 @@ export class NativeCore {
       started: (nodeId) => this.fetchStarted(nodeId),
       ended: (nodeId) => this.fetchEnded(nodeId),
     });
-    const positions = new Positions(context, this.fetcher, owner.offsets);
+    const positions = new Positions(context, this.fetcher, owner.commits);
     this.driver = new Driver(env, () => {
       this.metadata.refreshIfMissing();
       positions.advance();

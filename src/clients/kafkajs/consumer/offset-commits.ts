@@ -43,7 +43,9 @@ export class OffsetCommits {
   /** Partitions whose batch is in the application's handler. */
   private readonly handling = new Set<AssignedPartition>();
   /** The offsets of each auto-commit that is queued or in flight. */
-  private readonly autoCommits = new Set<ReadonlyMap<AssignedPartition, number>>();
+  private readonly autoCommits = new Set<Map<AssignedPartition, number>>();
+  /** The first explicit commit of a partition, if it was made before the start position was known. */
+  private readonly startCommits = new WeakMap<TopicPartition, Promise<void>>();
   private readonly explicitCommits = new ExplicitCommits();
   /** The position that an explicit commit has overridden. Auto-commit resumes when the partition moves or has a batch. */
   private readonly overridden = new WeakMap<AssignedPartition, number>();
@@ -66,6 +68,7 @@ export class OffsetCommits {
   sought(partition: AssignedPartition): void {
     this.forgetTransactionOffset(partition);
     this.overridden.delete(partition);
+    for (const offsets of this.autoCommits) offsets.delete(partition);
     this.resolved.add(partition);
   }
 
@@ -177,7 +180,20 @@ export class OffsetCommits {
         this.overridden.set(partition, this.resolved.has(partition) ? consumed : partition.consumed);
       }
     });
+    // As in kafkajs, a commit before the first fetch sets the start position.
+    for (const one of owned) {
+      if (one.position >= 0 || this.resolved.has(one) || this.startCommits.has(one)) continue;
+      this.startCommits.set(one, done);
+      one.restartLookup();
+    }
     await this.explicitCommits.track(affected, done);
+  }
+
+  /** Fetches the group's offsets for start positions, after the commits that set them have settled. */
+  async fetchOnce(partitions: readonly TopicPartition[]): ReturnType<CommittedOffsets['fetchOnce']> {
+    const commits = partitions.flatMap((one) => this.startCommits.get(one) ?? []);
+    if (commits.length > 0) await Promise.allSettled(commits);
+    return this.member.offsets.fetchOnce(partitions);
   }
 
   /** Whether the auto-commit of a batch or a seek is yet to be sent. As in kafkajs, it overwrites an explicit commit. */

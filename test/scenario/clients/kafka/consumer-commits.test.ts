@@ -74,6 +74,26 @@ describe('a consumer that commits offsets', () => {
     });
   }
 
+  for (const [cause, remedy] of [
+    ['missing', 'seek'],
+    ['missing', 'commit'],
+    ['out of range', 'seek'],
+  ]) {
+    it(`does not report an offset that was ${cause} before a ${remedy}`, async () => {
+      await tell(async ({ consumer, produce, servers }) => {
+        await produce('a', 'b', 'c');
+        const place = { topic: 'numbers', partition: 0 };
+        const reader = consumer({ groupId: 'g', autoOffsetReset: 'none' });
+        reader.assign([place]);
+        if (cause === 'out of range') reader.seek(place, 100);
+        await servers.sim.advance(5000);
+        if (remedy === 'seek') reader.seek(place, 2);
+        else await reader.commit([{ ...place, offset: 2 }]);
+        assert.equal((await reader.poll({ timeoutMs: 5000 }))[0]?.offset, 2);
+      });
+    });
+  }
+
   it('starts at the position that it has reported, whatever is committed before the first read', async () => {
     await tell(async ({ consumer, produce }) => {
       await produce('a', 'b', 'c');

@@ -320,6 +320,32 @@ describe('a consumer of the facade', { timeout: 120_000 }, () => {
     );
   }
 
+  for (const autoCommit of [true, false]) {
+    for (const fromBeginning of [true, false]) {
+      const options = JSON.stringify({ autoCommit, fromBeginning });
+      scenario(`starts at an offset that is committed right after run, with ${options}`, 1, async (trial) => {
+        await trial.send({ messages: [{ value: 'a' }, { value: 'b' }, { value: 'c' }] });
+        const { consumer, values, run } = member(trial);
+        await consumer.subscribe({ topic: trial.name, fromBeginning });
+        await run({ autoCommit });
+        await consumer.commitOffsets([{ topic: trial.name, partition: 0, offset: '1' }]);
+        await world.sim.advance(2000);
+        assert.deepEqual([values, await committed(trial)], [['b', 'c'], [autoCommit ? '3' : '1']]);
+      });
+    }
+  }
+
+  scenario('does not start at an offset whose commit is rejected', 1, async (trial) => {
+    await trial.send({ messages: [{ value: 'a' }, { value: 'b' }] });
+    const { consumer, values, run } = member(trial);
+    await consumer.subscribe({ topic: trial.name, fromBeginning: true });
+    await run();
+    const offset = { topic: trial.name, partition: 0, offset: '1', metadata: 'x'.repeat(5000) };
+    await assert.rejects(consumer.commitOffsets([offset]), /metadata/i);
+    await world.sim.advance(2000);
+    assert.deepEqual(values, ['a', 'b']);
+  });
+
   for (const cause of ['batch', 'seek']) {
     scenario(`keeps a commit made while the auto-commit of a ${cause} is in flight`, 1, async (trial) => {
       await trial.send({ messages: [{ value: 'a' }, { value: 'b' }] });

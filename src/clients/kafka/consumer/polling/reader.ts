@@ -18,6 +18,11 @@ interface ReadOptions {
   readonly keep?: boolean;
 }
 
+interface Failure {
+  readonly error: unknown;
+  readonly isObsolete: (() => boolean) | undefined;
+}
+
 /** After this many records without waiting, yield to the event loop. */
 const RECORDS_PER_TURN = 1000;
 
@@ -39,9 +44,9 @@ export class Reader {
   /** The membership turn in progress. No records are returned during it. */
   turning: Promise<void> | undefined;
   private readonly deps: ReaderDependencies;
-  private failure: { readonly error: unknown } | undefined;
+  private failure: Failure | undefined;
   /** Thrown only by a read that finds no records. */
-  private repeated: KafkaError | undefined;
+  private repeated: Failure | undefined;
   /** The deadlines by error code. A deadline is infinite until the next read, which starts the countdown. */
   private readonly recordsFirstUntilMs = new Map<string, number>();
   private reading = false;
@@ -125,18 +130,21 @@ export class Reader {
     }
   }
 
-  fail(error: unknown): void {
+  fail(error: unknown, isObsolete?: () => boolean): void {
+    this.dropObsoleteFailures();
     const nowMs = this.deps.context.cluster.env.clock.monotonicMs();
     if (error instanceof KafkaError && nowMs < (this.recordsFirstUntilMs.get(error.code) ?? 0))
-      this.repeated = error;
-    else this.failure ??= { error };
+      this.repeated = { error, isObsolete };
+    else this.failure ??= { error, isObsolete };
     this.deps.sleepers.notifyAll();
   }
 
   /** Throws the pending error, once. */
   throwFailure(): void {
-    if (this.failure === undefined && this.repeated === undefined) return;
-    const error = this.failure === undefined ? this.repeated : this.failure.error;
+    this.dropObsoleteFailures();
+    const pending = this.failure ?? this.repeated;
+    if (pending === undefined) return;
+    const { error } = pending;
     this.failure = undefined;
     this.repeated = undefined;
     if (error instanceof KafkaError && RECURRING.has(error.code))
@@ -146,6 +154,11 @@ export class Reader {
 
   close(): void {
     this.isClosed = true;
+  }
+
+  private dropObsoleteFailures(): void {
+    if (this.failure?.isObsolete?.() === true) this.failure = undefined;
+    if (this.repeated?.isObsolete?.() === true) this.repeated = undefined;
   }
 
   /** Starts a membership turn if one is needed. Returns whether a turn or a leave is in progress. */

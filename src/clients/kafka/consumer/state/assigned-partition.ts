@@ -125,8 +125,13 @@ export class AssignedPartition implements TopicPartition {
    * position.
    */
   doubt(offset: number): void {
-    this.phase = 'unknown';
     this.perhapsCommitted = offset;
+    this.restartLookup();
+  }
+
+  /** Looks up the committed offset again, and ignores the responses to requests in flight. */
+  restartLookup(): void {
+    this.phase = 'unknown';
     this.forgetFetched();
   }
 

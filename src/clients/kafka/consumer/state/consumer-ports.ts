@@ -16,8 +16,11 @@ export interface ConsumerContext {
   drive(delayMs?: number): void;
   /** Wakes a read that is waiting for records. */
   wake(): void;
-  /** The next read rejects with this error. `topic` is given when the error concerns only that topic. */
-  fail(error: unknown, topic?: string): void;
+  /**
+   * The next read rejects with this error, unless `isObsolete` returns true by then. `topic` is given when the error
+   * concerns only that topic.
+   */
+  fail(error: unknown, topic?: string, isObsolete?: () => boolean): void;
   /** Requests a metadata refresh. */
   refreshMetadata(): void;
   /** @internal Replaces `autoOffsetReset`: kafkajs has a policy per topic. */
