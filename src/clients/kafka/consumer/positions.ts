@@ -193,7 +193,11 @@ export class Positions {
     const { position, seeks } = partition;
     partition.outOfRange = false;
     this.context.onOutOfRange?.(partition);
-    this.resetByPolicy(partition, `offset ${position} is out of range`, () => partition.seeks !== seeks);
+    this.resetByPolicy(
+      partition,
+      `offset ${position} is out of range`,
+      () => partition.seeks !== seeks || partition.position !== position,
+    );
   }
 
   private policyOf({ topic }: AssignedPartition): OffsetReset {

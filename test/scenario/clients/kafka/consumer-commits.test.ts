@@ -78,6 +78,7 @@ describe('a consumer that commits offsets', () => {
     ['missing', 'seek'],
     ['missing', 'commit'],
     ['out of range', 'seek'],
+    ['out of range', 'commit'],
   ]) {
     it(`does not report an offset that was ${cause} before a ${remedy}`, async () => {
       await tell(async ({ consumer, produce, servers }) => {
@@ -85,7 +86,7 @@ describe('a consumer that commits offsets', () => {
         const place = { topic: 'numbers', partition: 0 };
         const reader = consumer({ groupId: 'g', autoOffsetReset: 'none' });
         reader.assign([place]);
-        if (cause === 'out of range') reader.seek(place, 100);
+        if (cause === 'out of range') await reader.commit([{ ...place, offset: 100 }]);
         await servers.sim.advance(5000);
         if (remedy === 'seek') reader.seek(place, 2);
         else await reader.commit([{ ...place, offset: 2 }]);

@@ -82,6 +82,28 @@ describe('a consumer', () => {
     });
   });
 
+  it('reports a recreated topic after a seek has corrected the error of another', async () => {
+    await tell(async ({ consumer, servers }) => {
+      await using admin = new Admin(servers.sim.host('client').env, { bootstrapServers: 'broker:9092' });
+      await admin.createTopics([{ name: 'other', partitions: 1 }]);
+      const other = { topic: 'other', partition: 0 };
+      const reader = consumer({
+        metadataMaxAgeMs: 1000,
+        allowAutoCreateTopics: false,
+        autoOffsetReset: 'none',
+      });
+      reader.assign([...NUMBERS, other]);
+      reader.seekToBeginning(NUMBERS);
+      await servers.sim.advance(5000);
+      await admin.deleteTopics(['numbers']);
+      await servers.sim.advance(500);
+      await admin.createTopics([{ name: 'numbers', partitions: 1 }]);
+      await servers.sim.advance(5000);
+      reader.seek(other, 0);
+      await assert.rejects(reader.poll({ timeoutMs: 1000 }), /deleted and recreated/);
+    });
+  });
+
   it('holds back the records of paused partitions, and loses none', async () => {
     await tell(async ({ consumer, produce, servers }) => {
       await produce('a', 'b', 'c');

@@ -133,6 +133,8 @@ export class Reader {
   fail(error: unknown, isObsolete?: () => boolean): void {
     this.dropObsoleteFailures();
     const nowMs = this.deps.context.cluster.env.clock.monotonicMs();
+    // An error that can become obsolete recurs until then, and must not hide one that is raised only once.
+    if (isObsolete === undefined && this.failure?.isObsolete !== undefined) this.failure = undefined;
     if (error instanceof KafkaError && nowMs < (this.recordsFirstUntilMs.get(error.code) ?? 0))
       this.repeated = { error, isObsolete };
     else this.failure ??= { error, isObsolete };
