@@ -43,6 +43,7 @@ function wordsOf({ text }: Seen): string {
     .replace(/127\.0\.0\.1:\d+/g, 'ADDRESS')
     .replace(/after \d+ms/g, 'after some ms')
     .replace(/\b[0-9A-F]{16}:error/g, 'error')
+    .replace(/\d+\/\d+ brokers are down/, 'all brokers are down')
     .replace(/current time \S+/, 'current time')
     .trim();
 }
