@@ -29,9 +29,10 @@ for (const [kind, api] of [
     await using cluster = await startCluster(OPTIONS);
     const [orders, group] = [cluster.topic('orders'), cluster.group('g')];
     const consumer = foreign(cluster, kind);
+    const nextValue = async () => String((await consumer.poll({ timeoutMs: 30_000 }))[0]?.value);
     try {
       await orders.produce('before');
-      await consumer.poll();
+      assert.equal(await nextValue(), 'before');
       await consumer.commit();
       await group.shouldBeStable({ members: 1 });
       const before = await group.describe();
@@ -43,7 +44,7 @@ for (const [kind, api] of [
         [],
       );
       await orders.produce('after');
-      assert.equal(String((await consumer.poll())[0]?.value), 'after');
+      assert.equal(await nextValue(), 'after');
 
       const lost = cluster.faults.on({ api, clientId: 'app' }).dropResponse().once();
       await cluster.advance('2 min');
