@@ -102,8 +102,8 @@ export class Blueprint {
       ...localBroker(replicas),
       ...quickGroupsBeside(config),
       'default.replication.factor': String(replicas),
-      // With the default backoff, a follower that learns of a new partition before its leader would delay the
-      // first record by a second.
+      // With the default backoff, a follower that learns of a new partition long before its leader would
+      // delay the first record by a second.
       'replica.fetch.backoff.ms': '20',
       // After a clock jump, connections of real-time clients would appear idle and every fetch would appear
       // slow.

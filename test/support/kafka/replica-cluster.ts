@@ -209,12 +209,12 @@ export class ReplicaNode {
   }
 
   /** Appends a record as the leader. The returned object receives the outcome later. */
-  append(value: string, acks = -1): { error: ErrorCode | 'waiting' } {
+  append(value: string, acks = -1, topicPartition = PARTITION): { error: ErrorCode | 'waiting' } {
     const outcome: { error: ErrorCode | 'waiting' } = { error: 'waiting' };
     const records = buildBatch([{ timestamp: 1000, key: null, value: Buffer.from(value) }]);
     assert.ok(this.replicas !== undefined);
     const params = { acks, timeoutMs: 60_000, origin: 'client' } as const;
-    const answer = this.replicas.append(params, [{ topicPartition: PARTITION, records }]);
+    const answer = this.replicas.append(params, [{ topicPartition, records }]);
     const take = (results: readonly PartitionAppended[]) => {
       outcome.error = results[0]?.error ?? ErrorCode.UNKNOWN_SERVER_ERROR;
     };
@@ -331,12 +331,12 @@ export class ReplicaCluster {
   }
 
   /** Sends the controller's partition state to a broker. */
-  tell(id: number): void {
+  tell(id: number, topicPartition = PARTITION): void {
     const header = { controllerId: 9, controllerEpoch: 1, brokerEpoch: this.node(id).epoch };
     this.node(id).replicas?.applyLeaderAndIsr({
       kind: 'leaderAndIsr',
       ...header,
-      partitions: [this.command()],
+      partitions: [{ ...this.command(), ...topicPartition }],
     });
   }
 

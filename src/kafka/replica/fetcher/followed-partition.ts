@@ -17,6 +17,8 @@ export interface FollowedPartition {
  */
 export interface Entry extends FollowedPartition {
   readonly key: string;
+  /** Monotonic time at which the fetcher was given the partition. */
+  readonly addedMs: number;
   fetchOffset: number;
   /** -1 if the leader should not check for divergence. */
   lastFetchedEpoch: number;
@@ -37,17 +39,18 @@ export interface Entry extends FollowedPartition {
  */
 export function entryOf(
   key: string,
-  followed: FollowedPartition,
+  followed: FollowedPartition & Pick<Entry, 'addedMs'>,
   log: UnifiedLog,
   protocol: ReplicationProtocol,
 ): Entry {
-  const { partition, topicId, leaderEpoch } = followed;
+  const { partition, topicId, leaderEpoch, addedMs } = followed;
   const epoch = protocol.truncatesOnFetch ? log.latestEpoch : undefined;
   return {
     partition,
     topicId,
     leaderEpoch,
     key,
+    addedMs,
     fetchOffset: epoch === undefined ? log.highWatermark : log.logEndOffset,
     lastFetchedEpoch: epoch ?? -1,
     phase: epoch === undefined ? 'truncating' : 'fetching',

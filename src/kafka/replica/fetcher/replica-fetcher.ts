@@ -51,6 +51,12 @@ type FetchedPartition = Infer<typeof FetchResponse>['responses'][number]['partit
  * only if the disk is very slow.
  */
 const SETTLE_MS = 20;
+/**
+ * Fetches wait only briefly for a period after a partition is added. More partitions usually follow, and none
+ * is replicated until the fetch in flight returns.
+ */
+const SHORT_WAIT_MS = 25;
+const SHORT_WAIT_PERIOD_MS = 250;
 /** First Fetch version that uses topic ids (KIP-516). */
 const TOPIC_ID_VERSION = 13;
 /** First Fetch version that includes the follower's broker epoch (KIP-903). */
@@ -80,6 +86,7 @@ export class ReplicaFetcher {
   private pausedUntilMs = 0;
   /** Until this time, the next fetch waits for partitions whose records are being stored. */
   private settledByMs = 0;
+  private shortWaitUntilMs = 0;
   private timer: Timer | undefined;
   private isScheduled = false;
 
@@ -106,7 +113,9 @@ export class ReplicaFetcher {
     if (before?.leaderEpoch === followed.leaderEpoch && before.topicId === followed.topicId) return;
     const { localLog } = followed.partition;
     if (localLog === undefined) return;
-    this.entries.set(key, entryOf(key, followed, localLog, this.settings.protocol));
+    const addedMs = this.env.clock.monotonicMs();
+    this.entries.set(key, entryOf(key, { ...followed, addedMs }, localLog, this.settings.protocol));
+    this.shortWaitUntilMs = addedMs + SHORT_WAIT_PERIOD_MS;
     this.schedule();
   }
 
@@ -217,6 +226,13 @@ export class ReplicaFetcher {
   private retryLater(entry: Entry, errorCode: number): void {
     if (errorCode === ErrorCode.FENCED_LEADER_EPOCH) {
       this.fenced(entry);
+      return;
+    }
+    const nowMs = this.env.clock.monotonicMs();
+    const ageMs = nowMs - entry.addedMs;
+    if (ageMs < SHORT_WAIT_PERIOD_MS) {
+      // The leader may not have applied the controller's command yet. The delay doubles with each attempt.
+      entry.notBeforeMs = nowMs + Math.min(this.settings.backoffMs, Math.max(SHORT_WAIT_MS, ageMs));
       return;
     }
     this.env.log.info(`Broker ${this.leaderId} cannot serve ${entry.key} yet: ${errorOf(errorCode).name}`);
@@ -414,7 +430,8 @@ export class ReplicaFetcher {
       version >= REPLICA_STATE_VERSION
         ? { replicaState: { replicaId: settings.brokerId, replicaEpoch: settings.brokerEpoch() } }
         : { replicaId: settings.brokerId };
-    const { waitMaxMs: maxWaitMs, minBytes, responseMaxBytes: maxBytes } = settings;
+    const { waitMaxMs, minBytes, responseMaxBytes: maxBytes } = settings;
+    const maxWaitMs = nowMs < this.shortWaitUntilMs ? Math.min(waitMaxMs, SHORT_WAIT_MS) : waitMaxMs;
     const body = { maxWaitMs, minBytes, maxBytes, ...replica, ...session };
     this.send(Fetch, version, body, (reply) => this.fetched(reply));
     return true;

@@ -27,6 +27,38 @@ describe('a follower', () => {
     });
   }
 
+  it('does not wait for a long fetch when a second controller command follows the first', async () => {
+    const cluster = await ReplicaCluster.start(2);
+    const other = { topic: 't', partition: 1 };
+    for (const { id } of cluster.nodes) cluster.tell(id, other);
+    await cluster.run(10);
+    const outcome = cluster.node(1).append('a', -1, other);
+    await cluster.until('the record is committed', () => outcome.error === ErrorCode.NONE, 100);
+    await cluster.close();
+  });
+
+  it('retries before the backoff ends if the leader learns of a partition later', async () => {
+    const cluster = await ReplicaCluster.start(2);
+    const other = { topic: 't', partition: 1 };
+    cluster.tell(2, other);
+    await cluster.run(40);
+    cluster.tell(1, other);
+    await cluster.run(10);
+    const outcome = cluster.node(1).append('a', -1, other);
+    await cluster.until('the record is committed', () => outcome.error === ErrorCode.NONE, 50);
+    await cluster.close();
+  });
+
+  it('returns to long fetches after it was given a partition', async () => {
+    const cluster = await ReplicaCluster.start(2);
+    await cluster.run(250);
+    const next = cluster.hold(2, 'request');
+    await cluster.run(300);
+    assert.equal(next.isTaken, false);
+    await cluster.until('the next fetch is sent', () => next.isTaken, 300);
+    await cluster.close();
+  });
+
   it('truncates its log in several steps after missing several leaders', async () => {
     const cluster = await ReplicaCluster.start(3);
     cluster.cut(1, 2);
