@@ -95,13 +95,15 @@ writeAddonLoaders();
 writeCachedEntries(output);
 writeModuleWrappers(output);
 
-// The console's page: one script and one style sheet, from the sources themselves.
+// The console's page: two scripts and one style sheet, from the sources themselves.
 const PAGE = 'src/console/page';
 const page = await build({
   input: { page: `${PAGE}/main.tsx` },
   platform: 'browser',
   tsconfig: `${PAGE}/tsconfig.json`,
-  output: { dir: 'dist/page', format: 'esm', minify: true, cleanDir: true },
+  // Keeps shared modules in page.js instead of a third script.
+  preserveEntrySignatures: false,
+  output: { dir: 'dist/page', chunkFileNames: '[name].js', format: 'esm', minify: true, cleanDir: true },
 });
 writeLicenses([...output, ...page.output]);
 const sheets = ['styles', 'areas'].flatMap((folder) =>

@@ -1,31 +1,68 @@
-import { accessView } from './areas/access/access.tsx';
-import { connectorView } from './areas/connectors/connector.tsx';
-import { connectorsView } from './areas/connectors/connectors.tsx';
-import { connectorEditorView } from './areas/connectors/editor.tsx';
-import { groupView } from './areas/groups/group.tsx';
-import { groupsView } from './areas/groups/groups.tsx';
-import { overviewViews } from './areas/overview/views.ts';
-import { registerView } from './areas/schemas/register.tsx';
-import { subjectView } from './areas/schemas/subject.tsx';
-import { subjectsView } from './areas/schemas/subjects.tsx';
-import { topicView } from './areas/topics/topic.tsx';
-import { topicsView } from './areas/topics/topics.tsx';
-import { znodesView } from './areas/znodes/znodes.tsx';
+import { OverviewPage } from './areas/overview/overview.tsx';
+import { texts } from './common/language.ts';
 import type { View } from './common/view.ts';
+import { deferredPage } from './deferred-page.tsx';
+
+const t = texts({
+  overview: ['Overview', '概览'],
+  broker: ['Broker', 'Broker'],
+  topics: ['Topics', '主题'],
+  topic: ['Topic', '主题'],
+  groups: ['Groups', '消费组'],
+  group: ['Group', '消费组'],
+  schemas: ['Schemas', 'Schema'],
+  subject: ['Subject', 'Subject'],
+  schema: ['Schema', 'Schema'],
+  connectors: ['Connectors', '连接器'],
+  connector: ['Connector', '连接器'],
+  access: ['Access', '访问控制'],
+  znodes: ['Znodes', 'Znode'],
+});
 
 /** In menu order. */
 export const allViews: readonly View[] = [
-  ...overviewViews,
-  topicsView,
-  topicView,
-  groupsView,
-  groupView,
-  subjectsView,
-  subjectView,
-  registerView,
-  connectorsView,
-  connectorView,
-  connectorEditorView,
-  accessView,
-  znodesView,
+  { name: 'overview', title: () => t.overview, Page: OverviewPage },
+  {
+    name: 'broker',
+    title: () => t.broker,
+    needs: 'kafka',
+    within: 'overview',
+    Page: deferredPage('BrokerPage'),
+  },
+  { name: 'topics', title: () => t.topics, needs: 'kafka', Page: deferredPage('TopicsPage') },
+  { name: 'topic', title: () => t.topic, needs: 'kafka', within: 'topics', Page: deferredPage('TopicPage') },
+  { name: 'groups', title: () => t.groups, needs: 'kafka', Page: deferredPage('GroupsPage') },
+  { name: 'group', title: () => t.group, needs: 'kafka', within: 'groups', Page: deferredPage('GroupPage') },
+  { name: 'schemas', title: () => t.schemas, needs: 'registry', Page: deferredPage('SubjectsPage') },
+  {
+    name: 'subject',
+    title: () => t.subject,
+    needs: 'registry',
+    within: 'schemas',
+    Page: deferredPage('SubjectPage'),
+  },
+  {
+    name: 'register',
+    title: () => t.schema,
+    needs: 'registry',
+    within: 'schemas',
+    Page: deferredPage('RegisterPage'),
+  },
+  { name: 'connectors', title: () => t.connectors, needs: 'connect', Page: deferredPage('ConnectorsPage') },
+  {
+    name: 'connector',
+    title: () => t.connector,
+    needs: 'connect',
+    within: 'connectors',
+    Page: deferredPage('ConnectorPage'),
+  },
+  {
+    name: 'edit-connector',
+    title: () => t.connector,
+    needs: 'connect',
+    within: 'connectors',
+    Page: deferredPage('ConnectorEditorPage'),
+  },
+  { name: 'access', title: () => t.access, needs: 'kafka', Page: deferredPage('AccessPage') },
+  { name: 'znodes', title: () => t.znodes, needs: 'zookeeper', Page: deferredPage('ZnodesPage') },
 ];

@@ -23,6 +23,7 @@ const LOAD_AFTER_MS = 500;
 const FILES = new Map([
   ['/', { name: 'index.html', contentType: 'text/html; charset=utf-8' }],
   ['/page.js', { name: 'page.js', contentType: 'text/javascript; charset=utf-8' }],
+  ['/other-pages.js', { name: 'other-pages.js', contentType: 'text/javascript; charset=utf-8' }],
   ['/page.css', { name: 'page.css', contentType: 'text/css; charset=utf-8' }],
   ['/icon.svg', { name: 'icon.svg', contentType: 'image/svg+xml' }],
 ]);

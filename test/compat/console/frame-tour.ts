@@ -21,5 +21,15 @@ export const frameTour: Tour = {
     await page.locator('html[lang=zh] table').first().waitFor();
     await look('frame-chinese');
     await page.getByRole('button', { name: 'English' }).click();
+
+    // The overview needs only the first script, and the other pages can retry a failed load of the second.
+    await page.route('**/other-pages.js', (route) => route.fulfill({ status: 404 }));
+    await page.reload();
+    await page.getByRole('table', { name: 'Brokers' }).waitFor();
+    await open('topics');
+    await page.getByRole('alert').getByText('Is the console still running?').waitFor();
+    await page.unrouteAll();
+    await page.getByRole('button', { name: 'Try again' }).click();
+    await page.getByRole('heading', { name: 'Topics' }).waitFor();
   },
 };

@@ -236,7 +236,9 @@ describe('the packed package', { timeout: 240_000 }, () => {
         'config/zookeeper.properties',
         ...new Set(Object.values(manifest.bin)),
         ...['js', 'mjs', 'json'].map((ending) => `dist/bundle/*.${ending}`),
-        ...['icon.svg', 'index.html', 'page.css', 'page.js'].map((name) => `dist/page/${name}`),
+        ...['icon.svg', 'index.html', 'other-pages.js', 'page.css', 'page.js'].map(
+          (name) => `dist/page/${name}`,
+        ),
         ...['d.ts', 'd.mts', 'json'].map((ending) => `dist/types/*.${ending}`),
         'package.json',
       ].sort(),
@@ -517,7 +519,7 @@ describe('the packed package', { timeout: 240_000 }, () => {
       /^ZooKeeper {2}127\.0\.0\.1:\d+\nKafka {6}127\.0\.0\.1:\d+\nRegistry {3}http:\S+\nData {7}in memory\n/,
     );
     const [, url = ''] = /^Console {4}(\S+)$/m.exec(printed) ?? [];
-    for (const file of ['', 'page.js', 'page.css', 'icon.svg']) {
+    for (const file of ['', 'page.js', 'other-pages.js', 'page.css', 'icon.svg']) {
       const response = await fetch(url + file);
       assert.ok(response.ok && (await response.text()) !== '', `the console's /${file}`);
     }

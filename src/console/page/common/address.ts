@@ -25,7 +25,7 @@ export function go(to: string, { replaces = false } = {}): void {
   else location.hash = to;
 }
 
-function currentAddress(): Address {
+export function currentAddress(): Address {
   const [, view = '', query = ''] = /^#\/([^?]*)\??(.*)$/.exec(location.hash) ?? [];
   return { view, query: Object.fromEntries(new URLSearchParams(query)) };
 }

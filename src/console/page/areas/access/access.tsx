@@ -1,5 +1,4 @@
 import { type Address, href } from '../../common/address.ts';
-import type { View } from '../../common/view.ts';
 import { Heading, Tabs } from '../../ui/layout.tsx';
 import { listAt } from '../../ui/lists.tsx';
 import { Acls } from './acls.tsx';
@@ -9,9 +8,7 @@ import { Users } from './users.tsx';
 
 const TABS = ['acls', 'users', 'quotas'] as const;
 
-export const accessView: View = { name: 'access', title: () => t.access, needs: 'kafka', Page: Access };
-
-function Access({ query }: Pick<Address, 'query'>) {
+export function AccessPage({ query }: Pick<Address, 'query'>) {
   const tab = TABS.find((one) => one === query.tab) ?? 'acls';
   const list = listAt('access', query);
   return (

@@ -2,7 +2,6 @@ import type { ConnectorDetails } from '../../../api/connectors.ts';
 import { type Address, go, href } from '../../common/address.ts';
 import { call } from '../../common/calls.ts';
 import { useAbout, useAction, useRead } from '../../common/hooks.ts';
-import type { View } from '../../common/view.ts';
 import { NONE } from '../../ui/format.ts';
 import { ChangeButton } from '../../ui/forms.tsx';
 import { Facts, Heading, Tabs } from '../../ui/layout.tsx';
@@ -11,14 +10,6 @@ import { Table } from '../../ui/table.tsx';
 import { Text } from '../../ui/text.tsx';
 import { ClassName, State } from './parts.tsx';
 import { t } from './texts.ts';
-
-export const connectorView: View = {
-  name: 'connector',
-  title: () => t.connector,
-  needs: 'connect',
-  within: 'connectors',
-  Page: Connector,
-};
 
 interface TabProps {
   readonly name: string;
@@ -33,7 +24,7 @@ const TABS = [
   ['offsets', Offsets],
 ] as const;
 
-function Connector({ query: { name = '', tab } }: Pick<Address, 'query'>) {
+export function ConnectorPage({ query: { name = '', tab } }: Pick<Address, 'query'>) {
   const reading = useRead('connector', { name }, { everyMs: 2000 });
   const [current, Tab] = TABS.find(([key]) => key === tab) ?? TABS[0];
   const { isReadOnly } = useAbout();

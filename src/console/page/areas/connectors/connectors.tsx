@@ -1,7 +1,6 @@
 import { CONNECTOR_ORDERS } from '../../../api/connectors.ts';
 import { type Address, go, href } from '../../common/address.ts';
 import { useAbout, useRead } from '../../common/hooks.ts';
-import type { View } from '../../common/view.ts';
 import { count, NONE } from '../../ui/format.ts';
 import { Facts, Heading } from '../../ui/layout.tsx';
 import { ListPager, listAt, SearchBox } from '../../ui/lists.tsx';
@@ -11,14 +10,7 @@ import { Text } from '../../ui/text.tsx';
 import { ClassName, State } from './parts.tsx';
 import { t } from './texts.ts';
 
-export const connectorsView: View = {
-  name: 'connectors',
-  title: () => t.connectors,
-  needs: 'connect',
-  Page: Connectors,
-};
-
-function Connectors({ query }: Pick<Address, 'query'>) {
+export function ConnectorsPage({ query }: Pick<Address, 'query'>) {
   const list = listAt('connectors', query);
   const { search, from } = list;
   const [order, sorting] = list.order(CONNECTOR_ORDERS);

@@ -4,7 +4,6 @@ import type { ConnectorDetails, KeyError, PluginKey } from '../../../api/connect
 import { type Address, go, href } from '../../common/address.ts';
 import { call } from '../../common/calls.ts';
 import { useAbout, useAction, useRead } from '../../common/hooks.ts';
-import type { View } from '../../common/view.ts';
 import { withCodes } from '../../ui/codes.ts';
 import { ChangeButton, Field, TextInput } from '../../ui/forms.tsx';
 import { Heading } from '../../ui/layout.tsx';
@@ -12,14 +11,6 @@ import { Loaded, Trouble } from '../../ui/notices.tsx';
 import { Text } from '../../ui/text.tsx';
 import { CLASS, type Draft, draftOf, draftOfJson, entriesOf, newRow, type Row, withKeys } from './draft.ts';
 import { t } from './texts.ts';
-
-export const connectorEditorView: View = {
-  name: 'edit-connector',
-  title: () => t.connector,
-  needs: 'connect',
-  within: 'connectors',
-  Page: EditorPage,
-};
 
 /** Keys that the worker defines for every connector. A plugin's own list does not include them. */
 const COMMON_KEYS = [
@@ -34,7 +25,7 @@ const COMMON_KEYS = [
   'errors.deadletterqueue.topic.name',
 ];
 
-function EditorPage({ query: { name } }: Pick<Address, 'query'>) {
+export function ConnectorEditorPage({ query: { name } }: Pick<Address, 'query'>) {
   const { isReadOnly } = useAbout();
   return (
     <>

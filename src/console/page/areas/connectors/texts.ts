@@ -2,7 +2,6 @@ import { texts } from '../../common/language.ts';
 
 export const t = texts({
   connectors: ['Connectors', '连接器'],
-  connector: ['Connector', '连接器'],
   search: ['Name or class', '名称或类'],
   noConnectors: ['No connectors yet.', '还没有连接器。'],
   noMatch: ['No connector matches the search.', '没有匹配的连接器。'],

@@ -3,7 +3,6 @@ import { type GroupDetails, MEMBER_ORDERS, POSITION_ORDERS } from '../../../api/
 import { type Address, go, href } from '../../common/address.ts';
 import { call } from '../../common/calls.ts';
 import { useAbout, useRead } from '../../common/hooks.ts';
-import type { View } from '../../common/view.ts';
 import { Chart } from '../../ui/chart.tsx';
 import { withCodes } from '../../ui/codes.ts';
 import { count, NONE } from '../../ui/format.ts';
@@ -19,13 +18,9 @@ import { t } from './texts.ts';
 
 const TABS = ['offsets', 'members'] as const;
 
-export const groupView: View = {
-  name: 'group',
-  title: () => t.group,
-  needs: 'kafka',
-  within: 'groups',
-  Page: ({ query }) => <Group key={query.id} id={query.id ?? ''} query={query} />,
-};
+export function GroupPage({ query }: Pick<Address, 'query'>) {
+  return <Group key={query.id} id={query.id ?? ''} query={query} />;
+}
 
 function Group({ id, query }: { id: string; query: Address['query'] }) {
   const list = listAt('group', query);

@@ -1,7 +1,6 @@
 import { GROUP_ORDERS, type GroupRow } from '../../../api/groups.ts';
 import { type Address, href } from '../../common/address.ts';
 import { useRead } from '../../common/hooks.ts';
-import type { View } from '../../common/view.ts';
 import { count } from '../../ui/format.ts';
 import { Heading } from '../../ui/layout.tsx';
 import { ListPager, listAt, SearchBox } from '../../ui/lists.tsx';
@@ -10,17 +9,14 @@ import { Table } from '../../ui/table.tsx';
 import { Text } from '../../ui/text.tsx';
 import { t } from './texts.ts';
 
-export const groupsView: View = {
-  name: 'groups',
-  title: () => t.groups,
-  needs: 'kafka',
-  Page: ({ query }) => (
+export function GroupsPage({ query }: Pick<Address, 'query'>) {
+  return (
     <>
       <Heading title={t.groups} />
       <GroupList query={query} />
     </>
-  ),
-};
+  );
+}
 
 /** Lists all groups or, with `topic`, the groups that consume it. */
 export function GroupList({ topic, query }: { topic?: string; query: Address['query'] }) {

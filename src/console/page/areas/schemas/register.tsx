@@ -6,10 +6,10 @@ import {
   type SchemaType,
   type SubjectVersion,
 } from '../../../api/schemas.ts';
+import type { Address } from '../../common/address.ts';
 import { go, href } from '../../common/address.ts';
 import { CallError, call } from '../../common/calls.ts';
 import { useAbout, useAction, useRead } from '../../common/hooks.ts';
-import type { View } from '../../common/view.ts';
 import { Field, TextArea, TextInput } from '../../ui/forms.tsx';
 import { Heading } from '../../ui/layout.tsx';
 import { Loaded, Trouble } from '../../ui/notices.tsx';
@@ -31,18 +31,14 @@ interface Draft {
   readonly references: SchemaReference[];
 }
 
-export const registerView: View = {
-  name: 'register',
-  title: () => t.schema,
-  needs: 'registry',
-  within: 'schemas',
-  Page: ({ query: { name } }) => (
+export function RegisterPage({ query: { name } }: Pick<Address, 'query'>) {
+  return (
     <>
       <Heading title={useAbout().isReadOnly ? t.checkSchema : t.registerSchema} />
       {name ? <NextVersion key={name} subject={name} /> : <Editor subject="" />}
     </>
-  ),
-};
+  );
+}
 
 /** Starts from the subject's latest version, if it has one. */
 function NextVersion({ subject }: { subject: string }) {

@@ -2,7 +2,6 @@ import type { ComponentChildren } from 'preact';
 import type { SubjectDetails, SubjectVersion } from '../../../api/schemas.ts';
 import { type Address, go, href } from '../../common/address.ts';
 import { useAbout, useRead } from '../../common/hooks.ts';
-import type { View } from '../../common/view.ts';
 import { count } from '../../ui/format.ts';
 import { Facts, Heading, Tabs } from '../../ui/layout.tsx';
 import { Loaded, Trouble } from '../../ui/notices.tsx';
@@ -16,13 +15,9 @@ const TABS = ['schema', 'changes'] as const;
 
 type Versions = SubjectDetails['versions'];
 
-export const subjectView: View = {
-  name: 'subject',
-  title: () => t.subject,
-  needs: 'registry',
-  within: 'schemas',
-  Page: ({ query }) => <Subject key={query.name} subject={query.name ?? ''} query={query} />,
-};
+export function SubjectPage({ query }: Pick<Address, 'query'>) {
+  return <Subject key={query.name} subject={query.name ?? ''} query={query} />;
+}
 
 function Subject({ subject, query }: Pick<Address, 'query'> & { subject: string }) {
   const reading = useRead('subject', { subject }, { everyMs: 10_000 });

@@ -1,7 +1,6 @@
 import { SUBJECT_ORDERS, type SubjectRow } from '../../../api/schemas.ts';
 import { type Address, go, href } from '../../common/address.ts';
 import { useAbout, useRead } from '../../common/hooks.ts';
-import type { View } from '../../common/view.ts';
 import { count, NONE } from '../../ui/format.ts';
 import { Facts, Heading } from '../../ui/layout.tsx';
 import { ListPager, listAt, SearchBox } from '../../ui/lists.tsx';
@@ -12,14 +11,7 @@ import { Level, SetLevel } from './changes.tsx';
 import { TopicLink } from './links.tsx';
 import { t } from './texts.ts';
 
-export const subjectsView: View = {
-  name: 'schemas',
-  title: () => t.schemas,
-  needs: 'registry',
-  Page: Subjects,
-};
-
-function Subjects({ query }: Pick<Address, 'query'>) {
+export function SubjectsPage({ query }: Pick<Address, 'query'>) {
   const list = listAt('schemas', query);
   const { search, from } = list;
   const [order, sorting] = list.order(SUBJECT_ORDERS);

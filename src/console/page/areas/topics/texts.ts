@@ -2,7 +2,6 @@ import { texts } from '../../common/language.ts';
 
 export const t = texts({
   topics: ['Topics', '主题'],
-  topic: ['Topic', '主题'],
   topicCount: [(n: string) => `${n} ${n === '1' ? 'topic' : 'topics'}`, (n: string) => `${n} 个主题`],
   search: ['Search topics', '搜索主题'],
   withInternal: ['Show internal topics', '显示内部主题'],

@@ -2,7 +2,6 @@ import { useState } from 'preact/hooks';
 import { type Address, href } from '../../common/address.ts';
 import type { Output } from '../../common/calls.ts';
 import { useAbout, useRead } from '../../common/hooks.ts';
-import type { View } from '../../common/view.ts';
 import { Configs } from '../../ui/configs.tsx';
 import { bytes, count, NONE } from '../../ui/format.ts';
 import { Facts, Heading, Tabs } from '../../ui/layout.tsx';
@@ -19,13 +18,9 @@ import { Troubles } from './troubles.tsx';
 
 const TABS = ['records', 'partitions', 'config', 'groups'] as const;
 
-export const topicView: View = {
-  name: 'topic',
-  title: () => t.topic,
-  needs: 'kafka',
-  within: 'topics',
-  Page: ({ query }) => <Topic key={query.name} name={query.name ?? ''} query={query} />,
-};
+export function TopicPage({ query }: Pick<Address, 'query'>) {
+  return <Topic key={query.name} name={query.name ?? ''} query={query} />;
+}
 
 function Topic({ name, query }: { name: string; query: Address['query'] }) {
   const reading = useRead('topic', { name }, { everyMs: 5000 });

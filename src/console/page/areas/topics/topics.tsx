@@ -1,7 +1,6 @@
 import { TOPIC_ORDERS, type TopicRow } from '../../../api/topics.ts';
 import { type Address, href } from '../../common/address.ts';
 import { useRead } from '../../common/hooks.ts';
-import type { View } from '../../common/view.ts';
 import { bytes, count } from '../../ui/format.ts';
 import { Heading } from '../../ui/layout.tsx';
 import { ListPager, listAt, SearchBox } from '../../ui/lists.tsx';
@@ -12,9 +11,7 @@ import { CreateTopic } from './changes.tsx';
 import { t } from './texts.ts';
 import { Troubles } from './troubles.tsx';
 
-export const topicsView: View = { name: 'topics', title: () => t.topics, needs: 'kafka', Page: Topics };
-
-function Topics({ query }: Pick<Address, 'query'>) {
+export function TopicsPage({ query }: Pick<Address, 'query'>) {
   const list = listAt('topics', query);
   const { search, from } = list;
   const [order, sorting] = list.order(TOPIC_ORDERS);

@@ -2,7 +2,6 @@ import { useRef } from 'preact/hooks';
 import type { Znode } from '../../../api/znodes.ts';
 import { type Address, go } from '../../common/address.ts';
 import type { Reading } from '../../common/hooks.ts';
-import type { View } from '../../common/view.ts';
 import { fromCodes, withCodes } from '../../ui/codes.ts';
 import { count } from '../../ui/format.ts';
 import { Tabs } from '../../ui/layout.tsx';
@@ -18,16 +17,13 @@ import { Search } from './search.tsx';
 import { t } from './texts.ts';
 import { Tree } from './tree.tsx';
 
-export const znodesView: View = {
-  name: 'znodes',
-  title: () => t.znodes,
-  needs: 'zookeeper',
-  Page: ({ query }) => (
+export function ZnodesPage({ query }: Pick<Address, 'query'>) {
+  return (
     <Watching>
       <Znodes query={query} />
     </Watching>
-  ),
-};
+  );
+}
 
 function Znodes({ query }: Pick<Address, 'query'>) {
   const path = tidyPath(query.path ?? '/');
