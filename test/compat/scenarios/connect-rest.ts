@@ -22,7 +22,8 @@ async function sessionOn(toolbox: Toolbox, startWorker: typeof startOurConnect):
   try {
     const config = { 'offset.flush.interval.ms': '100' };
     const worker = await startWorker(toolbox, { bootstrap: kafka.bootstrap, workspace, config });
-    return await runRestSession(worker.url, workspace).finally(() => worker.stop());
+    const isApache = startWorker === startApacheConnect;
+    return await runRestSession(worker.url, workspace, { isApache }).finally(() => worker.stop());
   } finally {
     await kafka.stop();
     workspace.remove();

@@ -63,7 +63,11 @@ interface Step {
 }
 
 /** Runs the session on a worker without connectors, which may use the workspace. */
-export async function runRestSession(url: string, workspace: Workspace): Promise<Session> {
+export async function runRestSession(
+  url: string,
+  workspace: Workspace,
+  { isApache = false } = {},
+): Promise<Session> {
   const session: Session = {};
   const step = async (request: string, { body, until: wanted, keep = values }: Step = {}): Promise<void> => {
     const [method = '', path = ''] = request.split(' ');
@@ -202,7 +206,9 @@ export async function runRestSession(url: string, workspace: Workspace): Promise
   for (const name of ['in', 'out']) {
     await step(`GET /connectors/${name}/offsets`);
     await step(`DELETE /connectors/${name}/offsets`);
-    await step(`GET /connectors/${name}/offsets`);
+    // Apache's worker lists a source's partitions before it reads the offsets topic to the end, so a deleted
+    // partition can appear once more, with a null offset.
+    await step(`GET /connectors/${name}/offsets`, isApache ? { until: /^(?!.*"offset":null)/ } : {});
   }
 
   await create('stopped', { name: 'a b/ü', config: source, initial_state: 'STOPPED' });
