@@ -11,6 +11,8 @@ import type { Context, Scenario } from '../../scenario.ts';
 const env = createNodeEnv({ logLevel: 'silent' });
 const PARTITIONS = [0, 1, 2];
 const PER_TRANSACTION = 10;
+const READ_BASE_MS = 180_000;
+const READ_MS_PER_RECORD = 0.25;
 
 /** Kills brokers in turn, but not the controller, which is the only one, and starts them again. */
 async function killInTurn(cluster: ApacheKraft, kills: number): Promise<void> {
@@ -72,11 +74,16 @@ async function readByJava(
   { bootstrap, topic, count }: { bootstrap: string; topic: string; count: number },
 ): Promise<number[][]> {
   const classPath = await toolbox.newKafka();
-  const { stdout } = await toolbox.java(classPath, 'org.apache.kafka.tools.consumer.ConsoleConsumer', [
+  const args = [
     ...['--bootstrap-server', bootstrap, '--topic', topic, '--from-beginning'],
     ...['--max-messages', `${count + 1}`, '--timeout-ms', '10000', '--isolation-level', 'read_committed'],
     ...['--property', 'print.partition=true'],
-  ]);
+  ];
+  // The count depends on how long the kills took. If records are missing, --timeout-ms ends the consumer.
+  const timeoutMs = READ_BASE_MS + count * READ_MS_PER_RECORD;
+  const { stdout } = await toolbox.java(classPath, 'org.apache.kafka.tools.consumer.ConsoleConsumer', args, {
+    timeoutMs,
+  });
   const partitions: number[][] = PARTITIONS.map(() => []);
   for (const [, partition, value] of stdout.matchAll(/^Partition:(\d+)\t(\d+)$/gm)) {
     partitions[Number(partition)]?.push(Number(value));
