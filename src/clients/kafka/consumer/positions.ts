@@ -10,6 +10,9 @@ import { EARLIEST_TIMESTAMP, LATEST_TIMESTAMP, listOffsets } from './state/list-
 import { backOff } from './state/partition-backoff.ts';
 import { validatePositions } from './validate-positions.ts';
 
+/** Prevents a busy loop when an error is repeated and the backoff is 0. */
+const MIN_REPEAT_MS = 100;
+
 export type OffsetSource = Pick<CommittedOffsets, 'fetchOnce'>;
 
 /**
@@ -40,6 +43,12 @@ export class Positions {
     const validations = new Map<number, AssignedPartition[]>();
     for (const partition of subscription.partitions) {
       this.followTopic(partition);
+      if (partition.needsSeek) {
+        if (partition.paused) continue;
+        if (partition.notBeforeMs <= nowMs) this.requireSeek(partition);
+        this.context.drive(partition.notBeforeMs - nowMs);
+        continue;
+      }
       this.followLeader(partition);
       if (partition.outOfRange && partition.bufferedBytes === 0) this.leaveRange(partition);
       if (partition.isSought && partition.recheck !== undefined) this.endRecheck(partition);
@@ -76,14 +85,27 @@ export class Positions {
     const isAnother = partition.topicId !== undefined;
     partition.topicId = topicId;
     if (!isAnother || !partition.hasPosition) return;
+    partition.committed = -1;
+    if (this.policyOf(partition) === 'none') {
+      partition.forgetFetched();
+      this.requireSeek(partition);
+      return;
+    }
     const { env } = this.context.cluster;
     env.log.info('a topic was deleted and recreated: reading it from the beginning', {
       topic: partition.topic,
     });
-    partition.committed = -1;
-    if (this.context.settings.autoOffsetReset === 'none')
-      this.resetByPolicy(partition, 'the topic was deleted and recreated');
-    else partition.reset('earliest');
+    partition.reset('earliest');
+  }
+
+  /** A read reports only one error, so this one is repeated until the application seeks. */
+  private requireSeek(partition: AssignedPartition): void {
+    partition.needsSeek = true;
+    this.resetByPolicy(
+      partition,
+      'the topic was deleted and recreated',
+      () => partition.gone || partition.paused || !partition.needsSeek,
+    );
   }
 
   /**
@@ -205,7 +227,7 @@ export class Positions {
   }
 
   /** Fails the next read if the policy is `none`. */
-  private resetByPolicy(partition: AssignedPartition, why: string, isObsolete?: () => boolean): void {
+  private resetByPolicy(partition: AssignedPartition, why: string, isObsolete: () => boolean): void {
     const autoOffsetReset = this.policyOf(partition);
     if (autoOffsetReset !== 'none') {
       partition.reset(autoOffsetReset);
@@ -250,7 +272,8 @@ export class Positions {
   /** Delays the next attempt, so that the application can handle the error and seek. */
   private hold(partition: AssignedPartition): void {
     const { cluster } = this.context;
-    partition.notBeforeMs = cluster.env.clock.monotonicMs() + cluster.settings.retryBackoffMaxMs;
+    const delayMs = Math.max(MIN_REPEAT_MS, cluster.settings.retryBackoffMaxMs);
+    partition.notBeforeMs = cluster.env.clock.monotonicMs() + delayMs;
   }
 
   private failed(failures: readonly { partition: AssignedPartition; error: unknown }[]): void {

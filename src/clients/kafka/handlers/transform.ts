@@ -288,7 +288,8 @@ export class Transform<A, B, K, V> implements Run, Caller {
       else if (!producer.hasRoom) await producer.room();
     }
     await Promise.all(sends);
-    const offsets = [...round.partitions].map(({ topic, partition, position, positionEpoch }) => ({
+    const current = [...round.partitions].filter(({ needsSeek }) => !needsSeek);
+    const offsets = current.map(({ topic, partition, position, positionEpoch }) => ({
       topic,
       partition,
       offset: position,

@@ -104,6 +104,54 @@ describe('a consumer', () => {
     });
   });
 
+  it('neither reads nor commits a partition of a recreated topic before a seek, without a reset policy', async () => {
+    await tell(async ({ consumer, servers }) => {
+      const { env } = servers.sim.host('client');
+      await using admin = new Admin(env, { bootstrapServers: 'broker:9092' });
+      const both = [
+        { topic: 'pair', partition: 0 },
+        { topic: 'pair', partition: 1 },
+      ] as const;
+      const create = async (...values: string[]) => {
+        await admin.createTopics([{ name: 'pair', partitions: 2 }]);
+        await using producer = new Producer(env, { bootstrapServers: 'broker:9092' });
+        await producer.sendMany(values.flatMap((value) => both.map((one) => ({ ...one, value }))));
+      };
+      await create('old');
+      const reader = consumer({
+        groupId: 'g',
+        retryBackoffMaxMs: 0,
+        metadataMaxAgeMs: 1000,
+        allowAutoCreateTopics: false,
+        autoOffsetReset: 'none',
+      });
+      reader.assign(both);
+      reader.seekToBeginning();
+      assert.deepEqual(await take(reader, 2), ['old', 'old']);
+      await admin.deleteTopics(['pair']);
+      await servers.sim.advance(500);
+      await create('a', 'b');
+      await servers.sim.advance(20_000);
+      for (const one of both) {
+        const startMs = env.clock.monotonicMs();
+        for (let poll = 0; poll < 5; poll++)
+          await assert.rejects(reader.poll({ timeoutMs: 5000 }), /deleted and recreated/);
+        assert.ok(env.clock.monotonicMs() - startMs >= 100, 'the error repeats without a delay');
+        await reader.commit();
+        assert.deepEqual(await reader.committed([one]), []);
+        await servers.sim.advance(5000);
+        reader.pause();
+        assert.deepEqual(await reader.poll({ timeoutMs: 5000 }), []);
+        reader.seek(one, 0);
+        reader.resume([one]);
+        assert.deepEqual(await take(reader, 2), ['a', 'b']);
+        await reader.commit();
+        reader.resume();
+      }
+      assert.deepEqual(await reader.poll({ timeoutMs: 5000 }), []);
+    });
+  });
+
   it('holds back the records of paused partitions, and loses none', async () => {
     await tell(async ({ consumer, produce, servers }) => {
       await produce('a', 'b', 'c');

@@ -161,7 +161,7 @@ export class Fetcher {
         continue;
       }
       waitingBytes += partition.bufferedBytes;
-      if (partition.phase !== 'fetching' || partition.outOfRange) continue;
+      if (partition.phase !== 'fetching' || partition.outOfRange || partition.needsSeek) continue;
       const nodeId = this.replicaToRead(partition, nowMs);
       if (nodeId === undefined || this.busy.has(nodeId)) continue;
       const notBeforeMs = Math.max(partition.notBeforeMs, this.notBeforeMs.get(nodeId) ?? 0);

@@ -160,7 +160,8 @@ export class ConsumerGroup implements MembershipHost {
     }
     const { activeHandlers } = this;
     activeHandlers?.account();
-    const isWanted = (one: AssignedPartition) => one.hasPosition && !(this.wasTransformed && mayBeStale(one));
+    const isWanted = (one: AssignedPartition) =>
+      one.hasPosition && !one.needsSeek && !(this.wasTransformed && mayBeStale(one));
     const wanted = offsets ?? [...this.subscription.partitions].filter(isWanted);
     const owned = this.known(wanted);
     const done = this.commitAll(
@@ -310,6 +311,7 @@ export class ConsumerGroup implements MembershipHost {
       if (partition?.isUnread !== true || one.offset < 0) continue;
       partition.jump(one.offset, one.leaderEpoch);
       partition.leaderEpoch = -1;
+      partition.needsSeek = false;
       this.context.drive();
     }
   }
@@ -321,6 +323,7 @@ export class ConsumerGroup implements MembershipHost {
     return [...partitions].filter(
       (one) =>
         one.hasPosition &&
+        !one.needsSeek &&
         one.consumed >= 0 &&
         (isAgain || one.consumed !== one.committed) &&
         !(isTransactional && mayBeStale(one)),

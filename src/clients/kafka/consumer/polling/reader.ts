@@ -134,10 +134,10 @@ export class Reader {
     this.dropObsoleteFailures();
     const nowMs = this.deps.context.cluster.env.clock.monotonicMs();
     // An error that can become obsolete recurs until then, and must not hide one that is raised only once.
-    if (isObsolete === undefined && this.failure?.isObsolete !== undefined) this.failure = undefined;
+    const takesPrecedence = isObsolete === undefined && this.failure?.isObsolete !== undefined;
     if (error instanceof KafkaError && nowMs < (this.recordsFirstUntilMs.get(error.code) ?? 0))
       this.repeated = { error, isObsolete };
-    else this.failure ??= { error, isObsolete };
+    else if (this.failure === undefined || takesPrecedence) this.failure = { error, isObsolete };
     this.deps.sleepers.notifyAll();
   }
 

@@ -37,6 +37,8 @@ export class AssignedPartition implements TopicPartition {
   readonly partition: number;
   /** The id of the topic that the offsets belong to, once known. A recreated topic has a different id. */
   topicId: string | undefined;
+  /** The position belongs to a deleted topic, and there is no reset policy: nothing is fetched or committed. */
+  needsSeek = false;
   phase: PartitionPhase = 'unknown';
   resetTo: ResetTarget | undefined;
   position = -1;

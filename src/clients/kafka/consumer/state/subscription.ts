@@ -63,6 +63,7 @@ export class Subscription {
   sought(wanted: TopicPartition): AssignedPartition {
     const partition = this.get(wanted);
     partition.seeks++;
+    partition.needsSeek = false;
     partition.isUnread = false;
     partition.isSought = true;
     return partition;
