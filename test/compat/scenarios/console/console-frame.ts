@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { type Browser, chromium } from 'playwright-core';
 import { createAdmin } from '../../../../src/clients/kafka/index.ts';
@@ -36,21 +39,31 @@ async function medianOfVisits(browser: Browser, url: string): Promise<number> {
   return times.sort((a, b) => a - b)[VISITS >> 1] ?? Number.NaN;
 }
 
+/** A browser's first navigation is slow for any page, so it goes to a server that is not the console. */
+async function warmUp(browser: Browser): Promise<void> {
+  await using server = createServer((_, response) =>
+    response
+      .writeHead(200, { 'Content-Type': 'text/html' })
+      .end('<h1>Warm</h1><table aria-label="Brokers"></table>'),
+  );
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  await timeOfVisit(browser, `http://127.0.0.1:${(server.address() as AddressInfo).port}/`);
+}
+
 const firstPage: Scenario = {
   name: 'console, first page',
   shows: `the overview has its data within ${LIMIT_MS} ms: right after the start, later, and with 10,000 partitions`,
   fullOnly: true,
   runsAlone: true,
   async run({ toolbox }) {
+    await using browser = await chromium.launch({ executablePath: await toolbox.chromium() });
+    await warmUp(browser);
     const workspace = new Workspace('console');
-    const browser = await chromium.launch({ executablePath: await toolbox.chromium() });
     const args = ['start', '--memory', '--zookeeper-port', '0', '--kafka-port', '0'];
     const daemon = new Daemon(process.execPath, [join(toolbox.root, 'bin/streamkeeper'), ...args], {
       logFile: join(workspace.path, 'log'),
     });
     try {
-      // The browser's own first page is slow wherever it leads.
-      await (await browser.newPage()).setContent('<h1>Warm</h1>');
       const [, bootstrapServers = '', url = ''] = await daemon.shows(
         /^Kafka +(\S+).*^Console +(\S+).*^Ready/ms,
         PAGE_TIMEOUT_MS,
@@ -63,7 +76,6 @@ const firstPage: Scenario = {
       assert.ok(Math.max(first, small, large) <= LIMIT_MS, figures);
       return figures;
     } finally {
-      await browser.close();
       await daemon.stop('SIGKILL');
       workspace.remove();
     }
