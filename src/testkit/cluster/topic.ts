@@ -3,6 +3,7 @@ import { isPromise } from '../../base/realm.ts';
 import type { IsolationLevel } from '../../clients/kafka/consumer/state/consumer-options.ts';
 import type { RecordMetadata } from '../../clients/kafka/producer/state/prepared-record.ts';
 import type { ClusterImage, PartitionImage } from '../../kafka/metadata/cluster-image.ts';
+import { deleteTopicPath } from '../../kafka/zk/znodes/admin.ts';
 import { refuseUnknown, wholeNumber } from '../common/checks.ts';
 import { type Inspector, SERVER_TIMEOUT } from '../common/inspector.ts';
 import { newTopicOf, type TopicOptions } from '../common/layout.ts';
@@ -87,11 +88,18 @@ export class TestTopic {
     return this;
   }
 
+  /** Resolves when the topic can be created again. */
   async delete(): Promise<void> {
     const inspector = this.#inspector();
     await inspector.admin.deleteTopics([this.name]);
     const findProblem = (image: ClusterImage) => image.topic(this.name) && 'a broker still has it';
     await inspector.agreed(`topic ${this.name} should be gone`, findProblem, SERVER_TIMEOUT);
+    // The controller deletes the replicas and the znodes after it has updated the brokers' metadata.
+    await inspector.inZooKeeper((client) => {
+      const check = async (): Promise<string | undefined> =>
+        (await client.exists(deleteTopicPath(this.name))) === null ? undefined : 'it is marked for deletion';
+      return inspector.waiting.until(`topic ${this.name} should be gone`, check, SERVER_TIMEOUT);
+    });
   }
 
   /**

@@ -39,6 +39,15 @@ describe('a cluster for tests', () => {
     await assert.rejects(consumer.poll(), /closed/);
   });
 
+  it('can recreate a topic as soon as it is deleted', async () => {
+    for (const value of ['a', 'b', 'c']) {
+      await orders.delete();
+      await orders.create(2);
+      await orders.produce(value);
+      await orders.shouldHave([value]);
+    }
+  });
+
   it('takes no record of a new producer for a duplicate of one that has outlived a reset', async () => {
     await using old = createProducer({
       bootstrapServers: cluster.bootstrapServers,
