@@ -84,10 +84,11 @@ export class Positions {
     if (topicId === partition.topicId || topicId === ZERO_UUID) return;
     const isAnother = partition.topicId !== undefined;
     partition.topicId = topicId;
-    if (!isAnother || !partition.hasPosition) return;
+    if (!isAnother || (!partition.hasPosition && partition.perhapsCommitted === undefined)) return;
     partition.committed = -1;
+    // An open transaction commits the position before a reset or a seek replaces it. 0 skips no record.
+    partition.jump(0);
     if (this.policyOf(partition) === 'none') {
-      partition.forgetFetched();
       this.requireSeek(partition);
       return;
     }

@@ -288,8 +288,7 @@ export class Transform<A, B, K, V> implements Run, Caller {
       else if (!producer.hasRoom) await producer.room();
     }
     await Promise.all(sends);
-    const current = [...round.partitions].filter(({ needsSeek }) => !needsSeek);
-    const offsets = current.map(({ topic, partition, position, positionEpoch }) => ({
+    const offsets = [...round.partitions].map(({ topic, partition, position, positionEpoch }) => ({
       topic,
       partition,
       offset: position,

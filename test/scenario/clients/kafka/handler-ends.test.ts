@@ -79,29 +79,6 @@ describe('a transform', () => {
       assert.deepEqual([attempts, await world.values('out')], [[1, 1], ['a0']]);
     }));
 
-  it('commits no offset of a topic that is recreated during the transaction, without a reset policy', () =>
-    HandlerWorld.tell(async (world) => {
-      await world.send(['old']);
-      await using admin = new Admin(world.sim.host('admin').env, { bootstrapServers: 'broker-1:9092' });
-      const consumer = world.member('consumer', {
-        autoOffsetReset: 'none',
-        metadataMaxAgeMs: 500,
-        allowAutoCreateTopics: false,
-      });
-      await consumer.unsubscribe();
-      consumer.assign([{ topic: 'in', partition: 0 }]);
-      consumer.seekToBeginning();
-      const run = world.producer({ transactionalId: 'copier' }).transform(consumer, async (record) => {
-        await admin.deleteTopics(['in']);
-        await world.sleep(500);
-        await admin.createTopics([{ name: 'in', partitions: 1 }]);
-        await world.sleep(3000);
-        return copy(record);
-      });
-      await assert.rejects(run, /deleted and recreated/);
-      assert.deepEqual([await world.values('out'), await world.committed()], [['old'], 0]);
-    }));
-
   for (const when of ['before', 'during']) {
     it(`writes once with another producer, when the first is closed ${when} its commit`, () =>
       HandlerWorld.tell(async (world) => {

@@ -37,7 +37,7 @@ export class AssignedPartition implements TopicPartition {
   readonly partition: number;
   /** The id of the topic that the offsets belong to, once known. A recreated topic has a different id. */
   topicId: string | undefined;
-  /** The position belongs to a deleted topic, and there is no reset policy: nothing is fetched or committed. */
+  /** The topic was recreated, and there is no reset policy: the consumer neither fetches nor commits. */
   needsSeek = false;
   phase: PartitionPhase = 'unknown';
   resetTo: ResetTarget | undefined;
