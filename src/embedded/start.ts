@@ -384,6 +384,13 @@ async function startKafka(
   const given = Object.entries(properties).map(([key, value]) => ({ key, value, where: 'the options' }));
   const loaded = loadBrokerConfig(given, nodeConfigSources);
   for (const warning of loaded.warnings) env.log.warn(warning);
+  // Not an error, because data that is already stored in those directories must still open.
+  if (directory.includes(',') && !('log.dirs' in config))
+    env.log.warn(
+      `${directory} has a comma in its path, which splits log.dirs: the broker's logs are in ` +
+        `${loaded.config.logDirectories.join(' and ')}. For new data, choose a path without commas with ` +
+        '--data (in a program: storage.directory)',
+    );
   const fatal = options.onFatal;
   securing?.claim();
   const secured = securing?.brokerOptions(loaded.config.logDirectories);
