@@ -88,12 +88,19 @@ export class TestTopic {
     return this;
   }
 
-  /** Resolves when the topic can be created again. */
+  /**
+   * Resolves when the topic can be created again. If a replica's broker is down, it resolves when the running
+   * brokers have dropped the topic, and the deletion completes after that broker has started.
+   */
   async delete(): Promise<void> {
     const inspector = this.#inspector();
+    const partitions = [...(inspector.image.topic(this.name)?.partitions.values() ?? [])];
     await inspector.admin.deleteTopics([this.name]);
     const findProblem = (image: ClusterImage) => image.topic(this.name) && 'a broker still has it';
     await inspector.agreed(`topic ${this.name} should be gone`, findProblem, SERVER_TIMEOUT);
+    const { nodes } = inspector;
+    const down = nodes.blueprint.layout.brokerIds.filter((id) => !nodes.isRunning({ role: 'broker', id }));
+    if (partitions.some(({ replicas }) => replicas.some((id) => down.includes(id)))) return;
     // The controller deletes the replicas and the znodes after it has updated the brokers' metadata.
     await inspector.inZooKeeper((client) => {
       const check = async (): Promise<string | undefined> =>

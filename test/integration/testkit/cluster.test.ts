@@ -237,6 +237,14 @@ it('can stop and restart brokers and ZooKeeper servers', async () => {
   await cluster.znode('/brokers/ids').shouldHaveChildren(['1', '2', '3']);
 });
 
+it('deletes a topic that has a replica on a stopped broker', async () => {
+  await using cluster = await startCluster({ brokers: 2, logLevel: 'silent' });
+  const topic = await cluster.topic('orders').create({ partitions: 1, replicas: 2 });
+  await cluster.broker(2).stop();
+  await topic.delete();
+  assert.equal(topic.exists, false);
+});
+
 it('refuses wrong options, and holds nothing after a start that has failed', async () => {
   const wrong: [object, RegExp][] = [
     [{ broker: 3 }, /did you mean brokers/],
