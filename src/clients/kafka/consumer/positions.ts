@@ -84,10 +84,15 @@ export class Positions {
     if (topicId === partition.topicId || topicId === ZERO_UUID) return;
     const isAnother = partition.topicId !== undefined;
     partition.topicId = topicId;
-    if (!isAnother || (!partition.hasPosition && partition.perhapsCommitted === undefined)) return;
+    if (!isAnother || (partition.phase === 'unknown' && partition.perhapsCommitted === undefined)) return;
+    const pendingReset = partition.phase === 'resetting' ? partition.resetTo : undefined;
     partition.committed = -1;
     // An open transaction commits the position before a reset or a seek replaces it. 0 skips no record.
     partition.jump(0);
+    if (pendingReset !== undefined) {
+      partition.reset(pendingReset);
+      return;
+    }
     if (this.policyOf(partition) === 'none') {
       this.requireSeek(partition);
       return;

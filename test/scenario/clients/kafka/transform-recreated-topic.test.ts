@@ -51,6 +51,29 @@ describe('a transform whose input topic is recreated', () => {
       assert.deepEqual([await world.values('out'), await world.committed()], [['old'], 0]);
     }));
 
+  it('does not commit the old offset if a reset began before the new topic was detected', () =>
+    HandlerWorld.tell(async (world) => {
+      await world.send(['old'], 1);
+      const consumer = world.member('consumer', { ...OPTIONS, autoOffsetReset: 'none' });
+      await consumer.unsubscribe();
+      consumer.assign([{ topic: 'in', partition: 1 }]);
+      consumer.seekToBeginning();
+      await using admin = new Admin(world.sim.host('admin').env, { bootstrapServers: 'broker-1:9092' });
+      await world.producer({ transactionalId: 'copier' }).transform(consumer, async (record) => {
+        await admin.deleteTopics(['in']);
+        await world.sleep(500);
+        consumer.seekToBeginning();
+        // The reset cannot complete while the new topic lacks the partition.
+        await admin.createTopics([{ name: 'in', partitions: 1 }]);
+        await world.sleep(3000);
+        world.sim.network.setLink('broker-1', 'consumer', { blocked: true });
+        await admin.createPartitions([{ topic: 'in', totalCount: 2 }]);
+        void consumer.stop();
+        return copy(record);
+      });
+      assert.deepEqual([await world.values('out'), await world.committed(1)], [['old'], 0]);
+    }));
+
   it('is fenced if its member was removed from the group', () =>
     HandlerWorld.tell(async (world) => {
       await world.send(['old']);
