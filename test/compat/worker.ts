@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { inspect } from 'node:util';
-import { startApache, startOurs, type Target, useOwnPorts } from '../../tools/peers/targets.ts';
+import { startApache, startOurs, type Target } from '../../tools/peers/targets.ts';
 import { Missing, Toolbox } from '../../tools/peers/toolbox.ts';
 import { Workspace } from '../../tools/workspace.ts';
 import { allScenarios } from './all-scenarios.ts';
@@ -51,5 +51,4 @@ async function attempt({ name, quick, which }: Order): Promise<Verdict> {
 
 // Also when the main process was killed and can end nothing: this one leads the group of all that it has started.
 process.on('disconnect', () => common.stop().finally(() => process.kill(-process.pid, 'SIGKILL')));
-await useOwnPorts();
 process.on('message', (order: Order) => attempt(order).then(report));

@@ -43,21 +43,32 @@ export async function exclusively<T>(name: string, work: () => Promise<T>): Prom
 /** Ports that are reserved for this process while it listens on the port before them. */
 export class PortBlock {
   private readonly base: number;
+  private readonly lock: Server;
   private tried = 0;
 
-  private constructor(base: number) {
+  private constructor(base: number, lock: Server) {
     this.base = base;
+    this.lock = lock;
   }
 
   static async claim(): Promise<PortBlock> {
     for (let port = PORTS.first; port < PORTS.end; port += PORTS.perBlock) {
-      if ((await claim({ host, port })) !== undefined) return new PortBlock(port);
+      const lock = await claim({ host, port });
+      if (lock !== undefined) return new PortBlock(port, lock);
     }
     throw new Error('all blocks of ports are taken: run fewer jobs');
   }
 
+  take(count: number): Promise<number[]> {
+    return Promise.all(Array.from({ length: count }, () => this.next()));
+  }
+
+  release(): void {
+    this.lock.close();
+  }
+
   /** The next unused port, wrapping around. */
-  next(): Promise<number> {
+  private next(): Promise<number> {
     return until(`a port behind ${this.base} is free`, async () => {
       const port = this.base + 1 + (this.tried++ % (PORTS.perBlock - 1));
       const server = await claim({ host, port });

@@ -1,5 +1,4 @@
 import { mkdirSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { join } from 'node:path';
 import type { Workspace } from '../workspace.ts';
 import { PortBlock } from './claims.ts';
@@ -17,36 +16,14 @@ export interface Target {
   stop(signal?: NodeJS.Signals, withinMs?: number): Promise<void>;
 }
 
-/** Ports already handed out in this process, which may not have been opened yet. */
-const givenPorts = new Set<number>();
+let ownPorts: Promise<PortBlock> | undefined;
 
-let ownPorts: PortBlock | undefined;
-
-/** From now on `freePorts` returns ports that no other job gets, even while their server is down. */
-export async function useOwnPorts(): Promise<void> {
-  ownPorts = await PortBlock.claim();
-}
-
-/** Ports that were free a moment ago, for servers that cannot report which port they bound. */
+/**
+ * Ports for servers that cannot use port 0. No other process gets them, even while their server is down.
+ */
 export async function freePorts(count: number): Promise<number[]> {
-  const block = ownPorts;
-  if (block !== undefined) return Promise.all(Array.from({ length: count }, () => block.next()));
-  const servers = await Promise.all(
-    Array.from({ length: count }, async () => {
-      const server = createServer();
-      await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-      return server;
-    }),
-  );
-  const ports = servers.map((server) => {
-    const address = server.address();
-    if (address === null || typeof address === 'string') throw new Error('no port');
-    return address.port;
-  });
-  const fresh = ports.filter((port) => !givenPorts.has(port));
-  for (const port of ports) givenPorts.add(port);
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
-  return fresh.length === count ? fresh : [...fresh, ...(await freePorts(count - fresh.length))];
+  ownPorts ??= PortBlock.claim();
+  return (await ownPorts).take(count);
 }
 
 export interface OursOptions {

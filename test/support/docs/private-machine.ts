@@ -1,13 +1,13 @@
 /**
  * Loaded into every process that runs a documentation page (`node --require`). Maps the page's well-known
- * ports to ephemeral ones, and limits the stop scripts to the page's processes. Programs, configuration files
+ * ports to reserved ones, and limits the stop scripts to the page's processes. Programs, configuration files
  * and output keep the ports that readers see.
  */
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { Server, Socket } from 'node:net';
 
-/** `2181=40123,9092=40124`: the port in the page, and its replacement. */
+/** `2181=12001,9092=12002`: the port in the page, and its replacement. */
 const PORTS = 'STREAMKEEPER_DOCS_PORTS';
 /** The page's directory. Any process that has it in its environment belongs to the page. */
 const HOME = 'STREAMKEEPER_DOCS_HOME';
@@ -52,17 +52,12 @@ function install(home: string, pairs: readonly (readonly [number, number])[]): v
     return [{ ...first, port: forth.get(Number(first.port)) ?? first.port }, ...rest];
   };
   const { listen, address } = Server.prototype;
-  /** A server that asks for port 0 can get a replacement port that the page does not use. It keeps that number. */
-  const onPortZero = new WeakSet<Server>();
   Server.prototype.listen = function (this: Server, ...args: unknown[]) {
-    const [first] = args;
-    if (first === 0 || (first as { port?: unknown } | undefined)?.port === 0) onPortZero.add(this);
-    else onPortZero.delete(this);
     return Reflect.apply(listen, this, toReal(args));
   };
   Server.prototype.address = function () {
     const bound = address.call(this);
-    if (bound === null || typeof bound === 'string' || onPortZero.has(this)) return bound;
+    if (bound === null || typeof bound === 'string') return bound;
     return { ...bound, port: back.get(bound.port) ?? bound.port };
   };
   const { connect } = Socket.prototype;

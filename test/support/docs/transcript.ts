@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, closeSync, cpSync, existsSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { freePorts } from '../../../tools/peers/targets.ts';
+import { PortBlock } from '../../../tools/peers/claims.ts';
 import type { Workspace } from '../../../tools/workspace.ts';
 import { normalised, pattern } from './expected.ts';
 import { type Block, find, PageError } from './page.ts';
@@ -44,19 +44,28 @@ export class Transcript {
   /** The page's working directory. */
   private readonly home: string;
   private readonly environment: Record<string, string>;
+  private readonly portBlock: PortBlock;
   private readonly staying = new Map<string, Staying>();
   private latest = '';
 
-  private constructor(workspace: Workspace, home: string, environment: Record<string, string>) {
+  private constructor(
+    workspace: Workspace,
+    home: string,
+    portBlock: PortBlock,
+    environment: Record<string, string>,
+  ) {
     this.workspace = workspace;
     this.home = home;
+    this.portBlock = portBlock;
     this.environment = environment;
   }
 
   /** The workspace has the package (`installPackage`) and the compiled programs; the page gets a directory in it. */
   static async create(workspace: Workspace, page: string): Promise<Transcript> {
     const home = workspace.dir(page.replaceAll(/\W/g, '-'));
-    const free = await freePorts(SHOWN_PORTS.length);
+    // Not `freePorts`: its block wraps around, so short pages could get ports that a long one has not opened yet.
+    const portBlock = await PortBlock.claim();
+    const free = await portBlock.take(SHOWN_PORTS.length);
     const shown = SHOWN_PORTS.map((port, index): [number, number] => [port, free[index] ?? 0]);
     const ports = new Map(shown);
     cpSync(join(workspace.path, 'node_modules/streamkeeper/config'), join(home, 'config'), {
@@ -68,7 +77,7 @@ export class Transcript {
     workspace.file('tools/package.json', '{ "type": "commonjs" }');
     chmodSync(workspace.file('tools/nc', NETCAT), 0o755);
     const places = ['tools', 'node_modules/.bin'].map((place) => join(workspace.path, place));
-    return new Transcript(workspace, home, {
+    return new Transcript(workspace, home, portBlock, {
       PATH: [...places, dirname(process.execPath), '/usr/bin', '/bin'].join(':'),
       HOME: home,
       ...privateMachine(home, ports),
@@ -110,6 +119,7 @@ export class Transcript {
       }
     }
     await Promise.all([...this.staying.values()].map(({ exited }) => exited));
+    this.portBlock.release();
   }
 
   private async runCommands(block: Block, shown: Block | undefined): Promise<void> {
