@@ -5,6 +5,8 @@ import type { Timer } from '../env/timers.ts';
 import { HttpResponseReader } from './http-response-reader.ts';
 
 export interface HttpRequest {
+  /** `1.0` or `1.1`. */
+  readonly version: string;
   readonly method: string;
   /** The decoded path, without the query string. */
   readonly path: string;
@@ -329,12 +331,12 @@ function framed(chunk: Buffer): Buffer[] {
   return [Buffer.from(`${chunk.length.toString(16)}\r\n`), chunk, LINE_END];
 }
 
-type Head = Pick<HttpRequest, 'method' | 'path' | 'url' | 'query' | 'headers'>;
+type Head = Pick<HttpRequest, 'version' | 'method' | 'path' | 'url' | 'query' | 'headers'>;
 
 /** Parses the request line and headers, or returns an error status. */
 function parseHead(text: string): Head | number {
   const [first = '', ...lines] = text.split('\r\n');
-  const match = /^([A-Z]+) (\/\S*) HTTP\/1\.[01]$/.exec(first);
+  const match = /^([A-Z]+) (\/\S*) HTTP\/(1\.[01])$/.exec(first);
   if (match === null) return 400;
   const headers = new Map<string, string>();
   for (const line of lines) {
@@ -345,10 +347,11 @@ function parseHead(text: string): Head | number {
     if (headers.has(name) && (name === 'host' || name === 'content-length')) return 400;
     headers.set(name, line.slice(colon + 1).trim());
   }
-  const [, method = '', target = '/'] = match;
+  const [, method = '', target = '/', version = ''] = match;
   try {
     const url = new URL(`http://server${target}`);
-    return { method, url, path: decodeURIComponent(url.pathname), query: new Map(url.searchParams), headers };
+    const path = decodeURIComponent(url.pathname);
+    return { version, method, url, path, query: new Map(url.searchParams), headers };
   } catch {
     return 400;
   }

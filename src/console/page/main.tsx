@@ -1,6 +1,7 @@
 import { render } from 'preact';
 import { App } from './app.tsx';
 import { currentAddress } from './common/address.ts';
+import { initialResults } from './common/initial-results.ts';
 import { takeTokenFromAddress } from './common/token.ts';
 import { loadOtherPages } from './deferred-page.tsx';
 import { showTheme } from './theme.ts';
@@ -13,5 +14,6 @@ takeTokenFromAddress();
 addEventListener('hashchange', () => takeTokenFromAddress() && location.reload());
 showTheme();
 render(<App />, document.getElementById('app') ?? document.body);
+initialResults.clear();
 if (['', 'overview'].includes(currentAddress().view)) setTimeout(loadOtherPages, PRELOAD_AFTER_MS);
 else void loadOtherPages();

@@ -34,8 +34,21 @@ export function checkToken(host: string, token: string | undefined): void {
     throw new ConsoleError('BAD_TOKEN', 'a token must be 16 to 512 characters: letters, digits and _.~+/=-');
 }
 
+/** Guards against DNS rebinding: a site can resolve its own name to this machine and so become same-origin. */
+function hasLoopbackHost({ headers }: HttpRequest): boolean {
+  return isLoopback((headers.get('host') ?? '').replace(/:\d+$/, ''));
+}
+
+/** Whether a browser's navigation may get data with the HTML. It has no token, and no other site started it. */
+export function admitsNavigation(request: HttpRequest, token: string | undefined): boolean {
+  const site = request.headers.get('sec-fetch-site');
+  if (token !== undefined || request.headers.get('sec-fetch-dest') !== 'document') return false;
+  return (site === 'none' || site === 'same-origin') && hasLoopbackHost(request);
+}
+
 /** Throws for a cross-site request or a missing token. */
-export function admit({ headers }: HttpRequest, token: string | undefined): void {
+export function admit(request: HttpRequest, token: string | undefined): void {
+  const { headers } = request;
   const host = headers.get('host') ?? '';
   const [site, origin] = [headers.get('sec-fetch-site'), headers.get('origin')];
   // Browsers send Sec-Fetch-Site only to HTTPS and loopback origins. Prefer it, because a proxy may have
@@ -46,8 +59,7 @@ export function admit({ headers }: HttpRequest, token: string | undefined): void
       : site === 'same-origin';
   if (!isOwn) throw new ConsoleError('OTHER_SITE', "only the console's own page may call it", 403);
   if (token === undefined) {
-    // DNS rebinding: a site can resolve its own name to this machine and so become same-origin.
-    if (isLoopback(host.replace(/:\d+$/, ''))) return;
+    if (hasLoopbackHost(request)) return;
     throw new ConsoleError(
       'OTHER_HOST',
       'open the console as 127.0.0.1 or localhost, or give it a token',

@@ -3,11 +3,12 @@ import { lazyImport } from '../../base/lazy-import.ts';
 import type { Env } from '../../env/env.ts';
 import { readBuilt } from '../../env/node/package-file.ts';
 import { type HttpRequest, type HttpResponse, HttpServer } from '../../http/http-server.ts';
-import { admit, checkToken, SAFE_HEADERS } from './access-control.ts';
+import { admit, admitsNavigation, checkToken, SAFE_HEADERS } from './access-control.ts';
 import { checkConnectAddress } from './common/connect-address.ts';
 import { ConsoleError, failureOf, toFailure } from './common/console-error.ts';
 import type { ConsoleOptions } from './common/console-options.ts';
 import type { Dispatcher } from './dispatcher.ts';
+import { withInitialResults } from './initial-results.ts';
 import { json } from './json-response.ts';
 
 /** File descriptors needed to import the dispatcher, which imports the clients and every area. */
@@ -67,7 +68,11 @@ export async function startConsole(env: Env, options: ConsoleOptions): Promise<R
       throw new ConsoleError('BAD_REQUEST', 'only GET is served here', 405);
     const file = FILES.get(path);
     if (file === undefined) throw new ConsoleError('NOT_FOUND', 'there is no such page', 404);
-    const body = await readBuilt(`page/${file.name}`);
+    const bytes = await readBuilt(`page/${file.name}`);
+    const read = async (name: string): Promise<unknown> => (await dispatcher()).read(name, request);
+    // HTTP/1.0 has no chunked responses.
+    const hasResults = path === '/' && request.version === '1.1' && admitsNavigation(request, token);
+    const body = hasResults ? { chunks: withInitialResults(env, bytes, read) } : bytes;
     return { status: 200, contentType: file.contentType, body };
   };
 

@@ -66,6 +66,11 @@ export class Dispatcher {
     return json(200, { url: `download/${this.downloads.offer(given as Download)}` });
   }
 
+  /** Runs a read call that has no input. */
+  read(name: string, { signal }: HttpRequest): unknown {
+    return this.handlers.get(name)?.({}, signal);
+  }
+
   download(ticket: string, { signal }: HttpRequest): HttpResponse {
     setMaxListeners(0, signal);
     this.countStream(signal);

@@ -3,6 +3,7 @@ import { useContext, useLayoutEffect, useState } from 'preact/hooks';
 import type { About } from '../../api/about.ts';
 import type { Failure } from '../../api/call.ts';
 import { call, failureOf, type Input, type NameOf, type Output } from './calls.ts';
+import { initialResults } from './initial-results.ts';
 
 export const AboutContext = createContext<About>({
   bootstrapServers: null,
@@ -33,8 +34,9 @@ export function useRead<Name extends NameOf<'read'>>(
   { everyMs, keepsLast = false }: { readonly everyMs?: number; readonly keepsLast?: boolean } = {},
 ): Reading<Output<Name>> {
   const key = JSON.stringify([name, input]);
+  const initial = initialResults.get(name) as Output<Name> | undefined;
   const [state, setState] = useState<{ key?: string; data?: Output<Name> | undefined; failure?: Failure }>(
-    {},
+    initial === undefined ? {} : { key, data: initial },
   );
   const [round, setRound] = useState(0);
   // useEffect would delay the request by a frame.
@@ -53,7 +55,10 @@ export function useRead<Name extends NameOf<'read'>>(
       setState((before) => ({ key, data: before.key === key ? before.data : undefined, ...outcome }));
       again();
     };
-    void load();
+    if (initial !== undefined) again();
+    // The first render already has data, so other calls would only delay its paint.
+    else if (initialResults.has('overview')) requestAnimationFrame(() => setTimeout(load));
+    else void load();
     return () => {
       left.abort();
       clearTimeout(timer);
