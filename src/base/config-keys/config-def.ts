@@ -59,7 +59,10 @@ function text(value: string | number | boolean | null): string | null {
   return value === null ? null : String(value);
 }
 
-export function bool(value: boolean, options?: ConfigOptions): ConfigDef<boolean> {
+export function bool<D extends boolean | null>(
+  value: D,
+  options?: ConfigOptions,
+): ConfigDef<OrNull<D, boolean>> {
   return def('BOOLEAN', text(value), options);
 }
 

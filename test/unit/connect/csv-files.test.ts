@@ -68,13 +68,30 @@ describe('CSV files', () => {
   test('the source reads back what the sink writes', async (env) => {
     const cells = ['=1', "'=1", "''-1", "'a", '+15555550100', '-x', '\tx', '', ' ', '"', 'a\r\nb', 'a;b'];
     const values = cells.map((cell) => ({ '=a': cell, b: cell }));
-    for (const settings of [{}, { 'csv.escape.formulas': 'false' }]) {
+    for (const settings of [{ 'csv.escape.formulas': 'true' }, { 'csv.escape.formulas': 'false' }]) {
       replace(env, '');
       await (await openSinkTest(env, fileSink, { ...CSV, ...settings })).put(
         values.map((value) => ({ value })),
       );
       assert.deepEqual(await read(env, settings), values);
     }
+  });
+
+  test('the source keeps apostrophes by default, in every mode', async (env) => {
+    replace(env, "'=a,b\n'=x,''-1\n");
+    for (const settings of [{}, { mode: 'import' }, { mode: 'follow' }])
+      assert.deepEqual(await read(env, settings), [{ "'=a": "'=x", b: "''-1" }]);
+  });
+
+  test('the sink escapes only formulas by default', async (env) => {
+    const plain = ["'=x", '-', '--', '-.5', '-1,5', '-5%', '-1e-7', '+1 555 0100'];
+    const formulas = ['=1', '-1+1', '+1-555', '-A1', '-e1', '--1', '@x', '+1,=A1'];
+    const sink = await openSinkTest(env, fileSink, CSV);
+    await sink.put([...plain, ...formulas].map((a) => ({ value: { a, b: '' } })));
+    assert.deepEqual(
+      await read(env),
+      [...plain, ...formulas.map((cell) => `'${cell}`)].map((a) => ({ a, b: '' })),
+    );
   });
 
   test('the sink writes nested values as JSON, and numbers without an exponent', async (env) => {

@@ -77,6 +77,36 @@ test('reads the last row of a finished file, also after a restart', async (bed) 
   assert.deepEqual(await bed.read(source), [{ n: '2' }]);
 });
 
+const LONG = 'x'.repeat(4096 - 'a,b\n,12'.length);
+for (const [problem, format, start, rest, a] of [
+  ['too few cells', 'csv', 'a,b\nx', ',12500\n', 'x'],
+  ['an open quote', 'csv', 'a,b\n"x\ny,z', '",12500\n', 'x\ny,z'],
+  ['its end at a buffer boundary', 'csv', `a,b\n${LONG},12`, '500\n', LONG],
+  ['incomplete JSON', 'ndjson', '{"a":"x","b":"12', '500"}\n', 'x'],
+] as const) {
+  test(`waits for a last row with ${problem} in a file that was not seen growing`, async (bed) => {
+    bed.append('/in/a', start);
+    const source = await bed.source({ file: '/in/a', format, 'errors.tolerance': 'all' });
+    assert.deepEqual(await bed.read(source), []);
+    assert.match(bed.errors.get('/in/a') ?? '', /no line break/);
+    bed.append('/in/a', rest);
+    assert.deepEqual(await bed.read(source), [{ a, b: '12500' }]);
+    assert.deepEqual([bed.errors.size, bed.skipped], [0, 0]);
+  });
+}
+
+test('reads a last row that looks partial once the file is old, and reports if it is continued', async (bed) => {
+  bed.append('/in/a', `a,b\n${LONG},12`);
+  bed.env.disk.setModified('/in/a', bed.env.clock.nowMs() - 580_000);
+  const source = await bed.source({ file: '/in', format: 'csv' });
+  assert.deepEqual(await bed.read(source), []);
+  assert.deepEqual(await bed.read(source), [{ a: LONG, b: '12' }]);
+  assert.equal(bed.errors.size, 0);
+  bed.append('/in/a', '500\n');
+  assert.deepEqual(await bed.read(source), []);
+  assert.match(bed.errors.get('/in/a') ?? '', /line 2 .* its record is incomplete/);
+});
+
 test('follows two rotations that happen while it is stopped, and counts an incomplete line', async (bed) => {
   const file = '/in/app.log';
   bed.append(file, 'a\n');

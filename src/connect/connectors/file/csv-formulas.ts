@@ -1,12 +1,21 @@
-/** Apostrophes before a formula character are escaped too, so that reading restores every cell. */
-const FORMULA = /^'*[-=+@\t\r＝＋－＠]/;
-const SIGNED_NUMBER = /^[-+]\d+(?:\.\d+)?(?:e[+-]?\d+)?$/i;
+const FORMULA = /^[-=+@\t\r＝＋－＠]/;
+/** A signed number, also with groups of digits, or dashes in place of a value. There is no operation to evaluate. */
+const NO_FORMULA = /^(?:[-+][\d., ]*(?:\de[+-]?\d+)?%?|-+)$/i;
 
 /** Makes a spreadsheet show the cell as text instead of evaluating it. */
 export function escapeFormula(cell: string): string {
-  return FORMULA.test(cell) && !SIGNED_NUMBER.test(cell) ? `'${cell}` : cell;
+  return FORMULA.test(cell) && !NO_FORMULA.test(cell) ? `'${cell}` : cell;
+}
+
+export function looksEscaped(cell: string): boolean {
+  return cell.startsWith("'") && FORMULA.test(cell.replace(/^'+/, ''));
+}
+
+/** Also escapes a cell that looks escaped, so that `unescapeFormula` restores every cell. */
+export function escapeReversibly(cell: string): string {
+  return looksEscaped(cell) ? `'${cell}` : escapeFormula(cell);
 }
 
 export function unescapeFormula(cell: string): string {
-  return cell.startsWith("'") && FORMULA.test(cell) ? cell.slice(1) : cell;
+  return looksEscaped(cell) ? cell.slice(1) : cell;
 }

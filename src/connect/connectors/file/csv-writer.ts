@@ -6,7 +6,7 @@ import { isNull, isStruct, member } from '../../converters/values.ts';
 import { DataError } from '../../core/errors.ts';
 import type { ConnectRecord, Schema } from '../../core/record.ts';
 import { plainJson, withoutExponents } from '../plain-json.ts';
-import { escapeFormula, unescapeFormula } from './csv-formulas.ts';
+import { escapeFormula, escapeReversibly, unescapeFormula } from './csv-formulas.ts';
 
 function cellText(schema: Schema | undefined, value: unknown): string {
   if (isNull(value)) return '';
@@ -19,7 +19,7 @@ function cellText(schema: Schema | undefined, value: unknown): string {
 export class CsvWriter {
   private readonly delimiter: string;
   private readonly isSelection: boolean;
-  private readonly escapesFormulas: boolean;
+  private readonly escape: ((cell: string) => string) | undefined;
   private columns: readonly string[] | undefined;
   private needsHeader: boolean;
 
@@ -28,13 +28,13 @@ export class CsvWriter {
     delimiter: string,
     selected: readonly string[],
     header: readonly string[] | undefined,
-    escapesFormulas: boolean,
+    escapesFormulas: boolean | null,
   ) {
-    this.escapesFormulas = escapesFormulas;
+    if (escapesFormulas !== false) this.escape = escapesFormulas ? escapeReversibly : escapeFormula;
     this.delimiter = delimiter;
     this.isSelection = selected.length > 0;
     this.needsHeader = header === undefined;
-    const existing = escapesFormulas ? header?.map(unescapeFormula) : header;
+    const existing = escapesFormulas === false ? header : header?.map(unescapeFormula);
     this.columns = this.isSelection ? selected : existing;
     if (existing !== undefined && JSON.stringify(existing) !== JSON.stringify(this.columns)) {
       throw new DataError(
@@ -85,7 +85,7 @@ export class CsvWriter {
       quoted_match: /[,;|\t\r\n]/,
       cast: {
         string: (cell, { index, records }) => {
-          const value = this.escapesFormulas ? escapeFormula(cell) : cell;
+          const value = this.escape?.(cell) ?? cell;
           return index === 0 && isBlank[records] ? { value, quoted: true, quoted_empty: true } : value;
         },
       },

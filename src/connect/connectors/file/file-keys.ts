@@ -10,8 +10,8 @@ export const FILE_KEYS = {
   'csv.delimiter': string(null, {
     doc: 'One character, or tab. Default: detected from the header, or a comma in a new file.',
   }),
-  'csv.escape.formulas': bool(true, {
-    doc: 'The sink writes an apostrophe before a cell that a spreadsheet would evaluate, and the source removes it.',
+  'csv.escape.formulas': bool(null, {
+    doc: 'The sink writes an apostrophe before a cell that a spreadsheet would evaluate, and the source removes it. Default: the sink writes it, and the source keeps it.',
   }),
 };
 

@@ -5,6 +5,7 @@ import { parseSchemaless } from '../../converters/json-text.ts';
 import type { SourceContext } from '../../core/connector.ts';
 import { DataError } from '../../core/errors.ts';
 import type { OffsetMap, Schema, SourceRecord } from '../../core/record.ts';
+import { looksEscaped } from './csv-formulas.ts';
 import { CsvReader, detectDelimiter, USUAL_DELIMITERS } from './csv-reader.ts';
 import { Encoding } from './encoding.ts';
 import { delimiterOf } from './file-keys.ts';
@@ -12,6 +13,10 @@ import type { FileSourceConfig } from './source-keys.ts';
 import { CHECKED_BYTES, type Chunk, checksumAt, type Line, readRange, TextFile } from './text-file.ts';
 
 const FINISHED_WAIT_MS = 5000;
+/** The wait for a last line that looks partial. */
+const PARTIAL_WAIT_MS = 600_000;
+/** A program that writes through a buffer pauses at a multiple of this size, wherever that is in a line. */
+const BUFFER_BYTES = 4096;
 /** An incomplete last line shows in the status once the file has not changed for this long. */
 const REPORT_WAIT_MS = 30_000;
 const STRING: Schema = { type: 'string' };
@@ -37,6 +42,8 @@ export class FileReader {
   private readonly sourcePartition: OffsetMap;
   private readonly startOffset: OffsetMap | undefined;
   private hasGrown = false;
+  /** Whether the last read left a line unread because it looks partial. */
+  private hasPartialLine = false;
   /** Beyond the position after a header, or after a line break that was written late. */
   private nextLine = 0;
   /** Absent from offsets that a user or Apache's worker wrote. */
@@ -74,14 +81,16 @@ export class FileReader {
     this.observe(stat);
     const isComplete = this.lastLineWaitMs >= 0 && this.unchangedMs >= this.lastLineWaitMs;
     const isOverdue = this.unchangedMs >= REPORT_WAIT_MS;
-    const state = `${path} ${stat.size} ${stat.modifiedMs} ${isComplete} ${isOverdue}`;
+    const waitsIfPartial = this.config.lastLineWaitMs === null && this.unchangedMs < PARTIAL_WAIT_MS;
+    const state = `${path} ${stat.size} ${stat.modifiedMs} ${isComplete} ${isOverdue} ${waitsIfPartial}`;
     if (state === this.idleAt) return undefined;
-    const records = await this.readLines(path, isComplete ? stat.size : -1);
+    const records = await this.readLines(path, isComplete ? stat.size : -1, waitsIfPartial);
     const hasAdvanced = this.position > before;
     if (!hasAdvanced) this.idleAt = state;
     const progress = this.context.progress.of(this.filename);
     progress.setLag(this.unreadBytes);
-    if (hasAdvanced || this.unreadBytes === 0 || isComplete || !isOverdue) progress.succeeded();
+    const isWaiting = this.hasPartialLine || (isOverdue && !isComplete);
+    if (hasAdvanced || this.unreadBytes === 0 || !isWaiting) progress.succeeded();
     else {
       const problem = `The last line of ${path} is not read, because it has no line break or an open quote. If the file is finished, complete the line or set last.line.wait.ms.`;
       this.warnOnce(problem);
@@ -126,8 +135,13 @@ export class FileReader {
   }
 
   /** `completeSize` is the size at which the end of the file ends a line. */
-  private async readLines(path: string, completeSize: number): Promise<SourceRecord[]> {
+  private async readLines(
+    path: string,
+    completeSize: number,
+    waitsIfPartial: boolean,
+  ): Promise<SourceRecord[]> {
     const { config } = this;
+    this.hasPartialLine = false;
     const file = await openAsync(this.context.env.disk, path, 'read');
     try {
       if (file.size() < this.position) {
@@ -149,12 +163,16 @@ export class FileReader {
       }
       const start = Math.max(this.position, this.csv?.start ?? encoding.start);
       const delimiters = this.csv?.reader.delimiter;
-      const chunk = await text.read(start, {
-        count: config.batchSize,
-        maxLineBytes: config.maxLineBytes,
-        delimiters,
-        isComplete,
-      });
+      const options = { count: config.batchSize, maxLineBytes: config.maxLineBytes, delimiters, isComplete };
+      let chunk = await text.read(start, options);
+      if (waitsIfPartial && chunk.lines.at(-1)?.hasBreak === false) {
+        const terminated = await text.read(start, { ...options, isComplete: false });
+        // More than one line if a quote is open.
+        const rest = chunk.lines.slice(terminated.lines.length);
+        this.hasPartialLine =
+          completeSize % BUFFER_BYTES === 0 || !rest.every((line) => this.isReadable(line));
+        if (this.hasPartialLine) chunk = terminated;
+      }
       await this.checkUnchanged(path, text, chunk, start);
       if (chunk.lines.length === 0) this.nextLine = chunk.end;
       if (chunk.lines.length === 0 && chunk.problem !== undefined)
@@ -163,6 +181,22 @@ export class FileReader {
     } finally {
       file.close();
     }
+  }
+
+  private isReadable(line: Line): boolean {
+    try {
+      this.parse(line);
+      return line.isValid;
+    } catch (error) {
+      if (error instanceof DataError) return false;
+      throw error;
+    }
+  }
+
+  /** Undefined for an empty row. */
+  private parse(line: Line, cells?: string[]): unknown {
+    if (this.config.format === 'lines') return line.text;
+    return this.csv === undefined ? jsonOf(line.text) : this.csv.reader.struct(line.text, cells);
   }
 
   private replaced(path: string): FileChangedError {
@@ -178,7 +212,7 @@ export class FileReader {
       if (chunk.followsBreak || chunk.precedesBreak) return;
       throw await text.errorAt(
         position,
-        `It was continued after it had been read without a line break. Set mode=follow, without last.line.wait.ms. ${RESET}`,
+        `It was continued after it had been read without a line break, so its record is incomplete. Set mode=follow, without last.line.wait.ms. ${RESET}`,
       );
     }
     if (chunk.followsBreak) return;
@@ -224,7 +258,7 @@ export class FileReader {
           hasHeader ? line.text : csvColumns,
           delimiter,
           this.config.csvEmptyAsNull,
-          this.config.csvEscapeFormulas,
+          this.config.csvEscapeFormulas === true,
         );
         return { reader, start: hasHeader ? start : line.start };
       } catch (error) {
@@ -236,7 +270,7 @@ export class FileReader {
   /** Returns the records before a bad line first, so that the task fails exactly at that line. */
   private async recordsOf(text: TextFile, chunk: Chunk): Promise<SourceRecord[]> {
     const { sourcePartition, context } = this;
-    const { topic, format } = this.config;
+    const { topic, format, csvEscapeFormulas } = this.config;
     const reader = this.csv?.reader;
     const rows = reader?.cellsOfAll(chunk.lines.map((line) => line.text));
     const records: SourceRecord[] = [];
@@ -246,12 +280,12 @@ export class FileReader {
       const cells = rows?.[index++];
       try {
         this.checkEncoding(line);
-        const value =
-          format === 'lines'
-            ? line.text
-            : reader === undefined
-              ? jsonOf(line.text)
-              : reader.struct(line.text, cells);
+        const value = this.parse(line, cells);
+        if (csvEscapeFormulas === null && cells?.some(looksEscaped)) {
+          this.warnOnce(
+            `${this.filename} has an apostrophe before a formula, which is kept. If the file sink added it, set csv.escape.formulas=true to remove it. Otherwise set it to false.`,
+          );
+        }
         const valueSchema = format === 'lines' ? STRING : reader?.schemaOf(value);
         if (value !== undefined)
           records.push({ topic, value, valueSchema, sourcePartition, sourceOffset: { position: line.end } });

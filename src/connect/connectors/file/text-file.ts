@@ -30,6 +30,7 @@ export interface Line {
   readonly text: string;
   /** False if `text` has replacement characters for invalid bytes. */
   readonly isValid: boolean;
+  readonly hasBreak: boolean;
   readonly start: number;
   readonly end: number;
 }
@@ -108,7 +109,13 @@ export class TextFile {
       const next = found < 0 ? end : end + (units[end] === CR && units[end + 1] === LF ? 2 : 1);
       const valid = encoding.decode(bytes, at * width, end * width);
       const text = valid ?? new TextDecoder(encoding.name).decode(bytes.subarray(at * width, end * width));
-      lines.push({ text, isValid: valid !== undefined, start: base + at * width, end: base + next * width });
+      lines.push({
+        text,
+        isValid: valid !== undefined,
+        hasBreak: found >= 0,
+        start: base + at * width,
+        end: base + next * width,
+      });
       at = next;
     }
     const checksum = (end: number): number => {
