@@ -59,11 +59,13 @@ function text(value: string | number | boolean | null): string | null {
   return value === null ? null : String(value);
 }
 
-export function bool<D extends boolean | null>(
-  value: D,
-  options?: ConfigOptions,
-): ConfigDef<OrNull<D, boolean>> {
+export function bool(value: boolean, options?: ConfigOptions): ConfigDef<boolean> {
   return def('BOOLEAN', text(value), options);
+}
+
+/** A boolean that is null unless it is set. */
+export function optionalBool(options?: ConfigOptions): ConfigDef<boolean | null> {
+  return def('BOOLEAN', null, options);
 }
 
 export function string<D extends string | null>(

@@ -1,4 +1,4 @@
-import { bool, string } from '../../../base/config-keys/config-def.ts';
+import { optionalBool, string } from '../../../base/config-keys/config-def.ts';
 import { oneOf } from '../../../base/config-keys/validators.ts';
 import { errorMessage } from '../../../base/error-message.ts';
 import { type ConfigProblem, required } from '../../core/config.ts';
@@ -10,7 +10,7 @@ export const FILE_KEYS = {
   'csv.delimiter': string(null, {
     doc: 'One character, or tab. Default: detected from the header, or a comma in a new file.',
   }),
-  'csv.escape.formulas': bool(null, {
+  'csv.escape.formulas': optionalBool({
     doc: 'The sink writes an apostrophe before a cell that a spreadsheet would evaluate, and the source removes it. Default: the sink writes it, and the source keeps it.',
   }),
 };
