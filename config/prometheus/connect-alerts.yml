@@ -25,7 +25,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "Task {{ $labels.task }} of {{ $labels.connector }} keeps retrying."
+          summary: "Task {{ $labels.task }} of {{ $labels.connector }} keeps retrying or waiting. Its status shows the cause."
       - alert: ConnectResourceFailing
         expr: streamkeeper_connect_resource_error == 1
         for: 5m
@@ -33,7 +33,8 @@ groups:
         annotations:
           summary: "{{ $labels.connector }} keeps failing on {{ $labels.resource }}."
       - alert: ConnectTaskStalled
-        expr: streamkeeper_connect_task_lag > 0 and time() - streamkeeper_connect_task_last_success_timestamp_seconds > 600
+        # A task that has not succeeded since its start has no timestamp.
+        expr: streamkeeper_connect_task_lag > 0 unless time() - streamkeeper_connect_task_last_success_timestamp_seconds <= 600
         for: 5m
         labels: { severity: warning }
         annotations:

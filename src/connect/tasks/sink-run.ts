@@ -41,6 +41,9 @@ function subscriptionOf(config: ConfigValues<typeof SINK_KEYS>): readonly string
 
 /** A task that polls for this long without records has recovered. */
 const RECOVERED_MS = 5000;
+/** A task that is not in its group after this long says so. The group waits for the session timeout of a killed member. */
+const SLOW_JOIN_MS = 10_000;
+const WAITING_TO_JOIN = `Waiting to join the consumer group for more than ${SLOW_JOIN_MS / 1000} s`;
 /** Limits the decompressed keys, values and headers of a batch. */
 const MAX_BATCH_BYTES = 8 << 20;
 /** The longest time between polls during a write. */
@@ -76,6 +79,7 @@ export class SinkRun {
   private committing: Promise<void> = Promise.resolve();
   private isCoordinatorSilent = false;
   private isPaused = false;
+  private hasJoined = false;
   private readonly reportedTopics = new Set<string>();
 
   private constructor(
@@ -114,6 +118,7 @@ export class SinkRun {
       },
       rebalanceListener: {
         onAssigned: (partitions) => {
+          this.hasJoined = true;
           if (this.isPaused) this.consumer.pause(partitions);
           this.removeUnassignedTopics();
         },
@@ -169,6 +174,8 @@ export class SinkRun {
   private async loop(): Promise<void> {
     const { session } = this;
     const { stopping } = session;
+    const { clock } = session.host.env;
+    const joinByMs = clock.monotonicMs() + SLOW_JOIN_MS;
     while (!stopping.aborted) {
       const timeoutMs = this.untilCommitMs() ?? RECOVERED_MS;
       if (timeoutMs <= 0) {
@@ -178,7 +185,8 @@ export class SinkRun {
       const records = await this.poll(timeoutMs, stopping);
       this.reportLag(records);
       if (records.length > 0) await this.pollDuringWrite(new SinkBatch(records));
-      else if (this.dirtySinceMs === undefined && !this.isCoordinatorSilent) session.report(undefined);
+      else if (this.dirtySinceMs === undefined && !this.isCoordinatorSilent)
+        session.report(this.hasJoined || clock.monotonicMs() < joinByMs ? undefined : WAITING_TO_JOIN);
     }
     session.signal.throwIfAborted();
     await this.commit();

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { pause } from '../../../src/base/pause.ts';
+import { sinkConnector } from '../../../src/connect/core/connector.ts';
 import type { TaskProgress } from '../../../src/connect/core/progress.ts';
 import { renderMetrics } from '../../../src/metrics/exposition.ts';
+import { withTasks } from '../../support/connect/task-bench.ts';
 import { startWorker } from '../../support/connect/worker-bed.ts';
 import { repositoryPath } from '../../support/paths.ts';
 import { CONNECTION, withBroker } from '../../support/streams/one-broker.ts';
@@ -69,5 +71,31 @@ withBroker(
       assert.deepEqual([shown?.failing_resource_count, shown?.retries], [0, 71]);
     }
     await Promise.all(workers.map((one) => one.close()));
+  },
+);
+
+withTasks(
+  'a sink shows that it waits for the group of a killed worker, and an idle one does not',
+  async (bench) => {
+    const plugins = [sinkConnector({ name: 'own', config: {}, open: () => ({ put: () => undefined }) })];
+    const settings = { 'connector.class': 'own', topics: 'data' };
+    const killed = bench.cluster.sim.host('killed');
+    const first = bench.start(bench.host(plugins, {}, killed.env), settings);
+    await bench.until(() => first.progressReport().lag === 0);
+    killed.kill();
+    const tasks = [
+      bench.start(bench.host(plugins), settings),
+      bench.start(bench.host(plugins), settings, { taskId: 1 }),
+      bench.start(
+        bench.host(plugins),
+        { 'connector.class': 'own', 'topics.regex': 'none' },
+        { name: 'idle' },
+      ),
+    ];
+    const errors = () => tasks.map((task) => task.progressReport().error);
+    await bench.wait(16_000);
+    const waiting = 'Waiting to join the consumer group for more than 10 s';
+    assert.deepEqual(errors(), [waiting, waiting, null]);
+    await bench.until(() => errors().every((error) => error === null));
   },
 );

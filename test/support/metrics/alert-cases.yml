@@ -1,5 +1,5 @@
 # Input for `promtool test rules`.
-rule_files: [../../../config/prometheus/alerts.yml]
+rule_files: [../../../config/prometheus/alerts.yml, ../../../config/prometheus/connect-alerts.yml]
 tests:
   - name: three rolling restarts, each of the leader, do not fire ZooKeeperElections
     interval: 1m
@@ -38,3 +38,39 @@ tests:
           - { labels: '{alertname="ServerKeepsRestarting"}', value: 1 }
           - { labels: '{alertname="DiskSpaceLow"}', value: 1 }
           - { labels: '{alertname="CertificateExpiresSoon"}', value: 1 }
+  - name: a Connect task with lag and no recent success is stalled, and a wait fires only if it lasts
+    interval: 1m
+    input_series:
+      - { series: 'streamkeeper_connect_task_lag{connector="never"}', values: '5x20' }
+      - { series: 'streamkeeper_connect_task_lag{connector="old"}', values: '5x20' }
+      - { series: 'streamkeeper_connect_task_last_success_timestamp_seconds{connector="old"}', values: '0x20' }
+      - { series: 'streamkeeper_connect_task_lag{connector="busy"}', values: '5x20' }
+      - { series: 'streamkeeper_connect_task_last_success_timestamp_seconds{connector="busy"}', values: '0+60x20' }
+      - { series: 'streamkeeper_connect_task_error{connector="waiting"}', values: '1x20' }
+      - { series: 'streamkeeper_connect_task_status{connector="waiting", status="running"}', values: '1x20' }
+      - { series: 'streamkeeper_connect_task_error{connector="joining"}', values: '0x18 1 1' }
+      - { series: 'streamkeeper_connect_task_status{connector="joining", status="running"}', values: '1x20' }
+    promql_expr_test:
+      - expr: count by (alertname, connector) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="ConnectTaskStalled", connector="never"}', value: 1 }
+          - { labels: '{alertname="ConnectTaskStalled", connector="old"}', value: 1 }
+          - { labels: '{alertname="ConnectTaskRetrying", connector="waiting"}', value: 1 }
+  - name: Connect's failures and skipped records fire their alerts
+    interval: 1m
+    input_series:
+      - { series: 'streamkeeper_connect_worker_healthy{instance="a"}', values: '0x10' }
+      - { series: 'streamkeeper_connect_connector_status{connector="c", status="failed"}', values: '1x10' }
+      - { series: 'streamkeeper_connect_task_status{connector="c", status="failed"}', values: '1x10' }
+      - { series: 'streamkeeper_connect_resource_error{connector="c", resource="t"}', values: '1x10' }
+      - { series: 'streamkeeper_connect_task_skipped_records_total{connector="c"}', values: '3x10' }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - { labels: '{alertname="ConnectWorkerDown"}', value: 1 }
+          - { labels: '{alertname="ConnectorFailed"}', value: 1 }
+          - { labels: '{alertname="ConnectTaskFailed"}', value: 1 }
+          - { labels: '{alertname="ConnectResourceFailing"}', value: 1 }
+          - { labels: '{alertname="ConnectSkipsRecords"}', value: 1 }
