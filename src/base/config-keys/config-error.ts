@@ -23,3 +23,8 @@ export function invalidValue(key: string, value: unknown, reason: string): Confi
   const shown = shortened(String(value));
   return new ConfigError(`Invalid value ${shown} for configuration ${key}: ${reason}`, key, reason);
 }
+
+/** A message about a key, starting with that key. */
+export function problemText({ key, message }: { readonly key: string; readonly message: string }): string {
+  return message.startsWith(key) ? message : `${key}: ${message}`;
+}

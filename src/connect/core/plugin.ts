@@ -38,7 +38,7 @@ export interface PluginBase<D extends ConfigDefs> {
     config: ConfigValues<D>,
     context: PluginContext,
   ): readonly ConfigProblem[] | Promise<readonly ConfigProblem[]>;
-  /** Names declared settings that have no effect in this configuration. They show in validation, the log and the status. */
+  /** Names declared settings that have no effect, or an unexpected one, in this configuration. They show in validation, the log and the status. */
   warnings?(config: ConfigValues<D>, context: PluginContext): readonly ConfigProblem[];
 }
 

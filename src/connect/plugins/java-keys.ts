@@ -7,7 +7,7 @@ import { consumerDefs } from '../../clients/kafka/config/consumer-defs.ts';
 import { producerDefs } from '../../clients/kafka/config/producer-defs.ts';
 import { securityDefs } from '../../clients/kafka/config/security-defs.ts';
 import type { Plugin } from '../core/plugin-finder.ts';
-import { clientKeys, ignored, type KeyRule, read, refused } from './key-rules.ts';
+import { clientKeys, ignored, type KeyRule, onlyIf, read, refused } from './key-rules.ts';
 
 const TRUE = /^true$/i;
 const FALSE = /^false$/i;
@@ -15,6 +15,7 @@ const ADMIN = { ...securityDefs, ...adminDefs };
 const CONSUMER = { ...securityDefs, ...consumerDefs };
 const PRODUCER = { ...securityDefs, ...producerDefs };
 const ONE_VERSION = 'a worker has one version of each plugin';
+const FIXED_MAPPING = 'the mapping between schemas is fixed. Remove it to accept that mapping';
 const PLUGIN_VERSION = ignored('plugin.version', ONE_VERSION);
 
 const CONNECTOR = [
@@ -92,12 +93,12 @@ const MIRROR = [
   clientKeys('admin. source.admin. target.admin.', ADMIN),
   clientKeys('target.producer.', PRODUCER),
   ignored('producer.* source.producer.*', 'use producer.override.* for the producer of the copies'),
-  refused(
-    'security.protocol',
-    'set source.cluster.security.protocol, and the other security settings with that prefix',
+  // Java's connectors do not pass these to their clients either.
+  ignored(
+    'security.protocol ssl.* sasl.*',
+    'add the prefix source.cluster. or target.cluster.',
     /^PLAINTEXT$/i,
   ),
-  ignored('ssl.* sasl.*', 'add the prefix source.cluster. or target.cluster.'),
 ];
 
 const HTTP_SINK = [
@@ -109,11 +110,15 @@ const HTTP_SINK = [
     'only https.ssl.truststore.certificates is available',
     FALSE,
   ),
-  refused('https.ssl.cipher.suites', "start the worker with Node's --tls-cipher-list"),
-  refused(
-    'https.ssl.enabled.protocols',
-    "TLS 1.2 and 1.3 are enabled. Start the worker with Node's --tls-min-v1.3 to disable 1.2",
-    /TLSv1\.2/,
+  ...onlyIf(
+    ({ config }) =>
+      [config['http.api.url'], config['oauth2.token.url']].some((url) => /^\s*https:/i.test(url ?? '')),
+    refused('https.ssl.cipher.suites', "start the worker with Node's --tls-cipher-list"),
+    refused(
+      'https.ssl.enabled.protocols',
+      "TLS 1.2 and 1.3 are enabled. Start the worker with Node's --tls-min-v1.3 to disable 1.2",
+      /TLSv1\.2|^(?!.*TLSv1\.3)/,
+    ),
   ),
   refused('http.proxy.*', "set the worker's HTTPS_PROXY variable", FALSE),
   refused('oauth2.jwt.*', 'use client credentials', FALSE),
@@ -132,15 +137,32 @@ const REGISTRY_CONVERTER = [
   refused('proxy.host', "set the worker's HTTPS_PROXY variable"),
   refused('bearer.auth.credentials.source', 'set bearer.auth.token', /^STATIC_TOKEN$/),
   refused(
-    `scrub.invalid.names generalized.sum.type.support flatten.singleton.unions optional.for.nullables
-    wrapper.for.nullables int.for.enums ignore.default.for.nullables generate.struct.for.nulls`,
-    'the mapping between schemas is fixed. Remove it to accept that mapping',
+    'generalized.sum.type.support flatten.singleton.unions ignore.default.for.nullables',
+    FIXED_MAPPING,
     FALSE,
   ),
-  refused(
-    `connect.meta.data object.additional.properties wrapper.for.raw.primitives generate.index.for.unions`,
-    'the mapping between schemas is fixed. Remove it to accept that mapping',
-    TRUE,
+  ...onlyIf(
+    ({ plugin }) => plugin !== 'AvroConverter',
+    refused('generate.index.for.unions', FIXED_MAPPING, TRUE),
+  ),
+  ...onlyIf(
+    ({ plugin }) => plugin === 'ProtobufConverter',
+    refused(
+      'optional.for.nullables wrapper.for.nullables int.for.enums generate.struct.for.nulls',
+      FIXED_MAPPING,
+      FALSE,
+    ),
+    refused('wrapper.for.raw.primitives', FIXED_MAPPING, TRUE),
+  ),
+  ...onlyIf(
+    ({ isSink }) => isSink,
+    ignored('scrub.invalid.names connect.meta.data object.additional.properties', 'a sink writes no schemas'),
+  ),
+  refused('scrub.invalid.names', FIXED_MAPPING, FALSE),
+  refused('connect.meta.data', FIXED_MAPPING, TRUE),
+  ...onlyIf(
+    ({ plugin }) => plugin === 'JsonSchemaConverter',
+    refused('object.additional.properties', FIXED_MAPPING, TRUE),
   ),
   ignored(
     `enhanced.avro.schema.support enhanced.protobuf.schema.support use.optional.for.nonrequired decimal.format
@@ -179,8 +201,9 @@ const BY_PLUGIN: ReadonlyMap<string, readonly KeyRule[]> = new Map(
     ProtobufConverter: REGISTRY_CONVERTER,
     JsonSchemaConverter: REGISTRY_CONVERTER,
     JsonConverter: [refused('schema.content', 'remove it')],
+    // Java's converter overwrites both with converter.encoding.
     StringConverter: [
-      refused('serializer.encoding deserializer.encoding', 'set converter.encoding', /^utf-?8$/i),
+      ignored('serializer.encoding deserializer.encoding', 'set converter.encoding', /^utf-?8$/i),
     ],
     ExtractNewRecordState: [
       refused('drop.tombstones delete.handling.mode', 'set delete.tombstone.handling.mode'),

@@ -1,5 +1,15 @@
 /** The forms of the rules for keys that a plugin does not declare. In `keys`, spaces separate names and `*` stands for any text. */
 import type { ConfigDefs } from '../../base/config-keys/config-def.ts';
+import type { Settings } from '../core/config.ts';
+
+/** Where a key is set. */
+export interface KeyUse {
+  /** The name of the plugin that the key belongs to. */
+  readonly plugin: string;
+  readonly isSink: boolean;
+  /** The connector's whole configuration. */
+  readonly config: Settings;
+}
 
 export interface KeyRule {
   readonly keys: RegExp;
@@ -9,6 +19,7 @@ export interface KeyRule {
   readonly reason?: string;
   /** The values that ask for what happens anyway. */
   readonly unless?: RegExp | undefined;
+  readonly applies?: (use: KeyUse) => boolean;
 }
 
 function rule(outcome: KeyRule['outcome'], keys: string): KeyRule {
@@ -34,6 +45,11 @@ export function ignored(keys: string, reason: string, unless?: RegExp): KeyRule 
 /** Keys that are refused, because ignoring them would change data or security. */
 export function refused(keys: string, remedy: string, unless?: RegExp): KeyRule {
   return { ...rule('refused', keys), reason: remedy, unless };
+}
+
+/** Rules for keys that matter only in some configurations. In the others, the next rule that matches applies. */
+export function onlyIf(applies: (use: KeyUse) => boolean, ...rules: KeyRule[]): KeyRule[] {
+  return rules.map((each) => ({ ...each, applies }));
 }
 
 /** The properties of a Kafka client, after each of the prefixes. */

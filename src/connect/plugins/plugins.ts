@@ -1,3 +1,4 @@
+import { problemText } from '../../base/config-keys/config-error.ts';
 import { errorMessage } from '../../base/error-message.ts';
 import type { Env } from '../../env/env.ts';
 import { DEFAULT_CONVERTERS } from '../core/common-keys.ts';
@@ -20,9 +21,6 @@ export interface PluginsOptions extends ConfinementOptions {
 }
 
 const VALIDATION_TIMEOUT_MS = 60_000;
-
-const textOf = ({ key, message }: ConfigProblem): string =>
-  message.startsWith(key) ? message : `${key}: ${message}`;
 
 /** The plugins of a worker, with the validation, config providers and secrets of their configurations. */
 export class Plugins extends PluginTable implements PluginsApi {
@@ -73,10 +71,16 @@ export class Plugins extends PluginTable implements PluginsApi {
     const config = this.#withWorkerConverters({ ...connector?.defaults, ...values });
     const { groups, problems: unloadable } = await keyGroups(this, config);
     const problems = [...unloadable, ...commonProblems(config, connector?.kind ?? 'unknown', this.#options)];
-    problems.push(...(await this.#problemsIn(groups, config)));
+    const findings = await this.#findings(values);
+    // A plugin that also reports a problem as a warning can run with the stored value.
+    const isTolerated = ({ key, message }: ConfigProblem): boolean =>
+      key in stored &&
+      given[key] === stored[key] &&
+      findings.some((one) => one.key === key && one.message === message);
+    problems.push(...(await this.#problemsIn(groups, config)).filter((problem) => !isTolerated(problem)));
     const warnings: ConfigProblem[] = [];
     const invalid = new Set(problems.map(({ key }) => key));
-    for (const finding of await this.#findings(values)) {
+    for (const finding of findings) {
       const { key, isRefused } = finding;
       if (!invalid.has(key))
         (isRefused && given[key] !== stored[key] && key in given ? problems : warnings).push(finding);
@@ -86,7 +90,7 @@ export class Plugins extends PluginTable implements PluginsApi {
   }
 
   async errorsOf(config: Settings, stored?: Settings): Promise<string[]> {
-    return (await this.validate(config, stored)).problems.map(textOf);
+    return (await this.validate(config, stored)).problems.map(problemText);
   }
 
   async warningsOf(stored: Settings): Promise<readonly string[]> {
@@ -94,7 +98,7 @@ export class Plugins extends PluginTable implements PluginsApi {
     if (warnings !== undefined) return warnings;
     try {
       const { values, redact } = await this.resolve(stored);
-      warnings = (await this.#findings(values)).map((finding) => redact(textOf(finding)));
+      warnings = (await this.#findings(values)).map((finding) => redact(problemText(finding)));
     } catch (error) {
       return [`The settings cannot be checked: ${errorMessage(error)}`];
     }
@@ -132,7 +136,7 @@ export class Plugins extends PluginTable implements PluginsApi {
       ...problems,
       ...policyProblems(workerSettings),
       ...(await this.#problemsIn(converters, workerSettings)),
-    ].map(textOf);
+    ].map(problemText);
   }
 
   /** A connector that names no converter uses the worker's, and may change its settings. */

@@ -21,6 +21,7 @@ export interface Finding extends ConfigProblem {
 const MAX_SUGGESTED_LENGTH = 200;
 /** Each suggestion compares a key with hundreds of names. */
 const MAX_SUGGESTIONS = 20;
+const POSIX_CLASS = /\[:\^?[a-z]+:\]/g;
 const COMMON_PATTERN_KEY = /^topics\.regex$|^topic\.creation\..+\.(?:in|ex)clude$/;
 
 function declaringGroup(groups: readonly KeyGroup[], key: string): KeyGroup | undefined {
@@ -37,7 +38,13 @@ function patternFindings(key: string, value: string, group: KeyGroup | undefined
   const patterns = group === undefined || group.defs[own]?.type === 'LIST' ? itemsOf(value) : [value.trim()];
   const allowsLookaround = name === undefined || name === 'PostgresSource';
   const message = patterns.map((pattern) => patternProblem(pattern, allowsLookaround)).find(Boolean);
-  return message === undefined ? [] : [{ key, message, isRefused: true }];
+  if (message === undefined) return [];
+  // Release 3 evaluated the patterns without lookaround with RE2, which has these classes.
+  if (!allowsLookaround && patterns.every((one) => !patternProblem(one.replace(POSIX_CLASS, 'a'), false))) {
+    const warning = 'A class such as [:alpha:] is a POSIX class here. Java reads it as a list of characters';
+    return [{ key, message: warning, isRefused: false }];
+  }
+  return [{ key, message, isRefused: true }];
 }
 
 /** Returns the remedy for a key that belongs to an alias or a group which is not listed. */
@@ -54,6 +61,7 @@ export function keyFindings(groups: readonly KeyGroup[], config: Settings): Find
     .flatMap(({ prefix, plugin }) => (plugin ? [{ prefix, plugin, rules: rulesOf(plugin) }] : []))
     .sort((a, b) => b.prefix.length - a.prefix.length);
   const topicGroups = ['default', ...itemsOf(config['topic.creation.groups'])];
+  const isSink = owners.some(({ plugin }) => plugin.kind === 'sink');
   let suggestions = 0;
   return Object.entries(config).flatMap(([key, value]): Finding[] => {
     const declaring = declaringGroup(groups, key);
@@ -69,7 +77,9 @@ export function keyFindings(groups: readonly KeyGroup[], config: Settings): Find
     const remedy = plugin.kind === 'sink' && key.startsWith('topic.') ? undefined : unlisted(key, groups);
     if (remedy !== undefined) return finding(`has no effect: ${remedy}`);
     const own = key.slice(prefix.length);
-    const rule = rules.find(({ keys }) => keys.test(own));
+    const rule = rules.find(
+      ({ keys, applies }) => keys.test(own) && (applies?.({ plugin: plugin.name, isSink, config }) ?? true),
+    );
     if (rule?.outcome === 'read' || rule?.unless?.test(value.trim())) return [];
     if (rule?.outcome === 'ignored') return finding(`has no effect: ${rule.reason}`);
     if (rule !== undefined)
@@ -79,7 +89,7 @@ export function keyFindings(groups: readonly KeyGroup[], config: Settings): Find
       suggestions++ < MAX_SUGGESTIONS &&
       closestWord(own, [
         ...groups.flatMap((group) => (group.prefix === prefix ? Object.keys(group.defs) : [])),
-        ...rules.flatMap(({ names }) => names),
+        ...rules.flatMap(({ names }) => names.filter((name) => name !== own)),
       ]);
     return finding(
       `is not a setting of ${plugin.name}${closest ? `. Did you mean ${prefix}${closest}?` : ''}`,

@@ -53,7 +53,7 @@ export function patternProblems(key: string, pattern: string): ConfigProblem[] {
 }
 
 /** Valid patterns whose result, here as in Java, is rarely what their author means. */
-export function patternWarnings(pattern: string): string[] {
+export function patternWarnings(key: string, pattern: string): ConfigProblem[] {
   const tokens = tokensOf(pattern);
   const has = (letter: string): boolean => tokens.some((token) => token.letter === letter);
   const warnings: string[] = [];
@@ -66,7 +66,7 @@ export function patternWarnings(pattern: string): string[] {
       'Y is the year of the week: late December is written with the next year, and the month and day are ignored when reading. Use y',
     );
   if (has('D') && has('M')) warnings.push('D is the day of the year. Use d for the day of the month');
-  return warnings.map((warning) => `In the date pattern ${pattern}, ${warning}`);
+  return warnings.map((warning) => ({ key, message: `In the date pattern ${pattern}, ${warning}` }));
 }
 
 function sourceOf(token: Token, next: Token | undefined): string {

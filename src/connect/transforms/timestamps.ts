@@ -59,8 +59,8 @@ export const TimestampConverter = keyAndValue({
     targetType === 'string' && format === ''
       ? [{ key: 'format', message: 'With target.type=string, set format to a pattern such as yyyy-MM-dd.' }]
       : patternProblems('format', format),
+  warnings: ({ format }) => patternWarnings('format', format),
   create({ field, targetType, format, unixPrecision, replaceNullWithDefault }, context) {
-    for (const warning of patternWarnings(format)) context.log.warn(warning);
     const perSecond = UNITS_PER_SECOND[unixPrecision] ?? 1000n;
     const toText = dateFormatter(format, 'UTC');
     const parse = dateParser(
@@ -110,8 +110,8 @@ export const TimestampRouter = transform({
     'timestamp.format': string('yyyyMMdd', { doc: 'The pattern for the timestamp.' }),
   },
   validate: ({ timestampFormat }) => patternProblems('timestamp.format', timestampFormat),
-  create({ topicFormat, timestampFormat }, { log }) {
-    for (const warning of patternWarnings(timestampFormat)) log.warn(warning);
+  warnings: ({ timestampFormat }) => patternWarnings('timestamp.format', timestampFormat),
+  create({ topicFormat, timestampFormat }) {
     const toText = dateFormatter(timestampFormat, 'UTC');
     return (record) => {
       const { topic, timestamp } = record;

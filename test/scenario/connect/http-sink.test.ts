@@ -112,6 +112,15 @@ describe('the HTTP sink', () => {
     });
   });
 
+  it('retries timeouts and statuses without limit if max.retries is not set', async () => {
+    const respond = (_: Request, count: number) =>
+      count % 2 ? { status: 503 } : new Promise<Reply>(() => {});
+    await withSink({}, [['a', 'x']], respond, async ({ put, rejected }) => {
+      for (let attempt = 0; attempt < 30; attempt++) await assert.rejects(put(), { name: 'RetriableError' });
+      assert.deepEqual(rejected, []);
+    });
+  });
+
   it('rejects no record while it cannot connect', async () => {
     const settings = { 'max.retries': '0', 'http.api.url': 'http://api:81/' };
     await withSink(settings, [['a', 'x']], ok, async ({ put, rejected }) => {

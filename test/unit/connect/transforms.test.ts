@@ -5,7 +5,7 @@ import { configured, plugins } from '../../support/connect/conversion-plugins.ts
 async function created(type: string, settings: Record<string, string>) {
   const plugin = await plugins.transform(type);
   const [config, context] = await configured(plugin, settings);
-  const warnings: string[] = [];
+  const warnings = (plugin.warnings?.(config, context) ?? []).map(({ message }) => message);
   const log = { ...context.log, warn: (text: string) => void warnings.push(text) };
   const transform = plugin.create(config, { ...context, log });
   return { transform, warnings, apply: (value: unknown) => transform({ topic: 't', value })?.value };
@@ -38,7 +38,7 @@ test('TimestampConverter writes the last days of a year in week 1 of the next', 
   assert.deepEqual(warnings, []);
 });
 
-test('misleading date patterns keep the result of Java and log a warning', async () => {
+test('misleading date patterns keep the result of Java and get a warning', async () => {
   for (const format of ['ss.SSSSSS', 'YYYY-MM-dd', 'yyyy-MM-DD']) {
     assert.equal((await timestamps(format)).warnings.length, 1, format);
     assert.equal((await created('TimestampRouter', { 'timestamp.format': format })).warnings.length, 1);

@@ -42,6 +42,22 @@ describe("a connector's configuration", () => {
     for (const policy of ['All', 'Principal', java]) assert.deepEqual(await errors(policy), []);
   });
 
+  it('gets a warning for a date pattern with an unexpected result', async () => {
+    const { problems, warnings } = await pluginsOf().validate({
+      ...SINK,
+      transforms: 'a,b',
+      'transforms.a.type': 'TimestampRouter',
+      'transforms.a.timestamp.format': 'YYYYMMdd',
+      'transforms.b.type': 'TimestampConverter$Value',
+      'transforms.b.target.type': 'string',
+      'transforms.b.format': 'ss.SSSSSS',
+    });
+    assert.deepEqual(
+      [problems, warnings?.map(({ key }) => key)],
+      [[], ['transforms.a.timestamp.format', 'transforms.b.format']],
+    );
+  });
+
   it("hides the worker's secrets in errors", async () => {
     const plugins = pluginsOf({ 'value.converter.basic.auth.user.info': 'user:hunter2' });
     assert.equal((await plugins.resolve(SOURCE)).redact('refused user:hunter2'), 'refused [hidden]');
@@ -69,10 +85,50 @@ describe('a setting that is not implemented', () => {
   });
 
   it('is refused if it affects security, unless the connector is stored with it', async () => {
-    const config = { ...SINK, 'https.ssl.cipher.suites': 'TLS_AES_256_GCM_SHA384' };
+    const config = {
+      ...SINK,
+      'http.api.url': 'https://a/',
+      'https.ssl.cipher.suites': 'TLS_AES_256_GCM_SHA384',
+    };
     assert.match((await pluginsOf().errorsOf(config, SINK)).join(), /cipher\.suites is not supported/);
     assert.deepEqual(await pluginsOf().errorsOf({ ...config, topics: 'u' }, config), []);
     assert.match((await pluginsOf().warningsOf(config)).join(), /cipher\.suites is not supported/);
+  });
+
+  it('is refused only where ignoring it would change data or security', async () => {
+    const converter = (base: Settings, name: string) => ({
+      ...base,
+      'value.converter': name,
+      'value.converter.schema.registry.url': 'http://a',
+    });
+    const mirror = {
+      name: 'c',
+      'connector.class': 'MirrorCheckpoint',
+      'source.cluster.alias': 'a',
+      'source.cluster.bootstrap.servers': 'b:9092',
+    };
+    for (const [base, key, value, isRefused] of [
+      [SINK, 'https.ssl.cipher.suites', 'TLS_AES_256_GCM_SHA384', false],
+      [SINK, 'https.ssl.enabled.protocols', 'TLSv1.3', false],
+      [{ ...SINK, 'http.api.url': 'https://a/' }, 'https.ssl.enabled.protocols', 'TLSv1.3', true],
+      [mirror, 'security.protocol', 'SSL', false],
+      [{ ...SINK, 'key.converter': 'StringConverter' }, 'key.converter.serializer.encoding', 'UTF-16', false],
+      [converter(SINK, 'AvroConverter'), 'value.converter.connect.meta.data', 'false', false],
+      [converter(SOURCE, 'AvroConverter'), 'value.converter.connect.meta.data', 'false', true],
+      [converter(SOURCE, 'AvroConverter'), 'value.converter.int.for.enums', 'true', false],
+      [converter(SOURCE, 'ProtobufConverter'), 'value.converter.int.for.enums', 'true', true],
+    ] as const) {
+      const { problems, warnings = [] } = await pluginsOf().validate({ ...base, [key]: value });
+      const keys = [problems, warnings].map((list) => list.map((one) => one.key));
+      assert.deepEqual(keys, isRefused ? [[key], []] : [[], [key]]);
+    }
+  });
+
+  it('in release 3 keeps its invalid stored value through an update', async () => {
+    const config = { ...SINK, 'sensitive.headers': 'no colon' };
+    assert.match((await pluginsOf().errorsOf(config, SINK)).join(), /NAME:VALUE/);
+    const { problems, warnings } = await pluginsOf().validate(config, config);
+    assert.deepEqual([problems, warnings?.map(({ key }) => key)], [[], ['sensitive.headers']]);
   });
 
   it("of the worker's registry converter gets a warning without its value", async () => {
@@ -104,6 +160,18 @@ describe("Java's regular expression syntax", () => {
         [true, false, false],
       );
     }
+  });
+
+  it("has RE2's POSIX classes in transforms, with a warning", async () => {
+    const { problems, warnings } = await pluginsOf().validate({
+      ...SINK,
+      transforms: 'r',
+      'transforms.r.type': 'RegexRouter',
+      'transforms.r.regex': '[[:alpha:]_]+',
+      'transforms.r.replacement': 'x',
+    });
+    assert.deepEqual(problems, []);
+    assert.match(warnings?.[0]?.message ?? '', /POSIX class/);
   });
 
   it('is refused where it would match other names', async () => {
