@@ -68,6 +68,12 @@ export interface KeyError {
   readonly message: string;
 }
 
+export interface ConfigReview {
+  readonly errors: readonly KeyError[];
+  /** They do not prevent saving. Empty for Apache's workers. */
+  readonly warnings: readonly string[];
+}
+
 export const connectorName = v.pipe(
   wireName,
   v.check(
@@ -97,6 +103,8 @@ export const connectorCalls = {
   /** Empty if the worker has no such plugin. */
   pluginKeys: read(named).gives<readonly PluginKey[]>(),
   /** Counts as a change, because a plugin may connect to the configured host with the stored secrets. */
+  reviewConnector: change(v.strictObject(draft)).gives<ConfigReview>(),
+  /** Only the errors, as in release 3. */
   validateConnector: change(v.strictObject(draft)).gives<readonly KeyError[]>(),
   /** Saves nothing if there are errors. */
   saveConnector: change(v.strictObject({ ...draft, isNew: v.boolean() })).gives<readonly KeyError[]>(),

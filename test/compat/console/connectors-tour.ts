@@ -47,8 +47,11 @@ export async function tourConnectors(
   await look('connector-errors');
   await add('tasks.max', '1');
   await add('topic', 'access');
+  await add('batch.sise', '10');
   await click('button', 'Validate');
   await page.getByText('The configuration is valid').waitFor();
+  await page.getByText('Warning: batch.sise is not a setting').waitFor();
+  await page.getByRole('button', { name: 'Remove' }).last().click();
   await click('button', 'Save');
   await page.getByRole('table', { name: 'Tasks' }).getByText('RUNNING').waitFor();
   await click('link', 'Topics');

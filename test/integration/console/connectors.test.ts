@@ -103,6 +103,11 @@ test("the console of start manages its own worker's connectors, and an edit keep
     errors.map(({ key }) => key),
     ['tasks.max'],
   );
+  assert.deepEqual(
+    await caller.call('reviewConnector', { name, config: Object.entries({ ...config, header: 'a:b' }) }),
+    { errors: [], warnings: ['header is not a setting of HttpSink. Did you mean headers?'] },
+  );
+  assert.deepEqual(await caller.call('validateConnector', { name, config: Object.entries(config) }), []);
   assert.deepEqual(await save(true, { ...config, 'connection.password': 'stored' }), []);
   await assert.rejects(save(true, config), { code: 'CONFLICT' });
   assert.deepEqual(await save(false, { ...config, 'connection.password': null, topics: 'returns' }), []);
@@ -120,6 +125,7 @@ test('a read-only console shows connectors, and neither changes nor validates th
   const { caller } = await withClearWorker(t, { isReadOnly: true });
   assert.equal((await caller.call('connector', { name })).state, 'RUNNING');
   for (const call of [
+    'reviewConnector',
     'validateConnector',
     'saveConnector',
     'setConnectorState',

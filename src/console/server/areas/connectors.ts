@@ -185,6 +185,9 @@ export function connectorHandlers({
     }),
     connectorPlugins: withApi((api) => api.read(pluginsShape, '/connector-plugins')),
     pluginKeys: withApi((api, { name }) => pluginKeys(api, name)),
+    reviewConnector: withApi(async (api, { name, config }) =>
+      validate(api, await completeConfig(api, name, config)),
+    ),
     validateConnector: withApi(
       async (api, { name, config }) => (await validate(api, await completeConfig(api, name, config))).errors,
     ),

@@ -51,6 +51,7 @@ function Editor(stored: { name: string; config: ConnectorDetails['config'] }) {
   const [draft, setDraft] = useState(() => draftOf(stored.name, stored.config));
   /** The result of the last validation. An edit clears a result without errors. */
   const [errors, setErrors] = useState<readonly KeyError[]>();
+  const [warnings, setWarnings] = useState<readonly string[]>([]);
   const [keys, setKeys] = useState<readonly PluginKey[]>([]);
   const plugins = useRead('connectorPlugins', {});
   const [action, lookUp] = [useAction(), useAction()];
@@ -77,12 +78,16 @@ function Editor(stored: { name: string; config: ConnectorDetails['config'] }) {
   const submit = (isSaved: boolean) =>
     action.run(async () => {
       setErrors(undefined);
+      setWarnings([]);
       const input = { name, config: entriesOf(draft) };
-      const found = await (isSaved
-        ? call('saveConnector', { isNew, ...input })
-        : call('validateConnector', input));
+      // After saving, the connector's page shows the warnings.
+      const review = isSaved
+        ? { errors: await call('saveConnector', { isNew, ...input }), warnings: [] }
+        : await call('reviewConnector', input);
+      const found = review.errors;
       if (isSaved && found.length === 0) return go(href('connector', { name }));
       setErrors(found);
+      setWarnings(review.warnings);
       setDraft((before) =>
         withKeys(
           before,
@@ -161,6 +166,11 @@ function Editor(stored: { name: string; config: ConnectorDetails['config'] }) {
           {errors.length === 0 ? t.valid : t.invalid}
         </p>
       )}
+      {warnings.map((warning) => (
+        <p key={warning} class="notice warn" role="status">
+          <Text>{t.warning(warning)}</Text>
+        </p>
+      ))}
       <div class="row end">
         <button
           type="button"

@@ -73,6 +73,7 @@ export const t = texts({
   validate: ['Validate', '校验'],
   valid: ['The configuration is valid.', '配置有效。'],
   invalid: ['The configuration has errors, and was not saved.', '配置有错误，未保存。'],
+  warning: [(text: string) => `Warning: ${text}`, (text: string) => `警告：${text}`],
   save: ['Save', '保存'],
   readOnly: ['This console is read-only.', '此控制台为只读。'],
 });

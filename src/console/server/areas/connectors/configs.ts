@@ -1,6 +1,7 @@
 import * as v from 'valibot';
+import { problemText } from '../../../../base/config-keys/config-error.ts';
 import { connectorSecrets, isProviderReference } from '../../../../security/secret-settings.ts';
-import type { KeyError, PluginKey } from '../../../api/connectors.ts';
+import type { ConfigReview, PluginKey } from '../../../api/connectors.ts';
 import { ConsoleError } from '../../common/console-error.ts';
 import { type ConnectApi, connectorPath, undefinedIfMissing } from './connect-api.ts';
 
@@ -75,10 +76,7 @@ export async function completeConfig(
   return Object.fromEntries(config.set('name', name));
 }
 
-export async function validate(
-  api: ConnectApi,
-  config: Config,
-): Promise<{ errors: KeyError[]; warnings: string[] }> {
+export async function validate(api: ConnectApi, config: Config): Promise<ConfigReview> {
   const plugin = config['connector.class'];
   if (!plugin)
     return { errors: [{ key: 'connector.class', message: 'choose a connector class' }], warnings: [] };
@@ -92,10 +90,5 @@ export async function validate(
   const errors = configs.flatMap(({ value }) =>
     value ? [...new Set(value.errors)].map((error) => ({ key: value.name, message: api.redact(error) })) : [],
   );
-  return {
-    errors,
-    warnings: warnings.map(({ key, message }) =>
-      api.redact(message.startsWith(key) ? message : `${key}: ${message}`),
-    ),
-  };
+  return { errors, warnings: warnings.map((warning) => api.redact(problemText(warning))) };
 }
