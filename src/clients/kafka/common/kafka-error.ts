@@ -35,6 +35,10 @@ export class KafkaError extends Error {
    * effect.
    */
   readonly retriable: boolean;
+  /** The topic, if a consumer cannot read one topic or partition. */
+  declare readonly topic?: string;
+  /** The partition of `topic`, unless the error concerns all of them. */
+  declare readonly partition?: number;
 
   constructor(
     code: ErrorName | ClientErrorCode,
@@ -68,13 +72,23 @@ export class MetadataTimeoutError extends KafkaError {
 /** A consumer with `autoOffsetReset: 'none'` has no valid position in a partition. Call `seek` to set one. */
 export class OffsetOutOfRangeError extends KafkaError {
   declare readonly code: 'OFFSET_OUT_OF_RANGE';
-  readonly topic: string;
-  readonly partition: number;
+  declare readonly topic: string;
+  declare readonly partition: number;
+  /** The position, if the cause is that a broker reported it as out of range. */
+  readonly position?: number | undefined;
+  /** The offset to which the log was truncated below the position, if that is the cause and the offset is known. */
+  readonly truncatedTo?: number | undefined;
 
-  constructor({ topic, partition }: { readonly topic: string; readonly partition: number }, reason: string) {
+  constructor(
+    { topic, partition }: { readonly topic: string; readonly partition: number },
+    reason: string,
+    offsets: { readonly position?: number | undefined; readonly truncatedTo?: number | undefined } = {},
+  ) {
     super('OFFSET_OUT_OF_RANGE', `${topic}-${partition}: ${reason}: call seek() to set a position`);
     this.topic = topic;
     this.partition = partition;
+    this.position = offsets.position;
+    this.truncatedTo = offsets.truncatedTo;
   }
 }
 
@@ -101,6 +115,14 @@ export class BrokerError extends KafkaError {
     this.subject = what;
     this.brokerMessage = text ?? undefined;
   }
+}
+
+/** Sets the topic and the partition that an error concerns. */
+export function withTopic<E extends KafkaError>(
+  { topic, partition }: { readonly topic: string; readonly partition?: number },
+  error: E,
+): E {
+  return Object.assign(error, partition === undefined ? { topic } : { topic, partition });
 }
 
 /** The error for an invalid argument. The message names the argument and the remedy. */

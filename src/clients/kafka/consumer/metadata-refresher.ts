@@ -3,7 +3,7 @@ import { inBackground, type Timer } from '../../../env/timers.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { retryBackoffOf } from '../cluster/backoff.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { BrokerError, isRetriable } from '../common/kafka-error.ts';
+import { BrokerError, isRetriable, withTopic } from '../common/kafka-error.ts';
 import { isRefusal } from '../network/authentication-error.ts';
 import type { Subscription } from './state/subscription.ts';
 
@@ -91,7 +91,7 @@ export class MetadataRefresher {
           errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED ||
           errorCode === ErrorCode.INVALID_TOPIC_EXCEPTION
         )
-          this.options.fail(new BrokerError(errorCode, `topic ${topic}`), topic);
+          this.options.fail(withTopic({ topic }, new BrokerError(errorCode, `topic ${topic}`)), topic);
       }
       subscription.matchPattern(metadata, this.options.excludeInternalTopics);
       this.options.refreshed();

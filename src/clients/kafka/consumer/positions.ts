@@ -226,6 +226,7 @@ export class Positions {
       partition,
       `offset ${position} is out of range`,
       () => partition.seeks !== seeks || partition.position !== position,
+      position,
     );
   }
 
@@ -234,7 +235,12 @@ export class Positions {
   }
 
   /** Fails the next read if the policy is `none`. */
-  private resetByPolicy(partition: AssignedPartition, why: string, isObsolete: () => boolean): void {
+  private resetByPolicy(
+    partition: AssignedPartition,
+    why: string,
+    isObsolete: () => boolean,
+    position?: number,
+  ): void {
     const autoOffsetReset = this.policyOf(partition);
     if (autoOffsetReset !== 'none') {
       partition.reset(autoOffsetReset);
@@ -242,7 +248,7 @@ export class Positions {
     }
     this.hold(partition);
     this.context.fail(
-      new OffsetOutOfRangeError(partition, `${why}, and autoOffsetReset is none`),
+      new OffsetOutOfRangeError(partition, `${why}, and autoOffsetReset is none`, { position }),
       partition.topic,
       isObsolete,
     );
@@ -260,6 +266,7 @@ export class Positions {
         new OffsetOutOfRangeError(
           partition,
           `the log was truncated${endOffset === undefined ? '' : ` to offset ${endOffset}`}, below position ${partition.position}`,
+          { truncatedTo: endOffset },
         ),
       );
     } else if (endOffset === undefined) partition.reset(autoOffsetReset);

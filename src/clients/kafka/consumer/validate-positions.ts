@@ -5,7 +5,7 @@ import {
   OffsetForLeaderEpochResponse,
 } from '../../../wire/kafka/messages/23-offset-for-leader-epoch.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { BrokerError, isKafkaError } from '../common/kafka-error.ts';
+import { BrokerError, isKafkaError, withTopic } from '../common/kafka-error.ts';
 import type { AssignedPartition } from './state/assigned-partition.ts';
 
 const API = { request: OffsetForLeaderEpochRequest, response: OffsetForLeaderEpochResponse };
@@ -39,7 +39,10 @@ export async function validatePositions(
     const leader = cluster.metadata.leaderOf(partition.topic, partition.partition);
     if (leader !== undefined) getOrPut(byLeader, leader.id, () => []).push(partition);
     else
-      failed.push({ partition, error: new BrokerError(ErrorCode.LEADER_NOT_AVAILABLE, String(partition)) });
+      failed.push({
+        partition,
+        error: withTopic(partition, new BrokerError(ErrorCode.LEADER_NOT_AVAILABLE, String(partition))),
+      });
   }
   const stillAsked = (partition: AssignedPartition): boolean =>
     !partition.gone && partition.phase === 'validating' && partition.jumps === jumps.get(partition);
@@ -58,7 +61,10 @@ export async function validatePositions(
           if (!stillAsked(partition)) continue;
           if (result === undefined || result.errorCode !== ErrorCode.NONE) {
             const errorCode = result?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
-            failed.push({ partition, error: new BrokerError(errorCode, `leader epoch of ${partition}`) });
+            failed.push({
+              partition,
+              error: withTopic(partition, new BrokerError(errorCode, `leader epoch of ${partition}`)),
+            });
             continue;
           }
           partition.phase = 'fetching';

@@ -9,7 +9,7 @@ import {
 import { FetchRequest, FetchResponse } from '../../../../wire/kafka/messages/01-fetch.ts';
 import { batchesIn } from '../../../../wire/kafka/records/batch.ts';
 import type { Infer } from '../../../../wire/kafka/schema/index.ts';
-import { BrokerError, isRetriable, KafkaError } from '../../common/kafka-error.ts';
+import { BrokerError, isRetriable, KafkaError, withTopic } from '../../common/kafka-error.ts';
 import type { AssignedPartition, FetchedChunk } from '../state/assigned-partition.ts';
 import type { ConsumerContext } from '../state/consumer-ports.ts';
 import { backOff } from '../state/partition-backoff.ts';
@@ -486,7 +486,10 @@ export class Fetcher {
       this.context.refreshMetadata();
     } else if (!TRANSIENT_ERRORS.has(errorCode)) {
       this.context.fail(
-        new BrokerError(errorCode, `fetch of ${partition} at offset ${partition.fetchOffset}`),
+        withTopic(
+          partition,
+          new BrokerError(errorCode, `fetch of ${partition} at offset ${partition.fetchOffset}`),
+        ),
         partition.topic,
       );
     }
@@ -535,8 +538,8 @@ function chunkOf(
 }
 
 function corrupt(partition: AssignedPartition, offset: number, why: string): KafkaError {
-  return new KafkaError(
-    'CORRUPT_MESSAGE',
-    `${partition} at offset ${offset}: ${why}: seek past it to continue`,
+  return withTopic(
+    partition,
+    new KafkaError('CORRUPT_MESSAGE', `${partition} at offset ${offset}: ${why}: seek past it to continue`),
   );
 }

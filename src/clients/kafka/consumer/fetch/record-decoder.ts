@@ -10,7 +10,7 @@ import {
 import { InvalidRecordError } from '../../../../wire/kafka/records/errors.ts';
 import { type LogRecord, readHeaders, readNullable } from '../../../../wire/kafka/records/record.ts';
 import { batchBody, readBatch } from '../../../../wire/kafka/records/records.ts';
-import { KafkaError } from '../../common/kafka-error.ts';
+import { KafkaError, withTopic } from '../../common/kafka-error.ts';
 import type { ConsumerRecord, ConsumerRecordHeader } from '../state/consumer-record.ts';
 import { type AbortedTransaction, AbortedTransactions } from './aborted-transactions.ts';
 
@@ -125,10 +125,13 @@ export class RecordDecoder<R> {
     } catch (error) {
       if (!(error instanceof MalformedError)) throw error;
       const { topic, partition } = this.source;
-      throw new KafkaError(
-        'CORRUPT_MESSAGE',
-        `${topic}-${partition} at offset ${this.nextOffset}: ${error.message}: seek past it to continue`,
-        { cause: error },
+      throw withTopic(
+        this.source,
+        new KafkaError(
+          'CORRUPT_MESSAGE',
+          `${topic}-${partition} at offset ${this.nextOffset}: ${error.message}: seek past it to continue`,
+          { cause: error },
+        ),
       );
     }
   }

@@ -5,7 +5,7 @@ import { ListOffsetsRequest, ListOffsetsResponse } from '../../../../wire/kafka/
 import type { Cluster, RequestOptions } from '../../cluster/cluster.ts';
 import type { TopicPartition } from '../../cluster/cluster-metadata.ts';
 import type { CallOptions } from '../../common/call-options.ts';
-import { BrokerError, isRetriable } from '../../common/kafka-error.ts';
+import { BrokerError, isRetriable, withTopic } from '../../common/kafka-error.ts';
 import { timestampFields } from '../../common/timestamp-fields.ts';
 import type { FoundOffset } from './consumer-offsets.ts';
 import type { IsolationLevel } from './consumer-options.ts';
@@ -43,7 +43,10 @@ export async function listOffsets(
     const leader = cluster.metadata.leaderOf(query.topic, query.partition);
     if (leader !== undefined) getOrPut(byLeader, leader.id, () => []).push(query);
     else {
-      const error = new BrokerError(noLeaderError(cluster, query.topic), `${query.topic}-${query.partition}`);
+      const error = withTopic(
+        query,
+        new BrokerError(noLeaderError(cluster, query.topic), `${query.topic}-${query.partition}`),
+      );
       failed.push({ query, error });
     }
   }
@@ -60,7 +63,10 @@ export async function listOffsets(
             continue;
           }
           const errorCode = response?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR;
-          const error = new BrokerError(errorCode, `offset of ${query.topic}-${query.partition}`);
+          const error = withTopic(
+            query,
+            new BrokerError(errorCode, `offset of ${query.topic}-${query.partition}`),
+          );
           failed.push({ query, error });
         }
       } catch (error) {
