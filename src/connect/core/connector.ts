@@ -29,6 +29,13 @@ export interface SourceTask {
   poll(signal: AbortSignal): readonly SourceRecord[] | Promise<readonly SourceRecord[]>;
   /** A broker has stored a record at this offset. Its transaction may still be aborted. May be called during a poll. */
   acknowledged?(record: SourceRecord, offset: number): void;
+  /**
+   * With this method, a topic that the worker may not write to does not fail the task. The worker discards `record` and all later
+   * records and advances of its source partition, even if `committed` names a later position. The task should stop reading that
+   * partition and show `error` in its progress. When the permission is granted, the task is opened again at its committed offsets.
+   * Called between polls, with the first discarded record of each source partition in a poll.
+   */
+  pause?(record: SourceRecord, error: Error): void;
   /** The task aborts this signal to fail at once, even between polls. What is not committed yet is aborted. */
   readonly failure?: AbortSignal;
   /** Kafka has committed everything up to `last`, a record or the argument of `advance`. May be called during a poll. */

@@ -11,6 +11,7 @@ import { parseConfig } from '../core/config.ts';
 import type { SourceConnector, SourceTask } from '../core/connector.ts';
 import { RetriableError } from '../core/errors.ts';
 import type { OffsetMap, SourcePosition, SourceRecord } from '../core/record.ts';
+import { DeniedTopics, isDeniedWrite } from './denied-topics.ts';
 import { refuseWorkerTopic } from './destination.ts';
 import { clientProperties, hostConfig, isExactlyOnce, type TaskHost } from './host.ts';
 import { encodeOffsetMap } from './offset-format.ts';
@@ -46,6 +47,15 @@ interface Poll {
   failure?: { readonly error: unknown };
 }
 
+/** The records of a poll, ready to be sent. */
+interface Prepared {
+  /** Those whose offsets count, including filtered and skipped ones. */
+  readonly records: readonly SourceRecord[];
+  readonly encoded: readonly EncodedRecord[];
+  /** The source record of each encoded one, at the same index. */
+  readonly origins: readonly SourceRecord[];
+}
+
 /** What has been sent since the last commit. */
 interface Uncommitted {
   readonly startMs: number;
@@ -70,6 +80,8 @@ export class SourceRun {
   private readonly changed: Condition;
   /** Only if errors are tolerated. */
   private readonly limits: RecordLimits | undefined;
+  /** Only if the task can pause a source partition. */
+  private deniedTopics: DeniedTopics | undefined;
   private poll: Poll = { records: undefined, advances: [], keepsTransactionOpen: false };
   private uncommitted: Uncommitted | undefined;
   private unacknowledgedBytes = 0;
@@ -142,7 +154,22 @@ export class SourceRun {
     const { failure } = task;
     failure?.throwIfAborted();
     failure?.addEventListener('abort', () => session.fail(failure.reason));
+    if (task.pause !== undefined) run.watchPermissions(task.pause.bind(task));
     await run.loop(task, offsets);
+  }
+
+  private watchPermissions(onPause: (record: SourceRecord, error: Error) => void): void {
+    this.deniedTopics = new DeniedTopics(this.session, onPause);
+    this.deniedTopics.granted().then(
+      (topic) => {
+        // As after a failed poll, the records that were sent are committed. The next session reads the paused partitions again.
+        this.poll.failure ??= {
+          error: new RetriableError(`The permissions of the topic ${topic} have changed`),
+        };
+        this.changed.notifyAll();
+      },
+      (error: unknown) => this.session.fail(error),
+    );
   }
 
   private async takeOver(): Promise<void> {
@@ -230,17 +257,16 @@ export class SourceRun {
     return Math.min(uncommitted.startMs + BUSY_COMMIT_MS, pollStartMs + IDLE_COMMIT_MS);
   }
 
-  private async send(
-    task: SourceTask,
-    { records = [], advances, keepsTransactionOpen }: Poll,
-  ): Promise<void> {
+  private async send(task: SourceTask, poll: Poll): Promise<void> {
     const { session } = this;
+    const { keepsTransactionOpen } = poll;
+    const { records, encoded, origins } = await this.prepare(poll.records ?? []);
+    const advances = poll.advances.filter((position) => this.deniedTopics?.isPaused(position) !== true);
     const last = advances.at(-1) ?? records.at(-1);
     if (last === undefined) {
       if (this.uncommitted !== undefined) this.uncommitted.isHeld = keepsTransactionOpen;
       return;
     }
-    const { encoded, origins } = await this.encode(records);
     let bytes = 0;
     for (const { key, value, headers } of encoded) {
       bytes += RECORD_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
@@ -275,17 +301,21 @@ export class SourceRun {
       .catch((error: unknown) => {
         // The topic's limit was lowered. The next session reads it again, and skips the record.
         const isLimitStale = this.limits !== undefined && isKafkaError(error, 'MESSAGE_TOO_LARGE');
-        session.fail(isLimitStale ? new RetriableError(errorMessage(error), { cause: error }) : error);
+        // A permission was revoked. The next session checks it again, and pauses the source partitions of that topic.
+        const isPermissionStale = this.deniedTopics !== undefined && isDeniedWrite(error);
+        session.fail(
+          isLimitStale || isPermissionStale
+            ? new RetriableError(errorMessage(error), { cause: error })
+            : error,
+        );
       });
   }
 
-  /** Returns the records to send, and at the same indexes the source records that they come from. */
-  private async encode(
-    records: readonly SourceRecord[],
-  ): Promise<{ encoded: EncodedRecord[]; origins: SourceRecord[] }> {
+  private async prepare(records: readonly SourceRecord[]): Promise<Prepared> {
     const { pipeline } = this;
-    const encoded: EncodedRecord[] = [];
-    const origins: SourceRecord[] = [];
+    let encoded: EncodedRecord[] = [];
+    let origins: SourceRecord[] = [];
+    if (records.length === 0) return { records, encoded, origins };
     let current: SourceRecord;
     const refuse = (record: SourceRecord, failure: Failure): void => {
       const place = `${encodeOffsetMap(record.sourceOffset)} of ${encodeOffsetMap(record.sourcePartition)}`;
@@ -304,16 +334,22 @@ export class SourceRun {
       },
       refuse,
     );
+    const leftOut = await this.deniedTopics?.leftOut(records, encoded, origins);
+    if (leftOut !== undefined && leftOut.size > 0) {
+      encoded = encoded.filter((_, index) => !leftOut.has(origins[index] as SourceRecord));
+      origins = origins.filter((record) => !leftOut.has(record));
+      records = records.filter((record) => !leftOut.has(record));
+    }
     for (const topic of new Set(encoded.map((record) => record.topic))) await this.prepareTopic(topic);
     const tooLarge = await this.limits?.check(encoded);
-    if (tooLarge === undefined || tooLarge.size === 0) return { encoded, origins };
+    if (tooLarge === undefined || tooLarge.size === 0) return { records, encoded, origins };
     const errors = encoded.map((record) => tooLarge.get(record));
     for (const [index, error] of errors.entries()) {
       if (error !== undefined)
         refuse(origins[index] as SourceRecord, { stage: 'KAFKA_PRODUCE', className: 'Producer', error });
     }
     const fits = (_: unknown, index: number): boolean => errors[index] === undefined;
-    return { encoded: encoded.filter(fits), origins: origins.filter(fits) };
+    return { records, encoded: encoded.filter(fits), origins: origins.filter(fits) };
   }
 
   private async prepareTopic(topic: string): Promise<void> {

@@ -37,7 +37,7 @@ async function secondCluster(cluster: ClusterSimulation, env: Env): Promise<Admi
   return new Admin(env, { bootstrapServers: B });
 }
 
-function startWorker(env: Env, servers: string): Promise<Worker> {
+function startWorker(env: Env, servers: string, settings = {}): Promise<Worker> {
   const clientSettings = { 'bootstrap.servers': servers };
   const sources = { readFile: assert.fail, environment: {} } as never;
   const plugins = new Plugins(env, {
@@ -53,6 +53,7 @@ function startWorker(env: Env, servers: string): Promise<Worker> {
     'session.timeout.ms': '6000',
     'offset.storage.partitions': '1',
     'status.storage.partitions': '1',
+    ...settings,
   });
   return Worker.start(env, { workerId: 'worker', config, plugins });
 }
@@ -450,6 +451,107 @@ describe('the positions of a mirror', () => {
       assert.deepEqual(await orderTopics(target), ['a.orders']);
       assert.deepEqual(content(await read(env, B, 'a.orders')), content(await read(env, A, 'orders')));
     },
+  );
+
+  const ACLS = {
+    'authorizer.class.name': 'kafka.security.authorizer.AclAuthorizer',
+    'allow.everyone.if.no.acl.found': 'true',
+  };
+  const acl = (resourceName: string, operation: 'ALL' | 'READ' | 'WRITE') =>
+    ({
+      resourceType: 'TOPIC',
+      resourceName,
+      patternType: 'LITERAL',
+      principal: 'User:ANONYMOUS',
+      host: '*',
+      operation,
+      permissionType: operation === 'ALL' ? 'ALLOW' : 'DENY',
+    }) as const;
+
+  for (const [name, operation, topic, exactlyOnce] of [
+    ['a copy that may not be written', 'WRITE', 'a.orders', 'enabled'],
+    ['a copy that may not be written, without transactions,', 'WRITE', 'a.orders', 'disabled'],
+    ['a topic that may not be read', 'READ', 'orders', 'enabled'],
+  ] as const)
+    withBroker(
+      `lets only ${name} wait, and continues it when the permission is granted`,
+      async ({ cluster, env, admin, producer }) => {
+        const target = await secondCluster(cluster, env);
+        const acls = operation === 'WRITE' ? target : admin;
+        const send = (value: string) =>
+          producer.sendMany(['orders', 'orders-eu'].map((topic) => ({ topic, value })));
+        const values = async (topic: string) =>
+          (await read(env, B, topic)).map(({ value }) => String(value)).join('');
+        const expect = async (waiting: string, other: string) => {
+          await cluster.sim.advance(18_000);
+          assert.deepEqual([await values('a.orders'), await values('a.orders-eu')], [waiting, other]);
+          const [task] = (await worker.status('m')).tasks;
+          assert.deepEqual([task?.state, task?.trace], ['RUNNING', undefined]);
+          const failing = task?.progress?.resources.filter(({ error }) => error !== null);
+          assert.deepEqual(
+            failing?.map(({ name }) => name),
+            waiting === other ? [] : ['orders'],
+          );
+          if (waiting === other || operation === 'READ') return;
+          assert.match(failing?.[0]?.error ?? '', /may not write to the topic a\.orders,/);
+          assert.equal(failing?.[0]?.lag, other.length - waiting.length);
+        };
+        await send('1');
+        await acls.createAcls([acl(topic, 'ALL'), acl(topic, operation)]);
+        const worker = await startWorker(env, B, { 'exactly.once.source.support': exactlyOnce });
+        await worker.putConnector('m', mirror(A, { 'refresh.topics.interval.seconds': '60' }));
+        await expect('', '1');
+        await send('2');
+        await acls.deleteAcls([acl(topic, operation)]);
+        await expect('12', '12');
+        // Without transactions, the other records in flight at a revocation may be repeated.
+        if (exactlyOnce === 'disabled' || operation === 'READ') return;
+        await acls.createAcls([acl(topic, operation)]);
+        await cluster.sim.advance(1000);
+        await send('3');
+        await expect('12', '123');
+        await acls.deleteAcls([acl(topic, operation)]);
+        await expect('123', '123');
+      },
+      ACLS,
+    );
+
+  withBroker(
+    'keeps the start position of a copy that may not be written',
+    async ({ cluster, env, producer }) => {
+      const target = await secondCluster(cluster, env);
+      await target.createAcls([acl('a.orders', 'ALL'), acl('a.orders', 'WRITE')]);
+      await producer.sendMany(orders('1'));
+      const worker = await startWorker(env, B);
+      const settings = {
+        'source.consumer.auto.offset.reset': 'by_duration:PT10S',
+        'emit.offset-syncs.enabled': 'false',
+      };
+      await worker.putConnector('m', mirror(A, settings));
+      await cluster.sim.advance(12_000);
+      await target.deleteAcls([acl('a.orders', 'WRITE')]);
+      await cluster.sim.advance(8000);
+      assert.deepEqual(await copied(env), ['1']);
+    },
+    ACLS,
+  );
+
+  withBroker(
+    'gets the partition and the position of a read error from its fields',
+    async ({ env, admin, producer }) => {
+      await producer.sendMany(orders('1'));
+      const place = { topic: 'orders', partition: 0 };
+      const pollAt = (offset: number) => {
+        const consumer = new Consumer(env, { bootstrapServers: A, autoOffsetReset: 'none' });
+        consumer.assign([place]);
+        consumer.seek(place, offset);
+        return consumer.poll({ timeoutMs: 3000 }).finally(() => consumer.close());
+      };
+      await assert.rejects(pollAt(7), { ...place, position: 7, truncatedTo: undefined });
+      await admin.createAcls([acl('orders', 'ALL'), acl('orders', 'READ')]);
+      await assert.rejects(pollAt(0), { ...place, code: 'TOPIC_AUTHORIZATION_FAILED' });
+    },
+    ACLS,
   );
 
   withBroker(

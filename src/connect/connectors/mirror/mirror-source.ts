@@ -52,6 +52,10 @@ class MirrorSourceTask implements SourceTask {
       await this.copier.syncConfigs(this.topics, signal);
       dueMs.configs = nowMs + config.syncTopicConfigsIntervalSeconds * 1000;
     }
+    // In a poll of their own, so that a start position is stored even if the records after it may not be written.
+    const moved = reader.takeMoved();
+    for (const state of moved) this.context.advance(positionOf(state));
+    if (moved.length > 0) return [];
     const fetched = await reader.poll(SYNC_INTERVAL_MS, signal);
     const records = config['emitOffset-syncsEnabled'] ? this.offsetSyncs() : [];
     for (const { topic, partition, offset, key, value, timestamp, headers } of fetched) {
@@ -68,7 +72,6 @@ class MirrorSourceTask implements SourceTask {
         ...positionOf(state),
       });
     }
-    for (const state of reader.takeMoved()) this.context.advance(positionOf(state));
     return records;
   }
 
@@ -78,6 +81,14 @@ class MirrorSourceTask implements SourceTask {
     if (state?.sourcePartition !== sourcePartition || topic !== state.copy.name) return;
     this.written.add(state.topic);
     if (this.config['emitOffset-syncsEnabled']) state.syncs.add(Number(sourceOffset.offset) + 1, offset + 1);
+  }
+
+  pause({ topic, sourcePartition, sourceOffset }: SourceRecord, error: Error): void {
+    const state = this.reader.find(sourcePartition.topic as string, sourcePartition.partition as number);
+    if (state === undefined) return;
+    // An offset sync has the offset of the record before it.
+    const next = Number(sourceOffset.offset) + (topic === state.copy.name ? 0 : 1);
+    this.reader.pause(state, next, error);
   }
 
   committed(): void {

@@ -40,6 +40,8 @@ export interface MirroredPartition {
   lookup: 'start' | 'range' | 'range-again' | undefined;
   isAssigned: boolean;
   retryAtMs: number;
+  /** Why the worker cannot write the records. The partition is not read until the task is opened again. */
+  writeError?: Error;
 }
 
 export function positionOf({ sourcePartition, next, topicId, copy }: MirroredPartition): SourcePosition {
@@ -165,11 +167,24 @@ export class SourceReader {
         lag += end instanceof KafkaError ? Number.NaN : Math.max(0, end - position);
       }
       this.context.progress.of(topic).setLag(Number.isNaN(lag) ? undefined : lag);
-      if (lag === 0) this.succeeded(topic);
+      const writeError = this.writeErrorOf(topic);
+      if (writeError !== undefined) this.context.progress.of(topic).failed(writeError);
+      else if (lag === 0) this.succeeded(topic);
     }
   }
 
+  /** Stops reading a partition whose records from offset `next` on were not written. */
+  pause(state: MirroredPartition, next: number, error: Error): void {
+    if (this.writeErrorOf(state.topic) === undefined) this.context.progress.of(state.topic).failed(error);
+    state.writeError = error;
+    state.next = next;
+    state.isAssigned = false;
+    state.retryAtMs = Infinity;
+    this.assign();
+  }
+
   succeeded(topic: string): void {
+    if (this.writeErrorOf(topic) !== undefined) return;
     if (this.context.env.clock.monotonicMs() < (this.errors.get(topic)?.untilMs ?? 0)) return;
     this.errors.delete(topic);
     this.context.progress.of(topic).succeeded();
@@ -177,6 +192,10 @@ export class SourceReader {
 
   close(): Promise<void> {
     return this.consumer.close();
+  }
+
+  private writeErrorOf(topic: string): Error | undefined {
+    return this.byTopic.get(topic)?.find(({ writeError }) => writeError !== undefined)?.writeError;
   }
 
   private assign(): void {
@@ -287,18 +306,19 @@ export class SourceReader {
     this.moved.add(state);
   }
 
-  private outOfRange({ topic, partition, message }: OffsetOutOfRangeError): void {
-    const state = this.find(topic, partition);
+  private outOfRange(error: OffsetOutOfRangeError): void {
+    const state = this.find(error.topic, error.partition);
     if (state?.isAssigned !== true) return;
-    const truncatedTo = Number(/truncated to offset (\d+)/.exec(message)?.[1] ?? state.next);
-    // The consumer may have passed transaction markers and aborted records, which are no gap.
-    const position = Number(/offset (\d+) is out of range/.exec(message)?.[1] ?? state.next);
+    const { truncatedTo = state.next, position = state.next } = error;
     if (truncatedTo < state.next) {
       const text = `${partitionKey(state)} was truncated from offset ${state.next} to ${truncatedTo} in the source cluster`;
       this.refuseUnlessReset(text);
       this.context.log.warn(`${text}. The copy keeps the removed records.`);
       this.move(state, truncatedTo);
-    } else state.next = Math.max(state.next, position);
+    } else {
+      // The consumer may have passed transaction markers and aborted records, which are no gap.
+      state.next = Math.max(state.next, position);
+    }
     state.lookup = state.next > 0 ? 'range' : undefined;
     state.isAssigned = false;
     state.retryAtMs = this.context.env.clock.monotonicMs() + OUT_OF_RANGE_RETRY_MS;
@@ -306,11 +326,11 @@ export class SourceReader {
 
   /** Throws an error that names no topic or partition. */
   private failed(error: KafkaError): void {
-    const words = error.message.split(/[\s:,()]+/);
-    const named = words[0] === 'topic' ? this.byTopic.get(words[1] ?? '') : undefined;
-    const states = named ?? this.partitions.filter((state) => words.includes(partitionKey(state)));
-    if (states.length === 0) throw error;
-    for (const state of states) this.hold(state, error);
+    const states = error.topic === undefined ? undefined : this.byTopic.get(error.topic);
+    if (states === undefined) throw error;
+    for (const state of states)
+      if (state.writeError === undefined && (error.partition ?? state.partition) === state.partition)
+        this.hold(state, error);
   }
 
   private hold(state: MirroredPartition, error: KafkaError): void {
