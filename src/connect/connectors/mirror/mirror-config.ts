@@ -1,12 +1,14 @@
 import { RE2JS } from 're2js';
 import { bool, type ConfigValues, className, list, string } from '../../../base/config-keys/config-def.ts';
 import { oneOf } from '../../../base/config-keys/validators.ts';
+import { isoDurationMs } from '../../../base/duration.ts';
 import { errorMessage } from '../../../base/error-message.ts';
 import { Admin } from '../../../clients/kafka/admin/admin.ts';
 import { parseAdminConfig } from '../../../clients/kafka/config/admin-config.ts';
 import { parseConsumerConfig } from '../../../clients/kafka/config/consumer-config.ts';
 import { parseProducerConfig } from '../../../clients/kafka/config/producer-config.ts';
 import { Consumer } from '../../../clients/kafka/consumer/consumer.ts';
+import type { ConsumerOptions, OffsetReset } from '../../../clients/kafka/consumer/state/consumer-options.ts';
 import { Producer } from '../../../clients/kafka/producer/producer.ts';
 import { type ConfigProblem, required, type Settings, withPrefix } from '../../core/config.ts';
 import type { PluginContext } from '../../core/plugin.ts';
@@ -101,11 +103,27 @@ export function producerOf(context: PluginContext): Producer {
   );
 }
 
+/** Parses a consumer's properties. Also accepts `auto.offset.reset=by_duration:...`, which the keys of Kafka 3.9 lack. */
+function consumerOptions(given: Settings): ConsumerOptions {
+  const duration = /^by_duration:(.+)$/.exec(given['auto.offset.reset']?.trim() ?? '')?.[1];
+  if (duration === undefined)
+    return parseConsumerConfig({ 'auto.offset.reset': 'earliest', ...given }).options;
+  const durationMs = isoDurationMs(duration);
+  if (durationMs === undefined || durationMs < 0 || durationMs > Number.MAX_SAFE_INTEGER)
+    throw new Error(`auto.offset.reset has the invalid duration ${duration}: specify one such as PT1H`);
+  const { options } = parseConsumerConfig({ ...given, 'auto.offset.reset': 'none' });
+  return { ...options, autoOffsetReset: { byDurationMs: Math.round(durationMs) } };
+}
+
+/** Where a source partition without a valid offset starts. */
+export function sourceReset(context: PluginContext): OffsetReset {
+  return consumerOptions(clientSettings(context, 'source', 'consumer')).autoOffsetReset ?? 'earliest';
+}
+
 /** A consumer without a group. */
 export function consumerOf(context: PluginContext, side: Side, isolationLevel = 'read_committed'): Consumer {
   const { 'group.id': _group, ...given } = clientSettings(context, side, 'consumer');
-  const { options } = parseConsumerConfig({
-    'auto.offset.reset': 'earliest',
+  const options = consumerOptions({
     'max.poll.records': '2000',
     ...given,
     'isolation.level': isolationLevel,
@@ -145,9 +163,7 @@ export function mirrorProblems(
   })) {
     check(key, () => nameFilter(expressions, []));
   }
-  check('source.cluster.bootstrap.servers', () =>
-    parseConsumerConfig(clientSettings(context, 'source', 'consumer')),
-  );
+  check('source.cluster.bootstrap.servers', () => sourceReset(context));
   if (
     !/^[\w.-]+$/.test(config.sourceClusterAlias) ||
     config.sourceClusterAlias === config.targetClusterAlias

@@ -5,7 +5,6 @@ import { partitionKey } from '../../../clients/kafka/admin/item-results.ts';
 import type { OffsetQuery } from '../../../clients/kafka/admin/list-offsets.ts';
 import type { CallOptions } from '../../../clients/kafka/common/call-options.ts';
 import { KafkaError, OffsetOutOfRangeError } from '../../../clients/kafka/common/kafka-error.ts';
-import { parseConsumerConfig } from '../../../clients/kafka/config/consumer-config.ts';
 import type { Consumer } from '../../../clients/kafka/consumer/consumer.ts';
 import type { OffsetReset } from '../../../clients/kafka/consumer/state/consumer-options.ts';
 import type { ConsumerRecord } from '../../../clients/kafka/consumer/state/consumer-record.ts';
@@ -13,7 +12,7 @@ import type { Settings } from '../../core/config.ts';
 import type { SourceContext } from '../../core/connector.ts';
 import { DataError } from '../../core/errors.ts';
 import type { OffsetMap, SourcePosition } from '../../core/record.ts';
-import { clientSettings, consumerOf } from './mirror-config.ts';
+import { consumerOf, sourceReset } from './mirror-config.ts';
 import { PartitionSyncs } from './offset-syncs.ts';
 import type { MirrorSourceConfig } from './source-keys.ts';
 import type { MirroredTopic } from './topic-copier.ts';
@@ -80,8 +79,7 @@ export class SourceReader {
     this.config = config;
     this.context = context;
     this.admin = admin;
-    const given = { 'auto.offset.reset': 'earliest', ...clientSettings(context, 'source', 'consumer') };
-    this.reset = parseConsumerConfig(given).options.autoOffsetReset ?? 'earliest';
+    this.reset = sourceReset(context);
     const settings = { ...context.settings, 'source.consumer.auto.offset.reset': 'none' };
     this.consumer = consumerOf({ ...context, settings }, 'source');
   }
