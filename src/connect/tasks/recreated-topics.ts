@@ -9,7 +9,9 @@ export class RecreatedTopics {
   private topicIds = new Map<string, string | undefined>();
 
   constructor(consumer: Consumer) {
-    this.context = Handlers.of(consumer).feed.context;
+    const { context, group } = Handlers.of(consumer).feed;
+    this.context = context;
+    if (group !== undefined) group.checksEveryCommit = true;
   }
 
   /** Call it after a poll, if no earlier record is unfinished. */

@@ -444,12 +444,7 @@ export class SinkRun {
     }
     try {
       if (batch !== undefined) await session.wait(this.recreated.refresh(), 'Kafka to send metadata');
-      const sent = this.recreated.correct(limits);
-      await session.wait(this.retained.commit(sent), 'Kafka to commit offsets');
-      // The consumer retries a commit while its topic is missing, so it may have reached the recreated topic.
-      const corrected = this.recreated.correct(limits);
-      if ([...corrected].some(([key, { offset }]) => offset !== sent.get(key)?.offset))
-        await session.wait(this.retained.commit(corrected), 'Kafka to commit offsets');
+      await session.wait(this.retained.commit(this.recreated.correct(limits)), 'Kafka to commit offsets');
       if (batch === undefined && this.opened !== undefined) session.report(undefined);
     } catch (error) {
       if (session.signal.aborted || !isRecoverable(error)) throw error;

@@ -64,6 +64,28 @@ describe('a sink with a slow or failing write', () => {
     assert.deepEqual([bodies.join(''), await bench.values('dead')], ['012222223', ['2']]);
   });
 
+  withTasks('skips no record of a topic that was recreated just before a write ended', async (bench) => {
+    const bodies = await endpoint(bench, async (body) => {
+      if (body !== '2') return 200;
+      await bench.admin.deleteTopics(['data']);
+      await bench.wait(500);
+      await bench.admin.createTopics([{ name: 'data', partitions: 1 }]);
+      await bench.wait(200);
+      void first.stop();
+      return 200;
+    });
+    const host = bench.host([httpSink]);
+    await send(bench, numbers(3));
+    const first = bench.start(host, { ...HTTP, 'consumer.override.allow.auto.create.topics': 'false' });
+    await bench.until(() => bodies.length === 3);
+    await bench.wait(5000);
+    assert.equal((await committed(bench)) ?? 0, 0);
+    await send(bench, ['a', 'b', 'c', 'd']);
+    bench.start(host, HTTP);
+    await bench.until(() => bodies.includes('d'));
+    assert.equal(bodies.join(''), '012abcd');
+  });
+
   withTasks('does not commit the offsets of a deleted topic for its replacement', async (bench) => {
     const bodies = await endpoint(bench, (body) => (body === '2' ? 503 : 200));
     const host = bench.host([httpSink]);

@@ -82,9 +82,7 @@ export class Positions {
   private followTopic(partition: AssignedPartition): void {
     const { topicId } = partition.locate(this.context.cluster.metadata);
     if (topicId === partition.topicId || topicId === ZERO_UUID) return;
-    const isAnother = partition.topicId !== undefined;
-    partition.topicId = topicId;
-    if (isAnother) partition.recreations++;
+    const isAnother = partition.changeTopicId(topicId);
     if (!isAnother || (partition.phase === 'unknown' && partition.perhapsCommitted === undefined)) return;
     const pendingReset = partition.phase === 'resetting' ? partition.resetTo : undefined;
     partition.committed = -1;

@@ -22,6 +22,7 @@ import { byTopic } from '../../../wire/kafka/topic-partition.ts';
 import { retryBackoffOf } from '../cluster/backoff.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
+import { checkTopicIds, type ReadOffset, warnOfRecreated } from '../cluster/offset-topics.ts';
 import { BrokerError, isKafkaError, isRetriable, KafkaError } from '../common/kafka-error.ts';
 import type { ProducerIdAndEpoch } from './state/producer-batch.ts';
 import { NO_PRODUCER } from './state/producer-batch.ts';
@@ -184,12 +185,22 @@ export class TransactionCoordinator {
 
   async commitOffsets(
     producer: ProducerIdAndEpoch,
-    offsets: readonly TransactionOffset[],
+    offsets: readonly (TransactionOffset & ReadOffset)[],
     group: GroupMembership,
   ): Promise<void> {
     const { cluster, state } = this.options;
     let left = offsets;
+    const what = `the offsets of group ${group.groupId}`;
+    let attempts = 0;
     await this.repeat('write', async () => {
+      if (attempts++ > 0) {
+        const { current, missing, recreated } = await checkTopicIds(cluster, group.groupId, left);
+        if (missing.length > 0) return { errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, what };
+        warnOfRecreated(cluster, group.groupId, recreated);
+        // The request is still needed, because it may be the one that begins the transaction.
+        left = [...current, ...recreated.map((one) => ({ ...one, offset: 0, leaderEpoch: -1 }))];
+        this.throwUnlessNeeded('write');
+      }
       const response = await cluster.request(
         { coordinator: 'group', key: group.groupId },
         { request: TxnOffsetCommitRequest, response: TxnOffsetCommitResponse },
@@ -216,7 +227,7 @@ export class TransactionCoordinator {
       const errorCode = codes.find((code) => !errorOf(code).retriable) ?? codes[0] ?? ErrorCode.NONE;
       const isElsewhere = errorCode === ErrorCode.REQUEST_TIMED_OUT ? ErrorCode.NOT_COORDINATOR : errorCode;
       cluster.coordinatorMoved('group', group.groupId, isElsewhere);
-      return { errorCode, what: `the offsets of group ${group.groupId}` };
+      return { errorCode, what };
     });
   }
 

@@ -221,15 +221,18 @@ export class OffsetCommits {
           metadata,
           owned,
           isValid,
+          topicId: owned?.topicIdOf(Number(offset)),
+          respondedAtMs: owned?.respondedAtMs,
           ...place,
         });
       }
     }
     if (commits.size > 0) {
-      await offsets.commit(commits).catch((error: unknown) => Promise.reject(toKafkaJSError(error)));
+      const stored = await offsets
+        .commit(commits)
+        .catch((error: unknown) => Promise.reject(toKafkaJSError(error)));
       counts.commits++;
-      for (const { owned, offset } of commits.values())
-        if (owned !== undefined) this.setCommitted(owned, offset);
+      for (const { owned, offset } of stored) if (owned !== undefined) this.setCommitted(owned, offset);
       const { memberId, generationId: groupGenerationId } = membership.identity;
       instrumentation.emit(instrumentation.events.COMMIT_OFFSETS, {
         groupId,

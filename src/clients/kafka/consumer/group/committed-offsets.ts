@@ -7,6 +7,7 @@ import { OffsetFetchRequest, OffsetFetchResponse } from '../../../../wire/kafka/
 import { byTopic } from '../../../../wire/kafka/topic-partition.ts';
 import type { Cluster, RetryOptions } from '../../cluster/cluster.ts';
 import type { TopicPartition } from '../../cluster/cluster-metadata.ts';
+import { checkTopicIds, type ReadOffset, warnOfRecreated } from '../../cluster/offset-topics.ts';
 import { BrokerError, isRetriable, KafkaError, throwIfError } from '../../common/kafka-error.ts';
 import type { CommittedPosition, GroupMetadata, OffsetToCommit } from '../state/consumer-offsets.ts';
 import { EARLIEST_TIMESTAMP } from '../state/list-offsets.ts';
@@ -23,13 +24,15 @@ const FIRST_FETCH_STABLE = 7;
 const FIRST_FETCH_OF_MEMBERS = 9;
 
 /** An offset waiting to be committed. Another member may own the partition by the time it is sent. */
-export interface Commit extends OffsetToCommit, TopicPartition {
+export interface Commit extends OffsetToCommit, ReadOffset {
+  /** When a fetch of the partition last succeeded, on the monotonic clock. */
+  readonly respondedAtMs?: number | undefined;
   /** Whether this consumer may still commit the offset. */
   readonly isValid: () => boolean;
 }
 
 /** By `topic-partition`. */
-export type OffsetsToCommit = ReadonlyMap<string, Commit>;
+type OffsetsToCommit = ReadonlyMap<string, Commit>;
 
 export interface CommitPorts {
   readonly cluster: Cluster;
@@ -47,11 +50,20 @@ export interface CommitPorts {
 /** Commits made while another was in flight, merged into one. */
 interface Waiting {
   readonly offsets: Map<string, Commit>;
-  readonly done: Promise<PartitionErrors>;
+  readonly done: Promise<Outcome>;
 }
 
 /** By `topic-partition`. */
 type PartitionErrors = ReadonlyMap<string, BrokerError>;
+
+interface Outcome {
+  readonly errors: PartitionErrors;
+  /** The offsets that were not sent, because their topic was recreated. */
+  readonly dropped: readonly Commit[];
+}
+
+/** For this long after a successful fetch, the first attempt of a commit does not check the topic id. */
+const TOPIC_ID_TRUSTED_MS = 1000;
 
 /** Errors of a commit that concern one topic or partition: the coordinator has stored the other offsets. */
 const OF_PARTITION: ReadonlySet<number> = new Set([
@@ -92,12 +104,18 @@ export class CommittedOffsets {
     this.ports = ports;
   }
 
-  /** Resolves when the offsets have been committed. Rejects with a {@link KafkaError}. */
-  async commit(offsets: OffsetsToCommit): Promise<void> {
-    for (const [key, error] of await this.enqueue(offsets)) if (offsets.has(key)) throw error;
+  /**
+   * Resolves to the offsets that have been committed. That of a recreated topic is logged and left out, which has
+   * the same effect as a commit just before the deletion. Rejects with a {@link KafkaError}.
+   */
+  async commit<T extends Commit>(offsets: ReadonlyMap<string, T>): Promise<T[]> {
+    const { errors, dropped } = await this.enqueue(offsets);
+    for (const [key, error] of errors) if (offsets.has(key)) throw error;
+    const droppedKeys = new Set(dropped.map(({ topic, partition }) => `${topic}-${partition}`));
+    return [...offsets].flatMap(([key, offset]) => (droppedKeys.has(key) ? [] : [offset]));
   }
 
-  private enqueue(offsets: OffsetsToCommit): Promise<PartitionErrors> {
+  private enqueue(offsets: OffsetsToCommit): Promise<Outcome> {
     if (this.waiting === undefined) {
       const all = new Map(offsets);
       const done = this.runAfter(this.last, all);
@@ -192,28 +210,37 @@ export class CommittedOffsets {
     return { memberId, memberEpoch: generationId };
   }
 
-  private async runAfter(
-    before: Promise<unknown> | undefined,
-    offsets: OffsetsToCommit,
-  ): Promise<PartitionErrors> {
+  private async runAfter(before: Promise<unknown> | undefined, offsets: OffsetsToCommit): Promise<Outcome> {
     // Even the first commit yields here, so that commits made in the same turn are merged.
     await before;
     this.waiting = undefined;
-    if (offsets.size === 0) return new Map();
+    if (offsets.size === 0) return { errors: new Map(), dropped: [] };
+    const { cluster, groupId } = this.ports;
     let attempts = 0;
-    const attempt = async (): Promise<PartitionErrors> => {
-      const errors = await this.commitOnce(offsets);
-      const unknown = [...errors.values()].find(({ retriable }) => retriable);
+    let sends = 0;
+    const attempt = async (): Promise<Outcome> => {
+      const outcome = await this.commitOnce([...offsets.values()], sends++ > 0);
+      const unknown = [...outcome.errors.values()].find(({ retriable }) => retriable);
       if (unknown !== undefined && ++attempts < UNKNOWN_TOPIC_ATTEMPTS) throw unknown;
-      return errors;
+      return outcome;
     };
-    return this.ports.cluster.retry(attempt, { isTransient: isRetriableCommitError });
+    const outcome = await cluster.retry(attempt, { isTransient: isRetriableCommitError });
+    warnOfRecreated(cluster, groupId, outcome.dropped);
+    return outcome;
   }
 
-  private async commitOnce(offsets: OffsetsToCommit): Promise<PartitionErrors> {
+  private async commitOnce(offsets: readonly Commit[], isRetry: boolean): Promise<Outcome> {
     const { cluster, groupId } = this.ports;
+    const isInDoubt = ({ topic, topicId, respondedAtMs = Number.NEGATIVE_INFINITY }: Commit): boolean =>
+      isRetry ||
+      cluster.metadata.topics.get(topic)?.topicId !== topicId ||
+      cluster.env.clock.monotonicMs() - respondedAtMs > TOPIC_ID_TRUSTED_MS;
     const identity = await this.ports.settled();
-    for (const { topic, partition, isValid } of offsets.values()) {
+    const { current, missing, recreated } = await checkTopicIds(cluster, groupId, offsets, isInDoubt);
+    // Start again after a join during the check. An evicted member keeps its identity, so that it is refused.
+    const { generationId } = await this.ports.settled();
+    if (generationId >= 0 && generationId !== identity.generationId) return this.commitOnce(offsets, isRetry);
+    for (const { topic, partition, isValid } of offsets) {
       if (isValid()) continue;
       throw new BrokerError(
         ErrorCode.REBALANCE_IN_PROGRESS,
@@ -221,6 +248,19 @@ export class CommittedOffsets {
         'the partition was revoked in a rebalance',
       );
     }
+    const errors = current.length === 0 ? new Map<string, BrokerError>() : await this.send(current, identity);
+    for (const { topic, partition } of missing) {
+      const key = `${topic}-${partition}`;
+      errors.set(
+        key,
+        new BrokerError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, `commit of group ${groupId} in ${key}`),
+      );
+    }
+    return { errors, dropped: recreated };
+  }
+
+  private async send(offsets: readonly Commit[], identity: GroupMetadata): Promise<Map<string, BrokerError>> {
+    const { cluster, groupId } = this.ports;
     const response = await cluster.request(
       { coordinator: 'group', key: groupId },
       COMMIT,
@@ -229,7 +269,7 @@ export class CommittedOffsets {
         generationIdOrMemberEpoch: identity.generationId,
         memberId: identity.memberId,
         groupInstanceId: identity.groupInstanceId,
-        topics: [...byTopic(offsets.values())].map(([name, group]) => ({
+        topics: [...byTopic(offsets)].map(([name, group]) => ({
           name,
           partitions: group.map(({ partition, offset, leaderEpoch = -1, metadata = '' }) => ({
             partitionIndex: partition,

@@ -1,6 +1,7 @@
 import type { Timer } from '../../../../env/timers.ts';
 import type { TopicPartition } from '../../cluster/cluster-metadata.ts';
 import { toTopicPartition } from '../../cluster/cluster-metadata.ts';
+import { topicIdSources } from '../../cluster/offset-topics.ts';
 import { invalidState, KafkaError } from '../../common/kafka-error.ts';
 import type { AssignedPartition } from '../state/assigned-partition.ts';
 import type { GroupMetadata, OffsetToCommit } from '../state/consumer-offsets.ts';
@@ -38,6 +39,8 @@ export class ConsumerGroup implements MembershipHost {
   isTransformed = false;
   /** Whether a transform has run. */
   wasTransformed = false;
+  /** Whether a commit checks its topic ids even just after a fetch, at the cost of one more request. */
+  checksEveryCommit = false;
   activeHandlers: ActiveHandlers | undefined;
   private hasWarnedOfStream = false;
   private readonly context: ConsumerContext;
@@ -127,7 +130,9 @@ export class ConsumerGroup implements MembershipHost {
           'then write it twice: use records(), batches() or poll()',
       );
     }
-    return this.reader;
+    const group = { ...this.reader };
+    topicIdSources.set(group, (one) => this.subscription.find(one)?.topicIdOf(one.offset));
+    return group;
   }
 
   /** Called when a group subscription is created or changed. */
@@ -332,11 +337,17 @@ export class ConsumerGroup implements MembershipHost {
 
   private async commitAll(offsets: readonly (TopicPartition & OffsetToCommit)[]): Promise<void> {
     const guarded = new Map(offsets.map((one) => [`${one.topic}-${one.partition}`, this.guarded(one)]));
-    await this.context.traces.committed(offsets, () => this.offsets.commit(guarded));
+    let stored: readonly Commit[] = [];
+    await this.context.traces.committed(offsets, async () => {
+      stored = await this.offsets.commit(guarded);
+    });
     this.context.metrics.commits++;
-    for (const one of offsets) {
+    // Paused partitions are not fetched, so only the metadata shows that their topic was recreated.
+    if (stored.length < guarded.size) this.context.refreshMetadata();
+    for (const one of stored) {
       const partition = this.subscription.find(one);
-      if (partition === undefined) continue;
+      if (partition === undefined || (one.topicId !== undefined && one.topicId !== partition.topicId))
+        continue;
       partition.committed = one.offset;
       partition.committedMetadata = one.metadata ?? '';
       // Explicitly committed records count as processed, so that a later auto-commit cannot move backwards.
@@ -356,7 +367,12 @@ export class ConsumerGroup implements MembershipHost {
       if (this.subscription.usesGroup && this.subscription.topicsToKnow.has(offset.topic)) return false;
       return this.identity.generationId === generationId;
     };
-    return { ...offset, isValid };
+    return {
+      ...offset,
+      isValid,
+      topicId: owned?.topicIdOf(offset.offset),
+      respondedAtMs: this.checksEveryCommit ? undefined : owned?.respondedAtMs,
+    };
   }
 
   private known(partitions: readonly TopicPartition[]): AssignedPartition[] {

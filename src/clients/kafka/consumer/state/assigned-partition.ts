@@ -49,6 +49,10 @@ export class AssignedPartition implements TopicPartition {
   readonly partition: number;
   /** The id of the topic that the offsets belong to, once known. A recreated topic has a different id. */
   topicId: string | undefined;
+  /** The id before the last change, with `handedBytes` and `seeks` at that time. */
+  private replaced:
+    | { readonly topicId: string; readonly handedBytes: number; readonly seeks: number }
+    | undefined;
   /** How often the topic id has changed. */
   recreations = 0;
   /** The topic was recreated, and there is no reset policy: the consumer neither fetches nor commits. */
@@ -139,6 +143,27 @@ export class AssignedPartition implements TopicPartition {
       leaderEpoch: metadata.partition(this.topic, this.partition)?.leaderEpoch,
     };
     return this.location;
+  }
+
+  /** Sets a new topic id. Returns whether it replaces another. */
+  changeTopicId(topicId: string): boolean {
+    const { topicId: before, handedBytes, seeks } = this;
+    this.topicId = topicId;
+    if (before === undefined) return false;
+    this.replaced = { topicId: before, handedBytes, seeks };
+    this.recreations++;
+    return true;
+  }
+
+  /**
+   * The id of the topic that an offset to commit belongs to. Until the application reads or seeks in a recreated
+   * topic, an offset after the position comes from a record of the old one.
+   */
+  topicIdOf(offset: number): string | undefined {
+    if (this.isUnread && offset !== this.position) return undefined;
+    const { replaced } = this;
+    const isUntouched = replaced?.handedBytes === this.handedBytes && replaced.seeks === this.seeks;
+    return isUntouched && offset > this.position ? replaced.topicId : this.topicId;
   }
 
   /** Moves the position, and discards buffered data and fetches in flight. */
