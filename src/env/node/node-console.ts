@@ -9,6 +9,11 @@ export const nodeConsole = {
   debug: (line: string): void => console.log(line),
 };
 
+/** Returns the current `console.error`, which still prints while a simulation has replaced it. */
+export function boundConsoleError(): (line: string) => void {
+  return console.error.bind(console);
+}
+
 /** For client libraries that users configure through environment variables. */
 export function environmentVariable(name: string): string | undefined {
   return process.env[name];

@@ -1,5 +1,5 @@
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
-import { nodeConsole } from '../../env/node/node-console.ts';
+import { boundConsoleError, nodeConsole } from '../../env/node/node-console.ts';
 import { ProgressLine } from '../../env/node/progress-line.ts';
 import { Audit } from './audit.ts';
 import type { FaultKind } from './faults.ts';
@@ -41,7 +41,7 @@ export async function simulate<S>(options: SimulateOptions<S>): Promise<Simulati
   const progress = new ProgressLine();
   const audit = new Audit();
   const runOf: RunOf = (options) => new Run(plan, template, { audit, ...options }).outcome();
-  const echo = isVerbose ? nodeConsole.error : undefined;
+  const echo = isVerbose ? boundConsoleError() : undefined;
   const faults: Partial<Record<FaultKind, number>> = {};
   let [events, simulatedMs, digest] = [0, 0, 0];
   for (let done = 0; done < seeds; done++) {

@@ -215,3 +215,17 @@ describe('simulate', () => {
     assert.notDeepEqual(report.faults, {});
   });
 });
+
+it('verbose prints the events and the output of the program once, and does not change the run', async (t) => {
+  const { mock } = t.mock.method(console, 'error', () => {});
+  const options = {
+    brokers: 0,
+    seed: 1,
+    faults: [],
+    program: (world) => void world.spawn('greeter', async () => console.error('hello')),
+    rules: () => ({ holds: { always: () => true } }),
+  } satisfies Parameters<typeof simulate>[0];
+  const { digest } = await simulate({ ...options, verbose: true });
+  assert.equal(mock.calls.filter((call) => /hello/.test(call.arguments[0])).length, 1);
+  assert.equal((await simulate(options)).digest, digest);
+});
