@@ -16,7 +16,7 @@ import {
   type TaskHost,
   withAdmin,
 } from './host.ts';
-import { sinkGroupId } from './sink-run.ts';
+import { sinkGroupId } from './sink-settings.ts';
 import { SourceOffsets } from './source-offsets.ts';
 import { transactionalIdOf } from './source-run.ts';
 

@@ -1,11 +1,8 @@
 import { Condition } from '../../base/condition.ts';
-import type { ConfigValues } from '../../base/config-keys/config-def.ts';
-import { ConfigError } from '../../base/config-keys/config-error.ts';
 import { errorMessage } from '../../base/error-message.ts';
 import { pause } from '../../base/pause.ts';
 import type { TopicPartition } from '../../clients/kafka/cluster/cluster-metadata.ts';
 import { isRetriableSerdeError } from '../../clients/kafka/common/serde.ts';
-import { parseConsumerConfig } from '../../clients/kafka/config/consumer-config.ts';
 import { Consumer } from '../../clients/kafka/consumer/consumer.ts';
 import type { ConsumerRecord } from '../../clients/kafka/consumer/state/consumer-record.ts';
 import { placeOf } from '../../clients/kafka/handlers/dead-letter.ts';
@@ -13,31 +10,16 @@ import { SINK_KEYS } from '../core/common-keys.ts';
 import { parseConfig } from '../core/config.ts';
 import type { SinkConnector, SinkTask } from '../core/connector.ts';
 import { RetriableError } from '../core/errors.ts';
-import { wholeMatch } from '../core/patterns.ts';
 import type { SinkRecord } from '../core/record.ts';
 import { type DeadLetterWriter, openDeadLetters } from './dead-letters.ts';
-import { type Configured, clientProperties, hostConfig } from './host.ts';
+import { hostConfig } from './host.ts';
 import { type Failure, Pipeline } from './pipeline.ts';
 import { RecreatedTopics } from './recreated-topics.ts';
 import { RetainedNames } from './retained-names.ts';
 import { isRecoverable, retryDelayMs, type Session } from './session.ts';
 import { addFirstPlaces, type Place, SinkBatch } from './sink-batch.ts';
-
-export function sinkGroupId({ name, settings }: Configured): string {
-  return settings['consumer.override.group.id']?.trim() || `connect-${name}`;
-}
-
-function subscriptionOf(config: ConfigValues<typeof SINK_KEYS>): readonly string[] | RegExp {
-  const { topics, topicsRegex, errorsDeadletterqueueTopicName: deadLetters } = config;
-  if ((topics.length === 0) === (topicsRegex === ''))
-    throw new ConfigError('set exactly one of topics and topics.regex', 'topics');
-  const pattern = topicsRegex === '' ? undefined : wholeMatch('topics.regex', topicsRegex);
-  if (deadLetters !== '' && (pattern?.test(deadLetters) ?? topics.includes(deadLetters))) {
-    const key = 'errors.deadletterqueue.topic.name';
-    throw new ConfigError(`${key} names a topic that the connector reads: choose another one`, key);
-  }
-  return pattern ?? topics;
-}
+import { SinkLag } from './sink-lag.ts';
+import { sinkConsumerConfig, subscriptionOf } from './sink-settings.ts';
 
 /** A task that polls for this long without records has recovered. */
 const RECOVERED_MS = 5000;
@@ -63,6 +45,7 @@ export class SinkRun {
   private readonly consumer: Consumer;
   private readonly retained: RetainedNames;
   private readonly recreated: RecreatedTopics;
+  private readonly lag: SinkLag;
   private readonly connector: SinkConnector;
   private readonly keepAliveMs: number;
   private readonly flushIntervalMs: number;
@@ -80,7 +63,6 @@ export class SinkRun {
   private isCoordinatorSilent = false;
   private isPaused = false;
   private hasJoined = false;
-  private readonly reportedTopics = new Set<string>();
 
   private constructor(
     session: Session,
@@ -93,16 +75,7 @@ export class SinkRun {
     this.connector = connector;
     this.pipeline = pipeline;
     this.deadLetters = deadLetters;
-    const { options, values } = parseConsumerConfig({
-      'client.id': `connector-consumer-${context.name}-${context.taskId}`,
-      'auto.offset.reset': 'earliest',
-      'isolation.level': 'read_committed',
-      'fetch.max.bytes': String(8 << 20),
-      'max.poll.records': '2000',
-      ...clientProperties(host, 'consumer', context.settings),
-      'group.id': sinkGroupId(context),
-      'enable.auto.commit': 'false',
-    });
+    const { options, values } = sinkConsumerConfig(host, context);
     this.flushIntervalMs = hostConfig(host).offsetFlushIntervalMs;
     this.keepAliveMs = Math.min(KEEP_ALIVE_MS, values.maxPollIntervalMs / 3);
     this.consumer = new Consumer(host.env, {
@@ -120,7 +93,7 @@ export class SinkRun {
         onAssigned: (partitions) => {
           this.hasJoined = true;
           if (this.isPaused) this.consumer.pause(partitions);
-          this.removeUnassignedTopics();
+          this.lag.removeUnassignedTopics();
         },
         onRevoked: (partitions) => this.release(partitions).catch((error: unknown) => session.fail(error)),
         // Records that the task has buffered could overwrite the newer ones of the next owner.
@@ -128,6 +101,7 @@ export class SinkRun {
       },
     });
     this.recreated = new RecreatedTopics(this.consumer);
+    this.lag = new SinkLag(this.consumer, context.progress);
     this.retained = new RetainedNames(this.consumer);
     session.stopping.addEventListener('abort', () => this.batch?.interrupt.abort(session.stopping.reason));
     session.onClose(() => this.consumer.close({ timeoutMs: 2000 }));
@@ -183,7 +157,7 @@ export class SinkRun {
         continue;
       }
       const records = await this.poll(timeoutMs, stopping);
-      this.reportLag(records);
+      this.lag.report(records);
       if (records.length > 0) await this.pollDuringWrite(new SinkBatch(records));
       else if (this.dirtySinceMs === undefined && !this.isCoordinatorSilent)
         session.report(this.hasJoined || clock.monotonicMs() < joinByMs ? undefined : WAITING_TO_JOIN);
@@ -230,7 +204,7 @@ export class SinkRun {
       // A write that outlasts the graceful timeout of a stop cannot commit afterwards.
       if (session.stopping.aborted || (this.untilCommitMs() ?? Infinity) <= 0) await this.commit();
       await this.poll(keepAliveMs, ended.signal);
-      if (!ended.signal.aborted) this.reportLag(batch.records.filter((one) => !batch.finished.has(one)));
+      if (!ended.signal.aborted) this.lag.report(batch.records.filter((one) => !batch.finished.has(one)));
     }
     this.isPaused = false;
     consumer.resume();
@@ -462,24 +436,5 @@ export class SinkRun {
       this.session.fail(error);
       throw error;
     }
-  }
-
-  /** The lag of a topic includes its unfinished records. */
-  private reportLag(records: readonly ConsumerRecord[]): void {
-    const lags = new Map<string, number>();
-    for (const { topic, lag } of this.consumer.metrics().partitions)
-      if (lag !== undefined) lags.set(topic, (lags.get(topic) ?? 0) + lag);
-    for (const { topic } of records) lags.set(topic, (lags.get(topic) ?? 0) + 1);
-    for (const [topic, lag] of lags) {
-      this.reportedTopics.add(topic);
-      this.session.context.progress.of(topic).setLag(lag);
-    }
-  }
-
-  private removeUnassignedTopics(): void {
-    const assigned = new Set(this.consumer.assignment().map(({ topic }) => topic));
-    for (const topic of this.reportedTopics)
-      if (!assigned.has(topic) && this.reportedTopics.delete(topic))
-        this.session.context.progress.of(topic).remove();
   }
 }
