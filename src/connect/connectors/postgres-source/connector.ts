@@ -6,7 +6,7 @@ import { causeOf, sqlState } from '../postgres/connection.ts';
 import { CAPTURE_KEYS, type CaptureConfig, settingProblems, TRANSACTION_TIMEOUT } from './config.ts';
 import { Database } from './database.ts';
 import { positionOf } from './position.ts';
-import { serverProblems } from './setup.ts';
+import { serverProblems } from './server.ts';
 import { CaptureTask } from './task.ts';
 
 const KEYS_BY_STATE = new Map([

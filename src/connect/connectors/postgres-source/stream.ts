@@ -1,27 +1,23 @@
 import type { PostgresClient } from '../../../env/node/postgres-driver.ts';
 import type { Timer } from '../../../env/timers.ts';
 import type { SourceContext } from '../../core/connector.ts';
-import { RetriableError } from '../../core/errors.ts';
 import type { SourceRecord } from '../../core/record.ts';
 import type { Catalog } from './catalog.ts';
 import { Changes } from './changes.ts';
-import { type CaptureConfig, qualified } from './config.ts';
+import type { CaptureConfig } from './config.ts';
 import { heartbeat, sourcePartition } from './envelope.ts';
 import type { Position } from './position.ts';
 import type { Replication } from './replication.ts';
-import { unpublishedTables } from './setup.ts';
-
-const SILENCE_TIMEOUT_MS = 30_000;
+import { ServerCheck } from './server-check.ts';
 
 /** Polls a started replication connection, and keeps the offset moving while the captured tables are idle. */
 export class Stream {
   readonly replication: Replication;
-  private readonly sql: PostgresClient;
   private readonly config: CaptureConfig;
   private readonly context: SourceContext;
   private readonly changes: Changes;
   private readonly timers: Timer[];
-  private probe: Timer | undefined;
+  private readonly check: ServerCheck;
   private isOffsetDue = true;
   private isHeartbeatDue = false;
   /** The `lsn_commit` of the last offset that the worker received. */
@@ -34,7 +30,7 @@ export class Stream {
     context: SourceContext,
   ) {
     this.replication = replication;
-    this.sql = sql;
+    this.check = new ServerCheck(sql, config, context, (error) => replication.inbox.fail(error));
     this.config = config;
     this.context = context;
     this.changes = new Changes(config, start, (relation) => {
@@ -71,7 +67,8 @@ export class Stream {
   }
 
   close(): void {
-    for (const timer of [...this.timers, this.probe]) timer?.cancel();
+    for (const timer of this.timers) timer.cancel();
+    this.check.close();
   }
 
   private updateStatus(): void {
@@ -80,22 +77,6 @@ export class Stream {
     replication.sendStatus();
     this.isOffsetDue = true;
     inbox.wake();
-    if (this.probe !== undefined) return;
-    // A silent stream may be decoding a large transaction, so the other connection tests the server.
-    this.probe = this.context.env.timers.after(SILENCE_TIMEOUT_MS, () => {
-      inbox.fail(
-        new RetriableError(`PostgreSQL has not responded for ${SILENCE_TIMEOUT_MS / 1000} seconds.`),
-      );
-      this.sql.connection.stream.destroy();
-    });
-    this.checkServer().catch((error: unknown) => inbox.fail(error));
-  }
-
-  private async checkServer(): Promise<void> {
-    await this.sql.query('SELECT');
-    const [table] = await unpublishedTables(this.sql, this.config);
-    if (table) throw new RetriableError(`The table ${qualified(table)} is not in the publication.`);
-    this.probe?.cancel();
-    this.probe = undefined;
+    this.check.start();
   }
 }

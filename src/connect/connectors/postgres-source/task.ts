@@ -8,8 +8,10 @@ import type { CaptureConfig } from './config.ts';
 import { Database } from './database.ts';
 import { sourcePartition } from './envelope.ts';
 import { offsetOf, type Position, positionOf } from './position.ts';
+import { preparePublication } from './publication.ts';
 import { Replication } from './replication.ts';
-import { checkSlot, createSlot, preparePublication, serverProblems } from './setup.ts';
+import { serverProblems } from './server.ts';
+import { checkSlot, createSlot } from './slot.ts';
 import { Snapshot } from './snapshot.ts';
 import { Stream } from './stream.ts';
 

@@ -1,0 +1,79 @@
+import type { PostgresClient } from '../../../env/node/postgres-driver.ts';
+import { RetriableError } from '../../core/errors.ts';
+import { quoteIdentifier } from '../postgres/connection.ts';
+import type { CaptureConfig } from './config.ts';
+import { select } from './database.ts';
+import { formatLsn, parseLsn } from './position.ts';
+
+interface Slot {
+  readonly confirmed: string | null;
+  readonly end: string;
+  readonly isUsable: boolean;
+  readonly isLost: boolean;
+  readonly activePid: number | null;
+}
+
+const SLOT = `
+  SELECT confirmed_flush_lsn AS confirmed, wal_status = 'lost' AS "isLost", active_pid AS "activePid",
+         plugin = 'pgoutput' AND database = current_database() AS "isUsable",
+         CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END AS end
+  FROM pg_replication_slots WHERE slot_name = $1`;
+
+const START_OVER = 'To start again with a new snapshot, stop the connector and reset its offsets';
+
+/**
+ * Returns the slot's confirmed LSN, or undefined if there is neither a slot nor a position to resume from. Throws if the slot
+ * cannot send all changes after `resumeLsn`: PostgreSQL itself would silently start later.
+ */
+export async function checkSlot(
+  client: PostgresClient,
+  config: CaptureConfig,
+  resumeLsn: bigint | undefined,
+  { isAcquired = false } = {},
+): Promise<bigint | undefined> {
+  const [slot] = await select<Slot>(client, SLOT, config.slotName);
+  const subject = `The replication slot ${config.slotName}`;
+  if (slot === undefined) {
+    if (resumeLsn === undefined) return undefined;
+    throw new Error(
+      `${subject} no longer exists, so changes after ${formatLsn(resumeLsn)} are unavailable. ${START_OVER}.`,
+    );
+  }
+  if (!slot.isUsable)
+    throw new Error(`${subject} belongs to another database or plugin. Set another slot.name.`);
+  if (slot.isLost) {
+    throw new Error(
+      `${subject} has been invalidated, for example by max_slot_wal_keep_size. ${START_OVER}, and drop the slot.`,
+    );
+  }
+  if (slot.confirmed === null || (slot.activePid !== null && !isAcquired)) {
+    throw new RetriableError(
+      `${subject} is in use by server process ${slot.activePid}. Each connector needs its own slot.name.`,
+    );
+  }
+  const confirmed = parseLsn(slot.confirmed);
+  if (resumeLsn !== undefined && confirmed > resumeLsn) {
+    throw new Error(
+      `${subject} is at ${slot.confirmed}, after the connector's offset ${formatLsn(resumeLsn)}: it was recreated or read by another client, and the changes in between are unavailable. ${START_OVER}.`,
+    );
+  }
+  if (resumeLsn !== undefined && resumeLsn > parseLsn(slot.end)) {
+    throw new Error(
+      `The server's log ends at ${slot.end}, before the connector's offset ${formatLsn(resumeLsn)}: the database was restored or replaced. ${START_OVER}.`,
+    );
+  }
+  return confirmed;
+}
+
+/** Creates a slot on a replication connection. The exported snapshot is valid until the connection's next command. */
+export async function createSlot(
+  replication: PostgresClient,
+  name: string | undefined,
+): Promise<{ lsn: bigint; snapshot: string }> {
+  const [backend] = await select<{ pid: number }>(replication, 'SELECT pg_backend_pid() AS pid');
+  const slot = name === undefined ? `streamkeeper_snapshot_${backend?.pid} TEMPORARY` : quoteIdentifier(name);
+  const { rows } = await replication.query(
+    `CREATE_REPLICATION_SLOT ${slot} LOGICAL pgoutput EXPORT_SNAPSHOT`,
+  );
+  return { lsn: parseLsn(rows[0].consistent_point), snapshot: rows[0].snapshot_name };
+}
