@@ -1,42 +1,19 @@
-import { chownSync, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import pg from 'pg';
-import { exclusively } from './claims.ts';
 import { Daemon, run } from './process.ts';
 import { freePorts } from './targets.ts';
-import { Missing } from './toolbox.ts';
+import { Toolbox } from './toolbox.ts';
+import { unprivileged, unprivilegedDirectory } from './unprivileged.ts';
 
-const VERSIONS = '/usr/lib/postgresql';
-const isRoot = process.getuid?.() === 0;
+export const POSTGRES_VERSIONS = [15, 18] as const;
+export type PostgresVersion = (typeof POSTGRES_VERSIONS)[number];
 
-function installed(): string | undefined {
-  return (existsSync(VERSIONS) ? readdirSync(VERSIONS) : [])
-    .sort((a, b) => Number(b) - Number(a))
-    .map((version) => join(VERSIONS, version, 'bin'))
-    .find((bin) => existsSync(join(bin, 'initdb')));
-}
-
-/** The directory of PostgreSQL's programs. Installs Debian's package if this process may do that. */
-async function programs(): Promise<string> {
-  if (installed() === undefined && isRoot) {
-    await exclusively('apt', async () => {
-      const options = { timeoutMs: 600_000, env: { DEBIAN_FRONTEND: 'noninteractive' } };
-      await run('apt-get', ['update', '-qq'], options);
-      await run('apt-get', ['install', '-y', '-qq', '--no-install-recommends', 'postgresql'], options);
-    }).catch((cause: unknown) => {
-      throw new Missing('postgresql', { cause });
-    });
-  }
-  const bin = installed();
-  if (bin === undefined) throw new Missing('postgresql');
-  return bin;
-}
-
-/** PostgreSQL refuses to run as root. `setpriv` replaces itself, so the process id is the server's. */
-function unprivileged(program: string, args: readonly string[]): [string, string[]] {
-  if (!isRoot) return [program, [...args]];
-  return ['setpriv', ['--reuid=postgres', '--regid=postgres', '--clear-groups', program, ...args]];
+/** The directory of a version's programs: Debian's package if it is installed, or else conda-forge's. */
+async function programs(version: PostgresVersion): Promise<string> {
+  const debian = `/usr/lib/postgresql/${version}/bin`;
+  if (existsSync(join(debian, 'initdb'))) return debian;
+  return join(await new Toolbox().conda(`postgresql=${version}`), 'bin');
 }
 
 /** A private PostgreSQL server on the loopback address, with logical replication and password login. */
@@ -54,14 +31,16 @@ export class Postgres {
     this.bin = bin;
     this.port = port;
     this.settings = settings;
-    // A workspace may be in a directory that the user postgres cannot enter.
-    this.directory = mkdtempSync(join(tmpdir(), 'streamkeeper-postgres-'));
+    this.directory = unprivilegedDirectory('postgres');
   }
 
   /** Creates and starts a server. `settings` are those of postgresql.conf. The caller must `remove` it. */
-  static async create(settings: Readonly<Record<string, string>> = {}): Promise<Postgres> {
+  static async create(
+    settings: Readonly<Record<string, string>> = {},
+    version: PostgresVersion = 15,
+  ): Promise<Postgres> {
     const [port = 0] = await freePorts(1);
-    const server = new Postgres(await programs(), port, settings);
+    const server = new Postgres(await programs(version), port, settings);
     try {
       await server.initialize();
       await server.start();
@@ -74,7 +53,6 @@ export class Postgres {
 
   private async initialize(): Promise<void> {
     const { directory } = this;
-    if (isRoot) chownSync(directory, Number((await run('id', ['-u', 'postgres'])).stdout), -1);
     const options = ['-U', this.user, '-A', 'scram-sha-256', '-E', 'UTF8', '--no-locale', '--no-sync'];
     const script = 'echo "$0" > password && exec "$@" --pwfile password -D data';
     await run(...unprivileged('sh', ['-c', script, this.password, join(this.bin, 'initdb'), ...options]), {
