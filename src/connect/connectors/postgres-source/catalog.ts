@@ -17,6 +17,8 @@ export interface CatalogTable extends TableName {
   readonly root: number;
   /** Whether changes in that tree are published, under any name. */
   readonly isTreePublished: boolean;
+  /** Changes when the table has left the publication and joined it again, or its column list or row filter has changed. */
+  readonly membership: string;
   /** Set if changes are published under this table's name. The column list and row filter need PostgreSQL 15. */
   readonly published: { readonly attnames?: string[]; readonly rowfilter?: string | null } | null;
 }
@@ -31,6 +33,8 @@ const TABLES = `
              WHERE c.relkind IN ('r', 'p') AND c.relpersistence = 'p' AND c.oid >= 16384)
   SELECT oid, nspname AS schema, relname AS name, relkind = 'p' AS "isPartitioned", entry AS published,
          relreplident = 'f' AS "hasFullIdentity",
+         coalesce((SELECT min(m.oid)::text FROM pg_publication_rel m JOIN pg_publication b ON b.oid = prpubid
+                   WHERE pubname = $1 AND prrelid IN (r.oid, root)), 'all') AS membership,
          has_schema_privilege(namespace, 'USAGE') AND has_table_privilege(oid, 'SELECT') AS "isReadable",
          root, entry IS NOT NULL OR relkind = 'p' AND bool_or(entry IS NOT NULL) OVER (PARTITION BY root)
          OR EXISTS (SELECT FROM pg_partition_ancestors(r.oid) JOIN pg_publication_rel ON prrelid = relid
@@ -42,6 +46,14 @@ const TABLES = `
 export async function capturedTables(client: PostgresClient, config: CaptureConfig): Promise<CatalogTable[]> {
   const tables = await select<CatalogTable>(client, TABLES, config.publicationName.toLowerCase());
   return tables.filter((table) => capturesTable(config, table));
+}
+
+/** The selected tables whose changes the publication sends now. */
+export async function publishedTables(
+  client: PostgresClient,
+  config: CaptureConfig,
+): Promise<CatalogTable[]> {
+  return (await capturedTables(client, config)).filter((table) => table.published !== null);
 }
 
 interface Attribute {

@@ -2,6 +2,7 @@ import type { PostgresClient } from '../../../env/node/postgres-driver.ts';
 import type { Timer } from '../../../env/timers.ts';
 import type { SourceContext } from '../../core/connector.ts';
 import { RetriableError } from '../../core/errors.ts';
+import { type CatalogTable, publishedTables } from './catalog.ts';
 import { type CaptureConfig, qualified } from './config.ts';
 import { unpublishedTables } from './publication.ts';
 
@@ -13,6 +14,7 @@ export class ServerCheck {
   private readonly config: CaptureConfig;
   private readonly context: SourceContext;
   private readonly onFailure: (error: unknown) => void;
+  private readonly onTables: (tables: readonly CatalogTable[]) => void;
   private timeout: Timer | undefined;
 
   constructor(
@@ -20,7 +22,9 @@ export class ServerCheck {
     config: CaptureConfig,
     context: SourceContext,
     onFailure: (error: unknown) => void,
+    onTables: (tables: readonly CatalogTable[]) => void = () => undefined,
   ) {
+    this.onTables = onTables;
     this.sql = sql;
     this.config = config;
     this.context = context;
@@ -47,6 +51,7 @@ export class ServerCheck {
     await this.sql.query('SELECT');
     const [table] = await unpublishedTables(this.sql, this.config);
     if (table) throw new RetriableError(`The table ${qualified(table)} is not in the publication.`);
+    this.onTables(await publishedTables(this.sql, this.config));
     this.timeout?.cancel();
     this.timeout = undefined;
   }
