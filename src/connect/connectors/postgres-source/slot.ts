@@ -19,6 +19,11 @@ const SLOT = `
          CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END AS end
   FROM pg_replication_slots WHERE slot_name = $1`;
 
+/** The server can no longer send the changes after the connector's offset. Only a new snapshot gives a complete copy. */
+export class PositionLostError extends Error {
+  override name = 'PositionLostError';
+}
+
 const START_OVER = 'To start again with a new snapshot, stop the connector and reset its offsets';
 
 /**
@@ -35,14 +40,14 @@ export async function checkSlot(
   const subject = `The replication slot ${config.slotName}`;
   if (slot === undefined) {
     if (resumeLsn === undefined) return undefined;
-    throw new Error(
+    throw new PositionLostError(
       `${subject} no longer exists, so changes after ${formatLsn(resumeLsn)} are unavailable. ${START_OVER}.`,
     );
   }
   if (!slot.isUsable)
     throw new Error(`${subject} belongs to another database or plugin. Set another slot.name.`);
   if (slot.isLost) {
-    throw new Error(
+    throw new PositionLostError(
       `${subject} has been invalidated, for example by max_slot_wal_keep_size. ${START_OVER}, and drop the slot.`,
     );
   }
@@ -53,12 +58,12 @@ export async function checkSlot(
   }
   const confirmed = parseLsn(slot.confirmed);
   if (resumeLsn !== undefined && confirmed > resumeLsn) {
-    throw new Error(
+    throw new PositionLostError(
       `${subject} is at ${slot.confirmed}, after the connector's offset ${formatLsn(resumeLsn)}: it was recreated or read by another client, and the changes in between are unavailable. ${START_OVER}.`,
     );
   }
   if (resumeLsn !== undefined && resumeLsn > parseLsn(slot.end)) {
-    throw new Error(
+    throw new PositionLostError(
       `The server's log ends at ${slot.end}, before the connector's offset ${formatLsn(resumeLsn)}: the database was restored or replaced. ${START_OVER}.`,
     );
   }
