@@ -9,6 +9,7 @@ import { CAPTURE_KEYS } from '../../../src/connect/connectors/postgres-source/co
 import type { Position } from '../../../src/connect/connectors/postgres-source/position.ts';
 import { parseConfig } from '../../../src/connect/core/config.ts';
 import type { SourceRecord } from '../../../src/connect/core/record.ts';
+import { reportsOf } from '../../support/connect/table-errors.ts';
 
 const config = parseConfig(CAPTURE_KEYS, {
   'topic.prefix': 'db',
@@ -58,7 +59,10 @@ function catalogOf(names: string[], isKeyDeferrable = false) {
 
 function eventsOf(catalog: Catalog, messages: object[], start: Position = { commitLsn: 0n }) {
   const entries = messages.map((message, at) => ({ lsn: BigInt(at), message }) as WalEntry);
-  return new Changes(config, start, (each) => catalog.describeRelation(each)).toEvents(entries, 1);
+  return new Changes(config, start, (each) => catalog.describeRelation(each), reportsOf(config)).toEvents(
+    entries,
+    1,
+  );
 }
 
 function written(record: SourceRecord): string {

@@ -37,6 +37,7 @@ import {
   type EventsByTopic,
   KNOWN_DIFFERENCES,
 } from '../../support/connect/debezium.ts';
+import { reportsOf } from '../../support/connect/table-errors.ts';
 import { repositoryPath } from '../../support/paths.ts';
 
 const file = repositoryPath('test/golden/connect/debezium.json.gz');
@@ -76,6 +77,7 @@ async function stream(start: Position, settings = {}) {
       configOf(settings),
       start,
       async (relation) => tables.get(relation) ?? assert.fail(),
+      reportsOf(configOf(settings)),
     ),
   };
 }
@@ -124,7 +126,12 @@ it('resumes after every message without a gap or a duplicate, also within a COPY
     before.push(...(await changes.toEvents([entry], 1)));
     // The restarted task stores an idle offset before the server resends the transaction, and is restarted again.
     const position = positionOf(changes.offset) ?? assert.fail();
-    const idle = new Changes(configOf(settings), position, () => assert.fail());
+    const idle = new Changes(
+      configOf(settings),
+      position,
+      () => assert.fail(),
+      reportsOf(configOf(settings)),
+    );
     await idle.toEvents([{ lsn: position.commitLsn, message: { tag: 'keepalive' } }], 1);
     const after = await streamed(positionOf(idle.offset) ?? assert.fail(), settings);
     assert.deepEqual(summary([...before, ...after]), all);

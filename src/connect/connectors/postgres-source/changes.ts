@@ -3,8 +3,9 @@ import { DataError } from '../../core/errors.ts';
 import type { OffsetMap, SourceRecord } from '../../core/record.ts';
 import { REUSED_KEY_HEADER } from '../postgres/delete-headers.ts';
 import { AssignedKeys } from './assigned-keys.ts';
-import { type CaptureConfig, capturesTable, qualified } from './config.ts';
+import { type CaptureConfig, capturesTable, qualified, type TableName } from './config.ts';
 import { type LastChange, offsetOf, type Position, parseLsn } from './position.ts';
+import type { TableErrors } from './table-errors.ts';
 import { type Origin, type TableDescription, TableEvents } from './table-events.ts';
 
 /** A pgoutput message, or the server's report that it has sent all transactions that committed before `lsn`. */
@@ -39,6 +40,12 @@ type Change =
   | Pgoutput.MessageTruncate;
 type Describe = (relation: Pgoutput.MessageRelation) => Promise<TableDescription>;
 
+interface Reports {
+  readonly errors: TableErrors;
+  /** Called for each change that is dropped because its whole table cannot be captured. The table then needs a new snapshot. */
+  onTableStopped?(oid: number): void;
+}
+
 const OPERATIONS = { insert: 'c', update: 'u', delete: 'd', truncate: 't' };
 
 /** Marks a delete event or a tombstone, which are the records without a new row. */
@@ -52,12 +59,18 @@ export class Changes {
   private readonly config: CaptureConfig;
   private readonly describe: Describe;
   private readonly tables = new Map<number, TableEvents>();
+  /** The tables that cannot be captured with their current definition. */
+  private readonly stopped = new Map<number, DataError>();
+  private readonly reports: Reports;
+  /** The tables with events in the current batch. */
+  private readonly succeeded = new Set<TableName>();
   private assignedKeys: AssignedKeys | undefined;
   private commitLsn: bigint;
   private captured: LastChange | undefined;
   private transaction: { txId: number; timeUs: number; lsn: bigint; ordinal: number } | undefined;
 
-  constructor(config: CaptureConfig, start: Position, describe: Describe) {
+  constructor(config: CaptureConfig, start: Position, describe: Describe, reports: Reports) {
+    this.reports = reports;
     this.config = config;
     this.describe = describe;
     this.commitLsn = start.commitLsn;
@@ -74,9 +87,7 @@ export class Changes {
     for (const { lsn, message } of entries) {
       switch (message.tag) {
         case 'relation':
-          this.tables.delete(message.relationOid);
-          if (!capturesTable(this.config, message)) break;
-          this.tables.set(message.relationOid, new TableEvents(await this.describe(message), this.config));
+          await this.define(message);
           break;
         case 'begin':
           this.transaction = {
@@ -108,7 +119,22 @@ export class Changes {
         }
       }
     }
+    for (const table of this.succeeded) this.reports.errors.succeeded(table);
+    this.succeeded.clear();
     return events;
+  }
+
+  private async define(relation: Pgoutput.MessageRelation): Promise<void> {
+    const oid = relation.relationOid;
+    this.tables.delete(oid);
+    this.stopped.delete(oid);
+    if (!capturesTable(this.config, relation)) return;
+    try {
+      this.tables.set(oid, new TableEvents(await this.describe(relation), this.config));
+    } catch (error) {
+      if (!(error instanceof DataError)) throw error;
+      this.stopped.set(oid, error);
+    }
   }
 
   private reach(lsn: bigint): void {
@@ -153,21 +179,40 @@ export class Changes {
   }
 
   private eventsOf(change: Change, origin: Origin): SourceRecord[] {
-    if (change.tag === 'truncate') {
-      return change.relations.flatMap(
-        ({ relationOid }) => this.tables.get(relationOid)?.truncate(origin) ?? [],
-      );
-    }
-    const table = this.tables.get(change.relation.relationOid);
-    if (table === undefined) return [];
-    if (table.table.isKeyUnknown) {
-      throw new DataError(
-        `The table ${qualified(table.table)} was dropped, and with REPLICA IDENTITY FULL its remaining changes do not show the primary key. ` +
-          'To skip them, exclude the table with table.exclude.list or table.include.list.',
-      );
-    }
-    if (change.tag === 'insert') return [table.insert(change.new, origin)];
-    const old = change.old ?? change.key;
-    return change.tag === 'update' ? table.update(old, change.new, origin) : table.delete(old ?? {}, origin);
+    if (change.tag === 'truncate')
+      return change.relations.flatMap((relation) => this.eventsIn(relation, change, origin));
+    return this.eventsIn(change.relation, change, origin);
   }
+
+  private eventsIn(relation: Pgoutput.MessageRelation, change: Change, origin: Origin): SourceRecord[] {
+    const { errors } = this.reports;
+    const table = this.tables.get(relation.relationOid);
+    if (table !== undefined) {
+      const events = errors.attempt(relation, () => convert(table, change, origin));
+      if (events !== undefined) this.succeeded.add(table.table);
+      return events ?? [];
+    }
+    const error = this.stopped.get(relation.relationOid);
+    if (error === undefined) return [];
+    // Earlier successes in this batch must not clear the error.
+    for (const each of this.succeeded)
+      if (qualified(each) === qualified(relation)) this.succeeded.delete(each);
+    errors.stop(relation, error);
+    errors.skip(relation, error);
+    this.reports.onTableStopped?.(relation.relationOid >>> 0);
+    return [];
+  }
+}
+
+function convert(table: TableEvents, change: Change, origin: Origin): SourceRecord[] {
+  if (change.tag === 'truncate') return [table.truncate(origin)];
+  if (table.table.isKeyUnknown) {
+    throw new DataError(
+      `The table ${qualified(table.table)} was dropped, and with REPLICA IDENTITY FULL its remaining changes do not show the primary key. ` +
+        'To skip them, exclude the table with table.exclude.list or table.include.list.',
+    );
+  }
+  if (change.tag === 'insert') return [table.insert(change.new, origin)];
+  const old = change.old ?? change.key;
+  return change.tag === 'update' ? table.update(old, change.new, origin) : table.delete(old ?? {}, origin);
 }

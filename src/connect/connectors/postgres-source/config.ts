@@ -48,6 +48,13 @@ export const CAPTURE_KEYS = {
     doc: 'Writes the snapshot in one Kafka transaction. With false, an interrupted snapshot repeats rows.',
   }),
   'skipped.operations': list('t', { doc: 'The operations to omit: c, u, d and t (truncate), or none.' }),
+  'event.processing.failure.handling.mode': choice(
+    'For a change that cannot be converted.',
+    'fail',
+    'warn',
+    'skip',
+    'ignore',
+  ),
   'tombstones.on.delete': bool(true, { doc: 'Writes a tombstone after each delete event.' }),
   'decimal.handling.mode': choice('The type for numeric and money.', 'precise', 'double', 'string'),
   'money.fraction.digits': int(2, { valid: between(0, 10), doc: "The currency's digits after the point." }),
@@ -77,7 +84,6 @@ export type CaptureConfig = ConfigValues<typeof CAPTURE_KEYS>;
 const FIXED: Settings = {
   'database.tcpKeepAlive': 'true',
   'errors.max.retries': '-1',
-  'event.processing.failure.handling.mode': 'fail',
   'extended.headers.enabled': 'false',
   'field.name.adjustment.mode': 'none',
   'flush.lsn.source': 'true',

@@ -9,6 +9,7 @@ import { heartbeat, sourcePartition } from './envelope.ts';
 import type { Position } from './position.ts';
 import type { Replication } from './replication.ts';
 import { ServerCheck } from './server-check.ts';
+import { TableErrors } from './table-errors.ts';
 
 /** Polls a started replication connection, and keeps the offset moving while the captured tables are idle. */
 export class Stream {
@@ -33,10 +34,15 @@ export class Stream {
     this.check = new ServerCheck(sql, config, context, (error) => replication.inbox.fail(error));
     this.config = config;
     this.context = context;
-    this.changes = new Changes(config, start, (relation) => {
-      catalog.reserveTopic(relation.relationOid >>> 0, relation, config);
-      return catalog.describeRelation(relation);
-    });
+    this.changes = new Changes(
+      config,
+      start,
+      (relation) => {
+        catalog.reserveTopic(relation.relationOid >>> 0, relation, config);
+        return catalog.describeRelation(relation);
+      },
+      { errors: new TableErrors(config, context) },
+    );
     const { timers } = context.env;
     this.timers = [timers.every(config.statusUpdateIntervalMs, () => this.updateStatus())];
     if (config.heartbeatIntervalMs > 0) {
