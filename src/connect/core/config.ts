@@ -31,8 +31,31 @@ export function isRequired(definition: ConfigDef): boolean {
   return 'required' in definition;
 }
 
-function check(key: string, definition: ConfigDef, settings: Settings): CheckedValue {
+/** Adds the former name of a key, which is read if the current one is missing or empty. */
+export function formerly<T>(formerName: string, definition: ConfigDef<T>): ConfigDef<T> {
+  return Object.assign({ formerName }, definition);
+}
+
+function formerNameOf(definition: ConfigDef): string | undefined {
+  return 'formerName' in definition ? String(definition.formerName) : undefined;
+}
+
+function textOf(key: string, definition: ConfigDef, settings: Settings): string | undefined {
   const text = Object.hasOwn(settings, key) ? settings[key] : undefined;
+  const formerName = formerNameOf(definition);
+  return formerName === undefined || text?.trim() ? text : (settings[formerName] ?? text);
+}
+
+/** The definition that reads a setting: its own, or that of its current name unless that has another value. */
+export function definitionOf(defs: ConfigDefs, key: string, settings: Settings): ConfigDef | undefined {
+  if (Object.hasOwn(defs, key)) return defs[key];
+  return Object.entries(defs).find(
+    ([name, def]) => formerNameOf(def) === key && textOf(name, def, settings) === settings[key],
+  )?.[1];
+}
+
+function check(key: string, definition: ConfigDef, settings: Settings): CheckedValue {
+  const text = textOf(key, definition, settings);
   if (isRequired(definition) && (text === undefined || text.trim() === '')) {
     const message = `Missing required configuration "${key}" which has no default value.`;
     throw new ConfigError(definition.doc === undefined ? message : `${message} ${definition.doc}`, key);

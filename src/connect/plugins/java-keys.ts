@@ -6,8 +6,9 @@ import { adminDefs } from '../../clients/kafka/config/admin-defs.ts';
 import { consumerDefs } from '../../clients/kafka/config/consumer-defs.ts';
 import { producerDefs } from '../../clients/kafka/config/producer-defs.ts';
 import { securityDefs } from '../../clients/kafka/config/security-defs.ts';
+import { POSTGRES_SINK, POSTGRES_SOURCE } from '../connectors/postgres/java-keys.ts';
+import { clientKeys, ignored, type KeyRule, onlyIf, read, refused } from '../core/key-rules.ts';
 import type { Plugin } from '../core/plugin-finder.ts';
-import { clientKeys, ignored, type KeyRule, onlyIf, read, refused } from './key-rules.ts';
 
 const TRUE = /^true$/i;
 const FALSE = /^false$/i;
@@ -186,17 +187,14 @@ const REGISTRY_CONVERTER = [
   ignored('schema.registry.* basic.auth.*', 'the registry client has no such setting'),
 ];
 
-/** These connectors refuse the keys that they know to be unsupported. Their other keys get no warning. */
-const POSTGRES = [read('*')];
-
 /** By the plugin's name. */
 const BY_PLUGIN: ReadonlyMap<string, readonly KeyRule[]> = new Map(
   Object.entries({
     MirrorSource: MIRROR,
     MirrorCheckpoint: MIRROR,
     HttpSink: HTTP_SINK,
-    PostgresSource: POSTGRES,
-    PostgresSink: POSTGRES,
+    PostgresSource: POSTGRES_SOURCE,
+    PostgresSink: POSTGRES_SINK,
     AvroConverter: REGISTRY_CONVERTER,
     ProtobufConverter: REGISTRY_CONVERTER,
     JsonSchemaConverter: REGISTRY_CONVERTER,
@@ -214,8 +212,7 @@ const BY_PLUGIN: ReadonlyMap<string, readonly KeyRule[]> = new Map(
 );
 
 export function rulesOf({ name, kind }: Plugin): KeyRule[] {
-  const own = BY_PLUGIN.get(name) ?? [];
-  return own === POSTGRES ? [...BY_KIND[kind], ...own] : [...own, ...BY_KIND[kind]];
+  return [...(BY_PLUGIN.get(name) ?? []), ...BY_KIND[kind]];
 }
 
 /** The keys of a plugin that have regular expressions. `topics.regex` and `topic.creation.*` are checked for all connectors. */
@@ -223,7 +220,7 @@ export const PATTERN_KEYS: ReadonlyMap<string, RegExp> = new Map(
   Object.entries({
     MirrorSource: /^(?:topics|topics\.exclude|config\.properties\.exclude)$/,
     MirrorCheckpoint: /^(?:topics|groups)(?:\.exclude)?$/,
-    PostgresSource: /^(?:schema|table|column)\.(?:in|ex)clude\.list$/,
+    PostgresSource: /^(?:schema|table|column)\.(?:(?:in|ex)clude\.list|whitelist|blacklist)$/,
     RegexRouter: /^regex$/,
     TopicNameMatches: /^pattern$/,
   }),

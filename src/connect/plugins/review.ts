@@ -5,10 +5,12 @@ import { shortened } from '../../base/text.ts';
 import {
   type ConfigProblem,
   configProblems,
+  definitionOf,
   parseConfig,
   type Settings,
   withPrefix,
 } from '../core/config.ts';
+import { refuses, ruleFor } from '../core/key-rules.ts';
 import { patternProblem } from '../core/patterns.ts';
 import type { PluginBase, PluginContext } from '../core/plugin.ts';
 import { PATTERN_KEYS, rulesOf } from './java-keys.ts';
@@ -24,18 +26,12 @@ const MAX_SUGGESTIONS = 20;
 const POSIX_CLASS = /\[:\^?[a-z]+:\]/g;
 const COMMON_PATTERN_KEY = /^topics\.regex$|^topic\.creation\..+\.(?:in|ex)clude$/;
 
-function declaringGroup(groups: readonly KeyGroup[], key: string): KeyGroup | undefined {
-  return groups.find(
-    ({ prefix, defs }) => key.startsWith(prefix) && Object.hasOwn(defs, key.slice(prefix.length)),
-  );
-}
-
-function patternFindings(key: string, value: string, group: KeyGroup | undefined): Finding[] {
+function patternFindings(key: string, value: string, group?: KeyGroup, type?: string): Finding[] {
   const own = key.slice(group?.prefix.length);
   const name = group?.plugin?.name;
   const isPattern = name === undefined ? COMMON_PATTERN_KEY.test(key) : PATTERN_KEYS.get(name)?.test(own);
   if (!isPattern) return [];
-  const patterns = group === undefined || group.defs[own]?.type === 'LIST' ? itemsOf(value) : [value.trim()];
+  const patterns = group === undefined || type === 'LIST' ? itemsOf(value) : [value.trim()];
   const allowsLookaround = name === undefined || name === 'PostgresSource';
   const message = patterns.map((pattern) => patternProblem(pattern, allowsLookaround)).find(Boolean);
   if (message === undefined) return [];
@@ -62,28 +58,29 @@ export function keyFindings(groups: readonly KeyGroup[], config: Settings): Find
     .sort((a, b) => b.prefix.length - a.prefix.length);
   const topicGroups = ['default', ...itemsOf(config['topic.creation.groups'])];
   const isSink = owners.some(({ plugin }) => plugin.kind === 'sink');
+  const parts = groups.map((group) => ({ group, settings: withPrefix(config, group.prefix) }));
   let suggestions = 0;
   return Object.entries(config).flatMap(([key, value]): Finding[] => {
-    const declaring = declaringGroup(groups, key);
-    if (declaring !== undefined) return patternFindings(key, value, declaring);
+    for (const { group, settings } of parts.filter((part) => key.startsWith(part.group.prefix))) {
+      const definition = definitionOf(group.defs, key.slice(group.prefix.length), settings);
+      if (definition !== undefined) return patternFindings(key, value, group, definition.type);
+    }
     const owner = owners.find(({ prefix }) => key.startsWith(prefix));
     if (owner === undefined) return [];
     const { prefix, plugin, rules } = owner;
     if (plugin.kind === 'source' && topicGroups.some((group) => key.startsWith(`topic.creation.${group}.`)))
-      return patternFindings(key, value, undefined);
+      return patternFindings(key, value);
     const finding = (text: string, isRefused = false): Finding[] => [
       { key, message: `${shortened(key)} ${text}`, isRefused },
     ];
     const remedy = plugin.kind === 'sink' && key.startsWith('topic.') ? undefined : unlisted(key, groups);
     if (remedy !== undefined) return finding(`has no effect: ${remedy}`);
     const own = key.slice(prefix.length);
-    const rule = rules.find(
-      ({ keys, applies }) => keys.test(own) && (applies?.({ plugin: plugin.name, isSink, config }) ?? true),
-    );
+    const rule = ruleFor(rules, own, { plugin: plugin.name, isSink, config });
     if (rule?.outcome === 'read' || rule?.unless?.test(value.trim())) return [];
     if (rule?.outcome === 'ignored') return finding(`has no effect: ${rule.reason}`);
     if (rule !== undefined)
-      return value.trim() === '' ? [] : finding(`is not supported: ${rule.reason}`, true);
+      return refuses(rule, value) ? finding(`is not supported: ${rule.reason}`, true) : [];
     const closest =
       own.length < MAX_SUGGESTED_LENGTH &&
       suggestions++ < MAX_SUGGESTIONS &&

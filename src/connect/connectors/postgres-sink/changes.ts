@@ -75,15 +75,24 @@ export function quotedName(name: string): string {
   return quoteIdentifier(name);
 }
 
+function tableFormatOf(topic: string, { tablesByTopic, tableFormat, keepsDots }: Options): string {
+  if (tablesByTopic.size === 0) return keepsDots ? tableFormat.replaceAll('${topic}', topic) : tableFormat;
+  const table = tablesByTopic.get(topic);
+  if (table === undefined) throw new DataError(`add the topic ${topic} to topics.to.tables.mapping`);
+  return table;
+}
+
 function tableOf(topic: string, source: Struct | undefined, options: Options): string {
-  const format = options.keepsDots ? options.tableFormat.replaceAll('${topic}', topic) : options.tableFormat;
-  const parts = format.split(/\.(?!\w+\})/).map((part) =>
+  const format = tableFormatOf(topic, options);
+  let parts = format.split(/\.(?!\w+\})/).map((part) =>
     part.replace(/\$\{(?:topic|source\.(\w+))\}/g, (variable, field?: string) => {
       const text = field === undefined ? topic.replaceAll('.', '_') : source?.[field];
       if (typeof text === 'string') return text;
       throw new DataError(`the table name contains ${variable}, which only Debezium's events have`);
     }),
   );
+  if (options.normalizesTable && options.tablesByTopic.size === 0)
+    parts = [parts.join('.').replace(/\W/g, '_')];
   if (parts.length > 2)
     throw new DataError(
       `${format} is not TABLE or SCHEMA.TABLE: set table.name.format, or rename the topic with RegexRouter`,

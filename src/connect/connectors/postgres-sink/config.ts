@@ -9,7 +9,7 @@ import {
 } from '../../../base/config-keys/config-def.ts';
 import { ConfigError } from '../../../base/config-keys/config-error.ts';
 import { atLeast, oneOf, oneOfAnyCase } from '../../../base/config-keys/validators.ts';
-import { required } from '../../core/config.ts';
+import { type ConfigProblem, required } from '../../core/config.ts';
 import type { PluginContext } from '../../core/plugin.ts';
 import { type PostgresSettings, SSL_MODES } from '../postgres/connection.ts';
 
@@ -25,9 +25,15 @@ export const KEYS = {
   'query.timeout.ms': int(120_000, { valid: atLeast(1), doc: 'A longer statement is canceled and retried.' }),
   'table.name.format': string('${topic}', { doc: 'The table, or SCHEMA.TABLE.' }),
   'collection.name.format': string(null, { doc: 'The same as table.name.format.' }),
+  'table.name.normalize': bool(false, {
+    doc: 'Replaces all but letters, digits and _ in table names with _.',
+  }),
+  'topics.to.tables.mapping': list('', {
+    doc: 'The table of each topic, as TOPIC:TABLE. Replaces table.name.format.',
+  }),
   'insert.mode': string('insert', {
-    valid: oneOfAnyCase('INSERT', 'UPSERT', 'UPDATE'),
-    doc: 'The statement that writes a record.',
+    valid: oneOfAnyCase('INSERT', 'MULTI', 'UPSERT', 'UPDATE'),
+    doc: 'The statement that writes a record. The value multi is the same as insert.',
   }),
   'pk.mode': string('none', { valid: keyModes, doc: 'Where the primary key comes from.' }),
   'primary.key.mode': string(null, { valid: keyModes, doc: 'The same as pk.mode.' }),
@@ -57,6 +63,7 @@ export const KEYS = {
     valid: oneOfAnyCase('TRUE', 'FALSE'),
     doc: 'The value false is the same as quote.sql.identifiers=never.',
   }),
+  'sql.quote.identifiers': bool(true, { doc: 'The value false is the same as quote.sql.identifiers=never.' }),
   'dialect.name': string('', { valid: oneOf('', 'PostgreSqlDatabaseDialect'), doc: 'Only PostgreSQL.' }),
   'db.timezone': string('UTC', utc),
   'use.time.zone': string('UTC', utc),
@@ -69,6 +76,9 @@ export interface Options {
   readonly tableFormat: string;
   /** Debezium replaces the dots of a topic. In Confluent's sink they separate the schema from the table. */
   readonly keepsDots: boolean;
+  readonly normalizesTable: boolean;
+  /** If it is not empty, it replaces `tableFormat`. */
+  readonly tablesByTopic: ReadonlyMap<string, string>;
   readonly insertMode: 'insert' | 'upsert' | 'update';
   readonly keyMode: string;
   readonly keyFields: readonly string[];
@@ -85,17 +95,43 @@ export interface Options {
 
 const KAFKA_KEY = ['__connect_topic', '__connect_partition', '__connect_offset'];
 const UNSUPPORTED = ['column.naming.strategy', 'table.naming.strategy', 'collection.naming.strategy'];
+const AIVEN_KEYS = ['table.name.normalize', 'topics.to.tables.mapping', 'sql.quote.identifiers'];
+
+/** Confluent's and Debezium's classes ignore Aiven's keys, so their configurations must name the same tables here. */
+function readsAivenKeys({ settings }: Pick<PluginContext, 'settings'>): boolean {
+  return !/^io\.(?:confluent|debezium)\./.test(settings['connector.class'] ?? '');
+}
+
+export function settingWarnings(context: Pick<PluginContext, 'settings'>): ConfigProblem[] {
+  return AIVEN_KEYS.filter((key) => key in context.settings && !readsAivenKeys(context)).map((key) => ({
+    key,
+    message: `${key} has no effect: it applies only to PostgresSink and Aiven's class`,
+  }));
+}
+
+function tablesByTopic(mapping: readonly string[]): Map<string, string> {
+  const key = 'topics.to.tables.mapping';
+  const tables = new Map<string, string>();
+  for (const entry of mapping) {
+    const [topic, table, ...rest] = entry.split(':').map((part) => part.trim());
+    if (!topic || !table || rest.length > 0 || tables.has(topic))
+      throw new ConfigError(`set ${key} to a list of TOPIC:TABLE, with each topic once`, key);
+    tables.set(topic, table);
+  }
+  return tables;
+}
 
 /** Throws ConfigError if keys contradict each other. */
 export function optionsOf(config: Config, { settings }: Pick<PluginContext, 'settings'>): Options {
   const className = settings['connector.class'] ?? '';
-  const insertMode = config.insertMode.toLowerCase() as Options['insertMode'];
+  const insertMode = config.insertMode.toLowerCase().replace('multi', 'insert') as Options['insertMode'];
   const keyMode = (config.primaryKeyMode ?? config.pkMode).toLowerCase();
   const keyFields = config.primaryKeyFields ?? config.pkFields;
   const modeKey = config.primaryKeyMode === null ? 'pk.mode' : 'primary.key.mode';
   const isBasic = config.schemaEvolution.toLowerCase() === 'basic';
   const quotes = config.quoteIdentifiers ?? (className.startsWith('io.debezium.') ? 'false' : null);
   const tableFormat = config.collectionNameFormat ?? config.tableNameFormat;
+  const isAiven = readsAivenKeys({ settings });
   const strategy = UNSUPPORTED.find((key) => !/(?:^|\.Default\w+)$/.test(settings[key] ?? ''));
   if (strategy !== undefined)
     throw new ConfigError(`${strategy} is not supported: rename with a transform instead`, strategy);
@@ -115,6 +151,8 @@ export function optionsOf(config: Config, { settings }: Pick<PluginContext, 'set
   return {
     tableFormat,
     keepsDots: /^io\.(?:confluent|aiven)\.|^JdbcSink/.test(className),
+    normalizesTable: isAiven && config.tableNameNormalize,
+    tablesByTopic: tablesByTopic(isAiven ? config.topicsToTablesMapping : []),
     insertMode,
     keyMode,
     keyFields: keyMode === 'kafka' && keyFields.length === 0 ? KAFKA_KEY : keyFields,
@@ -124,7 +162,10 @@ export function optionsOf(config: Config, { settings }: Pick<PluginContext, 'set
     evolves: config.autoEvolve || isBasic,
     included: [...config.fieldsWhitelist, ...config.fieldIncludeList],
     excluded: config.fieldExcludeList,
-    foldsCase: quotes?.toLowerCase() === 'false' || config.quoteSqlIdentifiers.toLowerCase() === 'never',
+    foldsCase:
+      quotes?.toLowerCase() === 'false' ||
+      config.quoteSqlIdentifiers.toLowerCase() === 'never' ||
+      (isAiven && !config.sqlQuoteIdentifiers),
     maxRows: Math.max(1, config.batchSize),
     binaryMode: config.binaryHandlingMode,
   };

@@ -3,7 +3,7 @@ import { MissingDriverError } from '../../../env/node/postgres-driver.ts';
 import type { ConfigProblem } from '../../core/config.ts';
 import { sinkConnector } from '../../core/connector.ts';
 import { causeOf, connectPostgres, disconnect, isTransient, sqlState } from '../postgres/connection.ts';
-import { connectionOf, KEYS, optionsOf } from './config.ts';
+import { connectionOf, KEYS, optionsOf, settingWarnings } from './config.ts';
 import { PostgresSinkTask } from './task.ts';
 
 function problemOf(error: unknown): ConfigProblem {
@@ -35,6 +35,7 @@ export const postgresSink = sinkConnector({
       return [problemOf(error)];
     }
   },
+  warnings: (_config, context) => settingWarnings(context),
   open: (config, context) =>
     new PostgresSinkTask(connectionOf(config, context), optionsOf(config, context), context),
 });

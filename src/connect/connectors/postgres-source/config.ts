@@ -7,20 +7,26 @@ import {
   string,
 } from '../../../base/config-keys/config-def.ts';
 import { atLeast, between, oneOf } from '../../../base/config-keys/validators.ts';
-import { type ConfigProblem, required, type Settings } from '../../core/config.ts';
+import { type ConfigProblem, definitionOf, formerly, required, type Settings } from '../../core/config.ts';
+import { refuses, ruleFor } from '../../core/key-rules.ts';
 import { wholeMatch } from '../../core/patterns.ts';
 import { SSL_MODES } from '../postgres/connection.ts';
+import { POSTGRES_SOURCE } from '../postgres/java-keys.ts';
 import { UNAVAILABLE } from '../postgres/unchanged-values.ts';
 
 function choice(doc: string, ...values: [string, ...string[]]) {
   return string(values[0], { valid: oneOf(...values), doc });
 }
 
-const patterns = (what: string) => list('', { doc: `Regular expressions for the ${what}.` });
+const patterns = (formerName: string, what: string) =>
+  formerly(formerName, list('', { doc: `Regular expressions for the ${what}.` }));
 
 /** Debezium's keys, with its defaults. */
 export const CAPTURE_KEYS = {
-  'topic.prefix': required(string(null, { doc: 'Events go to the topics PREFIX.SCHEMA.TABLE.' })),
+  'topic.prefix': formerly(
+    'database.server.name',
+    required(string(null, { doc: 'Events go to the topics PREFIX.SCHEMA.TABLE.' })),
+  ),
   'database.hostname': required(string(null, { doc: 'The host of the PostgreSQL server.' })),
   'database.port': int(5432, { valid: between(1, 65_535), doc: 'The port of the server.' }),
   'database.user': required(string(null, { doc: 'A role with the REPLICATION attribute.' })),
@@ -31,17 +37,25 @@ export const CAPTURE_KEYS = {
   'database.sslcert': string(null, { doc: 'A PEM file with the client certificate.' }),
   'database.sslkey': string(null, { doc: 'A PEM file with the client key.' }),
   'database.sslpassword': password({ doc: 'The password of the client key.' }),
-  'plugin.name': choice('The logical decoding plugin.', 'pgoutput'),
+  'plugin.name': choice(
+    'The connector always uses pgoutput.',
+    'pgoutput',
+    'decoderbufs',
+    'wal2json',
+    'wal2json_rds',
+    'wal2json_streaming',
+    'wal2json_rds_streaming',
+  ),
   'slot.name': string('debezium', { doc: 'The replication slot. Each connector needs its own.' }),
   'publication.name': string('dbz_publication', { doc: 'The publication to read.' }),
   'publication.autocreate.mode': choice('What a new publication has.', 'all_tables', 'filtered', 'disabled'),
   'publish.via.partition.root': bool(false, { doc: 'A new publication reports partitions as their table.' }),
-  'schema.include.list': patterns('schemas to capture'),
-  'schema.exclude.list': patterns('schemas to omit'),
-  'table.include.list': patterns('tables to capture, as SCHEMA.TABLE'),
-  'table.exclude.list': patterns('tables to omit, as SCHEMA.TABLE'),
-  'column.include.list': patterns('columns to capture, as SCHEMA.TABLE.COLUMN'),
-  'column.exclude.list': patterns('columns to omit, as SCHEMA.TABLE.COLUMN'),
+  'schema.include.list': patterns('schema.whitelist', 'schemas to capture'),
+  'schema.exclude.list': patterns('schema.blacklist', 'schemas to omit'),
+  'table.include.list': patterns('table.whitelist', 'tables to capture, as SCHEMA.TABLE'),
+  'table.exclude.list': patterns('table.blacklist', 'tables to omit, as SCHEMA.TABLE'),
+  'column.include.list': patterns('column.whitelist', 'columns to capture, as SCHEMA.TABLE.COLUMN'),
+  'column.exclude.list': patterns('column.blacklist', 'columns to omit, as SCHEMA.TABLE.COLUMN'),
   'snapshot.mode': choice('Whether existing rows are read.', 'initial', 'initial_only', 'no_data', 'never'),
   'snapshot.fetch.size': int(10_240, { valid: atLeast(1), doc: 'The rows per fetch from the cursor.' }),
   'snapshot.single.transaction': bool(true, {
@@ -72,7 +86,10 @@ export const CAPTURE_KEYS = {
     doc: 'How often the server is checked, and the slot advanced while the captured tables are idle.',
   }),
   'heartbeat.interval.ms': int(0, { valid: atLeast(0), doc: 'The time between heartbeat records. 0: none.' }),
-  'topic.heartbeat.prefix': string('__debezium-heartbeat', { doc: 'The prefix of the heartbeat topic.' }),
+  'topic.heartbeat.prefix': formerly(
+    'heartbeat.topics.prefix',
+    string('__debezium-heartbeat', { doc: 'The prefix of the heartbeat topic.' }),
+  ),
 };
 
 /** The default limit of brokers. The snapshot must fit in one transaction. */
@@ -80,38 +97,25 @@ export const TRANSACTION_TIMEOUT = { key: 'producer.override.transaction.timeout
 
 export type CaptureConfig = ConfigValues<typeof CAPTURE_KEYS>;
 
-/** Debezium's options that are accepted only with the value that describes this connector. */
-const FIXED: Settings = {
-  'database.tcpKeepAlive': 'true',
-  'errors.max.retries': '-1',
-  'extended.headers.enabled': 'false',
-  'field.name.adjustment.mode': 'none',
-  'flush.lsn.source': 'true',
-  'hstore.handling.mode': 'json',
-  'include.schema.changes': 'false',
-  'provide.transaction.metadata': 'false',
-  'skip.messages.without.change': 'false',
-  'slot.drop.on.stop': 'false',
-  'slot.failover': 'false',
-  'snapshot.max.threads': '1',
-  'topic.delimiter': '.',
-};
-
-/** The prefixes of Debezium's options. Connect's own `topic.creation.*` is not among them. */
-const DEBEZIUM_KEY =
-  /^(?:converters$|(?:column|custom|database|datatype|event|guardrail|heartbeat|incremental|lsn|max\.queue|message|notification|offset\.mismatch|openlineage|poll|post|publication|read|replica|retriable|schema|signal|slot|snapshot|sourceinfo|streaming|table|topic(?!\.creation)|xmin)\.)/;
-
-function unsupported(settings: Settings): ConfigProblem[] {
-  return Object.entries(settings).flatMap(([key, value]) => {
-    const fixed = Object.hasOwn(FIXED, key) ? FIXED[key] : undefined;
-    if (Object.hasOwn(CAPTURE_KEYS, key) || value.trim().toLowerCase() === fixed) return [];
-    if (fixed === undefined && !DEBEZIUM_KEY.test(key)) return [];
-    const remedy = fixed === undefined ? 'Remove it.' : `Remove it, or set it to ${fixed}.`;
-    return [{ key, message: `The option ${key} is not supported. ${remedy}` }];
+/**
+ * Validation tolerates the refused keys of a stored configuration, but this connector does not run with them: one that a Java
+ * worker has stored could publish data that they hide. Release 3 ran with `driver.*`.
+ */
+function unsupported(config: Settings): ConfigProblem[] {
+  return Object.entries(config).flatMap(([key, value]) => {
+    if (key.startsWith('driver.') || definitionOf(CAPTURE_KEYS, key, config) !== undefined) return [];
+    const rule = ruleFor(POSTGRES_SOURCE, key, { plugin: 'PostgresSource', isSink: false, config });
+    return refuses(rule, value) ? [{ key, message: `${key} is not supported: ${rule?.reason}` }] : [];
   });
 }
 
-const wholeName = (pattern: string): RegExp => wholeMatch('a filter', pattern, { ignoresCase: true });
+export function settingWarnings({ pluginName }: CaptureConfig): ConfigProblem[] {
+  if (pluginName === 'pgoutput') return [];
+  const message = `plugin.name has no effect: the connector uses pgoutput and a publication, so it needs a new slot in place of one of ${pluginName}`;
+  return [{ key: 'plugin.name', message }];
+}
+
+export const wholeName = (pattern: string): RegExp => wholeMatch('a filter', pattern, { ignoresCase: true });
 
 function isPattern(pattern: string): boolean {
   try {

@@ -3,7 +3,13 @@ import type { ConfigProblem } from '../../core/config.ts';
 import { sourceConnector } from '../../core/connector.ts';
 import type { PluginContext } from '../../core/plugin.ts';
 import { causeOf, sqlState } from '../postgres/connection.ts';
-import { CAPTURE_KEYS, type CaptureConfig, settingProblems, TRANSACTION_TIMEOUT } from './config.ts';
+import {
+  CAPTURE_KEYS,
+  type CaptureConfig,
+  settingProblems,
+  settingWarnings,
+  TRANSACTION_TIMEOUT,
+} from './config.ts';
 import { Database } from './database.ts';
 import { positionOf } from './position.ts';
 import { serverProblems } from './server.ts';
@@ -49,6 +55,7 @@ export const postgresSource = sourceConnector({
     const problems = settingProblems(config, context.settings);
     return problems.length > 0 ? problems : databaseProblems(config, context);
   },
+  warnings: settingWarnings,
   open(config, context) {
     // Names from the configuration become part of replication commands, which have no parameters.
     const [problem] = settingProblems(config, context.settings);

@@ -4,6 +4,7 @@ import { RetriableError } from '../../core/errors.ts';
 import type { SourcePosition, SourceRecord } from '../../core/record.ts';
 import { causeOf, isTransient } from '../postgres/connection.ts';
 import { Catalog } from './catalog.ts';
+import { reportUnusedColumnFilters } from './column-filters.ts';
 import type { CaptureConfig } from './config.ts';
 import { Database } from './database.ts';
 import { sourcePartition } from './envelope.ts';
@@ -89,6 +90,7 @@ export class CaptureTask implements SourceTask {
     this.sql = sql;
     const problems = await serverProblems(sql, config);
     if (problems.length > 0) throw new Error(problems.map(({ message }) => message).join(' '));
+    await reportUnusedColumnFilters(sql, config, this.context);
     // pgoutput fails on changes from before the publication, so it must be older than the slot.
     await preparePublication(sql, config, this.context.log);
     this.catalog = new Catalog(sql);

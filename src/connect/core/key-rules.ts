@@ -1,6 +1,6 @@
 /** The forms of the rules for keys that a plugin does not declare. In `keys`, spaces separate names and `*` stands for any text. */
 import type { ConfigDefs } from '../../base/config-keys/config-def.ts';
-import type { Settings } from '../core/config.ts';
+import type { Settings } from './config.ts';
 
 /** Where a key is set. */
 export interface KeyUse {
@@ -45,6 +45,15 @@ export function ignored(keys: string, reason: string, unless?: RegExp): KeyRule 
 /** Keys that are refused, because ignoring them would change data or security. */
 export function refused(keys: string, remedy: string, unless?: RegExp): KeyRule {
   return { ...rule('refused', keys), reason: remedy, unless };
+}
+
+/** The first rule that matches a key. */
+export function ruleFor(rules: readonly KeyRule[], key: string, use: KeyUse): KeyRule | undefined {
+  return rules.find(({ keys, applies }) => keys.test(key) && (applies?.(use) ?? true));
+}
+
+export function refuses(rule: KeyRule | undefined, value: string): boolean {
+  return rule?.outcome === 'refused' && value.trim() !== '' && !rule.unless?.test(value.trim());
 }
 
 /** Rules for keys that matter only in some configurations. In the others, the next rule that matches applies. */

@@ -1,0 +1,119 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { changeOf } from '../../../src/connect/connectors/postgres-sink/changes.ts';
+import { KEYS, optionsOf } from '../../../src/connect/connectors/postgres-sink/config.ts';
+import { postgresSink } from '../../../src/connect/connectors/postgres-sink/index.ts';
+import { reportUnusedColumnFilters } from '../../../src/connect/connectors/postgres-source/column-filters.ts';
+import {
+  CAPTURE_KEYS,
+  capturesColumn,
+  capturesTable,
+  settingProblems,
+  settingWarnings,
+} from '../../../src/connect/connectors/postgres-source/config.ts';
+import { postgresSource } from '../../../src/connect/connectors/postgres-source/connector.ts';
+import { parseConfig, type Settings } from '../../../src/connect/core/config.ts';
+import type { Plugin } from '../../../src/connect/core/plugin-finder.ts';
+import type { SinkRecord } from '../../../src/connect/core/record.ts';
+import { keyFindings } from '../../../src/connect/plugins/review.ts';
+import { ownKeys } from '../../../src/connect/plugins/validation.ts';
+
+const SOURCE = {
+  'database.server.name': 'old',
+  'database.hostname': 'h',
+  'database.user': 'u',
+  'database.dbname': 'd',
+};
+const USERS = { schema: 'public', name: 'users' };
+const sourceConfig = (settings: Settings) => parseConfig(CAPTURE_KEYS, { ...SOURCE, ...settings });
+const outcomes = (plugin: unknown, settings: Settings) =>
+  keyFindings([ownKeys(plugin as Plugin)], settings).map(
+    ({ key, isRefused }) => `${isRefused ? 'refused' : 'warning'} ${key}`,
+  );
+
+it('the source reads the former names of its keys', () => {
+  const settings = {
+    'table.whitelist': 'public.users',
+    'column.blacklist': '\\Qpublic.users.secret\\E',
+    'column.exclude.list': '',
+  };
+  const config = sourceConfig(settings);
+  assert.equal(config.topicPrefix, 'old');
+  assert.deepEqual(
+    [USERS, { ...USERS, name: 'other' }].map((table) => capturesTable(config, table)),
+    [true, false],
+  );
+  assert.deepEqual(
+    ['id', 'secret'].map((column) => capturesColumn(config, USERS, column)),
+    [true, false],
+  );
+  assert.deepEqual(outcomes(postgresSource, { ...SOURCE, ...settings }), []);
+  assert.deepEqual(outcomes(postgresSource, { 'column.blacklist': 'a,[a-z&&[^b]]' }), [
+    'refused column.blacklist',
+  ]);
+});
+
+it('a former name beside the current one is refused for a filter, also when the task starts', () => {
+  const settings = { ...SOURCE, 'topic.prefix': 'new', 'column.blacklist': 'a', 'column.exclude.list': 'b' };
+  assert.equal(sourceConfig(settings).topicPrefix, 'new');
+  assert.deepEqual(outcomes(postgresSource, settings), [
+    'warning database.server.name',
+    'refused column.blacklist',
+  ]);
+  assert.deepEqual(
+    settingProblems(sourceConfig(settings), settings).map(({ key }) => key),
+    ['column.blacklist'],
+  );
+});
+
+it('keys that change nothing get a warning, and keys that change data or security are refused', () => {
+  assert.deepEqual(
+    outcomes(postgresSource, {
+      'poll.interval.ms': '1',
+      'slot.drop.on.stop': 'false',
+      'slot.nme': 'a',
+      'snapshot.select.statement.overrides': 'a.b',
+    }),
+    ['warning poll.interval.ms', 'warning slot.nme', 'refused snapshot.select.statement.overrides'],
+  );
+  assert.equal(settingWarnings(sourceConfig({ 'plugin.name': 'wal2json' }))[0]?.key, 'plugin.name');
+  assert.deepEqual(
+    outcomes(postgresSink, {
+      'max.retries': '1',
+      'database.time_zone': 'UTC',
+      'connection.sslmode': 'require',
+      'timestamp.fields.list': 'a',
+    }),
+    ['warning max.retries', 'refused connection.sslmode', 'refused timestamp.fields.list'],
+  );
+});
+
+it('a column pattern that matches nothing is reported in the status', async () => {
+  const errors: string[] = [];
+  const client = { query: async () => ({ rows: [{ ...USERS, columns: ['id', 'secret'] }] }) };
+  const progress = { of: (key: string) => ({ failed: (error: string) => errors.push(`${key}: ${error}`) }) };
+  const config = sourceConfig({ 'column.exclude.list': 'public.users.secret,users.id' });
+  await reportUnusedColumnFilters(client as never, config, { log: { warn() {} }, progress } as never);
+  assert.match(errors.join(), /^column\.exclude\.list: No column matched users\.id when/);
+});
+
+it("the sink names tables with Aiven's keys, except with the other Java classes", () => {
+  const table = (vendor: string, more: Settings) => {
+    const settings = {
+      'connector.class': `io.${vendor}.connect.jdbc.JdbcSinkConnector`,
+      'connection.url': 'u',
+      ...more,
+    };
+    const record = { topic: 'a.B-c', value: { id: 1 } } as SinkRecord;
+    return changeOf(record, optionsOf(parseConfig(KEYS, settings), { settings }))?.table;
+  };
+  const mapping = 'topics.to.tables.mapping';
+  assert.equal(table('aiven', { [mapping]: 'x:y, a.B-c:s.t', 'table.name.normalize': 'true' }), '"s"."t"');
+  assert.equal(
+    table('aiven', { 'table.name.normalize': 'true', 'sql.quote.identifiers': 'false' }),
+    '"a_b_c"',
+  );
+  assert.equal(table('confluent', { [mapping]: 'a.B-c:t' }), '"a"."B-c"');
+  assert.throws(() => table('aiven', { [mapping]: 'x:y' }), /add the topic a\.B-c/);
+  assert.throws(() => table('aiven', { [mapping]: 'x' }), /TOPIC:TABLE/);
+});
