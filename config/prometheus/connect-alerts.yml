@@ -47,3 +47,16 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Task {{ $labels.task }} of {{ $labels.connector }} has skipped records. Its status shows the reason."
+      - alert: ConnectRetainsWal
+        expr: streamkeeper_connect_task_retained_wal_bytes > 10 * 1024 ^ 3
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The replication slot of {{ $labels.connector }} retains {{ $value | humanize1024 }}B of WAL, which can fill the database's disk."
+      - alert: ConnectSlotNearWalLimit
+        # The slot has used three quarters of max_slot_wal_keep_size.
+        expr: streamkeeper_connect_task_safe_wal_bytes < streamkeeper_connect_task_retained_wal_bytes / 3
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "PostgreSQL will soon invalidate the replication slot of {{ $labels.connector }}, and its unread changes will be lost."

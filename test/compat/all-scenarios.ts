@@ -20,6 +20,7 @@ import { connectFileTakeoverScenario } from './scenarios/connect-file-takeover.t
 import { connectKillsScenarios } from './scenarios/connect-kills.ts';
 import { connectMirrorMakerScenario } from './scenarios/connect-mirror-maker.ts';
 import { connectPostgresSinkScenario } from './scenarios/connect-postgres-sink.ts';
+import { connectPostgresSlotScenario } from './scenarios/connect-postgres-slot.ts';
 import { connectRestScenario, connectSecuredScenario } from './scenarios/connect-rest.ts';
 import { consoleScenarios } from './scenarios/console/console.ts';
 import { consoleConnectorsScenarios } from './scenarios/console/console-connectors.ts';
@@ -152,6 +153,7 @@ export const allScenarios: readonly Scenario[] = [
   ...connectKillsScenarios,
   connectFailuresScenario,
   connectPostgresSinkScenario,
+  connectPostgresSlotScenario,
   connectDebeziumScenario,
   connectCaptureFaultsScenario,
   connectRestScenario,

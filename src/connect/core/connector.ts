@@ -1,7 +1,7 @@
 import type { ConfigDefs, ConfigValues } from '../../base/config-keys/config-def.ts';
 import type { Settings } from './config.ts';
 import type { PluginBase, PluginContext } from './plugin.ts';
-import type { TaskProgress } from './progress.ts';
+import type { RetainedWal, TaskProgress } from './progress.ts';
 import type { OffsetMap, SinkRecord, SourcePosition, SourceRecord } from './record.ts';
 
 export interface TaskContext extends PluginContext {
@@ -41,6 +41,17 @@ export interface SourceTask {
   /** Kafka has committed everything up to `last`, a record or the argument of `advance`. May be called during a poll. */
   committed?(last: SourcePosition): void | Promise<void>;
   close?(): void | Promise<void>;
+}
+
+export interface MonitorContext extends PluginContext {
+  readonly progress: TaskProgress;
+  /** Shown in the task's status and in the worker's metrics. */
+  setRetainedWal(sizes: RetainedWal): void;
+}
+
+export interface SourceMonitor {
+  /** Called after the task is closed. `isDeleted` tells whether its connector has been deleted. */
+  close(isDeleted: boolean): void | Promise<void>;
 }
 
 export interface SinkContext extends TaskContext {
@@ -99,6 +110,8 @@ export interface PartitionOffset {
 export interface SourceConnector<D extends ConfigDefs = ConfigDefs> extends ConnectorBase<D> {
   readonly kind: 'source';
   open(config: ConfigValues<D>, context: SourceContext): SourceTask | Promise<SourceTask>;
+  /** Starts to observe the external system for a task. The monitor keeps running while the task retries or has failed. */
+  monitor?(config: ConfigValues<D>, context: MonitorContext): SourceMonitor | undefined;
   /** Whether the task creates all topics that it writes to. Brokers then do not create a missing one with their defaults. */
   createsTopics?(settings: Settings): boolean;
   /** Called before a user's change or reset of offsets is written. Throw to refuse it. */

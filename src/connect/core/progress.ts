@@ -38,7 +38,14 @@ export interface ResourceProgress extends ProgressValues {
   readonly name: string;
 }
 
-export interface ProgressReport extends ProgressValues {
+/** The write-ahead log that a database keeps for a source task. Null if a size is not known. */
+export interface RetainedWal {
+  readonly retained_wal_bytes: number | null;
+  /** How much more the database may write before it discards what the task needs. Null without a limit. */
+  readonly safe_wal_bytes: number | null;
+}
+
+export interface ProgressReport extends ProgressValues, Partial<RetainedWal> {
   /** Topics, tables or files: first those with an error, then those with skipped records, then by lag. */
   readonly resources: readonly ResourceProgress[];
   /** How many there are, including those that `resources` omits. */

@@ -107,7 +107,8 @@ class JobRun {
       },
     });
     statuses.track(unitKey(name, taskId), () => runner.progressReport(), control.signal);
-    await new Promise((resolve) => control.signal.addEventListener('abort', () => resolve(runner.stop())));
+    const stop = (): Promise<void> => runner.stop({ isDeleted: log.state.connector(name) === undefined });
+    await new Promise((resolve) => control.signal.addEventListener('abort', () => resolve(stop())));
   }
 
   private async taskConfigs(): Promise<Properties[]> {

@@ -1,5 +1,5 @@
 import { counter, gauge, type Labels, type MetricFamily, type Sample } from '../../metrics/families.ts';
-import type { ProgressValues } from '../core/progress.ts';
+import type { ProgressValues, RetainedWal } from '../core/progress.ts';
 import type { OwnStatus } from './status-log.ts';
 import { parseUnitKey } from './units.ts';
 
@@ -7,7 +7,7 @@ const PREFIX = 'streamkeeper_connect';
 
 interface Series {
   readonly labels: Labels;
-  readonly values: ProgressValues;
+  readonly values: ProgressValues & Partial<RetainedWal>;
 }
 
 /** The metrics of the connectors and tasks that this worker runs. See docs/connect/status.md. */
@@ -30,16 +30,30 @@ export function* workerMetrics(isHealthy: boolean, statuses: readonly OwnStatus[
   yield gauge(`${PREFIX}_connector_status`, '1 for the state of a connector', connectorStates);
   yield gauge(`${PREFIX}_task_status`, '1 for the state of a task', taskStates);
   yield* progressMetrics(`${PREFIX}_task`, tasks);
+  yield gauge(
+    `${PREFIX}_task_retained_wal_bytes`,
+    'The WAL that a database keeps for the task',
+    samplesOf(tasks, (values) => values.retained_wal_bytes ?? null),
+  );
+  yield gauge(
+    `${PREFIX}_task_safe_wal_bytes`,
+    'The WAL that can be written before the replication slot is invalidated',
+    samplesOf(tasks, (values) => values.safe_wal_bytes ?? null),
+  );
   yield* progressMetrics(`${PREFIX}_resource`, resources);
 }
 
-function progressMetrics(prefix: string, series: readonly Series[]): MetricFamily[] {
-  function* samples(read: (values: ProgressValues) => number | null): Iterable<Sample> {
-    for (const { labels, values } of series) {
-      const value = read(values);
-      if (value !== null) yield { value, labels };
-    }
+type Read = (values: Series['values']) => number | null;
+
+function* samplesOf(series: readonly Series[], read: Read): Iterable<Sample> {
+  for (const { labels, values } of series) {
+    const value = read(values);
+    if (value !== null) yield { value, labels };
   }
+}
+
+function progressMetrics(prefix: string, series: readonly Series[]): MetricFamily[] {
+  const samples = (read: Read): Iterable<Sample> => samplesOf(series, read);
   return [
     gauge(
       `${prefix}_last_success_timestamp_seconds`,

@@ -1,9 +1,13 @@
+import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import type { Client, ClientConfig } from 'pg';
 import { lazyImport } from '../../base/lazy-import.ts';
 
 export type { Client as PostgresClient, ClientConfig as PostgresClientConfig } from 'pg';
 export type { Pgoutput } from 'pg-logical-replication';
+
+const PEM_START = '-----BEGIN ';
+const DER_SEQUENCE = 0x30;
 
 /** An optional peer dependency is not installed. */
 export class MissingDriverError extends Error {}
@@ -28,9 +32,25 @@ export async function createPostgresClient(config: ClientConfig): Promise<Client
   return new (await loadPg()).Client(config);
 }
 
-/** Reads a certificate or a key in PEM format. */
-export function readPem(path: string): Promise<string> {
-  return readFile(path, 'utf8');
+/** Reads certificates in PEM format, or one in DER format. Returns PEM. */
+export async function readCertificates(path: string): Promise<string> {
+  const bytes = await readFile(path);
+  return bytes[0] === DER_SEQUENCE && !bytes.includes(PEM_START)
+    ? new X509Certificate(bytes).toString()
+    : bytes.toString();
+}
+
+/** Reads a key in PEM format, or in the JDBC driver's format, which is PKCS #8 in DER. Returns PEM. */
+export async function readKey(path: string, passphrase: string | undefined): Promise<string> {
+  const key = await readFile(path);
+  if (key.includes(PEM_START)) return key.toString();
+  try {
+    const parsed = createPrivateKey({ key, format: 'der', type: 'pkcs8', passphrase });
+    return parsed.export({ format: 'pem', type: 'pkcs8' }).toString();
+  } catch (cause) {
+    const remedy = 'check sslpassword, and use PEM or PKCS #8 DER, unencrypted or encrypted with AES';
+    throw new Error(`cannot read the client key ${path}: ${remedy}`, { cause });
+  }
 }
 
 /** Runs a query and passes on each row as it arrives, in PostgreSQL's text format. Resolves to the number of rows. */

@@ -57,6 +57,20 @@ tests:
           - { labels: '{alertname="ConnectTaskStalled", connector="never"}', value: 1 }
           - { labels: '{alertname="ConnectTaskStalled", connector="old"}', value: 1 }
           - { labels: '{alertname="ConnectTaskRetrying", connector="waiting"}', value: 1 }
+  - name: a replication slot fires an alert if it retains much WAL or is near its limit
+    interval: 1m
+    input_series:
+      - { series: 'streamkeeper_connect_task_retained_wal_bytes{connector="large"}', values: '2e10x10' }
+      - { series: 'streamkeeper_connect_task_retained_wal_bytes{connector="near"}', values: '9e8x10' }
+      - { series: 'streamkeeper_connect_task_safe_wal_bytes{connector="near"}', values: '1e8x10' }
+      - { series: 'streamkeeper_connect_task_retained_wal_bytes{connector="fine"}', values: '1e8x10' }
+      - { series: 'streamkeeper_connect_task_safe_wal_bytes{connector="fine"}', values: '9e8x10' }
+    promql_expr_test:
+      - expr: count by (alertname, connector) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="ConnectRetainsWal", connector="large"}', value: 1 }
+          - { labels: '{alertname="ConnectSlotNearWalLimit", connector="near"}', value: 1 }
   - name: Connect's failures and skipped records fire their alerts
     interval: 1m
     input_series:

@@ -11,7 +11,8 @@ import { ConfigError } from '../../../base/config-keys/config-error.ts';
 import { atLeast, oneOf, oneOfAnyCase } from '../../../base/config-keys/validators.ts';
 import { type ConfigProblem, required } from '../../core/config.ts';
 import type { PluginContext } from '../../core/plugin.ts';
-import { type PostgresSettings, SSL_MODES } from '../postgres/connection.ts';
+import { CHANNEL_BINDINGS, type PostgresSettings, SSL_MODES } from '../postgres/connection.ts';
+import { DRIVER_KEYS, withDriverKeys } from '../postgres/driver-keys.ts';
 
 const keyModes = oneOfAnyCase('NONE', 'KAFKA', 'RECORD_KEY', 'RECORD_VALUE');
 const utc = { valid: oneOf('UTC'), doc: 'Timestamps are written in UTC.' };
@@ -22,6 +23,7 @@ export const KEYS = {
   'connection.user': string(null, { doc: 'The database user.' }),
   'connection.username': string(null, { doc: 'The same as connection.user.' }),
   'connection.password': password({ doc: "The user's password." }),
+  ...DRIVER_KEYS,
   'query.timeout.ms': int(120_000, { valid: atLeast(1), doc: 'A longer statement is canceled and retried.' }),
   'table.name.format': string('${topic}', { doc: 'The table, or SCHEMA.TABLE.' }),
   'collection.name.format': string(null, { doc: 'The same as table.name.format.' }),
@@ -173,7 +175,16 @@ export function optionsOf(config: Config, { settings }: Pick<PluginContext, 'set
 
 const PARAMETERS = [
   ...['user', 'password', 'currentSchema', 'connectTimeout', 'ApplicationName'],
-  ...['ssl', 'sslmode', 'sslrootcert', 'sslcert', 'sslkey', 'sslpassword'],
+  ...[
+    'ssl',
+    'sslmode',
+    'sslrootcert',
+    'sslcert',
+    'sslkey',
+    'sslpassword',
+    'channel_binding',
+    'channelBinding',
+  ],
 ];
 /** This sink always behaves as these parameters of the JDBC driver request. */
 const IMPLIED = ['stringtype', 'reWriteBatchedInserts', 'tcpKeepAlive', 'prepareThreshold'];
@@ -222,11 +233,15 @@ export function connectionOf(
   const mode = get('sslmode') ?? (['', 'true'].includes(get('ssl') ?? 'false') ? 'verify-full' : 'prefer');
   const sslMode = SSL_MODES.find((known) => known === mode);
   if (sslMode === undefined) throw badUrl(`set sslmode to one of ${SSL_MODES.join(', ')}`);
+  const binding = get('channel_binding') ?? get('channelBinding') ?? 'disable';
+  const channelBinding = CHANNEL_BINDINGS.find((known) => known === binding);
+  if (channelBinding === undefined)
+    throw badUrl(`set channel_binding to one of ${CHANNEL_BINDINGS.join(', ')}`);
   const connectSeconds = get('connectTimeout') ?? '10';
   if (!/^\d{1,5}$/.test(connectSeconds)) throw badUrl('set connectTimeout to a number of seconds');
   const user = config.connectionUser ?? config.connectionUsername ?? get('user') ?? decoded(url.username);
   if (user === '') throw new ConfigError('set connection.user to the database user', 'connection.user');
-  return {
+  const connection: Connection = {
     host: url.hostname.replace(/^\[|\]$/g, ''),
     port: Number(url.port || 5432),
     database: decoded(url.pathname.slice(1)) || user,
@@ -237,9 +252,11 @@ export function connectionOf(
     sslCert: path('sslcert'),
     sslKey: path('sslkey'),
     sslPassword: get('sslpassword'),
+    channelBinding,
     connectTimeoutMs: Number(connectSeconds) * 1000,
     applicationName: get('ApplicationName') ?? `streamkeeper ${context.name}`,
     searchPath: get('currentSchema'),
     queryTimeoutMs: config.queryTimeoutMs,
   };
+  return withDriverKeys(connection, config, context);
 }

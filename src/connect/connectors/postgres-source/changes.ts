@@ -65,6 +65,7 @@ export class Changes {
   /** The tables with events in the current batch. */
   private readonly succeeded = new Set<TableName>();
   private assignedKeys: AssignedKeys | undefined;
+  private readonly server: Position['server'];
   private commitLsn: bigint;
   private captured: LastChange | undefined;
   private transaction: { txId: number; timeUs: number; lsn: bigint; ordinal: number } | undefined;
@@ -73,13 +74,14 @@ export class Changes {
     this.reports = reports;
     this.config = config;
     this.describe = describe;
+    this.server = start.server;
     this.commitLsn = start.commitLsn;
     this.captured = start.change;
   }
 
   /** The offset after all entries so far. */
   get offset(): OffsetMap {
-    return offsetOf({ commitLsn: this.commitLsn, change: this.captured });
+    return offsetOf({ commitLsn: this.commitLsn, change: this.captured, server: this.server });
   }
 
   async toEvents(entries: readonly WalEntry[], nowMs: number): Promise<SourceRecord[]> {

@@ -11,6 +11,7 @@ import { type ConfigProblem, definitionOf, formerly, required, type Settings } f
 import { refuses, ruleFor } from '../../core/key-rules.ts';
 import { wholeMatch } from '../../core/patterns.ts';
 import { SSL_MODES } from '../postgres/connection.ts';
+import { DRIVER_KEYS } from '../postgres/driver-keys.ts';
 import { POSTGRES_SOURCE } from '../postgres/java-keys.ts';
 import { UNAVAILABLE } from '../postgres/unchanged-values.ts';
 
@@ -35,8 +36,9 @@ export const CAPTURE_KEYS = {
   'database.sslmode': string('prefer', { valid: oneOf(...SSL_MODES), doc: 'The TLS mode, as in libpq.' }),
   'database.sslrootcert': string(null, { doc: 'A PEM file with the trusted certificates.' }),
   'database.sslcert': string(null, { doc: 'A PEM file with the client certificate.' }),
-  'database.sslkey': string(null, { doc: 'A PEM file with the client key.' }),
+  'database.sslkey': string(null, { doc: 'A PEM or PKCS #8 DER file with the client key.' }),
   'database.sslpassword': password({ doc: 'The password of the client key.' }),
+  ...DRIVER_KEYS,
   'plugin.name': choice(
     'The connector always uses pgoutput.',
     'pgoutput',
@@ -47,6 +49,10 @@ export const CAPTURE_KEYS = {
     'wal2json_rds_streaming',
   ),
   'slot.name': string('debezium', { doc: 'The replication slot. Each connector needs its own.' }),
+  'slot.failover': bool(false, { doc: 'Lets standbys synchronize the slot. Needs PostgreSQL 17 or later.' }),
+  'slot.drop.on.stop': bool(false, {
+    doc: 'Drops the slot when the connector is deleted while it has a task.',
+  }),
   'publication.name': string('dbz_publication', { doc: 'The publication to read.' }),
   'publication.autocreate.mode': choice('What a new publication has.', 'all_tables', 'filtered', 'disabled'),
   'publish.via.partition.root': bool(false, { doc: 'A new publication reports partitions as their table.' }),
@@ -86,6 +92,7 @@ export const CAPTURE_KEYS = {
     doc: 'How often the server is checked, and the slot advanced while the captured tables are idle.',
   }),
   'heartbeat.interval.ms': int(0, { valid: atLeast(0), doc: 'The time between heartbeat records. 0: none.' }),
+  'heartbeat.action.query': string(null, { doc: 'A statement that runs with each heartbeat.' }),
   'topic.heartbeat.prefix': formerly(
     'heartbeat.topics.prefix',
     string('__debezium-heartbeat', { doc: 'The prefix of the heartbeat topic.' }),
@@ -109,10 +116,17 @@ function unsupported(config: Settings): ConfigProblem[] {
   });
 }
 
-export function settingWarnings({ pluginName }: CaptureConfig): ConfigProblem[] {
-  if (pluginName === 'pgoutput') return [];
+export function settingWarnings(config: CaptureConfig): ConfigProblem[] {
+  const { pluginName } = config;
+  const warnings: ConfigProblem[] = [];
+  if (config.heartbeatActionQuery && config.heartbeatIntervalMs === 0)
+    warnings.push({
+      key: 'heartbeat.action.query',
+      message: 'heartbeat.action.query has no effect: set heartbeat.interval.ms',
+    });
+  if (pluginName === 'pgoutput') return warnings;
   const message = `plugin.name has no effect: the connector uses pgoutput and a publication, so it needs a new slot in place of one of ${pluginName}`;
-  return [{ key: 'plugin.name', message }];
+  return [...warnings, { key: 'plugin.name', message }];
 }
 
 export const wholeName = (pattern: string): RegExp => wholeMatch('a filter', pattern, { ignoresCase: true });

@@ -13,6 +13,7 @@ import {
 import { Database } from './database.ts';
 import { positionOf } from './position.ts';
 import { serverProblems } from './server.ts';
+import { SlotMonitor } from './slot-monitor.ts';
 import { CaptureTask } from './task.ts';
 
 const KEYS_BY_STATE = new Map([
@@ -62,6 +63,8 @@ export const postgresSource = sourceConnector({
     if (problem !== undefined) throw new Error(`${problem.key}: ${problem.message}`);
     return new CaptureTask(config, context).open();
   },
+  monitor: (config, context) =>
+    config.snapshotMode === 'initial_only' ? undefined : new SlotMonitor(config, context),
   alterOffsets(config, offsets) {
     for (const { partition, offset } of offsets) {
       if (offset !== null && partition['server'] !== config.topicPrefix) {

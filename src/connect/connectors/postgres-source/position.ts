@@ -9,7 +9,15 @@ export interface LastChange {
   readonly timeUs: number;
 }
 
+/** The log to which an LSN refers. */
+export interface ServerIdentity {
+  readonly systemId: string;
+  readonly timeline?: { readonly id: number; readonly startLsn: bigint } | undefined;
+}
+
 export interface Position {
+  /** The offsets of Debezium and of release 3 lack it. */
+  readonly server?: ServerIdentity | undefined;
   /** All transactions that committed before this LSN are captured. Streaming resumes here. */
   readonly commitLsn: bigint;
   readonly change?: LastChange | undefined;
@@ -24,11 +32,28 @@ export function formatLsn(lsn: bigint): string {
   return `${(lsn >> 32n).toString(16)}/${(lsn & 0xffff_ffffn).toString(16)}`.toUpperCase();
 }
 
-/** Debezium's offset, and `lsn_ordinal`. */
-export function offsetOf({ commitLsn, change }: Position): OffsetMap {
-  if (change === undefined) return { lsn: commitLsn, lsn_proc: commitLsn, lsn_commit: commitLsn };
+function identityMembers(server: ServerIdentity | undefined): OffsetMap {
+  if (server === undefined) return {};
+  const { systemId, timeline } = server;
+  if (timeline === undefined) return { system_id: systemId };
+  return { system_id: systemId, timeline: timeline.id, timeline_start: timeline.startLsn };
+}
+
+/** Debezium's offset, `lsn_ordinal` and the server's identity. */
+export function offsetOf({ commitLsn, change, server }: Position): OffsetMap {
+  const identity = identityMembers(server);
+  if (change === undefined)
+    return { lsn: commitLsn, lsn_proc: commitLsn, lsn_commit: commitLsn, ...identity };
   const { lsn, txId, timeUs, ordinal } = change;
-  return { lsn, lsn_proc: lsn, lsn_commit: commitLsn, txId, ts_usec: timeUs, lsn_ordinal: ordinal };
+  return {
+    lsn,
+    lsn_proc: lsn,
+    lsn_commit: commitLsn,
+    txId,
+    ts_usec: timeUs,
+    lsn_ordinal: ordinal,
+    ...identity,
+  };
 }
 
 export function unfinishedSnapshotOffset(lsn: bigint): OffsetMap {
@@ -47,9 +72,14 @@ export function positionOf(offset: OffsetMap | null | undefined): Position | und
   };
   const lsn = integer('lsn');
   const commitLsn = integer('lsn_commit', lsn);
-  if ((offset['txId'] ?? null) === null) return { commitLsn };
+  const has = (key: string): boolean => (offset[key] ?? null) !== null;
+  const timeline = has('timeline')
+    ? { id: Number(integer('timeline')), startLsn: integer('timeline_start', 0n) }
+    : undefined;
+  const identity = has('system_id') && { server: { systemId: `${offset['system_id']}`, timeline } };
+  if (!has('txId')) return { commitLsn, ...identity };
   const txId = Number(BigInt.asUintN(32, integer('txId')));
   // Debezium's offset proves only that the first change with its LSN was captured.
   const ordinal = Number(integer('lsn_ordinal', 1n));
-  return { commitLsn, change: { txId, lsn, ordinal, timeUs: Number(integer('ts_usec', 0n)) } };
+  return { commitLsn, change: { txId, lsn, ordinal, timeUs: Number(integer('ts_usec', 0n)) }, ...identity };
 }

@@ -1,8 +1,10 @@
+import type { Env } from '../../../env/env.ts';
 import type { PostgresClient } from '../../../env/node/postgres-driver.ts';
 import { RetriableError } from '../../core/errors.ts';
 import { quoteIdentifier } from '../postgres/connection.ts';
 import { pgoutputParser, type WalEntry } from './changes.ts';
 import type { CaptureConfig } from './config.ts';
+import { select } from './database.ts';
 import { Inbox } from './inbox.ts';
 import { formatLsn } from './position.ts';
 
@@ -10,6 +12,10 @@ const XLOG_DATA = 0x77;
 const KEEPALIVE = 0x6b;
 const STATUS_UPDATE = 0x72;
 const XLOG_HEADER_BYTES = 25;
+const POSTGRES_EPOCH_MS = 946_684_800_000;
+
+/** Setting the timeout for the session keeps a reload of the server's configuration from shortening it. */
+const SENDER_TIMEOUT = `SELECT setting::int AS ms, set_config(name, setting, false) FROM pg_settings WHERE name = 'wal_sender_timeout'`;
 
 /**
  * A replication connection. The service class of pg-logical-replication is not used: it confirms one byte more than it is
@@ -18,10 +24,12 @@ const XLOG_HEADER_BYTES = 25;
 export class Replication {
   readonly inbox: Inbox<WalEntry>;
   private readonly client: PostgresClient;
+  private readonly env: Env;
   /** Zero confirms nothing. */
   private confirmedLsn = 0n;
 
-  constructor(client: PostgresClient) {
+  constructor(client: PostgresClient, env: Env) {
+    this.env = env;
     this.client = client;
     this.inbox = new Inbox(client);
   }
@@ -30,6 +38,9 @@ export class Replication {
   async start(config: CaptureConfig, lsn: bigint): Promise<void> {
     const { client, inbox } = this;
     const parse = await pgoutputParser();
+    const slot = quoteIdentifier(config.slotName);
+    if (config.slotFailover) await client.query(`ALTER_REPLICATION_SLOT ${slot} (FAILOVER true)`);
+    const [timeout] = await select<{ ms: number }>(client, SENDER_TIMEOUT);
     client.connection.on('copyData', ({ chunk }: { chunk: Buffer }) => {
       try {
         const at = chunk.readBigUInt64BE(1);
@@ -46,14 +57,16 @@ export class Replication {
     const options = `proto_version '1', publication_names '${config.publicationName}'`;
     const started = new Promise((resolve) => client.connection.once('replicationStart', resolve));
     const ended = client
-      .query(
-        `START_REPLICATION SLOT ${quoteIdentifier(config.slotName)} LOGICAL ${formatLsn(lsn)} (${options})`,
-      )
+      .query(`START_REPLICATION SLOT ${slot} LOGICAL ${formatLsn(lsn)} (${options})`)
       .then(() => {
         throw new RetriableError('PostgreSQL ended the replication stream.');
       });
     ended.catch((error: unknown) => inbox.fail(error));
     await Promise.race([started, ended]);
+    // The server's requests for a status wait behind the data, and are not read while the socket is paused.
+    const intervalMs = Math.min(config.statusUpdateIntervalMs, Math.ceil((timeout?.ms || Infinity) / 4));
+    const timer = this.env.timers.every(intervalMs, () => this.sendStatus());
+    ended.catch(() => timer.cancel());
   }
 
   /** Lets the server discard the transactions that committed before `lsn`. */
@@ -63,12 +76,12 @@ export class Replication {
     this.sendStatus();
   }
 
-  /** Also prevents the server's `wal_sender_timeout` while the socket is paused. */
-  sendStatus(): void {
+  private sendStatus(): void {
     const status = Buffer.alloc(34);
     status[0] = STATUS_UPDATE;
     // The written, flushed and applied positions.
     for (const at of [1, 9, 17]) status.writeBigUInt64BE(this.confirmedLsn, at);
+    status.writeBigInt64BE(BigInt(Math.floor(this.env.clock.nowMs()) - POSTGRES_EPOCH_MS) * 1000n, 25);
     (this.client.connection as unknown as { sendCopyFromChunk(chunk: Buffer): void }).sendCopyFromChunk(
       status,
     );

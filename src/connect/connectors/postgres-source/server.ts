@@ -43,6 +43,11 @@ export async function serverProblems(
     const message = `The server has wal_level=${server.walLevel}. Run ALTER SYSTEM SET wal_level = logical, and restart it.`;
     problems.push({ key: 'database.hostname', message });
   }
+  if (config.slotFailover && server.version < 170_000) {
+    const message =
+      'Failover slots need PostgreSQL 17 or later. Upgrade the server, or set slot.failover=false.';
+    problems.push({ key: 'slot.failover', message });
+  }
   if (!server.canReplicate) {
     const message = `The role cannot replicate. Run ALTER ROLE ${role} REPLICATION.`;
     problems.push({ key: 'database.user', message });

@@ -10,21 +10,28 @@ interface Slot {
   readonly end: string;
   readonly isUsable: boolean;
   readonly isLost: boolean;
+  readonly lostBecause: string | null;
+  readonly awaitsPromotion: boolean | null;
   readonly activePid: number | null;
 }
 
+export const LOG_END =
+  'CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END';
+
+// Servers before version 17 lack the columns that are read from JSON.
 const SLOT = `
   SELECT confirmed_flush_lsn AS confirmed, wal_status = 'lost' AS "isLost", active_pid AS "activePid",
          plugin = 'pgoutput' AND database = current_database() AS "isUsable",
-         CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END AS end
-  FROM pg_replication_slots WHERE slot_name = $1`;
+         to_jsonb(s) ->> 'invalidation_reason' AS "lostBecause", ${LOG_END} AS end,
+         pg_is_in_recovery() AND to_jsonb(s) ->> 'synced' = 'true' AS "awaitsPromotion"
+  FROM pg_replication_slots s WHERE slot_name = $1`;
 
 /** The server can no longer send the changes after the connector's offset. Only a new snapshot gives a complete copy. */
 export class PositionLostError extends Error {
   override name = 'PositionLostError';
 }
 
-const START_OVER = 'To start again with a new snapshot, stop the connector and reset its offsets';
+export const START_OVER = 'To start again with a new snapshot, stop the connector and reset its offsets';
 
 /**
  * Returns the slot's confirmed LSN, or undefined if there is neither a slot nor a position to resume from. Throws if the slot
@@ -46,9 +53,13 @@ export async function checkSlot(
   }
   if (!slot.isUsable)
     throw new Error(`${subject} belongs to another database or plugin. Set another slot.name.`);
+  if (slot.awaitsPromotion)
+    throw new RetriableError(
+      `${subject} is a standby's copy. Promote the standby, or connect to the primary.`,
+    );
   if (slot.isLost) {
     throw new PositionLostError(
-      `${subject} has been invalidated, for example by max_slot_wal_keep_size. ${START_OVER}, and drop the slot.`,
+      `${subject} has been invalidated (${slot.lostBecause ?? 'for example by max_slot_wal_keep_size'}). ${START_OVER}, and drop the slot.`,
     );
   }
   if (slot.confirmed === null || (slot.activePid !== null && !isAcquired)) {

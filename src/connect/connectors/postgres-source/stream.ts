@@ -6,6 +6,7 @@ import type { Catalog } from './catalog.ts';
 import { Changes } from './changes.ts';
 import type { CaptureConfig } from './config.ts';
 import { heartbeat, sourcePartition } from './envelope.ts';
+import { HeartbeatAction } from './heartbeat-action.ts';
 import type { Position } from './position.ts';
 import type { Replication } from './replication.ts';
 import { ServerCheck } from './server-check.ts';
@@ -19,6 +20,7 @@ export class Stream {
   private readonly changes: Changes;
   private readonly timers: Timer[];
   private readonly check: ServerCheck;
+  private readonly heartbeatAction: HeartbeatAction;
   private isOffsetDue = true;
   private isHeartbeatDue = false;
   /** The `lsn_commit` of the last offset that the worker received. */
@@ -43,10 +45,14 @@ export class Stream {
       },
       { errors: new TableErrors(config, context) },
     );
+    this.heartbeatAction = new HeartbeatAction(config, context);
+    // A server that shuts down ends this connection first, and then waits for the replication connection.
+    sql.on('error', (error) => replication.inbox.fail(error));
     const { timers } = context.env;
     this.timers = [timers.every(config.statusUpdateIntervalMs, () => this.updateStatus())];
     if (config.heartbeatIntervalMs > 0) {
       const beat = (): void => {
+        this.heartbeatAction.start();
         this.isHeartbeatDue = true;
         replication.inbox.wake();
       };
@@ -74,13 +80,13 @@ export class Stream {
 
   close(): void {
     for (const timer of this.timers) timer.cancel();
+    this.heartbeatAction.close();
     this.check.close();
   }
 
   private updateStatus(): void {
     const { replication } = this;
     const { inbox } = replication;
-    replication.sendStatus();
     this.isOffsetDue = true;
     inbox.wake();
     this.check.start();

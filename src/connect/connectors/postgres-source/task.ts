@@ -8,6 +8,7 @@ import { reportUnusedColumnFilters } from './column-filters.ts';
 import type { CaptureConfig } from './config.ts';
 import { Database } from './database.ts';
 import { sourcePartition } from './envelope.ts';
+import { checkHistory } from './history.ts';
 import { offsetOf, type Position, positionOf } from './position.ts';
 import { preparePublication } from './publication.ts';
 import { Replication } from './replication.ts';
@@ -95,20 +96,21 @@ export class CaptureTask implements SourceTask {
     await preparePublication(sql, config, this.context.log);
     this.catalog = new Catalog(sql);
     await this.catalog.load(config);
+    const replication = await database.connect('replication');
+    const server = await checkHistory(replication, this.position);
     const confirmed = streams ? await checkSlot(sql, config, this.position?.commitLsn) : undefined;
-    if (this.position !== undefined) return;
+    if (this.position !== undefined) return database.release(replication);
     const takesSnapshot = config.snapshotMode.startsWith('initial');
     if (confirmed !== undefined && !takesSnapshot) {
-      this.position = { commitLsn: confirmed };
-      return;
+      this.position = { commitLsn: confirmed, server };
+      return database.release(replication);
     }
     // Only a new slot exports a snapshot. An existing slot is kept, and later streams from a temporary slot's LSN.
-    const replication = await database.connect('replication');
     const slot = await createSlot(
       replication,
       streams && confirmed === undefined ? config.slotName : undefined,
     );
-    this.position = { commitLsn: slot.lsn };
+    this.position = { commitLsn: slot.lsn, server };
     if (takesSnapshot) {
       this.snapshot = new Snapshot(sql, slot.lsn, config, this.context);
       await this.snapshot.start(slot.snapshot);
@@ -133,11 +135,13 @@ export class CaptureTask implements SourceTask {
     const { config, sql, catalog, position } = this;
     if (sql === undefined || catalog === undefined || position === undefined)
       throw new Error('the task is not open');
-    const replication = new Replication(await this.database.connect('replication'));
+    const client = await this.database.connect('replication');
+    const server = await checkHistory(client, position);
+    const replication = new Replication(client, this.context.env);
     await replication.start(config, position.commitLsn);
     // Until now, another client could advance the slot.
     await checkSlot(sql, config, position.commitLsn, { isAcquired: true });
     this.context.signal.throwIfAborted();
-    return new Stream({ sql, catalog, replication }, position, config, this.context);
+    return new Stream({ sql, catalog, replication }, { ...position, server }, config, this.context);
   }
 }

@@ -2,12 +2,15 @@ import {
   createPostgresClient,
   type PostgresClient,
   type PostgresClientConfig,
-  readPem,
+  readCertificates,
+  readKey,
 } from '../../../env/node/postgres-driver.ts';
 
 /** The values of `sslmode`, with the meaning that they have in libpq and the JDBC driver. */
 export const SSL_MODES = ['disable', 'prefer', 'require', 'verify-ca', 'verify-full'] as const;
 export type SslMode = (typeof SSL_MODES)[number];
+
+export const CHANNEL_BINDINGS = ['disable', 'prefer', 'require'] as const;
 
 export interface PostgresSettings {
   readonly host: string;
@@ -16,11 +19,13 @@ export interface PostgresSettings {
   readonly user: string;
   readonly password?: string | undefined;
   readonly sslMode: SslMode;
-  /** Paths of PEM files. The caller has checked that the connector may read them. */
+  /** Paths of PEM or DER files. The caller has checked that the connector may read them. */
   readonly sslRootCert?: string | undefined;
   readonly sslCert?: string | undefined;
   readonly sslKey?: string | undefined;
   readonly sslPassword?: string | undefined;
+  /** Default `disable`. */
+  readonly channelBinding?: (typeof CHANNEL_BINDINGS)[number] | undefined;
   /** Default 10 seconds. */
   readonly connectTimeoutMs?: number | undefined;
   /** Shown in `pg_stat_activity`. */
@@ -34,11 +39,31 @@ async function tlsOptions(settings: PostgresSettings): Promise<NonNullable<Postg
     // As in libpq, `require` with a root certificate means `verify-ca`.
     rejectUnauthorized: sslMode.startsWith('verify') || (sslMode === 'require' && sslRootCert !== undefined),
     ...(sslMode !== 'verify-full' && { checkServerIdentity: () => undefined }),
-    ...(sslRootCert !== undefined && { ca: await readPem(sslRootCert) }),
-    ...(sslCert !== undefined && { cert: await readPem(sslCert) }),
-    ...(sslKey !== undefined && { key: await readPem(sslKey) }),
+    ...(sslRootCert !== undefined && { ca: await readCertificates(sslRootCert) }),
+    ...(sslCert !== undefined && { cert: await readCertificates(sslCert) }),
+    ...(sslKey !== undefined && { key: await readKey(sslKey, sslPassword) }),
     ...(sslPassword !== undefined && { passphrase: sslPassword }),
   };
+}
+
+/** Connects only with SCRAM-SHA-256-PLUS. The driver by itself accepts any method that the server chooses. */
+async function connectWithChannelBinding(client: PostgresClient): Promise<void> {
+  const { connection } = client;
+  const error = new Error(
+    'channel binding is required, but the server did not use it: it needs TLS and scram-sha-256 authentication',
+  );
+  // These listeners run before those of the driver, which would send the password.
+  const refuse = (): void => void connection.stream.destroy(error);
+  connection.on('authenticationCleartextPassword', refuse).on('authenticationMD5Password', refuse);
+  connection.on('authenticationSASL', ({ mechanisms }: { mechanisms: string[] }) => {
+    if (!mechanisms.includes('SCRAM-SHA-256-PLUS')) refuse();
+  });
+  let isBound = false;
+  connection.once('authenticationSASLFinal', () => {
+    isBound = true;
+  });
+  await client.connect();
+  if (!isBound) throw error;
 }
 
 /**
@@ -49,6 +74,7 @@ export async function connectPostgres(
   settings: PostgresSettings,
   extra: PostgresClientConfig & { replication?: 'database' } = {},
 ): Promise<{ client: PostgresClient; config: PostgresClientConfig }> {
+  const { channelBinding = 'disable' } = settings;
   const config: PostgresClientConfig = {
     host: settings.host,
     port: settings.port,
@@ -60,6 +86,7 @@ export async function connectPostgres(
       return settings.password;
     },
     ssl: await tlsOptions(settings),
+    enableChannelBinding: channelBinding !== 'disable' && settings.sslMode !== 'disable',
     application_name: settings.applicationName,
     connectionTimeoutMillis: settings.connectTimeoutMs ?? 10_000,
     keepAlive: true,
@@ -70,7 +97,7 @@ export async function connectPostgres(
   // The queries report the error. Without a listener, it would also end the process.
   client.on('error', () => undefined);
   try {
-    await client.connect();
+    await (channelBinding === 'require' ? connectWithChannelBinding(client) : client.connect());
     return { client, config };
   } catch (error) {
     disconnect(client);

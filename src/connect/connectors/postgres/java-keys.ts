@@ -82,7 +82,6 @@ export const POSTGRES_SOURCE = [
     'offset.mismatch.strategy internal.slot.seek.to.known.offset.on.start internal.log.position.check.enable',
     'the task resumes at its offset, and fails if the slot has moved past it',
   ),
-  ignored('slot.drop.on.stop', 'the slot is kept. Drop it with pg_drop_replication_slot', FALSE),
   ignored('schema.refresh.mode', 'columns are read whenever PostgreSQL reports a change of the table'),
   ignored('table.ignore.builtin', 'system tables are never captured', TRUE),
   ignored('extended.headers.enabled', 'events have no __debezium.context.* headers', FALSE),
@@ -111,8 +110,6 @@ export const POSTGRES_SOURCE = [
   refused('snapshot.query.mode', "limit the rows with the publication's row filter", /^select_all$/i),
   refused('database.initial.statements', 'use ALTER ROLE with SET'),
   refused('slot.stream.params', "filter changes with the publication's options"),
-  refused('slot.failover', 'create the slot with the failover option', FALSE),
-  refused('heartbeat.action.query', 'the slot advances without it'),
   refused('message.key.columns', 'set the key with the ValueToKey transform'),
   refused('flush.lsn.source', 'the connector always advances its slot, so give it a slot of its own', TRUE),
   refused(
