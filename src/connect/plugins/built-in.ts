@@ -83,11 +83,20 @@ export const BUILT_IN: readonly PluginEntry[] = [
   },
   ...classes('converter', `${APACHE}.json`, ['JsonConverter'], () => import('../converters/json.ts')),
   ...classes('converter', `${APACHE}.storage`, ['StringConverter', 'SimpleHeaderConverter'], simple),
+  {
+    kind: 'converter',
+    names: [
+      'ByteArrayConverter',
+      `${APACHE}.converters.ByteArrayConverter`,
+      'io.debezium.converters.ByteArrayConverter',
+      'io.debezium.converters.BinaryDataConverter',
+    ],
+    load: async () => (await simple()).ByteArrayConverter,
+  },
   ...classes(
     'converter',
     `${APACHE}.converters`,
     [
-      'ByteArrayConverter',
       'BooleanConverter',
       'ShortConverter',
       'IntegerConverter',

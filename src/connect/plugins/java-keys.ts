@@ -198,6 +198,13 @@ const BY_PLUGIN: ReadonlyMap<string, readonly KeyRule[]> = new Map(
     AvroConverter: REGISTRY_CONVERTER,
     ProtobufConverter: REGISTRY_CONVERTER,
     JsonSchemaConverter: REGISTRY_CONVERTER,
+    ByteArrayConverter: [
+      refused(
+        'delegate.converter.type',
+        'only bytes are written. Drop other records, such as heartbeats, with Filter',
+      ),
+      ignored('delegate.converter.type.*', 'there is no delegate converter'),
+    ],
     JsonConverter: [refused('schema.content', 'remove it')],
     // Java's converter overwrites both with converter.encoding.
     StringConverter: [

@@ -3,6 +3,7 @@ import { it } from 'node:test';
 import { changeOf } from '../../../src/connect/connectors/postgres-sink/changes.ts';
 import { KEYS, optionsOf } from '../../../src/connect/connectors/postgres-sink/config.ts';
 import { postgresSink } from '../../../src/connect/connectors/postgres-sink/index.ts';
+import { topicProblems } from '../../../src/connect/connectors/postgres-sink/topic-check.ts';
 import { reportUnusedColumnFilters } from '../../../src/connect/connectors/postgres-source/column-filters.ts';
 import {
   CAPTURE_KEYS,
@@ -15,6 +16,7 @@ import { postgresSource } from '../../../src/connect/connectors/postgres-source/
 import { parseConfig, type Settings } from '../../../src/connect/core/config.ts';
 import type { Plugin } from '../../../src/connect/core/plugin-finder.ts';
 import type { SinkRecord } from '../../../src/connect/core/record.ts';
+import { PluginTable } from '../../../src/connect/plugins/plugin-table.ts';
 import { keyFindings } from '../../../src/connect/plugins/review.ts';
 import { ownKeys } from '../../../src/connect/plugins/validation.ts';
 
@@ -116,4 +118,29 @@ it("the sink names tables with Aiven's keys, except with the other Java classes"
   assert.equal(table('confluent', { [mapping]: 'a.B-c:t' }), '"a"."B-c"');
   assert.throws(() => table('aiven', { [mapping]: 'x:y' }), /add the topic a\.B-c/);
   assert.throws(() => table('aiven', { [mapping]: 'x' }), /TOPIC:TABLE/);
+});
+
+it('the sink refuses topics of which none gives a valid table name', () => {
+  const problems = (more: Settings) => {
+    const settings = {
+      'connector.class': 'JdbcSinkConnector',
+      'connection.url': 'jdbc:postgresql://h/shop?ssl=false',
+      ...more,
+    };
+    return topicProblems(optionsOf(parseConfig(KEYS, settings), { settings }), settings).map(
+      ({ key }) => key,
+    );
+  };
+  assert.deepEqual(problems({ topics: 'other.public.t' }), ['topics']);
+  assert.deepEqual(problems({ topics: 'shop.public.t' }), []);
+  assert.deepEqual(problems({ topics: 'other.public.t, t' }), []);
+  assert.deepEqual(problems({ topics: 'other.public.t', 'transforms.r.type': 'RegexRouter' }), []);
+});
+
+it("Debezium's BinaryDataConverter is accepted without a delegate", async () => {
+  const converter = await new PluginTable().converter('io.debezium.converters.BinaryDataConverter');
+  assert.equal(converter.name, 'ByteArrayConverter');
+  assert.deepEqual(outcomes(converter, { 'delegate.converter.type': 'a' }), [
+    'refused delegate.converter.type',
+  ]);
 });

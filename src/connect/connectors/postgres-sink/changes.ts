@@ -82,7 +82,8 @@ function tableFormatOf(topic: string, { tablesByTopic, tableFormat, keepsDots }:
   return table;
 }
 
-function tableOf(topic: string, source: Struct | undefined, options: Options): string {
+/** Throws DataError. */
+export function tableOf(topic: string, source: Struct | undefined, options: Options): string {
   const format = tableFormatOf(topic, options);
   let parts = format.split(/\.(?!\w+\})/).map((part) =>
     part.replace(/\$\{(?:topic|source\.(\w+))\}/g, (variable, field?: string) => {
@@ -93,6 +94,7 @@ function tableOf(topic: string, source: Struct | undefined, options: Options): s
   );
   if (options.normalizesTable && options.tablesByTopic.size === 0)
     parts = [parts.join('.').replace(/\W/g, '_')];
+  if (parts.length === 3 && parts[0] === options.database) parts.shift();
   if (parts.length > 2)
     throw new DataError(
       `${format} is not TABLE or SCHEMA.TABLE: set table.name.format, or rename the topic with RegexRouter`,

@@ -78,6 +78,8 @@ export interface Options {
   readonly tableFormat: string;
   /** Debezium replaces the dots of a topic. In Confluent's sink they separate the schema from the table. */
   readonly keepsDots: boolean;
+  /** The database that the URL names. A table name may start with it. */
+  readonly database: string | undefined;
   readonly normalizesTable: boolean;
   /** If it is not empty, it replaces `tableFormat`. */
   readonly tablesByTopic: ReadonlyMap<string, string>;
@@ -153,6 +155,7 @@ export function optionsOf(config: Config, { settings }: Pick<PluginContext, 'set
   return {
     tableFormat,
     keepsDots: /^io\.(?:confluent|aiven)\.|^JdbcSink/.test(className),
+    database: /\/\/[^/]+\/([^?]+)/.exec(config.connectionUrl)?.[1],
     normalizesTable: isAiven && config.tableNameNormalize,
     tablesByTopic: tablesByTopic(isAiven ? config.topicsToTablesMapping : []),
     insertMode,

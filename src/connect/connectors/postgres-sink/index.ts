@@ -5,6 +5,7 @@ import { sinkConnector } from '../../core/connector.ts';
 import { causeOf, connectPostgres, disconnect, isTransient, sqlState } from '../postgres/connection.ts';
 import { connectionOf, KEYS, optionsOf, settingWarnings } from './config.ts';
 import { PostgresSinkTask } from './task.ts';
+import { topicProblems } from './topic-check.ts';
 
 function problemOf(error: unknown): ConfigProblem {
   const message = causeOf(error);
@@ -28,14 +29,21 @@ export const postgresSink = sinkConnector({
   defaults: { 'value.converter.replace.null.with.default': 'false' },
   async validate(config, context) {
     try {
-      optionsOf(config, context);
+      const options = optionsOf(config, context);
       disconnect((await connectPostgres(connectionOf(config, context))).client);
-      return [];
+      return topicProblems(options, context.settings);
     } catch (error) {
       return [problemOf(error)];
     }
   },
-  warnings: (_config, context) => settingWarnings(context),
+  warnings(config, context) {
+    try {
+      // As a warning too, the problem does not block updates of a stored connector.
+      return [...settingWarnings(context), ...topicProblems(optionsOf(config, context), context.settings)];
+    } catch (error) {
+      return [problemOf(error)];
+    }
+  },
   open: (config, context) =>
     new PostgresSinkTask(connectionOf(config, context), optionsOf(config, context), context),
 });
