@@ -36,6 +36,11 @@ export interface SourceTask {
    * Called between polls, with the first discarded record of each source partition in a poll.
    */
   pause?(record: SourceRecord, error: Error): void;
+  /**
+   * With `errors.tolerance=all`, the worker has dropped a record that it cannot convert or write. With this method, the task counts it
+   * in its progress, and unless the task has `pause`, records for a topic that the worker may not write to are dropped too.
+   */
+  skipped?(record: SourceRecord, error: unknown): void;
   /** The task aborts this signal to fail at once, even between polls. What is not committed yet is aborted. */
   readonly failure?: AbortSignal;
   /** Kafka has committed everything up to `last`, a record or the argument of `advance`. May be called during a poll. */

@@ -2,6 +2,7 @@ import { pause } from '../../base/pause.ts';
 import { Admin } from '../../clients/kafka/admin/admin.ts';
 import { isKafkaError, KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { parseAdminConfig } from '../../clients/kafka/config/admin-config.ts';
+import type { SourceTask } from '../core/connector.ts';
 import type { SourcePosition, SourceRecord } from '../core/record.ts';
 import { clientProperties } from './host.ts';
 import { encodeOffsetMap } from './offset-format.ts';
@@ -20,17 +21,18 @@ export function isDeniedWrite(error: unknown): boolean {
 /**
  * Finds the topics that the task's producer may not write to, because one such record would abort the whole transaction. A source
  * partition is paused at its first record for such a topic, and its offset stays before that record for the rest of the session.
+ * Without `onPause`, nothing is paused, and the caller skips such records.
  */
 export class DeniedTopics {
   private readonly session: Session;
   private readonly admin: Admin;
-  private readonly onPause: (record: SourceRecord, error: Error) => void;
+  private readonly onPause: SourceTask['pause'];
   private readonly checked = new Set<string>();
   private readonly denied = new Map<string, Error>();
   /** By encoded source partition. */
   private readonly paused = new Map<string, Error>();
 
-  constructor(session: Session, onPause: (record: SourceRecord, error: Error) => void) {
+  constructor(session: Session, onPause: SourceTask['pause']) {
     this.session = session;
     this.onPause = onPause;
     // The producer's principal may differ from that of the worker's admin client.
@@ -50,7 +52,7 @@ export class DeniedTopics {
   ): Promise<ReadonlySet<SourceRecord>> {
     await this.check(new Set(encoded.map(({ topic }) => topic)));
     const leftOut = new Set<SourceRecord>();
-    if (this.denied.size === 0) return leftOut;
+    if (this.denied.size === 0 || this.onPause === undefined) return leftOut;
     const errors = new Map(encoded.map(({ topic }, index) => [origins[index], this.denied.get(topic)]));
     const notified = new Set<string>();
     for (const record of records) {
@@ -63,6 +65,10 @@ export class DeniedTopics {
       notified.add(key);
     }
     return leftOut;
+  }
+
+  errorOf(topic: string): Error | undefined {
+    return this.denied.get(topic);
   }
 
   isPaused({ sourcePartition }: SourcePosition): boolean {
@@ -86,7 +92,8 @@ export class DeniedTopics {
     for (const topic of names) {
       this.checked.add(topic);
       if (permissions.get(topic) !== false) continue;
-      const message = `The worker may not write to the topic ${topic}, so its records wait. Grant Write on it to the principal of the worker's producer.`;
+      const outcome = this.onPause === undefined ? 'are skipped' : 'wait';
+      const message = `The worker may not write to the topic ${topic}, so its records ${outcome}. Grant Write on it to the principal of the worker's producer.`;
       this.denied.set(topic, new KafkaError('TOPIC_AUTHORIZATION_FAILED', message));
       this.session.context.log.warn(message);
     }

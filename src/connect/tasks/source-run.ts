@@ -154,11 +154,12 @@ export class SourceRun {
     const { failure } = task;
     failure?.throwIfAborted();
     failure?.addEventListener('abort', () => session.fail(failure.reason));
-    if (task.pause !== undefined) run.watchPermissions(task.pause.bind(task));
+    const skipsRecords = task.skipped !== undefined && run.limits !== undefined;
+    if (task.pause !== undefined || skipsRecords) run.watchPermissions(task.pause?.bind(task));
     await run.loop(task, offsets);
   }
 
-  private watchPermissions(onPause: (record: SourceRecord, error: Error) => void): void {
+  private watchPermissions(onPause: SourceTask['pause']): void {
     this.deniedTopics = new DeniedTopics(this.session, onPause);
     this.deniedTopics.granted().then(
       (topic) => {
@@ -260,7 +261,7 @@ export class SourceRun {
   private async send(task: SourceTask, poll: Poll): Promise<void> {
     const { session } = this;
     const { keepsTransactionOpen } = poll;
-    const { records, encoded, origins } = await this.prepare(poll.records ?? []);
+    const { records, encoded, origins } = await this.prepare(task, poll.records ?? []);
     const advances = poll.advances.filter((position) => this.deniedTopics?.isPaused(position) !== true);
     const last = advances.at(-1) ?? records.at(-1);
     if (last === undefined) {
@@ -311,7 +312,7 @@ export class SourceRun {
       });
   }
 
-  private async prepare(records: readonly SourceRecord[]): Promise<Prepared> {
+  private async prepare(task: SourceTask, records: readonly SourceRecord[]): Promise<Prepared> {
     const { pipeline } = this;
     let encoded: EncodedRecord[] = [];
     let origins: SourceRecord[] = [];
@@ -320,7 +321,8 @@ export class SourceRun {
     const refuse = (record: SourceRecord, failure: Failure): void => {
       const place = `${encodeOffsetMap(record.sourceOffset)} of ${encodeOffsetMap(record.sourcePartition)}`;
       pipeline.tolerate(failure, `The record at ${place}`, record);
-      this.session.context.progress.skipped(1, `The record at ${place}: ${errorMessage(failure.error)}`);
+      if (task.skipped !== undefined) task.skipped(record, failure.error);
+      else this.session.context.progress.skipped(1, `The record at ${place}: ${errorMessage(failure.error)}`);
     };
     await pipeline.each(
       records,
@@ -340,10 +342,12 @@ export class SourceRun {
       origins = origins.filter((record) => !leftOut.has(record));
       records = records.filter((record) => !leftOut.has(record));
     }
-    for (const topic of new Set(encoded.map((record) => record.topic))) await this.prepareTopic(topic);
-    const tooLarge = await this.limits?.check(encoded);
-    if (tooLarge === undefined || tooLarge.size === 0) return { records, encoded, origins };
-    const errors = encoded.map((record) => tooLarge.get(record));
+    const denial = ({ topic }: EncodedRecord): Error | undefined => this.deniedTopics?.errorOf(topic);
+    const allowed = encoded.filter((record) => denial(record) === undefined);
+    for (const topic of new Set(allowed.map((record) => record.topic))) await this.prepareTopic(topic);
+    const tooLarge = await this.limits?.check(allowed);
+    if (!tooLarge?.size && allowed.length === encoded.length) return { records, encoded, origins };
+    const errors = encoded.map((record) => denial(record) ?? tooLarge?.get(record));
     for (const [index, error] of errors.entries()) {
       if (error !== undefined)
         refuse(origins[index] as SourceRecord, { stage: 'KAFKA_PRODUCE', className: 'Producer', error });

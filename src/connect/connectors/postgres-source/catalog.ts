@@ -1,10 +1,10 @@
 import type { Pgoutput, PostgresClient } from '../../../env/node/postgres-driver.ts';
 import { DataError } from '../../core/errors.ts';
-import type { ColumnType } from './column-types.ts';
 import type { ColumnDescription } from './columns.ts';
 import { type CaptureConfig, capturesTable, type TableName } from './config.ts';
 import { quoteTable, select } from './database.ts';
 import { type TableDescription, topicOf } from './table-events.ts';
+import type { ColumnType } from './type-mapping.ts';
 
 export interface CatalogTable extends TableName {
   readonly oid: number;
@@ -68,9 +68,10 @@ interface Attribute {
   readonly isKeyDeferrable: boolean;
 }
 
+/** Without a table's oid, pg_get_expr does not wait for the table's lock. */
 const ATTRIBUTES = `
   SELECT attname AS name, atttypid AS "typeOid", atttypmod AS "typeMod", NOT attnotnull AS "isOptional",
-         pg_get_expr(adbin, adrelid) AS default, attgenerated <> '' AS "isGenerated",
+         CASE WHEN attgenerated = '' THEN pg_get_expr(adbin, 0) END AS default, attgenerated <> '' AS "isGenerated",
          (SELECT array_position((indkey::int2[])[0:indnkeyatts - 1], attnum) FROM pg_index
           WHERE indrelid = attrelid AND (indisprimary OR indisreplident)
           ORDER BY indisprimary DESC LIMIT 1) AS "keyIndex",
@@ -175,6 +176,7 @@ export class Catalog {
       name,
       columns,
       key,
+      ...(!isFull && { identity }),
       ...(key === current && attributes[0]?.isKeyDeferrable && { isKeyDeferrable: true }),
       ...(isFull && attributes.length === 0 && columns.length > 0 && { isKeyUnknown: true }),
     };

@@ -208,12 +208,6 @@ export class Changes {
 
 function convert(table: TableEvents, change: Change, origin: Origin): SourceRecord[] {
   if (change.tag === 'truncate') return [table.truncate(origin)];
-  if (table.table.isKeyUnknown) {
-    throw new DataError(
-      `The table ${qualified(table.table)} was dropped, and with REPLICA IDENTITY FULL its remaining changes do not show the primary key. ` +
-        'To skip them, exclude the table with table.exclude.list or table.include.list.',
-    );
-  }
   if (change.tag === 'insert') return [table.insert(change.new, origin)];
   const old = change.old ?? change.key;
   return change.tag === 'update' ? table.update(old, change.new, origin) : table.delete(old ?? {}, origin);

@@ -1,6 +1,7 @@
 import { twosComplement } from '../../../formats/common/decimals.ts';
 import { DATE, DECIMAL, type Schema, type SchemaType, TIME, TIMESTAMP } from '../../core/record.ts';
 import type { CaptureConfig } from './config.ts';
+import { EXTENSION_TYPES } from './extension-types.ts';
 import {
   epochDays,
   epochMicros,
@@ -11,26 +12,7 @@ import {
   zonedTime,
   zonedTimestamp,
 } from './times.ts';
-
-/** A PostgreSQL type. A domain is described by its base type. */
-export interface ColumnType {
-  readonly name: string;
-  /** PostgreSQL's type modifier (length, precision and scale), or -1. */
-  readonly modifier: number;
-  /** The values of an enum. */
-  readonly labels?: readonly string[];
-  /** The element type of an array. */
-  readonly element?: ColumnType;
-}
-
-/** How Debezium represents a PostgreSQL type. */
-export interface TypeMapping {
-  readonly schema: Schema;
-  /** Converts PostgreSQL's text output. */
-  parse(text: string): unknown;
-  /** The text that replaces a missing value of a required column. */
-  readonly zero: string;
-}
+import type { ColumnType, TypeMapping } from './type-mapping.ts';
 
 type Parse = TypeMapping['parse'];
 
@@ -140,15 +122,23 @@ function items(text: string): (string | null)[] {
   });
 }
 
-function hstore(text: string): string {
+function hstore(text: string): Record<string, string | null> {
   const pairs = text.matchAll(/("[^"\\]*(?:\\.[^"\\]*)*")=>(?:NULL|("[^"\\]*(?:\\.[^"\\]*)*"))/gs);
   const entries = [...pairs].map(([, key = '', value]) => [unquoted(key), value ? unquoted(value) : null]);
-  return JSON.stringify(Object.fromEntries(entries));
+  return Object.fromEntries(entries);
 }
+
+const HSTORE_MAP: TypeMapping = {
+  schema: { type: 'map', keys: { type: 'string' }, values: { type: 'string', optional: true } },
+  parse: hstore,
+  zero: '',
+};
 
 function array(element: TypeMapping, optional: boolean): TypeMapping {
   const parse: Parse = (text) =>
-    items(text.slice(text.indexOf('{') + 1, -1)).map((item) => (item === null ? null : element.parse(item)));
+    items(text.slice(text.indexOf('{') + 1, -1).replaceAll(element.delimiter ?? ',', ',')).map((item) =>
+      item === null ? null : element.parse(item),
+    );
   return { schema: { type: 'array', items: { ...element.schema, optional } }, parse, zero: '{}' };
 }
 
@@ -175,7 +165,7 @@ const FIXED_TYPES = new Map<string, TypeMapping>([
   ['float8', plain('float64', Number)],
   ['json', JSON_TEXT],
   ['jsonb', JSON_TEXT],
-  ['hstore', { ...JSON_TEXT, parse: hstore }],
+  ['hstore', { ...JSON_TEXT, parse: (text) => JSON.stringify(hstore(text)) }],
   ['xml', logical('io.debezium.data.Xml', TEXT)],
   ['uuid', logical('io.debezium.data.Uuid', TEXT)],
   ['ltree', logical('io.debezium.data.Ltree', TEXT)],
@@ -213,7 +203,7 @@ function temporal({ name, modifier }: ColumnType, config: CaptureConfig): TypeMa
           )
         : ours('MicroTime', plain('int64', microsOfDay, EPOCH));
     case 'timestamp':
-      return isConnect || digits <= 3
+      return isConnect || (digits <= 3 && config.timePrecisionMode !== 'microseconds')
         ? either(TIMESTAMP, 'Timestamp', plain('int64', epochMillis, EPOCH))
         : ours('MicroTimestamp', plain('int64', epochMicros, EPOCH));
     case 'timestamptz':
@@ -238,6 +228,10 @@ function knownType(type: ColumnType, config: CaptureConfig): TypeMapping | undef
     // Debezium declares the elements of an enum array as required.
     return mapping && array(mapping, element.labels === undefined);
   }
+  if (name === 'hstore' && config.hstoreHandlingMode === 'map') return HSTORE_MAP;
+  // This setting captured the types of extensions as text before they had mappings.
+  if (EXTENSION_TYPES.has(name))
+    return config.includeUnknownDatatypes ? undefined : EXTENSION_TYPES.get(name);
   switch (name) {
     case 'numeric':
       // After a header of 4, the precision is in the high half and the signed scale in the low 11 bits.

@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto';
 import type { Field } from '../../core/record.ts';
-import { type ColumnType, mapType, type TypeMapping } from './column-types.ts';
+import { mapType } from './column-types.ts';
 import type { CaptureConfig } from './config.ts';
+import type { ColumnType, TypeMapping } from './type-mapping.ts';
 
 export interface ColumnDescription {
   readonly name: string;
@@ -13,6 +14,8 @@ export interface ColumnDescription {
 
 /** A column as a field of events. */
 export interface Column extends Field {
+  /** The name in events. `name` is the name in the table. */
+  readonly field: string;
   parse(text: string): unknown;
   /** The value for a column that PostgreSQL did not send: null, unless the column is required. */
   readonly missing: unknown;
@@ -60,6 +63,7 @@ function uuidOf(text: string): string {
 
 function placeholder(type: ColumnType, { schema }: TypeMapping, text: string): unknown {
   const one = (name: string, valueType: string | undefined): unknown => {
+    if (name === 'hstore' && valueType === 'map') return undefined;
     if (name === 'hstore') return JSON.stringify({ [text]: text });
     if (name === 'uuid') return uuidOf(text);
     if (name === 'numeric' && valueType !== 'string') return undefined;
@@ -80,6 +84,7 @@ export function mapColumn(description: ColumnDescription, config: CaptureConfig)
   const zero = type.name === 'timestamptz' ? '1970-01-01T00:00:00Z' : mapping.parse(mapping.zero);
   return {
     name,
+    field: config.fieldNameAdjustmentMode === 'avro' ? name.replace(/\W/g, '_').replace(/^\d/, '_$&') : name,
     schema: { ...mapping.schema, optional: isOptional, ...(fallback !== undefined && { default: fallback }) },
     parse: mapping.parse,
     missing: isOptional ? null : (fallback ?? zero),

@@ -14,6 +14,7 @@ import { SSL_MODES } from '../postgres/connection.ts';
 import { DRIVER_KEYS } from '../postgres/driver-keys.ts';
 import { POSTGRES_SOURCE } from '../postgres/java-keys.ts';
 import { UNAVAILABLE } from '../postgres/unchanged-values.ts';
+import { type ColumnRules, columnRuleProblems } from './column-rules.ts';
 
 function choice(doc: string, ...values: [string, ...string[]]) {
   return string(values[0], { valid: oneOf(...values), doc });
@@ -75,10 +76,20 @@ export const CAPTURE_KEYS = {
     'skip',
     'ignore',
   ),
+  'message.key.columns': string(null, { doc: 'Custom keys, as SCHEMA.TABLE:COLUMN,COLUMN;...' }),
+  'skip.messages.without.change': bool(false, { doc: 'Omits updates that change no captured column.' }),
+  'topic.delimiter': string('.', { doc: 'Separates the prefix, schema and table in topic names.' }),
   'tombstones.on.delete': bool(true, { doc: 'Writes a tombstone after each delete event.' }),
   'decimal.handling.mode': choice('The type for numeric and money.', 'precise', 'double', 'string'),
   'money.fraction.digits': int(2, { valid: between(0, 10), doc: "The currency's digits after the point." }),
-  'time.precision.mode': choice('The types for times.', 'adaptive', 'adaptive_time_microseconds', 'connect'),
+  'time.precision.mode': choice(
+    'The types for times.',
+    'adaptive',
+    'adaptive_time_microseconds',
+    'connect',
+    'microseconds',
+  ),
+  'hstore.handling.mode': choice('The type for hstore.', 'json', 'map'),
   'interval.handling.mode': choice('The type for interval.', 'numeric', 'string'),
   'binary.handling.mode': choice('The type for bytea.', 'bytes', 'base64', 'hex'),
   'include.unknown.datatypes': bool(false, { doc: 'Captures columns of other types as binary values.' }),
@@ -86,6 +97,7 @@ export const CAPTURE_KEYS = {
     doc: 'Replaces a large (TOAST) value that an update did not change.',
   }),
   'schema.name.adjustment.mode': choice('With avro, schema names are made valid for Avro.', 'none', 'avro'),
+  'field.name.adjustment.mode': choice('With avro, field names are made valid for Avro.', 'none', 'avro'),
   'max.batch.size': int(2048, { valid: atLeast(1), doc: 'The maximum number of changes per poll.' }),
   'status.update.interval.ms': int(10_000, {
     valid: atLeast(1),
@@ -102,7 +114,10 @@ export const CAPTURE_KEYS = {
 /** The default limit of brokers. The snapshot must fit in one transaction. */
 export const TRANSACTION_TIMEOUT = { key: 'producer.override.transaction.timeout.ms', defaultMs: 900_000 };
 
-export type CaptureConfig = ConfigValues<typeof CAPTURE_KEYS>;
+export type CaptureConfig = ConfigValues<typeof CAPTURE_KEYS> & {
+  /** The connector adds them for its task, because the keys of masks cannot be declared. */
+  readonly columnRules?: ColumnRules;
+};
 
 /**
  * Validation tolerates the refused keys of a stored configuration, but this connector does not run with them: one that a Java
@@ -147,6 +162,12 @@ export function settingProblems(config: CaptureConfig, settings: Settings): Conf
     if (!isValid) problems.push({ key, message });
   };
   check('topic.prefix', /^[\w.-]+$/.test(config.topicPrefix), 'Use only letters, digits, ".", "_" and "-".');
+  check(
+    'topic.delimiter',
+    /^[\w.-]+$/.test(config.topicDelimiter),
+    'Use only letters, digits, ".", "_" and "-".',
+  );
+  problems.push(...columnRuleProblems(settings));
   check('slot.name', /^[a-z\d_]{1,63}$/.test(config.slotName), 'Use 1 to 63 of a-z, 0-9 and "_".');
   check(
     'publication.name',

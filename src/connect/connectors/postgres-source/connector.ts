@@ -3,6 +3,7 @@ import type { ConfigProblem } from '../../core/config.ts';
 import { sourceConnector } from '../../core/connector.ts';
 import type { PluginContext } from '../../core/plugin.ts';
 import { causeOf, sqlState } from '../postgres/connection.ts';
+import { ColumnRules } from './column-rules.ts';
 import {
   CAPTURE_KEYS,
   type CaptureConfig,
@@ -61,7 +62,8 @@ export const postgresSource = sourceConnector({
     // Names from the configuration become part of replication commands, which have no parameters.
     const [problem] = settingProblems(config, context.settings);
     if (problem !== undefined) throw new Error(`${problem.key}: ${problem.message}`);
-    return new CaptureTask(config, context).open();
+    const columnRules = new ColumnRules(context.settings, context.log);
+    return new CaptureTask({ ...config, columnRules }, context).open();
   },
   monitor: (config, context) =>
     config.snapshotMode === 'initial_only' ? undefined : new SlotMonitor(config, context),

@@ -1,7 +1,10 @@
 import { errorMessage } from '../../../base/error-message.ts';
+import { isKafkaError } from '../../../clients/kafka/common/kafka-error.ts';
 import type { SourceContext } from '../../core/connector.ts';
 import { DataError } from '../../core/errors.ts';
 import type { TaskProgress } from '../../core/progress.ts';
+import type { SourceRecord } from '../../core/record.ts';
+import { SOURCE_HEADER } from '../postgres/delete-headers.ts';
 import { type CaptureConfig, qualified, type TableName } from './config.ts';
 
 /**
@@ -44,6 +47,17 @@ export class TableErrors {
       `${errorMessage(error)} To skip such changes and capture the other tables, set errors.tolerance=all.`,
       { cause: error },
     );
+  }
+
+  /** Counts an event that the worker has dropped. */
+  skippedEvent({ value, headers }: SourceRecord, error: unknown): void {
+    const origin = new URLSearchParams(`${headers?.find(({ key }) => key === SOURCE_HEADER)?.value ?? ''}`);
+    const { schema = origin.get('schema'), table = origin.get('table') } =
+      (value as { source?: { schema: string; table: string } } | null)?.source ?? {};
+    // A heartbeat has no table.
+    const progress = table === null ? this.progress : this.progress.of(`${schema}.${table}`);
+    progress.skipped(1, error);
+    if (isKafkaError(error, 'TOPIC_AUTHORIZATION_FAILED')) progress.failed(error);
   }
 
   succeeded(table: TableName): void {

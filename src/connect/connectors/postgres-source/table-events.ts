@@ -4,6 +4,7 @@ import { DataError } from '../../core/errors.ts';
 import type { Header, OffsetMap, Schema, SourceRecord } from '../../core/record.ts';
 import { SOURCE_HEADER } from '../postgres/delete-headers.ts';
 import { UNAVAILABLE, unchangedHeader } from '../postgres/unchanged-values.ts';
+import type { ColumnRules } from './column-rules.ts';
 import { type Column, type ColumnDescription, mapColumn } from './columns.ts';
 import { type CaptureConfig, capturesColumn, qualified, type TableName } from './config.ts';
 import { envelopeSchema, sourcePartition } from './envelope.ts';
@@ -13,6 +14,8 @@ export interface TableDescription extends TableName {
   /** The columns of the primary key, or else of the replica identity index. */
   readonly key: readonly string[];
   readonly isKeyDeferrable?: boolean;
+  /** The columns that PostgreSQL sends of an old row. Not set in a snapshot. */
+  readonly identity?: readonly string[];
   /** The table was dropped before its key could be read. */
   readonly isKeyUnknown?: boolean;
 }
@@ -41,7 +44,20 @@ interface Layout {
 }
 
 export function topicOf(table: TableName, config: CaptureConfig): string {
-  return `${config.topicPrefix}.${qualified(table)}`.replace(/[^\w.-]/g, '_');
+  return [config.topicPrefix, table.schema, table.name].join(config.topicDelimiter).replace(/[^\w.-]/g, '_');
+}
+
+/** The mask also covers the default. The placeholder of an unchanged value stays, so that sinks recognize it. */
+function withMask(column: Column, masked: ReturnType<ColumnRules['mask']>): Column {
+  if (masked === undefined) return column;
+  const { schema, apply } = masked;
+  const fallback = column.schema.default;
+  return {
+    ...column,
+    schema: { ...schema, ...(fallback !== undefined && { default: apply(fallback) }) },
+    parse: (text) => apply(column.parse(text)),
+    missing: apply(column.missing),
+  };
 }
 
 function layOut(table: TableDescription, config: CaptureConfig): Layout {
@@ -53,8 +69,33 @@ function layOut(table: TableDescription, config: CaptureConfig): Layout {
         'Add it to column.exclude.list, or set include.unknown.datatypes=true.',
     );
   };
-  const key = table.key.flatMap((name) => table.columns.filter((each) => each.name === name)).map(mapped);
-  const row = table.columns.filter(({ name }) => capturesColumn(config, table, name)).map(mapped);
+  const rules = config.columnRules;
+  const names = table.columns.map(({ name }) => name);
+  const customKey = rules?.keyOf(qualified(table), names, table.identity);
+  if (table.isKeyUnknown && customKey === undefined) {
+    throw new DataError(
+      `The table ${qualified(table)} was dropped, and with REPLICA IDENTITY FULL its remaining changes do not show the primary key. ` +
+        'Name the key in message.key.columns, or exclude the table with table.exclude.list or table.include.list.',
+    );
+  }
+  const keyNames = customKey ?? table.key;
+  const key = keyNames.flatMap((name) => table.columns.filter((each) => each.name === name)).map(mapped);
+  const row = table.columns
+    .filter(({ name }) => capturesColumn(config, table, name))
+    .map((description) => {
+      const column = mapped(description);
+      const { name, type } = description;
+      return withMask(
+        column,
+        rules?.mask(`${qualified(table)}.${name}`, type, column.schema, keyNames.includes(name)),
+      );
+    });
+  for (const columns of [key, row]) {
+    if (new Set(columns.map(({ field }) => field)).size === columns.length) continue;
+    throw new DataError(
+      `Two columns of ${qualified(table)} have the same name with field.name.adjustment.mode=avro. Add one to column.exclude.list.`,
+    );
+  }
   const fullName = topicOf(table, config);
   const prefix =
     config.schemaNameAdjustmentMode === 'avro'
@@ -64,7 +105,7 @@ function layOut(table: TableDescription, config: CaptureConfig): Layout {
     type: 'struct',
     name: `${prefix}.${name}`,
     optional,
-    fields: columns.map((column) => ({ name: column.name, schema: column.schema })),
+    fields: columns.map((column) => ({ name: column.field, schema: column.schema })),
   });
   return {
     key,
@@ -115,12 +156,19 @@ export class TableEvents {
   update(old: TextRow | null, changed: TextRow, origin: Origin): SourceRecord[] {
     const row: Record<string, string | null | undefined> = changed;
     for (const name in old) if (row[name] === undefined) row[name] = old[name];
+    if (this.layout.key.some(({ name }) => row[name] === undefined)) {
+      throw new DataError(
+        `An update of ${qualified(this.table)} has no key, because PostgreSQL omitted a large value that did not change. Set REPLICA IDENTITY to FULL.`,
+      );
+    }
     this.allowNulls(row);
     const unchanged = this.unchangedHeaders(row);
     if (old === null) return [this.event('u', row, null, row, origin, unchanged)];
     const before = this.completed(old);
-    const { key } = this.table;
-    if (!key.every((name) => name in old) || key.every((name) => old[name] === row[name])) {
+    const { key } = this.layout;
+    const isSame = ({ name }: Column): boolean => name in old && old[name] === row[name];
+    if (!key.every(({ name }) => name in old) || key.every(isSame)) {
+      if (this.config.skipMessagesWithoutChange && this.layout.row.every(isSame)) return [];
       return [this.event('u', row, before, row, origin, unchanged)];
     }
     const header = (name: string, of: TextRow): Header[] => [
@@ -133,10 +181,10 @@ export class TableEvents {
   }
 
   delete(old: TextRow, origin: Origin, headers?: Header[]): SourceRecord[] {
-    if (!this.table.key.every((name) => name in old)) {
+    if (!this.layout.key.every(({ name }) => name in old)) {
       throw new DataError(
-        `A delete from ${qualified(this.table)} has no primary key, because the table's replica identity does not include it. ` +
-          'Set REPLICA IDENTITY to DEFAULT or FULL, and pass the earlier deletes with skipped.operations=d or a new snapshot.',
+        `A delete from ${qualified(this.table)} has no key, because the table's replica identity does not include it. ` +
+          'Set REPLICA IDENTITY to FULL, or to DEFAULT for the primary key, and pass the earlier deletes with skipped.operations=d or a new snapshot.',
       );
     }
     const event = this.event('d', old, this.completed(old), null, origin, headers);
@@ -159,7 +207,7 @@ export class TableEvents {
     );
     return columns.length === 0
       ? undefined
-      : columns.map(({ name }) => ({ key: unchangedHeader(name), value: null }));
+      : columns.map(({ field }) => ({ key: unchangedHeader(field), value: null }));
   }
 
   /** An old row with null for the columns that PostgreSQL did not send. */
@@ -186,8 +234,8 @@ export class TableEvents {
     const struct: Record<string, unknown> = {};
     for (const column of columns) {
       const value = this.value(column, row[column.name]);
-      if (column.name !== '__proto__') struct[column.name] = value;
-      else Object.defineProperty(struct, column.name, { value, enumerable: true });
+      if (column.field !== '__proto__') struct[column.field] = value;
+      else Object.defineProperty(struct, column.field, { value, enumerable: true });
     }
     return struct;
   }
