@@ -78,7 +78,7 @@ const HEARTBEAT: Schema = {
 
 export function heartbeat(config: CaptureConfig, sourceOffset: OffsetMap, nowMs: number): SourceRecord {
   return {
-    topic: `${config.topicHeartbeatPrefix}.${config.topicPrefix}`,
+    topic: config.topicHeartbeatPrefix + config.topicDelimiter + config.topicPrefix,
     key: { serverName: config.topicPrefix },
     keySchema: HEARTBEAT_KEY,
     value: { ts_ms: nowMs },
