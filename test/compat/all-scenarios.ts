@@ -21,6 +21,7 @@ import { connectKillsScenarios } from './scenarios/connect-kills.ts';
 import { connectMirrorMakerScenario } from './scenarios/connect-mirror-maker.ts';
 import { connectPostgresSinkScenario } from './scenarios/connect-postgres-sink.ts';
 import { connectPostgresSlotScenario } from './scenarios/connect-postgres-slot.ts';
+import { connectPostgresValuesScenario } from './scenarios/connect-postgres-values.ts';
 import { connectRestScenario, connectSecuredScenario } from './scenarios/connect-rest.ts';
 import { consoleScenarios } from './scenarios/console/console.ts';
 import { consoleConnectorsScenarios } from './scenarios/console/console-connectors.ts';
@@ -154,6 +155,7 @@ export const allScenarios: readonly Scenario[] = [
   connectFailuresScenario,
   connectPostgresSinkScenario,
   connectPostgresSlotScenario,
+  connectPostgresValuesScenario,
   connectDebeziumScenario,
   connectCaptureFaultsScenario,
   connectRestScenario,

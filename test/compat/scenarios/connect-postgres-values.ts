@@ -1,0 +1,124 @@
+import assert from 'node:assert/strict';
+import { publishedTables } from '../../../src/connect/connectors/postgres-source/catalog.ts';
+import { CAPTURE_KEYS } from '../../../src/connect/connectors/postgres-source/config.ts';
+import { postgresSource } from '../../../src/connect/connectors/postgres-source/connector.ts';
+import { tableVersions } from '../../../src/connect/connectors/postgres-source/migrations.ts';
+import { parseConfig } from '../../../src/connect/core/config.ts';
+import type { SourceRecord } from '../../../src/connect/core/record.ts';
+import { openSourceTest, type SourceTest } from '../../../src/connect/testing/test-connector.ts';
+import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
+import { POSTGRES_VERSIONS, Postgres } from '../../../tools/peers/postgres.ts';
+import { sourceSettings } from '../connect/postgres-pipeline.ts';
+import type { Scenario } from '../scenario.ts';
+
+const env = createNodeEnv({ logLevel: 'silent' });
+
+/** In order, each with whether it needs a new snapshot. */
+const MIGRATIONS: [string, boolean][] = [
+  ['ALTER TABLE m ADD a int', false],
+  ['ALTER TABLE m ADD b boolean NOT NULL DEFAULT true', false],
+  ["ALTER TABLE m ADD c varchar(9) NOT NULL DEFAULT 'a, b'", false],
+  ['ALTER TABLE m ALTER c TYPE varchar(20)', false],
+  ['ALTER TABLE m ALTER b TYPE boolean USING NOT b', true],
+  ['ALTER TABLE m ADD d timestamptz NOT NULL DEFAULT now()', true],
+  ['ALTER TABLE m DROP a', false],
+  ['VACUUM FULL m', false],
+  ['ALTER TABLE m ADD e uuid DEFAULT gen_random_uuid()', true],
+  ['ALTER TABLE m ADD f int NOT NULL DEFAULT 5; ALTER TABLE m ALTER f DROP DEFAULT', true],
+  ['ALTER TABLE m ADD g int DEFAULT 1', true],
+  ['ALTER TABLE m ADD h int[] NOT NULL DEFAULT ARRAY[1]', true],
+  ['ALTER TABLE m ADD secret float8 DEFAULT random()', false],
+  ['ALTER TABLE m ALTER v TYPE int USING v * 100', true],
+  ['ALTER TABLE m ALTER v SET DEFAULT 3, ALTER v SET NOT NULL', false],
+  ['ALTER TABLE m RENAME v TO w', true],
+  ['TRUNCATE m', false],
+];
+
+async function findsMigrations(postgres: Postgres, isPartitioned: boolean): Promise<void> {
+  await postgres.query(`
+    CREATE TABLE m (id int PRIMARY KEY, v int) ${isPartitioned ? 'PARTITION BY RANGE (id); CREATE TABLE m1 PARTITION OF m DEFAULT' : ''};
+    INSERT INTO m VALUES (1, 1); CREATE PUBLICATION m FOR TABLE m WITH (publish_via_partition_root)`);
+  const config = parseConfig(CAPTURE_KEYS, {
+    ...sourceSettings(postgres),
+    'table.include.list': 'public.m',
+    'column.exclude.list': 'public.m.secret',
+    'publication.name': 'm',
+  });
+  const client = await postgres.connect();
+  const migrator = await postgres.connect();
+  try {
+    let tables = await publishedTables(client, config);
+    const versionAfter = async (stored?: string) =>
+      [...(await tableVersions(client, config, tables, () => stored)).values()][0] ?? assert.fail();
+    let version = await versionAfter();
+    for (const [sql, expected] of MIGRATIONS) {
+      await migrator.query(sql);
+      tables = await publishedTables(client, config);
+      await migrator.query('BEGIN; LOCK m');
+      version = await versionAfter(version.fingerprint);
+      await migrator.query('COMMIT');
+      assert.equal(version.hasAlteredRows, expected, sql);
+    }
+    await client.query('DROP PUBLICATION m; DROP TABLE m');
+  } finally {
+    await Promise.all([client.end(), migrator.end()]);
+  }
+}
+
+async function rowsOf(source: SourceTest, count: number): Promise<Record<string, unknown>[]> {
+  const records: SourceRecord[] = [];
+  for (let polls = 0; records.length < count && polls < 100; polls++) records.push(...(await source.poll()));
+  return records.map(({ value }) => (value as { after: Record<string, unknown> }).after);
+}
+
+async function capturesValues(postgres: Postgres): Promise<void> {
+  const insert = (id: number) => `
+    INSERT INTO bad VALUES (${id}, 'NaN'); INSERT INTO odd VALUES (${id}, '1/2');
+    INSERT INTO good VALUES (${id}, 'a@b', '[1,2.5]', '[0.5]', '{2:1.5}/3', 'SRID=4326;POINT(1 2)', ARRAY['POINT(1 2)'::geometry, NULL])`;
+  await postgres.query(`
+    CREATE EXTENSION vector; CREATE EXTENSION postgis; CREATE SCHEMA s; SET search_path = s, public;
+    CREATE TABLE bad (id int PRIMARY KEY, n numeric(4, 1)); CREATE TABLE odd (id int PRIMARY KEY, l pg_lsn);
+    CREATE TABLE good (id int PRIMARY KEY, email text, v vector, h halfvec, s sparsevec, g geography, gs geometry[]); ${insert(1)}`);
+  const source = await openSourceTest(env, postgresSource, {
+    ...sourceSettings(postgres),
+    'table.include.list': 's.*',
+    'errors.tolerance': 'all',
+    'column.mask.with.3.chars': 's.good.email',
+    'status.update.interval.ms': '100',
+  });
+  const point = '000000000000f03f0000000000000040';
+  const row = {
+    email: '***',
+    v: [1, 2.5],
+    h: [0.5],
+    s: { dimensions: 3, vector: new Map([[2, 1.5]]) },
+    g: { wkb: Buffer.from(`0101000020e6100000${point}`, 'hex'), srid: 4326 },
+    gs: [{ wkb: Buffer.from(`0101000000${point}`, 'hex'), srid: null }, null],
+  };
+  try {
+    assert.deepEqual(await rowsOf(source, 1), [{ id: 1, ...row }]);
+    await postgres.query(`SET search_path = s, public; ${insert(2)}`);
+    assert.deepEqual(await rowsOf(source, 1), [{ id: 2, ...row }]);
+  } finally {
+    await source.close();
+  }
+}
+
+export const connectPostgresValuesScenario: Scenario = {
+  name: 'connect PostgreSQL values',
+  shows:
+    'migrations that change rows are found, bad values affect only their table, and pgvector and PostGIS values arrive',
+  fullOnly: true,
+  async run() {
+    for (const version of POSTGRES_VERSIONS) {
+      const postgres = await Postgres.create({}, version);
+      try {
+        for (const isPartitioned of [false, true]) await findsMigrations(postgres, isPartitioned);
+        if (version === 18) await capturesValues(postgres);
+      } finally {
+        await postgres.remove();
+      }
+    }
+    return `${MIGRATIONS.length} migrations on each version`;
+  },
+};

@@ -1,0 +1,218 @@
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { it } from 'node:test';
+import { Changes, type WalEntry } from '../../../src/connect/connectors/postgres-source/changes.ts';
+import { ColumnRules } from '../../../src/connect/connectors/postgres-source/column-rules.ts';
+import { CAPTURE_KEYS, settingProblems } from '../../../src/connect/connectors/postgres-source/config.ts';
+import {
+  type TableDescription,
+  TableEvents,
+} from '../../../src/connect/connectors/postgres-source/table-events.ts';
+import { parseConfig } from '../../../src/connect/core/config.ts';
+import type { SourceRecord } from '../../../src/connect/core/record.ts';
+import { reportsOf } from '../../support/connect/table-errors.ts';
+
+const REQUIRED = {
+  'topic.prefix': 'db',
+  'database.hostname': '127.0.0.1',
+  'database.user': 'u',
+  'database.dbname': 'postgres',
+};
+const ORIGIN = {
+  offset: {},
+  lsn: 1n,
+  lastCommitLsn: undefined,
+  txId: 1,
+  timeUs: 1,
+  snapshot: 'false',
+  nowMs: 1,
+};
+
+function configOf(settings = {}, warnings: string[] = []) {
+  const columnRules = new ColumnRules(settings, { warn: (message) => void warnings.push(message) });
+  return { ...parseConfig(CAPTURE_KEYS, { ...REQUIRED, ...settings }), columnRules };
+}
+
+function described(
+  name: string,
+  type: string,
+  modifier = -1,
+  fallback: string | null = null,
+): TableDescription {
+  const id = { name: 'id', type: { name: 'int4', modifier: -1 }, isOptional: false, default: null };
+  const v = { name: 'v', type: { name: type, modifier }, isOptional: true, default: fallback };
+  return { schema: 's', name, key: ['id'], columns: [id, v] };
+}
+
+const rowsOf = (record?: SourceRecord) =>
+  record?.value as Record<'before' | 'after', Record<string, unknown>>;
+const schemaOf = (record?: SourceRecord) => record?.valueSchema?.fields?.[1]?.schema.fields?.[1]?.schema;
+const inserted = (settings: object, table: TableDescription, v: string | null) =>
+  new TableEvents(table, configOf(settings)).insert({ id: '1', v }, ORIGIN);
+
+/** Streams an insert into a table of the type, and one into another table. */
+function streamed(settings: Record<string, string>, type: string, v: string) {
+  const tables = [described('bad', type), described('good', 'text')];
+  const messages = tables.flatMap((table, relationOid) => {
+    const relation = { ...table, tag: 'relation', relationOid };
+    return [relation, { tag: 'insert', relation, new: { id: '1', v } }];
+  });
+  const entries = [{ tag: 'begin', xid: 1, commitTime: 1n }, ...messages].map(
+    (message, at) => ({ lsn: BigInt(at), message }) as WalEntry,
+  );
+  const config = configOf(settings);
+  const reports = reportsOf(config, settings);
+  const changes = new Changes(
+    config,
+    { commitLsn: 0n },
+    async ({ relationOid }) => tables[relationOid] ?? assert.fail(),
+    reports,
+  );
+  return { ...reports, events: changes.toEvents(entries, 1) };
+}
+
+for (const settings of [
+  { 'errors.tolerance': 'all' },
+  { 'event.processing.failure.handling.mode': 'warn' },
+]) {
+  it(`a bad value is skipped, counted and logged for its table with ${Object.keys(settings)}`, async () => {
+    const { events, progress, stopped, warnings } = streamed(settings, 'numeric', 'NaN');
+    assert.deepEqual(
+      (await events).map(({ topic }) => topic),
+      ['db.s.good'],
+    );
+    const status = progress.report().resources.map((each) => [each.name, each.skipped, each.last_success]);
+    assert.deepEqual(status, [
+      ['s.bad', 1, null],
+      ['s.good', 0, 1],
+    ]);
+    assert.deepEqual([warnings.length, stopped.size], [1, 0]);
+  });
+}
+
+it('an unsupported type stops only its table if skipping is allowed', async () => {
+  const { events, progress, stopped } = streamed({ 'errors.tolerance': 'all' }, 'pg_lsn', '1/2');
+  assert.equal((await events).length, 1);
+  assert.deepEqual([...stopped], [0]);
+  assert.match(`${progress.report().resources[0]?.error}`, /s.bad.v has the unsupported type/);
+});
+
+it('a bad value or type fails the task by default, and the status names the table', async () => {
+  for (const type of ['numeric', 'pg_lsn']) {
+    const { events, progress } = streamed({}, type, 'NaN');
+    await assert.rejects(events, /s.bad.v.*errors.tolerance=all/);
+    assert.deepEqual(
+      progress.report().resources.map(({ name, skipped }) => [name, skipped]),
+      [['s.bad', 0]],
+    );
+  }
+});
+
+it('an event or tombstone that the worker drops is counted for its table', () => {
+  const { errors, progress } = reportsOf(configOf());
+  for (const record of new TableEvents(described('t', 'text'), configOf()).delete({ id: '1' }, ORIGIN))
+    errors.skippedEvent(record, new Error('too large'));
+  assert.deepEqual(
+    progress.report().resources.map(({ name, skipped }) => [name, skipped]),
+    [['s.t', 2]],
+  );
+});
+
+it('message.key.columns sets the key, and a delete needs it in the replica identity', () => {
+  const warnings: string[] = [];
+  const config = configOf({ 'message.key.columns': 'x.y:id; s.(.*):v,id' }, warnings);
+  const table = new TableEvents({ ...described('t', 'text'), identity: ['id'] }, config);
+  const keys = table
+    .update({ id: '1', v: 'a' }, { id: '1', v: 'b' }, ORIGIN)
+    .map(({ key }) => JSON.stringify(key));
+  assert.deepEqual(keys, ['{"v":"a","id":1}', '{"v":"a","id":1}', '{"v":"b","id":1}']);
+  assert.throws(() => table.delete({ id: '1' }, ORIGIN), /REPLICA IDENTITY/);
+  assert.throws(() => table.update(null, { id: '1', v: undefined }, ORIGIN), /has no key/);
+  assert.match(`${warnings}`, /replica identity of s.t lacks/);
+});
+
+it('a mask covers the old row, the new row, nulls and the default, and precedes truncation', () => {
+  const config = configOf({ 'column.truncate.to.2.chars': 's.t.v', 'column.mask.with.3.chars': 's.t.V' });
+  const table = new TableEvents(described('t', 'text', -1, "'secret'::text"), config);
+  const [event] = table.update({ id: '1', v: 'secret' }, { id: '1', v: null }, ORIGIN);
+  assert.deepEqual([rowsOf(event).before['v'], rowsOf(event).after['v']], ['***', '***']);
+  assert.deepEqual(schemaOf(event), {
+    type: 'string',
+    optional: true,
+    parameters: { masked: 'true' },
+    default: '***',
+  });
+  assert.throws(() => new TableEvents(described('t', 'int8'), config), /only strings can be masked/);
+});
+
+it('hash masks have the length of the column, and version 1 hashes the serialized Java string', () => {
+  const hashed = (version: string, modifier: number, v: string | null) =>
+    rowsOf(
+      inserted(
+        { [`column.mask.hash.${version}SHA-256.with.salt.CzQMA0cB5K`]: 's.t.v' },
+        described('t', 'varchar', modifier),
+        v,
+      ),
+    ).after['v'];
+  const sha = (hex: string) => createHash('sha256').update('CzQMA0cB5K').update(hex, 'hex').digest('hex');
+  // The value in the tests of Debezium's PostgreSQL connector.
+  assert.equal(hashed('', 24, 'test'), '8e68c68edbbac316dfe2');
+  assert.equal(hashed('', -1, 'é😀'), sha('aced0005740008c3a9eda0bdedb880'));
+  assert.equal(hashed('v2.', -1, 'é'), sha('c3a9'));
+  assert.equal(hashed('v2.', -1, null), null);
+});
+
+it('truncation shortens strings and bytes', () => {
+  const settings = { 'column.truncate.to.2.chars': 's.t.v' };
+  const event = inserted(settings, described('t', 'text'), 'a😀');
+  assert.deepEqual([rowsOf(event).after['v'], schemaOf(event)?.parameters], ['a', { truncateLength: '2' }]);
+  assert.deepEqual(
+    rowsOf(inserted(settings, described('t', 'bytea'), '\\x010203')).after['v'],
+    Buffer.of(1, 2),
+  );
+});
+
+it('invalid masks and keys are refused without showing the salt', () => {
+  const settings = {
+    'column.mask.hash.NONE.with.salt.pepper': 's.t.v',
+    'column.mask.with.3.chars': 's.(',
+    'column.mask.with.x.chars': 's.t.v',
+    'column.truncate.to.3.chars': 's.t.v',
+    'message.key.columns': 's.t',
+  };
+  const problems = settingProblems(configOf(), settings);
+  assert.equal(problems.length, 4);
+  assert.doesNotMatch(JSON.stringify(problems), /pepper/);
+});
+
+it('include.unknown.datatypes keeps the text of pgvector values', () => {
+  const vector = (settings: object) =>
+    rowsOf(inserted(settings, described('t', 'vector'), '[1,2]')).after['v'];
+  assert.deepEqual(vector({}), [1, 2]);
+  assert.deepEqual(vector({ 'include.unknown.datatypes': 'true' }), Buffer.from('[1,2]'));
+});
+
+it('the options for hstore, times, names and unchanged rows apply', () => {
+  const hstore = inserted(
+    { 'hstore.handling.mode': 'map', 'topic.delimiter': '-' },
+    described('t', 'hstore'),
+    '"a"=>NULL',
+  );
+  assert.deepEqual(
+    [hstore.topic, schemaOf(hstore)?.type, rowsOf(hstore).after['v']],
+    ['db-s-t', 'map', { a: null }],
+  );
+  const time = inserted(
+    { 'time.precision.mode': 'microseconds' },
+    described('t', 'timestamp', 0),
+    '1970-01-01 00:00:01',
+  );
+  assert.equal(rowsOf(time).after['v'], 1_000_000n);
+  const base = described('t', 'text');
+  const columns = base.columns.map((each) => (each.name === 'v' ? { ...each, name: '1 v' } : each));
+  const config = configOf({ 'field.name.adjustment.mode': 'avro', 'skip.messages.without.change': 'true' });
+  const table = new TableEvents({ ...base, columns }, config);
+  const update = (to: string) => table.update({ id: '1', '1 v': 'a' }, { id: '1', '1 v': to }, ORIGIN);
+  assert.deepEqual(update('a'), []);
+  assert.deepEqual(rowsOf(update('b')[0]).after, { id: 1, _1_v: 'b' });
+});
