@@ -47,6 +47,47 @@ function counter(
 
 describe('a source task', () => {
   withTasks(
+    'with `skipped` is told of records that are too large or for a denied topic, and writes the others',
+    async (bench) => {
+      await bench.admin.createTopics([{ name: 'denied' }]);
+      await bench.admin.createAcls([
+        {
+          resourceType: 'TOPIC',
+          resourceName: 'denied',
+          patternType: 'LITERAL',
+          principal: 'User:ANONYMOUS',
+          host: '*',
+          operation: 'WRITE',
+          permissionType: 'DENY',
+        },
+      ]);
+      await bench.wait(1000);
+      const records = [
+        { topic: 'denied', value: 'a' },
+        { topic: 'data', value: 'x'.repeat(1_200_000) },
+        { topic: 'data', value: 'b' },
+      ].map((record, next) => ({ ...record, sourcePartition: PARTITION, sourceOffset: { next } }));
+      const skipped: string[] = [];
+      const plugin = sourceConnector({
+        name: 'counter',
+        config: {},
+        open: () => ({ poll: () => records.splice(0), skipped: ({ topic }) => void skipped.push(topic) }),
+      });
+      const runner = bench.start(bench.host([plugin]), { ...SETTINGS, 'errors.tolerance': 'all' });
+      await bench.until(async () => (await bench.values('data')).length > 0);
+      assert.deepEqual(
+        [await bench.values('data'), skipped, bench.status],
+        [['b'], ['denied', 'data'], 'RUNNING'],
+      );
+      await runner.stop();
+    },
+    {
+      'authorizer.class.name': 'kafka.security.authorizer.AclAuthorizer',
+      'allow.everyone.if.no.acl.found': 'true',
+    },
+  );
+
+  withTasks(
     'writes each record once through crashes of workers and the broker, and lost responses',
     async (bench) => {
       const { sim } = bench.cluster;

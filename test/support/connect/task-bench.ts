@@ -35,13 +35,20 @@ function preload(): Promise<Plugin[]> {
 
 /** A simulated broker, and task runners without a worker. The connector is named `c`, and the workers' group `g`. */
 export class TaskBench {
-  readonly cluster = new ClusterSimulation(1, BROKER);
-  readonly env = this.cluster.sim.host('client').env;
-  readonly admin = new Admin(this.env, CONNECTION);
-  readonly producer = new Producer(this.env, CONNECTION);
+  readonly cluster: ClusterSimulation;
+  readonly env: Env;
+  readonly admin: Admin;
+  readonly producer: Producer;
   readonly reports: TaskReport[] = [];
   builtIn: Plugin[] = [];
   readonly topicsUsed = new Set<string>();
+
+  constructor(broker: Settings = {}) {
+    this.cluster = new ClusterSimulation(1, { ...BROKER, ...broker });
+    this.env = this.cluster.sim.host('client').env;
+    this.admin = new Admin(this.env, CONNECTION);
+    this.producer = new Producer(this.env, CONNECTION);
+  }
 
   host(plugins: readonly Plugin[], settings: Settings = {}, env: Env = this.env): TaskHost {
     return {
@@ -115,9 +122,13 @@ export class TaskBench {
   }
 }
 
-export function withTasks(name: string, body: (bench: TaskBench) => Promise<void>): void {
+export function withTasks(
+  name: string,
+  body: (bench: TaskBench) => Promise<void>,
+  broker: Settings = {},
+): void {
   it(name, async () => {
-    const bench = new TaskBench();
+    const bench = new TaskBench(broker);
     bench.builtIn = await preload();
     const { cluster } = bench;
     await cluster.run(1, async () => {

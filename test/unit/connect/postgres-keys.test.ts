@@ -108,7 +108,12 @@ it('a tombstone alone deletes from the table that the source names', async () =>
 });
 
 it('two tables cannot share a topic', async () => {
-  await assert.rejects(catalogOf(['é', 'è']).load(config), /"é" and .*"è" would share the topic db.s._/);
+  const shared = catalogOf(['é', 'è']);
+  await shared.load(config);
+  assert.throws(
+    () => shared.reserveTopic(2, { schema: 's', name: 'è' }, config),
+    /"é" and .*"è" would share the topic db.s._/,
+  );
   const catalog = catalogOf(['é']);
   await catalog.load(config);
   // The table is renamed, and then recreated.

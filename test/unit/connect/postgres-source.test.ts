@@ -251,7 +251,6 @@ it('fails with the remedy instead of dropping or inventing data', () => {
 it('refuses unsupported options and unsafe names by key', () => {
   const refused = {
     'signal.data.collection': 'public.signals',
-    'column.mask.with.3.chars': 'public.t.c',
     'provide.transaction.metadata': 'true',
     'slot.name': 'a"b',
     'publication.name': "a'b",

@@ -119,9 +119,10 @@ export class Catalog {
 
   /** Reserves the topics of the published tables, and reads the keys that are needed after a table is dropped. */
   async load(config: CaptureConfig): Promise<void> {
-    for (const table of await capturedTables(this.client, config)) {
-      if (table.published === null) continue;
-      this.reserveTopic(table.oid, table, config);
+    // The oldest table keeps a shared topic. The others get their error when they are read.
+    for (const table of (await publishedTables(this.client, config)).sort((a, b) => a.oid - b.oid)) {
+      const topic = topicOf(table, config);
+      if (!this.topics.has(topic)) this.reserveTopic(table.oid, table, config);
       if (table.hasFullIdentity) await this.attributesOf(table.oid, true);
     }
   }

@@ -65,6 +65,10 @@ export class ColumnRules {
     this.log = log;
   }
 
+  get maskPatterns(): RegExp[] {
+    return this.masks.flatMap(({ columns }) => columns);
+  }
+
   /** The key's columns, in the order of the setting. Undefined if the table keeps its own key. */
   keyOf(table: string, columns: readonly string[], identity = columns): string[] | undefined {
     const patterns = this.keys.flatMap(([own, ...rest]) => (own?.test(table) ? rest : []));

@@ -8,6 +8,7 @@ import { type CaptureConfig, TRANSACTION_TIMEOUT } from './config.ts';
 import { quoteTable, select } from './database.ts';
 import { Inbox } from './inbox.ts';
 import { offsetOf, unfinishedSnapshotOffset } from './position.ts';
+import { TableErrors } from './table-errors.ts';
 import { TableEvents, type TextRow } from './table-events.ts';
 
 /** TRUNCATE and table rewrites ignore snapshots, so one between the snapshot and the locks would hide rows. */
@@ -44,6 +45,7 @@ export class Snapshot {
   private readonly lsn: bigint;
   /** Undefined ends the snapshot. */
   private readonly inbox: Inbox<SnapshotRow | undefined>;
+  private readonly errors: TableErrors;
   private txId = 0;
   private timeUs = 0;
   private previous: SnapshotRow | undefined;
@@ -58,6 +60,7 @@ export class Snapshot {
     this.lsn = lsn;
     this.config = config;
     this.context = context;
+    this.errors = new TableErrors(config, context);
     this.inbox = new Inbox(client);
   }
 
@@ -97,7 +100,9 @@ export class Snapshot {
         const offset = next === undefined ? offsetOf({ commitLsn: lsn }) : unfinished;
         const snapshot = snapshotMarker(previous, current, next);
         const origin = { offset, lsn, lastCommitLsn: undefined, txId, timeUs, snapshot, nowMs };
-        events.push(current.table.read(current.row, origin));
+        const event = this.errors.attempt(current.table.table, () => current.table.read(current.row, origin));
+        if (event !== undefined) events.push(event);
+        if (next?.table !== current.table) this.errors.succeeded(current.table.table);
       }
       this.previous = current;
       this.current = next;
@@ -128,8 +133,16 @@ export class Snapshot {
   private async read(tables: readonly CatalogTable[]): Promise<void> {
     const { client, config, inbox } = this;
     const catalog = new Catalog(client);
+    await catalog.load(config);
     for (const each of tables) {
-      const table = new TableEvents(await catalog.describeTable(each), config);
+      let table: TableEvents;
+      try {
+        catalog.reserveTopic(each.oid, each, config);
+        table = new TableEvents(await catalog.describeTable(each), config);
+      } catch (error) {
+        this.errors.stop(each, error);
+        continue;
+      }
       const names = table.columnNames;
       const add = (values: readonly (string | null)[]): void => {
         const row: Record<string, string | null | undefined> = Object.create(null);

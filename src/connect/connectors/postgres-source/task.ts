@@ -16,6 +16,7 @@ import { serverProblems } from './server.ts';
 import { checkSlot, createSlot } from './slot.ts';
 import { Snapshot } from './snapshot.ts';
 import { Stream } from './stream.ts';
+import { TableErrors } from './table-errors.ts';
 
 /** Takes the snapshot unless the offset shows a finished one, and then streams from the snapshot's LSN. */
 export class CaptureTask implements SourceTask {
@@ -62,6 +63,10 @@ export class CaptureTask implements SourceTask {
       if (this.context.signal.aborted) return [];
       throw this.explained(error);
     }
+  }
+
+  skipped(record: SourceRecord, error: unknown): void {
+    new TableErrors(this.config, this.context).skippedEvent(record, error);
   }
 
   committed({ sourceOffset }: SourcePosition): void {

@@ -73,11 +73,7 @@ export const POSTGRES_SOURCE = [
     incremental.snapshot.* read.only`,
     'the connector has its own snapshot method',
   ),
-  ignored(
-    'event.processing.failure.handling.mode event.converting.failure.handling.mode',
-    'use errors.tolerance',
-    /^fail$/i,
-  ),
+  ignored('event.converting.failure.handling.mode', 'use errors.tolerance', /^fail$/i),
   ignored(
     'offset.mismatch.strategy internal.slot.seek.to.known.offset.on.start internal.log.position.check.enable',
     'the task resumes at its offset, and fails if the slot has moved past it',
@@ -94,7 +90,7 @@ export const POSTGRES_SOURCE = [
     'guardrail.collections.max guardrail.collections.limit.action',
     'the number of tables has no limit',
   ),
-  refused('column.mask.* column.truncate.*', 'omit the columns with column.exclude.list'),
+  read('column.mask.* column.truncate.*'),
   refused(
     'snapshot.select.statement.overrides',
     "limit the rows with the publication's row filter, and the columns with column.exclude.list",
@@ -110,7 +106,6 @@ export const POSTGRES_SOURCE = [
   refused('snapshot.query.mode', "limit the rows with the publication's row filter", /^select_all$/i),
   refused('database.initial.statements', 'use ALTER ROLE with SET'),
   refused('slot.stream.params', "filter changes with the publication's options"),
-  refused('message.key.columns', 'set the key with the ValueToKey transform'),
   refused('flush.lsn.source', 'the connector always advances its slot, so give it a slot of its own', TRUE),
   refused(
     'lsn.flush.mode',
@@ -126,10 +121,6 @@ export const POSTGRES_SOURCE = [
   refused('notification.sink.topic.name', "read the task's status"),
   ignored('notification.*', "there are no notifications. Read the task's status"),
   refused('provide.transaction.metadata', 'group events by source.txId', FALSE),
-  refused('skip.messages.without.change', 'compare before and after in the consumer', FALSE),
-  refused('hstore.handling.mode', 'set it to json', /^json$/i),
-  refused('field.name.adjustment.mode', 'rename fields with ReplaceField', /^none$/i),
-  refused('topic.delimiter', 'rename topics with RegexRouter', /^\.$/),
   refused('topic.naming.strategy', 'rename topics with RegexRouter', /\.SchemaTopicNamingStrategy$/),
   refused('sourceinfo.struct.maker', 'change events with a transform', /\.PostgresSourceInfoStructMaker$/),
   refused('converters', 'use the *.handling.mode keys or a transform'),
