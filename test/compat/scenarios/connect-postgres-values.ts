@@ -74,11 +74,11 @@ async function rowsOf(source: SourceTest, count: number): Promise<Record<string,
 async function capturesValues(postgres: Postgres): Promise<void> {
   const insert = (id: number) => `
     INSERT INTO bad VALUES (${id}, 'NaN'); INSERT INTO odd VALUES (${id}, '1/2');
-    INSERT INTO good VALUES (${id}, 'a@b', '[1,2.5]', '[0.5]', '{2:1.5}/3', 'SRID=4326;POINT(1 2)', ARRAY['POINT(1 2)'::geometry, NULL])`;
+    INSERT INTO good VALUES (${id}, 'a@b')`;
   await postgres.query(`
-    CREATE EXTENSION vector; CREATE EXTENSION postgis; CREATE SCHEMA s; SET search_path = s, public;
+    CREATE SCHEMA s; SET search_path = s, public;
     CREATE TABLE bad (id int PRIMARY KEY, n numeric(4, 1)); CREATE TABLE odd (id int PRIMARY KEY, l pg_lsn);
-    CREATE TABLE good (id int PRIMARY KEY, email text, v vector, h halfvec, s sparsevec, g geography, gs geometry[]); ${insert(1)}`);
+    CREATE TABLE good (id int PRIMARY KEY, email text); ${insert(1)}`);
   const source = await openSourceTest(env, postgresSource, {
     ...sourceSettings(postgres),
     'table.include.list': 's.*',
@@ -86,19 +86,10 @@ async function capturesValues(postgres: Postgres): Promise<void> {
     'column.mask.with.3.chars': 's.good.email',
     'status.update.interval.ms': '100',
   });
-  const point = '000000000000f03f0000000000000040';
-  const row = {
-    email: '***',
-    v: [1, 2.5],
-    h: [0.5],
-    s: { dimensions: 3, vector: new Map([[2, 1.5]]) },
-    g: { wkb: Buffer.from(`0101000020e6100000${point}`, 'hex'), srid: 4326 },
-    gs: [{ wkb: Buffer.from(`0101000000${point}`, 'hex'), srid: null }, null],
-  };
   try {
-    assert.deepEqual(await rowsOf(source, 1), [{ id: 1, ...row }]);
+    assert.deepEqual(await rowsOf(source, 1), [{ id: 1, email: '***' }]);
     await postgres.query(`SET search_path = s, public; ${insert(2)}`);
-    assert.deepEqual(await rowsOf(source, 1), [{ id: 2, ...row }]);
+    assert.deepEqual(await rowsOf(source, 1), [{ id: 2, email: '***' }]);
   } finally {
     await source.close();
   }
@@ -106,15 +97,14 @@ async function capturesValues(postgres: Postgres): Promise<void> {
 
 export const connectPostgresValuesScenario: Scenario = {
   name: 'connect PostgreSQL values',
-  shows:
-    'migrations that change rows are found, bad values affect only their table, and pgvector and PostGIS values arrive',
+  shows: 'migrations that change rows are found, and bad values affect only their table',
   fullOnly: true,
   async run() {
     for (const version of POSTGRES_VERSIONS) {
       const postgres = await Postgres.create({}, version);
       try {
         for (const isPartitioned of [false, true]) await findsMigrations(postgres, isPartitioned);
-        if (version === 18) await capturesValues(postgres);
+        await capturesValues(postgres);
       } finally {
         await postgres.remove();
       }

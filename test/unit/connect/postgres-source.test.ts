@@ -237,10 +237,7 @@ it('the snapshot and the stream have the same key, and never part of one', async
 });
 
 it('fails with the remedy instead of dropping or inventing data', () => {
-  assert.throws(
-    () => tableWith('geometry'),
-    /s\.t\.v has the unsupported type geometry.*column\.exclude\.list/,
-  );
+  assert.throws(() => tableWith('pg_lsn'), /s\.t\.v has the unsupported type pg_lsn.*column\.exclude\.list/);
   assert.throws(
     () => tableWith('numeric').insert({ id: '1', v: 'NaN' }, ORIGIN),
     /s\.t\.v.*decimal\.handling\.mode/,

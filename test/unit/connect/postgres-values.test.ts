@@ -216,3 +216,28 @@ it('the options for hstore, times, names and unchanged rows apply', () => {
   assert.deepEqual(update('a'), []);
   assert.deepEqual(rowsOf(update('b')[0]).after, { id: 1, _1_v: 'b' });
 });
+
+it("pgvector and PostGIS values have Debezium's form", () => {
+  const converted = (table: TableDescription, v: string) => rowsOf(inserted({}, table, v)).after['v'];
+  assert.deepEqual(converted(described('t', 'halfvec'), '[0.5]'), [0.5]);
+  assert.deepEqual(converted(described('t', 'sparsevec'), '{2:1.5}/3'), {
+    dimensions: 3,
+    vector: new Map([[2, 1.5]]),
+  });
+  assert.throws(() => converted(described('t', 'sparsevec'), '{}/40000'), /32767 dimensions/);
+  const [plain, located] = ['0101000000', '0101000020E6100000'].map(
+    (head) => `${head}000000000000F03F0000000000000040`,
+  ) as [string, string];
+  assert.deepEqual(converted(described('t', 'geography'), located), {
+    wkb: Buffer.from(located, 'hex'),
+    srid: 4326,
+  });
+  const base = described('t', 'geometry');
+  const columns = base.columns.map((each) =>
+    each.name === 'v' ? { ...each, type: { name: '_geometry', modifier: -1, element: each.type } } : each,
+  );
+  assert.deepEqual(converted({ ...base, columns }, `{${plain}:NULL}`), [
+    { wkb: Buffer.from(plain, 'hex'), srid: null },
+    null,
+  ]);
+});

@@ -28,7 +28,10 @@ export async function reportUnusedColumnFilters(
     const unused = patterns
       .filter(({ filter }) => !names.some((name) => filter.test(name)))
       .map(({ text }) => text);
-    if (unused.length === 0) return progress.of(key).remove();
+    if (unused.length === 0) {
+      if (patterns.length > 0) progress.of(key).remove();
+      return;
+    }
     log.warn('a column filter matches no column', { key, patterns: unused.join(',') });
     progress
       .of(key)
