@@ -99,9 +99,11 @@ async function monitorsSlot({ postgres, open }: Bed): Promise<void> {
     'slot.drop.on.stop': 'true',
   };
   const progress = new ProgressTracker(env.clock, env.log);
+  const warnings: string[] = [];
+  const log = Object.assign(Object.create(env.log), { warn: (text: string) => warnings.push(text) });
   let sizes: RetainedWal | undefined;
   const monitor = new SlotMonitor(parseConfig(CAPTURE_KEYS, settings), {
-    ...{ env, log: env.log, name: 'test', settings, clientSettings: {}, resolvePath: String, progress },
+    ...{ env, log, name: 'test', settings, clientSettings: {}, resolvePath: String, progress },
     setRetainedWal: (reported) => {
       sizes = reported;
     },
@@ -117,6 +119,11 @@ async function monitorsSlot({ postgres, open }: Bed): Promise<void> {
     await postgres.query('CREATE TABLE unread AS SELECT generate_series(1, 30000)');
     await until('the retained WAL shows', () => (sizes?.retained_wal_bytes ?? 0) > 1e6);
     assert.ok((sizes?.safe_wal_bytes ?? 0) > 1e8);
+    await postgres.query(`ALTER SYSTEM SET synchronous_standby_names = '*'`);
+    await postgres.query('SELECT pg_reload_conf()');
+    await until('the wildcard is reported', () => /synchronous_standby_names/.test(warnings.join()));
+    await postgres.query('ALTER SYSTEM RESET synchronous_standby_names');
+    await postgres.query('SELECT pg_reload_conf()');
   } finally {
     await application.end();
     await monitor.close(true);

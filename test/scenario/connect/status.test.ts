@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { pause } from '../../../src/base/pause.ts';
-import { sinkConnector } from '../../../src/connect/core/connector.ts';
+import { sinkConnector, sourceConnector } from '../../../src/connect/core/connector.ts';
 import type { TaskProgress } from '../../../src/connect/core/progress.ts';
 import { renderMetrics } from '../../../src/metrics/exposition.ts';
 import { withTasks } from '../../support/connect/task-bench.ts';
@@ -97,5 +97,26 @@ withTasks(
     const waiting = 'Waiting to join the consumer group for more than 10 s';
     assert.deepEqual(errors(), [waiting, waiting, null]);
     await bench.until(() => errors().every((error) => error === null));
+  },
+);
+
+withTasks(
+  'the monitor of a source reports retained WAL after the task has failed, until it stops',
+  async (bench) => {
+    const closes: boolean[] = [];
+    const source = sourceConnector({
+      name: 'own',
+      config: {},
+      open: () => Promise.reject(new Error('broken')),
+      monitor(_config, { env, setRetainedWal }) {
+        env.timers.after(30_000, () => setRetainedWal({ retained_wal_bytes: 7, safe_wal_bytes: null }));
+        return { close: (isDeleted) => void closes.push(isDeleted) };
+      },
+    });
+    const task = bench.start(bench.host([source]), { 'connector.class': 'own' });
+    await bench.until(() => task.progressReport().retained_wal_bytes === 7);
+    assert.deepEqual([bench.status, closes], ['FAILED: Error: broken', []]);
+    await task.stop({ isDeleted: true });
+    assert.deepEqual(closes, [true]);
   },
 );

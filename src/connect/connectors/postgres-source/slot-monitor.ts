@@ -22,6 +22,8 @@ const BLOCKERS = `
   WHERE own.backend_type = 'walsender' AND own.wait_event = 'transactionid'
     AND own.application_name = current_setting('application_name')`;
 
+const MATCHES_ANY_STANDBY = `SELECT WHERE current_setting('synchronous_standby_names') LIKE '%*%'`;
+
 type Sizes = Record<'retained' | 'lag' | 'safe', number | null>;
 
 interface Blocker {
@@ -44,6 +46,7 @@ export class SlotMonitor implements SourceMonitor {
   private isChecking = false;
   private isClosed = false;
   private hasFailed = false;
+  private hasWarnedOfStandbys = false;
 
   constructor(config: CaptureConfig, context: MonitorContext) {
     this.config = config;
@@ -97,6 +100,7 @@ export class SlotMonitor implements SourceMonitor {
       const [blocker] = await select<Blocker>(client, BLOCKERS);
       if (blocker !== undefined)
         context.progress.failed(`The creation of a replication slot waits for ${describe(blocker)}.`);
+      await this.checkStandbyNames(client);
       this.hasFailed = false;
     } catch (error) {
       this.report(undefined);
@@ -107,6 +111,14 @@ export class SlotMonitor implements SourceMonitor {
       if (client !== undefined) database.release(client);
       this.isChecking = false;
     }
+  }
+
+  private async checkStandbyNames(client: PostgresClient): Promise<void> {
+    if (this.hasWarnedOfStandbys || (await select(client, MATCHES_ANY_STANDBY)).length === 0) return;
+    this.hasWarnedOfStandbys = true;
+    this.context.log.warn(
+      'synchronous_standby_names has "*", so commits can wait for this connector in place of a standby: list the standbys by name',
+    );
   }
 
   private report(sizes: Sizes | undefined): void {
