@@ -3,6 +3,8 @@ import { readFileSync } from 'node:fs';
 import { pause } from '../../../src/base/pause.ts';
 import { sinkConnector, sourceConnector } from '../../../src/connect/core/connector.ts';
 import type { TaskProgress } from '../../../src/connect/core/progress.ts';
+import { unitKey } from '../../../src/connect/worker/units.ts';
+import { workerMetrics } from '../../../src/connect/worker/worker-metrics.ts';
 import { renderMetrics } from '../../../src/metrics/exposition.ts';
 import { withTasks } from '../../support/connect/task-bench.ts';
 import { startWorker } from '../../support/connect/worker-bed.ts';
@@ -50,8 +52,16 @@ withBroker(
     assert.match(text, /^streamkeeper_connect_resource_error\{connector="out",task="0",resource="t49"\} 1$/m);
     assert.match(text, /^streamkeeper_connect_task_skipped_records_total\{connector="out",task="0"\} 3$/m);
     const rules = readFileSync(repositoryPath('config/prometheus/connect-alerts.yml'), 'utf8');
+    // Only a source with a replication slot has the metrics of retained WAL.
+    const ofSink = statuses[0]?.progress;
+    assert.ok(ofSink);
+    const withWal = { ...ofSink, retained_wal_bytes: 7, safe_wal_bytes: 9 };
+    const metrics = () =>
+      workerMetrics(true, [{ key: unitKey('in', 0), state: 'FAILED', progress: withWal }]);
+    const ofSource = Buffer.concat(await renderMetrics(env.timers, [{ metrics }])).toString();
+    assert.match(ofSource, /^streamkeeper_connect_task_retained_wal_bytes\{connector="in",task="0"\} 7$/m);
     for (const [name] of rules.matchAll(/streamkeeper_connect_\w+/g))
-      assert.ok(text.includes(`# TYPE ${name} `), name);
+      assert.ok((text + ofSource).includes(`# TYPE ${name} `), name);
 
     const statusRecords = async () => {
       const ends = await admin.listOffsets([{ topic: 'connect-status', partition: 0, at: 'latest' }]);
