@@ -54,7 +54,7 @@ function cellsOf(struct: Struct, schema: Schema | undefined): Cell[] {
 }
 
 /** Recognized by its shape, because a converter without schemas drops the name `Envelope`. */
-function isEnvelope(value: unknown): value is Struct & { op: string; source: Struct } {
+export function isEnvelope(value: unknown): value is Struct & { op: string; source: Struct } {
   return (
     isStruct(value) &&
     typeof value.op === 'string' &&

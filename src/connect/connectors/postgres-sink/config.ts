@@ -44,7 +44,11 @@ export const KEYS = {
   'delete.enabled': bool(false, { doc: 'Tombstones and delete events delete their row.' }),
   'truncate.enabled': bool(false, { doc: 'Truncate events empty their table.' }),
   'auto.create': bool(false, { doc: "Creates a missing table from the record's schema." }),
-  'auto.evolve': bool(false, { doc: "Adds missing columns from the record's schema." }),
+  'auto.evolve': bool(false, { doc: "Adds and widens columns from the record's schema." }),
+  'rounding.mode': string('auto', {
+    valid: oneOf('auto', 'exact', 'round'),
+    doc: 'Whether a column may round a value: never (exact), always (round), or unless the type of the field changes (auto).',
+  }),
   'schema.evolution': string('none', {
     valid: oneOfAnyCase('NONE', 'BASIC'),
     doc: 'The value basic enables auto.create and auto.evolve.',
@@ -90,6 +94,7 @@ export interface Options {
   readonly truncates: boolean;
   readonly creates: boolean;
   readonly evolves: boolean;
+  readonly roundingMode: string;
   readonly included: readonly string[];
   readonly excluded: readonly string[];
   readonly foldsCase: boolean;
@@ -165,6 +170,7 @@ export function optionsOf(config: Config, { settings }: Pick<PluginContext, 'set
     truncates: config.truncateEnabled,
     creates: config.autoCreate || isBasic,
     evolves: config.autoEvolve || isBasic,
+    roundingMode: config.roundingMode,
     included: [...config.fieldsWhitelist, ...config.fieldIncludeList],
     excluded: config.fieldExcludeList,
     foldsCase:

@@ -3,13 +3,16 @@ import type { Log } from '../../../env/log.ts';
 import type { PostgresClient } from '../../../env/node/postgres-driver.ts';
 import type { SinkContext } from '../../core/connector.ts';
 import { DataError, RetriableError } from '../../core/errors.ts';
+import { valueOfExistingRows } from '../postgres/added-columns.ts';
+import { causeOf, isTransient, sqlState } from '../postgres/connection.ts';
 import { type Cell, type Change, quotedName } from './changes.ts';
+import { ColumnFit, type SizedColumn } from './column-fit.ts';
 import type { Options } from './config.ts';
+import { EXTENSION_TYPES } from './extension-types.ts';
 import type { Row } from './statements.ts';
-import { type ColumnType, parameterOf, sqlType } from './values.ts';
+import { parameterOf, sqlType } from './values.ts';
 
-interface Column extends ColumnType {
-  readonly name: string;
+interface Column extends SizedColumn {
   readonly isGenerated: boolean;
   /** An insert must have a value for it. */
   readonly isRequired: boolean;
@@ -23,7 +26,8 @@ export interface Table {
 
 const COLUMNS = `
   SELECT format('%I.%I', n.nspname, c.relname) AS "table", a.attname AS name, a.attgenerated <> '' AS "isGenerated",
-    a.attnotnull AND NOT a.atthasdef AS "isRequired", coalesce(e.typname, b.typname) AS type, e.oid IS NOT NULL AS "isArray"
+    a.attnotnull AND NOT a.atthasdef AS "isRequired", coalesce(e.typname, b.typname) AS type, e.oid IS NOT NULL AS "isArray",
+    greatest(a.atttypmod, t.typtypmod) AS modifier, format_type(a.atttypid, a.atttypmod) AS declared, t.typtype = 'd' AS "isDomain"
   FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
     JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped
     JOIN pg_type t ON t.oid = a.atttypid
@@ -31,14 +35,25 @@ const COLUMNS = `
     LEFT JOIN pg_type e ON e.oid = b.typelem AND b.typcategory = 'A'
   WHERE c.oid = to_regclass($1)`;
 
+/** While ALTER TABLE waits for its lock, all other statements on the table wait behind it. */
+const LOCK_TIMEOUT_MS = 2000;
+
+const literal = (text: string): string => `E'${text.replace(/['\\]/g, '$&$&')}'`;
+
+function unfit({ name }: Cell, table: Table, cause: unknown): DataError {
+  return new DataError(`the field ${name} does not fit ${table.name}: ${errorMessage(cause)}`, { cause });
+}
+
 /** Reads, creates and extends the tables of one task. */
 export class Tables {
   private readonly options: Options;
   private readonly log: Log;
+  private readonly fit: ColumnFit;
   /** Tables that have existed. Creating one again would hide the loss of its rows. */
   private readonly seen: Set<string>;
 
-  constructor(options: Options, { log, retained }: SinkContext) {
+  constructor(options: Options, { log, progress, retained }: SinkContext) {
+    this.fit = new ColumnFit(options, { log, progress });
     this.seen = retained;
     this.options = options;
     this.log = log;
@@ -48,12 +63,15 @@ export class Tables {
     const { rows } = await client.query<Column & { table: string }>(COLUMNS, [name]);
     if (rows[0] === undefined) return undefined;
     this.seen.add(name);
+    for (const column of rows) this.fit.refresh(column.table, column);
     return { name: rows[0].table, columns: new Map(rows.map((column) => [column.name, column])) };
   }
 
   fits(change: Change, table: Table): boolean {
-    const exists = (cell: Cell): boolean => table.columns.has(this.nameOf(cell));
-    return change.keys.every(exists) && change.values.every(exists);
+    this.fit.history.observe(change);
+    const fits = (cell: Cell): boolean =>
+      table.columns.has(this.nameOf(cell)) && this.widerType(change, cell, table) === undefined;
+    return change.keys.every(fits) && change.values.every(fits);
   }
 
   /** Creates the table, or returns undefined if the change needs none. */
@@ -71,7 +89,8 @@ export class Tables {
       throw new RetriableError(
         `the table ${table} does not exist, and auto.create needs records with schemas: create it`,
       );
-    const definitions = cells.map((cell) => this.definition(cell));
+    const definitions: string[] = [];
+    for (const cell of cells) definitions.push(await this.definition(client, cell, !keys.includes(cell)));
     if (keys.length > 0)
       definitions.push(`PRIMARY KEY (${keys.map((cell) => quotedName(this.nameOf(cell))).join(', ')})`);
     const created = await this.alter(
@@ -84,11 +103,20 @@ export class Tables {
     return created;
   }
 
-  /** Adds the columns that the change needs. They allow null, since existing rows have no value. */
-  extend(client: PostgresClient, change: Change, table: Table): Promise<Table> {
+  /** Adds and widens the columns that the change needs. */
+  async extend(client: PostgresClient, change: Change, table: Table): Promise<Table> {
+    let altered = await this.addColumns(client, change, table);
+    for (const cell of [...change.keys, ...change.values])
+      altered = await this.widen(client, change, cell, altered);
+    return altered;
+  }
+
+  /** The new columns allow null, since older records lack their fields. */
+  private async addColumns(client: PostgresClient, change: Change, table: Table): Promise<Table> {
     const missing = [...change.keys, ...change.values].filter(
       (cell) => !table.columns.has(this.nameOf(cell)),
     );
+    if (missing.length === 0) return table;
     const hasSchemas = missing.every(({ schema }) => schema !== undefined);
     const lacksKey = change.keys.some((key) => missing.includes(key));
     if (!this.options.evolves || !hasSchemas || lacksKey) {
@@ -102,8 +130,58 @@ export class Tables {
         `the table ${change.table} has no column ${names.join(', ')}: add it, or ${remedy}`,
       );
     }
-    const additions = missing.map((cell) => `ADD COLUMN IF NOT EXISTS ${this.definition(cell)}`);
-    return this.alter(client, change.table, `ALTER TABLE ${table.name} ${additions.join(', ')}`);
+    const additions: string[] = [];
+    for (const cell of missing)
+      additions.push(`ADD COLUMN IF NOT EXISTS ${await this.definition(client, cell, true)}`);
+    const altered = await this.alter(
+      client,
+      change.table,
+      `ALTER TABLE ${table.name} ${additions.join(', ')}`,
+    );
+    for (const { name, schema } of missing) {
+      const added = `Added the column ${name} to ${table.name}`;
+      if (schema === undefined || valueOfExistingRows(schema) !== null)
+        this.log.info(`${added}, with the field's default`);
+      else if (schema.optional && schema.default === undefined) this.log.info(added);
+      else
+        this.log.warn(
+          `${added}. The record does not show its value in existing rows, so they have null until the source sends them again`,
+        );
+    }
+    return altered;
+  }
+
+  private widerType(change: Change, cell: Cell, table: Table): string | undefined {
+    const column = table.columns.get(this.nameOf(cell));
+    if (column === undefined || column.isGenerated) return undefined;
+    try {
+      return this.fit.widerType(change, cell, column);
+    } catch (cause) {
+      throw unfit(cell, table, cause);
+    }
+  }
+
+  private async widen(client: PostgresClient, change: Change, cell: Cell, table: Table): Promise<Table> {
+    const type = this.widerType(change, cell, table);
+    const column = table.columns.get(this.nameOf(cell));
+    if (type === undefined || column === undefined) return table;
+    const statement = `ALTER TABLE ${table.name} ALTER COLUMN ${quotedName(column.name)} TYPE ${type}`;
+    // Another task may have chosen an even wider type since the catalog was read.
+    const block = `BEGIN IF (SELECT format_type(atttypid, atttypmod) FROM pg_attribute
+      WHERE attrelid = ${literal(table.name)}::regclass AND attname = ${literal(column.name)}) = ${literal(column.declared)}
+      THEN ${statement}; END IF; END`;
+    const altered = await this.alter(client, change.table, `DO ${literal(block)}`).catch((cause: unknown) => {
+      if (sqlState(cause) === undefined || isTransient(cause)) throw cause;
+      // For example, a view uses the column, or the user does not own the table.
+      throw new RetriableError(
+        `a value does not fit the type ${column.declared}, and ${statement} failed: ${causeOf(cause)}. Change the type, or set rounding.mode=round`,
+        { cause },
+      );
+    });
+    if (this.widerType(change, cell, altered) !== undefined)
+      throw new RetriableError(`the table ${table.name} is being altered`);
+    this.log.info(`Widened the column ${column.name} of ${table.name} from ${column.declared} to ${type}`);
+    return altered;
   }
 
   rowOf(change: Change, table: Table): Row {
@@ -116,11 +194,11 @@ export class Tables {
       if (column.isGenerated && !keys.includes(cell)) continue;
       columns.push(column.name);
       try {
-        parameters.push(parameterOf(cell.value, cell.schema, column, this.options.binaryMode));
+        const value = this.fit.valueOf(change, cell, column);
+        parameters.push(parameterOf(value, cell.schema, column, this.options.binaryMode));
+        this.fit.check(change, cell, table.name, column);
       } catch (cause) {
-        throw new DataError(`the field ${cell.name} does not fit ${table.name}: ${errorMessage(cause)}`, {
-          cause,
-        });
+        throw unfit(cell, table, cause);
       }
     }
     // PostgreSQL checks NOT NULL before it finds the conflict of an upsert.
@@ -139,13 +217,36 @@ export class Tables {
     return this.options.foldsCase ? name.toLowerCase() : name;
   }
 
-  private definition(cell: Cell): string {
-    return `${quotedName(this.nameOf(cell))} ${cell.schema === undefined ? 'text' : sqlType(cell.schema)}`;
+  /** The default stays, for older records that other partitions deliver later. */
+  private async definition(client: PostgresClient, cell: Cell, hasDefault: boolean): Promise<string> {
+    const name = quotedName(this.nameOf(cell));
+    const { schema } = cell;
+    if (schema === undefined) return `${name} text`;
+    const type = (await this.extensionType(client, cell)) ?? sqlType(schema);
+    const column = { type: type.replace(/\(.*|\[]/, ''), isArray: type.endsWith('[]') };
+    const text = hasDefault ? parameterOf(valueOfExistingRows(schema), schema, column) : null;
+    return `${name} ${type}${text === null || text.includes('\0') ? '' : ` DEFAULT ${literal(text)}`}`;
+  }
+
+  private async extensionType(client: PostgresClient, { name, schema }: Cell): Promise<string | undefined> {
+    const type = EXTENSION_TYPES.get(schema?.name);
+    if (type === undefined) return undefined;
+    const { rows } = await client.query<{ type: string }>(
+      `SELECT oid::regtype::text AS type FROM pg_type WHERE typname = $1 AND typtype = 'b'`,
+      [type],
+    );
+    if (rows[0] === undefined)
+      this.log.warn(
+        `The database has no extension with the type ${type}, so the column ${name} is an array or jsonb`,
+      );
+    return rows[0]?.type;
   }
 
   private async alter(client: PostgresClient, table: string, statement: string): Promise<Table> {
     // Without the lock, concurrent tasks fail despite IF NOT EXISTS. Both statements form one transaction.
-    await client.query(`SELECT pg_advisory_xact_lock(hashtext('streamkeeper sink')); ${statement}`);
+    await client.query(
+      `SELECT pg_advisory_xact_lock(hashtext('streamkeeper sink')), set_config('lock_timeout', '${LOCK_TIMEOUT_MS}', true); ${statement}`,
+    );
     const altered = await this.read(client, table);
     if (altered === undefined) throw new RetriableError(`the table ${table} was dropped or renamed`);
     return altered;

@@ -2,6 +2,7 @@ import { DAY_MS, decimalString, entriesOf } from '../../converters/values.ts';
 import { DataError } from '../../core/errors.ts';
 import { DATE, DECIMAL, type Schema, type SchemaType, TIME, TIMESTAMP } from '../../core/record.ts';
 import { plainJson } from '../plain-json.ts';
+import { extensionText } from './extension-types.ts';
 
 /** A column's type, or that of its elements, by its name in `pg_type`. */
 export interface ColumnType {
@@ -196,6 +197,8 @@ export function parameterOf(
 ): string | null {
   if (value === null || value === undefined) return null;
   if (isArray && Array.isArray(value)) return arrayText(value, schema, type, binaryMode);
+  const extension = extensionText(value, type);
+  if (extension !== undefined) return extension;
   const logical = LOGICAL.get(schema?.name);
   if (
     logical?.text !== undefined &&
