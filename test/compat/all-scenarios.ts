@@ -22,6 +22,7 @@ import { connectMirrorMakerScenario } from './scenarios/connect-mirror-maker.ts'
 import { connectPostgresSinkScenario } from './scenarios/connect-postgres-sink.ts';
 import { connectPostgresSlotScenario } from './scenarios/connect-postgres-slot.ts';
 import { connectPostgresValuesScenario } from './scenarios/connect-postgres-values.ts';
+import { connectReplicaTableScenario } from './scenarios/connect-replica-table.ts';
 import { connectRestScenario, connectSecuredScenario } from './scenarios/connect-rest.ts';
 import { consoleScenarios } from './scenarios/console/console.ts';
 import { consoleConnectorsScenarios } from './scenarios/console/console-connectors.ts';
@@ -156,6 +157,7 @@ export const allScenarios: readonly Scenario[] = [
   connectPostgresSinkScenario,
   connectPostgresSlotScenario,
   connectPostgresValuesScenario,
+  connectReplicaTableScenario,
   connectDebeziumScenario,
   connectCaptureFaultsScenario,
   connectRestScenario,

@@ -58,7 +58,7 @@ function float(exactDigits: number): Check {
 }
 
 const numeric: Check = (text, { modifier }) => {
-  const digits = modifier < 0 ? undefined : digitsOf(text);
+  const digits = digitsOf(text);
   if (digits === undefined) return undefined;
   // After a header of 4, the precision is in the high half and the signed scale in the low 11 bits.
   const scale = ((modifier - 4) << 21) >> 21;
@@ -81,7 +81,7 @@ const seconds: Check = (text, { type, modifier }) => {
 
 const characters: Check = (text, { modifier }) => {
   const length = modifier - 4;
-  if (modifier < 0 || text.length <= length) return undefined;
+  if (text.length <= length) return undefined;
   // A character has one or two code units.
   return text.length > 2 * length || [...text].length > length
     ? { isRounded: false, wider: 'text' }
@@ -101,10 +101,14 @@ const CHECKS = new Map<string, Check>([
   ...['time', 'timetz', 'timestamp', 'timestamptz', 'interval'].map((type) => [type, seconds] as const),
 ]);
 
+/** These types have no limit without a modifier. */
+const UNLIMITED = new Set([numeric, seconds, characters]);
+
 /** Returns undefined if the value fits, or is not of the column's kind, which PostgreSQL reports. */
 export function misfitOf(value: unknown, schema: Schema | undefined, column: SizedType): Misfit | undefined {
   const check = CHECKS.get(column.type);
   if (check === undefined || value === null || value === undefined) return undefined;
+  if (column.modifier < 0 && UNLIMITED.has(check)) return undefined;
   if (column.isArray) {
     if (!Array.isArray(value)) return undefined;
     for (const item of value) {

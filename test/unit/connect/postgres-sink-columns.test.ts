@@ -1,0 +1,91 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { valueOfExistingRows } from '../../../src/connect/connectors/postgres/added-columns.ts';
+import type { Change } from '../../../src/connect/connectors/postgres-sink/changes.ts';
+import { ColumnFit } from '../../../src/connect/connectors/postgres-sink/column-fit.ts';
+import type { Options } from '../../../src/connect/connectors/postgres-sink/config.ts';
+import { misfitOf } from '../../../src/connect/connectors/postgres-sink/narrow-columns.ts';
+import { parameterOf } from '../../../src/connect/connectors/postgres-sink/values.ts';
+import { ProgressTracker } from '../../../src/connect/core/progress.ts';
+import type { Schema } from '../../../src/connect/core/record.ts';
+import type { Clock } from '../../../src/env/clock.ts';
+import type { Log } from '../../../src/env/log.ts';
+
+const MICROS: Schema = { type: 'int64', name: 'io.debezium.time.MicroTimestamp' };
+
+it('existing rows get only the constant default of a required field', () => {
+  const cases: [Schema, unknown][] = [
+    [{ type: 'boolean', default: false }, false],
+    [{ type: 'int32', default: 0 }, 0],
+    [{ type: 'int32', optional: true, default: 1 }, null],
+    [{ ...MICROS, default: 0 }, null],
+    [{ ...MICROS, default: 10 }, 10],
+    [
+      { type: 'string', name: 'io.debezium.time.ZonedTimestamp', default: '1970-01-01T00:00:00.000000Z' },
+      null,
+    ],
+    [
+      { type: 'string', name: 'io.debezium.data.Uuid', default: '00000000-0000-0000-0000-000000000000' },
+      null,
+    ],
+  ];
+  for (const [schema, value] of cases) assert.equal(valueOfExistingRows(schema), value);
+});
+
+it('a value that a column would round or refuse names a wider type', () => {
+  const numeric = (precision: number, scale: number) => (precision << 16) + scale + 4;
+  const cases: [string, number, Schema, unknown, unknown, boolean, string][] = [
+    ['date', -1, MICROS, 86_400_000_000, 1, true, 'timestamp'],
+    ['timestamp', 3, MICROS, 1000, 1100, true, 'timestamp'],
+    ['float4', -1, { type: 'float64' }, 0.5, 0.1, true, 'double precision'],
+    ['float8', -1, { type: 'int64' }, 2n ** 53n, 2n ** 53n + 1n, true, 'numeric'],
+    ['int4', -1, { type: 'int64' }, -(2 ** 31), 2 ** 31, false, 'bigint'],
+    ['numeric', numeric(4, 2), { type: 'string' }, '10.2500', '1e-3', true, 'numeric'],
+    ['numeric', numeric(4, 2), { type: 'float64' }, 99.99, 100, false, 'numeric'],
+    ['varchar', 2 + 4, { type: 'string' }, '😀😀', 'abc', false, 'text'],
+  ];
+  for (const [type, modifier, schema, fitting, other, isRounded, wider] of cases) {
+    const column = { type, modifier, isArray: false };
+    assert.equal(misfitOf(fitting, schema, column), undefined, type);
+    assert.deepEqual(misfitOf(other, schema, column), { isRounded, wider });
+    assert.deepEqual(
+      misfitOf([fitting, other], { type: 'array', items: schema }, { ...column, isArray: true }),
+      {
+        isRounded,
+        wider: `${wider}[]`,
+      },
+    );
+  }
+});
+
+it('a column that rounds is in the status until its type changes, unless rounding is configured', () => {
+  const column = {
+    name: 'at',
+    type: 'date',
+    declared: 'date',
+    modifier: -1,
+    isArray: false,
+    isDomain: false,
+  };
+  const change = { record: { topic: 't' }, table: 't' } as Change;
+  const failingCounts = (roundingMode: string) => {
+    const log = { warn: () => undefined } as unknown as Log;
+    const progress = new ProgressTracker({ nowMs: () => 1 } as Clock, log);
+    const fit = new ColumnFit({ roundingMode } as Options, { log, progress });
+    fit.check(change, { name: 'at', schema: MICROS, value: 1 }, 't', column);
+    return ['date', 'timestamp'].map((declared) => {
+      fit.refresh('t', { ...column, declared });
+      return progress.report().failing_resource_count;
+    });
+  };
+  assert.deepEqual(failingCounts('auto'), [1, 0]);
+  assert.deepEqual(failingCounts('round'), [0, 0]);
+  assert.throws(() => failingCounts('exact'), /would round/);
+});
+
+it('vectors and geometries without schemas become the text of their column', () => {
+  const text = (type: string, value: unknown) => parameterOf(value, undefined, { type, isArray: false });
+  assert.equal(text('halfvec', [1, 0.5]), '[1,0.5]');
+  assert.equal(text('sparsevec', { dimensions: 9, vector: [[3, 1.5]] }), '{3:1.5}/9');
+  assert.equal(text('geometry', { wkb: 'AQI=', srid: 4326 }), 'SRID=4326;0102');
+});
