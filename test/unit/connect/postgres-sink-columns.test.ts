@@ -87,5 +87,5 @@ it('vectors and geometries without schemas become the text of their column', () 
   const text = (type: string, value: unknown) => parameterOf(value, undefined, { type, isArray: false });
   assert.equal(text('halfvec', [1, 0.5]), '[1,0.5]');
   assert.equal(text('sparsevec', { dimensions: 9, vector: [[3, 1.5]] }), '{3:1.5}/9');
-  assert.equal(text('geometry', { wkb: 'AQI=', srid: 4326 }), 'SRID=4326;0102');
+  assert.equal(text('geometry', { wkb: 'AQEAAAD/', srid: 4326 }), '0101000020e6100000ff');
 });

@@ -18,11 +18,21 @@ function sparseText({ dimensions, vector }: { dimensions?: unknown; vector?: unk
   return `{${pairs.map(([index, value]) => `${index}:${value}`).join(',')}}/${dimensions}`;
 }
 
-/** PostGIS parses hexadecimal well-known binary, with or without an SRID in it. */
+const HAS_SRID = 0x2000_0000;
+
+/** PostGIS parses hexadecimal well-known binary: a byte order, a type, an SRID if the type has that flag, and the coordinates. */
 function geometryText({ wkb, srid }: { wkb?: unknown; srid?: unknown }): string | undefined {
   const bytes = typeof wkb === 'string' ? Buffer.from(wkb, 'base64') : wkb;
   if (!Buffer.isBuffer(bytes)) return undefined;
-  return `${srid ? `SRID=${srid};` : ''}${bytes.toString('hex')}`;
+  if (bytes.length < 5) throw new DataError('the field wkb is not well-known binary');
+  const isLittleEndian = bytes[0] === 1;
+  const type = isLittleEndian ? bytes.readInt32LE(1) : bytes.readInt32BE(1);
+  if (!srid || type & HAS_SRID) return bytes.toString('hex');
+  const header = Buffer.alloc(8);
+  header.writeInt32BE(type | HAS_SRID);
+  header.writeInt32BE(Number(srid), 4);
+  if (isLittleEndian) header.swap32();
+  return Buffer.concat([bytes.subarray(0, 1), header, bytes.subarray(5)]).toString('hex');
 }
 
 /** Returns undefined unless the column has a type of pgvector or PostGIS, and the value has Debezium's form for it. */
