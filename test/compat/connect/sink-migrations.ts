@@ -93,17 +93,17 @@ async function writesExtensionTypes(postgres: Postgres, open: Open): Promise<str
   );
   for (const { name } of available) {
     await postgres.query(`CREATE EXTENSION ${name}`);
-    const sink = await open(name, EVOLVE);
+    const sink = await open(`with_${name}`, EVOLVE);
     if (name === 'vector') {
       const sparse = { dimensions: 5, vector: new Map([[2, 0.5]]) };
       await sink.put([row(1, { a: [dense, [1, 2.5]], b: [named('SparseDoubleVector'), sparse] })]);
-      assert.deepEqual(await texts(postgres, name, `concat(a, ' ', b)`), ['[1,2.5] {2:0.5}/5']);
+      assert.deepEqual(await texts(postgres, `with_${name}`, `concat(a, ' ', b)`), ['[1,2.5] {2:0.5}/5']);
     } else {
       await sink.put([
         row(1, { a: [named('geometry.Geometry'), point], b: [named('geometry.Geography'), point] }),
       ]);
       assert.deepEqual(
-        await texts(postgres, name, `concat_ws(' ', ST_AsEWKT(a), pg_typeof(b), ST_AsEWKT(b))`),
+        await texts(postgres, `with_${name}`, `concat_ws(' ', ST_AsEWKT(a), pg_typeof(b), ST_AsEWKT(b))`),
         ['SRID=4326;POINT(1 2) geography SRID=4326;POINT(1 2)'],
       );
     }
