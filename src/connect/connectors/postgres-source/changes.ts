@@ -3,6 +3,7 @@ import { DataError } from '../../core/errors.ts';
 import type { OffsetMap, SourceRecord } from '../../core/record.ts';
 import { REUSED_KEY_HEADER } from '../postgres/delete-headers.ts';
 import { AssignedKeys } from './assigned-keys.ts';
+import type { StreamedChange } from './chunk-merge.ts';
 import { type CaptureConfig, capturesTable, qualified, type TableName } from './config.ts';
 import { type LastChange, offsetOf, type Position, parseLsn } from './position.ts';
 import type { TableErrors } from './table-errors.ts';
@@ -44,6 +45,8 @@ interface Reports {
   readonly errors: TableErrors;
   /** Called for each change that is dropped because its whole table cannot be captured. The table then needs a new snapshot. */
   onTableStopped?(oid: number): void;
+  /** Called for each change of a captured table. Returns the snapshot events that must precede it. */
+  beforeChange?(change: StreamedChange, isEmitted: boolean, commitLsn: bigint): SourceRecord[];
 }
 
 const OPERATIONS = { insert: 'c', update: 'u', delete: 'd', truncate: 't' };
@@ -66,7 +69,8 @@ export class Changes {
   private readonly succeeded = new Set<TableName>();
   private assignedKeys: AssignedKeys | undefined;
   private readonly server: Position['server'];
-  private commitLsn: bigint;
+  /** All transactions that committed before this LSN have been read. */
+  commitLsn: bigint;
   private captured: LastChange | undefined;
   private transaction: { txId: number; timeUs: number; lsn: bigint; ordinal: number } | undefined;
 
@@ -115,6 +119,7 @@ export class Changes {
           const isSkipped = this.config.skippedOperations.includes(OPERATIONS[message.tag]);
           // Changes from before a restart have assigned keys too.
           const isReused = this.trackKey(message);
+          for (const event of this.precedingEvents(message, !isSkipped)) events.push(event);
           if (origin === undefined || isSkipped) break;
           const records = this.eventsOf(message, origin);
           events.push(...(isReused ? records.map(withReusedKey) : records));
@@ -178,6 +183,19 @@ export class Changes {
     const old = change.tag === 'insert' ? null : (change.old ?? change.key);
     this.assignedKeys ??= new AssignedKeys();
     return this.assignedKeys.track(oid, table.key, old, change.tag === 'delete' ? null : change.new);
+  }
+
+  private precedingEvents(change: Change, isEmitted: boolean): SourceRecord[] {
+    const operation = change.tag;
+    const txId = this.transaction?.txId ?? 0;
+    const old = operation === 'update' || operation === 'delete' ? (change.old ?? change.key) : null;
+    const row = operation === 'update' || operation === 'insert' ? change.new : null;
+    return (operation === 'truncate' ? change.relations : [change.relation]).flatMap(({ relationOid }) => {
+      const table = this.tables.get(relationOid)?.table;
+      if (table === undefined) return [];
+      const streamed = { oid: relationOid >>> 0, table, txId, operation, old, row };
+      return this.reports.beforeChange?.(streamed, isEmitted, this.commitLsn) ?? [];
+    });
   }
 
   private eventsOf(change: Change, origin: Origin): SourceRecord[] {

@@ -63,10 +63,24 @@ export const CAPTURE_KEYS = {
   'table.exclude.list': patterns('table.blacklist', 'tables to omit, as SCHEMA.TABLE'),
   'column.include.list': patterns('column.whitelist', 'columns to capture, as SCHEMA.TABLE.COLUMN'),
   'column.exclude.list': patterns('column.blacklist', 'columns to omit, as SCHEMA.TABLE.COLUMN'),
-  'snapshot.mode': choice('Whether existing rows are read.', 'initial', 'initial_only', 'no_data', 'never'),
-  'snapshot.fetch.size': int(10_240, { valid: atLeast(1), doc: 'The rows per fetch from the cursor.' }),
-  'snapshot.single.transaction': bool(true, {
-    doc: 'Writes the snapshot in one Kafka transaction. With false, an interrupted snapshot repeats rows.',
+  'snapshot.mode': choice(
+    'Whether existing rows are read.',
+    'initial',
+    'initial_only',
+    'when_needed',
+    'always',
+    'no_data',
+    'never',
+  ),
+  'snapshot.fetch.size': int(10_240, { valid: atLeast(1), doc: 'The maximum number of rows in a chunk.' }),
+  'snapshot.request.tables': list('', {
+    doc: 'Regular expressions for the tables to snapshot again, as SCHEMA.TABLE.',
+  }),
+  'snapshot.request.id': string('', {
+    doc: 'Each new value starts one snapshot of snapshot.request.tables.',
+  }),
+  'snapshot.single.transaction': bool(false, {
+    doc: 'Writes the first snapshot in one Kafka transaction, so that it starts again if it is interrupted.',
   }),
   'skipped.operations': list('t', { doc: 'The operations to omit: c, u, d and t (truncate), or none.' }),
   'event.processing.failure.handling.mode': choice(
@@ -111,7 +125,7 @@ export const CAPTURE_KEYS = {
   ),
 };
 
-/** The default limit of brokers. The snapshot must fit in one transaction. */
+/** The default limit of brokers. With `snapshot.single.transaction`, the snapshot must fit in it. */
 export const TRANSACTION_TIMEOUT = { key: 'producer.override.transaction.timeout.ms', defaultMs: 900_000 };
 
 export type CaptureConfig = ConfigValues<typeof CAPTURE_KEYS> & {
@@ -179,6 +193,17 @@ export function settingProblems(config: CaptureConfig, settings: Settings): Conf
     config.skippedOperations.every((operation) => /^(?:[cudt]|none)$/.test(operation)),
     'List any of c, u, d and t, or write none.',
   );
+  const { snapshotRequestTables, snapshotRequestId } = config;
+  check(
+    'snapshot.request.tables',
+    snapshotRequestTables.every(isPattern),
+    'Write valid regular expressions, separated by commas.',
+  );
+  check(
+    'snapshot.request.id',
+    (snapshotRequestTables.length === 0) === (snapshotRequestId === ''),
+    'Set both snapshot.request.tables and snapshot.request.id, or neither.',
+  );
   for (const kind of ['schema', 'table', 'column'] as const) {
     const [include, exclude] = [config[`${kind}IncludeList`], config[`${kind}ExcludeList`]];
     const invalid = 'Write valid regular expressions, separated by commas.';
@@ -208,6 +233,13 @@ export function capturesTable(config: CaptureConfig, table: TableName): boolean 
     passes(qualified(table), config.tableIncludeList, config.tableExcludeList)
   );
 }
+
+export function isSnapshotRequested({ snapshotRequestTables }: CaptureConfig, table: TableName): boolean {
+  return snapshotRequestTables.length > 0 && passes(qualified(table), snapshotRequestTables, []);
+}
+
+export const takesSnapshots = ({ snapshotMode }: CaptureConfig): boolean =>
+  snapshotMode !== 'no_data' && snapshotMode !== 'never';
 
 export function capturesColumn(config: CaptureConfig, table: TableName, column: string): boolean {
   return passes(`${qualified(table)}.${column}`, config.columnIncludeList, config.columnExcludeList);

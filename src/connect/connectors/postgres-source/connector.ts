@@ -15,6 +15,7 @@ import { Database } from './database.ts';
 import { positionOf } from './position.ts';
 import { serverProblems } from './server.ts';
 import { SlotMonitor } from './slot-monitor.ts';
+import { checkTableOffset, isTablePartition } from './table-states.ts';
 import { CaptureTask } from './task.ts';
 
 const KEYS_BY_STATE = new Map([
@@ -72,7 +73,8 @@ export const postgresSource = sourceConnector({
       if (offset !== null && partition['server'] !== config.topicPrefix) {
         throw new Error(`The partition must be {"server":"${config.topicPrefix}"}.`);
       }
-      positionOf(offset);
+      if (offset !== null && isTablePartition(partition)) checkTableOffset(partition, offset);
+      else positionOf(offset);
     }
   },
 });

@@ -2,7 +2,7 @@ import type { PostgresClient } from '../../../env/node/postgres-driver.ts';
 import type { ConfigProblem } from '../../core/config.ts';
 import { quoteIdentifier } from '../postgres/connection.ts';
 import { capturedTables } from './catalog.ts';
-import { type CaptureConfig, qualified } from './config.ts';
+import { type CaptureConfig, qualified, takesSnapshots } from './config.ts';
 import { quoteTable, select } from './database.ts';
 
 interface Server {
@@ -60,7 +60,7 @@ export async function serverProblems(
     const message = `The publication does not exist, and ${reason}. As the owner of the tables, run CREATE PUBLICATION ${config.publicationName} FOR TABLE with their names.`;
     problems.push({ key: 'publication.name', message });
   }
-  if (config.snapshotMode.startsWith('initial')) {
+  if (takesSnapshots(config)) {
     const unreadable = (await capturedTables(client, config)).find(
       (table) => !table.isReadable && (server.publication === null || table.published !== null),
     );

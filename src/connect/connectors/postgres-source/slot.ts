@@ -93,3 +93,12 @@ export async function createSlot(
   );
   return { lsn: parseLsn(rows[0].consistent_point), snapshot: rows[0].snapshot_name };
 }
+
+/** An invalidated slot cannot be read again, and its name is needed for a new one. */
+export async function dropLostSlot(client: PostgresClient, config: CaptureConfig): Promise<void> {
+  await client.query(
+    `SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots
+     WHERE slot_name = $1 AND wal_status = 'lost' AND database = current_database()`,
+    [config.slotName],
+  );
+}

@@ -7,10 +7,20 @@ import { Changes } from './changes.ts';
 import type { CaptureConfig } from './config.ts';
 import { heartbeat, sourcePartition } from './envelope.ts';
 import { HeartbeatAction } from './heartbeat-action.ts';
+import type { IncrementalSnapshot } from './incremental-snapshot.ts';
 import type { Position } from './position.ts';
 import type { Replication } from './replication.ts';
 import { ServerCheck } from './server-check.ts';
 import { TableErrors } from './table-errors.ts';
+
+const SNAPSHOT_CHECK_INTERVAL_MS = 200;
+
+interface Parts {
+  readonly sql: PostgresClient;
+  readonly catalog: Catalog;
+  readonly replication: Replication;
+  readonly snapshot: IncrementalSnapshot;
+}
 
 /** Polls a started replication connection, and keeps the offset moving while the captured tables are idle. */
 export class Stream {
@@ -18,6 +28,7 @@ export class Stream {
   private readonly config: CaptureConfig;
   private readonly context: SourceContext;
   private readonly changes: Changes;
+  private readonly snapshot: IncrementalSnapshot;
   private readonly timers: Timer[];
   private readonly check: ServerCheck;
   private readonly heartbeatAction: HeartbeatAction;
@@ -27,13 +38,21 @@ export class Stream {
   private reportedLsn: unknown;
 
   constructor(
-    { sql, catalog, replication }: { sql: PostgresClient; catalog: Catalog; replication: Replication },
+    { sql, catalog, replication, snapshot }: Parts,
     start: Position,
     config: CaptureConfig,
     context: SourceContext,
   ) {
     this.replication = replication;
-    this.check = new ServerCheck(sql, config, context, (error) => replication.inbox.fail(error));
+    this.check = new ServerCheck(
+      sql,
+      config,
+      context,
+      (error) => replication.inbox.fail(error),
+      (tables) => snapshot.setTables(tables),
+    );
+    this.snapshot = snapshot;
+    if (start.change !== undefined) snapshot.noteTransaction(start.change.txId);
     this.config = config;
     this.context = context;
     this.changes = new Changes(
@@ -43,13 +62,22 @@ export class Stream {
         catalog.reserveTopic(relation.relationOid >>> 0, relation, config);
         return catalog.describeRelation(relation);
       },
-      { errors: new TableErrors(config, context) },
+      {
+        errors: new TableErrors(config, context),
+        onTableStopped: (oid) => snapshot.stopTable(oid),
+        beforeChange: (change, isEmitted, commitLsn) => snapshot.before(change, isEmitted, commitLsn),
+      },
     );
     this.heartbeatAction = new HeartbeatAction(config, context);
     // A server that shuts down ends this connection first, and then waits for the replication connection.
     sql.on('error', (error) => replication.inbox.fail(error));
     const { timers } = context.env;
     this.timers = [timers.every(config.statusUpdateIntervalMs, () => this.updateStatus())];
+    this.timers.push(
+      timers.every(SNAPSHOT_CHECK_INTERVAL_MS, () => {
+        if (snapshot.hasWork) replication.inbox.wake();
+      }),
+    );
     if (config.heartbeatIntervalMs > 0) {
       const beat = (): void => {
         this.heartbeatAction.start();
@@ -62,14 +90,21 @@ export class Stream {
   }
 
   async poll(signal: AbortSignal): Promise<SourceRecord[]> {
-    const { config, context, changes } = this;
+    const { config, context, changes, snapshot } = this;
+    await snapshot.prepare();
+    if (snapshot.isReleasable(changes.commitLsn)) this.replication.inbox.wake();
     const entries = await this.replication.inbox.take(config.maxBatchSize, signal);
     const nowMs = context.env.clock.nowMs();
-    const events = await changes.toEvents(entries, nowMs);
+    const events = (await changes.toEvents(entries, nowMs)).concat(snapshot.release(changes.commitLsn));
     const sourceOffset = changes.offset;
     if (this.isHeartbeatDue) events.push(heartbeat(config, sourceOffset, nowMs));
     this.isHeartbeatDue = false;
-    if (events.length > 0 || (this.isOffsetDue && sourceOffset['lsn_commit'] !== this.reportedLsn)) {
+    // The position is advanced last, because `committed` confirms it.
+    if (
+      snapshot.save() ||
+      events.length > 0 ||
+      (this.isOffsetDue && sourceOffset['lsn_commit'] !== this.reportedLsn)
+    ) {
       // The slot must never pass the offset in Kafka, so an idle position is committed there first.
       context.advance({ sourcePartition: sourcePartition(config), sourceOffset });
       this.reportedLsn = sourceOffset['lsn_commit'];

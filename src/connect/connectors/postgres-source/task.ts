@@ -1,24 +1,31 @@
+import { pause } from '../../../base/pause.ts';
 import type { PostgresClient } from '../../../env/node/postgres-driver.ts';
 import type { SourceContext, SourceTask } from '../../core/connector.ts';
 import { RetriableError } from '../../core/errors.ts';
 import type { SourcePosition, SourceRecord } from '../../core/record.ts';
 import { causeOf, isTransient } from '../postgres/connection.ts';
-import { Catalog } from './catalog.ts';
+import { Catalog, publishedTables } from './catalog.ts';
 import { reportUnusedColumnFilters } from './column-filters.ts';
-import type { CaptureConfig } from './config.ts';
+import { type CaptureConfig, takesSnapshots } from './config.ts';
 import { Database } from './database.ts';
 import { sourcePartition } from './envelope.ts';
 import { checkHistory } from './history.ts';
-import { offsetOf, type Position, positionOf } from './position.ts';
+import { IncrementalSnapshot } from './incremental-snapshot.ts';
+import { offsetOf, type Position, positionOf, unfinishedSnapshotOffset } from './position.ts';
 import { preparePublication } from './publication.ts';
 import { Replication } from './replication.ts';
 import { serverProblems } from './server.ts';
-import { checkSlot, createSlot } from './slot.ts';
+import { SingleTransaction } from './single-transaction.ts';
+import { checkSlot, createSlot, dropLostSlot, PositionLostError } from './slot.ts';
 import { Snapshot } from './snapshot.ts';
+import { SnapshotTables } from './snapshot-tables.ts';
 import { Stream } from './stream.ts';
 import { TableErrors } from './table-errors.ts';
+import { TableStates } from './table-states.ts';
 
-/** Takes the snapshot unless the offset shows a finished one, and then streams from the snapshot's LSN. */
+const SNAPSHOT_RETRY_MS = 500;
+
+/** Reads the tables at the position of a new slot, and then streams. All other snapshots run beside the stream. */
 export class CaptureTask implements SourceTask {
   private readonly config: CaptureConfig;
   private readonly context: SourceContext;
@@ -26,6 +33,8 @@ export class CaptureTask implements SourceTask {
   private sql: PostgresClient | undefined;
   private catalog: Catalog | undefined;
   private position: Position | undefined;
+  private tables: SnapshotTables | undefined;
+  private singleTransaction: SingleTransaction | undefined;
   private snapshot: Snapshot | undefined;
   private stream: Stream | undefined;
 
@@ -50,15 +59,10 @@ export class CaptureTask implements SourceTask {
 
   async poll(signal: AbortSignal): Promise<SourceRecord[]> {
     try {
-      if (this.snapshot !== undefined) return await this.pollSnapshot(this.snapshot, signal);
-      if (this.config.snapshotMode !== 'initial_only') {
-        this.stream ??= await this.startStream();
-        return await this.stream.poll(signal);
-      }
-      this.database.close();
-      if (!signal.aborted)
-        await new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));
-      return [];
+      const events = await this.nextEvents(signal);
+      if (this.tables?.isComplete) this.singleTransaction = undefined;
+      this.singleTransaction?.keepOpen();
+      return events;
     } catch (error) {
       if (this.context.signal.aborted) return [];
       throw this.explained(error);
@@ -76,11 +80,14 @@ export class CaptureTask implements SourceTask {
 
   readonly close = (): void => {
     this.context.signal.removeEventListener('abort', this.close);
+    this.snapshot?.close();
     this.stream?.close();
     this.database.close();
   };
 
   private explained(cause: unknown): unknown {
+    // The task opens again, and then takes the snapshot.
+    if (this.recoversFrom(cause)) return new RetriableError(causeOf(cause), { cause });
     if (!isTransient(cause)) return cause;
     const { databaseHostname, databasePort } = this.config;
     return new RetriableError(`PostgreSQL at ${databaseHostname}:${databasePort}: ${causeOf(cause)}`, {
@@ -97,49 +104,121 @@ export class CaptureTask implements SourceTask {
     const problems = await serverProblems(sql, config);
     if (problems.length > 0) throw new Error(problems.map(({ message }) => message).join(' '));
     await reportUnusedColumnFilters(sql, config, this.context);
+    await this.preparePosition(sql, await this.prepareTables(sql));
+  }
+
+  private async prepareTables(sql: PostgresClient): Promise<SnapshotTables> {
+    const { config, context } = this;
+    // Without the position in the log, the tables' states mean nothing.
+    const hasOffset = context.offset(sourcePartition(config)) !== undefined;
+    const states = new TableStates(config, (partition) =>
+      hasOffset ? context.offset(partition) : undefined,
+    );
+    // An offset without table states covers the tables that are published already.
+    const covered = this.position === undefined || states.isStored ? [] : await publishedTables(sql, config);
+    const coveredOids = new Set(covered.map(({ oid }) => oid));
     // pgoutput fails on changes from before the publication, so it must be older than the slot.
     await preparePublication(sql, config, this.context.log);
     this.catalog = new Catalog(sql);
     await this.catalog.load(config);
+    const tables = new SnapshotTables(states, this.catalog, config, context);
+    const skipsExistingRows = !takesSnapshots(config) && states.hasNewFilters;
+    tables.update(await publishedTables(sql, config), ({ oid }) => skipsExistingRows || coveredOids.has(oid));
+    if (config.snapshotMode === 'always' && tables.isComplete) tables.restartAll(false);
+    if (config.snapshotSingleTransaction && this.position === undefined)
+      this.singleTransaction = new SingleTransaction(context);
+    this.tables = tables;
+    return tables;
+  }
+
+  private async preparePosition(sql: PostgresClient, tables: SnapshotTables): Promise<void> {
+    const { config, context, database } = this;
+    const streams = config.snapshotMode !== 'initial_only';
     const replication = await database.connect('replication');
-    const server = await checkHistory(replication, this.position);
-    const confirmed = streams ? await checkSlot(sql, config, this.position?.commitLsn) : undefined;
+    let confirmed: bigint | undefined;
+    try {
+      await checkHistory(replication, this.position);
+      if (streams) confirmed = await checkSlot(sql, config, this.position?.commitLsn);
+    } catch (error) {
+      if (!this.recoversFrom(error)) throw error;
+      context.log.warn(`Taking a new snapshot, because snapshot.mode is ${config.snapshotMode}`, {
+        reason: causeOf(error),
+      });
+      await dropLostSlot(sql, config);
+      confirmed = await checkSlot(sql, config, undefined);
+      if (this.position !== undefined) tables.restartAll(true);
+      this.position = undefined;
+    }
     if (this.position !== undefined) return database.release(replication);
-    const takesSnapshot = config.snapshotMode.startsWith('initial');
-    if (confirmed !== undefined && !takesSnapshot) {
-      this.position = { commitLsn: confirmed, server };
-      return database.release(replication);
-    }
-    // Only a new slot exports a snapshot. An existing slot is kept, and later streams from a temporary slot's LSN.
-    const slot = await createSlot(
-      replication,
-      streams && confirmed === undefined ? config.slotName : undefined,
-    );
-    this.position = { commitLsn: slot.lsn, server };
-    if (takesSnapshot) {
-      this.snapshot = new Snapshot(sql, slot.lsn, config, this.context);
-      await this.snapshot.start(slot.snapshot);
-    }
+    const offset = context.offset(sourcePartition(config));
+    // The rows of an interrupted snapshot stay valid only if the slot has all changes since.
+    const isResumable = !streams || `${offset?.['lsn']}` === `${confirmed}`;
+    if (offset !== undefined && !isResumable && takesSnapshots(config))
+      tables.restartAll(tables.states.isStored);
+    const server = await checkHistory(replication, undefined);
+    // Only a new slot exports a snapshot. The changes that an existing slot holds are streamed.
+    const slot =
+      confirmed === undefined
+        ? await createSlot(replication, streams ? config.slotName : undefined)
+        : undefined;
+    this.position = { commitLsn: slot?.lsn ?? confirmed ?? 0n, server };
+    if (slot !== undefined && (!streams || !tables.isComplete)) await this.startSnapshot(slot.snapshot);
     database.release(replication);
   }
 
-  private async pollSnapshot(snapshot: Snapshot, signal: AbortSignal): Promise<SourceRecord[]> {
-    const { config, context, position } = this;
-    const events = await snapshot.poll(signal);
-    if (snapshot.isDone && position !== undefined) {
-      this.snapshot = undefined;
-      // Empty tables have no event to carry the offset.
-      context.advance({ sourcePartition: sourcePartition(config), sourceOffset: offsetOf(position) });
-    } else if (config.snapshotSingleTransaction) {
-      context.keepTransactionOpen();
+  private recoversFrom(error: unknown): boolean {
+    return error instanceof PositionLostError && ['when_needed', 'always'].includes(this.config.snapshotMode);
+  }
+
+  private opened(): { sql: PostgresClient; catalog: Catalog; tables: SnapshotTables; position: Position } {
+    const { sql, catalog, tables, position } = this;
+    if (sql === undefined || catalog === undefined || tables === undefined || position === undefined)
+      throw new Error('the task is not open');
+    return { sql, catalog, tables, position };
+  }
+
+  private async nextEvents(signal: AbortSignal): Promise<SourceRecord[]> {
+    const { config, context, tables } = this;
+    if (this.snapshot !== undefined) return this.pollSnapshot(this.snapshot);
+    if (config.snapshotMode !== 'initial_only') {
+      this.stream ??= await this.startStream();
+      return this.stream.poll(signal);
     }
+    if (tables?.isComplete === false) {
+      await pause(context.env.timers, SNAPSHOT_RETRY_MS);
+      if (tables.pending().length === 0) return [];
+      tables.update(await publishedTables(this.opened().sql, config), () => false);
+      await this.startSnapshot(undefined);
+      return [];
+    }
+    this.database.close();
+    if (!signal.aborted)
+      await new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));
+    return [];
+  }
+
+  private async startSnapshot(exported: string | undefined): Promise<void> {
+    const { sql, tables, position } = this.opened();
+    this.snapshot = new Snapshot(this.database, tables, position.commitLsn, this.config, this.context);
+    await this.snapshot.start(exported, sql);
+  }
+
+  private async pollSnapshot(snapshot: Snapshot): Promise<SourceRecord[]> {
+    const { tables, position } = this.opened();
+    const events = await snapshot.poll();
+    if (snapshot.isOver) this.snapshot = undefined;
+    const isFinished = snapshot.isOver && (tables.isComplete || this.config.snapshotMode !== 'initial_only');
+    tables.save();
+    this.context.advance({
+      sourcePartition: sourcePartition(this.config),
+      sourceOffset: isFinished ? offsetOf(position) : unfinishedSnapshotOffset(position.commitLsn),
+    });
     return events;
   }
 
   private async startStream(): Promise<Stream> {
-    const { config, sql, catalog, position } = this;
-    if (sql === undefined || catalog === undefined || position === undefined)
-      throw new Error('the task is not open');
+    const { config } = this;
+    const { sql, catalog, tables, position } = this.opened();
     const client = await this.database.connect('replication');
     const server = await checkHistory(client, position);
     const replication = new Replication(client, this.context.env);
@@ -147,6 +226,7 @@ export class CaptureTask implements SourceTask {
     // Until now, another client could advance the slot.
     await checkSlot(sql, config, position.commitLsn, { isAcquired: true });
     this.context.signal.throwIfAborted();
-    return new Stream({ sql, catalog, replication }, { ...position, server }, config, this.context);
+    const snapshot = new IncrementalSnapshot(tables, this.database, this.context);
+    return new Stream({ sql, catalog, replication, snapshot }, { ...position, server }, config, this.context);
   }
 }

@@ -1,0 +1,207 @@
+import type { TableDescription, TextRow } from './table-events.ts';
+
+/** The transactions that a query sees, from `pg_current_snapshot()`. */
+export class Visibility {
+  /** The first transaction that had not finished, with its epoch. */
+  readonly nextTxId: number;
+  private readonly limit: number;
+  private readonly running: ReadonlySet<number>;
+
+  /** A standby does not list the running transactions, so only those before the oldest are known to be visible. */
+  constructor(snapshot: string, isStandby = false) {
+    const [xmin = '', xmax = '', running = ''] = snapshot.split(':');
+    const withoutEpoch = (id: string): number => Number(BigInt.asUintN(32, BigInt(id)));
+    this.nextTxId = Number(xmax);
+    this.limit = withoutEpoch(isStandby ? xmin : xmax);
+    this.running = new Set(running.split(',').filter(Boolean).map(withoutEpoch));
+  }
+
+  sees(txId: number): boolean {
+    return precedes(txId, this.limit) && !this.running.has(txId);
+  }
+}
+
+/** Transaction ids have 32 bits and wrap around. */
+const precedes = (a: number, b: number): boolean => ((a - b) | 0) < 0;
+
+export interface ChunkRow {
+  readonly values: TextRow;
+  /** The transaction or subtransaction that wrote this version of the row. */
+  readonly xmin: number;
+}
+
+export interface MergedChunk {
+  readonly oid: number;
+  readonly table: TableDescription;
+  /** Whether the table's key identifies a row. */
+  readonly isKeyUnique: boolean;
+  readonly visibility: Visibility;
+  readonly rows: readonly ChunkRow[];
+}
+
+/** A change from the replication stream. A truncation has neither row. */
+export interface StreamedChange {
+  readonly oid: number;
+  readonly table: TableDescription;
+  readonly txId: number;
+  readonly operation: 'insert' | 'update' | 'delete' | 'truncate';
+  readonly old: TextRow | null;
+  readonly row: TextRow | null;
+}
+
+/** The inserts of one table that were streamed, by the rows' identity. */
+interface Inserts {
+  readonly columns: string;
+  readonly rows: Map<string, { count: number; readonly txId: number }>;
+  bytes: number;
+}
+
+const MAX_INSERT_BYTES = 8 << 20;
+const INSERT_OVERHEAD_BYTES = 80;
+/** More than the connections of a server, each of which can have one commit that is not visible yet. */
+const MAX_RECENT_TRANSACTIONS = 20_000;
+
+const identityColumns = (table: TableDescription): readonly string[] =>
+  table.key.length > 0 ? table.key : table.columns.map(({ name }) => name);
+
+/** Undefined if a value was not sent. */
+function identityOf(columns: readonly string[], row: TextRow, old?: TextRow | null): string | undefined {
+  const values = columns.map((name) => (row[name] === undefined ? old?.[name] : row[name]));
+  return values.includes(undefined) ? undefined : JSON.stringify(values);
+}
+
+const shapeOf = ({ name, key, columns }: TableDescription): string =>
+  JSON.stringify([name, key, columns.map((column) => [column.name, column.type.name, column.type.modifier])]);
+
+/**
+ * Orders the rows of a snapshot chunk among the streamed changes. A row is held until the stream has passed the position at
+ * which it was read, or until just before a change of it that the chunk did not see. So it never replaces a newer version.
+ * No change is dropped. A row whose insert was streamed is left out, as far as the memory limit allows.
+ */
+export class ChunkMerge {
+  private readonly inserts = new Map<number, Inserts>();
+  private insertBytes = 0;
+  private recent: number[] = [];
+  private chunk: MergedChunk | undefined;
+  private held = new Map<string, ChunkRow[]>();
+  /** The stream's description of the table, once it is known to match the chunk's. */
+  private matching: TableDescription | undefined;
+
+  /** Call it for each transaction in the stream. */
+  noteTransaction(txId: number): void {
+    if (this.recent.at(-1) === txId) return;
+    if (this.recent.push(txId) >= 2 * MAX_RECENT_TRANSACTIONS)
+      this.recent = this.recent.slice(MAX_RECENT_TRANSACTIONS);
+  }
+
+  /** A commit reaches the log before it becomes visible, with synchronous replication long before. */
+  seesStream(visibility: Visibility): boolean {
+    this.recent = this.recent.filter((txId) => !visibility.sees(txId));
+    return this.recent.length === 0;
+  }
+
+  /** The chunk must see all that has been streamed. */
+  hold(chunk: MergedChunk): void {
+    const columns = identityColumns(chunk.table);
+    this.chunk = chunk;
+    this.matching = undefined;
+    this.held = new Map();
+    for (const row of chunk.rows) {
+      const identity = identityOf(columns, row.values) ?? '';
+      const same = this.held.get(identity);
+      if (same === undefined) this.held.set(identity, [row]);
+      else same.push(row);
+    }
+  }
+
+  /** Returns the held rows that must precede a change of a table whose snapshot is not complete. */
+  before(change: StreamedChange, isEmitted: boolean): TextRow[] {
+    const columns = identityColumns(change.table);
+    const { old, row } = change;
+    const from = old === null ? null : identityOf(columns, old);
+    const to = row === null ? null : identityOf(columns, row, old);
+    const rows = this.overtaken(change, [from, to]);
+    if (change.operation === 'truncate' || from === undefined) this.forget(change.oid);
+    else if (from !== null && from !== to) this.takeInsert(change.oid, from);
+    const isWhole = row !== null && !Object.values(row).includes(undefined);
+    if (change.operation === 'insert' && isEmitted && isWhole && to && !change.table.isKeyDeferrable)
+      this.addInsert(change, `${columns}`, to);
+    return rows;
+  }
+
+  /** Returns the remaining rows. */
+  release(): TextRow[] {
+    const rows = this.take([...this.held.keys()]);
+    this.chunk = undefined;
+    return rows;
+  }
+
+  /** Call it when the table's snapshot is complete, or when its streamed inserts no longer show that a row is current. */
+  forget(oid: number): void {
+    this.insertBytes -= this.inserts.get(oid)?.bytes ?? 0;
+    this.inserts.delete(oid);
+  }
+
+  private overtaken(change: StreamedChange, identities: readonly (string | null | undefined)[]): TextRow[] {
+    const { chunk } = this;
+    if (chunk?.oid !== change.oid || this.held.size === 0 || chunk.visibility.sees(change.txId)) return [];
+    if (this.matching !== change.table && shapeOf(change.table) === shapeOf(chunk.table))
+      this.matching = change.table;
+    const isIdentified =
+      this.matching === change.table &&
+      change.operation !== 'truncate' &&
+      !identities.includes(undefined) &&
+      (chunk.isKeyUnique || change.operation === 'insert');
+    return this.take(isIdentified ? identities.flatMap((each) => each ?? []) : [...this.held.keys()]);
+  }
+
+  private take(identities: readonly string[]): TextRow[] {
+    const rows: TextRow[] = [];
+    for (const identity of identities) {
+      for (const row of this.held.get(identity) ?? [])
+        if (!this.wasStreamed(identity, row)) rows.push(row.values);
+      this.held.delete(identity);
+    }
+    return rows;
+  }
+
+  private wasStreamed(identity: string, row: ChunkRow): boolean {
+    const { chunk } = this;
+    const inserts = chunk && this.inserts.get(chunk.oid);
+    const insert = inserts?.rows.get(identity);
+    if (chunk === undefined || insert === undefined) return false;
+    if (inserts?.columns !== `${identityColumns(chunk.table)}`) return false;
+    // Without a key, an older row can have the same values.
+    if (!chunk.isKeyUnique && (chunk.table.key.length > 0 || precedes(row.xmin, insert.txId))) return false;
+    this.takeInsert(chunk.oid, identity);
+    return true;
+  }
+
+  private addInsert({ oid, txId }: StreamedChange, columns: string, identity: string): void {
+    if (this.inserts.get(oid)?.columns !== columns) {
+      this.forget(oid);
+      this.inserts.set(oid, { columns, rows: new Map(), bytes: 0 });
+    }
+    const inserts = this.inserts.get(oid) as Inserts;
+    const known = inserts.rows.get(identity);
+    if (known !== undefined) known.count++;
+    else if (this.insertBytes < MAX_INSERT_BYTES) {
+      inserts.rows.set(identity, { count: 1, txId });
+      this.account(inserts, identity, 1);
+    }
+  }
+
+  private takeInsert(oid: number, identity: string): void {
+    const inserts = this.inserts.get(oid);
+    const insert = inserts?.rows.get(identity);
+    if (inserts === undefined || insert === undefined || --insert.count > 0) return;
+    inserts.rows.delete(identity);
+    this.account(inserts, identity, -1);
+  }
+
+  private account(inserts: Inserts, identity: string, sign: 1 | -1): void {
+    const bytes = sign * (identity.length + INSERT_OVERHEAD_BYTES);
+    inserts.bytes += bytes;
+    this.insertBytes += bytes;
+  }
+}

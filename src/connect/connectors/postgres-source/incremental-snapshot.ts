@@ -1,0 +1,228 @@
+import type { PostgresClient } from '../../../env/node/postgres-driver.ts';
+import type { SourceContext } from '../../core/connector.ts';
+import type { SourceRecord } from '../../core/record.ts';
+import { isTransient } from '../postgres/connection.ts';
+import type { CatalogTable } from './catalog.ts';
+import { ChunkMerge, type StreamedChange } from './chunk-merge.ts';
+import { qualified } from './config.ts';
+import type { Database } from './database.ts';
+import { offsetOf, parseLsn } from './position.ts';
+import type { SnapshotTables } from './snapshot-tables.ts';
+import type { TextRow } from './table-events.ts';
+import { beginScans, type Chunk, isMigrating, type View } from './table-scan.ts';
+
+/** Three times the default `wal_writer_delay`, within which PostgreSQL flushes an asynchronous commit. */
+const FLUSH_DELAY_MS = 600;
+const FLUSHED = `SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END AS lsn`;
+const VISIBILITY_ATTEMPTS = 20;
+/** With more, the table is read again from its first row. */
+const MAX_MOVED_KEYS = 1000;
+
+interface Held {
+  readonly chunk: Chunk;
+  readonly view: View;
+  readonly timeUs: number;
+  /** How many of the table's moved keys the chunk covers. Zero for a chunk of the scan. */
+  readonly movedKeys: number;
+  /** The chunk is released when the stream has reached this LSN. */
+  untilLsn: bigint;
+  flushCheckAtMs: number;
+}
+
+/** Reads the pending tables beside the stream, one chunk at a time, each in a short transaction. */
+export class IncrementalSnapshot {
+  private readonly tables: SnapshotTables;
+  private readonly database: Database;
+  private readonly context: SourceContext;
+  private readonly merge = new ChunkMerge();
+  private client: PostgresClient | undefined;
+  private held: Held | undefined;
+  private hasReadKeys = false;
+  private captured: readonly CatalogTable[] | undefined;
+
+  constructor(tables: SnapshotTables, database: Database, context: SourceContext) {
+    this.tables = tables;
+    this.database = database;
+    this.context = context;
+  }
+
+  /** Whether `prepare` has something to do without further messages from the stream. */
+  get hasWork(): boolean {
+    if (this.captured !== undefined) return true;
+    if (this.held === undefined) return this.tables.pending().length > 0;
+    return this.context.env.clock.monotonicMs() >= this.held.flushCheckAtMs;
+  }
+
+  /** Whether `release` would return the chunk. */
+  isReleasable(commitLsn: bigint): boolean {
+    return this.held !== undefined && commitLsn >= this.held.untilLsn;
+  }
+
+  /** Adds the tables' changed states to the poll's Kafka transaction. Returns true if there are any. */
+  save(): boolean {
+    return this.tables.save();
+  }
+
+  /** The tables that are captured now. They take effect in the next `prepare`. */
+  setTables(tables: readonly CatalogTable[]): void {
+    this.captured = tables;
+  }
+
+  noteTransaction(txId: number): void {
+    this.merge.noteTransaction(txId);
+  }
+
+  stopTable(oid: number): void {
+    this.tables.stop(oid);
+    this.discard(oid);
+  }
+
+  /** Reads the next chunk. No change may be streamed meanwhile. */
+  async prepare(): Promise<void> {
+    this.updateTables();
+    if (this.held !== undefined) return this.checkFlushed(this.held);
+    const [table] = this.tables.pending();
+    if (table === undefined) {
+      if (this.client !== undefined && this.tables.isComplete) {
+        this.database.release(this.client);
+        this.client = undefined;
+      }
+      return;
+    }
+    this.client ??= await this.database.connect('sql');
+    try {
+      await this.readChunk(this.client, table);
+    } catch (error) {
+      if (isTransient(error) && !isMigrating(error)) throw error;
+      this.tables.postpone(table, error);
+    }
+    await this.client.query('ROLLBACK');
+  }
+
+  /** Returns the events that must precede a change. */
+  before(change: StreamedChange, isEmitted: boolean, commitLsn: bigint): SourceRecord[] {
+    const { held } = this;
+    this.merge.noteTransaction(change.txId);
+    const state = this.tables.states.get(qualified(change.table));
+    const isKnown = state?.oid === change.oid;
+    if (isKnown && state.status !== 'pending' && held?.chunk.oid !== change.oid) return [];
+    const rows = this.merge.before(change, isEmitted);
+    const events = held === undefined ? [] : this.eventsOf(held, rows, commitLsn);
+    if (isKnown) this.noteMovedKey(change);
+    return events;
+  }
+
+  /** Returns the rest of the chunk if the stream has passed it. */
+  release(commitLsn: bigint): SourceRecord[] {
+    const { held, tables } = this;
+    if (held === undefined || !this.isReleasable(commitLsn)) return [];
+    const { name, oid } = held.chunk;
+    const events = this.eventsOf(held, this.merge.release(), commitLsn);
+    this.held = undefined;
+    if (held.movedKeys === 0) tables.advance(held.chunk);
+    else
+      tables.states.update(name, {
+        movedKeys: tables.states.get(name)?.movedKeys.slice(held.movedKeys) ?? [],
+      });
+    if (tables.states.get(name)?.status !== 'pending') this.merge.forget(oid);
+    return events;
+  }
+
+  private updateTables(): void {
+    const { captured, held } = this;
+    if (captured === undefined) return;
+    this.captured = undefined;
+    const known = captured.filter((table) => this.tables.states.get(qualified(table))?.oid === table.oid);
+    const restarted = new Set(this.tables.update(captured, () => false));
+    for (const table of known) if (restarted.has(qualified(table))) this.discard(table.oid);
+    if (held === undefined) return;
+    const { name, oid } = held.chunk;
+    if (!captured.some((table) => table.oid === oid && qualified(table) === name)) this.discard(oid);
+  }
+
+  private discard(oid: number): void {
+    this.merge.forget(oid);
+    if (this.held?.chunk.oid !== oid) return;
+    this.merge.release();
+    this.held = undefined;
+  }
+
+  private async readChunk(client: PostgresClient, table: CatalogTable): Promise<void> {
+    const { clock, timers } = this.context.env;
+    let view = await beginScans(client);
+    for (let attempt = 1; !this.merge.seesStream(view.visibility); attempt++) {
+      if (attempt === VISIBILITY_ATTEMPTS)
+        throw new Error(
+          'A committed transaction is not visible yet. It may be waiting for a synchronous standby.',
+        );
+      await client.query('ROLLBACK');
+      await new Promise<void>((resolve) => timers.after(attempt, resolve));
+      view = await beginScans(client);
+    }
+    const state = this.tables.states.get(qualified(table));
+    const keys = state?.movedKeys ?? [];
+    // Moved keys and the scan take turns, so that neither waits without end.
+    const readsKeys = keys.length > 0 && !this.hasReadKeys;
+    this.hasReadKeys = readsKeys;
+    const range = readsKeys ? { keys } : { from: state?.position };
+    const { value: chunk } = await this.tables.scan(client, table, range).next();
+    if (!chunk) return;
+    // The moved rows do not fit in one chunk.
+    if (readsKeys && !chunk.isLast) return this.tables.restart(chunk.name);
+    this.merge.hold({ ...chunk, visibility: view.visibility });
+    this.held = {
+      chunk,
+      view,
+      timeUs: clock.nowMs() * 1000,
+      movedKeys: readsKeys ? keys.length : 0,
+      untilLsn: view.lsn,
+      flushCheckAtMs: clock.monotonicMs() + FLUSH_DELAY_MS,
+    };
+  }
+
+  /** The stream ends where the log is flushed. What is still not flushed by now contains no commit that the chunk saw. */
+  private async checkFlushed(held: Held): Promise<void> {
+    if (this.client === undefined || this.context.env.clock.monotonicMs() < held.flushCheckAtMs) return;
+    held.flushCheckAtMs = Number.POSITIVE_INFINITY;
+    const flushed = parseLsn((await this.client.query(FLUSHED)).rows[0].lsn);
+    if (flushed < held.untilLsn) held.untilLsn = flushed;
+  }
+
+  /** A row that moves into the part that has been read would otherwise never get its TOAST values. */
+  private noteMovedKey({ oid, table, old, row }: StreamedChange): void {
+    if (old === null || row === null) return;
+    const value = (column: string): string | null | undefined =>
+      row[column] === undefined ? old[column] : row[column];
+    if (table.key.every((column) => old[column] === value(column))) return;
+    if (table.columns.every(({ name }) => value(name) !== undefined)) return;
+    const name = qualified(table);
+    const movedKeys = [
+      ...(this.tables.states.get(name)?.movedKeys ?? []),
+      table.key.map((each) => `${value(each)}`),
+    ];
+    if (movedKeys.length <= MAX_MOVED_KEYS) this.tables.states.update(name, { movedKeys });
+    else {
+      this.discard(oid);
+      this.tables.restart(name);
+    }
+  }
+
+  private eventsOf(
+    { chunk, view, timeUs }: Held,
+    rows: readonly TextRow[],
+    commitLsn: bigint,
+  ): SourceRecord[] {
+    if (rows.length === 0) return [];
+    const origin = {
+      // The poll ends with the exact offset.
+      offset: offsetOf({ commitLsn }),
+      lsn: commitLsn,
+      lastCommitLsn: commitLsn,
+      txId: view.visibility.nextTxId,
+      timeUs,
+      snapshot: 'incremental',
+      nowMs: this.context.env.clock.nowMs(),
+    };
+    return rows.flatMap((row) => this.tables.read(chunk, row, origin));
+  }
+}

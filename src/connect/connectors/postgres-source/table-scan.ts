@@ -1,0 +1,149 @@
+import { type PostgresClient, streamRows } from '../../../env/node/postgres-driver.ts';
+import { quoteIdentifier, sqlState } from '../postgres/connection.ts';
+import { Catalog, type CatalogTable } from './catalog.ts';
+import { type ChunkRow, type MergedChunk, Visibility } from './chunk-merge.ts';
+import { type CaptureConfig, qualified } from './config.ts';
+import { quoteTable, select } from './database.ts';
+import { parseLsn } from './position.ts';
+import { TableEvents } from './table-events.ts';
+import type { ScanPosition } from './table-states.ts';
+
+const MAX_CHUNK_BYTES = 2 << 20;
+const FIRST_FETCH_ROWS = 16;
+
+/** The planner must read in the order of the index, or of the file for a table without a key, and start without sorting. */
+const BEGIN = `BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL lock_timeout = 100;
+  SET LOCAL synchronize_seqscans = off; SET LOCAL enable_sort = off; SET LOCAL jit = off`;
+
+const VIEW = `
+  SELECT pg_current_snapshot()::text AS snapshot, pg_is_in_recovery() AS "isStandby",
+         CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_insert_lsn() END AS lsn`;
+
+/** TRUNCATE and table rewrites ignore snapshots, so one between the snapshot and the lock would hide rows. */
+const STORAGE = `
+  SELECT $2::regclass::oid = $1 AND coalesce(bool_and(relfilenode = pg_relation_filenode(oid)), true) AS "isUnchanged",
+         md5(coalesce(string_agg(relfilenode::text, ',' ORDER BY oid), '')) AS files,
+         sum(reltuples) FILTER (WHERE reltuples >= 0)::float8 AS estimate
+  FROM pg_class WHERE relkind = 'r' AND oid IN (SELECT $1::oid UNION SELECT relid FROM pg_partition_tree($1::oid))`;
+
+const UNIQUE_KEY = `
+  SELECT attname AS name, atttypid::regtype::text AS type, attcollation AS collation
+  FROM (SELECT indkey, indnkeyatts FROM pg_index WHERE indrelid = $1 AND (indisprimary OR indisreplident)
+        ORDER BY indisprimary DESC LIMIT 1) i, unnest(indkey::int2[]) WITH ORDINALITY k (number, place)
+  JOIN pg_attribute ON attrelid = $1 AND attnum = number WHERE place <= indnkeyatts ORDER BY place`;
+
+/** What a transaction sees. All transactions that it sees have committed before `lsn`. */
+export interface View {
+  readonly visibility: Visibility;
+  readonly lsn: bigint;
+}
+
+/** Begins a transaction for scans. `exported` names the snapshot that a new slot exported. */
+export async function beginScans(client: PostgresClient, exported?: string): Promise<View> {
+  await client.query(
+    exported === undefined ? BEGIN : `${BEGIN}; SET TRANSACTION SNAPSHOT ${client.escapeLiteral(exported)}`,
+  );
+  const { snapshot, isStandby, lsn } = (await client.query(VIEW)).rows[0];
+  return { visibility: new Visibility(snapshot, isStandby), lsn: parseLsn(lsn) };
+}
+
+class TableChangedError extends Error {}
+
+/** Whether a migration has the table's lock, or has just changed, renamed or dropped the table. */
+export function isMigrating(error: unknown): boolean {
+  return (
+    error instanceof TableChangedError || /^(?:55P03|42P01|42703|3F000|40P01)$/.test(sqlState(error) ?? '')
+  );
+}
+
+export interface Chunk extends Omit<MergedChunk, 'visibility'> {
+  readonly name: string;
+  readonly events: TableEvents;
+  /** Undefined if there are no rows. */
+  readonly end: ScanPosition | undefined;
+  readonly isLast: boolean;
+  /** The server's estimate of the table's rows. */
+  readonly estimate: number | undefined;
+}
+
+/** Either the rows after a position, or those with certain keys. */
+export type ScanRange =
+  | { readonly from: ScanPosition | undefined }
+  | { readonly keys: readonly (readonly string[])[] };
+
+/**
+ * Reads a table in chunks, within a transaction of `beginScans`. The caller rolls back to close the cursor and release the lock.
+ */
+export async function* scanTable(
+  client: PostgresClient,
+  table: CatalogTable,
+  range: ScanRange,
+  config: CaptureConfig,
+): AsyncGenerator<Chunk, void> {
+  const { oid, isPartitioned } = table;
+  // Tables that inherit from another are captured under their own names.
+  const relation = `${isPartitioned ? '' : 'ONLY '}${quoteTable(table)}`;
+  // Unlike LOCK, a query needs no privilege on the whole table.
+  await client.query(`SELECT FROM ${relation} LIMIT 0`);
+  const [storage] = await select<{ isUnchanged: boolean; files: string; estimate: number | null }>(
+    client,
+    STORAGE,
+    oid,
+    quoteTable(table),
+  );
+  if (!storage?.isUnchanged)
+    throw new TableChangedError(`The table ${qualified(table)} was rewritten or replaced.`);
+  const description = await new Catalog(client).describeTable(table);
+  const events = new TableEvents(description, config);
+  const unique = await select<{ name: string }>(client, UNIQUE_KEY, oid);
+  const hasKey = unique.length > 0;
+  const isKeyUnique = hasKey && unique.every(({ name }) => description.key.includes(name));
+  const order = hasKey ? JSON.stringify(unique.map(Object.values)) : storage.files;
+  const physical = isPartitioned ? ['tableoid', 'ctid'] : ['ctid'];
+  const sorted = hasKey ? unique.map(({ name }) => quoteIdentifier(name)) : physical;
+  const literals = (values: readonly string[]): string =>
+    `(${values.map((each) => client.escapeLiteral(each))})`;
+  let condition = hasKey || isPartitioned ? 'true' : `ctid > '(0,0)'`;
+  if ('keys' in range) {
+    const keys = range.keys.filter((key) => key.length === description.key.length);
+    condition =
+      keys.length === 0 ? 'false' : `(${description.key.map(quoteIdentifier)}) IN (${keys.map(literals)})`;
+  } else if (range.from?.order === order) {
+    condition = `(${sorted}) > ${literals(range.from.after)}`;
+  }
+  const names = events.columnNames;
+  // System columns need a privilege on the whole table, so they are read only if there is no key.
+  const columns = [...names.map(quoteIdentifier), hasKey ? '0' : 'xmin', ...sorted];
+  await client.query(
+    `${hasKey ? '' : 'SET LOCAL enable_indexscan = off; SET LOCAL enable_bitmapscan = off;'}
+     DECLARE captured NO SCROLL CURSOR FOR SELECT ${columns} FROM ${relation} AS ${quoteIdentifier(table.name)}
+     WHERE (${table.published?.rowfilter ?? 'true'}) AND ${condition}
+     ${hasKey || isPartitioned ? `ORDER BY ${sorted.map((_, index) => names.length + 2 + index)}` : ''}`,
+  );
+  const common = { oid, name: qualified(table), table: description, events, isKeyUnique };
+  let fetchRows = FIRST_FETCH_ROWS;
+  for (let isLast = false; !isLast; ) {
+    const rows: ChunkRow[] = [];
+    let last: readonly (string | null)[] | undefined;
+    let bytes = 0;
+    const add = (fields: readonly (string | null)[]): void => {
+      const values: Record<string, string | null | undefined> = Object.create(null);
+      names.forEach((name, index) => {
+        values[name] = fields[index];
+        bytes += 8 + (fields[index]?.length ?? 0);
+      });
+      rows.push({ values, xmin: Number(fields[names.length]) });
+      last = fields;
+    };
+    while (!isLast && rows.length < config.snapshotFetchSize && bytes < MAX_CHUNK_BYTES) {
+      const count = Math.min(fetchRows, config.snapshotFetchSize - rows.length);
+      const bytesBefore = bytes;
+      isLast = (await streamRows(client, `FETCH ${count} FROM captured`, add)) < count;
+      // The size of the rows so far limits the next fetch.
+      const fitting = Math.ceil((count * MAX_CHUNK_BYTES) / 4 / (bytes - bytesBefore + 1));
+      fetchRows = Math.min(4 * fetchRows, fitting, 1024);
+    }
+    const end = last && { order, after: last.slice(names.length + 1) as string[] };
+    yield { ...common, rows, end, isLast, estimate: storage.estimate ?? undefined };
+  }
+}

@@ -1,0 +1,187 @@
+import type { OffsetMap, SourcePosition } from '../../core/record.ts';
+import { type CaptureConfig, isSnapshotRequested, qualified, type TableName } from './config.ts';
+
+/** A selected table whose changes the publication sends. */
+interface CapturedTable extends TableName {
+  readonly oid: number;
+  /** Changes when the table leaves the publication and joins it again. */
+  readonly membership: string;
+}
+
+/** Where a table's snapshot continues. */
+export interface ScanPosition {
+  /** Identifies the order of the rows. In another order, the snapshot starts again. */
+  readonly order: string;
+  /** The last row's values in that order. */
+  readonly after: readonly string[];
+}
+
+interface TableState {
+  readonly oid: number;
+  readonly membership: string;
+  /** The last `snapshot.request.id` that started a snapshot. */
+  readonly request: string;
+  readonly status: 'pending' | 'done';
+  readonly position?: ScanPosition | undefined;
+  readonly rows: number;
+  /** Keys to read again, because an update moved a row there without sending its TOAST values. */
+  readonly movedKeys: readonly (readonly string[])[];
+  /** The topic has earlier rows, and deletes may be missing since. */
+  readonly hasGap: boolean;
+}
+
+function encode({
+  oid,
+  membership,
+  request,
+  status,
+  position,
+  rows,
+  movedKeys,
+  hasGap,
+}: TableState): OffsetMap {
+  return {
+    oid,
+    membership,
+    status,
+    rows,
+    ...(request !== '' && { request }),
+    ...(position !== undefined && { order: position.order, after: JSON.stringify(position.after) }),
+    ...(movedKeys.length > 0 && { moved_keys: JSON.stringify(movedKeys) }),
+    ...(hasGap && { gap: true }),
+  };
+}
+
+function listIn<T>(offset: OffsetMap, key: string): T[] {
+  try {
+    const list: unknown = JSON.parse(`${offset[key] ?? '[]'}`);
+    if (Array.isArray(list)) return list;
+  } catch {
+    // The error below names the member.
+  }
+  throw new Error(`The offset needs a JSON array in "${key}". Correct the offset, or reset it.`);
+}
+
+function decode(offset: OffsetMap): TableState {
+  const { oid, membership, request, status, order, rows, gap } = offset;
+  if (status !== 'pending' && status !== 'done')
+    throw new Error('The offset of a table needs the "status" pending or done. Correct it, or reset it.');
+  return {
+    oid: Number(oid ?? 0),
+    membership: `${membership ?? ''}`,
+    request: `${request ?? ''}`,
+    status,
+    position: typeof order === 'string' ? { order, after: listIn(offset, 'after') } : undefined,
+    rows: Number(rows ?? 0),
+    movedKeys: listIn(offset, 'moved_keys'),
+    hasGap: gap === true,
+  };
+}
+
+/** Whether a source partition has the state of tables, and not the position in the log. */
+export const isTablePartition = (partition: OffsetMap): boolean => 'table' in partition;
+
+/** Throws if a user's offset for such a partition cannot be read. */
+export function checkTableOffset(partition: OffsetMap, offset: OffsetMap): void {
+  if (partition['table'] === TABLE_LIST) listIn(offset, 'tables');
+  else decode(offset);
+}
+
+/** The partition that lists the captured tables. A table that is missing there has left the capture. */
+const TABLE_LIST = '*';
+
+/** Which tables have had their snapshot. Each table has a source partition, which is written only when its state changes. */
+export class TableStates {
+  /** False for the offsets of Debezium and of releases without table state. */
+  readonly isStored: boolean;
+  /** Whether the table filters differ from those of the stored offsets. */
+  readonly hasNewFilters: boolean;
+  private readonly config: CaptureConfig;
+  private readonly stored: (partition: OffsetMap) => OffsetMap | undefined;
+  private readonly filters: string;
+  private readonly states = new Map<string, TableState>();
+  private readonly unsaved = new Map<string, OffsetMap>();
+  private listed: ReadonlySet<string>;
+  private savedList: string | undefined;
+
+  constructor(config: CaptureConfig, stored: (partition: OffsetMap) => OffsetMap | undefined) {
+    const { schemaIncludeList, schemaExcludeList, tableIncludeList, tableExcludeList } = config;
+    this.config = config;
+    this.stored = stored;
+    this.filters = JSON.stringify([schemaIncludeList, schemaExcludeList, tableIncludeList, tableExcludeList]);
+    const list = stored(this.partition(TABLE_LIST));
+    this.isStored = list !== undefined;
+    this.hasNewFilters = list?.['filters'] !== this.filters;
+    this.listed = new Set(list && listIn<string>(list, 'tables'));
+    if (!this.hasNewFilters) this.savedList = `${list?.['tables']}`;
+  }
+
+  get(name: string): TableState | undefined {
+    const known = this.states.get(name);
+    if (known !== undefined) return known;
+    const offset = this.stored(this.partition(name));
+    if (offset !== undefined) this.states.set(name, decode(offset));
+    return this.states.get(name);
+  }
+
+  update(name: string, change: Partial<TableState>): void {
+    const state = this.get(name);
+    if (state !== undefined) this.set(name, { ...state, ...change });
+  }
+
+  /** Starts the table's snapshot from its first row. */
+  restart(name: string): void {
+    this.update(name, { status: 'pending', position: undefined, rows: 0, movedKeys: [] });
+  }
+
+  /**
+   * Compares the tables with their states. A table that is new gets a snapshot unless `needsNoSnapshot` says so. Returns the
+   * names of the known tables whose snapshot starts again.
+   */
+  reconcile<T extends CapturedTable>(tables: readonly T[], needsNoSnapshot: (table: T) => boolean): string[] {
+    const restarted: string[] = [];
+    for (const table of tables) {
+      const name = qualified(table);
+      const { oid, membership } = table;
+      const old = this.get(name);
+      const request = isSnapshotRequested(this.config, table) ? this.config.snapshotRequestId : '';
+      const isRequested = request !== '' && request !== old?.request;
+      const isContinuous = old?.oid === oid && old.membership === membership && this.listed.has(name);
+      if (isContinuous && !isRequested) continue;
+      if (old !== undefined) restarted.push(name);
+      this.set(name, {
+        oid,
+        membership,
+        request: request || (old?.request ?? ''),
+        status: old === undefined && !isRequested && needsNoSnapshot(table) ? 'done' : 'pending',
+        rows: 0,
+        movedKeys: [],
+        hasGap: old !== undefined && !isContinuous,
+      });
+    }
+    this.listed = new Set(tables.map(qualified));
+    const list = JSON.stringify([...this.listed]);
+    if (list !== this.savedList) this.unsaved.set(TABLE_LIST, { tables: list, filters: this.filters });
+    this.savedList = list;
+    return restarted;
+  }
+
+  /** The offsets that have changed since the last call. */
+  takeChanges(): SourcePosition[] {
+    const changes = [...this.unsaved].map(([name, sourceOffset]) => ({
+      sourcePartition: this.partition(name),
+      sourceOffset,
+    }));
+    this.unsaved.clear();
+    return changes;
+  }
+
+  private set(name: string, state: TableState): void {
+    this.states.set(name, state);
+    this.unsaved.set(name, encode(state));
+  }
+
+  private partition(table: string): OffsetMap {
+    return { server: this.config.topicPrefix, table };
+  }
+}
