@@ -21,6 +21,7 @@ import { connectKillsScenarios } from './scenarios/connect-kills.ts';
 import { connectMirrorMakerScenario } from './scenarios/connect-mirror-maker.ts';
 import { connectPostgresSinkScenario } from './scenarios/connect-postgres-sink.ts';
 import { connectPostgresSlotScenario } from './scenarios/connect-postgres-slot.ts';
+import { connectPostgresSnapshotsScenario } from './scenarios/connect-postgres-snapshots.ts';
 import { connectPostgresValuesScenario } from './scenarios/connect-postgres-values.ts';
 import { connectReplicaTableScenario } from './scenarios/connect-replica-table.ts';
 import { connectRestScenario, connectSecuredScenario } from './scenarios/connect-rest.ts';
@@ -158,6 +159,7 @@ export const allScenarios: readonly Scenario[] = [
   connectPostgresSlotScenario,
   connectPostgresValuesScenario,
   connectReplicaTableScenario,
+  connectPostgresSnapshotsScenario,
   connectDebeziumScenario,
   connectCaptureFaultsScenario,
   connectRestScenario,

@@ -1,0 +1,246 @@
+import assert from 'node:assert/strict';
+import { postgresSource } from '../../../src/connect/connectors/postgres-source/connector.ts';
+import type { Settings } from '../../../src/connect/core/config.ts';
+import type { SourceContext } from '../../../src/connect/core/connector.ts';
+import type { OffsetMap } from '../../../src/connect/core/record.ts';
+import { openSourceTest, type SourceTest } from '../../../src/connect/testing/test-connector.ts';
+import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
+import { POSTGRES_VERSIONS, Postgres } from '../../../tools/peers/postgres.ts';
+import { until } from '../../../tools/until.ts';
+import { sourceSettings } from '../connect/postgres-pipeline.ts';
+import type { Scenario } from '../scenario.ts';
+
+type Row = Record<string, unknown>;
+
+interface Event {
+  readonly op: string;
+  readonly before: Row | null;
+  readonly after: Row | null;
+  readonly source: { readonly table: string; readonly snapshot: string };
+}
+
+const env = createNodeEnv({ logLevel: 'silent' });
+const sorted = (rows: Iterable<unknown>): string[] => [...rows].map((row) => JSON.stringify(row)).sort();
+
+/** A source for one schema, which keeps its offsets when its settings change. */
+class Capture {
+  readonly events: Event[] = [];
+  readonly postgres: Postgres;
+  private readonly schema: string;
+  private readonly offsets = new Map<unknown, OffsetMap>();
+  private source: SourceTest | undefined;
+
+  constructor(postgres: Postgres, schema: string) {
+    this.postgres = postgres;
+    this.schema = schema;
+  }
+
+  sql(text: string): Promise<Row[]> {
+    return this.postgres.query(`SET search_path = ${this.schema}; ${text}`);
+  }
+
+  async open(settings: Settings = {}): Promise<void> {
+    const { schema, offsets } = this;
+    await this.close();
+    const stored = new Map(offsets);
+    const withOffsets = (context: SourceContext): SourceContext => ({
+      ...context,
+      offset: ({ table }) => stored.get(table),
+      advance: (position) => {
+        offsets.set(position.sourcePartition['table'], position.sourceOffset);
+        context.advance(position);
+      },
+    });
+    this.source = await openSourceTest(
+      env,
+      { ...postgresSource, open: (config, context) => postgresSource.open(config, withOffsets(context)) },
+      {
+        ...sourceSettings(this.postgres),
+        'table.include.list': `${schema}\\..*`,
+        'publication.autocreate.mode': 'filtered',
+        'publish.via.partition.root': 'true',
+        'publication.name': schema,
+        'slot.name': schema,
+        'status.update.interval.ms': '100',
+        'snapshot.fetch.size': '10',
+        ...settings,
+      },
+    );
+  }
+
+  async close(): Promise<void> {
+    await this.source?.close();
+    this.source = undefined;
+    const active = 'SELECT FROM pg_replication_slots WHERE active';
+    await until('the slot is free', async () => (await this.sql(active)).length === 0, { everyMs: 20 });
+  }
+
+  /** Leaves the offset that Debezium or release 3 would have. */
+  removeTableStates(): void {
+    for (const table of this.offsets.keys()) if (table !== undefined) this.offsets.delete(table);
+  }
+
+  async pollUntil(what: string, isTrue: () => boolean): Promise<void> {
+    const step = async (): Promise<boolean> => {
+      for (const { value } of (await this.source?.poll()) ?? []) if (value) this.events.push(value as Event);
+      return isTrue();
+    };
+    await until(what, step, { everyMs: 0 });
+  }
+
+  /** Polls until the tables' snapshots are complete, and the stream has passed all earlier writes. */
+  async catchUp(...tables: string[]): Promise<void> {
+    const [{ lsn } = {}] = await this.sql(`SELECT pg_current_wal_flush_lsn() - '0/0' AS lsn`);
+    const isDone = (table: string): boolean =>
+      this.offsets.get(`${this.schema}.${table}`)?.['status'] === 'done';
+    const isPassed = (): boolean => Number(this.offsets.get(undefined)?.['lsn_commit']) >= Number(lsn);
+    await this.pollUntil(`${tables} are captured`, () => tables.every(isDone) && isPassed());
+  }
+
+  of(table: string, op?: string): Event[] {
+    return this.events.filter((event) => event.source.table === table && (op ?? event.op) === event.op);
+  }
+
+  async assertCopy(table: string): Promise<void> {
+    await this.catchUp(table);
+    const copy = new Map<unknown, Row>();
+    for (const { before, after } of this.of(table)) {
+      if (after === null) copy.delete(before?.['id']);
+      else copy.set(after['id'], after);
+    }
+    assert.deepEqual(sorted(copy.values()), sorted(await this.sql(`TABLE ${table}`)));
+  }
+}
+
+const filled = (table: string, rows = 100): string =>
+  `CREATE TABLE ${table} (id int PRIMARY KEY, note text); INSERT INTO ${table} SELECT generate_series(1, ${rows}), 'old';`;
+
+async function resumes(capture: Capture): Promise<void> {
+  await capture.sql(filled('items'));
+  await capture.open();
+  await capture.pollUntil('rows arrive', () => capture.events.length >= 20);
+  await capture.sql(`DELETE FROM items WHERE id IN (1, 90); UPDATE items SET note = 'new' WHERE id % 7 = 0;
+    INSERT INTO items VALUES (0, 'new'), (500, 'new')`);
+  await capture.open();
+  await capture.pollUntil('more rows arrive', () => capture.of('items', 'r').length >= 50);
+  await capture.sql('UPDATE items SET id = -id WHERE id IN (55, 95)');
+  await capture.assertCopy('items');
+  const read = capture.of('items', 'r').map(({ after }) => after?.['id']);
+  assert.equal(new Set(read).size, read.length);
+  assert.ok(!read.includes(500), 'a streamed insert is not read again');
+}
+
+async function readsJoiningTables(capture: Capture): Promise<void> {
+  await capture.sql(filled('items', 20));
+  await capture.open();
+  await capture.catchUp('items');
+  const markers = capture.events.map(({ source }) => source.snapshot);
+  assert.deepEqual(markers, ['first', ...Array(18).fill('true'), 'last']);
+  await capture.sql(`CREATE TABLE pairs (a text, "B" int, PRIMARY KEY ("B", a));
+    INSERT INTO pairs SELECT 'it''s \\' || n, n % 3 FROM generate_series(1, 35) n;
+    CREATE TABLE keyless AS SELECT n % 5 AS n FROM generate_series(1, 35) n; ALTER TABLE keyless REPLICA IDENTITY FULL;
+    CREATE TABLE parts (n int) PARTITION BY LIST ((n % 2)); ALTER TABLE parts REPLICA IDENTITY FULL;
+    CREATE TABLE even PARTITION OF parts FOR VALUES IN (0); ALTER TABLE even REPLICA IDENTITY FULL;
+    CREATE TABLE odd PARTITION OF parts FOR VALUES IN (1); ALTER TABLE odd REPLICA IDENTITY FULL;
+    INSERT INTO parts SELECT generate_series(1, 35)`);
+  await capture.open();
+  await capture.catchUp('pairs', 'keyless', 'parts');
+  for (const table of ['pairs', 'keyless', 'parts'])
+    assert.deepEqual(
+      sorted(capture.of(table).map(({ after }) => after)),
+      sorted(await capture.sql(`TABLE ${table}`)),
+    );
+}
+
+async function yieldsToMigration(capture: Capture): Promise<void> {
+  await capture.sql(filled('items'));
+  await capture.open();
+  await capture.pollUntil('rows arrive', () => capture.events.length > 0);
+  await capture.sql(`SET lock_timeout = '10s'; ALTER TABLE items ALTER note TYPE varchar(10)`);
+  await capture.assertCopy('items');
+  assert.equal(capture.events.length, 100);
+}
+
+async function rereadsMovedRow(capture: Capture): Promise<void> {
+  await capture.sql(`${filled('items')} ALTER TABLE items ALTER note SET STORAGE EXTERNAL;
+    UPDATE items SET note = repeat('x', 5000) WHERE id = 99`);
+  await capture.open();
+  await capture.pollUntil('rows arrive', () => capture.events.length > 0);
+  await capture.sql('UPDATE items SET id = 0 WHERE id = 99');
+  await capture.open();
+  await capture.assertCopy('items');
+}
+
+async function readsOnRequest(capture: Capture): Promise<void> {
+  await capture.sql(filled('items', 5) + filled('others', 5));
+  await capture.open();
+  await capture.catchUp('items', 'others');
+  capture.removeTableStates();
+  const request = { 'snapshot.request.tables': '.*\\.items', 'snapshot.request.id': '1' };
+  for (const [settings, rows] of [
+    [{}, 5],
+    [request, 10],
+    [request, 10],
+  ] as const) {
+    await capture.open(settings);
+    await capture.sql(`UPDATE items SET note = note || '+'`);
+    await capture.assertCopy('items');
+    assert.deepEqual([capture.of('items', 'r').length, capture.of('others').length], [rows, 5]);
+  }
+}
+
+async function replacesLostSlot(capture: Capture): Promise<void> {
+  await capture.sql(filled('items', 5));
+  await capture.open();
+  await capture.catchUp('items');
+  await capture.close();
+  await capture.sql(`UPDATE items SET note = 'new'; SELECT pg_drop_replication_slot(current_schema)`);
+  await assert.rejects(capture.open(), /no longer exists/);
+  await capture.open({ 'snapshot.mode': 'when_needed' });
+  await capture.assertCopy('items');
+  await capture.open({ 'snapshot.mode': 'always' });
+  await capture.pollUntil('the third snapshot', () => capture.events.length === 15);
+}
+
+async function resumesWithoutStream(capture: Capture): Promise<void> {
+  await capture.sql(filled('items'));
+  for (const rows of [20, 100]) {
+    await capture.open({ 'snapshot.mode': 'initial_only' });
+    await capture.pollUntil('rows arrive', () => capture.events.length >= rows);
+  }
+  assert.deepEqual(
+    capture.events.map(({ after }) => after),
+    await capture.sql('TABLE items ORDER BY id'),
+  );
+}
+
+export const connectPostgresSnapshotsScenario: Scenario = {
+  name: 'connect PostgreSQL snapshots',
+  shows: 'snapshots resume, yield to migrations, and run for new tables, on request and after a lost slot',
+  fullOnly: true,
+  async run(context) {
+    const checks = [
+      resumes,
+      readsJoiningTables,
+      yieldsToMigration,
+      rereadsMovedRow,
+      readsOnRequest,
+      replacesLostSlot,
+      resumesWithoutStream,
+    ];
+    for (const version of POSTGRES_VERSIONS) {
+      const postgres = await Postgres.create({}, version);
+      try {
+        for (const [index, check] of checks.entries()) {
+          const capture = new Capture(postgres, `case${index}`);
+          context.say(`${check.name} on PostgreSQL ${version}`);
+          await postgres.query(`CREATE SCHEMA case${index}`);
+          await check(capture).finally(() => capture.close());
+        }
+      } finally {
+        await postgres.remove();
+      }
+    }
+    return `${checks.length} checks on PostgreSQL ${POSTGRES_VERSIONS.join(' and ')}`;
+  },
+};
