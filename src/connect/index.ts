@@ -12,11 +12,13 @@ export { ConfigError } from '../base/config-keys/config-error.ts';
 export { atLeast, between, oneOf } from '../base/config-keys/validators.ts';
 export { type ConfigProblem, required, type Settings } from './core/config.ts';
 export {
+  type MonitorContext,
   type SinkConnector,
   type SinkContext,
   type SinkTask,
   type SourceConnector,
   type SourceContext,
+  type SourceMonitor,
   type SourceTask,
   sinkConnector,
   sourceConnector,
@@ -24,7 +26,7 @@ export {
 export { DataError, RetriableError } from './core/errors.ts';
 export { type Converter, converter, type PluginContext, predicate, transform } from './core/plugin.ts';
 export type { Plugin } from './core/plugin-finder.ts';
-export type { Progress, TaskProgress } from './core/progress.ts';
+export type { Progress, RetainedWal, TaskProgress } from './core/progress.ts';
 export type { ConnectRecord, Header, OffsetMap, Schema, SinkRecord, SourceRecord } from './core/record.ts';
 export type { ConnectorOptions, RestUser } from './rest/options.ts';
 export {
