@@ -49,7 +49,7 @@ async function findsMigrations(postgres: Postgres, isPartitioned: boolean): Prom
   try {
     let tables = await publishedTables(client, config);
     const versionAfter = async (stored?: string) =>
-      [...(await tableVersions(client, config, tables, () => stored)).values()][0] ?? assert.fail();
+      (await tableVersions(client, config, tables, () => stored))[0] ?? assert.fail();
     let version = await versionAfter();
     for (const [sql, expected] of MIGRATIONS) {
       await migrator.query(sql);
@@ -67,7 +67,7 @@ async function findsMigrations(postgres: Postgres, isPartitioned: boolean): Prom
 
 async function rowsOf(source: SourceTest, count: number): Promise<Record<string, unknown>[]> {
   const records: SourceRecord[] = [];
-  for (let polls = 0; records.length < count && polls < 100; polls++) records.push(...(await source.poll()));
+  for (let polls = 0; records.length < count && polls < 300; polls++) records.push(...(await source.poll()));
   return records.map(({ value }) => (value as { after: Record<string, unknown> }).after);
 }
 
@@ -90,6 +90,14 @@ async function capturesValues(postgres: Postgres): Promise<void> {
     assert.deepEqual(await rowsOf(source, 1), [{ id: 1, email: '***' }]);
     await postgres.query(`SET search_path = s, public; ${insert(2)}`);
     assert.deepEqual(await rowsOf(source, 1), [{ id: 2, email: '***' }]);
+    await postgres.query('ALTER TABLE s.good ALTER id TYPE int USING id * 10');
+    const ids = async () => (await rowsOf(source, 2)).map(({ id }) => id);
+    assert.deepEqual(await ids(), [10, 20], 'a rewrite starts a snapshot');
+    await postgres.query('ALTER TABLE s.good ADD at timestamptz DEFAULT now()');
+    await source.restart();
+    assert.deepEqual(await ids(), [10, 20], 'the stored fingerprint shows a migration');
+    await postgres.query('ALTER TABLE s.odd DROP l');
+    assert.deepEqual(await ids(), [1, 2], 'a stopped table gets a snapshot when it can be captured');
   } finally {
     await source.close();
   }

@@ -77,9 +77,9 @@ export class IncrementalSnapshot {
     this.discard(oid);
   }
 
-  /** Reads the next chunk. No change may be streamed meanwhile. */
-  async prepare(): Promise<void> {
-    this.updateTables();
+  /** Reads the next chunk. No change may be streamed meanwhile. `sql` reads the catalog. */
+  async prepare(sql: PostgresClient): Promise<void> {
+    await this.updateTables(sql);
     if (this.held !== undefined) return this.checkFlushed(this.held);
     const [table] = this.tables.pending();
     if (table === undefined) {
@@ -128,13 +128,14 @@ export class IncrementalSnapshot {
     return events;
   }
 
-  private updateTables(): void {
+  private async updateTables(sql: PostgresClient): Promise<void> {
     const { captured, held } = this;
     if (captured === undefined) return;
     this.captured = undefined;
     const known = captured.filter((table) => this.tables.states.get(qualified(table))?.oid === table.oid);
     const restarted = new Set(this.tables.update(captured, () => false));
     for (const table of known) if (restarted.has(qualified(table))) this.discard(table.oid);
+    for (const oid of await this.tables.restartMigrated(sql)) this.discard(oid);
     if (held === undefined) return;
     const { name, oid } = held.chunk;
     if (!captured.some((table) => table.oid === oid && qualified(table) === name)) this.discard(oid);

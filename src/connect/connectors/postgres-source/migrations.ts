@@ -120,29 +120,31 @@ async function altersRows(
   return false;
 }
 
-export interface TableVersion {
+interface TableVersion {
+  readonly table: CatalogTable;
   /** A short text to store, which describes the table's columns and file. */
   readonly fingerprint: string;
   /** Whether a migration since the stored fingerprint has changed the captured values of existing rows. */
   readonly hasAlteredRows: boolean;
 }
 
-/** By oid. Omits a table that has been dropped or has no partitions. */
+/** Omits a table that has been dropped or has no partitions. */
 export async function tableVersions(
   client: PostgresClient,
   config: CaptureConfig,
   tables: readonly CatalogTable[],
-  storedFingerprint: (oid: number) => string | undefined,
-): Promise<Map<number, TableVersion>> {
+  storedFingerprint: (table: CatalogTable) => string | undefined,
+): Promise<TableVersion[]> {
   const byOid = new Map(tables.map((table) => [table.oid, table]));
-  const versions = new Map<number, TableVersion>();
+  const versions: TableVersion[] = [];
   for (const storage of await select<Storage>(client, STORAGE, `{${[...byOid.keys()]}}`)) {
     const table = byOid.get(storage.oid);
-    const stored = storedFingerprint(storage.oid);
+    if (table === undefined) continue;
+    const stored = storedFingerprint(table);
     const fingerprint = fingerprintOf(storage);
-    const hasChanged = table !== undefined && stored !== undefined && stored !== fingerprint;
+    const hasChanged = stored !== undefined && stored !== fingerprint;
     const hasAlteredRows = hasChanged && (await altersRows(client, config, table, storage, stored));
-    versions.set(storage.oid, { fingerprint, hasAlteredRows });
+    versions.push({ table, fingerprint, hasAlteredRows });
   }
   return versions;
 }

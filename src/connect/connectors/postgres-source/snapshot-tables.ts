@@ -4,7 +4,8 @@ import type { SourceContext } from '../../core/connector.ts';
 import { DataError } from '../../core/errors.ts';
 import type { SourceRecord } from '../../core/record.ts';
 import type { Catalog, CatalogTable } from './catalog.ts';
-import { type CaptureConfig, qualified } from './config.ts';
+import { type CaptureConfig, qualified, takesSnapshots } from './config.ts';
+import { tableVersions } from './migrations.ts';
 import { TableErrors } from './table-errors.ts';
 import type { Origin, TextRow } from './table-events.ts';
 import { type Chunk, isMigrating, type ScanRange, scanTable } from './table-scan.ts';
@@ -50,6 +51,28 @@ export class SnapshotTables {
     for (const name of this.tables.keys()) {
       if (this.states.get(name)?.status === 'pending') this.queue.add(name);
       if (!previous.has(name) || restarted.includes(name)) this.reportGap(name);
+    }
+    return restarted;
+  }
+
+  /** Starts the snapshot of each table whose existing rows a migration has changed. Returns their oids. */
+  async restartMigrated(client: PostgresClient): Promise<number[]> {
+    const { config, states } = this;
+    if (!takesSnapshots(config)) return [];
+    const stored = (table: CatalogTable): string | undefined => states.get(qualified(table))?.fingerprint;
+    const restarted: number[] = [];
+    for (const { table, fingerprint, hasAlteredRows } of await tableVersions(
+      client,
+      config,
+      [...this.tables.values()],
+      stored,
+    )) {
+      const name = qualified(table);
+      if (fingerprint !== stored(table)) states.update(name, { fingerprint });
+      if (!hasAlteredRows) continue;
+      this.context.log.info(`Taking a new snapshot of ${name}, because a migration has changed its rows`);
+      this.restart(name);
+      restarted.push(table.oid);
     }
     return restarted;
   }

@@ -27,6 +27,7 @@ export class Stream {
   readonly replication: Replication;
   private readonly config: CaptureConfig;
   private readonly context: SourceContext;
+  private readonly sql: PostgresClient;
   private readonly changes: Changes;
   private readonly snapshot: IncrementalSnapshot;
   private readonly timers: Timer[];
@@ -44,6 +45,7 @@ export class Stream {
     context: SourceContext,
   ) {
     this.replication = replication;
+    this.sql = sql;
     this.check = new ServerCheck(
       sql,
       config,
@@ -91,7 +93,7 @@ export class Stream {
 
   async poll(signal: AbortSignal): Promise<SourceRecord[]> {
     const { config, context, changes, snapshot } = this;
-    await snapshot.prepare();
+    await snapshot.prepare(this.sql);
     if (snapshot.isReleasable(changes.commitLsn)) this.replication.inbox.wake();
     const entries = await this.replication.inbox.take(config.maxBatchSize, signal);
     const nowMs = context.env.clock.nowMs();

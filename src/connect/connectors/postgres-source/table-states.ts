@@ -28,6 +28,8 @@ interface TableState {
   readonly movedKeys: readonly (readonly string[])[];
   /** The topic has earlier rows, and deletes may be missing since. */
   readonly hasGap: boolean;
+  /** The table's columns and file at the last search for migrations. */
+  readonly fingerprint?: string | undefined;
 }
 
 function encode({
@@ -39,6 +41,7 @@ function encode({
   rows,
   movedKeys,
   hasGap,
+  fingerprint,
 }: TableState): OffsetMap {
   return {
     oid,
@@ -49,6 +52,7 @@ function encode({
     ...(position !== undefined && { order: position.order, after: JSON.stringify(position.after) }),
     ...(movedKeys.length > 0 && { moved_keys: JSON.stringify(movedKeys) }),
     ...(hasGap && { gap: true }),
+    ...(fingerprint !== undefined && { fingerprint }),
   };
 }
 
@@ -63,7 +67,7 @@ function listIn<T>(offset: OffsetMap, key: string): T[] {
 }
 
 function decode(offset: OffsetMap): TableState {
-  const { oid, membership, request, status, order, rows, gap } = offset;
+  const { oid, membership, request, status, order, rows, gap, fingerprint } = offset;
   if (status !== 'pending' && status !== 'done')
     throw new Error('The offset of a table needs the "status" pending or done. Correct it, or reset it.');
   return {
@@ -75,6 +79,7 @@ function decode(offset: OffsetMap): TableState {
     rows: Number(rows ?? 0),
     movedKeys: listIn(offset, 'moved_keys'),
     hasGap: gap === true,
+    fingerprint: typeof fingerprint === 'string' ? fingerprint : undefined,
   };
 }
 

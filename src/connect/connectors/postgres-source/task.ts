@@ -124,6 +124,7 @@ export class CaptureTask implements SourceTask {
     const tables = new SnapshotTables(states, this.catalog, config, context);
     const skipsExistingRows = !takesSnapshots(config) && states.hasNewFilters;
     tables.update(await publishedTables(sql, config), ({ oid }) => skipsExistingRows || coveredOids.has(oid));
+    await tables.restartMigrated(sql);
     if (config.snapshotMode === 'always' && tables.isComplete) tables.restartAll(false);
     if (config.snapshotSingleTransaction && this.position === undefined)
       this.singleTransaction = new SingleTransaction(context);
