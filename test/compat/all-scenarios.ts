@@ -19,6 +19,7 @@ import { connectFailuresScenario } from './scenarios/connect-failures.ts';
 import { connectFileTakeoverScenario } from './scenarios/connect-file-takeover.ts';
 import { connectKillsScenarios } from './scenarios/connect-kills.ts';
 import { connectMirrorMakerScenario } from './scenarios/connect-mirror-maker.ts';
+import { connectOutboxGuideScenario } from './scenarios/connect-outbox-guide.ts';
 import { connectPostgresSinkScenario } from './scenarios/connect-postgres-sink.ts';
 import { connectPostgresSlotScenario } from './scenarios/connect-postgres-slot.ts';
 import { connectPostgresSnapshotsScenario } from './scenarios/connect-postgres-snapshots.ts';
@@ -162,6 +163,7 @@ export const allScenarios: readonly Scenario[] = [
   connectPostgresSnapshotsScenario,
   connectDebeziumScenario,
   connectCaptureFaultsScenario,
+  connectOutboxGuideScenario,
   connectRestScenario,
   connectSecuredScenario,
   connectFileTakeoverScenario,

@@ -4,10 +4,12 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.File;
 import java.nio.charset.StandardCharsets;
 import java.util.*;
+import org.apache.kafka.connect.connector.ConnectRecord;
 import org.apache.kafka.connect.data.SchemaAndValue;
 import org.apache.kafka.connect.header.Header;
 import org.apache.kafka.connect.json.JsonConverter;
 import org.apache.kafka.connect.sink.SinkRecord;
+import org.apache.kafka.connect.source.SourceRecord;
 import org.apache.kafka.connect.storage.Converter;
 import org.apache.kafka.connect.storage.SimpleHeaderConverter;
 import org.apache.kafka.connect.transforms.Transformation;
@@ -57,15 +59,19 @@ public class ConnectConversions {
       SchemaAndValue back = converter.toConnectData("t", bytes);
       return Arrays.asList(text(bytes), text(ENVELOPE.fromConnectData("t", back.schema(), back.value())));
     }
-    SinkRecord record = new SinkRecord("shop.orders", 2, key.schema(), key.value(), value.schema(), value.value(), 42,
+    // A SinkRecord must have a partition, which the outbox router removes.
+    boolean isOutbox = one.get("plugin").asText().endsWith("EventRouter");
+    ConnectRecord record = isOutbox
+        ? new SourceRecord(null, null, "shop.orders", 2, key.schema(), key.value(), value.schema(), value.value(), 1700000000123L)
+        : new SinkRecord("shop.orders", 2, key.schema(), key.value(), value.schema(), value.value(), 42,
         1700000000123L, org.apache.kafka.common.record.TimestampType.CREATE_TIME);
     record.headers().addString("h", "x");
     if (plugin instanceof Predicate) {
       ((Predicate<SinkRecord>) plugin).configure(config);
-      return ((Predicate<SinkRecord>) plugin).test(record);
+      return ((Predicate<SinkRecord>) plugin).test((SinkRecord) record);
     }
     ((Transformation<SinkRecord>) plugin).configure(config);
-    SinkRecord result = ((Transformation<SinkRecord>) plugin).apply(record);
+    ConnectRecord<?> result = ((Transformation) plugin).apply(record);
     if (result == null) return "dropped";
     List<String> parts = new ArrayList<>();
     parts.add(result.topic());
@@ -73,6 +79,7 @@ public class ConnectConversions {
     parts.add(text(ENVELOPE.fromConnectData("t", result.valueSchema(), result.value())));
     for (Header header : result.headers())
       parts.add(header.key() + "=" + text(HEADERS.fromConnectHeader("t", header.key(), header.schema(), header.value())));
+    if (isOutbox) parts.add("partition=" + result.kafkaPartition() + " timestamp=" + result.timestamp());
     return parts;
   }
 }

@@ -204,8 +204,10 @@ export class Toolbox {
   }
 
   /** Class path of Kafka Connect's newest converters and transforms, and of Debezium's transforms. */
-  async connectTransforms(): Promise<string> {
-    const debezium = await this.jars('debezium-core-3.4.0', ['io.debezium:debezium-core:3.4.0.Final']);
+  async connectTransforms(version: string): Promise<string> {
+    const debezium = await this.jars(`debezium-core-${version}`, [
+      `io.debezium:debezium-core:${version}.Final`,
+    ]);
     return `${await this.newKafka()}:${debezium}`;
   }
 

@@ -89,7 +89,6 @@ export const BUILT_IN: readonly PluginEntry[] = [
       'ByteArrayConverter',
       `${APACHE}.converters.ByteArrayConverter`,
       'io.debezium.converters.ByteArrayConverter',
-      'io.debezium.converters.BinaryDataConverter',
     ],
     load: async () => (await simple()).ByteArrayConverter,
   },
@@ -136,9 +135,33 @@ export const BUILT_IN: readonly PluginEntry[] = [
   ...classes(
     'transform',
     'io.debezium.transforms',
-    ['ExtractNewRecordState'],
+    ['ExtractNewRecordState', 'UnwrapFromEnvelope'],
     () => import('../transforms/unwrap.ts'),
   ),
+  {
+    kind: 'transform',
+    names: [
+      'ByLogicalTableRouter',
+      'io.debezium.transforms.ByLogicalTableRouter',
+      'io.debezium.transforms.ToLogicalTopicRouter',
+    ],
+    load: async () => (await import('../transforms/logical-table.ts')).ByLogicalTableRouter,
+  },
+  ...classes(
+    'transform',
+    'io.debezium.transforms.outbox',
+    ['EventRouter'],
+    () => import('../transforms/outbox.ts'),
+  ),
+  {
+    kind: 'converter',
+    names: [
+      'BinaryDataConverter',
+      'io.debezium.converters.BinaryDataConverter',
+      'io.debezium.converters.ByteBufferConverter',
+    ],
+    load: async () => (await import('../converters/binary-data.ts')).BinaryDataConverter,
+  },
   ...classes('predicate', `${TRANSFORMS}.predicates`, ['TopicNameMatches'], topics),
   ...classes('predicate', `${TRANSFORMS}.predicates`, ['HasHeaderKey', 'RecordIsTombstone'], records),
   {

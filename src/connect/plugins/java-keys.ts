@@ -187,6 +187,11 @@ const REGISTRY_CONVERTER = [
   ignored('schema.registry.* basic.auth.*', 'the registry client has no such setting'),
 ];
 
+const UNWRAP = [
+  refused('drop.fields.header.name', 'use ReplaceField'),
+  ignored('drop.fields.from.key drop.fields.keep.schema.compatible', 'no fields are dropped'),
+];
+
 /** By the plugin's name. */
 const BY_PLUGIN: ReadonlyMap<string, readonly KeyRule[]> = new Map(
   Object.entries({
@@ -199,10 +204,7 @@ const BY_PLUGIN: ReadonlyMap<string, readonly KeyRule[]> = new Map(
     ProtobufConverter: REGISTRY_CONVERTER,
     JsonSchemaConverter: REGISTRY_CONVERTER,
     ByteArrayConverter: [
-      refused(
-        'delegate.converter.type',
-        'only bytes are written. Drop other records, such as heartbeats, with Filter',
-      ),
+      refused('delegate.converter.type', 'use BinaryDataConverter'),
       ignored('delegate.converter.type.*', 'there is no delegate converter'),
     ],
     JsonConverter: [refused('schema.content', 'remove it')],
@@ -210,11 +212,15 @@ const BY_PLUGIN: ReadonlyMap<string, readonly KeyRule[]> = new Map(
     StringConverter: [
       ignored('serializer.encoding deserializer.encoding', 'set converter.encoding', /^utf-?8$/i),
     ],
-    ExtractNewRecordState: [
-      refused('drop.tombstones delete.handling.mode', 'set delete.tombstone.handling.mode'),
-      refused('drop.fields.header.name', 'use ReplaceField'),
-      ignored('drop.fields.from.key drop.fields.keep.schema.compatible', 'no fields are dropped'),
+    ExtractNewRecordState: UNWRAP,
+    UnwrapFromEnvelope: UNWRAP,
+    EventRouter: [
+      ignored('tracing.*', 'there is no tracing. To pass on a trace context, place its column in a header'),
+      ignored('table.field.event.type', 'add COLUMN:header:eventType to table.fields.additional.placement'),
+      refused('field.name.adjustment.mode', 'the names in a payload are not changed', /^none$/i),
     ],
+    ByLogicalTableRouter: [ignored('logical.table.cache.size', 'the caches have fixed limits')],
+    BinaryDataConverter: [read('delegate.converter.type.*')],
   }),
 );
 
@@ -229,6 +235,8 @@ export const PATTERN_KEYS: ReadonlyMap<string, RegExp> = new Map(
     MirrorCheckpoint: /^(?:topics|groups)(?:\.exclude)?$/,
     PostgresSource: /^(?:schema|table|column)\.(?:(?:in|ex)clude\.list|whitelist|blacklist)$/,
     RegexRouter: /^regex$/,
+    EventRouter: /^route\.topic\.regex$/,
+    ByLogicalTableRouter: /^(?:topic|key\.field)\.regex$/,
     TopicNameMatches: /^pattern$/,
   }),
 );

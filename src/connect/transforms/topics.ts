@@ -1,33 +1,9 @@
-/** The plugins that match topic names. RE2 runs in linear time, so that no pattern can stall the worker. */
+/** The plugins that match topic names. */
 import { RE2JS } from 're2js';
-import { getOrPut } from '../../base/collections.ts';
 import { string } from '../../base/config-keys/config-def.ts';
-import { errorMessage } from '../../base/error-message.ts';
-import { type ConfigProblem, required } from '../core/config.ts';
+import { required } from '../core/config.ts';
 import { predicate, transform } from '../core/plugin.ts';
-
-const MAX_CACHED_TOPICS = 10_000;
-/** In a replacement: an escaped character, a numbered group or a named group. */
-const REFERENCE = /\\(.)|\$(\d)|\$\{(\w+)\}/g;
-
-function regexProblems(key: string, regex: string): ConfigProblem[] {
-  try {
-    RE2JS.compile(regex);
-    return [];
-  } catch (error) {
-    return [
-      { key, message: `${errorMessage(error)}. Use RE2 syntax, which has no lookaround or backreferences.` },
-    ];
-  }
-}
-
-function perTopic<T>(derive: (topic: string) => T): (topic: string) => T {
-  const cache = new Map<string, T>();
-  return (topic) => {
-    if (cache.size > MAX_CACHED_TOPICS) cache.clear();
-    return getOrPut(cache, topic, () => derive(topic));
-  };
-}
+import { perTopic, regexProblems, renaming, renamingProblems } from './renaming.ts';
 
 export const RegexRouter = transform({
   name: 'RegexRouter',
@@ -35,31 +11,10 @@ export const RegexRouter = transform({
     regex: required(string(null, { doc: 'A regular expression for the whole topic name.' })),
     replacement: required(string(null, { doc: 'The new name. $1 is the first group.' })),
   },
-  validate({ regex, replacement }) {
-    const problems = regexProblems('regex', regex);
-    if (problems.length > 0) return problems;
-    const pattern = RE2JS.compile(regex);
-    return [...replacement.matchAll(REFERENCE)]
-      .filter(
-        ([, , number, name]) =>
-          Number(number) > pattern.groupCount() || (name && !(name in pattern.namedGroups())),
-      )
-      .map(([text]) => ({
-        key: 'replacement',
-        message: `The regex has no group ${text}: add it in parentheses.`,
-      }));
-  },
+  validate: ({ regex, replacement }) => renamingProblems(['regex', regex], ['replacement', replacement]),
   create({ regex, replacement }) {
-    const pattern = RE2JS.compile(regex);
-    const routed = perTopic((topic) => {
-      const matcher = pattern.matcher(topic);
-      if (!matcher.matches()) return topic;
-      return replacement.replace(
-        REFERENCE,
-        (_, escaped, number, name) => escaped ?? matcher.group(name ?? Number(number)) ?? '',
-      );
-    });
-    return (record) => ({ ...record, topic: routed(record.topic) });
+    const renamed = renaming(regex, replacement);
+    return (record) => ({ ...record, topic: renamed(record.topic) ?? record.topic });
   },
 });
 

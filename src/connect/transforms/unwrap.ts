@@ -1,18 +1,18 @@
-/** Debezium's ExtractNewRecordState. */
-import { list, string } from '../../base/config-keys/config-def.ts';
-import { oneOf } from '../../base/config-keys/validators.ts';
+/** Debezium's ExtractNewRecordState, with the options of earlier versions. */
+import { bool, list, string } from '../../base/config-keys/config-def.ts';
+import { oneOf, oneOfAnyCase } from '../../base/config-keys/validators.ts';
 import { put } from '../../formats/common/definitions.ts';
 import { isNull, isStruct, member, type Struct } from '../converters/values.ts';
-import { transform } from '../core/plugin.ts';
+import type { ConfigProblem, Settings } from '../core/config.ts';
+import { type TransformPlugin, transform } from '../core/plugin.ts';
 import type { ConnectRecord, Header, Schema } from '../core/record.ts';
+import { isEnvelope } from './envelope.ts';
 import { copyOf, fieldNamed, fieldsOf, perSchema, REPLACE_NULL, structLike } from './parts.ts';
 
 const MODE = 'delete.tombstone.handling.mode';
-const UNSUPPORTED = {
-  'drop.tombstones': `Debezium 3.4 no longer has it: set ${MODE}`,
-  'delete.handling.mode': `Debezium 3.4 no longer has it: set ${MODE}`,
-  'drop.fields.header.name': 'use ReplaceField',
-};
+/** Debezium 3.1 is the last version that has these keys. */
+const OLD_DELETE_KEYS = ['drop.tombstones', 'delete.handling.mode'];
+const OPERATION_HEADER: Reference = { name: '__debezium-operation', parent: undefined, field: 'op' };
 const OPTIONAL_STRING: Schema = { type: 'string', optional: true };
 const DELETED = '__deleted';
 
@@ -51,87 +51,130 @@ function resolve(envelope: Schema, references: readonly Reference[]): (Reference
   });
 }
 
-/** Debezium requires a schema. Without one, an envelope is recognized by its members. */
-function isEnvelope(schema: Schema | undefined, value: unknown): value is Struct {
-  if (!isStruct(value)) return false;
-  if (schema !== undefined) return schema.name?.endsWith('.Envelope') === true;
-  return typeof value.op === 'string' && isStruct(value.source) && ('after' in value || 'before' in value);
+function usesOldDeleteKeys(name: string, settings: Settings): boolean {
+  if (MODE in settings) return false;
+  return name === 'UnwrapFromEnvelope' || OLD_DELETE_KEYS.some((key) => key in settings);
 }
 
-export const ExtractNewRecordState = transform({
-  name: 'ExtractNewRecordState',
-  config: {
-    [MODE]: string('tombstone', {
-      valid: oneOf('drop', 'tombstone', 'rewrite', 'rewrite-with-tombstone', 'delete-to-tombstone'),
-      doc: 'What happens to a delete event and to the tombstone after it.',
-    }),
-    'add.fields': list('', {
-      doc: 'Fields of the envelope to add to the value, such as op,table,source.ts_ms:time.',
-    }),
-    'add.fields.prefix': string('__', { doc: 'The prefix of added fields.' }),
-    'add.headers': list('', { doc: 'Fields of the envelope to add as headers.' }),
-    'add.headers.prefix': string('__', { doc: 'The prefix of added headers.' }),
-    'route.by.field': string('', { doc: 'The field of the row that names the topic.' }),
-    ...REPLACE_NULL,
-  },
-  validate: (_, { settings }) =>
-    Object.entries(UNSUPPORTED)
-      .filter(([key]) => key in settings)
-      .map(([key, remedy]) => ({ key, message: `${key} is not supported; ${remedy}.` })),
-  create(config) {
-    const mode = config.deleteTombstoneHandlingMode;
-    const rewrites = mode.startsWith('rewrite');
-    const fields = config.addFields.map((spec) => referenceOf(spec, config.addFieldsPrefix));
-    const headers = config.addHeaders.map((spec) => referenceOf(spec, config.addHeadersPrefix));
-    const planOf = perSchema((envelope) => {
-      const row = fieldNamed(envelope, 'after').schema;
-      const added = resolve(envelope, fields);
-      const all = [...(rewrites ? [{ name: DELETED }] : []), ...added].map(
-        (one: { name: string; schema?: Schema }) => ({
-          name: one.name,
-          schema: one.schema ?? OPTIONAL_STRING,
-        }),
-      );
-      return {
-        row,
-        added,
-        headers: resolve(envelope, headers),
-        result: structLike(row, [...fieldsOf(row), ...all]),
-      };
-    });
-    const withHeaders = (record: ConnectRecord, more: readonly Header[]): ConnectRecord =>
-      more.length === 0 ? record : { ...record, headers: [...(record.headers ?? []), ...more] };
-
-    return (record) => {
-      const { value: envelope, valueSchema } = record;
-      if (isNull(envelope)) {
-        if (mode !== 'rewrite-with-tombstone') return null;
-        const operations = headers.filter(({ field }) => field === 'op');
-        return withHeaders(
-          record,
-          operations.map(({ name }) => ({ key: name, schema: OPTIONAL_STRING, value: 'd' })),
+const unwrap = (name: string): TransformPlugin =>
+  transform({
+    name,
+    config: {
+      [MODE]: string('tombstone', {
+        valid: oneOf('drop', 'tombstone', 'rewrite', 'rewrite-with-tombstone', 'delete-to-tombstone'),
+        doc: 'What happens to a delete event and to the tombstone after it.',
+      }),
+      'add.fields': list('', {
+        doc: 'Fields of the envelope to add to the value, such as op,table,source.ts_ms:time.',
+      }),
+      'add.fields.prefix': string('__', { doc: 'The prefix of added fields.' }),
+      'add.headers': list('', { doc: 'Fields of the envelope to add as headers.' }),
+      'add.headers.prefix': string('__', { doc: 'The prefix of added headers.' }),
+      'route.by.field': string('', { doc: 'The field of the row that names the topic.' }),
+      ...REPLACE_NULL,
+      'delete.handling.mode': string('drop', {
+        valid: oneOfAnyCase('DROP', 'REWRITE', 'NONE'),
+        doc: `What happens to a delete event. Replaced by ${MODE}.`,
+      }),
+      'drop.tombstones': bool(true, {
+        doc: `Drops the tombstone after a delete event. Replaced by ${MODE}.`,
+      }),
+      'operation.header': bool(false, {
+        doc: 'Adds the header __debezium-operation. Replaced by add.headers.',
+      }),
+      'add.source.fields': list('', { doc: 'Fields of source to add to the value. Replaced by add.fields.' }),
+    },
+    validate: (_, { settings }) =>
+      'drop.fields.header.name' in settings
+        ? [
+            {
+              key: 'drop.fields.header.name',
+              message: 'drop.fields.header.name is not supported; use ReplaceField.',
+            },
+          ]
+        : [],
+    warnings(config, { settings }) {
+      const replaced = (key: string, by: string): ConfigProblem[] =>
+        key in settings && settings[by]
+          ? [{ key, message: `${key} has no effect, because ${by} is set` }]
+          : [];
+      const dropsDeletes =
+        usesOldDeleteKeys(name, settings) && config.dropTombstones && !('delete.handling.mode' in settings);
+      const message = `Deletes and their tombstones are dropped, as in Debezium 3.1 and earlier. To keep deletes, set ${MODE}=tombstone`;
+      return [
+        ...OLD_DELETE_KEYS.flatMap((key) => replaced(key, MODE)),
+        ...replaced('operation.header', 'add.headers'),
+        ...replaced('add.source.fields', 'add.fields'),
+        ...(dropsDeletes ? [{ key: 'drop.tombstones', message }] : []),
+      ];
+    },
+    create(config, { settings }) {
+      const isOld = usesOldDeleteKeys(name, settings);
+      const mode = isOld ? config.deleteHandlingMode.toLowerCase() : config.deleteTombstoneHandlingMode;
+      const keepsTombstones = isOld ? !config.dropTombstones : mode === 'rewrite-with-tombstone';
+      const rewrites = mode.startsWith('rewrite');
+      const fields: Reference[] =
+        config.addFields.length > 0
+          ? config.addFields.map((spec) => referenceOf(spec, config.addFieldsPrefix))
+          : config.addSourceFields.map((field) => ({ name: `__${field}`, parent: 'source', field }));
+      const headers =
+        config.operationHeader && config.addHeaders.length === 0
+          ? [OPERATION_HEADER]
+          : config.addHeaders.map((spec) => referenceOf(spec, config.addHeadersPrefix));
+      const planOf = perSchema((envelope) => {
+        const row = fieldNamed(envelope, 'after').schema;
+        const added = resolve(envelope, fields);
+        const all = [...(rewrites ? [{ name: DELETED }] : []), ...added].map(
+          (one: { name: string; schema?: Schema }) => ({
+            name: one.name,
+            schema: one.schema ?? OPTIONAL_STRING,
+          }),
         );
-      }
-      if (!isEnvelope(valueSchema, envelope)) return record;
-      const row = envelope.after ?? envelope.before;
-      const isDelete = isNull(envelope.after);
-      // A truncate event has no row.
-      if (!isStruct(row) || (isDelete && mode === 'drop')) return null;
-      const plan = valueSchema && planOf(valueSchema);
-      const route = config.routeByField === '' ? null : member(row, config.routeByField);
-      const topic = typeof route === 'string' && route.trim() !== '' ? route : record.topic;
-      const added = (plan?.headers ?? headers).map((one: Reference & { schema?: Schema }) => ({
-        key: one.name,
-        schema: one.schema,
-        value: valueAt(envelope, one),
-      }));
-      // Without a schema, every converter writes a real tombstone. Debezium's `tombstone` mode keeps the schema.
-      if (isDelete && !rewrites)
-        return withHeaders({ ...record, topic, valueSchema: undefined, value: null }, added);
-      const value = copyOf(plan?.row, row, rewrites && config.replaceNullWithDefault);
-      if (rewrites) value[DELETED] = String(isDelete);
-      for (const reference of plan?.added ?? fields) put(value, reference.name, valueAt(envelope, reference));
-      return withHeaders({ ...record, topic, valueSchema: plan?.result, value }, added);
-    };
-  },
-});
+        return {
+          row,
+          added,
+          headers: resolve(envelope, headers),
+          result: structLike(row, [...fieldsOf(row), ...all]),
+        };
+      });
+      const withHeaders = (record: ConnectRecord, more: readonly Header[]): ConnectRecord =>
+        more.length === 0 ? record : { ...record, headers: [...(record.headers ?? []), ...more] };
+
+      return (record) => {
+        const { value: envelope, valueSchema } = record;
+        if (isNull(envelope)) {
+          if (!keepsTombstones) return null;
+          const operations = headers.filter(({ field }) => field === 'op');
+          return withHeaders(
+            record,
+            operations.map(({ name }) => ({ key: name, schema: OPTIONAL_STRING, value: 'd' })),
+          );
+        }
+        if (!isEnvelope(valueSchema, envelope)) return record;
+        const row = envelope.after ?? envelope.before;
+        const isDelete = isNull(envelope.after);
+        // A truncate event has no row.
+        if (!isStruct(row) || (isDelete && mode === 'drop')) return null;
+        const plan = valueSchema && planOf(valueSchema);
+        const route = config.routeByField === '' ? null : member(row, config.routeByField);
+        const topic = typeof route === 'string' && route.trim() !== '' ? route : record.topic;
+        const added = (plan?.headers ?? headers).map((one: Reference & { schema?: Schema }) => ({
+          key: one.name,
+          schema: one.schema,
+          value: valueAt(envelope, one),
+        }));
+        // Without a schema, every converter writes a real tombstone. Debezium's `tombstone` mode keeps the schema.
+        if (isDelete && !rewrites)
+          return withHeaders({ ...record, topic, valueSchema: undefined, value: null }, added);
+        const value = copyOf(plan?.row, row, rewrites && config.replaceNullWithDefault);
+        if (rewrites) value[DELETED] = String(isDelete);
+        for (const reference of plan?.added ?? fields)
+          put(value, reference.name, valueAt(envelope, reference));
+        return withHeaders({ ...record, topic, valueSchema: plan?.result, value }, added);
+      };
+    },
+  });
+
+export const ExtractNewRecordState = unwrap('ExtractNewRecordState');
+/** The name before Debezium 0.10. */
+export const UnwrapFromEnvelope = unwrap('UnwrapFromEnvelope');

@@ -15,11 +15,11 @@ const logical = (name: string, type: string, more = {}) => ({
   ...more,
 });
 const decimal = (scale: number) => logical('Decimal', 'bytes', { parameters: { scale: String(scale) } });
-const of = (type: string, more = {}) => ({ type, ...more });
-const optional = (schema: object) => ({ ...schema, optional: true });
-const struct = (fields: Record<string, object>, more = {}) =>
+export const of = (type: string, more = {}) => ({ type, ...more });
+export const optional = (schema: object) => ({ ...schema, optional: true });
+export const struct = (fields: Record<string, object>, more = {}) =>
   of('struct', { fields: Object.entries(fields).map(([field, schema]) => ({ ...schema, field })), ...more });
-const envelope = (schema: object | null, payload: string) =>
+export const envelope = (schema: object | null, payload: string) =>
   `{"schema":${JSON.stringify(schema)},"payload":${payload}}`;
 const [STRING, INT, LONG] = [of('string'), of('int32'), of('int64')];
 
@@ -130,7 +130,7 @@ const VALUES = {
   truncate: change('t', 'null', 'null'),
 };
 
-function cases(plugin: string, config: Record<string, string>, values: string): ConversionCase[] {
+export function cases(plugin: string, config: Record<string, string>, values: string): ConversionCase[] {
   const settings = Object.entries(config).map((pair) => ` ${pair.join('=')}`);
   return (values.split(' ') as (keyof typeof VALUES)[]).map((name) => {
     const text = VALUES[name];
@@ -140,7 +140,7 @@ function cases(plugin: string, config: Record<string, string>, values: string): 
 }
 const smt = (name: string, config: Record<string, string>, values: string) =>
   cases(`${APACHE}.transforms.${name}`, config, values);
-const unwrap = (config: Record<string, string>, values: string) =>
+export const unwrap = (config: Record<string, string>, values: string) =>
   cases('io.debezium.transforms.ExtractNewRecordState', config, values);
 const JSON_CONVERTER = `${APACHE}.json.JsonConverter`;
 const MODE = 'delete.tombstone.handling.mode';

@@ -137,8 +137,8 @@ it('the sink refuses topics of which none gives a valid table name', () => {
   assert.deepEqual(problems({ topics: 'other.public.t', 'transforms.r.type': 'RegexRouter' }), []);
 });
 
-it("Debezium's BinaryDataConverter is accepted without a delegate", async () => {
-  const converter = await new PluginTable().converter('io.debezium.converters.BinaryDataConverter');
+it("Debezium's ByteArrayConverter is accepted without a delegate", async () => {
+  const converter = await new PluginTable().converter('io.debezium.converters.ByteArrayConverter');
   assert.equal(converter.name, 'ByteArrayConverter');
   assert.deepEqual(outcomes(converter, { 'delegate.converter.type': 'a' }), [
     'refused delegate.converter.type',

@@ -2,6 +2,7 @@ import { errorMessage } from '../../../base/error-message.ts';
 import { SOFTWARE_VERSION } from '../../../base/software-version.ts';
 import { DataError } from '../../core/errors.ts';
 import type { Header, OffsetMap, Schema, SourceRecord } from '../../core/record.ts';
+import { avroName } from '../../core/schema-names.ts';
 import { SOURCE_HEADER } from '../postgres/delete-headers.ts';
 import { UNAVAILABLE, unchangedHeader } from '../postgres/unchanged-values.ts';
 import type { ColumnRules } from './column-rules.ts';
@@ -97,10 +98,7 @@ function layOut(table: TableDescription, config: CaptureConfig): Layout {
     );
   }
   const fullName = topicOf(table, config);
-  const prefix =
-    config.schemaNameAdjustmentMode === 'avro'
-      ? fullName.replace(/[^\w.]/g, '_').replace(/(?<=^|\.)\d/g, '_$&')
-      : fullName;
+  const prefix = config.schemaNameAdjustmentMode === 'avro' ? avroName(fullName) : fullName;
   const struct = (name: string, columns: readonly Column[], optional: boolean): Schema => ({
     type: 'struct',
     name: `${prefix}.${name}`,
