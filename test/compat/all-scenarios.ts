@@ -21,6 +21,7 @@ import { connectKillsScenarios } from './scenarios/connect-kills.ts';
 import { connectMirrorMakerScenario } from './scenarios/connect-mirror-maker.ts';
 import { connectOutboxGuideScenario } from './scenarios/connect-outbox-guide.ts';
 import { connectPostgresSinkScenario } from './scenarios/connect-postgres-sink.ts';
+import { connectPostgresSinkDeliveryScenario } from './scenarios/connect-postgres-sink-delivery.ts';
 import { connectPostgresSlotScenario } from './scenarios/connect-postgres-slot.ts';
 import { connectPostgresSnapshotsScenario } from './scenarios/connect-postgres-snapshots.ts';
 import { connectPostgresValuesScenario } from './scenarios/connect-postgres-values.ts';
@@ -161,6 +162,7 @@ export const allScenarios: readonly Scenario[] = [
   connectPostgresValuesScenario,
   connectReplicaTableScenario,
   connectPostgresSnapshotsScenario,
+  connectPostgresSinkDeliveryScenario,
   connectDebeziumScenario,
   connectCaptureFaultsScenario,
   connectOutboxGuideScenario,

@@ -59,7 +59,33 @@ export interface SourceMonitor {
   close(isDeleted: boolean): void | Promise<void>;
 }
 
+/** What a sink that stores offsets in its target needs to know about a partition. It is kept with the committed offset. */
+export interface SinkCheckpoint {
+  readonly cluster: string;
+  readonly group: string;
+  /** Changes when a user changes or resets the offset, or the topic is recreated. An offset stored with another epoch is void. */
+  readonly epoch: string;
+  /** The target has had the records before this offset. Undefined for a new epoch. */
+  readonly stored: number | undefined;
+  setStored(offset: number): void;
+}
+
+/** Call these methods during `put`, in a task without `flush`. */
+export interface SinkPartitionControl {
+  /**
+   * The partition is read again from `place` after a delay, and the status shows `error`. Other partitions continue. The task must
+   * not write the partition's records from `place` on. The offset may be before those of the current `put`.
+   */
+  postpone(place: SinkRecord['original'], error: unknown): void;
+  /** `first` is the partition's first record in the current `put`. */
+  checkpoint(first: SinkRecord['original']): SinkCheckpoint;
+  /** Writes the dead letters of rejected records, and commits the checkpoints. Fails if the task has lost its partitions. */
+  commit(): Promise<void>;
+}
+
 export interface SinkContext extends TaskContext {
+  /** Absent in a test without a worker. */
+  readonly partitions?: SinkPartitionControl;
   /**
    * Short names that are stored with the committed offsets, such as those of the tables that have been written. Before a `put`,
    * it receives the names stored for the task's partitions. A reset of the offsets removes them. Only the last 4000 characters are kept.

@@ -20,6 +20,15 @@ export class RecreatedTopics {
     for (const { topic, topicId } of this.context.subscription.partitions) this.topicIds.set(topic, topicId);
   }
 
+  /** The id that the topic had at `mark`. */
+  topicId(topic: string): string | undefined {
+    return this.topicIds.get(topic);
+  }
+
+  clusterId(): string | null {
+    return this.context.cluster.metadata.clusterId;
+  }
+
   /** Paused partitions are not fetched, so only the metadata shows that their topic was recreated. */
   async refresh(): Promise<void> {
     await this.context.cluster.refresh();

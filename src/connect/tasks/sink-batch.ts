@@ -31,6 +31,8 @@ export class SinkBatch {
   readonly rejected = new Set<ConsumerRecord>();
   /** Skipped records whose dead letters have not been sent. */
   private readonly skipped = new Map<ConsumerRecord, Failure>();
+  /** By partition: where the task wants to read again, and why. */
+  readonly postponed = new Map<string, { readonly place: Place; readonly error: unknown }>();
   /** The error for a rejected record that may not be skipped. */
   fatal: { readonly error: unknown } | undefined;
   private byPlace: Map<string, ConsumerRecord> | undefined;
@@ -57,12 +59,30 @@ export class SinkBatch {
     for (const record of this.records.slice(0, end)) if (!pending.has(record)) this.finished.add(record);
   }
 
+  firstPlaces(): Map<string, Place> {
+    return addFirstPlaces(new Map(), this.records);
+  }
+
+  /** A postponement also holds when `put` is repeated. */
+  withoutPostponed(records: readonly SinkRecord[]): readonly SinkRecord[] {
+    if (this.postponed.size === 0) return records;
+    return records.filter(
+      ({ original }) =>
+        original.offset < (this.postponed.get(partitionKey(original))?.place.offset ?? Infinity),
+    );
+  }
+
+  /** Lowers `limits` to the postponed places. */
+  withPostponed(limits = new Map<string, Place>()): Map<string, Place> {
+    for (const [key, { place }] of this.postponed)
+      if (place.offset < (limits.get(key)?.offset ?? Infinity)) limits.set(key, place);
+    return limits;
+  }
+
   /** The first unfinished record of each partition that has one. */
   unfinished(): Map<string, Place> {
-    return addFirstPlaces(
-      new Map(),
-      this.records.filter((record) => !this.finished.has(record)),
-    );
+    const records = this.records.filter((record) => !this.finished.has(record));
+    return this.withPostponed(addFirstPlaces(new Map(), records));
   }
 
   /** Removes and returns the skipped records before `limits`. The later ones may be read again. */

@@ -17,8 +17,9 @@ import { type Failure, Pipeline } from './pipeline.ts';
 import { RecreatedTopics } from './recreated-topics.ts';
 import { RetainedNames } from './retained-names.ts';
 import { isRecoverable, retryDelayMs, type Session } from './session.ts';
-import { addFirstPlaces, type Place, SinkBatch } from './sink-batch.ts';
+import { addFirstPlaces, type Place, partitionKey, SinkBatch } from './sink-batch.ts';
 import { SinkLag } from './sink-lag.ts';
+import { SinkPartitions } from './sink-partitions.ts';
 import { sinkConsumerConfig, subscriptionOf } from './sink-settings.ts';
 
 /** A task that polls for this long without records has recovered. */
@@ -45,6 +46,7 @@ export class SinkRun {
   private readonly consumer: Consumer;
   private readonly retained: RetainedNames;
   private readonly recreated: RecreatedTopics;
+  private readonly partitions: SinkPartitions;
   private readonly lag: SinkLag;
   private readonly connector: SinkConnector;
   private readonly keepAliveMs: number;
@@ -103,6 +105,7 @@ export class SinkRun {
     this.recreated = new RecreatedTopics(this.consumer);
     this.lag = new SinkLag(this.consumer, context.progress);
     this.retained = new RetainedNames(this.consumer);
+    this.partitions = new SinkPartitions(session, this.consumer, this.retained, this.recreated);
     session.stopping.addEventListener('abort', () => this.batch?.interrupt.abort(session.stopping.reason));
     session.onClose(() => this.consumer.close({ timeoutMs: 2000 }));
   }
@@ -129,6 +132,11 @@ export class SinkRun {
         ...context,
         signal,
         retained: this.retained.names,
+        partitions: {
+          postpone: (place, error) => void this.batch?.postponed.set(partitionKey(place), { place, error }),
+          checkpoint: (first) => this.partitions.checkpoint(first),
+          commit: () => this.inTurn(() => this.commitCheckpoints()),
+        },
         reject: (record, error) => this.reject(record, error),
         written: (record) => this.written(record),
       });
@@ -158,9 +166,13 @@ export class SinkRun {
       }
       const records = await this.poll(timeoutMs, stopping);
       this.lag.report(records);
-      if (records.length > 0) await this.pollDuringWrite(new SinkBatch(records));
-      else if (this.dirtySinceMs === undefined && !this.isCoordinatorSilent)
-        session.report(this.hasJoined || clock.monotonicMs() < joinByMs ? undefined : WAITING_TO_JOIN);
+      if (records.length > 0) {
+        await this.pollDuringWrite(new SinkBatch(records));
+        this.partitions.pause();
+      } else if (this.dirtySinceMs === undefined && !this.isCoordinatorSilent) {
+        if (this.hasJoined || clock.monotonicMs() < joinByMs) this.partitions.report();
+        else session.report(WAITING_TO_JOIN);
+      }
     }
     session.signal.throwIfAborted();
     await this.commit();
@@ -215,7 +227,7 @@ export class SinkRun {
     this.batch?.interrupt.abort(new RetriableError('the consumer group is rebalancing'));
     await this.delivery;
     await this.commit();
-    this.retained.forget(partitions);
+    this.partitions.forget(partitions);
   }
 
   private async deliver(batch: SinkBatch): Promise<void> {
@@ -234,12 +246,12 @@ export class SinkRun {
     } catch (error) {
       return this.abandon(batch, error);
     }
-    if (badRecord === undefined) for (const topic of topics) session.context.progress.of(topic).succeeded();
+    if (badRecord === undefined) this.partitions.finish(batch);
     await this.inTurn(async () => {
-      await this.sendDeadLetters(batch, new Map());
+      await this.sendDeadLetters(batch, batch.withPostponed());
       // Commit only the records before a bad one, so that a restart begins with it.
-      if (badRecord !== undefined)
-        this.rewind(addFirstPlaces(new Map(), batch.records.slice(badRecord.index)));
+      const unread = badRecord === undefined ? [] : batch.records.slice(badRecord.index);
+      this.rewind(batch.withPostponed(addFirstPlaces(new Map(), unread)));
       this.batch = undefined;
       this.markDirty();
     });
@@ -312,10 +324,12 @@ export class SinkRun {
     for (let failures = 0; ; ) {
       try {
         signal.throwIfAborted();
-        await session.wait(task.put(records, signal, interrupt), 'the connector to write records');
+        const remaining = batch.withoutPostponed(records);
+        if (remaining.length > 0)
+          await session.wait(task.put(remaining, signal, interrupt), 'the connector to write records');
         signal.throwIfAborted();
         if (batch.fatal !== undefined) throw batch.fatal.error;
-        if (failures > 0) session.report(undefined);
+        if (failures > 0) this.partitions.report();
         return;
       } catch (thrown) {
         const error = batch.fatal === undefined ? thrown : batch.fatal.error;
@@ -419,12 +433,27 @@ export class SinkRun {
     try {
       if (batch !== undefined) await session.wait(this.recreated.refresh(), 'Kafka to send metadata');
       await session.wait(this.retained.commit(this.recreated.correct(limits)), 'Kafka to commit offsets');
-      if (batch === undefined && this.opened !== undefined) session.report(undefined);
+      if (batch === undefined && this.opened !== undefined) this.partitions.report();
     } catch (error) {
       if (session.signal.aborted || !isRecoverable(error)) throw error;
       // The next poll completes a rebalance, and a later commit covers these offsets.
       session.report(`Retrying after ${String(error)}`);
       this.markDirty();
+    }
+  }
+
+  private async commitCheckpoints(): Promise<void> {
+    const { session, batch } = this;
+    if (batch === undefined) throw new TypeError('partitions.commit was called after put had ended');
+    await this.sendDeadLetters(batch, batch.withPostponed());
+    try {
+      await session.wait(
+        this.retained.commit(this.recreated.correct(batch.unfinished())),
+        'Kafka to commit offsets',
+      );
+    } catch (cause) {
+      if (session.signal.aborted || !isRecoverable(cause)) throw cause;
+      throw new RetriableError(`offsets were not committed: ${errorMessage(cause)}`, { cause });
     }
   }
 

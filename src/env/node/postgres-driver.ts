@@ -1,6 +1,6 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import type { Client, ClientConfig } from 'pg';
+import type { Client, ClientConfig, Connection } from 'pg';
 import { lazyImport } from '../../base/lazy-import.ts';
 
 export type { Client as PostgresClient, ClientConfig as PostgresClientConfig } from 'pg';
@@ -65,5 +65,38 @@ export async function streamRows(
     query.on('row', onRow).on('error', reject);
     query.on('end', (result) => resolve(result.rowCount ?? 0));
     client.query(query);
+  });
+}
+
+/**
+ * Runs statements in their order with one round trip, and passes on the row count of each. The server skips those after an
+ * error. Only the unnamed prepared statement is used, which every pooler supports.
+ */
+export function runPipeline(
+  client: Client,
+  statements: readonly { readonly text: string; readonly values?: readonly (string | null)[] }[],
+  onComplete: (rowCount: number) => void,
+): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const pipeline = {
+      // The driver wraps this to clear its timeout.
+      callback: (error?: Error): void => (error === undefined ? resolve() : reject(error)),
+      submit(connection: Connection): void {
+        connection.stream.cork();
+        for (const [at, { text, values = [] }] of statements.entries()) {
+          if (text !== statements[at - 1]?.text) connection.parse({ name: '', text, types: [] }, true);
+          connection.bind({ values: [...values] }, true);
+          connection.execute({}, true);
+        }
+        connection.sync();
+        connection.stream.uncork();
+      },
+      handleDataRow: (): void => undefined,
+      handleCommandComplete: ({ text }: { text: string }): void =>
+        onComplete(Number(/\d+$/.exec(text)?.[0] ?? 0)),
+      handleError: (error: Error): void => pipeline.callback(error),
+      handleReadyForQuery: (): void => pipeline.callback(),
+    };
+    client.query(pipeline);
   });
 }

@@ -25,6 +25,14 @@ export const KEYS = {
   'connection.password': password({ doc: "The user's password." }),
   ...DRIVER_KEYS,
   'query.timeout.ms': int(120_000, { valid: atLeast(1), doc: 'A longer statement is canceled and retried.' }),
+  'offsets.storage': string('auto', {
+    valid: oneOf('auto', 'database', 'kafka'),
+    doc: 'With database, offsets are also stored with the rows, so each record is written once. With auto, if the user may.',
+  }),
+  'constraint.wait.ms': int(30_000, {
+    valid: atLeast(0),
+    doc: 'How long a record that violates a foreign or unique key waits for the records of other partitions.',
+  }),
   'table.name.format': string('${topic}', { doc: 'The table, or SCHEMA.TABLE.' }),
   'collection.name.format': string(null, { doc: 'The same as table.name.format.' }),
   'table.name.normalize': bool(false, {
@@ -99,6 +107,8 @@ export interface Options {
   readonly excluded: readonly string[];
   readonly foldsCase: boolean;
   readonly maxRows: number;
+  readonly offsetsStorage: string;
+  readonly constraintWaitMs: number;
   readonly binaryMode: string | null;
 }
 
@@ -177,6 +187,8 @@ export function optionsOf(config: Config, { settings }: Pick<PluginContext, 'set
       quotes?.toLowerCase() === 'false' ||
       config.quoteSqlIdentifiers.toLowerCase() === 'never' ||
       (isAiven && !config.sqlQuoteIdentifiers),
+    offsetsStorage: config.offsetsStorage,
+    constraintWaitMs: config.constraintWaitMs,
     maxRows: Math.max(1, config.batchSize),
     binaryMode: config.binaryHandlingMode,
   };

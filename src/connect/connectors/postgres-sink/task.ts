@@ -1,24 +1,20 @@
 import { isErrorOf } from '../../../base/realm.ts';
-import type { PostgresClient } from '../../../env/node/postgres-driver.ts';
 import type { SinkContext, SinkTask } from '../../core/connector.ts';
-import { DataError, RetriableError } from '../../core/errors.ts';
+import { RetriableError } from '../../core/errors.ts';
 import type { SinkRecord } from '../../core/record.ts';
-import { causeOf, connectPostgres, disconnect, isTransient, sqlState } from '../postgres/connection.ts';
-import { changeOf } from './changes.ts';
+import { causeOf, isTransient, sqlState } from '../postgres/connection.ts';
+import { type Change, changeOf } from './changes.ts';
 import type { Connection, Options } from './config.ts';
-import { type Row, type Run, runsOf, statementOf } from './statements.ts';
+import { Database } from './database.ts';
+import { PendingRecords } from './pending-records.ts';
+import { isBadData, RowWriter, UNAVAILABLE_STATE } from './row-writer.ts';
+import type { Row } from './statements.ts';
+import { prepareOffsetsTable, StoredOffsets } from './stored-offsets.ts';
 import { type Table, Tables } from './tables.ts';
 
-/** Errors that one record can cause: its values, constraints, limits, triggers and repeated columns. */
-const DATA_STATE = /^(?:2[1237]|44|54|P0|42701|428C9)/;
-/** A table, column or schema disappeared after the catalog was read. */
-const ALTERED_STATE = /^(?:42P01|42703|42704|3F000)$/;
 const NO_UNIQUE_INDEX = '42P10';
 
-const isBadData = (error: unknown): boolean =>
-  isErrorOf(error, DataError) || DATA_STATE.test(sqlState(error) ?? '');
-
-type Rejected = Map<SinkRecord, unknown>;
+const statusName = (table: string): string => table.replaceAll('"', '');
 
 /** Writes each `put` in one transaction, so nothing remains to flush and a failed `put` can be repeated. */
 export class PostgresSinkTask implements SinkTask {
@@ -26,133 +22,154 @@ export class PostgresSinkTask implements SinkTask {
   private readonly options: Options;
   private readonly context: SinkContext;
   private readonly tables: Tables;
-  private client: PostgresClient | undefined;
+  private readonly writer: RowWriter;
+  /** The tables that have an error in the status. */
+  private readonly failing = new Set<string>();
+  private database: Database | undefined;
+  private storesOffsets = false;
 
   constructor(connection: Connection, options: Options, context: SinkContext) {
     this.#connection = connection;
     this.options = options;
     this.context = context;
     this.tables = new Tables(options, context);
+    this.writer = new RowWriter(options, context, (table, error) => this.tableFailed(table, error));
   }
 
   async put(records: readonly SinkRecord[], signal: AbortSignal): Promise<void> {
-    const close = (): void => this.close();
-    signal.addEventListener('abort', close);
+    const disconnect = (): void => this.disconnect();
+    signal.addEventListener('abort', disconnect);
     try {
-      const client = this.client ?? (await this.connect());
+      const database = this.database ?? (await this.connect());
       signal.throwIfAborted();
-      const rejected: Rejected = new Map();
-      const runs = runsOf(await this.rowsOf(client, records, rejected), this.options.maxRows);
-      await client.query('BEGIN; SET CONSTRAINTS ALL IMMEDIATE; SAVEPOINT run');
-      try {
-        for (const run of runs) await this.write(client, run);
-      } catch (error) {
-        if (!isBadData(error)) throw error;
-        await client.query('ROLLBACK TO run');
-        for (const run of runs) await this.isolate(client, run, rejected);
-      }
-      for (const record of records)
-        if (rejected.has(record)) this.context.reject(record, rejected.get(record));
-      signal.throwIfAborted();
-      await client.query('COMMIT');
+      await this.write(database, new PendingRecords(records, this.context.partitions), signal);
     } catch (error) {
-      this.close();
+      this.disconnect();
       throw this.explained(error);
     } finally {
-      signal.removeEventListener('abort', close);
+      signal.removeEventListener('abort', disconnect);
     }
   }
 
   close(): void {
-    if (this.client !== undefined) disconnect(this.client);
-    this.client = undefined;
+    this.disconnect();
+    for (const table of this.failing) this.tableRecovered(table);
   }
 
-  private async connect(): Promise<PostgresClient> {
-    const { queryTimeoutMs, searchPath } = this.#connection;
-    // The server cancels a slow statement. The client's own timeout detects a server that does not respond.
-    const { client } = await connectPostgres(this.#connection, {
-      query_timeout: Math.min(queryTimeoutMs + 5000, 2 ** 31 - 1),
-    });
-    this.client = client;
+  private async write(database: Database, pending: PendingRecords, signal: AbortSignal): Promise<void> {
+    const { partitions, log, progress } = this.context;
+    const rows = await this.rowsOf(database, pending);
+    const client = await database.begin();
+    const offsets = this.storesOffsets && partitions ? new StoredOffsets(client, partitions, log) : undefined;
+    await offsets?.lock(pending);
+    await this.writer.write(client, rows, pending);
+    const rejected = pending.records.filter((record) => pending.rejected.has(record) && pending.has(record));
+    for (const record of rejected) this.context.reject(record, pending.rejected.get(record));
+    // A record before the stored offset is not tried again, so its dead letter must be written first.
+    if (offsets !== undefined && rejected.length > 0) await partitions?.commit();
+    const onCommit = await offsets?.store(pending.records.filter((record) => !pending.isPostponed(record)));
+    signal.throwIfAborted();
+    await database.end('COMMIT');
+    onCommit?.();
+    const written = new Set(rows.map(({ table }) => table));
+    for (const { table, record } of rows) if (pending.isPostponed(record)) written.delete(table);
+    for (const table of written) {
+      this.failing.delete(table);
+      progress.of(statusName(table)).succeeded();
+    }
+  }
+
+  private disconnect(): void {
+    this.database?.close();
+    this.database = undefined;
+  }
+
+  private async connect(): Promise<Database> {
+    const database = await Database.connect(this.#connection);
+    this.database = database;
     // A connection that breaks while it is idle is replaced without a failed attempt.
-    client.on('error', () => this.client === client && this.close());
-    // With synchronous_commit=off, a crash of the server would lose rows whose offsets are committed.
-    await client.query(
-      `SELECT set_config('TimeZone', 'UTC', false), set_config('statement_timeout', $1, false),
-        set_config('idle_in_transaction_session_timeout', $1, false),
-        set_config('synchronous_commit', replace(current_setting('synchronous_commit'), 'off', 'local'), false),
-        set_config('search_path', coalesce($2, current_setting('search_path')), false)`,
-      [queryTimeoutMs, searchPath],
-    );
-    return client;
+    database.client.on('error', () => this.database === database && this.disconnect());
+    const { offsetsStorage } = this.options;
+    if (offsetsStorage === 'kafka' || this.context.partitions === undefined) return database;
+    // A task that has stored offsets may be repeating a commit whose outcome it does not know.
+    const isRequired = offsetsStorage === 'database' || this.storesOffsets;
+    this.storesOffsets = await prepareOffsetsTable(database, isRequired, this.context.log);
+    return database;
   }
 
-  private async rowsOf(
-    client: PostgresClient,
-    records: readonly SinkRecord[],
-    rejected: Rejected,
-  ): Promise<Row[]> {
-    const { tables } = this;
+  private async rowsOf(database: Database, pending: PendingRecords): Promise<Row[]> {
     // Read for each batch, so that a changed table needs no restart.
     const known = new Map<string, Table | undefined>();
+    const unavailable = new Map<string, unknown>();
     const rows: Row[] = [];
-    for (const record of records) {
+    for (const record of pending.records) {
+      if (pending.isPostponed(record)) continue;
+      let change: Change | undefined;
       try {
-        const change = changeOf(record, this.options);
+        change = changeOf(record, this.options);
         if (change === undefined) continue;
-        let table = known.has(change.table)
-          ? known.get(change.table)
-          : await tables.read(client, change.table);
-        table ??= await tables.create(client, change);
-        known.set(change.table, table);
-        if (table === undefined) continue;
-        if (!tables.fits(change, table)) {
-          table = await tables.extend(client, change, table);
-          known.set(change.table, table);
+        if (unavailable.has(change.table)) {
+          pending.postpone(record.original, unavailable.get(change.table));
+          continue;
         }
-        rows.push(tables.rowOf(change, table));
-      } catch (error) {
-        if (!isBadData(error)) throw error;
-        rejected.set(record, error);
+        const table = await this.tableOf(database, change, known);
+        if (table !== undefined) rows.push(this.tables.rowOf(change, table));
+      } catch (cause) {
+        if (sqlState(cause) !== undefined) await database.end('ROLLBACK');
+        if (isBadData(cause)) {
+          pending.rejected.set(record, cause);
+          continue;
+        }
+        const error = UNAVAILABLE_STATE.test(sqlState(cause) ?? '')
+          ? new RetriableError(`the table ${change?.table} cannot be created or altered: ${causeOf(cause)}`, {
+              cause,
+            })
+          : cause;
+        if (change === undefined || !isErrorOf(error, RetriableError)) throw error;
+        pending.postpone(record.original, error);
+        unavailable.set(change.table, error);
+        this.tableFailed(known.get(change.table)?.name ?? change.table, error);
       }
     }
+    // A missing table is reported under its configured name, which may lack the schema.
+    for (const [name, table] of known)
+      if (table !== undefined && table.name !== name) this.tableRecovered(name);
     return rows;
   }
 
-  private async write(client: PostgresClient, run: Run): Promise<void> {
-    const { action, table } = run[0];
-    const { rowCount } = await client.query(
-      statementOf(run),
-      run.flatMap((row) => row.parameters),
-    );
-    const missing = run.length - (rowCount ?? 0);
-    if (action === 'update' && missing > 0)
-      this.context.log.warn(`${missing} updates found no row in ${table}`);
+  /** Reads, creates or extends the table of a change. */
+  private async tableOf(
+    database: Database,
+    change: Change,
+    known: Map<string, Table | undefined>,
+  ): Promise<Table | undefined> {
+    const { tables } = this;
+    if (!known.has(change.table))
+      known.set(change.table, await tables.read(await database.begin(), change.table));
+    const table =
+      known.get(change.table) ?? (await database.alter((client) => tables.create(client, change)));
+    known.set(change.table, table);
+    if (table === undefined || tables.fits(change, table)) return table;
+    const extended = await database.alter((client) => tables.extend(client, change, table));
+    known.set(change.table, extended);
+    return extended;
   }
 
-  /** Writes the run in halves until each bad record is alone. */
-  private async isolate(client: PostgresClient, run: Run, rejected: Rejected): Promise<void> {
-    try {
-      await this.write(client, run);
-      await client.query('RELEASE run; SAVEPOINT run');
-    } catch (cause) {
-      if (!isBadData(cause)) throw cause;
-      await client.query('ROLLBACK TO run');
-      if (run.length > 1) {
-        for (const half of runsOf(run, Math.ceil(run.length / 2))) await this.isolate(client, half, rejected);
-      } else {
-        const message = `the table ${run[0].table} refused the record: ${causeOf(cause)}`;
-        rejected.set(run[0].record, new DataError(message, { cause }));
-      }
-    }
+  private tableFailed(table: string, error: unknown): void {
+    this.failing.add(table);
+    this.context.progress.of(statusName(table)).failed(error);
+  }
+
+  private tableRecovered(table: string): void {
+    if (this.failing.delete(table)) this.context.progress.of(statusName(table)).remove();
   }
 
   private explained(cause: unknown): unknown {
     const { host, port } = this.#connection;
     const state = sqlState(cause);
     const message = `PostgreSQL at ${host}:${port}: ${causeOf(cause)}`;
-    if (isTransient(cause) || ALTERED_STATE.test(state ?? '')) return new RetriableError(message, { cause });
+    if (isTransient(cause) || UNAVAILABLE_STATE.test(state ?? ''))
+      return new RetriableError(message, { cause });
     if (state === NO_UNIQUE_INDEX)
       return new Error(`${message}: insert.mode=upsert needs a primary key on the columns of pk.fields`, {
         cause,

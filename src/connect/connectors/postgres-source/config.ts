@@ -13,6 +13,7 @@ import { wholeMatch } from '../../core/patterns.ts';
 import { SSL_MODES } from '../postgres/connection.ts';
 import { DRIVER_KEYS } from '../postgres/driver-keys.ts';
 import { POSTGRES_SOURCE } from '../postgres/java-keys.ts';
+import { OFFSETS_TABLE } from '../postgres/offsets-table.ts';
 import { UNAVAILABLE } from '../postgres/unchanged-values.ts';
 import { type ColumnRules, columnRuleProblems } from './column-rules.ts';
 
@@ -229,6 +230,7 @@ function passes(name: string, include: readonly string[], exclude: readonly stri
 
 export function capturesTable(config: CaptureConfig, table: TableName): boolean {
   return (
+    table.name !== OFFSETS_TABLE &&
     passes(table.schema, config.schemaIncludeList, config.schemaExcludeList) &&
     passes(qualified(table), config.tableIncludeList, config.tableExcludeList)
   );

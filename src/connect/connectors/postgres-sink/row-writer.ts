@@ -1,0 +1,172 @@
+import { isErrorOf } from '../../../base/realm.ts';
+import { type PostgresClient, runPipeline } from '../../../env/node/postgres-driver.ts';
+import type { SinkContext } from '../../core/connector.ts';
+import { DataError, RetriableError } from '../../core/errors.ts';
+import { causeOf, sqlState } from '../postgres/connection.ts';
+import type { Options } from './config.ts';
+import { type PendingRecords, partitionOf } from './pending-records.ts';
+import { type Row, type Run, runsOf, statementOf } from './statements.ts';
+
+/** Errors that one record can cause: its values, constraints, limits, triggers and repeated columns. */
+const DATA_STATE = /^(?:2[1237]|44|54|P0|42701|428C9)/;
+/** A table is locked, or a table, column or schema disappeared after the catalog was read. */
+export const UNAVAILABLE_STATE = /^(?:55P03|42P01|42703|42704|3F000)$/;
+const FOREIGN_KEY_VIOLATION = '23503';
+const UNIQUE_VIOLATION = '23505';
+/** The client's timeout applies to a whole round trip. */
+const STATEMENTS_PER_ROUND_TRIP = 250;
+
+export const isBadData = (error: unknown): boolean =>
+  isErrorOf(error, DataError) || DATA_STATE.test(sqlState(error) ?? '');
+
+interface Step {
+  readonly text: string;
+  readonly values?: readonly (string | null)[];
+  readonly run?: Run;
+}
+
+interface Failure {
+  readonly cause: unknown;
+  /** Undefined if a deferred constraint has failed. */
+  readonly run: Run | undefined;
+}
+
+const CHECK: readonly Step[] = [
+  { text: 'SET CONSTRAINTS ALL IMMEDIATE' },
+  { text: 'SET CONSTRAINTS ALL DEFERRED' },
+];
+
+function stepsOf(run: Run): Step[] {
+  const step = { text: statementOf(run), values: run.flatMap((row) => row.parameters), run };
+  // PostgreSQL does not truncate a table that has pending checks.
+  return run[0].action === 'truncate' ? [...CHECK, step] : [step];
+}
+
+/** Writes rows in their order, and finds those that are bad or must wait. */
+export class RowWriter {
+  private readonly options: Options;
+  private readonly context: SinkContext;
+  private readonly onUnavailable: (table: string, error: unknown) => void;
+  /** By partition: the record that waits for a row of another partition. */
+  private readonly waits = new Map<
+    string,
+    { readonly offset: number; readonly untilMs: number; isOver: boolean }
+  >();
+
+  constructor(
+    options: Options,
+    context: SinkContext,
+    onUnavailable: (table: string, error: unknown) => void,
+  ) {
+    this.options = options;
+    this.context = context;
+    this.onUnavailable = onUnavailable;
+  }
+
+  /** Tries all rows at once. After a failure it halves the range until a row fails alone. */
+  async write(client: PostgresClient, all: readonly Row[], pending: PendingRecords): Promise<void> {
+    const violating = new Set<string>();
+    let rows = all.filter(({ record }) => pending.has(record));
+    let size = rows.length;
+    for (let row = rows[0]; row !== undefined; row = rows[0]) {
+      size = Math.min(size, rows.length);
+      const failure = await this.attempt(client, rows.slice(0, size));
+      if (failure === undefined) {
+        rows = rows.slice(size);
+        size *= 2;
+      } else if (!isBadData(failure.cause)) {
+        this.postponeTable(rows, failure, pending);
+        rows = rows.filter(({ record }) => pending.has(record));
+      } else if (size > 1) size = Math.ceil(size / 2);
+      else {
+        const written = failure.run === undefined ? await this.writeWithLaterRows(client, rows) : 0;
+        if (written === 0) {
+          violating.add(partitionOf(row.record.original));
+          this.refuse(row, failure.cause, pending);
+        }
+        rows = rows.slice(Math.max(written, 1)).filter(({ record }) => pending.has(record));
+      }
+    }
+    for (const { record } of this.waits.size > 0 ? all : [])
+      if (pending.has(record) && !violating.has(partitionOf(record.original)))
+        this.waits.delete(partitionOf(record.original));
+  }
+
+  /** Later rows may satisfy a deferred constraint that the first row violates. Returns how many rows were written. */
+  private async writeWithLaterRows(client: PostgresClient, rows: readonly Row[]): Promise<number> {
+    for (let size = 1; size < rows.length; ) {
+      size = Math.min(size < 8 ? size + 1 : size * 2, rows.length);
+      const failure = await this.attempt(client, rows.slice(0, size));
+      if (failure === undefined) return size;
+      if (failure.run !== undefined) break;
+    }
+    return 0;
+  }
+
+  private postponeTable(rows: readonly Row[], { cause, run }: Failure, pending: PendingRecords): void {
+    if (run === undefined) throw cause;
+    const { table } = run[0];
+    const error = new RetriableError(`the table ${table} is locked or was altered: ${causeOf(cause)}`, {
+      cause,
+    });
+    for (const row of rows) if (row.table === table) pending.postpone(row.record.original, error);
+    this.onUnavailable(table, error);
+  }
+
+  private refuse(row: Row, cause: unknown, pending: PendingRecords): void {
+    const message = `the table ${row.table} refused the record: ${causeOf(cause)}`;
+    if (!this.mayWait(row, sqlState(cause))) {
+      pending.rejected.set(row.record, new DataError(message, { cause }));
+      return;
+    }
+    const error = new RetriableError(
+      `${message}; it waits up to constraint.wait.ms for the records of other partitions`,
+      { cause },
+    );
+    pending.postpone(row.record.original, error);
+    this.onUnavailable(row.table, error);
+  }
+
+  /** Partitions have no common order, so another one may still add the referenced row or release the unique value. */
+  private mayWait({ record: { original }, action }: Row, state: string | undefined): boolean {
+    const dependsOnOrder =
+      state === FOREIGN_KEY_VIOLATION || (state === UNIQUE_VIOLATION && action !== 'insert');
+    if (!dependsOnOrder || this.context.partitions === undefined) return false;
+    const nowMs = this.context.env.clock.monotonicMs();
+    let wait = this.waits.get(partitionOf(original));
+    // After one wait in vain, the partition does not wait again until a batch has no bad row.
+    if (wait === undefined || (!wait.isOver && wait.offset !== original.offset)) {
+      wait = { offset: original.offset, untilMs: nowMs + this.options.constraintWaitMs, isOver: false };
+      this.waits.set(partitionOf(original), wait);
+    }
+    wait.isOver = nowMs >= wait.untilMs;
+    return !wait.isOver;
+  }
+
+  /** Writes the rows and checks deferred constraints. After a failure, none of the rows is written. */
+  private async attempt(client: PostgresClient, rows: readonly Row[]): Promise<Failure | undefined> {
+    const runs = runsOf(rows, this.options.maxRows);
+    const steps: Step[] = [
+      { text: 'SAVEPOINT attempt' },
+      ...runs.flatMap(stepsOf),
+      ...CHECK,
+      { text: 'RELEASE attempt' },
+    ];
+    const counts: number[] = [];
+    try {
+      for (let at = 0; at < steps.length; at += STATEMENTS_PER_ROUND_TRIP)
+        await runPipeline(client, steps.slice(at, at + STATEMENTS_PER_ROUND_TRIP), (count) =>
+          counts.push(count),
+        );
+    } catch (cause) {
+      if (!isBadData(cause) && !UNAVAILABLE_STATE.test(sqlState(cause) ?? '')) throw cause;
+      await client.query('ROLLBACK TO attempt; RELEASE attempt');
+      return { cause, run: steps[counts.length]?.run };
+    }
+    for (const [at, { run }] of steps.entries()) {
+      const missing = run?.[0].action === 'update' ? run.length - (counts[at] ?? 0) : 0;
+      if (missing > 0) this.context.log.warn(`${missing} updates found no row in ${run?.[0].table}`);
+    }
+    return undefined;
+  }
+}
