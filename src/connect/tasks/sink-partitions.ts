@@ -53,6 +53,7 @@ export class SinkPartitions {
   /** Reports the outcome of a batch for each topic, and pauses the partitions that it has postponed. */
   finish(batch: SinkBatch): void {
     const { context, host } = this.session;
+    const wasWaiting = this.waiting.size > 0;
     for (const [key, { topic }] of batch.firstPlaces()) {
       const postponed = batch.postponed.get(key);
       if (postponed === undefined) {
@@ -70,7 +71,7 @@ export class SinkPartitions {
     const failing = new Set([...this.waiting.values()].map(({ place }) => place.topic));
     for (const { topic } of batch.firstPlaces().values())
       if (!failing.has(topic)) context.progress.of(topic).succeeded();
-    if (batch.postponed.size > 0) this.report();
+    if (wasWaiting || this.waiting.size > 0) this.report();
   }
 
   /** Pauses the postponed partitions until their next attempt. */
