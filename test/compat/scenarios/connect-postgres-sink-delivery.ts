@@ -181,7 +181,14 @@ async function sharesPooler(rig: Rig): Promise<void> {
   );
   const pooler = await PgBouncer.create(postgres);
   const { host, user, password } = postgres;
-  const application = new pg.Client({ host, port: pooler.port, user, password, database: 'postgres' });
+  const application = new pg.Client({
+    host,
+    port: pooler.port,
+    user,
+    password,
+    application_name: 'shop',
+    database: 'postgres',
+  });
   try {
     await application.connect();
     const session = async (): Promise<unknown> =>
