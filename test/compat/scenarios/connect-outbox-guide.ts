@@ -19,6 +19,10 @@ function blocksOf(page: string, language: string): string[] {
   );
 }
 
+function settingsOf(text: string): Record<string, string> {
+  return Object.fromEntries(parseProperties(text, 'outbox.md').map(({ key, value }) => [key, value]));
+}
+
 export const connectOutboxGuideScenario: Scenario = {
   name: 'connect, outbox guide',
   shows: 'the SQL, the configuration and the programs of docs/connect/outbox.md work as written',
@@ -26,6 +30,7 @@ export const connectOutboxGuideScenario: Scenario = {
   async run({ toolbox }) {
     const page = readFileSync(join(toolbox.root, 'docs/connect/outbox.md'), 'utf8');
     const [setup = '', cleanup = '', monitoring = ''] = blocksOf(page, 'sql');
+    const [connector = '', workerFile = ''] = blocksOf(page, 'properties');
     const workspace = new Workspace('outbox');
     const file = (name: string): string => join(workspace.path, name);
     const stops: (() => unknown)[] = [() => workspace.remove()];
@@ -34,19 +39,18 @@ export const connectOutboxGuideScenario: Scenario = {
       stops.push(() => postgres.remove());
       const broker = await startOurs(toolbox, { data: workspace.dir('data') });
       stops.push(() => broker.stop('SIGKILL'));
-      const worker = await startOurConnect(toolbox, { bootstrap: broker.bootstrap, workspace });
+      const worker = await startOurConnect(toolbox, {
+        bootstrap: broker.bootstrap,
+        workspace,
+        config: settingsOf(workerFile),
+      });
       stops.push(() => worker.stop('SIGKILL'));
       const sql = (text: string) => postgres.query(text, 'shop');
       await postgres.query('CREATE DATABASE shop');
       await sql(setup);
 
       writeFileSync(file('secrets.properties'), 'password=change-me\n');
-      const properties = blocksOf(page, 'properties')
-        .join('')
-        .replace('secrets.properties', file('secrets.properties'));
-      const settings = Object.fromEntries(
-        parseProperties(properties, 'outbox').map(({ key, value }) => [key, value]),
-      );
+      const settings = settingsOf(connector.replace('secrets.properties', file('secrets.properties')));
       await putConnector(worker, 'outbox', {
         ...settings,
         'database.hostname': postgres.host,
