@@ -25,6 +25,7 @@ import { connectPostgresSinkDeliveryScenario } from './scenarios/connect-postgre
 import { connectPostgresSlotScenario } from './scenarios/connect-postgres-slot.ts';
 import { connectPostgresSnapshotsScenario } from './scenarios/connect-postgres-snapshots.ts';
 import { connectPostgresValuesScenario } from './scenarios/connect-postgres-values.ts';
+import { connectPublicationsScenario } from './scenarios/connect-publications.ts';
 import { connectReplicaTableScenario } from './scenarios/connect-replica-table.ts';
 import { connectRestScenario, connectSecuredScenario } from './scenarios/connect-rest.ts';
 import { consoleScenarios } from './scenarios/console/console.ts';
@@ -166,6 +167,7 @@ export const allScenarios: readonly Scenario[] = [
   connectDebeziumScenario,
   connectCaptureFaultsScenario,
   connectOutboxGuideScenario,
+  connectPublicationsScenario,
   connectRestScenario,
   connectSecuredScenario,
   connectFileTakeoverScenario,

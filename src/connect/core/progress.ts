@@ -19,6 +19,11 @@ export interface Progress {
 export interface TaskProgress extends Progress {
   /** A topic, table or file. Its successes, retries, skipped records and lag count for the task too. Its error is its own. */
   of(name: string): Progress;
+  /**
+   * Replaces the problems that last until the user acts, by the name of a topic, table or file. Each is that name's error,
+   * whatever succeeds meanwhile, and the task's trace lists them.
+   */
+  setProblems(problems: ReadonlyMap<string, string>): void;
 }
 
 /** Times are milliseconds since the epoch. Counts begin when the task starts on a worker. */
@@ -65,16 +70,20 @@ const INITIAL: ProgressValues = {
   error_since: null,
 };
 const MAX_RESOURCES = 10_000;
+const MAX_PROBLEMS_IN_TRACE = 5;
 const MAX_TEXT_LENGTH = 500;
 const LOG_INTERVAL_MS = 10_000;
 
 /** Collects a task's progress. It outlives the task's sessions, so a retry does not reset it. */
 export class ProgressTracker implements TaskProgress {
+  /** Called after `setProblems`, with a text for the trace. */
+  onProblems: ((summary: string | undefined) => void) | undefined;
   private readonly clock: Clock;
   private readonly log: Log;
   private readonly redact: (text: string) => string;
   private readonly task: Values = { ...INITIAL };
   private readonly resources = new Map<string, Values>();
+  private problems = new Map<string, { error: string; error_since: number }>();
   private readonly loggedAtMs = new WeakMap<Values, number>();
 
   constructor(clock: Clock, log: Log, redact = (text: string): string => text) {
@@ -93,6 +102,20 @@ export class ProgressTracker implements TaskProgress {
       },
       remove: () => void this.resources.delete(name),
     };
+  }
+
+  setProblems(problems: ReadonlyMap<string, string>): void {
+    const before = this.problems;
+    this.problems = new Map();
+    for (const [name, problem] of [...problems].slice(0, MAX_RESOURCES)) {
+      const error = this.textOf(problem);
+      if (before.get(name)?.error !== error) this.log.warn(error, { resource: name });
+      this.problems.set(name, { error, error_since: before.get(name)?.error_since ?? this.clock.nowMs() });
+    }
+    const errors = [...this.problems.values()].slice(0, MAX_PROBLEMS_IN_TRACE).map(({ error }) => error);
+    if (problems.size > errors.length)
+      errors.push(`${problems.size - errors.length} more are in the task's progress.`);
+    this.onProblems?.(errors.length === 0 ? undefined : errors.join('\n'));
   }
 
   succeeded(): void {
@@ -116,7 +139,12 @@ export class ProgressTracker implements TaskProgress {
   }
 
   report(): ProgressReport {
-    const resources = [...this.resources].map(([name, values]) => ({ name, ...values })).sort(byUrgency);
+    const resources = [...new Set([...this.resources.keys(), ...this.problems.keys()])]
+      .map((name) => {
+        const values = this.resources.get(name) ?? INITIAL;
+        return { name, ...values, ...(values.error === null && this.problems.get(name)) };
+      })
+      .sort(byUrgency);
     const lags = resources.flatMap(({ lag }) => lag ?? []);
     return {
       ...this.task,

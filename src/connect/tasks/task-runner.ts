@@ -25,6 +25,7 @@ export class TaskRunner {
   /** Sessions that ended with an error that `progress` has not counted. */
   private unreportedRetries = 0;
   private traceSinceMs: number | null = null;
+  private problems: string | undefined;
   private last: TaskReport | undefined;
 
   constructor(host: TaskHost, options: TaskOptions) {
@@ -32,6 +33,11 @@ export class TaskRunner {
     this.options = options;
     const log = host.env.log.child({ connector: options.name, task: options.taskId });
     this.progress = new ProgressTracker(host.env.clock, log, options.redact);
+    this.progress.onProblems = (summary) => {
+      if (summary === this.problems) return;
+      this.problems = summary;
+      if (!this.isStopped && this.last !== undefined) this.publish(this.last);
+    };
     this.changed = new Condition(host.env.timers);
     this.done = Promise.resolve().then(() => this.run());
   }
@@ -131,7 +137,13 @@ export class TaskRunner {
     if (this.isStopped || (report.state === this.last?.state && report.trace === this.last.trace)) return;
     if (this.last?.trace === undefined) this.traceSinceMs = this.host.env.clock.nowMs();
     this.last = report;
-    this.options.onStatus(report);
+    this.publish(report);
+  }
+
+  /** Tools for Apache Kafka show only the trace, so it has the problems of single tables too. */
+  private publish(report: TaskReport): void {
+    const trace = report.trace ?? this.problems;
+    this.options.onStatus(trace === undefined ? report : { ...report, trace });
   }
 }
 

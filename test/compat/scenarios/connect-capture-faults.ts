@@ -168,7 +168,8 @@ async function databaseFaults(capture: Capture, snapshotRows: number): Promise<v
   });
   await capture.verify(snapshotRows);
   await postgres.query('DROP TABLE items; CREATE TABLE items (id integer PRIMARY KEY)');
-  await capture.shows(/public.items is not in the publication/);
+  const published = "SELECT FROM pg_publication_rel WHERE prrelid = 'items'::regclass";
+  await until('the table is published', async () => (await postgres.query(published)).length > 0, WAIT);
   await capture.shows(/^RUNNING $/);
   await capture.add(10);
   await capture.verify(snapshotRows);

@@ -3,10 +3,11 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { createAdmin } from '../../../src/clients/index.ts';
-import { Catalog, capturedTables } from '../../../src/connect/connectors/postgres-source/catalog.ts';
+import { Catalog, catalogTables } from '../../../src/connect/connectors/postgres-source/catalog.ts';
 import { pgoutputParser } from '../../../src/connect/connectors/postgres-source/changes.ts';
 import { CAPTURE_KEYS } from '../../../src/connect/connectors/postgres-source/config.ts';
 import { quoteTable, SESSION } from '../../../src/connect/connectors/postgres-source/database.ts';
+import { readState } from '../../../src/connect/connectors/postgres-source/publication-state.ts';
 import { parseConfig } from '../../../src/connect/core/config.ts';
 import type { PostgresClient } from '../../../src/env/node/postgres-driver.ts';
 import { type ConnectWorker, startApacheConnect, startOurConnect } from '../../../tools/peers/connect.ts';
@@ -72,7 +73,7 @@ async function recordSnapshot(
 ): Promise<DebeziumRecording['snapshot']> {
   const config = parseConfig(CAPTURE_KEYS, captureSettings(postgres, { 'topic.prefix': 'all' }));
   const snapshot = [];
-  for (const table of await capturedTables(client, config)) {
+  for (const table of catalogTables(await readState(client, config), config)) {
     const types = { getTypeParser: () => String };
     const { rows } = await client.query({ text: `TABLE ${quoteTable(table)}`, types });
     snapshot.push({ table: await new Catalog(client).describeTable(table), rows });

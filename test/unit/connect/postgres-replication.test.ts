@@ -47,7 +47,7 @@ it('the status interval of a replication connection is at most a quarter of wal_
       text.startsWith('START') ? new Promise(() => connection.emit('replicationStart')) : { rows: [{ ms }] };
     const env = { timers: { every: (intervalMs: number) => intervals.push(intervalMs) } } as unknown as Env;
     const config = { slotName: 's', statusUpdateIntervalMs: 10_000 } as CaptureConfig;
-    await new Replication({ connection, query } as unknown as PostgresClient, env).start(config, 0n);
+    await new Replication({ connection, query } as unknown as PostgresClient, env).start(config, 0n, 'p');
   }
   assert.deepEqual(intervals, [1250, 10_000, 10_000]);
 });

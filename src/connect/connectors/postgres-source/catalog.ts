@@ -1,8 +1,10 @@
 import type { Pgoutput, PostgresClient } from '../../../env/node/postgres-driver.ts';
-import { DataError } from '../../core/errors.ts';
+import { DataError, RetriableError } from '../../core/errors.ts';
 import type { ColumnDescription } from './columns.ts';
-import { type CaptureConfig, capturesTable, type TableName } from './config.ts';
-import { quoteTable, select } from './database.ts';
+import type { CaptureConfig, TableName } from './config.ts';
+import { quoteTable, select, selectWith } from './database.ts';
+import { type PublicationState, readState } from './publication-state.ts';
+import { coverageOf } from './table-coverage.ts';
 import { type TableDescription, topicOf } from './table-events.ts';
 import type { ColumnType } from './type-mapping.ts';
 
@@ -11,49 +13,53 @@ export interface CatalogTable extends TableName {
   readonly isPartitioned: boolean;
   readonly isReadable: boolean;
   readonly hasFullIdentity: boolean;
-  /** Whether the publication has the table, its partitions or its partition root. */
-  readonly isCovered: boolean;
-  /** The root of its partition tree, or its own oid. */
-  readonly root: number;
-  /** Whether changes in that tree are published, under any name. */
-  readonly isTreePublished: boolean;
   /** Changes when the table has left the publication and joined it again, or its column list or row filter has changed. */
   readonly membership: string;
+  /** The row of `pg_publication_rel` that has a row filter. */
+  readonly filteredBy?: number | undefined;
   /** Set if changes are published under this table's name. The column list and row filter need PostgreSQL 15. */
   readonly published: { readonly attnames?: string[]; readonly rowfilter?: string | null } | null;
 }
 
-const TABLES = `
-  WITH p AS (SELECT format('%I.%I', schemaname, tablename) AS id, to_jsonb(t) AS entry
-             FROM pg_publication_tables t WHERE pubname = $1),
-       r AS (SELECT c.oid, c.relname, c.relkind, c.relreplident, n.oid AS namespace, n.nspname, p.entry,
-                    coalesce(pg_partition_root(c.oid)::oid, c.oid) AS root
-             FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-             LEFT JOIN p ON p.id = format('%I.%I', n.nspname, c.relname)
-             WHERE c.relkind IN ('r', 'p') AND c.relpersistence = 'p' AND c.oid >= 16384)
-  SELECT oid, nspname AS schema, relname AS name, relkind = 'p' AS "isPartitioned", entry AS published,
-         relreplident = 'f' AS "hasFullIdentity",
-         coalesce((SELECT min(m.oid)::text FROM pg_publication_rel m JOIN pg_publication b ON b.oid = prpubid
-                   WHERE pubname = $1 AND prrelid IN (r.oid, root)), 'all') AS membership,
-         has_schema_privilege(namespace, 'USAGE') AND has_table_privilege(oid, 'SELECT') AS "isReadable",
-         root, entry IS NOT NULL OR relkind = 'p' AND bool_or(entry IS NOT NULL) OVER (PARTITION BY root)
-         OR EXISTS (SELECT FROM pg_partition_ancestors(r.oid) JOIN pg_publication_rel ON prrelid = relid
-                    JOIN pg_publication b ON b.oid = prpubid WHERE pubname = $1) AS "isCovered",
-         bool_or(entry IS NOT NULL) OVER (PARTITION BY root) AS "isTreePublished"
-  FROM r ORDER BY nspname, relname`;
-
-/** The tables that pass the filters. */
-export async function capturedTables(client: PostgresClient, config: CaptureConfig): Promise<CatalogTable[]> {
-  const tables = await select<CatalogTable>(client, TABLES, config.publicationName.toLowerCase());
-  return tables.filter((table) => capturesTable(config, table));
+/** The tables that pass the filters, without the text of their row filters. */
+export function catalogTables(state: PublicationState, config: CaptureConfig): CatalogTable[] {
+  return coverageOf(state, config)
+    .filter(({ table }) => table.isLogged)
+    .map(({ table: { oid, schema, name, isPartitioned, identityKind }, membership, member, isReadable }) => ({
+      oid,
+      schema,
+      name,
+      isPartitioned,
+      isReadable,
+      hasFullIdentity: identityKind === 'f',
+      membership: membership ?? '',
+      filteredBy: member?.hasRowFilter ? member.oid : undefined,
+      published: membership === undefined ? null : { ...(member?.columns && { attnames: member.columns }) },
+    }));
 }
 
-/** The selected tables whose changes the publication sends now. */
+/** Waits for the table's lock if it has a row filter, unless `settings` has a timeout. */
+export async function withRowFilter(
+  client: PostgresClient,
+  table: CatalogTable,
+  settings = '',
+): Promise<CatalogTable> {
+  if (table.filteredBy === undefined) return table;
+  const sql = `SELECT pg_get_expr(prqual, prrelid) AS rowfilter FROM pg_publication_rel WHERE oid = ${table.filteredBy}`;
+  const [row] = await selectWith<{ rowfilter: string | null }>(client, settings, sql);
+  if (!row?.rowfilter) throw new RetriableError(`The row filter of ${quoteTable(table)} has just changed.`);
+  return { ...table, published: { ...table.published, ...row } };
+}
+
+/** The selected tables whose changes the publications send now. */
 export async function publishedTables(
   client: PostgresClient,
   config: CaptureConfig,
 ): Promise<CatalogTable[]> {
-  return (await capturedTables(client, config)).filter((table) => table.published !== null);
+  const tables: CatalogTable[] = [];
+  for (const table of catalogTables(await readState(client, config), config))
+    if (table.published !== null) tables.push(await withRowFilter(client, table));
+  return tables;
 }
 
 interface Attribute {
@@ -120,7 +126,8 @@ export class Catalog {
   /** Reserves the topics of the published tables, and reads the keys that are needed after a table is dropped. */
   async load(config: CaptureConfig): Promise<void> {
     // The oldest table keeps a shared topic. The others get their error when they are read.
-    for (const table of (await publishedTables(this.client, config)).sort((a, b) => a.oid - b.oid)) {
+    const tables = catalogTables(await readState(this.client, config), config);
+    for (const table of tables.filter(({ published }) => published !== null).sort((a, b) => a.oid - b.oid)) {
       const topic = topicOf(table, config);
       if (!this.topics.has(topic)) this.reserveTopic(table.oid, table, config);
       if (table.hasFullIdentity) await this.attributesOf(table.oid, true);

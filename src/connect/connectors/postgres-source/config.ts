@@ -7,6 +7,7 @@ import {
   string,
 } from '../../../base/config-keys/config-def.ts';
 import { atLeast, between, oneOf } from '../../../base/config-keys/validators.ts';
+import { errorMessage } from '../../../base/error-message.ts';
 import { type ConfigProblem, definitionOf, formerly, required, type Settings } from '../../core/config.ts';
 import { refuses, ruleFor } from '../../core/key-rules.ts';
 import { wholeMatch } from '../../core/patterns.ts';
@@ -16,6 +17,7 @@ import { POSTGRES_SOURCE } from '../postgres/java-keys.ts';
 import { OFFSETS_TABLE } from '../postgres/offsets-table.ts';
 import { UNAVAILABLE } from '../postgres/unchanged-values.ts';
 import { type ColumnRules, columnRuleProblems } from './column-rules.ts';
+import { identityRules } from './replica-identity.ts';
 
 function choice(doc: string, ...values: [string, ...string[]]) {
   return string(values[0], { valid: oneOf(...values), doc });
@@ -58,6 +60,7 @@ export const CAPTURE_KEYS = {
   'publication.name': string('dbz_publication', { doc: 'The publication to read.' }),
   'publication.autocreate.mode': choice('What a new publication has.', 'all_tables', 'filtered', 'disabled'),
   'publish.via.partition.root': bool(false, { doc: 'A new publication reports partitions as their table.' }),
+  'replica.identity.autoset.values': list('', { doc: 'Replica identities to set, as SCHEMA.TABLE:FULL.' }),
   'schema.include.list': patterns('schema.whitelist', 'schemas to capture'),
   'schema.exclude.list': patterns('schema.blacklist', 'schemas to omit'),
   'table.include.list': patterns('table.whitelist', 'tables to capture, as SCHEMA.TABLE'),
@@ -205,6 +208,11 @@ export function settingProblems(config: CaptureConfig, settings: Settings): Conf
     (snapshotRequestTables.length === 0) === (snapshotRequestId === ''),
     'Set both snapshot.request.tables and snapshot.request.id, or neither.',
   );
+  try {
+    identityRules(config.replicaIdentityAutosetValues);
+  } catch (error) {
+    problems.push({ key: 'replica.identity.autoset.values', message: errorMessage(error) });
+  }
   for (const kind of ['schema', 'table', 'column'] as const) {
     const [include, exclude] = [config[`${kind}IncludeList`], config[`${kind}ExcludeList`]];
     const invalid = 'Write valid regular expressions, separated by commas.';

@@ -13,9 +13,11 @@ import {
 } from './config.ts';
 import { Database } from './database.ts';
 import { positionOf } from './position.ts';
+import { readState } from './publication-state.ts';
 import { serverProblems } from './server.ts';
 import { SlotMonitor } from './slot-monitor.ts';
 import { checkTableOffset, isTablePartition } from './table-states.ts';
+import { readProblems } from './table-status.ts';
 import { CaptureTask } from './task.ts';
 
 const KEYS_BY_STATE = new Map([
@@ -29,7 +31,11 @@ async function databaseProblems(config: CaptureConfig, context: PluginContext): 
   const database = new Database(config, context);
   try {
     await loadReplication();
-    return await serverProblems(await database.connect('sql'), config);
+    const sql = await database.connect('sql');
+    const problems = await serverProblems(sql, config);
+    // The catalog queries need a supported version.
+    if (problems.some(({ key }) => key === 'database.hostname')) return problems;
+    return [...problems, ...readProblems(await readState(sql, config), config)];
   } catch (error) {
     if (error instanceof MissingDriverError) return [{ key: 'connector.class', message: error.message }];
     const key = KEYS_BY_STATE.get(sqlState(error) ?? '') ?? 'database.hostname';

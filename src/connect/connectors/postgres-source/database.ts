@@ -31,6 +31,14 @@ async function backendPid(client: PostgresClient): Promise<number | undefined> {
   return (await select<{ pid: number }>(client, 'SELECT pg_backend_pid() AS pid'))[0]?.pid;
 }
 
+/** For the statements of one query text. While a statement waits for a lock, the application's statements queue behind it. */
+export const SHORT_LOCK_TIMEOUT = "SET LOCAL lock_timeout = '20ms'";
+
+/** Runs a query without parameters after `settings`, in one transaction. */
+export async function selectWith<Row>(client: PostgresClient, settings: string, sql: string): Promise<Row[]> {
+  return [await client.query(`${settings}; ${sql}`)].flat().at(-1)?.rows ?? [];
+}
+
 /** Opens the connections of a task or a validation, and closes them together. */
 export class Database {
   private readonly config: CaptureConfig;

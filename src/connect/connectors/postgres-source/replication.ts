@@ -35,7 +35,7 @@ export class Replication {
   }
 
   /** Resolves when the server has acquired the slot. */
-  async start(config: CaptureConfig, lsn: bigint): Promise<void> {
+  async start(config: CaptureConfig, lsn: bigint, publications: string): Promise<void> {
     const { client, inbox } = this;
     const parse = await pgoutputParser();
     const slot = quoteIdentifier(config.slotName);
@@ -54,7 +54,7 @@ export class Replication {
         inbox.fail(error);
       }
     });
-    const options = `proto_version '1', publication_names '${config.publicationName}'`;
+    const options = `proto_version '1', publication_names '${publications}'`;
     const started = new Promise((resolve) => client.connection.once('replicationStart', resolve));
     const ended = client
       .query(`START_REPLICATION SLOT ${slot} LOGICAL ${formatLsn(lsn)} (${options})`)

@@ -2,21 +2,44 @@ import type { PostgresClient } from '../../../env/node/postgres-driver.ts';
 import type { Timer } from '../../../env/timers.ts';
 import type { SourceContext } from '../../core/connector.ts';
 import { RetriableError } from '../../core/errors.ts';
-import { type CatalogTable, publishedTables } from './catalog.ts';
-import { type CaptureConfig, qualified } from './config.ts';
-import { unpublishedTables } from './publication.ts';
+import { sqlState } from '../postgres/connection.ts';
+import { type CatalogTable, catalogTables, withRowFilter } from './catalog.ts';
+import type { CaptureConfig } from './config.ts';
+import { SHORT_LOCK_TIMEOUT, select } from './database.ts';
+import { PublicationUpdate } from './publication.ts';
+import { reportGaps, STATISTICS_DELAY_MS, tablesWithRows } from './publication-gap.ts';
+import type { PublicationState } from './publication-state.ts';
+import { tableProblems } from './table-status.ts';
 
 const SILENCE_TIMEOUT_MS = 30_000;
+/** About as long as a table that loses its key stays unwritable, and a new table's updates are not published. */
+const CATALOG_INTERVAL_MS = 250;
 
-/** A silent stream may be decoding a large transaction, so the other connection tests the server and the publication. */
+/** Changes with each migration that can concern the publications. */
+const CATALOG_VERSION = `
+  SELECT count(*) || ' ' || sum(xmin::text::int8) AS version FROM (
+    SELECT xmin FROM pg_class WHERE oid >= 16384 AND relpersistence <> 't' AND relkind IN ('r', 'p', 'i', 'I')
+    UNION ALL SELECT xmin FROM pg_publication UNION ALL SELECT xmin FROM pg_publication_rel) AS entries`;
+
+/**
+ * Keeps the publications and the tables' status current. It also tests the server, because a silent stream may be decoding a
+ * large transaction.
+ */
 export class ServerCheck {
   private readonly sql: PostgresClient;
   private readonly config: CaptureConfig;
   private readonly context: SourceContext;
   private readonly onFailure: (error: unknown) => void;
   private readonly onTables: (tables: readonly CatalogTable[]) => void;
+  private readonly timers = new Set<Timer>();
   private timeout: Timer | undefined;
+  /** The version of the catalog that needs no further check. */
+  private version: string | undefined;
+  private isDue = true;
+  private isClosed = false;
+  private tables = new Map<number, CatalogTable>();
 
+  /** `onTables` gets the selected tables whose changes the publications send now. */
   constructor(
     sql: PostgresClient,
     config: CaptureConfig,
@@ -24,35 +47,80 @@ export class ServerCheck {
     onFailure: (error: unknown) => void,
     onTables: (tables: readonly CatalogTable[]) => void = () => undefined,
   ) {
-    this.onTables = onTables;
     this.sql = sql;
     this.config = config;
     this.context = context;
     this.onFailure = onFailure;
+    this.onTables = onTables;
+    this.timers.add(context.env.timers.every(CATALOG_INTERVAL_MS, () => this.poll()));
   }
 
-  /** Starts a check, unless one is in progress. */
+  /** Checks even if the catalog's version is the same, which does not cover roles and slots. */
   start(): void {
-    if (this.timeout !== undefined) return;
+    this.isDue = true;
+    this.poll();
+  }
+
+  close(): void {
+    this.isClosed = true;
+    this.timeout?.cancel();
+    for (const timer of this.timers) timer.cancel();
+  }
+
+  private poll(): void {
+    if (this.timeout !== undefined || this.isClosed) return;
     this.timeout = this.context.env.timers.after(SILENCE_TIMEOUT_MS, () => {
       this.onFailure(
         new RetriableError(`PostgreSQL has not responded for ${SILENCE_TIMEOUT_MS / 1000} seconds.`),
       );
       this.sql.connection.stream.destroy();
     });
-    this.check().catch(this.onFailure);
-  }
-
-  close(): void {
-    this.timeout?.cancel();
+    this.check().then(() => {
+      this.timeout?.cancel();
+      this.timeout = undefined;
+    }, this.onFailure);
   }
 
   private async check(): Promise<void> {
-    await this.sql.query('SELECT');
-    const [table] = await unpublishedTables(this.sql, this.config);
-    if (table) throw new RetriableError(`The table ${qualified(table)} is not in the publication.`);
-    this.onTables(await publishedTables(this.sql, this.config));
-    this.timeout?.cancel();
-    this.timeout = undefined;
+    const { sql, config, context } = this;
+    const [catalog] = await select<{ version: string }>(sql, CATALOG_VERSION);
+    if (!this.isDue && catalog?.version === this.version) return;
+    this.isDue = false;
+    this.version = catalog?.version;
+    const update = new PublicationUpdate(sql, config, context);
+    const state = await update.run();
+    const gaps = await tablesWithRows(sql, update.completed);
+    if (this.isClosed) return;
+    context.progress.setProblems(tableProblems(state, update.failures, config));
+    if (update.isStreamOutdated)
+      throw new RetriableError('The stream starts again to read the publication of inserts too.');
+    if (update.isIncomplete) this.isDue = true;
+    if (gaps.length > 0) {
+      const timer = context.env.timers.after(STATISTICS_DELAY_MS, () => {
+        this.timers.delete(timer);
+        reportGaps(sql, gaps, context.progress).catch(this.onFailure);
+      });
+      this.timers.add(timer);
+    }
+    await this.updateTables(state);
+  }
+
+  private async updateTables(state: PublicationState): Promise<void> {
+    const tables = new Map<number, CatalogTable>();
+    for (const table of catalogTables(state, this.config)) {
+      if (table.published === null) continue;
+      try {
+        tables.set(table.oid, await withRowFilter(this.sql, table, SHORT_LOCK_TIMEOUT));
+      } catch (error) {
+        if (sqlState(error) !== '55P03') throw error;
+        // The row filter of a locked table cannot be read, and a later check must do so.
+        this.isDue = true;
+        const known = this.tables.get(table.oid);
+        if (known === undefined) return;
+        tables.set(table.oid, known);
+      }
+    }
+    this.tables = tables;
+    if (!this.isClosed) this.onTables([...tables.values()]);
   }
 }

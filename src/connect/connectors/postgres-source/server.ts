@@ -1,9 +1,8 @@
 import type { PostgresClient } from '../../../env/node/postgres-driver.ts';
 import type { ConfigProblem } from '../../core/config.ts';
 import { quoteIdentifier } from '../postgres/connection.ts';
-import { capturedTables } from './catalog.ts';
-import { type CaptureConfig, qualified, takesSnapshots } from './config.ts';
-import { quoteTable, select } from './database.ts';
+import type { CaptureConfig } from './config.ts';
+import { select } from './database.ts';
 
 interface Server {
   readonly version: number;
@@ -24,7 +23,7 @@ const SERVER = `
          (SELECT to_jsonb(p) FROM pg_publication p WHERE pubname = $1) AS publication
   FROM pg_roles WHERE rolname = current_user`;
 
-export async function serverOf(client: PostgresClient, config: CaptureConfig): Promise<Server> {
+async function serverOf(client: PostgresClient, config: CaptureConfig): Promise<Server> {
   const [server] = await select<Server>(client, SERVER, config.publicationName.toLowerCase());
   if (server === undefined) throw new Error(`The role ${config.databaseUser} has been dropped.`);
   return server;
@@ -59,15 +58,6 @@ export async function serverProblems(
       mode === 'disabled' ? 'publication.autocreate.mode is disabled' : 'the role cannot create it';
     const message = `The publication does not exist, and ${reason}. As the owner of the tables, run CREATE PUBLICATION ${config.publicationName} FOR TABLE with their names.`;
     problems.push({ key: 'publication.name', message });
-  }
-  if (takesSnapshots(config)) {
-    const unreadable = (await capturedTables(client, config)).find(
-      (table) => !table.isReadable && (server.publication === null || table.published !== null),
-    );
-    if (unreadable !== undefined) {
-      const message = `The role cannot read ${qualified(unreadable)} for the snapshot. Run GRANT USAGE ON SCHEMA ${quoteIdentifier(unreadable.schema)} TO ${role}; GRANT SELECT ON ${quoteTable(unreadable)} TO ${role}.`;
-      problems.push({ key: 'database.user', message });
-    }
   }
   return problems;
 }

@@ -12,7 +12,7 @@ import { sourcePartition } from './envelope.ts';
 import { checkHistory } from './history.ts';
 import { IncrementalSnapshot } from './incremental-snapshot.ts';
 import { offsetOf, type Position, positionOf, unfinishedSnapshotOffset } from './position.ts';
-import { preparePublication } from './publication.ts';
+import { preparePublication, publicationNames } from './publication.ts';
 import { Replication } from './replication.ts';
 import { serverProblems } from './server.ts';
 import { SingleTransaction } from './single-transaction.ts';
@@ -118,7 +118,7 @@ export class CaptureTask implements SourceTask {
     const covered = this.position === undefined || states.isStored ? [] : await publishedTables(sql, config);
     const coveredOids = new Set(covered.map(({ oid }) => oid));
     // pgoutput fails on changes from before the publication, so it must be older than the slot.
-    await preparePublication(sql, config, this.context.log);
+    await preparePublication(sql, config, this.context);
     this.catalog = new Catalog(sql);
     await this.catalog.load(config);
     const tables = new SnapshotTables(states, this.catalog, config, context);
@@ -223,7 +223,7 @@ export class CaptureTask implements SourceTask {
     const client = await this.database.connect('replication');
     const server = await checkHistory(client, position);
     const replication = new Replication(client, this.context.env);
-    await replication.start(config, position.commitLsn);
+    await replication.start(config, position.commitLsn, await publicationNames(sql, config));
     // Until now, another client could advance the slot.
     await checkSlot(sql, config, position.commitLsn, { isAcquired: true });
     this.context.signal.throwIfAborted();

@@ -112,7 +112,6 @@ export const POSTGRES_SOURCE = [
     'the connector always advances its slot, so give it a slot of its own',
     /^connector/i,
   ),
-  refused('replica.identity.autoset.values', 'run ALTER TABLE with REPLICA IDENTITY'),
   refused(
     'signal.data.collection signal.kafka.topic signal.file',
     'signals are not read. Snapshots need none',

@@ -1,0 +1,168 @@
+import type { PostgresClient } from '../../../env/node/postgres-driver.ts';
+import type { CaptureConfig, TableName } from './config.ts';
+import { select } from './database.ts';
+import { type Additions, additionsOf } from './publication-comment.ts';
+
+/** A table of the database, selected or not. */
+export interface Relation extends TableName {
+  readonly oid: number;
+  /** The table that it is a partition of. */
+  readonly parent: number | null;
+  readonly namespace: number;
+  readonly isPartitioned: boolean;
+  readonly isLogged: boolean;
+  readonly isOwned: boolean;
+  /** `pg_class.relreplident`. */
+  readonly identityKind: string;
+  /** The index of `REPLICA IDENTITY USING INDEX`. */
+  readonly identityIndex: string | null;
+  /** Without a replica identity, PostgreSQL refuses updates and deletes that a publication would send. */
+  readonly hasIdentity: boolean;
+  /** From version 18, it also refuses them if the identity has a generated column that is not published. */
+  readonly hasGeneratedIdentity: boolean;
+  readonly hasRowSecurity: boolean;
+  /** Null if the role can read no column. */
+  readonly unreadableColumns: readonly string[] | null;
+  readonly key: readonly string[] | null;
+}
+
+/** A row of `pg_publication_rel`, or of `pg_publication_namespace`. PostgreSQL replaces it when it changes. */
+export interface Member {
+  readonly oid: number;
+  readonly columns?: string[] | null;
+  readonly hasRowFilter?: boolean;
+}
+
+export interface Publication {
+  readonly oid: number;
+  readonly name: string;
+  readonly isForAllTables: boolean;
+  readonly isViaRoot: boolean;
+  readonly isOwned: boolean;
+  readonly needsIdentity: boolean;
+  readonly hasGeneratedColumns: boolean;
+  readonly comment: string | null;
+  readonly additions: Additions;
+  /** By the oid of the table or schema. */
+  readonly tables: Readonly<Record<number, Member>>;
+  readonly schemas: Readonly<Record<number, Member>>;
+  /** Whether all changes that the slot can still send are newer than the publication. */
+  readonly isOlderThanSlot: boolean;
+}
+
+export interface PublicationState {
+  readonly relations: ReadonlyMap<number, Relation>;
+  /** The publication that `publication.name` names. */
+  readonly main: Publication | undefined;
+  /** Publishes only inserts and truncates, which need no replica identity. */
+  readonly inserts: Publication | undefined;
+}
+
+// No query here waits for a table lock, as pg_publication_tables and pg_get_expr do.
+const RELATIONS = `
+  SELECT c.oid, nspname AS schema, relname AS name, relnamespace AS namespace, relkind = 'p' AS "isPartitioned",
+         (SELECT inhparent FROM pg_inherits WHERE inhrelid = c.oid AND relispartition) AS parent,
+         relpersistence = 'p' AS "isLogged", pg_has_role(relowner, 'USAGE') AS "isOwned", relreplident AS "identityKind",
+         (SELECT relname FROM pg_class WHERE oid = i.indexrelid AND i.indisreplident) AS "identityIndex",
+         relreplident = 'f' OR i.indexrelid IS NOT NULL AS "hasIdentity",
+         current_setting('server_version_num')::int >= 180000 AND EXISTS (
+           SELECT FROM pg_attribute WHERE attrelid = c.oid AND attgenerated <> '' AND NOT attisdropped
+           AND (relreplident = 'f' OR attnum = ANY ((i.indkey::int2[])[0:i.indnkeyatts - 1]))) AS "hasGeneratedIdentity",
+         coalesce(row_security_active(c.oid), false) AS "hasRowSecurity",
+         CASE WHEN NOT has_schema_privilege(relnamespace, 'USAGE') THEN NULL
+              WHEN has_table_privilege(c.oid, 'SELECT') THEN '{}'
+              WHEN has_any_column_privilege(c.oid, 'SELECT') THEN ARRAY(
+                SELECT attname::text FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND attgenerated = ''
+                AND NOT has_column_privilege(c.oid, attnum, 'SELECT')) END AS "unreadableColumns",
+         (SELECT array_agg(attname::text) FROM pg_index k JOIN pg_attribute ON attrelid = k.indrelid
+          AND attnum = ANY ((k.indkey::int2[])[0:k.indnkeyatts - 1])
+          WHERE k.indrelid = c.oid AND (k.indisprimary OR k.indisreplident)) AS key
+  FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+  LEFT JOIN pg_index i ON indrelid = c.oid AND indisvalid AND indimmediate
+       AND CASE relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident END
+  WHERE relkind IN ('r', 'p') AND relpersistence <> 't' AND c.oid >= 16384 ORDER BY nspname, relname`;
+
+/** Column lists, row filters and schemas in publications need PostgreSQL 15. */
+const MEMBER_DETAILS = `, 'hasRowFilter', prqual IS NOT NULL, 'columns',
+  (SELECT json_agg(attname) FROM pg_attribute WHERE attrelid = prrelid AND attnum = ANY (prattrs::int2[]))`;
+const SCHEMAS = `(SELECT json_object_agg(pnnspid, json_build_object('oid', oid::int8))
+  FROM pg_publication_namespace WHERE pnpubid = p.oid)`;
+
+const publicationsQuery = (version: number): string => `
+  SELECT oid, pubname AS name, puballtables AS "isForAllTables", pubviaroot AS "isViaRoot",
+         pg_has_role(pubowner, 'USAGE') AS "isOwned", pubupdate OR pubdelete AS "needsIdentity",
+         ${version >= 180_000 ? "pubgencols = 's'" : 'false'} AS "hasGeneratedColumns",
+         obj_description(oid, 'pg_publication') AS comment,
+         coalesce((SELECT json_object_agg(prrelid, json_build_object('oid', oid::int8 ${version >= 150_000 ? MEMBER_DETAILS : ''}))
+                   FROM pg_publication_rel WHERE prpubid = p.oid), '{}') AS tables,
+         coalesce(${version >= 150_000 ? SCHEMAS : 'NULL::json'}, '{}') AS schemas,
+         ${version >= 180_000} OR NOT EXISTS (SELECT FROM pg_replication_slots
+           WHERE slot_name = $2 AND age(catalog_xmin) >= age(p.xmin)) AS "isOlderThanSlot"
+  FROM pg_publication p WHERE pubname = ANY ($1)`;
+
+export const mainName = (config: CaptureConfig): string => config.publicationName.toLowerCase();
+
+/** A name has at most 63 characters. Of a longer one, the middle is omitted. */
+export function insertsName(config: CaptureConfig): string {
+  const name = `${mainName(config)}_inserts`;
+  return name.length <= 63 ? name : `${name.slice(0, 28)}${name.slice(-35)}`;
+}
+
+export async function readPublications(
+  client: PostgresClient,
+  config: CaptureConfig,
+): Promise<Omit<PublicationState, 'relations'>> {
+  const [server] = await select<{ server_version_num: string }>(client, 'SHOW server_version_num');
+  const names = [mainName(config), insertsName(config)];
+  const query = publicationsQuery(Number(server?.server_version_num));
+  const rows = await select<Omit<Publication, 'additions'>>(client, query, names, config.slotName);
+  const [main, inserts] = names.map((name) => {
+    const row = rows.find((each) => each.name === name);
+    return row && { ...row, additions: additionsOf(row.comment) };
+  });
+  return { main, inserts };
+}
+
+export async function readState(client: PostgresClient, config: CaptureConfig): Promise<PublicationState> {
+  const publications = await readPublications(client, config);
+  const relations = await select<Relation>(client, RELATIONS);
+  return { ...publications, relations: new Map(relations.map((relation) => [relation.oid, relation])) };
+}
+
+/** The publication of inserts, if it belongs to the main publication. */
+export function insertsOf({ main, inserts }: Omit<PublicationState, 'relations'>): Publication | undefined {
+  if (main === undefined || inserts?.additions.created !== 'inserts') return undefined;
+  // One for all tables would override the tables, row filters and column lists of a user's publication.
+  return inserts.isForAllTables && main.additions.created !== 'all_tables' ? undefined : inserts;
+}
+
+/** The publications that the stream names. Before version 18, pgoutput fails on changes that are older than one of them. */
+export function streamedPublications(
+  state: Omit<PublicationState, 'relations'>,
+  config: CaptureConfig,
+): Publication[] {
+  const inserts = insertsOf(state);
+  const isReadable = inserts?.additions.readers.includes(config.slotName);
+  return [state.main ?? [], inserts !== undefined && isReadable ? inserts : []].flat();
+}
+
+/** The table, then the tables that it is a partition of. */
+export function lineage({ relations }: PublicationState, table: Relation): Relation[] {
+  const tables: Relation[] = [];
+  for (let each: Relation | undefined = table; each !== undefined; each = relations.get(each.parent ?? 0))
+    tables.push(each);
+  return tables;
+}
+
+/** Why the publication has the table, apart from its place in a partition tree. */
+export function memberOf(publication: Publication, table: Relation): Member | undefined {
+  if (!table.isLogged) return undefined;
+  if (publication.isForAllTables) return { oid: publication.oid };
+  return publication.schemas[table.namespace] ?? publication.tables[table.oid];
+}
+
+/** Whether updates and deletes of the table itself work while the publication has it. */
+export function staysWritable(publication: Publication, table: Relation): boolean {
+  if (!publication.needsIdentity) return true;
+  return table.hasIdentity && (!table.hasGeneratedIdentity || publication.hasGeneratedColumns);
+}

@@ -1,0 +1,86 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { CAPTURE_KEYS } from '../../../src/connect/connectors/postgres-source/config.ts';
+import {
+  additionsOf,
+  commentWith,
+} from '../../../src/connect/connectors/postgres-source/publication-comment.ts';
+import {
+  planTables,
+  wantedTables,
+} from '../../../src/connect/connectors/postgres-source/publication-plan.ts';
+import type {
+  Publication,
+  Relation,
+} from '../../../src/connect/connectors/postgres-source/publication-state.ts';
+import { tableProblems } from '../../../src/connect/connectors/postgres-source/table-status.ts';
+import { parseConfig } from '../../../src/connect/core/config.ts';
+
+const config = parseConfig(CAPTURE_KEYS, {
+  'topic.prefix': 'p',
+  'database.hostname': 'h',
+  'database.user': 'u',
+  'database.dbname': 'd',
+  'publication.autocreate.mode': 'filtered',
+  'table.exclude.list': 'public.excluded.*',
+});
+
+function stateOf(tables: Record<string, boolean>, publication: Partial<Publication>) {
+  const relations = Object.entries(tables).map(([name, hasIdentity], index) => {
+    const rest = { schema: 'public', parent: null, isLogged: true, unreadableColumns: [] };
+    return { oid: index + 1, name, hasIdentity, ...rest } as unknown as Relation;
+  });
+  const main = {
+    oid: 9,
+    name: 'p',
+    needsIdentity: true,
+    tables: {},
+    schemas: {},
+    additions: additionsOf(null),
+    ...publication,
+  };
+  return {
+    relations: new Map(relations.map((each) => [each.oid, each])),
+    main: main as Publication,
+    inserts: undefined,
+  };
+}
+
+test('the source drops only tables that connectors added, and keeps writable ones that another connector needs', () => {
+  const state = stateOf(
+    {
+      excluded: true,
+      excludedShared: true,
+      excludedUsers: true,
+      lostKey: false,
+      usersKeyless: false,
+      fresh: true,
+      keyless: false,
+    },
+    {
+      tables: Object.fromEntries([1, 2, 3, 4, 5].map((oid) => [oid, { oid }])),
+      additions: { tables: { debezium: [1, 2, 4], other: [2, 4] }, readers: [] },
+    },
+  );
+  const wanted = wantedTables(state, state.main, config);
+  const { add, drop } = planTables(state, state.main, 'debezium', wanted.main, wanted.isSafe);
+  assert.deepEqual(
+    [add, drop, wanted.inserts].map((tables) => tables.map(({ name }) => name)),
+    [['fresh'], ['excluded', 'lostKey'], ['lostKey', 'keyless']],
+  );
+});
+
+test("the status names each table that a user's publication for all tables makes unwritable", () => {
+  const state = stateOf({ keyed: true, excludedKeyless: false }, { isForAllTables: true });
+  const problems = tableProblems(state, new Map(), config);
+  assert.deepEqual([...problems.keys()], ['public.excludedKeyless']);
+  assert.match(problems.get('public.excludedKeyless') ?? '', /refuses updates and deletes/);
+});
+
+test("a publication's comment keeps the user's text, and a damaged record counts as absent", () => {
+  const additions = { tables: { slot: [1] }, readers: [] };
+  const comment = commentWith(commentWith('mine', { created: 'filtered' }), additions);
+  assert.match(comment, /^mine\nstreamkeeper: .*$/);
+  assert.deepEqual(additionsOf(comment), additions);
+  assert.deepEqual(additionsOf('streamkeeper: {"tables":{"slot":1}}'), additionsOf(null));
+});
