@@ -35,9 +35,6 @@ const COLUMNS = `
     LEFT JOIN pg_type e ON e.oid = b.typelem AND b.typcategory = 'A'
   WHERE c.oid = to_regclass($1)`;
 
-/** While ALTER TABLE waits for its lock, all other statements on the table wait behind it. */
-const LOCK_TIMEOUT_MS = 2000;
-
 const literal = (text: string): string => `E'${text.replace(/['\\]/g, '$&$&')}'`;
 
 function unfit({ name }: Cell, table: Table, cause: unknown): DataError {
@@ -244,9 +241,7 @@ export class Tables {
 
   private async alter(client: PostgresClient, table: string, statement: string): Promise<Table> {
     // Without the lock, concurrent tasks fail despite IF NOT EXISTS. Both statements form one transaction.
-    await client.query(
-      `SELECT pg_advisory_xact_lock(hashtext('streamkeeper sink')), set_config('lock_timeout', '${LOCK_TIMEOUT_MS}', true); ${statement}`,
-    );
+    await client.query(`SELECT pg_advisory_xact_lock(hashtext('streamkeeper sink')); ${statement}`);
     const altered = await this.read(client, table);
     if (altered === undefined) throw new RetriableError(`the table ${table} was dropped or renamed`);
     return altered;

@@ -115,7 +115,8 @@ export class PostgresSinkTask implements SinkTask {
         const table = await this.tableOf(database, change, known);
         if (table !== undefined) rows.push(this.tables.rowOf(change, table));
       } catch (cause) {
-        if (sqlState(cause) !== undefined) await database.end('ROLLBACK');
+        // A RetriableError can wrap a failed ALTER TABLE, which has aborted the transaction.
+        if (sqlState(cause) !== undefined || isErrorOf(cause, RetriableError)) await database.end('ROLLBACK');
         if (isBadData(cause)) {
           pending.rejected.set(record, cause);
           continue;
