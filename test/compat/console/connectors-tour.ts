@@ -14,6 +14,7 @@ export async function tourConnectors(
   { page, open, look }: Visit,
   worker: ConnectWorker,
   workspace: Workspace,
+  { hasWarnings }: { hasWarnings: boolean },
 ): Promise<void> {
   const click = (role: 'link' | 'button', name: string) =>
     page.getByRole('main').getByRole(role, { name, exact: true }).click();
@@ -50,7 +51,7 @@ export async function tourConnectors(
   await add('batch.sise', '10');
   await click('button', 'Validate');
   await page.getByText('The configuration is valid').waitFor();
-  await page.getByText('Warning: batch.sise is not a setting').waitFor();
+  if (hasWarnings) await page.getByText('Warning: batch.sise is not a setting').waitFor();
   await page.getByRole('button', { name: 'Remove' }).last().click();
   await click('button', 'Save');
   await page.getByRole('table', { name: 'Tasks' }).getByText('RUNNING').waitFor();

@@ -26,7 +26,7 @@ export const consoleConnectorsScenarios: readonly Scenario[] = (
       await visitConsole(
         { toolbox, workspace },
         { args, pictures: `connect-${whose.replace("'s", '')}` },
-        (visit) => tourConnectors(visit, worker, workspace),
+        (visit) => tourConnectors(visit, worker, workspace, { hasWarnings: whose === 'our' }),
       ).finally(() => worker.stop('SIGKILL'));
     } finally {
       await cluster.stop('SIGKILL');
