@@ -20,10 +20,13 @@ import { connectFileTakeoverScenario } from './scenarios/connect-file-takeover.t
 import { connectKillsScenarios } from './scenarios/connect-kills.ts';
 import { connectMirrorMakerScenario } from './scenarios/connect-mirror-maker.ts';
 import { connectOutboxGuideScenario } from './scenarios/connect-outbox-guide.ts';
+import { connectPostgresLargeSnapshotScenario } from './scenarios/connect-postgres-large-snapshot.ts';
+import { connectPostgresMigrationsScenarios } from './scenarios/connect-postgres-migrations.ts';
 import { connectPostgresSinkScenario } from './scenarios/connect-postgres-sink.ts';
 import { connectPostgresSinkDeliveryScenario } from './scenarios/connect-postgres-sink-delivery.ts';
 import { connectPostgresSlotScenario } from './scenarios/connect-postgres-slot.ts';
 import { connectPostgresSnapshotsScenario } from './scenarios/connect-postgres-snapshots.ts';
+import { connectPostgresTakeoverScenarios } from './scenarios/connect-postgres-takeover.ts';
 import { connectPostgresValuesScenario } from './scenarios/connect-postgres-values.ts';
 import { connectPublicationsScenario } from './scenarios/connect-publications.ts';
 import { connectReplicaTableScenario } from './scenarios/connect-replica-table.ts';
@@ -168,6 +171,9 @@ export const allScenarios: readonly Scenario[] = [
   connectCaptureFaultsScenario,
   connectOutboxGuideScenario,
   connectPublicationsScenario,
+  ...connectPostgresMigrationsScenarios,
+  connectPostgresLargeSnapshotScenario,
+  ...connectPostgresTakeoverScenarios,
   connectRestScenario,
   connectSecuredScenario,
   connectFileTakeoverScenario,

@@ -105,13 +105,17 @@ export async function startApacheConnect(
   );
 }
 
-/** Our worker, with the same properties. It runs from the bundle. `args` are further arguments of the command. */
+/** Our worker, with the same properties. It runs from the bundle. `args` are further arguments of the command, and `root` is another checkout. */
 export function startOurConnect(
   toolbox: Toolbox,
-  options: ConnectWorkerOptions & { args?: readonly string[]; env?: Readonly<Record<string, string>> },
+  options: ConnectWorkerOptions & {
+    root?: string;
+    args?: readonly string[];
+    env?: Readonly<Record<string, string>>;
+  },
 ): Promise<ConnectWorker> {
-  const { workspace, args = [], env } = options;
-  const command = [join(toolbox.root, 'bin/streamkeeper'), 'connect', '--allow-path', workspace.path];
+  const { workspace, root = toolbox.root, args = [], env } = options;
+  const command = [join(root, 'bin/streamkeeper'), 'connect', '--allow-path', workspace.path];
   return startWorker(
     options,
     (file, logFile) => new Daemon(process.execPath, [...command, file, ...args], { logFile, env }),

@@ -22,11 +22,10 @@ import {
   type EventsByTopic,
   KNOWN_DIFFERENCES,
 } from '../../support/connect/debezium.ts';
-import { captureSettings, putConnector, taskStatus, topicReader } from '../connect/capture-rig.ts';
+import { captureSettings, DEBEZIUM, putConnector, taskStatus, topicReader } from '../connect/capture-rig.ts';
 import { BEFORE_SNAPSHOT, CHANGES, VARIANTS } from '../connect/capture-workload.ts';
 import type { Context, Scenario } from '../scenario.ts';
 
-const DEBEZIUM = '3.4.3.Final';
 /** Our connector has another default, which keeps nulls. */
 const DEBEZIUM_DEFAULTS = { 'value.converter.replace.null.with.default': 'true' };
 

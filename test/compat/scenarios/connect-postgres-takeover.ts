@@ -1,0 +1,105 @@
+import assert from 'node:assert/strict';
+import { type ConnectWorker, startApacheConnect, startOurConnect } from '../../../tools/peers/connect.ts';
+import { Postgres } from '../../../tools/peers/postgres.ts';
+import { run } from '../../../tools/peers/process.ts';
+import { startOurs } from '../../../tools/peers/targets.ts';
+import { Missing, type Toolbox } from '../../../tools/peers/toolbox.ts';
+import { until } from '../../../tools/until.ts';
+import { Workspace } from '../../../tools/workspace.ts';
+import { captureSettings, DEBEZIUM, putConnector, taskStatus, topicReader } from '../connect/capture-rig.ts';
+import type { Scenario } from '../scenario.ts';
+
+const RELEASE_3 = 'b18025f0';
+const WAIT = { withinMs: 180_000, everyMs: 100 };
+
+type StartWorker = (
+  toolbox: Toolbox,
+  options: { bootstrap: string; workspace: Workspace },
+) => Promise<ConnectWorker>;
+
+/** Builds the release from the repository's history. */
+async function release3(toolbox: Toolbox): Promise<string> {
+  return toolbox.once(`release-${RELEASE_3}`, async (cwd) => {
+    const archive = `${cwd}/source.tar`;
+    await run('git', ['archive', '-o', archive, RELEASE_3], { cwd: toolbox.root }).catch((cause: unknown) => {
+      throw new Missing(`commit ${RELEASE_3}`, { cause });
+    });
+    await run('tar', ['xf', archive], { cwd });
+    await run('npm', ['ci'], { cwd, timeoutMs: 900_000 });
+  });
+}
+
+const PREDECESSORS: Readonly<Record<string, StartWorker>> = {
+  'release 3': async (toolbox, options) =>
+    startOurConnect(toolbox, { ...options, root: await release3(toolbox) }),
+  Debezium: (toolbox, options) =>
+    startApacheConnect(toolbox, {
+      ...options,
+      plugins: [`io.debezium:debezium-connector-postgres:${DEBEZIUM}`],
+    }),
+};
+
+async function takeOver(toolbox: Toolbox, startPredecessor: StartWorker): Promise<string> {
+  const postgres = await Postgres.create();
+  const workspace = new Workspace('capture-takeover');
+  const broker = await startOurs(toolbox, { data: workspace.dir('data') });
+  const options = { bootstrap: broker.bootstrap, workspace };
+  let worker: ConnectWorker | undefined;
+  try {
+    await using reader = topicReader(broker.bootstrap, ['db.public.items']);
+    const events: string[] = [];
+    const arrival = (from: ConnectWorker, event: string): Promise<unknown> =>
+      until(
+        `the event ${event}`,
+        async () => {
+          assert.doesNotMatch(await taskStatus(from, 'capture'), /^FAILED/);
+          for (const { value } of await reader.poll({ timeoutMs: 100 })) {
+            const { op, after } = JSON.parse(`${value}`).payload;
+            events.push(`${op}${after.id}`);
+          }
+          return events.includes(event);
+        },
+        WAIT,
+      );
+    await postgres.query('CREATE TABLE items (id integer PRIMARY KEY); INSERT INTO items VALUES (1)');
+    worker = await startPredecessor(toolbox, options);
+    await putConnector(worker, 'capture', captureSettings(postgres, { 'topic.prefix': 'db' }));
+    await arrival(worker, 'r1');
+    await postgres.query('INSERT INTO items VALUES (2), (3)');
+    await arrival(worker, 'c3');
+    await worker.stop('SIGTERM');
+    await postgres.query('INSERT INTO items VALUES (4)');
+    worker = await startOurConnect(toolbox, options);
+    await arrival(worker, 'c4');
+    // A snapshot of `items` would come before that of a later table, and so before the last insert.
+    await using later = topicReader(broker.bootstrap, ['db.public.later']);
+    await postgres.query('CREATE TABLE later AS SELECT 1 AS id; ALTER TABLE later ADD PRIMARY KEY (id)');
+    await until(
+      'the row of a later table',
+      async () => (await later.poll({ timeoutMs: 100 })).length > 0,
+      WAIT,
+    );
+    await worker.stop('SIGTERM');
+    await postgres.query('INSERT INTO items VALUES (5)');
+    worker = await startOurConnect(toolbox, options);
+    await arrival(worker, 'c5');
+    await postgres.query('INSERT INTO items VALUES (6)');
+    await arrival(worker, 'c6');
+    assert.deepEqual(events, ['r1', 'c2', 'c3', 'c4', 'c5', 'c6']);
+    return 'each row arrived once';
+  } finally {
+    await worker?.stop('SIGKILL');
+    await broker.stop('SIGKILL');
+    await postgres.remove();
+    workspace.remove();
+  }
+}
+
+export const connectPostgresTakeoverScenarios: readonly Scenario[] = Object.entries(PREDECESSORS).map(
+  ([name, start]) => ({
+    name: `connect, PostgreSQL offsets of ${name}`,
+    shows: 'change capture continues without a gap or a new snapshot',
+    fullOnly: true,
+    run: ({ toolbox }) => takeOver(toolbox, start),
+  }),
+);
