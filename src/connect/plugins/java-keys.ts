@@ -233,7 +233,8 @@ export const PATTERN_KEYS: ReadonlyMap<string, RegExp> = new Map(
   Object.entries({
     MirrorSource: /^(?:topics|topics\.exclude|config\.properties\.exclude)$/,
     MirrorCheckpoint: /^(?:topics|groups)(?:\.exclude)?$/,
-    PostgresSource: /^(?:schema|table|column)\.(?:(?:in|ex)clude\.list|whitelist|blacklist)$/,
+    PostgresSource:
+      /^(?:schema|table|column)\.(?:(?:in|ex)clude\.list|whitelist|blacklist)$|^snapshot\.request\.tables$/,
     RegexRouter: /^regex$/,
     EventRouter: /^route\.topic\.regex$/,
     ByLogicalTableRouter: /^(?:topic|key\.field)\.regex$/,
