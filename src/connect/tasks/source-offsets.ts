@@ -158,8 +158,12 @@ export class SourceOffsets {
     return value === null ? undefined : decodeOffsetMap(value);
   }
 
+  /** A partition comes before those that qualify it with more members, such as a database before its tables. */
   partitions(): OffsetMap[] {
-    return [...this.stored.values()].filter(({ value }) => value !== null).map(({ partition }) => partition);
+    return [...this.stored.values()]
+      .filter(({ value }) => value !== null)
+      .map(({ partition }) => partition)
+      .sort((a, b) => Object.keys(a).length - Object.keys(b).length);
   }
 
   /** The records that store an offset. A removal goes to all topics, or an older offset would reappear. */

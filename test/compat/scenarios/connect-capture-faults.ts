@@ -76,15 +76,18 @@ class Capture {
     return last ? JSON.parse(last.toString()).after.id : 0;
   }
 
-  /** A read_committed consumer must see each id once and in order. */
+  /** A read_committed consumer must see each id once, and the snapshot and the inserts each in order. */
   async verify(snapshotRows: number): Promise<void> {
     await using reader = topicReader(this.bootstrap, [TOPIC]);
     let seen = 0;
+    const last: Record<string, number> = { r: 0, c: snapshotRows };
     const readsAll = async (): Promise<boolean> => {
       for (const { value } of await reader.poll({ timeoutMs: 200 })) {
         const { op, after } = JSON.parse(`${value}`);
         seen++;
-        assert.equal(`${op} ${after.id}`, `${seen <= snapshotRows ? 'r' : 'c'} ${seen}`);
+        assert.equal(op, after.id <= snapshotRows ? 'r' : 'c');
+        assert.equal(after.id, Number(last[op]) + 1);
+        last[op] = after.id;
       }
       return seen >= this.rows;
     };
@@ -132,9 +135,9 @@ async function kills(capture: Capture, context: Context): Promise<number> {
   const { postgres } = capture;
   await capture.add(ROWS);
   await putConnector(capture.worker, 'db', captureSettings(postgres, SETTINGS));
-  // These rows are in the slot and in the second snapshot.
-  assert.equal(await capture.killAfter(0, 0, () => capture.add(100)), 0);
   const snapshotRows = capture.rows;
+  // These rows are in the slot, and the resumed snapshot finds them too.
+  assert.ok((await capture.killAfter(0, 0, () => capture.add(100))) < snapshotRows);
   await capture.verify(snapshotRows);
   context.say('killed during the snapshot');
   for (const how of ['INSERT', 'COPY'] as const) {

@@ -152,11 +152,41 @@ async function readsJoiningTables(capture: Capture): Promise<void> {
     );
 }
 
+async function readsAttachedPartition(capture: Capture): Promise<void> {
+  await capture.sql(`CREATE TABLE ranges (id int PRIMARY KEY, note text) PARTITION BY RANGE (id);
+    CREATE TABLE high PARTITION OF ranges FOR VALUES FROM (100) TO (200); INSERT INTO ranges VALUES (100)`);
+  await capture.open({ 'table.include.list': '.*\\.ranges' });
+  await capture.catchUp('ranges');
+  await capture.sql(
+    `${filled('low', 25)} ALTER TABLE ranges ATTACH PARTITION low FOR VALUES FROM (0) TO (100)`,
+  );
+  await capture.pollUntil('the partition is read', () => capture.events.length >= 26);
+  await capture.assertCopy('ranges');
+  assert.equal(capture.events.length, 26);
+}
+
+async function readsOnlyUnstreamedTables(capture: Capture): Promise<void> {
+  await capture.sql('CREATE PUBLICATION everything FOR ALL TABLES');
+  const settings = {
+    'publication.name': 'everything',
+    'publication.autocreate.mode': 'disabled',
+    'publish.via.partition.root': 'false',
+    'table.include.list': '.*\\.(created|renamed)',
+    // Without a snapshot, no event shows the rows.
+    'skipped.operations': 'c',
+  };
+  await capture.open(settings);
+  await capture.catchUp();
+  await capture.sql(`${filled('created', 5)} ${filled('draft', 5)} ALTER TABLE draft RENAME TO renamed`);
+  await capture.catchUp('created', 'renamed');
+  assert.deepEqual([capture.of('created').length, capture.of('renamed').length], [0, 5]);
+}
+
 async function yieldsToMigration(capture: Capture): Promise<void> {
   await capture.sql(filled('items'));
   await capture.open();
   await capture.pollUntil('rows arrive', () => capture.events.length > 0);
-  await capture.sql(`SET lock_timeout = '10s'; ALTER TABLE items ALTER note TYPE varchar(10)`);
+  await capture.sql(`SET lock_timeout = '10s'; ALTER TABLE items ALTER note SET NOT NULL`);
   await capture.assertCopy('items');
   assert.equal(capture.events.length, 100);
 }
@@ -227,9 +257,11 @@ export const connectPostgresSnapshotsScenario: Scenario = {
       readsOnRequest,
       replacesLostSlot,
       resumesWithoutStream,
+      readsAttachedPartition,
+      readsOnlyUnstreamedTables,
     ];
     for (const version of POSTGRES_VERSIONS) {
-      const postgres = await Postgres.create({}, version);
+      const postgres = await Postgres.create({ max_replication_slots: '20' }, version);
       try {
         for (const [index, check] of checks.entries()) {
           const capture = new Capture(postgres, `case${index}`);

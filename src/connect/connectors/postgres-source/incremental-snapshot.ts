@@ -9,6 +9,7 @@ import type { Database } from './database.ts';
 import { offsetOf, parseLsn } from './position.ts';
 import type { SnapshotTables } from './snapshot-tables.ts';
 import type { TextRow } from './table-events.ts';
+import type { TracedTable } from './table-origins.ts';
 import { beginScans, type Chunk, isMigrating, type View } from './table-scan.ts';
 
 /** Three times the default `wal_writer_delay`, within which PostgreSQL flushes an asynchronous commit. */
@@ -38,7 +39,7 @@ export class IncrementalSnapshot {
   private client: PostgresClient | undefined;
   private held: Held | undefined;
   private hasReadKeys = false;
-  private captured: readonly CatalogTable[] | undefined;
+  private captured: readonly TracedTable[] | undefined;
 
   constructor(tables: SnapshotTables, database: Database, context: SourceContext) {
     this.tables = tables;
@@ -64,7 +65,7 @@ export class IncrementalSnapshot {
   }
 
   /** The tables that are captured now. They take effect in the next `prepare`. */
-  setTables(tables: readonly CatalogTable[]): void {
+  setTables(tables: readonly TracedTable[]): void {
     this.captured = tables;
   }
 
@@ -133,7 +134,9 @@ export class IncrementalSnapshot {
     if (captured === undefined) return;
     this.captured = undefined;
     const known = captured.filter((table) => this.tables.states.get(qualified(table))?.oid === table.oid);
-    const restarted = new Set(this.tables.update(captured, () => false));
+    const restarted = new Set(this.tables.update(captured, (table) => table.isPublishedSinceCreation));
+    for (const table of captured)
+      if (this.tables.states.get(qualified(table))?.status === 'done') this.merge.forget(table.oid);
     for (const table of known) if (restarted.has(qualified(table))) this.discard(table.oid);
     for (const oid of await this.tables.restartMigrated(sql)) this.discard(oid);
     if (held === undefined) return;
@@ -160,13 +163,11 @@ export class IncrementalSnapshot {
       await new Promise<void>((resolve) => timers.after(attempt, resolve));
       view = await beginScans(client);
     }
-    const state = this.tables.states.get(qualified(table));
-    const keys = state?.movedKeys ?? [];
+    const keys = this.tables.states.get(qualified(table))?.movedKeys ?? [];
     // Moved keys and the scan take turns, so that neither waits without end.
     const readsKeys = keys.length > 0 && !this.hasReadKeys;
     this.hasReadKeys = readsKeys;
-    const range = readsKeys ? { keys } : { from: state?.position };
-    const { value: chunk } = await this.tables.scan(client, table, range).next();
+    const { value: chunk } = await this.tables.scan(client, table, readsKeys ? keys : undefined).next();
     if (!chunk) return;
     // The moved rows do not fit in one chunk.
     if (readsKeys && !chunk.isLast) return this.tables.restart(chunk.name);

@@ -8,7 +8,8 @@ import { type CaptureConfig, qualified, takesSnapshots } from './config.ts';
 import { tableVersions } from './migrations.ts';
 import { TableErrors } from './table-errors.ts';
 import type { Origin, TextRow } from './table-events.ts';
-import { type Chunk, isMigrating, type ScanRange, scanTable } from './table-scan.ts';
+import type { TracedTable } from './table-origins.ts';
+import { type Chunk, isMigrating, scanTable } from './table-scan.ts';
 import type { TableStates } from './table-states.ts';
 
 const MIGRATION_RETRY_MS = 1000;
@@ -28,6 +29,8 @@ export class SnapshotTables {
   private tables = new Map<string, CatalogTable>();
   /** The pending tables. */
   private readonly queue = new Set<string>();
+  /** A table can lose changes before `update` has listed it. */
+  private readonly stopped = new Set<number>();
   private readonly retryAtMs = new Map<string, number>();
 
   constructor(states: TableStates, catalog: Catalog, config: CaptureConfig, context: SourceContext) {
@@ -43,8 +46,14 @@ export class SnapshotTables {
   }
 
   /** Returns the names of the known tables whose snapshot starts again. */
-  update(tables: readonly CatalogTable[], needsNoSnapshot: (table: CatalogTable) => boolean): string[] {
-    const restarted = this.states.reconcile(tables, needsNoSnapshot);
+  update(
+    tables: readonly TracedTable[],
+    needsNoSnapshot: (table: TracedTable) => boolean = () => false,
+  ): string[] {
+    const restarted = this.states.reconcile(
+      tables,
+      (table) => !this.stopped.delete(table.oid) && needsNoSnapshot(table),
+    );
     const previous = this.tables;
     this.tables = new Map(tables.map((table) => [qualified(table), table]));
     for (const name of this.queue) if (!this.tables.has(name)) this.dequeue(name);
@@ -92,16 +101,22 @@ export class SnapshotTables {
 
   /** A change of the table was dropped. Its snapshot is attempted until the table can be captured again. */
   stop(oid: number): void {
+    this.stopped.add(oid);
     for (const [name, table] of this.tables) {
       if (table.oid !== oid) continue;
       this.restart(name, true);
-      if (!this.retryAtMs.has(name)) this.retryAtMs.set(name, 0);
     }
   }
 
-  scan(client: PostgresClient, table: CatalogTable, range: ScanRange): AsyncGenerator<Chunk, void> {
+  /** Continues the table's snapshot, or reads the rows with `keys`. */
+  scan(
+    client: PostgresClient,
+    table: CatalogTable,
+    keys?: readonly (readonly string[])[],
+  ): AsyncGenerator<Chunk, void> {
     this.catalog.reserveTopic(table.oid, table, this.config);
-    return scanTable(client, table, range, this.config);
+    const { position, scope = [] } = this.states.get(qualified(table)) ?? {};
+    return scanTable(client, table, keys === undefined ? { from: position, scope } : { keys }, this.config);
   }
 
   /** The pending tables that can be read now. */
@@ -141,7 +156,7 @@ export class SnapshotTables {
       progress.setLag(Math.max(1, (estimate ?? 0) - rows));
       return;
     }
-    this.states.update(name, { rows, position: undefined, status: 'done' });
+    this.states.update(name, { rows, position: undefined, scope: [], status: 'done' });
     this.dequeue(name);
     this.context.log.info(`The snapshot of ${name} is complete with ${rows} rows`);
   }

@@ -4,7 +4,7 @@ import type { SourceContext } from '../../core/connector.ts';
 import type { SourceRecord } from '../../core/record.ts';
 import { isTransient } from '../postgres/connection.ts';
 import type { CatalogTable } from './catalog.ts';
-import { type CaptureConfig, qualified } from './config.ts';
+import type { CaptureConfig } from './config.ts';
 import { type Database, select } from './database.ts';
 import { unfinishedSnapshotOffset } from './position.ts';
 import type { SnapshotTables } from './snapshot-tables.ts';
@@ -154,7 +154,7 @@ export class Snapshot {
     const { client, tables } = this;
     if (client === undefined) throw new Error('the snapshot has not started');
     try {
-      yield* tables.scan(client, table, { from: tables.states.get(qualified(table))?.position });
+      yield* tables.scan(client, table);
     } catch (error) {
       if (this.isInterrupted || (isTransient(error) && !isMigrating(error))) throw error;
       tables.postpone(table, error);

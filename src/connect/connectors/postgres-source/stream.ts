@@ -12,6 +12,7 @@ import type { Position } from './position.ts';
 import type { Replication } from './replication.ts';
 import { ServerCheck } from './server-check.ts';
 import { TableErrors } from './table-errors.ts';
+import { withOrigins } from './table-origins.ts';
 
 const SNAPSHOT_CHECK_INTERVAL_MS = 200;
 
@@ -51,7 +52,12 @@ export class Stream {
       config,
       context,
       (error) => replication.inbox.fail(error),
-      (tables) => snapshot.setTables(tables),
+      (tables) => {
+        withOrigins(sql, tables, config).then(
+          (traced) => snapshot.setTables(traced),
+          (error: unknown) => replication.inbox.fail(error),
+        );
+      },
     );
     this.snapshot = snapshot;
     if (start.change !== undefined) snapshot.noteTransaction(start.change.txId);

@@ -32,6 +32,17 @@ const UNIQUE_KEY = `
         ORDER BY indisprimary DESC LIMIT 1) i, unnest(indkey::int2[]) WITH ORDINALITY k (number, place)
   JOIN pg_attribute ON attrelid = $1 AND attnum = number WHERE place <= indnkeyatts ORDER BY place`;
 
+/** A default partition without siblings has no constraint. */
+const PARTITION_BOUNDS = `
+  SELECT coalesce(pg_get_partition_constraintdef(oid), 'true') AS bound FROM pg_class
+  WHERE oid = ANY ($1) AND relispartition`;
+
+async function partitionCondition(client: PostgresClient, scope: readonly string[]): Promise<string> {
+  const oids = scope.map((each) => Number.parseInt(each, 10));
+  const partitions = await select<{ bound: string }>(client, PARTITION_BOUNDS, oids);
+  return partitions.map(({ bound }) => `(${bound})`).join(' OR ') || 'false';
+}
+
 /** What a transaction sees. All transactions that it sees have committed before `lsn`. */
 export interface View {
   readonly visibility: Visibility;
@@ -66,9 +77,9 @@ export interface Chunk extends Omit<MergedChunk, 'visibility'> {
   readonly estimate: number | undefined;
 }
 
-/** Either the rows after a position, or those with certain keys. */
+/** Either the rows after a position, of some partitions or with an empty scope of all, or those with certain keys. */
 export type ScanRange =
-  | { readonly from: ScanPosition | undefined }
+  | { readonly from: ScanPosition | undefined; readonly scope: readonly string[] }
   | { readonly keys: readonly (readonly string[])[] };
 
 /**
@@ -111,6 +122,8 @@ export async function* scanTable(
   } else if (range.from?.order === order) {
     condition = `(${sorted}) > ${literals(range.from.after)}`;
   }
+  if ('scope' in range && range.scope.length > 0)
+    condition += ` AND (${await partitionCondition(client, range.scope)})`;
   const names = events.columnNames;
   // System columns need a privilege on the whole table, so they are read only if there is no key.
   const columns = [...names.map(quoteIdentifier), hasKey ? '0' : 'xmin', ...sorted];

@@ -6,6 +6,8 @@ interface CapturedTable extends TableName {
   readonly oid: number;
   /** Changes when the table leaves the publication and joins it again. */
   readonly membership: string;
+  /** The partitions that may have brought rows with them. */
+  readonly attached: readonly string[];
 }
 
 /** Where a table's snapshot continues. */
@@ -24,6 +26,9 @@ interface TableState {
   readonly status: 'pending' | 'done';
   readonly position?: ScanPosition | undefined;
   readonly rows: number;
+  readonly attached: readonly string[];
+  /** The attached partitions that the snapshot is limited to. Empty for the whole table. */
+  readonly scope: readonly string[];
   /** Keys to read again, because an update moved a row there without sending its TOAST values. */
   readonly movedKeys: readonly (readonly string[])[];
   /** The topic has earlier rows, and deletes may be missing since. */
@@ -32,17 +37,20 @@ interface TableState {
   readonly fingerprint?: string | undefined;
 }
 
-function encode({
-  oid,
-  membership,
-  request,
-  status,
-  position,
-  rows,
-  movedKeys,
-  hasGap,
-  fingerprint,
-}: TableState): OffsetMap {
+function encode(state: TableState): OffsetMap {
+  const {
+    oid,
+    membership,
+    fingerprint,
+    request,
+    status,
+    position,
+    rows,
+    movedKeys,
+    attached,
+    scope,
+    hasGap,
+  } = state;
   return {
     oid,
     membership,
@@ -51,6 +59,8 @@ function encode({
     ...(request !== '' && { request }),
     ...(position !== undefined && { order: position.order, after: JSON.stringify(position.after) }),
     ...(movedKeys.length > 0 && { moved_keys: JSON.stringify(movedKeys) }),
+    ...(attached.length > 0 && { attached: JSON.stringify(attached) }),
+    ...(scope.length > 0 && { scope: JSON.stringify(scope) }),
     ...(hasGap && { gap: true }),
     ...(fingerprint !== undefined && { fingerprint }),
   };
@@ -78,6 +88,8 @@ function decode(offset: OffsetMap): TableState {
     position: typeof order === 'string' ? { order, after: listIn(offset, 'after') } : undefined,
     rows: Number(rows ?? 0),
     movedKeys: listIn(offset, 'moved_keys'),
+    attached: listIn(offset, 'attached'),
+    scope: listIn(offset, 'scope'),
     hasGap: gap === true,
     fingerprint: typeof fingerprint === 'string' ? fingerprint : undefined,
   };
@@ -136,7 +148,7 @@ export class TableStates {
 
   /** Starts the table's snapshot from its first row. */
   restart(name: string): void {
-    this.update(name, { status: 'pending', position: undefined, rows: 0, movedKeys: [] });
+    this.update(name, { status: 'pending', position: undefined, rows: 0, movedKeys: [], scope: [] });
   }
 
   /**
@@ -147,20 +159,25 @@ export class TableStates {
     const restarted: string[] = [];
     for (const table of tables) {
       const name = qualified(table);
-      const { oid, membership } = table;
+      const { oid, membership, attached } = table;
       const old = this.get(name);
       const request = isSnapshotRequested(this.config, table) ? this.config.snapshotRequestId : '';
       const isRequested = request !== '' && request !== old?.request;
       const isContinuous = old?.oid === oid && old.membership === membership && this.listed.has(name);
-      if (isContinuous && !isRequested) continue;
+      if (isContinuous && !isRequested) {
+        if (this.attach(name, old, attached)) restarted.push(name);
+        continue;
+      }
       if (old !== undefined) restarted.push(name);
       this.set(name, {
         oid,
         membership,
         request: request || (old?.request ?? ''),
-        status: old === undefined && !isRequested && needsNoSnapshot(table) ? 'done' : 'pending',
+        status: old?.oid !== oid && !isRequested && needsNoSnapshot(table) ? 'done' : 'pending',
         rows: 0,
         movedKeys: [],
+        attached,
+        scope: [],
         hasGap: old !== undefined && !isContinuous,
       });
     }
@@ -179,6 +196,19 @@ export class TableStates {
     }));
     this.unsaved.clear();
     return changes;
+  }
+
+  /** Returns true if there are new partitions to read. */
+  private attach(name: string, old: TableState, attached: readonly string[]): boolean {
+    if (`${attached}` === `${old.attached}`) return false;
+    const known = new Set(old.attached);
+    const added = attached.filter((each) => !known.has(each));
+    this.update(name, { attached });
+    if (added.length === 0) return false;
+    const isWhole = old.status === 'pending' && old.scope.length === 0;
+    const scope = isWhole ? [] : [...old.scope, ...added];
+    this.update(name, { status: 'pending', position: undefined, rows: 0, scope });
+    return true;
   }
 
   private set(name: string, state: TableState): void {

@@ -21,6 +21,7 @@ import { Snapshot } from './snapshot.ts';
 import { SnapshotTables } from './snapshot-tables.ts';
 import { Stream } from './stream.ts';
 import { TableErrors } from './table-errors.ts';
+import { type TracedTable, withOrigins } from './table-origins.ts';
 import { TableStates } from './table-states.ts';
 
 const SNAPSHOT_RETRY_MS = 500;
@@ -123,7 +124,12 @@ export class CaptureTask implements SourceTask {
     await this.catalog.load(config);
     const tables = new SnapshotTables(states, this.catalog, config, context);
     const skipsExistingRows = !takesSnapshots(config) && states.hasNewFilters;
-    tables.update(await publishedTables(sql, config), ({ oid }) => skipsExistingRows || coveredOids.has(oid));
+    const isContinued = this.position !== undefined && !states.hasNewFilters;
+    tables.update(
+      await this.capturedTables(sql),
+      (table) =>
+        skipsExistingRows || coveredOids.has(table.oid) || (isContinued && table.isPublishedSinceCreation),
+    );
     await tables.restartMigrated(sql);
     if (config.snapshotMode === 'always' && tables.isComplete) tables.restartAll(false);
     if (config.snapshotSingleTransaction && this.position === undefined)
@@ -163,8 +169,14 @@ export class CaptureTask implements SourceTask {
         ? await createSlot(replication, streams ? config.slotName : undefined)
         : undefined;
     this.position = { commitLsn: slot?.lsn ?? confirmed ?? 0n, server };
+    // The stream lacks the first rows of a table that was created while the slot was.
+    if (slot !== undefined) tables.update(await this.capturedTables(sql), () => !takesSnapshots(config));
     if (slot !== undefined && (!streams || !tables.isComplete)) await this.startSnapshot(slot.snapshot);
     database.release(replication);
+  }
+
+  private async capturedTables(sql: PostgresClient): Promise<TracedTable[]> {
+    return withOrigins(sql, await publishedTables(sql, this.config), this.config);
   }
 
   private recoversFrom(error: unknown): boolean {
@@ -188,7 +200,7 @@ export class CaptureTask implements SourceTask {
     if (tables?.isComplete === false) {
       await pause(context.env.timers, SNAPSHOT_RETRY_MS);
       if (tables.pending().length === 0) return [];
-      tables.update(await publishedTables(this.opened().sql, config), () => false);
+      tables.update(await this.capturedTables(this.opened().sql));
       await this.startSnapshot(undefined);
       return [];
     }

@@ -1,0 +1,157 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import {
+  ChunkMerge,
+  type StreamedChange,
+  Visibility,
+} from '../../../src/connect/connectors/postgres-source/chunk-merge.ts';
+import { CAPTURE_KEYS } from '../../../src/connect/connectors/postgres-source/config.ts';
+import type {
+  TableDescription,
+  TextRow,
+} from '../../../src/connect/connectors/postgres-source/table-events.ts';
+import { TableStates } from '../../../src/connect/connectors/postgres-source/table-states.ts';
+import { parseConfig } from '../../../src/connect/core/config.ts';
+import type { OffsetMap } from '../../../src/connect/core/record.ts';
+import { SimRandom } from '../../../src/env/sim/sim-random.ts';
+
+const TABLE: TableDescription = {
+  schema: 'public',
+  name: 'items',
+  key: ['id'],
+  columns: ['id', 'version', 'large'].map((name) => ({
+    name,
+    type: { name: 'text', modifier: -1 },
+    isOptional: false,
+    default: null,
+  })),
+};
+const KEYS = 12;
+
+/** Writes, streams and reads chunks in a random order. Updates omit the column `large`, as they do with TOAST values. */
+function snapshotUnderWrites(seed: number): void {
+  const random = new SimRandom(seed);
+  const merge = new ChunkMerge();
+  const table = new Map<string, TextRow>();
+  for (let id = 0; id < KEYS; id++)
+    if (random.chance(0.7)) table.set(`${id}`, { id: `${id}`, version: '0', large: `${id}` });
+  const copy = new Map<string, TextRow>();
+  const inserted = new Set<string>();
+  const log: StreamedChange[] = [];
+  // The ids wrap around during the run.
+  const firstTxId = 2 ** 32 - 10;
+  let streamed = 0;
+  let nextKey = 0;
+  let heldUntil: number | undefined;
+
+  const write = (): void => {
+    const id = `${random.below(KEYS)}`;
+    const version = `${log.length + 1}`;
+    const change = { oid: 1, table: TABLE, txId: (firstTxId + log.length) >>> 0, old: null, row: null };
+    if (random.chance(0.02)) {
+      table.clear();
+      log.push({ ...change, operation: 'truncate' });
+    } else if (!table.has(id)) {
+      const row = { id, version, large: `new ${version}` };
+      table.set(id, row);
+      log.push({ ...change, operation: 'insert', row });
+    } else if (random.chance(0.3)) {
+      table.delete(id);
+      log.push({ ...change, operation: 'delete', old: { id } });
+    } else {
+      table.set(id, { ...table.get(id), version });
+      log.push({ ...change, operation: 'update', row: { id, version, large: undefined } });
+    }
+  };
+  const read = (rows: readonly TextRow[]): void => {
+    for (const row of rows) {
+      const id = `${row['id']}`;
+      assert.ok(!inserted.has(id), `seed ${seed}: row ${id} is read after its insert`);
+      assert.ok(
+        Number(row['version']) >= Number(copy.get(id)?.['version'] ?? 0),
+        `seed ${seed}: row ${id} is stale`,
+      );
+      copy.set(id, row);
+    }
+  };
+  const stream = (): void => {
+    const change = log[streamed];
+    if (change === undefined) return;
+    streamed++;
+    merge.noteTransaction(change.txId);
+    read(merge.before(change, true));
+    const { operation, old, row } = change;
+    const id = `${(row ?? old)?.['id']}`;
+    if (operation === 'insert') {
+      assert.ok(!copy.has(id), `seed ${seed}: row ${id} is inserted after it was read`);
+      inserted.add(id);
+    }
+    for (const rows of [copy, inserted]) {
+      if (operation === 'truncate') rows.clear();
+      if (operation === 'delete') rows.delete(id);
+    }
+    if (row !== null) copy.set(id, { ...row, large: row['large'] ?? copy.get(id)?.['large'] });
+  };
+  const snapshot = (): void => {
+    if (heldUntil === undefined) {
+      const visibility = new Visibility(`1:${firstTxId + log.length}:`);
+      assert.ok(merge.seesStream(visibility));
+      const rows = [...table.values()]
+        .filter(({ id }) => Number(id) >= nextKey && Number(id) < nextKey + 3)
+        .map((values) => ({ values, xmin: 0 }));
+      merge.hold({ oid: 1, table: TABLE, isKeyUnique: true, visibility, rows });
+      // Other transactions commit before the position is read.
+      while (random.chance(0.6)) write();
+      heldUntil = log.length;
+    } else if (streamed >= heldUntil) {
+      read(merge.release());
+      heldUntil = undefined;
+      nextKey += 3;
+    }
+  };
+
+  while (nextKey < KEYS) [write, stream, stream, snapshot][random.below(4)]?.();
+  while (streamed < log.length) stream();
+  assert.deepEqual(copy, table, `seed ${seed}`);
+}
+
+it('chunks beside the stream give an equal copy, without stale or repeated rows', () => {
+  for (let seed = 1; seed <= 500; seed++) snapshotUnderWrites(seed);
+});
+
+it('a chunk is refused until it sees all streamed transactions', () => {
+  const merge = new ChunkMerge();
+  merge.noteTransaction(7);
+  assert.equal(merge.seesStream(new Visibility('7:9:7')), false);
+  assert.equal(merge.seesStream(new Visibility('6:9:', true)), false);
+  assert.equal(merge.seesStream(new Visibility('6:9:6')), true);
+});
+
+it('a table needs a snapshot when it joins the capture, and the offsets show a gap', () => {
+  const required = {
+    'topic.prefix': 'shop',
+    'database.hostname': 'db',
+    'database.user': 'u',
+    'database.dbname': 'db',
+  };
+  const config = parseConfig(CAPTURE_KEYS, required);
+  const offsets = new Map<unknown, OffsetMap>();
+  const items = { schema: 'public', name: 'items', oid: 1, membership: 'a', attached: [] as string[] };
+  const start = (...tables: (typeof items)[]): string => {
+    const states = new TableStates(config, ({ table }) => offsets.get(table));
+    states.reconcile(tables, () => false);
+    const { status, hasGap, scope } = states.get('public.items') ?? {};
+    states.update('public.items', { status: 'done', hasGap: false, scope: [] });
+    for (const { sourcePartition, sourceOffset } of states.takeChanges())
+      offsets.set(sourcePartition['table'], sourceOffset);
+    return `${status}${hasGap ? ' with a gap' : ''}${scope?.length ? ` for ${scope}` : ''}`;
+  };
+  assert.equal(start(items), 'pending');
+  assert.equal(start(items), 'done');
+  assert.equal(start({ ...items, attached: ['5:9'] }), 'pending for 5:9');
+  assert.equal(start(items), 'done');
+  start();
+  assert.equal(start(items), 'pending with a gap');
+  assert.equal(start({ ...items, membership: 'b' }), 'pending with a gap');
+  assert.equal(start({ ...items, membership: 'b', oid: 2 }), 'pending with a gap');
+});
