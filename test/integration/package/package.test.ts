@@ -260,9 +260,9 @@ describe('the packed package', { timeout: 240_000 }, () => {
       [...code]
         .filter(([name]) => /\/dist\/(?:bundle|types)\/(streams|connect|migrate)\b/.exec(name)?.[1] === part)
         .reduce((sum, [, content]) => sum + content.length, 0);
-    assert.ok(bytesOf() < 6.75 * 2 ** 20, `${bytesOf()} bytes without streams, connect and migrate`);
+    assert.ok(bytesOf() < 6.6 * 2 ** 20, `${bytesOf()} bytes without streams, connect and migrate`);
     assert.ok(bytesOf('streams') < 0.4 * 2 ** 20, `${bytesOf('streams')} bytes of streams`);
-    assert.ok(bytesOf('connect') < 0.65 * 2 ** 20, `${bytesOf('connect')} bytes of connect`);
+    assert.ok(bytesOf('connect') < 0.8 * 2 ** 20, `${bytesOf('connect')} bytes of connect`);
     assert.ok(bytesOf('migrate') < 0.2 * 2 ** 20, `${bytesOf('migrate')} bytes of migrate`);
   });
 
