@@ -137,6 +137,8 @@ const COMPATIBLE_WITH_3 = [
   // The worker and `testConnector` create them and pass them to the connector.
   'connect.SinkContext needs: +progress +written',
   'connect.SourceContext needs: +progress',
+  // An undisturbed snapshot has the same events, in several transactions. An interrupted one resumes instead of being aborted.
+  'connect source PostgresSource snapshot.single.transaction is: -true +false',
   ...REGISTRY_CLIENT,
   'SchemaRegistry.display(1) takes: -DecodeOptions',
   // The client's internal settings now have these for each URL.
