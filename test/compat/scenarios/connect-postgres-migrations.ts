@@ -12,7 +12,7 @@ import type { Scenario } from '../scenario.ts';
 
 const SEEDS = (process.env['POSTGRES_SEEDS'] ?? '1,2').split(',').map(Number);
 const DURATION_MS = 60_000;
-const CATCH_UP_MS = 120_000;
+const CATCH_UP_MS = Number(process.env['POSTGRES_CATCH_UP_MS'] ?? 120_000);
 
 type Row = Record<string, unknown>;
 
@@ -24,8 +24,14 @@ async function rowsOf(postgres: Postgres, database: string, table: string): Prom
 }
 
 /** Describes the first row that differs. The copy keeps dropped columns. */
-async function differenceOf(postgres: Postgres, table: string): Promise<string | undefined> {
-  const [original, copy] = [await rowsOf(postgres, 'postgres', table), await rowsOf(postgres, 'copy', table)];
+async function differenceOf(
+  postgres: Postgres,
+  table: string,
+  { keepsDeletedRows = false } = {},
+): Promise<string | undefined> {
+  const original = await rowsOf(postgres, 'postgres', table);
+  const ids = new Set(original.map(({ id }) => id));
+  const copy = (await rowsOf(postgres, 'copy', table)).filter(({ id }) => !keepsDeletedRows || ids.has(id));
   const isEqual = (row: Row, index: number): boolean =>
     Object.entries(row).every(([column, value]) => isDeepStrictEqual(copy[index]?.[column], value));
   const index = original.findIndex((row, at) => !isEqual(row, at));
@@ -46,11 +52,15 @@ async function settle(rig: ReplicaRig, tables: readonly string[]): Promise<strin
     for (const table of tables) {
       const difference = await differenceOf(rig.postgres, table);
       if (difference === undefined) continue;
-      const error = resources.find(
-        ({ name, error }) => name.endsWith(`public.${table}`) && error !== null,
-      )?.error;
+      const errorOf = (suffix: string): string | null | undefined =>
+        resources.find(({ name, error }) => name.endsWith(`public.${table}${suffix}`) && error !== null)
+          ?.error;
+      // The notice of missing deletes explains no other difference.
+      const gap = errorOf(' (deleted rows)');
+      const rest = gap ? await differenceOf(rig.postgres, table, { keepsDeletedRows: true }) : difference;
+      const error = rest === undefined ? gap : errorOf('');
       if (error) named.push(`${table}: ${error}`);
-      else unexplained.push(difference);
+      else unexplained.push(rest ?? difference);
     }
     rounds = unexplained.length === 0 && isDeepStrictEqual(named, before) ? rounds + 1 : 0;
     return rounds >= (named.length === 0 ? 1 : 10);
@@ -115,6 +125,8 @@ async function run(rig: ReplicaRig, seed: number): Promise<string> {
     for (const result of await Promise.allSettled([writing, disturb()]))
       if (result.status === 'rejected') throw result.reason;
     await application.finish();
+    // What the status says of a table must survive a restart.
+    await rig.replaceWorker();
     const tables = application.tableNames;
     const named = await settle(rig, tables);
     assert.ok(named.length < tables.length, `no table equals its copy:\n${named.join('\n')}`);

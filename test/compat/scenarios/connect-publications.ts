@@ -86,7 +86,7 @@ async function allTables(
   await sql('ALTER TABLE keyless REPLICA IDENTITY FULL');
   await publishes('keyless,later');
   await migration.end();
-  await shows(/Rows of \w+.later may have been deleted/);
+  await receives('later', 'd1');
 }
 
 async function usersPublication({ name, sql, put, shows, publishes, receives }: Capture): Promise<void> {

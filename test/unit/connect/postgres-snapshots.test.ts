@@ -6,6 +6,7 @@ import {
   Visibility,
 } from '../../../src/connect/connectors/postgres-source/chunk-merge.ts';
 import { CAPTURE_KEYS } from '../../../src/connect/connectors/postgres-source/config.ts';
+import { UnconfirmedKeys } from '../../../src/connect/connectors/postgres-source/publication-gap.ts';
 import type {
   TableDescription,
   TextRow,
@@ -119,6 +120,41 @@ it('chunks beside the stream give an equal copy, without stale or repeated rows'
   for (let seed = 1; seed <= 500; seed++) snapshotUnderWrites(seed);
 });
 
+const streamed = (operation: StreamedChange['operation'], id: string): StreamedChange => ({
+  oid: 1,
+  table: TABLE,
+  txId: 5,
+  operation,
+  old: operation === 'delete' ? { id } : null,
+  row: operation === 'delete' ? null : { id, version: '0', large: '' },
+});
+
+it('a snapshot has a row whose insert was streamed, but whose update was not', () => {
+  const merge = new ChunkMerge();
+  for (const id of ['1', '2']) merge.before(streamed('insert', id), true);
+  const [same, updated] = [
+    { id: '1', version: '0', large: '' },
+    { id: '2', version: '1', large: '' },
+  ];
+  const rows = [same, updated].map((values) => ({ values, xmin: 0 }));
+  merge.hold({ oid: 1, table: TABLE, isKeyUnique: true, visibility: new Visibility('9:9:'), rows });
+  assert.deepEqual(merge.release(), [updated]);
+});
+
+it('a streamed key counts as deleted if the lookup misses it and no change follows, also after a restart', () => {
+  const before = new UnconfirmedKeys([]);
+  for (const id of ['1', '2', '3', '4']) before.note(streamed('insert', id));
+  const keys = new UnconfirmedKeys(before.all);
+  assert.equal(keys.startLookup().length, 4);
+  keys.confirm(['id'], { id: '1' });
+  keys.note(streamed('delete', '2'));
+  keys.note(streamed('insert', '3'));
+  assert.deepEqual(keys.finishLookup(), [{ id: '4' }]);
+  keys.note(streamed('insert', '5'));
+  assert.deepEqual(keys.startLookup(), [{ id: '3' }]);
+  assert.equal(keys.isIncomplete, false);
+});
+
 it('a chunk is refused until it sees all streamed transactions', () => {
   const merge = new ChunkMerge();
   merge.noteTransaction(7);
@@ -136,7 +172,14 @@ it('a table needs a snapshot when it joins the capture, and the offsets show a g
   };
   const config = parseConfig(CAPTURE_KEYS, required);
   const offsets = new Map<unknown, OffsetMap>();
-  const items = { schema: 'public', name: 'items', oid: 1, membership: 'a', attached: [] as string[] };
+  const items = {
+    schema: 'public',
+    name: 'items',
+    oid: 1,
+    membership: 'a',
+    attached: [] as string[],
+    partitions: [] as number[],
+  };
   const start = (...tables: (typeof items)[]): string => {
     const states = new TableStates(config, ({ table }) => offsets.get(table));
     states.reconcile(tables, () => false);
@@ -150,6 +193,8 @@ it('a table needs a snapshot when it joins the capture, and the offsets show a g
   assert.equal(start(items), 'done');
   assert.equal(start({ ...items, attached: ['5:9'] }), 'pending for 5:9');
   assert.equal(start(items), 'done');
+  assert.equal(start({ ...items, partitions: [5, 6] }), 'done');
+  assert.equal(start({ ...items, partitions: [6, 7] }), 'done with a gap');
   start();
   assert.equal(start(items), 'pending with a gap');
   assert.equal(start({ ...items, membership: 'b' }), 'pending with a gap');

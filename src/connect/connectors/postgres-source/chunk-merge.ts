@@ -52,11 +52,19 @@ export interface StreamedChange {
 /** The inserts of one table that were streamed, by the rows' identity. */
 interface Inserts {
   readonly columns: string;
-  readonly rows: Map<string, { count: number; readonly txId: number }>;
+  readonly rows: Map<string, Insert>;
   bytes: number;
 }
 
-const MAX_INSERT_BYTES = 8 << 20;
+interface Insert {
+  count: number;
+  readonly txId: number;
+  /** The row as the streamed changes have left it. */
+  readonly values: Record<string, string | null | undefined>;
+  bytes: number;
+}
+
+const MAX_INSERT_BYTES = 16 << 20;
 const INSERT_OVERHEAD_BYTES = 80;
 /** More than the connections of a server, each of which can have one commit that is not visible yet. */
 const MAX_RECENT_TRANSACTIONS = 20_000;
@@ -76,7 +84,7 @@ const shapeOf = ({ name, key, columns }: TableDescription): string =>
 /**
  * Orders the rows of a snapshot chunk among the streamed changes. A row is held until the stream has passed the position at
  * which it was read, or until just before a change of it that the chunk did not see. So it never replaces a newer version.
- * No change is dropped. A row whose insert was streamed is left out, as far as the memory limit allows.
+ * No change is dropped. A row that the stream has inserted with the same values is left out, as far as the memory limit allows.
  */
 export class ChunkMerge {
   private readonly inserts = new Map<number, Inserts>();
@@ -123,6 +131,7 @@ export class ChunkMerge {
     const rows = this.overtaken(change, [from, to]);
     if (change.operation === 'truncate' || from === undefined) this.forget(change.oid);
     else if (from !== null && from !== to) this.takeInsert(change.oid, from);
+    if (change.operation === 'update' && isEmitted && to) this.updateInsert(change, to);
     const isWhole = row !== null && !Object.values(row).includes(undefined);
     if (change.operation === 'insert' && isEmitted && isWhole && to && !change.table.isKeyDeferrable)
       this.addInsert(change, `${columns}`, to);
@@ -174,21 +183,39 @@ export class ChunkMerge {
     // Without a key, an older row can have the same values.
     if (!chunk.isKeyUnique && (chunk.table.key.length > 0 || precedes(row.xmin, insert.txId))) return false;
     this.takeInsert(chunk.oid, identity);
-    return true;
+    // Migrations, and updates from before the table joined the publication, are not streamed.
+    return Object.entries(row.values).every(([name, value]) => insert.values[name] === value);
   }
 
-  private addInsert({ oid, txId }: StreamedChange, columns: string, identity: string): void {
+  private addInsert({ oid, txId, row }: StreamedChange, columns: string, identity: string): void {
     if (this.inserts.get(oid)?.columns !== columns) {
       this.forget(oid);
       this.inserts.set(oid, { columns, rows: new Map(), bytes: 0 });
     }
     const inserts = this.inserts.get(oid) as Inserts;
     const known = inserts.rows.get(identity);
-    if (known !== undefined) known.count++;
-    else if (this.insertBytes < MAX_INSERT_BYTES) {
-      inserts.rows.set(identity, { count: 1, txId });
-      this.account(inserts, identity, 1);
+    if (known !== undefined) {
+      known.count++;
+      Object.assign(known.values, row);
+    } else if (this.insertBytes < MAX_INSERT_BYTES) {
+      const bytes = INSERT_OVERHEAD_BYTES + identity.length + Object.values(row ?? {}).join().length;
+      inserts.rows.set(identity, { count: 1, txId, values: { ...row }, bytes });
+      this.account(inserts, bytes);
     }
+  }
+
+  private updateInsert({ oid, row }: StreamedChange, identity: string): void {
+    const inserts = this.inserts.get(oid);
+    const insert = inserts?.rows.get(identity);
+    if (inserts === undefined || insert === undefined) return;
+    for (const [name, value] of Object.entries(row ?? {})) {
+      if (value === undefined) continue;
+      const growth = (value?.length ?? 0) - (insert.values[name]?.length ?? 0);
+      insert.values[name] = value;
+      insert.bytes += growth;
+      this.account(inserts, growth);
+    }
+    if (this.insertBytes > 2 * MAX_INSERT_BYTES) this.takeInsert(oid, identity);
   }
 
   private takeInsert(oid: number, identity: string): void {
@@ -196,11 +223,10 @@ export class ChunkMerge {
     const insert = inserts?.rows.get(identity);
     if (inserts === undefined || insert === undefined || --insert.count > 0) return;
     inserts.rows.delete(identity);
-    this.account(inserts, identity, -1);
+    this.account(inserts, -insert.bytes);
   }
 
-  private account(inserts: Inserts, identity: string, sign: 1 | -1): void {
-    const bytes = sign * (identity.length + INSERT_OVERHEAD_BYTES);
+  private account(inserts: Inserts, bytes: number): void {
     inserts.bytes += bytes;
     this.insertBytes += bytes;
   }

@@ -4,11 +4,12 @@ import type { SourceRecord } from '../../core/record.ts';
 import { isTransient } from '../postgres/connection.ts';
 import type { CatalogTable } from './catalog.ts';
 import { ChunkMerge, type StreamedChange } from './chunk-merge.ts';
-import { qualified } from './config.ts';
+import { type CaptureConfig, qualified } from './config.ts';
 import type { Database } from './database.ts';
+import { JoiningTables } from './joining-tables.ts';
 import { offsetOf, parseLsn } from './position.ts';
 import type { SnapshotTables } from './snapshot-tables.ts';
-import type { TextRow } from './table-events.ts';
+import type { Origin, TextRow } from './table-events.ts';
 import type { TracedTable } from './table-origins.ts';
 import { beginScans, type Chunk, isMigrating, type View } from './table-scan.ts';
 
@@ -25,6 +26,8 @@ interface Held {
   readonly timeUs: number;
   /** How many of the table's moved keys the chunk covers. Zero for a chunk of the scan. */
   readonly movedKeys: number;
+  /** The chunk stands for a lookup of the keys of a joining table. */
+  readonly isLookup: boolean;
   /** The chunk is released when the stream has reached this LSN. */
   untilLsn: bigint;
   flushCheckAtMs: number;
@@ -36,12 +39,14 @@ export class IncrementalSnapshot {
   private readonly database: Database;
   private readonly context: SourceContext;
   private readonly merge = new ChunkMerge();
+  private readonly joining: JoiningTables;
   private client: PostgresClient | undefined;
   private held: Held | undefined;
   private hasReadKeys = false;
   private captured: readonly TracedTable[] | undefined;
 
-  constructor(tables: SnapshotTables, database: Database, context: SourceContext) {
+  constructor(tables: SnapshotTables, database: Database, config: CaptureConfig, context: SourceContext) {
+    this.joining = new JoiningTables(tables, config, context);
     this.tables = tables;
     this.database = database;
     this.context = context;
@@ -61,6 +66,7 @@ export class IncrementalSnapshot {
 
   /** Adds the tables' changed states to the poll's Kafka transaction. Returns true if there are any. */
   save(): boolean {
+    this.joining.save();
     return this.tables.save();
   }
 
@@ -82,7 +88,8 @@ export class IncrementalSnapshot {
   async prepare(sql: PostgresClient): Promise<void> {
     await this.updateTables(sql);
     if (this.held !== undefined) return this.checkFlushed(this.held);
-    const [table] = this.tables.pending();
+    const pending = this.tables.pending();
+    const table = pending.find((each) => this.joining.has(qualified(each))) ?? pending[0];
     if (table === undefined) {
       if (this.client !== undefined && this.tables.isComplete) {
         this.database.release(this.client);
@@ -104,6 +111,7 @@ export class IncrementalSnapshot {
   before(change: StreamedChange, isEmitted: boolean, commitLsn: bigint): SourceRecord[] {
     const { held } = this;
     this.merge.noteTransaction(change.txId);
+    this.joining.note(change);
     const state = this.tables.states.get(qualified(change.table));
     const isKnown = state?.oid === change.oid;
     if (isKnown && state.status !== 'pending' && held?.chunk.oid !== change.oid) return [];
@@ -120,6 +128,8 @@ export class IncrementalSnapshot {
     const { name, oid } = held.chunk;
     const events = this.eventsOf(held, this.merge.release(), commitLsn);
     this.held = undefined;
+    if (held.isLookup)
+      return this.joining.finishLookup(held.chunk, { ...this.originOf(held, commitLsn), snapshot: 'false' });
     if (held.movedKeys === 0) tables.advance(held.chunk);
     else
       tables.states.update(name, {
@@ -135,10 +145,14 @@ export class IncrementalSnapshot {
     this.captured = undefined;
     const known = captured.filter((table) => this.tables.states.get(qualified(table))?.oid === table.oid);
     const restarted = new Set(this.tables.update(captured, (table) => table.isPublishedSinceCreation));
-    for (const table of captured)
-      if (this.tables.states.get(qualified(table))?.status === 'done') this.merge.forget(table.oid);
+    for (const table of captured) {
+      const state = this.tables.states.get(qualified(table));
+      if (state?.status === 'done') this.merge.forget(table.oid);
+      if (state?.status === 'done' || restarted.has(qualified(table))) this.joining.reset(qualified(table));
+    }
     for (const table of known) if (restarted.has(qualified(table))) this.discard(table.oid);
     for (const oid of await this.tables.restartMigrated(sql)) this.discard(oid);
+    await this.joining.checkStatistics(sql, captured);
     if (held === undefined) return;
     const { name, oid } = held.chunk;
     if (!captured.some((table) => table.oid === oid && qualified(table) === name)) this.discard(oid);
@@ -153,6 +167,8 @@ export class IncrementalSnapshot {
 
   private async readChunk(client: PostgresClient, table: CatalogTable): Promise<void> {
     const { clock, timers } = this.context.env;
+    const isLookup = this.joining.has(qualified(table));
+    if (isLookup) await this.joining.awaitWriters(client, table);
     let view = await beginScans(client);
     for (let attempt = 1; !this.merge.seesStream(view.visibility); attempt++) {
       if (attempt === VISIBILITY_ATTEMPTS)
@@ -165,9 +181,11 @@ export class IncrementalSnapshot {
     }
     const keys = this.tables.states.get(qualified(table))?.movedKeys ?? [];
     // Moved keys and the scan take turns, so that neither waits without end.
-    const readsKeys = keys.length > 0 && !this.hasReadKeys;
+    const readsKeys = !isLookup && keys.length > 0 && !this.hasReadKeys;
     this.hasReadKeys = readsKeys;
-    const { value: chunk } = await this.tables.scan(client, table, readsKeys ? keys : undefined).next();
+    const chunk = isLookup
+      ? await this.joining.lookUp(client, table)
+      : (await this.tables.scan(client, table, readsKeys ? keys : undefined).next()).value;
     if (!chunk) return;
     // The moved rows do not fit in one chunk.
     if (readsKeys && !chunk.isLast) return this.tables.restart(chunk.name);
@@ -177,6 +195,7 @@ export class IncrementalSnapshot {
       view,
       timeUs: clock.nowMs() * 1000,
       movedKeys: readsKeys ? keys.length : 0,
+      isLookup,
       untilLsn: view.lsn,
       flushCheckAtMs: clock.monotonicMs() + FLUSH_DELAY_MS,
     };
@@ -209,13 +228,14 @@ export class IncrementalSnapshot {
     }
   }
 
-  private eventsOf(
-    { chunk, view, timeUs }: Held,
-    rows: readonly TextRow[],
-    commitLsn: bigint,
-  ): SourceRecord[] {
+  private eventsOf(held: Held, rows: readonly TextRow[], commitLsn: bigint): SourceRecord[] {
     if (rows.length === 0) return [];
-    const origin = {
+    const origin = this.originOf(held, commitLsn);
+    return rows.flatMap((row) => this.tables.read(held.chunk, row, origin));
+  }
+
+  private originOf({ view, timeUs }: Held, commitLsn: bigint): Origin {
+    return {
       // The poll ends with the exact offset.
       offset: offsetOf({ commitLsn }),
       lsn: commitLsn,
@@ -225,6 +245,5 @@ export class IncrementalSnapshot {
       snapshot: 'incremental',
       nowMs: this.context.env.clock.nowMs(),
     };
-    return rows.flatMap((row) => this.tables.read(chunk, row, origin));
   }
 }

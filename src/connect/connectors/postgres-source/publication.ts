@@ -5,14 +5,11 @@ import { causeOf, isTransient, quoteIdentifier, sqlState } from '../postgres/con
 import { type CaptureConfig, capturesTable, qualified } from './config.ts';
 import { quoteTable, SHORT_LOCK_TIMEOUT } from './database.ts';
 import { type Additions, commentWith } from './publication-comment.ts';
-import { reportGaps } from './publication-gap.ts';
 import { addsTables, planTables, type TablePlan, wantedTables } from './publication-plan.ts';
 import {
   insertsName,
   insertsOf,
-  lineage,
   mainName,
-  memberOf,
   type Publication,
   type PublicationState,
   type Relation,
@@ -36,9 +33,6 @@ export class PublicationUpdate {
   isIncomplete = false;
   /** Whether the slot may now read a publication that a running stream has not named. */
   isStreamOutdated = false;
-  /** The tables of which the slot got only inserts, and now gets all changes. */
-  completed: Relation[] = [];
-  private readonly added: Relation[] = [];
   private readonly client: PostgresClient;
   private readonly config: CaptureConfig;
   private readonly context: SourceContext;
@@ -53,7 +47,6 @@ export class PublicationUpdate {
   async run(): Promise<PublicationState> {
     const { client, config } = this;
     let state = await readState(client, config);
-    const [, inserts] = streamedPublications(state, config);
     const steps = [this.setIdentities, this.create, this.setViaRoot, this.admitSlot, this.alterTables];
     for (const step of steps) {
       try {
@@ -64,9 +57,6 @@ export class PublicationUpdate {
       }
       state = await readState(client, config);
     }
-    this.completed = this.added.filter(
-      (table) => inserts && lineage(state, table).some((each) => memberOf(inserts, each)),
-    );
     return state;
   }
 
@@ -196,7 +186,6 @@ export class PublicationUpdate {
           } else {
             current = await this.commit(current, claimed(current.additions, slotName, action, tables), sql);
             this.context.log.info(sql);
-            if (action === 'ADD' && current.additions.created !== 'inserts') this.added.push(...tables);
             return;
           }
         } catch (error) {
@@ -274,7 +263,6 @@ export async function preparePublication(
   const update = new PublicationUpdate(client, config, context);
   const state = await update.run();
   context.progress.setProblems(tableProblems(state, update.failures, config));
-  await reportGaps(client, update.completed, context.progress);
   const inserts = insertsOf(state);
   const isUnread =
     inserts?.isOwned && inserts.isOlderThanSlot && !inserts.additions.readers.includes(config.slotName);

@@ -7,7 +7,6 @@ import { type CatalogTable, catalogTables, withRowFilter } from './catalog.ts';
 import type { CaptureConfig } from './config.ts';
 import { SHORT_LOCK_TIMEOUT, select } from './database.ts';
 import { PublicationUpdate } from './publication.ts';
-import { reportGaps, STATISTICS_DELAY_MS, tablesWithRows } from './publication-gap.ts';
 import type { PublicationState } from './publication-state.ts';
 import { tableProblems } from './table-status.ts';
 
@@ -31,7 +30,7 @@ export class ServerCheck {
   private readonly context: SourceContext;
   private readonly onFailure: (error: unknown) => void;
   private readonly onTables: (tables: readonly CatalogTable[]) => void;
-  private readonly timers = new Set<Timer>();
+  private readonly timer: Timer;
   private timeout: Timer | undefined;
   /** The version of the catalog that needs no further check. */
   private version: string | undefined;
@@ -52,7 +51,7 @@ export class ServerCheck {
     this.context = context;
     this.onFailure = onFailure;
     this.onTables = onTables;
-    this.timers.add(context.env.timers.every(CATALOG_INTERVAL_MS, () => this.poll()));
+    this.timer = context.env.timers.every(CATALOG_INTERVAL_MS, () => this.poll());
   }
 
   /** Checks even if the catalog's version is the same, which does not cover roles and slots. */
@@ -64,7 +63,7 @@ export class ServerCheck {
   close(): void {
     this.isClosed = true;
     this.timeout?.cancel();
-    for (const timer of this.timers) timer.cancel();
+    this.timer.cancel();
   }
 
   private poll(): void {
@@ -89,19 +88,11 @@ export class ServerCheck {
     this.version = catalog?.version;
     const update = new PublicationUpdate(sql, config, context);
     const state = await update.run();
-    const gaps = await tablesWithRows(sql, update.completed);
     if (this.isClosed) return;
     context.progress.setProblems(tableProblems(state, update.failures, config));
     if (update.isStreamOutdated)
       throw new RetriableError('The stream starts again to read the publication of inserts too.');
     if (update.isIncomplete) this.isDue = true;
-    if (gaps.length > 0) {
-      const timer = context.env.timers.after(STATISTICS_DELAY_MS, () => {
-        this.timers.delete(timer);
-        reportGaps(sql, gaps, context.progress).catch(this.onFailure);
-      });
-      this.timers.add(timer);
-    }
     await this.updateTables(state);
   }
 

@@ -9,14 +9,14 @@ import { tableVersions } from './migrations.ts';
 import { TableErrors } from './table-errors.ts';
 import type { Origin, TextRow } from './table-events.ts';
 import type { TracedTable } from './table-origins.ts';
-import { type Chunk, isMigrating, scanTable } from './table-scan.ts';
+import { type Chunk, isMigrating, scanTable, type WantedKey } from './table-scan.ts';
 import type { TableStates } from './table-states.ts';
 
 const MIGRATION_RETRY_MS = 1000;
 const ERROR_RETRY_MS = 10_000;
 
 const GAP =
-  'The table was recreated or not captured for a time, so copies of it may still have rows that were deleted meanwhile. ' +
+  'The table was recreated, lost a partition or was not captured for a time, so copies of it may still have rows that were deleted. ' +
   'Empty the copies, and request a snapshot with snapshot.request.tables and snapshot.request.id.';
 
 /** The captured tables, which of them wait for a snapshot, and their progress in the status. */
@@ -50,6 +50,7 @@ export class SnapshotTables {
     tables: readonly TracedTable[],
     needsNoSnapshot: (table: TracedTable) => boolean = () => false,
   ): string[] {
+    const hadGap = new Set([...this.tables.keys()].filter((name) => this.states.get(name)?.hasGap));
     const restarted = this.states.reconcile(
       tables,
       (table) => !this.stopped.delete(table.oid) && needsNoSnapshot(table),
@@ -59,7 +60,7 @@ export class SnapshotTables {
     for (const name of this.queue) if (!this.tables.has(name)) this.dequeue(name);
     for (const name of this.tables.keys()) {
       if (this.states.get(name)?.status === 'pending') this.queue.add(name);
-      if (!previous.has(name) || restarted.includes(name)) this.reportGap(name);
+      if (!previous.has(name) || hadGap.has(name) !== this.states.get(name)?.hasGap) this.reportGap(name);
     }
     return restarted;
   }
@@ -90,8 +91,12 @@ export class SnapshotTables {
   restart(name: string, hasGap = false): void {
     this.states.restart(name);
     this.queue.add(name);
-    if (!hasGap || this.states.get(name)?.hasGap) return;
-    this.states.update(name, { hasGap });
+    if (hasGap) this.markGap(name);
+  }
+
+  markGap(name: string): void {
+    if (this.states.get(name)?.hasGap) return;
+    this.states.update(name, { hasGap: true });
     this.reportGap(name);
   }
 
@@ -112,7 +117,7 @@ export class SnapshotTables {
   scan(
     client: PostgresClient,
     table: CatalogTable,
-    keys?: readonly (readonly string[])[],
+    keys?: readonly WantedKey[],
   ): AsyncGenerator<Chunk, void> {
     this.catalog.reserveTopic(table.oid, table, this.config);
     const { position, scope = [] } = this.states.get(qualified(table)) ?? {};

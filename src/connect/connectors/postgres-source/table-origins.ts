@@ -9,6 +9,8 @@ export interface TableOrigin {
   readonly isPublishedSinceCreation: boolean;
   /** Its partitions that were attached instead of created as such, each as `OID:TRANSACTION`. */
   readonly attached: readonly string[];
+  /** The oids of all its partitions. */
+  readonly partitions: readonly number[];
 }
 
 export type TracedTable = CatalogTable & TableOrigin;
@@ -31,7 +33,9 @@ const ORIGINS = `
            SELECT inhrelid || ':' || link FROM tree WHERE root = c.oid AND NOT EXISTS (
              SELECT FROM pg_attribute a JOIN pg_attribute b ON b.attrelid = a.attrelid AND b.attnum = -1
              WHERE a.attrelid = inhrelid AND a.attnum > 0 AND a.xmin = b.xmin AND a.cmin = b.cmin)
-           ORDER BY inhrelid) END AS attached
+           ORDER BY inhrelid) END AS attached,
+         CASE WHEN relkind <> 'p' THEN '{}' ELSE ARRAY(
+           SELECT inhrelid FROM tree WHERE root = c.oid ORDER BY inhrelid) END AS partitions
   FROM pg_class c JOIN pg_type t ON t.oid = c.reltype
   JOIN pg_attribute born ON born.attrelid = c.oid AND born.attnum = -1 WHERE c.oid = ANY ($1)`;
 

@@ -5,7 +5,7 @@ import { type ChunkRow, type MergedChunk, Visibility } from './chunk-merge.ts';
 import { type CaptureConfig, qualified } from './config.ts';
 import { quoteTable, select } from './database.ts';
 import { parseLsn } from './position.ts';
-import { TableEvents } from './table-events.ts';
+import { TableEvents, type TextRow } from './table-events.ts';
 import type { ScanPosition } from './table-states.ts';
 
 const MAX_CHUNK_BYTES = 2 << 20;
@@ -58,13 +58,11 @@ export async function beginScans(client: PostgresClient, exported?: string): Pro
   return { visibility: new Visibility(snapshot, isStandby), lsn: parseLsn(lsn) };
 }
 
-class TableChangedError extends Error {}
+export class TableBusyError extends Error {}
 
 /** Whether a migration has the table's lock, or has just changed, renamed or dropped the table. */
 export function isMigrating(error: unknown): boolean {
-  return (
-    error instanceof TableChangedError || /^(?:55P03|42P01|42703|3F000|40P01)$/.test(sqlState(error) ?? '')
-  );
+  return error instanceof TableBusyError || /^(?:55P03|42P01|42703|3F000|40P01)$/.test(sqlState(error) ?? '');
 }
 
 export interface Chunk extends Omit<MergedChunk, 'visibility'> {
@@ -80,7 +78,10 @@ export interface Chunk extends Omit<MergedChunk, 'visibility'> {
 /** Either the rows after a position, of some partitions or with an empty scope of all, or those with certain keys. */
 export type ScanRange =
   | { readonly from: ScanPosition | undefined; readonly scope: readonly string[] }
-  | { readonly keys: readonly (readonly string[])[] };
+  | { readonly keys: readonly WantedKey[] };
+
+/** A key's values, in its order or by column. */
+export type WantedKey = readonly string[] | TextRow;
 
 /**
  * Reads a table in chunks, within a transaction of `beginScans`. The caller rolls back to close the cursor and release the lock.
@@ -103,7 +104,7 @@ export async function* scanTable(
     quoteTable(table),
   );
   if (!storage?.isUnchanged)
-    throw new TableChangedError(`The table ${qualified(table)} was rewritten or replaced.`);
+    throw new TableBusyError(`The table ${qualified(table)} was rewritten or replaced.`);
   const description = await new Catalog(client).describeTable(table);
   const events = new TableEvents(description, config);
   const unique = await select<{ name: string }>(client, UNIQUE_KEY, oid);
@@ -116,7 +117,11 @@ export async function* scanTable(
     `(${values.map((each) => client.escapeLiteral(each))})`;
   let condition = hasKey || isPartitioned ? 'true' : `ctid > '(0,0)'`;
   if ('keys' in range) {
-    const keys = range.keys.filter((key) => key.length === description.key.length);
+    const keys = range.keys
+      .map((key): string[] =>
+        Array.isArray(key) ? key : description.key.flatMap((name) => (key as TextRow)[name] ?? []),
+      )
+      .filter((key) => key.length > 0 && key.length === description.key.length);
     condition =
       keys.length === 0 ? 'false' : `(${description.key.map(quoteIdentifier)}) IN (${keys.map(literals)})`;
   } else if (range.from?.order === order) {

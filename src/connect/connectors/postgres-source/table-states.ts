@@ -8,6 +8,7 @@ interface CapturedTable extends TableName {
   readonly membership: string;
   /** The partitions that may have brought rows with them. */
   readonly attached: readonly string[];
+  readonly partitions: readonly number[];
 }
 
 /** Where a table's snapshot continues. */
@@ -27,6 +28,11 @@ interface TableState {
   readonly position?: ScanPosition | undefined;
   readonly rows: number;
   readonly attached: readonly string[];
+  readonly partitions: readonly number[];
+  /** Set from when a table joins the capture until the keys of its streamed inserts have been looked up. */
+  readonly unconfirmedKeys?: readonly string[] | undefined;
+  /** Not all of those keys could be looked up. */
+  readonly needsStatistics?: boolean | undefined;
   /** The attached partitions that the snapshot is limited to. Empty for the whole table. */
   readonly scope: readonly string[];
   /** Keys to read again, because an update moved a row there without sending its TOAST values. */
@@ -50,6 +56,9 @@ function encode(state: TableState): OffsetMap {
     attached,
     scope,
     hasGap,
+    partitions,
+    unconfirmedKeys,
+    needsStatistics,
   } = state;
   return {
     oid,
@@ -61,6 +70,9 @@ function encode(state: TableState): OffsetMap {
     ...(movedKeys.length > 0 && { moved_keys: JSON.stringify(movedKeys) }),
     ...(attached.length > 0 && { attached: JSON.stringify(attached) }),
     ...(scope.length > 0 && { scope: JSON.stringify(scope) }),
+    ...(partitions.length > 0 && { partitions: JSON.stringify(partitions) }),
+    ...(unconfirmedKeys !== undefined && { unconfirmed_keys: JSON.stringify(unconfirmedKeys) }),
+    ...(needsStatistics && { needs_statistics: true }),
     ...(hasGap && { gap: true }),
     ...(fingerprint !== undefined && { fingerprint }),
   };
@@ -90,6 +102,9 @@ function decode(offset: OffsetMap): TableState {
     movedKeys: listIn(offset, 'moved_keys'),
     attached: listIn(offset, 'attached'),
     scope: listIn(offset, 'scope'),
+    partitions: listIn(offset, 'partitions'),
+    unconfirmedKeys: 'unconfirmed_keys' in offset ? listIn(offset, 'unconfirmed_keys') : undefined,
+    needsStatistics: offset['needs_statistics'] === true,
     hasGap: gap === true,
     fingerprint: typeof fingerprint === 'string' ? fingerprint : undefined,
   };
@@ -107,12 +122,24 @@ export function checkTableOffset(partition: OffsetMap, offset: OffsetMap): void 
 /** The partition that lists the captured tables. A table that is missing there has left the capture. */
 const TABLE_LIST = '*';
 
+const UNREAD = {
+  status: 'pending',
+  rows: 0,
+  movedKeys: [],
+  attached: [],
+  partitions: [],
+  scope: [],
+  hasGap: false,
+} as const;
+
 /** Which tables have had their snapshot. Each table has a source partition, which is written only when its state changes. */
 export class TableStates {
   /** False for the offsets of Debezium and of releases without table state. */
   readonly isStored: boolean;
   /** Whether the table filters differ from those of the stored offsets. */
   readonly hasNewFilters: boolean;
+  /** Whether the slot is older than the tables that join from now on. */
+  hasSlot = false;
   private readonly config: CaptureConfig;
   private readonly stored: (partition: OffsetMap) => OffsetMap | undefined;
   private readonly filters: string;
@@ -146,6 +173,11 @@ export class TableStates {
     if (state !== undefined) this.set(name, { ...state, ...change });
   }
 
+  /** The stream has a change of a table before `reconcile` has seen it. Its state has no membership yet. */
+  addUnlisted(name: string, oid: number): void {
+    this.set(name, { ...UNREAD, oid, membership: '', request: '', unconfirmedKeys: [] });
+  }
+
   /** Starts the table's snapshot from its first row. */
   restart(name: string): void {
     this.update(name, { status: 'pending', position: undefined, rows: 0, movedKeys: [], scope: [] });
@@ -159,26 +191,32 @@ export class TableStates {
     const restarted: string[] = [];
     for (const table of tables) {
       const name = qualified(table);
-      const { oid, membership, attached } = table;
-      const old = this.get(name);
+      const { oid, membership, attached, partitions } = table;
+      const stored = this.get(name);
+      const old = stored?.oid === oid && stored.membership === '' ? undefined : stored;
       const request = isSnapshotRequested(this.config, table) ? this.config.snapshotRequestId : '';
       const isRequested = request !== '' && request !== old?.request;
       const isContinuous = old?.oid === oid && old.membership === membership && this.listed.has(name);
       if (isContinuous && !isRequested) {
+        this.setPartitions(name, old, partitions);
         if (this.attach(name, old, attached)) restarted.push(name);
         continue;
       }
       if (old !== undefined) restarted.push(name);
+      const isDone = old?.oid !== oid && !isRequested && needsNoSnapshot(table);
+      const hasGap = old !== undefined && !isContinuous;
+      const keys = hasGap ? undefined : stored?.unconfirmedKeys;
       this.set(name, {
+        ...UNREAD,
         oid,
         membership,
         request: request || (old?.request ?? ''),
-        status: old?.oid !== oid && !isRequested && needsNoSnapshot(table) ? 'done' : 'pending',
-        rows: 0,
-        movedKeys: [],
+        status: isDone ? 'done' : 'pending',
         attached,
-        scope: [],
-        hasGap: old !== undefined && !isContinuous,
+        partitions,
+        hasGap,
+        unconfirmedKeys: isDone ? undefined : (keys ?? (this.hasSlot && !isContinuous ? [] : undefined)),
+        needsStatistics: !isDone && old === undefined && stored?.needsStatistics,
       });
     }
     this.listed = new Set(tables.map(qualified));
@@ -196,6 +234,15 @@ export class TableStates {
     }));
     this.unsaved.clear();
     return changes;
+  }
+
+  /** PostgreSQL sends no deletes for the rows of a partition that is dropped or detached. */
+  private setPartitions(name: string, old: TableState, partitions: readonly number[]): void {
+    if (`${partitions}` === `${old.partitions}`) return;
+    const current = new Set(partitions);
+    const sendsDeletes = !this.config.skippedOperations.includes('d');
+    const hasGap = old.hasGap || (sendsDeletes && old.partitions.some((each) => !current.has(each)));
+    this.update(name, { partitions, hasGap });
   }
 
   /** Returns true if there are new partitions to read. */

@@ -115,6 +115,7 @@ export class CaptureTask implements SourceTask {
     const states = new TableStates(config, (partition) =>
       hasOffset ? context.offset(partition) : undefined,
     );
+    states.hasSlot = this.position !== undefined;
     // An offset without table states covers the tables that are published already.
     const covered = this.position === undefined || states.isStored ? [] : await publishedTables(sql, config);
     const coveredOids = new Set(covered.map(({ oid }) => oid));
@@ -239,7 +240,8 @@ export class CaptureTask implements SourceTask {
     // Until now, another client could advance the slot.
     await checkSlot(sql, config, position.commitLsn, { isAcquired: true });
     this.context.signal.throwIfAborted();
-    const snapshot = new IncrementalSnapshot(tables, this.database, this.context);
+    tables.states.hasSlot = true;
+    const snapshot = new IncrementalSnapshot(tables, this.database, config, this.context);
     return new Stream({ sql, catalog, replication, snapshot }, { ...position, server }, config, this.context);
   }
 }
