@@ -174,6 +174,17 @@ async function countRoundTrips(rig: Rig): Promise<number> {
   return rig.proxy.roundTrips;
 }
 
+async function writesWithoutOffsetsTable(rig: Rig): Promise<void> {
+  await rig.postgres.query(`CREATE ROLE writer LOGIN PASSWORD 'writer'; CREATE TABLE granted (id int);
+    GRANT INSERT ON granted TO writer`);
+  const settings = { topics: 'granted', 'connection.user': 'writer', 'connection.password': 'writer' };
+  await rig.send('granted', [{ id: 1 }]);
+  await rig.sink('required', { ...settings, 'offsets.storage': 'database' });
+  await shows(rig, 'required', /^FAILED.*cannot use the table/);
+  await rig.sink('granted', settings);
+  await rig.has('granted', '1');
+}
+
 async function sharesPooler(rig: Rig): Promise<void> {
   const { postgres } = rig;
   await postgres.query(
@@ -261,7 +272,13 @@ export const connectPostgresSinkDeliveryScenario: Scenario = {
       started = rig;
       await insertsOnce(rig);
       const roundTrips = await countRoundTrips(rig);
-      for (const check of [waitsForTablesAndKeys, checksDeferredKeys, sharesPooler]) await check(rig);
+      for (const check of [
+        waitsForTablesAndKeys,
+        checksDeferredKeys,
+        writesWithoutOffsetsTable,
+        sharesPooler,
+      ])
+        await check(rig);
       return `4000 records, an insert and an update per key, took ${roundTrips} round trips`;
     } finally {
       await started?.worker.stop('SIGKILL');

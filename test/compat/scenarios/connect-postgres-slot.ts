@@ -122,13 +122,56 @@ async function monitorsSlot({ postgres, open }: Bed): Promise<void> {
     await postgres.query(`ALTER SYSTEM SET synchronous_standby_names = '*'`);
     await postgres.query('SELECT pg_reload_conf()');
     await until('the wildcard is reported', () => /synchronous_standby_names/.test(warnings.join()));
+    assert.match(`${progress.report().resources[0]?.error}`, /commits can wait/);
     await postgres.query('ALTER SYSTEM RESET synchronous_standby_names');
     await postgres.query('SELECT pg_reload_conf()');
+    await until('the status recovers', () => progress.report().failing_resource_count === 0);
   } finally {
     await application.end();
     await monitor.close(true);
   }
   assert.deepEqual(await postgres.query(`SELECT FROM pg_replication_slots WHERE slot_name = 'watched'`), []);
+}
+
+async function keepsTablesOfOthers({ postgres, open }: Bed): Promise<void> {
+  const shared = { 'slot.name': 'shared', 'publication.name': 'shared' };
+  await postgres.query('CREATE TABLE others (id int PRIMARY KEY)');
+  await capturesInsert(postgres, await open(shared));
+  const membership = `SELECT oid FROM pg_publication_rel WHERE prrelid = 'accounts'::regclass ORDER BY oid`;
+  const before = await postgres.query(membership);
+  const other = { ...shared, 'topic.prefix': 'other', 'table.include.list': 'public.others' };
+  await assert.rejects(open(other), /is in use/);
+  await open({ ...other, 'snapshot.mode': 'initial_only' });
+  assert.deepEqual(await postgres.query(membership), before);
+}
+
+async function checksDuringFirstSnapshot({ postgres, open }: Bed): Promise<void> {
+  await postgres.query('CREATE TABLE rekeyed (id int PRIMARY KEY); INSERT INTO rekeyed VALUES (1)');
+  const names = { 'slot.name': 'first', 'publication.name': 'first' };
+  // Without a poll, the snapshot does not end.
+  await open({ ...names, 'snapshot.mode': 'initial', 'table.include.list': 'public.rekeyed' });
+  await postgres.query('ALTER TABLE rekeyed DROP CONSTRAINT rekeyed_pkey');
+  await until('the table is writable', () =>
+    postgres.query('DELETE FROM rekeyed').then(Boolean, () => false),
+  );
+}
+
+async function respectsColumnList({ postgres, version, open }: Bed): Promise<void> {
+  const create = 'CREATE PUBLICATION listed FOR TABLE listed (id)';
+  await postgres.query(`CREATE TABLE listed (id int PRIMARY KEY, secret text); ${create}`);
+  const source = await open({
+    'slot.name': 'listed',
+    'publication.name': 'listed',
+    'table.include.list': 'public.listed',
+    'replica.identity.autoset.values': 'public.listed:FULL',
+  });
+  await postgres.query('INSERT INTO listed VALUES (1); DELETE FROM listed');
+  await until('the changes arrive', async () => (await source.poll()).length > 0);
+  if (version < 18) return;
+  await postgres.query('DROP PUBLICATION listed');
+  // Several checks run meanwhile.
+  await pause(env.timers, 1000);
+  await postgres.query(create);
 }
 
 async function refusesPooler({ postgres, open }: Bed): Promise<void> {
@@ -174,7 +217,8 @@ async function appliesDriverKeys({ postgres, open }: Bed): Promise<void> {
 
 export const connectPostgresSlotScenario: Scenario = {
   name: 'connect PostgreSQL slot',
-  shows: 'failovers, retained WAL, heartbeat queries, poolers, client keys and channel binding',
+  shows:
+    'failovers, retained WAL, heartbeat queries, shared publications, poolers, client keys and channel binding',
   fullOnly: true,
   async run() {
     const checks = [
@@ -182,6 +226,9 @@ export const connectPostgresSlotScenario: Scenario = {
       enablesFailover,
       runsHeartbeatAction,
       monitorsSlot,
+      keepsTablesOfOthers,
+      checksDuringFirstSnapshot,
+      respectsColumnList,
       refusesPooler,
       appliesDriverKeys,
     ];

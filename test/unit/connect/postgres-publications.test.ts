@@ -77,6 +77,17 @@ test("the status names each table that a user's publication for all tables makes
   assert.match(problems.get('public.excludedKeyless') ?? '', /refuses updates and deletes/);
 });
 
+test('the status names a table whose column list omits the replica identity', () => {
+  const lists = [['id', 'name'], ['name'], ['id', 'name']];
+  const tables = Object.fromEntries(lists.map((columns, at) => [at + 1, { oid: at + 1, columns }]));
+  const state = stateOf({ covered: true, omitted: true, full: true }, { tables });
+  for (const table of state.relations.values())
+    Object.assign(table, { identityColumns: ['id'], identityKind: table.name === 'full' ? 'f' : 'd' });
+  const problems = tableProblems(state, new Map(), config);
+  assert.deepEqual([...problems.keys()], ['public.omitted', 'public.full']);
+  assert.match(problems.get('public.omitted') ?? '', /Add id to the list/);
+});
+
 test("a publication's comment keeps the user's text, and a damaged record counts as absent", () => {
   const additions = { tables: { slot: [1] }, readers: [] };
   const comment = commentWith(commentWith('mine', { created: 'filtered' }), additions);

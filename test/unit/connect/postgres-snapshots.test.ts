@@ -163,6 +163,12 @@ it('a chunk is refused until it sees all streamed transactions', () => {
   assert.equal(merge.seesStream(new Visibility('6:9:6')), true);
 });
 
+it('a chunk does not wait for a transaction that was streamed billions of ids ago', () => {
+  const merge = new ChunkMerge();
+  merge.noteTransaction(7);
+  assert.equal(merge.seesStream(new Visibility('3000000000:3000000000:')), true);
+});
+
 it('a table needs a snapshot when it joins the capture, and the offsets show a gap', () => {
   const required = {
     'topic.prefix': 'shop',

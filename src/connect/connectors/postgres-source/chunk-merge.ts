@@ -19,7 +19,15 @@ export class Visibility {
   sees(txId: number): boolean {
     return precedes(txId, this.limit) && !this.running.has(txId);
   }
+
+  /** Whether a committed transaction is so old that its id has wrapped around, and seems to be far in the future. */
+  hasWrapped(txId: number): boolean {
+    return ((txId - this.nextTxId) | 0) > MAX_RUNNING_AHEAD;
+  }
 }
+
+/** More than the ids that can be assigned after that of the last finished transaction. */
+const MAX_RUNNING_AHEAD = 10_000_000;
 
 /** Transaction ids have 32 bits and wrap around. */
 const precedes = (a: number, b: number): boolean => ((a - b) | 0) < 0;
@@ -104,7 +112,7 @@ export class ChunkMerge {
 
   /** A commit reaches the log before it becomes visible, with synchronous replication long before. */
   seesStream(visibility: Visibility): boolean {
-    this.recent = this.recent.filter((txId) => !visibility.sees(txId));
+    this.recent = this.recent.filter((txId) => !visibility.sees(txId) && !visibility.hasWrapped(txId));
     return this.recent.length === 0;
   }
 

@@ -18,6 +18,8 @@ export interface Relation extends TableName {
   readonly identityIndex: string | null;
   /** Without a replica identity, PostgreSQL refuses updates and deletes that a publication would send. */
   readonly hasIdentity: boolean;
+  /** The columns of the identity's index. */
+  readonly identityColumns: readonly string[];
   /** From version 18, it also refuses them if the identity has a generated column that is not published. */
   readonly hasGeneratedIdentity: boolean;
   readonly hasRowSecurity: boolean;
@@ -65,6 +67,8 @@ const RELATIONS = `
          relpersistence = 'p' AS "isLogged", pg_has_role(relowner, 'USAGE') AS "isOwned", relreplident AS "identityKind",
          (SELECT relname FROM pg_class WHERE oid = i.indexrelid AND i.indisreplident) AS "identityIndex",
          relreplident = 'f' OR i.indexrelid IS NOT NULL AS "hasIdentity",
+         ARRAY(SELECT attname::text FROM pg_attribute WHERE attrelid = c.oid
+               AND attnum = ANY ((i.indkey::int2[])[0:i.indnkeyatts - 1])) AS "identityColumns",
          current_setting('server_version_num')::int >= 180000 AND EXISTS (
            SELECT FROM pg_attribute WHERE attrelid = c.oid AND attgenerated <> '' AND NOT attisdropped
            AND (relreplident = 'f' OR attnum = ANY ((i.indkey::int2[])[0:i.indnkeyatts - 1]))) AS "hasGeneratedIdentity",

@@ -25,6 +25,10 @@ const TABLES_PER_STATEMENT = 100;
 /** Another connector has created or altered the publication first. */
 const CONFLICT = /^(?:42710|23505|40001)$/;
 
+/** The key of the connector's tables in a publication's comment. With `initial_only`, `slot.name` may be that of another connector. */
+const claimantOf = (config: CaptureConfig): string =>
+  config.snapshotMode === 'initial_only' ? `snapshot:${config.topicPrefix}` : config.slotName;
+
 /** One attempt to make the publications match the configuration, as far as `publication.autocreate.mode` allows. */
 export class PublicationUpdate {
   /** By oid, why a table could not be added, dropped or altered. */
@@ -43,12 +47,13 @@ export class PublicationUpdate {
     this.context = context;
   }
 
-  /** Returns the state afterwards. */
-  async run(): Promise<PublicationState> {
+  /** Returns the state afterwards. A running task does not recreate the main publication, because its owner may be about to. */
+  async run({ isStarting = false } = {}): Promise<PublicationState> {
     const { client, config } = this;
     let state = await readState(client, config);
     const steps = [this.setIdentities, this.create, this.setViaRoot, this.admitSlot, this.alterTables];
     for (const step of steps) {
+      if (state.main === undefined && !isStarting) break;
       try {
         if (!(await step.call(this, state))) continue;
       } catch (error) {
@@ -60,13 +65,18 @@ export class PublicationUpdate {
     return state;
   }
 
-  private async setIdentities({ relations }: PublicationState): Promise<boolean> {
+  private async setIdentities({ relations, main }: PublicationState): Promise<boolean> {
     const rules = identityRules(this.config.replicaIdentityAutosetValues);
     let isChanged = false;
     for (const table of relations.values()) {
       const rule = rules.find(({ tables }) => tables.test(qualified(table)));
       if (rule === undefined || !capturesTable(this.config, table)) continue;
       if (rule.kind === table.identityKind && (rule.index ?? null) === table.identityIndex) continue;
+      if (rule.kind === 'f' && main?.needsIdentity && main.tables[table.oid]?.columns) {
+        const reason = `REPLICA IDENTITY FULL was not set, because updates and deletes would fail with the column list in the publication ${main.name}.`;
+        this.failures.set(table.oid, reason);
+        continue;
+      }
       const identity = `${rule.keyword} ${rule.index === undefined ? '' : quoteIdentifier(rule.index)}`;
       const sql = `ALTER TABLE ONLY ${quoteTable(table)} REPLICA IDENTITY ${identity}`;
       await this.client.query(`${SHORT_LOCK_TIMEOUT}; ${sql}`).catch((error) => this.fail(table, sql, error));
@@ -155,23 +165,23 @@ export class PublicationUpdate {
   private async alterTables(state: PublicationState): Promise<boolean> {
     const { main } = state;
     if (main === undefined || main.isForAllTables) return false;
-    const { slotName } = this.config;
+    const claimant = claimantOf(this.config);
     const wanted = wantedTables(state, main, this.config);
-    const mainPlan = planTables(state, main, slotName, wanted.main, wanted.isSafe);
+    const mainPlan = planTables(state, main, claimant, wanted.main, wanted.isSafe);
     const inserts = insertsOf(state);
     if (inserts === undefined || inserts.isForAllTables) return (await this.apply(main, mainPlan)) !== main;
-    const plan = planTables(state, inserts, slotName, wanted.inserts, () => true);
+    const plan = planTables(state, inserts, claimant, wanted.inserts, () => true);
     const held = [...plan.keep, ...plan.drop.map(({ oid }) => oid)];
     const extended = await this.apply(inserts, { ...plan, drop: [], keep: held });
     const isChanged = (await this.apply(main, mainPlan)) !== main;
     const drop = plan.drop.filter(({ oid }) => !this.failures.has(oid));
-    const keep = extended.additions.tables[slotName] ?? [];
+    const keep = extended.additions.tables[claimant] ?? [];
     return (await this.apply(extended, { add: [], drop, keep })) !== inserts || isChanged;
   }
 
   /** Returns the same object if there was nothing to do. */
   private async apply(publication: Publication, { add, drop, keep }: TablePlan): Promise<Publication> {
-    const { slotName } = this.config;
+    const claimant = claimantOf(this.config);
     let current = publication;
     const alter = async (action: 'ADD' | 'DROP', tables: readonly Relation[]): Promise<void> => {
       const [first] = tables;
@@ -184,7 +194,7 @@ export class PublicationUpdate {
             if (tables.length === 1)
               this.failures.set(first.oid, `As the owner of the table and the publication, run: ${sql}`);
           } else {
-            current = await this.commit(current, claimed(current.additions, slotName, action, tables), sql);
+            current = await this.commit(current, claimed(current.additions, claimant, action, tables), sql);
             this.context.log.info(sql);
             return;
           }
@@ -199,7 +209,7 @@ export class PublicationUpdate {
     // Partitions are added before their table is dropped.
     await alter('ADD', add);
     await alter('DROP', drop);
-    const before = current.additions.tables[slotName] ?? [];
+    const before = current.additions.tables[claimant] ?? [];
     const held = new Set([
       ...keep,
       ...[...add, ...drop].map(({ oid }) => oid).filter((oid) => before.includes(oid)),
@@ -208,7 +218,7 @@ export class PublicationUpdate {
       return current;
     return this.commit(current, {
       ...current.additions,
-      tables: { ...current.additions.tables, [slotName]: [...held] },
+      tables: { ...current.additions.tables, [claimant]: [...held] },
     });
   }
 
@@ -261,7 +271,7 @@ export async function preparePublication(
   context: SourceContext,
 ): Promise<void> {
   const update = new PublicationUpdate(client, config, context);
-  const state = await update.run();
+  const state = await update.run({ isStarting: true });
   context.progress.setProblems(tableProblems(state, update.failures, config));
   const inserts = insertsOf(state);
   const isUnread =

@@ -20,6 +20,12 @@ const CATALOG_VERSION = `
     SELECT xmin FROM pg_class WHERE oid >= 16384 AND relpersistence <> 't' AND relkind IN ('r', 'p', 'i', 'I')
     UNION ALL SELECT xmin FROM pg_publication UNION ALL SELECT xmin FROM pg_publication_rel) AS entries`;
 
+interface Listener {
+  onFailure(error: unknown): void;
+  /** Gets the selected tables whose changes the publications send now. */
+  onTables(tables: readonly CatalogTable[]): void;
+}
+
 /**
  * Keeps the publications and the tables' status current. It also tests the server, because a silent stream may be decoding a
  * large transaction.
@@ -28,8 +34,8 @@ export class ServerCheck {
   private readonly sql: PostgresClient;
   private readonly config: CaptureConfig;
   private readonly context: SourceContext;
-  private readonly onFailure: (error: unknown) => void;
-  private readonly onTables: (tables: readonly CatalogTable[]) => void;
+  private listener: Listener | undefined;
+  private failure: { readonly error: unknown } | undefined;
   private readonly timer: Timer;
   private timeout: Timer | undefined;
   /** The version of the catalog that needs no further check. */
@@ -38,20 +44,22 @@ export class ServerCheck {
   private isClosed = false;
   private tables = new Map<number, CatalogTable>();
 
-  /** `onTables` gets the selected tables whose changes the publications send now. */
-  constructor(
-    sql: PostgresClient,
-    config: CaptureConfig,
-    context: SourceContext,
-    onFailure: (error: unknown) => void,
-    onTables: (tables: readonly CatalogTable[]) => void = () => undefined,
-  ) {
+  constructor(sql: PostgresClient, config: CaptureConfig, context: SourceContext) {
     this.sql = sql;
     this.config = config;
     this.context = context;
-    this.onFailure = onFailure;
-    this.onTables = onTables;
     this.timer = context.env.timers.every(CATALOG_INTERVAL_MS, () => this.poll());
+  }
+
+  /** The first snapshot has no listener, and asks before each chunk. */
+  throwIfFailed(): void {
+    if (this.failure !== undefined) throw this.failure.error;
+  }
+
+  listen(listener: Listener): void {
+    this.throwIfFailed();
+    this.listener = listener;
+    this.isDue = true;
   }
 
   /** Checks even if the catalog's version is the same, which does not cover roles and slots. */
@@ -65,6 +73,11 @@ export class ServerCheck {
     this.timeout?.cancel();
     this.timer.cancel();
   }
+
+  private readonly onFailure = (error: unknown): void => {
+    this.failure ??= { error };
+    this.listener?.onFailure(error);
+  };
 
   private poll(): void {
     if (this.timeout !== undefined || this.isClosed) return;
@@ -112,6 +125,6 @@ export class ServerCheck {
       }
     }
     this.tables = tables;
-    if (!this.isClosed) this.onTables([...tables.values()]);
+    if (!this.isClosed) this.listener?.onTables([...tables.values()]);
   }
 }

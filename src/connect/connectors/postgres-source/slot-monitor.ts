@@ -46,7 +46,7 @@ export class SlotMonitor implements SourceMonitor {
   private isChecking = false;
   private isClosed = false;
   private hasFailed = false;
-  private hasWarnedOfStandbys = false;
+  private matchesAnyStandby = false;
 
   constructor(config: CaptureConfig, context: MonitorContext) {
     this.config = config;
@@ -114,11 +114,15 @@ export class SlotMonitor implements SourceMonitor {
   }
 
   private async checkStandbyNames(client: PostgresClient): Promise<void> {
-    if (this.hasWarnedOfStandbys || (await select(client, MATCHES_ANY_STANDBY)).length === 0) return;
-    this.hasWarnedOfStandbys = true;
-    this.context.log.warn(
-      'synchronous_standby_names has "*", so commits can wait for this connector in place of a standby: list the standbys by name',
-    );
+    const matches = (await select(client, MATCHES_ANY_STANDBY)).length > 0;
+    if (matches === this.matchesAnyStandby) return;
+    this.matchesAnyStandby = matches;
+    const progress = this.context.progress.of('synchronous_standby_names');
+    if (!matches) return progress.remove();
+    const message =
+      'synchronous_standby_names has "*", so commits can wait for this connector in place of a standby: list the standbys by name';
+    progress.failed(message);
+    this.context.log.warn(message);
   }
 
   private report(sizes: Sizes | undefined): void {

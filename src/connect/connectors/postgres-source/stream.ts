@@ -10,7 +10,7 @@ import { HeartbeatAction } from './heartbeat-action.ts';
 import type { IncrementalSnapshot } from './incremental-snapshot.ts';
 import type { Position } from './position.ts';
 import type { Replication } from './replication.ts';
-import { ServerCheck } from './server-check.ts';
+import type { ServerCheck } from './server-check.ts';
 import { TableErrors } from './table-errors.ts';
 import { withOrigins } from './table-origins.ts';
 
@@ -21,6 +21,7 @@ interface Parts {
   readonly catalog: Catalog;
   readonly replication: Replication;
   readonly snapshot: IncrementalSnapshot;
+  readonly check: ServerCheck;
 }
 
 /** Polls a started replication connection, and keeps the offset moving while the captured tables are idle. */
@@ -40,25 +41,23 @@ export class Stream {
   private reportedLsn: unknown;
 
   constructor(
-    { sql, catalog, replication, snapshot }: Parts,
+    { sql, catalog, replication, snapshot, check }: Parts,
     start: Position,
     config: CaptureConfig,
     context: SourceContext,
   ) {
     this.replication = replication;
     this.sql = sql;
-    this.check = new ServerCheck(
-      sql,
-      config,
-      context,
-      (error) => replication.inbox.fail(error),
-      (tables) => {
+    this.check = check;
+    check.listen({
+      onFailure: (error) => replication.inbox.fail(error),
+      onTables: (tables) => {
         withOrigins(sql, tables, config).then(
           (traced) => snapshot.setTables(traced),
           (error: unknown) => replication.inbox.fail(error),
         );
       },
-    );
+    });
     this.snapshot = snapshot;
     if (start.change !== undefined) snapshot.noteTransaction(start.change.txId);
     this.config = config;
@@ -124,7 +123,6 @@ export class Stream {
   close(): void {
     for (const timer of this.timers) timer.cancel();
     this.heartbeatAction.close();
-    this.check.close();
   }
 
   private updateStatus(): void {

@@ -20,6 +20,19 @@ function identityRemedy(table: Relation): string {
   return `Give it a primary key that is not deferrable, or run ALTER TABLE ${quoteTable(table)} REPLICA IDENTITY FULL.`;
 }
 
+/** PostgreSQL accepts such a column list, and then refuses updates and deletes. */
+function columnListProblem({ main }: PublicationState, table: Relation): string | undefined {
+  const columns = main?.needsIdentity ? main.tables[table.oid]?.columns : undefined;
+  if (!columns) return undefined;
+  const subject = `PostgreSQL refuses updates and deletes of ${qualified(table)}, because its column list in the publication ${main?.name}`;
+  if (table.identityKind === 'f')
+    return `${subject} cannot be combined with REPLICA IDENTITY FULL. Remove the list, or choose another identity.`;
+  const missing = table.identityColumns.filter((column) => !columns.includes(column));
+  return missing.length === 0
+    ? undefined
+    : `${subject} omits the replica identity. Add ${missing.join(', ')} to the list.`;
+}
+
 function unreadableProblem(table: Relation, config: CaptureConfig): string {
   const role = quoteIdentifier(config.databaseUser);
   const remedy = table.hasRowSecurity
@@ -37,7 +50,7 @@ function captureProblem(
   const { table, hiddenBy } = coverage;
   const [name, publication] = [qualified(table), mainName(config)];
   if (main === undefined)
-    return `${name} is not captured, because the publication ${publication} has been dropped.`;
+    return `${name} is not captured, because the publication ${publication} has been dropped. Create it again, or restart the task.`;
   // Without an include list, a publication that the user maintains is the selection.
   const isNamed = config.tableIncludeList.length + config.schemaIncludeList.length > 0;
   if (!table.isLogged) return isNamed ? `${name} is not captured, because it is unlogged.` : undefined;
@@ -75,6 +88,8 @@ export function tableProblems(
     void problems.set(name, `${problems.get(name) ?? ''} ${text}`.trim());
   const tables = [...state.relations.values()];
   for (const table of tables) {
+    const listProblem = columnListProblem(state, table);
+    if (listProblem !== undefined) add(qualified(table), listProblem);
     if (main === undefined || table.isPartitioned || !table.isLogged || staysWritable(main, table)) continue;
     if (!lineage(state, table).some((each) => memberOf(main, each))) continue;
     add(

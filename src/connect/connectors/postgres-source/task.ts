@@ -15,6 +15,7 @@ import { offsetOf, type Position, positionOf, unfinishedSnapshotOffset } from '.
 import { preparePublication, publicationNames } from './publication.ts';
 import { Replication } from './replication.ts';
 import { serverProblems } from './server.ts';
+import { ServerCheck } from './server-check.ts';
 import { SingleTransaction } from './single-transaction.ts';
 import { checkSlot, createSlot, dropLostSlot, PositionLostError } from './slot.ts';
 import { Snapshot } from './snapshot.ts';
@@ -38,6 +39,7 @@ export class CaptureTask implements SourceTask {
   private singleTransaction: SingleTransaction | undefined;
   private snapshot: Snapshot | undefined;
   private stream: Stream | undefined;
+  private check: ServerCheck | undefined;
 
   constructor(config: CaptureConfig, context: SourceContext) {
     this.config = config;
@@ -83,6 +85,7 @@ export class CaptureTask implements SourceTask {
     this.context.signal.removeEventListener('abort', this.close);
     this.snapshot?.close();
     this.stream?.close();
+    this.check?.close();
     this.database.close();
   };
 
@@ -105,7 +108,14 @@ export class CaptureTask implements SourceTask {
     const problems = await serverProblems(sql, config);
     if (problems.length > 0) throw new Error(problems.map(({ message }) => message).join(' '));
     await reportUnusedColumnFilters(sql, config, this.context);
+    // A connector with the slot.name of a running one must not remove that one's tables from the publication.
+    if (streams)
+      await checkSlot(sql, config, undefined).catch((error: unknown) => {
+        if (!(error instanceof PositionLostError)) throw error;
+      });
     await this.preparePosition(sql, await this.prepareTables(sql));
+    this.context.signal.throwIfAborted();
+    if (streams && this.snapshot !== undefined) this.check = new ServerCheck(sql, config, this.context);
   }
 
   private async prepareTables(sql: PostgresClient): Promise<SnapshotTables> {
@@ -219,6 +229,7 @@ export class CaptureTask implements SourceTask {
 
   private async pollSnapshot(snapshot: Snapshot): Promise<SourceRecord[]> {
     const { tables, position } = this.opened();
+    this.check?.throwIfFailed();
     const events = await snapshot.poll();
     if (snapshot.isOver) this.snapshot = undefined;
     const isFinished = snapshot.isOver && (tables.isComplete || this.config.snapshotMode !== 'initial_only');
@@ -242,6 +253,12 @@ export class CaptureTask implements SourceTask {
     this.context.signal.throwIfAborted();
     tables.states.hasSlot = true;
     const snapshot = new IncrementalSnapshot(tables, this.database, config, this.context);
-    return new Stream({ sql, catalog, replication, snapshot }, { ...position, server }, config, this.context);
+    this.check ??= new ServerCheck(sql, config, this.context);
+    return new Stream(
+      { sql, catalog, replication, snapshot, check: this.check },
+      { ...position, server },
+      config,
+      this.context,
+    );
   }
 }
