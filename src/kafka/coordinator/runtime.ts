@@ -220,11 +220,16 @@ export class CoordinatorRuntime<R, T, S extends CoordinatorShard<R, T>> {
 
   /** Runs a background write on every partition. A loading partition runs it once active. */
   writeEverywhere(handler: (shard: S) => CoordinatorResult<R> | undefined): void {
-    for (const partition of [...this.partitions.values()]) {
-      const action = () => (partition.status === 'active' ? handler(partition.shard) : undefined);
-      if (partition.status === 'loading') partition.onceLoaded.push(action);
-      else this.turn(partition, action);
-    }
+    for (const index of [...this.partitions.keys()]) this.writeOnceLoaded(index, handler);
+  }
+
+  /** Runs a background write on the partition, if this broker leads it. */
+  writeOnceLoaded(index: number, handler: (shard: S) => CoordinatorResult<R> | undefined): void {
+    const partition = this.partitions.get(index);
+    if (partition === undefined) return;
+    const action = () => (partition.status === 'active' ? handler(partition.shard) : undefined);
+    if (partition.status === 'loading') partition.onceLoaded.push(action);
+    else this.turn(partition, action);
   }
 
   private noteEpoch(index: number, epoch: number): boolean {

@@ -459,6 +459,17 @@ describe('deletion', () => {
     assert.deepEqual(group.committed(), { 'b-0': 1, 'a-0': 2 });
   });
 
+  it('rejected tombstones of a deleted topic are retried with the next expiry check', async () => {
+    const group = await GroupHarness.started({ offsetsRetentionCheckIntervalMs: 5000 });
+    await group.commit({ 'a-0': 7, 'b-0': 1 }).promise;
+    group.log.appendError = ErrorCode.NOT_ENOUGH_REPLICAS;
+    group.coordinator.partitionsDeleted([{ topic: 'a', partitions: [0] }]);
+    group.log.appendError = undefined;
+    await group.pass(5000);
+    await group.failOver();
+    assert.deepEqual(group.committed(), { 'b-0': 1 });
+  });
+
   it('offsets of deleted topics are removed from many groups over many turns, invisibly to clients', async () => {
     const group = await GroupHarness.started({}, 1, 500);
     const many = Object.fromEntries(Array.from({ length: 50 }, (_, partition) => [`a-${partition}`, 9]));

@@ -57,6 +57,8 @@ export interface GroupCoordinatorOptions {
   readonly image: () => ClusterImage;
   readonly settingsOf: (groupId: string) => GroupSettings;
   readonly shareStates: ShareStates;
+  /** For each deleted topic, the log offset in the partition below which its commits are obsolete. */
+  readonly deletionsIn?: (partition: number) => ReadonlyMap<string, number>;
   readonly guards?: CoordinatorSafetyChecks;
 }
 
@@ -71,6 +73,7 @@ export class GroupCoordinator {
   private readonly pace: TimeSlicer;
   private readonly runtime: CoordinatorRuntime<GroupRecord, GroupTimer, GroupShard>;
   private running = true;
+  private readonly deletionsIn: (partition: number) => ReadonlyMap<string, number>;
   private readonly offsetsTopicPartitions: () => number;
 
   constructor(options: GroupCoordinatorOptions) {
@@ -90,6 +93,7 @@ export class GroupCoordinator {
       inOrder: (groupId, handler, refuse) => this.inOrder(groupId, handler, refuse),
     });
     this.config = config;
+    this.deletionsIn = options.deletionsIn ?? (() => new Map());
     this.offsetsTopicPartitions = offsetsTopicPartitions ?? (() => config.offsetsTopicPartitions);
     this.pace = pace;
     this.runtime = new CoordinatorRuntime({
@@ -113,7 +117,15 @@ export class GroupCoordinator {
 
   /** Called when this broker becomes the partition's leader. Resolves when loading has finished or failed. */
   elect(partition: number, leaderEpoch: number): Promise<void> {
-    return this.runtime.elect(partition, leaderEpoch);
+    const isNew = this.runtime.refusal(partition) === ErrorCode.NOT_COORDINATOR;
+    const loaded = this.runtime.elect(partition, leaderEpoch);
+    if (isNew) this.applyDeletions(partition);
+    return loaded;
+  }
+
+  /** Removes offsets that were committed before their topic was deleted, if this broker leads the partition. */
+  applyDeletions(partition: number): void {
+    this.runtime.writeOnceLoaded(partition, (shard) => shard.topicsDeletedAt(this.deletionsIn(partition)));
   }
 
   resign(partition: number, leaderEpoch: number | undefined): void {

@@ -228,6 +228,13 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
     return this.sweep(FORGETTING, () => this.removal.forgetTopics());
   }
 
+  /** See {@link OffsetRemoval.topicsDeletedAt}. */
+  topicsDeletedAt(positions: ReadonlyMap<string, number>): GroupResult {
+    if (positions.size === 0) return undefined;
+    this.removal.topicsDeletedAt(positions);
+    return this.sweep(FORGETTING, () => this.removal.forgetTopics());
+  }
+
   /** Starts a sweep, unless one with that name is in progress. */
   private sweep(name: string, begin: () => Sweep): GroupResult {
     if (this.sweeping.has(name)) return undefined;

@@ -19,8 +19,8 @@ import type { WriteGate } from './state/write-gate.ts';
 /** Partitions to be removed, as keys of {@link partitionKey}. */
 type PartitionsToRemove = Map<string, TopicPartition>;
 
-/** Deleted partitions, by topic. */
-type Removed = ReadonlyMap<string, ReadonlySet<number>>;
+/** The log offset below which a partition's commits belong to a deleted topic, or 0 if none do. */
+type Removed = (topic: string, partition: number) => number;
 
 /** The offsets to remove from one group, and whether to delete the group if none remain. */
 interface GroupRemoval {
@@ -168,6 +168,15 @@ export class OffsetRemoval {
    */
   partitionsDeleted(deleted: readonly TopicPartitions[]): void {
     const gone = new Map(deleted.map(({ topic, partitions }) => [topic, new Set(partitions)]));
+    this.markGroups((topic, partition) => (gone.get(topic)?.has(partition) === true ? Infinity : 0));
+  }
+
+  /** Like {@link OffsetRemoval.partitionsDeleted}, but only for commits below each topic's log offset. */
+  topicsDeletedAt(positions: ReadonlyMap<string, number>): void {
+    this.markGroups((topic) => positions.get(topic) ?? 0);
+  }
+
+  private markGroups(gone: Removed): void {
     for (const group of this.groups.all) {
       if (!group.is('Dead')) getOrPut(this.toForget, group, () => []).push(gone);
     }
@@ -207,12 +216,20 @@ export class OffsetRemoval {
     this.toForget.delete(group);
     const doomed: PartitionsToRemove = new Map();
     if (!group.is('Dead')) {
+      const inFlight = new Set(
+        [...group.offsetsInFlight()].map((each) => partitionKey(each.topic, each.partition)),
+      );
       for (const each of this.everyOffset(group)) {
         const { topic, partition } = each;
-        if (!gone.some((topics) => topics.get(topic)?.has(partition) === true)) continue;
-        doomed.set(partitionKey(topic, partition), each);
-        const offset = this.store.offset(group.groupId, topic, partition);
-        if (offset !== undefined) this.forgotten.add(offset);
+        const below = gone.reduce((most, removed) => Math.max(most, removed(topic, partition)), 0);
+        if (below === 0) continue;
+        const versions = this.store.offsetVersions(group.groupId, topic, partition);
+        const obsolete = versions.filter(({ recordOffset }) => recordOffset < below);
+        const isNews = obsolete.some((offset) => !this.forgotten.has(offset));
+        for (const offset of obsolete) this.forgotten.add(offset);
+        // A tombstone would also remove a commit for the replacement, in a transaction or in flight.
+        const isAll = obsolete.length === versions.length && !inFlight.has(partitionKey(topic, partition));
+        if (below === Infinity || (isNews && isAll)) doomed.set(partitionKey(topic, partition), each);
       }
     }
     return { group, doomed, bury: doomed.size > 0 };
@@ -304,16 +321,18 @@ export class OffsetRemoval {
   private expired(group: ClassicGroup): PartitionsToRemove {
     const doomed: PartitionsToRemove = new Map();
     const since = this.retentionStart(group);
-    if (since === undefined) return doomed;
     const nowMs = this.clock.nowMs();
     const isRead = this.readTopicsOf(group);
     for (const [topic, partitions] of this.store.offsets(group.groupId)) {
-      if (isRead(topic)) continue;
+      const mayExpire = since !== undefined && !isRead(topic);
       for (const [partition, offset] of partitions) {
+        // Also retries the tombstones of deleted topics.
         const over =
-          offset.expireTimestampMs === -1
-            ? nowMs - since(offset) >= this.config.offsetsRetentionMs
-            : nowMs >= offset.expireTimestampMs;
+          this.forgotten.has(offset) ||
+          (mayExpire &&
+            (offset.expireTimestampMs === -1
+              ? nowMs - since(offset) >= this.config.offsetsRetentionMs
+              : nowMs >= offset.expireTimestampMs));
         if (over && !this.groups.isUnstable(group, topic, partition)) {
           doomed.set(partitionKey(topic, partition), { topic, partition });
         }

@@ -42,7 +42,12 @@ export async function createCoordination(deps: CoordinationDependencies): Promis
   const topics = [offsetsTopic, stateTopic, sharesTopic];
   await Promise.all(topics.map((topic) => topic.learn()));
   const shares = createShares({ ...deps, stateTopic: sharesTopic });
-  const groups = createGroupCoordinator({ ...deps, offsetsTopic, shareStates: shares.states });
+  const groups = createGroupCoordinator({
+    ...deps,
+    offsetsTopic,
+    topics: stores.topics,
+    shareStates: shares.states,
+  });
   const transactions = createTransactions({ ...deps, groups, stateTopic });
   return {
     groups,

@@ -79,6 +79,12 @@ export class GroupStore {
     return this.offsetTables.get(group)?.get(topic)?.get(partition);
   }
 
+  /** The partition's committed offset and those in open transactions. */
+  offsetVersions(group: string, topic: string, partition: number): StoredOffset[] {
+    const pending = [...this.pending.values()].map((tables) => tables.get(group)?.get(topic)?.get(partition));
+    return [this.offset(group, topic, partition), ...pending].filter((each) => each !== undefined);
+  }
+
   /** Whether an open transaction has written an offset for the partition. */
   hasPendingOffset(group: string, topic: string, partition: number): boolean {
     for (const tables of this.pending.values()) {

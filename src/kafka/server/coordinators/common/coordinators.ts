@@ -7,22 +7,24 @@ import { heartbeatKinds } from '../../../config/group-rules.ts';
 import { GroupCoordinator } from '../../../coordinator/group/group-coordinator.ts';
 import { assignorNames } from '../../../coordinator/group/modern/targets.ts';
 import type { GroupConfig } from '../../../coordinator/group/state/group-config.ts';
-import type { TopicPartitions } from '../../../coordinator/group/state/results.ts';
 import type { CoordinatorSafetyChecks } from '../../../coordinator/safety-checks.ts';
 import type { ShareStates } from '../../../coordinator/share/share-states.ts';
 import type { GroupConfigs } from '../../../dynamic-config/group-configs.ts';
 import type { MetadataCache } from '../../../metadata/metadata-cache.ts';
 import type { Partition } from '../../../replica/partition/partition.ts';
 import type { ReplicaManager } from '../../../replica/replica-manager.ts';
+import type { TopicStore } from '../../../zk/topic-store.ts';
 import type { BrokerDependencies } from './broker-dependencies.ts';
 import { ReplicaCoordinatorLog } from './coordinator-log.ts';
 import type { CoordinatorTopic } from './coordinator-topic.ts';
+import { TopicDeletions } from './topic-deletions.ts';
 
 const MINUTE_MS = 60_000;
 
 interface GroupsDependencies extends BrokerDependencies {
   readonly offsetsTopic: CoordinatorTopic;
   readonly shareStates: ShareStates;
+  readonly topics: TopicStore;
   readonly groupConfigs: GroupConfigs;
   readonly guards: CoordinatorSafetyChecks;
 }
@@ -115,6 +117,7 @@ export function createGroupCoordinator(parts: GroupsDependencies): GroupCoordina
   const config = parts.config();
   const { env, topicConfigs, replicas, metadata, offsetsTopic } = parts;
   const maxBytes = () => topicConfigs.logConfigOf(groupMetadataTopic).maxMessageBytes;
+  const deletions = new TopicDeletions({ log: env.log, replicas, topics: parts.topics });
   const coordinator = new GroupCoordinator({
     env,
     pace: replicas.pace,
@@ -125,16 +128,26 @@ export function createGroupCoordinator(parts: GroupsDependencies): GroupCoordina
     image: () => metadata.image,
     settingsOf: (groupId) => parts.groupConfigs.settingsOf(groupId),
     shareStates: parts.shareStates,
+    deletionsIn: (partition) => deletions.positionsIn(partition),
     guards: parts.guards,
   });
   bindCoordinator(coordinator, { env, topic: offsetsTopic, replicas, metadata });
   metadata.listen((image, before) => {
-    const deleted: TopicPartitions[] = [];
-    for (const topic of before.topics()) {
-      if (!image.hasStill(topic))
-        deleted.push({ topic: topic.name, partitions: [...topic.partitions.keys()] });
-    }
-    if (deleted.length > 0) coordinator.partitionsDeleted(deleted);
+    const deleted = [...before.topics()].filter((topic) => !image.hasStill(topic));
+    if (deleted.length === 0) return;
+    deletions.record(deleted, image.topic(groupMetadataTopic)).then(
+      (partitions) => {
+        for (const partition of partitions) coordinator.applyDeletions(partition);
+      },
+      (error: unknown) => {
+        env.log.warn('cannot confirm a topic deletion: only current coordinators remove its offsets', {
+          error,
+        });
+      },
+    );
+    coordinator.partitionsDeleted(
+      deleted.map(({ name, partitions }) => ({ topic: name, partitions: [...partitions.keys()] })),
+    );
   });
   return coordinator;
 }
