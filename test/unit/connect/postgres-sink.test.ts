@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { changeOf } from '../../../src/connect/connectors/postgres-sink/changes.ts';
 import { connectionOf, KEYS, optionsOf } from '../../../src/connect/connectors/postgres-sink/config.ts';
+import { isBadData } from '../../../src/connect/connectors/postgres-sink/row-writer.ts';
 import { type Row, runsOf } from '../../../src/connect/connectors/postgres-sink/statements.ts';
 import { parameterOf } from '../../../src/connect/connectors/postgres-sink/values.ts';
 import { parseConfig } from '../../../src/connect/core/config.ts';
@@ -72,6 +73,11 @@ describe('the PostgreSQL sink', () => {
     assert.throws(() => parameterOf('AP8=', string, bytea), /binary.handling.mode/);
     assert.throws(() => parameterOf('00ff', undefined, bytea), /binary.handling.mode/);
     assert.throws(() => parameterOf('AP8=', string, bytea, 'hex'), /binary.handling.mode/);
+  });
+
+  it('treats an internal error as a bad record only if PostGIS reports it', () => {
+    const isBad = (file: string) => isBadData({ severity: 'ERROR', code: 'XX000', file });
+    assert.deepEqual(['lwgeom_pg.c', 'heapam.c'].map(isBad), [true, false]);
   });
 
   it('converts times before 1970 and infinite times', () => {

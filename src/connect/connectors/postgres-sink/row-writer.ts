@@ -16,8 +16,13 @@ const UNIQUE_VIOLATION = '23505';
 /** The client's timeout applies to a whole round trip. */
 const STATEMENTS_PER_ROUND_TRIP = 250;
 
+/** PostGIS reports an invalid value as an internal error. The source file tells it from an internal error of the server. */
+const isPostgisError = (error: unknown): boolean =>
+  sqlState(error) === 'XX000' &&
+  /^(?:lwgeom|geography|gserialized)/.test((error as { file?: string }).file ?? '');
+
 export const isBadData = (error: unknown): boolean =>
-  isErrorOf(error, DataError) || DATA_STATE.test(sqlState(error) ?? '');
+  isErrorOf(error, DataError) || DATA_STATE.test(sqlState(error) ?? '') || isPostgisError(error);
 
 interface Step {
   readonly text: string;
