@@ -201,6 +201,19 @@ async function rereadsMovedRow(capture: Capture): Promise<void> {
   await capture.assertCopy('items');
 }
 
+async function readsBeforeUnflushedLog(capture: Capture): Promise<void> {
+  await capture.sql(filled('items', 30));
+  await capture.open({ 'snapshot.mode': 'no_data' });
+  await capture.catchUp('items');
+  await capture.open({ 'snapshot.request.tables': '.*\\.items', 'snapshot.request.id': '1' });
+  // No commit follows this record, so the server flushes only its full pages.
+  const unflushed = `SELECT pg_logical_emit_message(false, 'test', repeat('x', 20000)); SELECT 1 / 0`;
+  await assert.rejects(capture.sql(unflushed), /division by zero/);
+  const startMs = env.clock.monotonicMs();
+  await capture.pollUntil('the rows arrive', () => capture.events.length === 30);
+  assert.ok(env.clock.monotonicMs() - startMs < 5000, 'a chunk does not wait for the background writer');
+}
+
 async function readsOnRequest(capture: Capture): Promise<void> {
   await capture.sql(filled('items', 5) + filled('others', 5));
   await capture.open();
@@ -255,6 +268,7 @@ export const connectPostgresSnapshotsScenario: Scenario = {
       yieldsToMigration,
       rereadsMovedRow,
       readsOnRequest,
+      readsBeforeUnflushedLog,
       replacesLostSlot,
       resumesWithoutStream,
       readsAttachedPartition,

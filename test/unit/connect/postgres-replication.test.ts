@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { EventEmitter } from 'node:events';
 import { it } from 'node:test';
 import type { CaptureConfig } from '../../../src/connect/connectors/postgres-source/config.ts';
+import { serializeQueries } from '../../../src/connect/connectors/postgres-source/database.ts';
 import { checkHistory } from '../../../src/connect/connectors/postgres-source/history.ts';
 import { offsetOf, positionOf } from '../../../src/connect/connectors/postgres-source/position.ts';
 import { Replication } from '../../../src/connect/connectors/postgres-source/replication.ts';
@@ -37,6 +38,31 @@ it('a PostgreSQL offset outside the history of the server is a lost position', a
     const checked = check({ lsn: 1, system_id: SYSTEM, timeline: 1, ...offset });
     await assert.rejects(checked, { name: 'PositionLostError', message });
   }
+});
+
+it('a PostgreSQL offset inside a transaction is a lost position if the failover lost the commit', async () => {
+  const server = { systemId: SYSTEM, timeline: { id: 1, startLsn: 0n } };
+  const inside = (txCommitLsn: bigint) =>
+    offsetOf({
+      commitLsn: 0x80n,
+      server,
+      change: { txId: 7, lsn: 0x90n, ordinal: 1, timeUs: 0, txCommitLsn },
+    });
+  await assert.rejects(check(inside(0x100n)), { name: 'PositionLostError' });
+  assert.equal((await check(inside(0xd0n))).systemId, SYSTEM);
+});
+
+it('a shared PostgreSQL connection runs one query at a time, also after an error', async () => {
+  const steps: string[] = [];
+  const query = async (text: string) => {
+    steps.push(`start ${text}`);
+    await new Promise(setImmediate);
+    steps.push(`end ${text}`);
+    if (text === 'a') throw new Error('refused');
+  };
+  const client = serializeQueries({ query } as unknown as PostgresClient);
+  await Promise.all([assert.rejects(client.query('a'), /refused/), client.query('b')]);
+  assert.deepEqual(steps, ['start a', 'end a', 'start b', 'end b']);
 });
 
 it('the status interval of a replication connection is at most a quarter of wal_sender_timeout', async () => {

@@ -72,7 +72,7 @@ export class Changes {
   /** All transactions that committed before this LSN have been read. */
   commitLsn: bigint;
   private captured: LastChange | undefined;
-  private transaction: { txId: number; timeUs: number; lsn: bigint; ordinal: number } | undefined;
+  private transaction: { -readonly [Key in keyof LastChange]: LastChange[Key] } | undefined;
 
   constructor(config: CaptureConfig, start: Position, describe: Describe, reports: Reports) {
     this.reports = reports;
@@ -99,6 +99,7 @@ export class Changes {
           this.transaction = {
             txId: message.xid >>> 0,
             timeUs: Number(message.commitTime),
+            txCommitLsn: message.commitLsn ? parseLsn(message.commitLsn) : undefined,
             lsn: 0n,
             ordinal: 0,
           };
@@ -162,7 +163,7 @@ export class Changes {
     ) {
       return undefined;
     }
-    this.captured = { txId, lsn, ordinal, timeUs };
+    this.captured = { ...transaction };
     return {
       offset: this.offset,
       lsn,

@@ -39,6 +39,22 @@ export async function selectWith<Row>(client: PostgresClient, settings: string, 
   return [await client.query(`${settings}; ${sql}`)].flat().at(-1)?.rows ?? [];
 }
 
+/**
+ * Lets several callers share a connection, because the driver has deprecated its own queue. Each query must be a whole
+ * transaction: another caller's query can run between any two.
+ */
+export function serializeQueries(client: PostgresClient): PostgresClient {
+  const query = client.query.bind(client);
+  let previous: Promise<unknown> = Promise.resolve();
+  const queued = (text: string, values?: unknown[]): Promise<unknown> => {
+    const result = previous.then(() => query(text, values));
+    // The caller gets the error through `result`.
+    previous = result.catch(() => undefined);
+    return result;
+  };
+  return Object.assign(client, { query: queued });
+}
+
 /** Opens the connections of a task or a validation, and closes them together. */
 export class Database {
   private readonly config: CaptureConfig;

@@ -41,7 +41,9 @@ function checkPosition(position: Position, systemId: string, timelines: readonly
       `The connector's offset is from timeline ${timeline.id}, which is not in the server's history: the server was restored, or is not the current primary. ${START_OVER}.`,
     );
   }
-  const lsn = change !== undefined && change.lsn > commitLsn ? change.lsn : commitLsn;
+  // The captured part of a transaction is valid only if the server has its commit record too.
+  const changeLsn = change?.txCommitLsn === undefined ? (change?.lsn ?? 0n) : change.txCommitLsn + 1n;
+  const lsn = changeLsn > commitLsn ? changeLsn : commitLsn;
   if (shared.endLsn !== undefined && lsn > shared.endLsn) {
     throw new PositionLostError(
       `The server left timeline ${timeline.id} at ${formatLsn(shared.endLsn)}, before the connector's offset ${formatLsn(lsn)}: after a failover or a restore, the topics may have changes that the database has lost. ${START_OVER}.`,

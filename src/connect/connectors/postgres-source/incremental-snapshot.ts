@@ -7,15 +7,17 @@ import { ChunkMerge, type StreamedChange } from './chunk-merge.ts';
 import { type CaptureConfig, qualified } from './config.ts';
 import type { Database } from './database.ts';
 import { JoiningTables } from './joining-tables.ts';
-import { offsetOf, parseLsn } from './position.ts';
+import { formatLsn, offsetOf } from './position.ts';
 import type { SnapshotTables } from './snapshot-tables.ts';
 import type { Origin, TextRow } from './table-events.ts';
 import type { TracedTable } from './table-origins.ts';
 import { beginScans, type Chunk, isMigrating, type View } from './table-scan.ts';
 
-/** Three times the default `wal_writer_delay`, within which PostgreSQL flushes an asynchronous commit. */
-const FLUSH_DELAY_MS = 600;
-const FLUSHED = `SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END AS lsn`;
+/**
+ * The stream ends at the last whole record that is flushed, and an idle server flushes the rest only after a commit. Taking a
+ * transaction id writes a commit record, needs no privilege and does not wait for a synchronous standby.
+ */
+const REQUEST_FLUSH = `SELECT pg_current_xact_id() WHERE CASE WHEN pg_is_in_recovery() THEN false ELSE pg_current_wal_flush_lsn() < $1 END`;
 const VISIBILITY_ATTEMPTS = 20;
 /** With more, the table is read again from its first row. */
 const MAX_MOVED_KEYS = 1000;
@@ -28,9 +30,6 @@ interface Held {
   readonly movedKeys: number;
   /** The chunk stands for a lookup of the keys of a joining table. */
   readonly isLookup: boolean;
-  /** The chunk is released when the stream has reached this LSN. */
-  untilLsn: bigint;
-  flushCheckAtMs: number;
 }
 
 /** Reads the pending tables beside the stream, one chunk at a time, each in a short transaction. */
@@ -55,13 +54,12 @@ export class IncrementalSnapshot {
   /** Whether `prepare` has something to do without further messages from the stream. */
   get hasWork(): boolean {
     if (this.captured !== undefined) return true;
-    if (this.held === undefined) return this.tables.pending().length > 0;
-    return this.context.env.clock.monotonicMs() >= this.held.flushCheckAtMs;
+    return this.held === undefined && this.tables.pending().length > 0;
   }
 
   /** Whether `release` would return the chunk. */
   isReleasable(commitLsn: bigint): boolean {
-    return this.held !== undefined && commitLsn >= this.held.untilLsn;
+    return this.held !== undefined && commitLsn >= this.held.view.lsn;
   }
 
   /** Adds the tables' changed states to the poll's Kafka transaction. Returns true if there are any. */
@@ -87,7 +85,7 @@ export class IncrementalSnapshot {
   /** Reads the next chunk. No change may be streamed meanwhile. `sql` reads the catalog. */
   async prepare(sql: PostgresClient): Promise<void> {
     await this.updateTables(sql);
-    if (this.held !== undefined) return this.checkFlushed(this.held);
+    if (this.held !== undefined) return;
     const pending = this.tables.pending();
     const table = pending.find((each) => this.joining.has(qualified(each))) ?? pending[0];
     if (table === undefined) {
@@ -105,6 +103,7 @@ export class IncrementalSnapshot {
       this.tables.postpone(table, error);
     }
     await this.client.query('ROLLBACK');
+    await this.requestFlush(this.client);
   }
 
   /** Returns the events that must precede a change. */
@@ -196,17 +195,11 @@ export class IncrementalSnapshot {
       timeUs: clock.nowMs() * 1000,
       movedKeys: readsKeys ? keys.length : 0,
       isLookup,
-      untilLsn: view.lsn,
-      flushCheckAtMs: clock.monotonicMs() + FLUSH_DELAY_MS,
     };
   }
 
-  /** The stream ends where the log is flushed. What is still not flushed by now contains no commit that the chunk saw. */
-  private async checkFlushed(held: Held): Promise<void> {
-    if (this.client === undefined || this.context.env.clock.monotonicMs() < held.flushCheckAtMs) return;
-    held.flushCheckAtMs = Number.POSITIVE_INFINITY;
-    const flushed = parseLsn((await this.client.query(FLUSHED)).rows[0].lsn);
-    if (flushed < held.untilLsn) held.untilLsn = flushed;
+  private async requestFlush(client: PostgresClient): Promise<void> {
+    if (this.held !== undefined) await client.query(REQUEST_FLUSH, [formatLsn(this.held.view.lsn)]);
   }
 
   /** A row that moves into the part that has been read would otherwise never get its TOAST values. */

@@ -7,6 +7,8 @@ export interface LastChange {
   /** Its number among the changes with this LSN, from 1. The rows of a COPY share LSNs. */
   readonly ordinal: number;
   readonly timeUs: number;
+  /** Where its transaction's commit record starts. The offsets of Debezium and of release 3 lack it. */
+  readonly txCommitLsn?: bigint | undefined;
 }
 
 /** The log to which an LSN refers. */
@@ -39,12 +41,12 @@ function identityMembers(server: ServerIdentity | undefined): OffsetMap {
   return { system_id: systemId, timeline: timeline.id, timeline_start: timeline.startLsn };
 }
 
-/** Debezium's offset, `lsn_ordinal` and the server's identity. */
+/** Debezium's offset, `lsn_ordinal`, `lsn_tx_commit` and the server's identity. */
 export function offsetOf({ commitLsn, change, server }: Position): OffsetMap {
   const identity = identityMembers(server);
   if (change === undefined)
     return { lsn: commitLsn, lsn_proc: commitLsn, lsn_commit: commitLsn, ...identity };
-  const { lsn, txId, timeUs, ordinal } = change;
+  const { lsn, txId, timeUs, ordinal, txCommitLsn } = change;
   return {
     lsn,
     lsn_proc: lsn,
@@ -52,6 +54,7 @@ export function offsetOf({ commitLsn, change, server }: Position): OffsetMap {
     txId,
     ts_usec: timeUs,
     lsn_ordinal: ordinal,
+    ...(txCommitLsn !== undefined && { lsn_tx_commit: txCommitLsn }),
     ...identity,
   };
 }
@@ -81,5 +84,7 @@ export function positionOf(offset: OffsetMap | null | undefined): Position | und
   const txId = Number(BigInt.asUintN(32, integer('txId')));
   // Debezium's offset proves only that the first change with its LSN was captured.
   const ordinal = Number(integer('lsn_ordinal', 1n));
-  return { commitLsn, change: { txId, lsn, ordinal, timeUs: Number(integer('ts_usec', 0n)) }, ...identity };
+  const timeUs = Number(integer('ts_usec', 0n));
+  const commit = has('lsn_tx_commit') && { txCommitLsn: integer('lsn_tx_commit') };
+  return { commitLsn, change: { txId, lsn, ordinal, timeUs, ...commit }, ...identity };
 }

@@ -7,7 +7,7 @@ import { causeOf, isTransient } from '../postgres/connection.ts';
 import { Catalog, publishedTables } from './catalog.ts';
 import { reportUnusedColumnFilters } from './column-filters.ts';
 import { type CaptureConfig, takesSnapshots } from './config.ts';
-import { Database } from './database.ts';
+import { Database, serializeQueries } from './database.ts';
 import { sourcePartition } from './envelope.ts';
 import { checkHistory } from './history.ts';
 import { IncrementalSnapshot } from './incremental-snapshot.ts';
@@ -103,7 +103,7 @@ export class CaptureTask implements SourceTask {
     const { config, database } = this;
     const streams = config.snapshotMode !== 'initial_only';
     if (!streams && this.position !== undefined) return;
-    const sql = await database.connect('sql');
+    const sql = serializeQueries(await database.connect('sql'));
     this.sql = sql;
     const problems = await serverProblems(sql, config);
     if (problems.length > 0) throw new Error(problems.map(({ message }) => message).join(' '));
