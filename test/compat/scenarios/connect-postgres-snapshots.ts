@@ -75,6 +75,10 @@ class Capture {
     await until('the slot is free', async () => (await this.sql(active)).length === 0, { everyMs: 20 });
   }
 
+  get position(): OffsetMap | undefined {
+    return this.offsets.get(undefined);
+  }
+
   /** Leaves the offset that Debezium or release 3 would have. */
   removeTableStates(): void {
     for (const table of this.offsets.keys()) if (table !== undefined) this.offsets.delete(table);
@@ -129,6 +133,34 @@ async function resumes(capture: Capture): Promise<void> {
   assert.equal(new Set(read).size, read.length);
   assert.ok(!read.includes(500), 'a streamed insert is not read again');
 }
+
+/** Streams `writes` during a snapshot, and restarts the task before the snapshot reaches their rows. */
+async function restartAfter(capture: Capture, writes: string): Promise<void> {
+  await capture.sql(filled('items', 300));
+  await capture.open();
+  await capture.pollUntil('rows arrive', () => capture.events.length > 0);
+  await capture.sql(
+    `BEGIN; SAVEPOINT s; INSERT INTO items VALUES (500, 'new'); RELEASE s; ${writes}; COMMIT`,
+  );
+  await capture.open({ 'skipped.operations': 'u' });
+  await capture.pollUntil('the insert arrives', () => capture.of('items', 'c').length > 0);
+  await capture.open();
+  assert.ok(capture.events.length < 280, 'the snapshot is unfinished');
+  await capture.assertCopy('items');
+}
+
+async function omitsInsertsAfterRestart(capture: Capture): Promise<void> {
+  await restartAfter(capture, 'DELETE FROM items WHERE id = 300');
+  assert.equal(capture.of('items', 'r').length, 299);
+  const { lsn, lsn_tx_commit } = capture.position ?? {};
+  assert.ok(Number(lsn_tx_commit) > Number(lsn), 'the offset has the commit LSN of its last change');
+}
+
+const readsUpdatedRows = (capture: Capture): Promise<void> =>
+  restartAfter(capture, `UPDATE items SET note = 'new' WHERE id = 300`);
+
+const readsRewrittenRows = (capture: Capture): Promise<void> =>
+  restartAfter(capture, `ALTER TABLE items ALTER note TYPE text USING note || ''`);
 
 async function readsJoiningTables(capture: Capture): Promise<void> {
   await capture.sql(filled('items', 20));
@@ -264,6 +296,9 @@ export const connectPostgresSnapshotsScenario: Scenario = {
   async run(context) {
     const checks = [
       resumes,
+      omitsInsertsAfterRestart,
+      readsUpdatedRows,
+      readsRewrittenRows,
       readsJoiningTables,
       yieldsToMigration,
       rereadsMovedRow,

@@ -86,19 +86,27 @@ function identityOf(columns: readonly string[], row: TextRow, old?: TextRow | nu
   return values.includes(undefined) ? undefined : JSON.stringify(values);
 }
 
+const isWhole = (row: TextRow | null): boolean => row !== null && !Object.values(row).includes(undefined);
+
+/** Whether the change writes a row version that the topic does not get as a whole insert. */
+export const endsBoundary = ({ operation, row }: StreamedChange, isEmitted: boolean): boolean =>
+  operation === 'update' || (operation === 'insert' && !(isEmitted && isWhole(row)));
+
 const shapeOf = ({ name, key, columns }: TableDescription): string =>
   JSON.stringify([name, key, columns.map((column) => [column.name, column.type.name, column.type.modifier])]);
 
 /**
  * Orders the rows of a snapshot chunk among the streamed changes. A row is held until the stream has passed the position at
  * which it was read, or until just before a change of it that the chunk did not see. So it never replaces a newer version.
- * No change is dropped. A row that the stream has inserted with the same values is left out, as far as the memory limit allows.
+ * No change is dropped. A row that the stream has inserted with the same values is left out, if it is remembered or its `xmin` shows that.
  */
 export class ChunkMerge {
   private readonly inserts = new Map<number, Inserts>();
   private insertBytes = 0;
   private recent: number[] = [];
   private chunk: MergedChunk | undefined;
+  /** The chunk's rows from this transaction on are inserts that the stream has. */
+  private boundaryTxId: number | undefined;
   private held = new Map<string, ChunkRow[]>();
   /** The stream's description of the table, once it is known to match the chunk's. */
   private matching: TableDescription | undefined;
@@ -117,7 +125,8 @@ export class ChunkMerge {
   }
 
   /** The chunk must see all that has been streamed. */
-  hold(chunk: MergedChunk): void {
+  hold(chunk: MergedChunk, boundaryTxId?: number): void {
+    this.boundaryTxId = boundaryTxId;
     const columns = identityColumns(chunk.table);
     this.chunk = chunk;
     this.matching = undefined;
@@ -140,8 +149,8 @@ export class ChunkMerge {
     if (change.operation === 'truncate' || from === undefined) this.forget(change.oid);
     else if (from !== null && from !== to) this.takeInsert(change.oid, from);
     if (change.operation === 'update' && isEmitted && to) this.updateInsert(change, to);
-    const isWhole = row !== null && !Object.values(row).includes(undefined);
-    if (change.operation === 'insert' && isEmitted && isWhole && to && !change.table.isKeyDeferrable)
+    if (change.oid === this.chunk?.oid && endsBoundary(change, isEmitted)) this.boundaryTxId = undefined;
+    if (change.operation === 'insert' && isEmitted && isWhole(row) && to && !change.table.isKeyDeferrable)
       this.addInsert(change, `${columns}`, to);
     return rows;
   }
@@ -169,6 +178,8 @@ export class ChunkMerge {
       change.operation !== 'truncate' &&
       !identities.includes(undefined) &&
       (chunk.isKeyUnique || change.operation === 'insert');
+    // The stream may still have updates of other rows that the chunk saw.
+    if (!isIdentified) this.boundaryTxId = undefined;
     return this.take(isIdentified ? identities.flatMap((each) => each ?? []) : [...this.held.keys()]);
   }
 
@@ -176,7 +187,8 @@ export class ChunkMerge {
     const rows: TextRow[] = [];
     for (const identity of identities) {
       for (const row of this.held.get(identity) ?? [])
-        if (!this.wasStreamed(identity, row)) rows.push(row.values);
+        if (!this.wasStreamed(identity, row) && row.xmin < (this.boundaryTxId ?? Number.POSITIVE_INFINITY))
+          rows.push(row.values);
       this.held.delete(identity);
     }
     return rows;

@@ -3,7 +3,7 @@ import type { SourceContext } from '../../core/connector.ts';
 import type { SourceRecord } from '../../core/record.ts';
 import { isTransient } from '../postgres/connection.ts';
 import type { CatalogTable } from './catalog.ts';
-import { ChunkMerge, type StreamedChange } from './chunk-merge.ts';
+import { ChunkMerge, endsBoundary, type StreamedChange } from './chunk-merge.ts';
 import { type CaptureConfig, qualified } from './config.ts';
 import type { Database } from './database.ts';
 import { JoiningTables } from './joining-tables.ts';
@@ -85,6 +85,7 @@ export class IncrementalSnapshot {
   /** Reads the next chunk. No change may be streamed meanwhile. `sql` reads the catalog. */
   async prepare(sql: PostgresClient): Promise<void> {
     await this.updateTables(sql);
+    await this.tables.setBoundaries(sql);
     if (this.held !== undefined) return;
     const pending = this.tables.pending();
     const table = pending.find((each) => this.joining.has(qualified(each))) ?? pending[0];
@@ -116,6 +117,8 @@ export class IncrementalSnapshot {
     if (isKnown && state.status !== 'pending' && held?.chunk.oid !== change.oid) return [];
     const rows = this.merge.before(change, isEmitted);
     const events = held === undefined ? [] : this.eventsOf(held, rows, commitLsn);
+    if (isKnown && state.boundary && endsBoundary(change, isEmitted))
+      this.tables.states.update(qualified(change.table), { boundary: null });
     if (isKnown) this.noteMovedKey(change);
     return events;
   }
@@ -188,7 +191,7 @@ export class IncrementalSnapshot {
     if (!chunk) return;
     // The moved rows do not fit in one chunk.
     if (readsKeys && !chunk.isLast) return this.tables.restart(chunk.name);
-    this.merge.hold({ ...chunk, visibility: view.visibility });
+    this.merge.hold({ ...chunk, visibility: view.visibility }, await this.tables.boundaryOf(client, chunk));
     this.held = {
       chunk,
       view,

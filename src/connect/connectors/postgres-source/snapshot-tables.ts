@@ -5,6 +5,7 @@ import { DataError } from '../../core/errors.ts';
 import type { SourceRecord } from '../../core/record.ts';
 import type { Catalog, CatalogTable } from './catalog.ts';
 import { type CaptureConfig, qualified, takesSnapshots } from './config.ts';
+import { insertBoundaries } from './insert-boundary.ts';
 import { tableVersions } from './migrations.ts';
 import { TableErrors } from './table-errors.ts';
 import type { Origin, TextRow } from './table-events.ts';
@@ -124,6 +125,32 @@ export class SnapshotTables {
     return scanTable(client, table, keys === undefined ? { from: position, scope } : { keys }, this.config);
   }
 
+  /** Gives the pending tables their boundaries. `isNewStream` replaces those that they have. No change may be streamed meanwhile. */
+  async setBoundaries(client: PostgresClient, isNewStream = false): Promise<void> {
+    const tables = [...this.queue].flatMap((name) =>
+      isNewStream || this.states.get(name)?.boundary === undefined ? (this.tables.get(name) ?? []) : [],
+    );
+    if (tables.length === 0) return;
+    const boundaries = await insertBoundaries(
+      client,
+      tables.map(({ oid }) => oid),
+      this.config,
+    );
+    for (const table of tables)
+      this.states.update(qualified(table), { boundary: boundaries.get(table.oid) ?? null });
+  }
+
+  /** The transaction id of the table's boundary, if that is still valid. `client` is in the chunk's transaction. */
+  async boundaryOf(
+    client: PostgresClient,
+    { name, oid, isKeyUnique, table }: Chunk,
+  ): Promise<number | undefined> {
+    const boundary = this.states.get(name)?.boundary;
+    if (!boundary || !isKeyUnique || table.isKeyDeferrable) return undefined;
+    const current = (await insertBoundaries(client, [oid], this.config)).get(oid);
+    return current?.version === boundary.version ? boundary.txId : undefined;
+  }
+
   /** The pending tables that can be read now. */
   pending(): CatalogTable[] {
     const nowMs = this.context.env.clock.monotonicMs();
@@ -161,7 +188,7 @@ export class SnapshotTables {
       progress.setLag(Math.max(1, (estimate ?? 0) - rows));
       return;
     }
-    this.states.update(name, { rows, position: undefined, scope: [], status: 'done' });
+    this.states.update(name, { rows, position: undefined, scope: [], boundary: undefined, status: 'done' });
     this.dequeue(name);
     this.context.log.info(`The snapshot of ${name} is complete with ${rows} rows`);
   }

@@ -23,6 +23,7 @@ const VIEW = `
 const STORAGE = `
   SELECT $2::regclass::oid = $1 AND coalesce(bool_and(relfilenode = pg_relation_filenode(oid)), true) AS "isUnchanged",
          md5(coalesce(string_agg(relfilenode::text, ',' ORDER BY oid), '')) AS files,
+         has_table_privilege($1::oid, 'SELECT') AS "hasXmin",
          sum(reltuples) FILTER (WHERE reltuples >= 0)::float8 AS estimate
   FROM pg_class WHERE relkind = 'r' AND oid IN (SELECT $1::oid UNION SELECT relid FROM pg_partition_tree($1::oid))`;
 
@@ -97,12 +98,12 @@ export async function* scanTable(
   const relation = `${isPartitioned ? '' : 'ONLY '}${quoteTable(table)}`;
   // Unlike LOCK, a query needs no privilege on the whole table.
   await client.query(`SELECT FROM ${relation} LIMIT 0`);
-  const [storage] = await select<{ isUnchanged: boolean; files: string; estimate: number | null }>(
-    client,
-    STORAGE,
-    oid,
-    quoteTable(table),
-  );
+  const [storage] = await select<{
+    isUnchanged: boolean;
+    files: string;
+    hasXmin: boolean;
+    estimate: number | null;
+  }>(client, STORAGE, oid, quoteTable(table));
   if (!storage?.isUnchanged)
     throw new TableBusyError(`The table ${qualified(table)} was rewritten or replaced.`);
   const description = await new Catalog(client).describeTable(table);
@@ -130,8 +131,8 @@ export async function* scanTable(
   if ('scope' in range && range.scope.length > 0)
     condition += ` AND (${await partitionCondition(client, range.scope)})`;
   const names = events.columnNames;
-  // System columns need a privilege on the whole table, so they are read only if there is no key.
-  const columns = [...names.map(quoteIdentifier), hasKey ? '0' : 'xmin', ...sorted];
+  // System columns need a privilege on the whole table, so a table with a key is read without them if it is missing.
+  const columns = [...names.map(quoteIdentifier), hasKey && !storage.hasXmin ? '0' : 'xmin', ...sorted];
   await client.query(
     `${hasKey ? '' : 'SET LOCAL enable_indexscan = off; SET LOCAL enable_bitmapscan = off;'}
      DECLARE captured NO SCROLL CURSOR FOR SELECT ${columns} FROM ${relation} AS ${quoteIdentifier(table.name)}

@@ -1,5 +1,6 @@
 import type { OffsetMap, SourcePosition } from '../../core/record.ts';
 import { type CaptureConfig, isSnapshotRequested, qualified, type TableName } from './config.ts';
+import type { InsertBoundary } from './insert-boundary.ts';
 
 /** A selected table whose changes the publication sends. */
 interface CapturedTable extends TableName {
@@ -41,6 +42,8 @@ interface TableState {
   readonly hasGap: boolean;
   /** The table's columns and file at the last search for migrations. */
   readonly fingerprint?: string | undefined;
+  /** Undefined until it is read for this snapshot. Null if the table has none, or has been updated since. */
+  readonly boundary?: InsertBoundary | null | undefined;
 }
 
 function encode(state: TableState): OffsetMap {
@@ -59,6 +62,7 @@ function encode(state: TableState): OffsetMap {
     partitions,
     unconfirmedKeys,
     needsStatistics,
+    boundary,
   } = state;
   return {
     oid,
@@ -73,6 +77,7 @@ function encode(state: TableState): OffsetMap {
     ...(partitions.length > 0 && { partitions: JSON.stringify(partitions) }),
     ...(unconfirmedKeys !== undefined && { unconfirmed_keys: JSON.stringify(unconfirmedKeys) }),
     ...(needsStatistics && { needs_statistics: true }),
+    ...(boundary && { inserts_from: boundary.txId, inserts_version: boundary.version }),
     ...(hasGap && { gap: true }),
     ...(fingerprint !== undefined && { fingerprint }),
   };
@@ -90,6 +95,7 @@ function listIn<T>(offset: OffsetMap, key: string): T[] {
 
 function decode(offset: OffsetMap): TableState {
   const { oid, membership, request, status, order, rows, gap, fingerprint } = offset;
+  const txId = Number(offset['inserts_from']);
   if (status !== 'pending' && status !== 'done')
     throw new Error('The offset of a table needs the "status" pending or done. Correct it, or reset it.');
   return {
@@ -106,6 +112,7 @@ function decode(offset: OffsetMap): TableState {
     unconfirmedKeys: 'unconfirmed_keys' in offset ? listIn(offset, 'unconfirmed_keys') : undefined,
     needsStatistics: offset['needs_statistics'] === true,
     hasGap: gap === true,
+    boundary: txId > 0 ? { txId, version: `${offset['inserts_version']}` } : undefined,
     fingerprint: typeof fingerprint === 'string' ? fingerprint : undefined,
   };
 }
@@ -180,7 +187,14 @@ export class TableStates {
 
   /** Starts the table's snapshot from its first row. */
   restart(name: string): void {
-    this.update(name, { status: 'pending', position: undefined, rows: 0, movedKeys: [], scope: [] });
+    this.update(name, {
+      status: 'pending',
+      position: undefined,
+      rows: 0,
+      movedKeys: [],
+      scope: [],
+      boundary: undefined,
+    });
   }
 
   /**

@@ -182,6 +182,7 @@ export class CaptureTask implements SourceTask {
     this.position = { commitLsn: slot?.lsn ?? confirmed ?? 0n, server };
     // The stream lacks the first rows of a table that was created while the slot was.
     if (slot !== undefined) tables.update(await this.capturedTables(sql), () => !takesSnapshots(config));
+    if (streams && (slot !== undefined || !isResumable)) await tables.setBoundaries(sql, true);
     if (slot !== undefined && (!streams || !tables.isComplete)) await this.startSnapshot(slot.snapshot);
     database.release(replication);
   }
