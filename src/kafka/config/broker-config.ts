@@ -228,6 +228,8 @@ function build(layers: ConfigLayers): BrokerConfig {
   const reference = dynamicReferences(layers).find(({ key = '' }) => needsResolving(key, layers.static));
   if (reference !== undefined) throw reference;
   const given = givenValues(layers);
+  if (given.get('streamkeeper.api.versions')?.trim() === '4.3' && !given.has('streamkeeper.transactions.v2'))
+    given.set('streamkeeper.transactions.v2', 'on');
   const checked = new Map<string, CheckedValue>();
   for (const [key, definition] of Object.entries<ConfigDef>(allBrokerDefs)) {
     const raw = given.get(key);

@@ -62,6 +62,11 @@ export interface Handler {
   readonly minVersion: number;
   readonly maxVersion: number;
   /**
+   * The first version that is served only if `streamkeeper.api.versions` is 4.3. If it is `minVersion`, that
+   * applies to the whole API.
+   */
+  readonly kafka4From?: number | undefined;
+  /**
    * Handles one request and returns the response draft, synchronously if possible. The connection's next
    * request waits for it. An exception is a bug: it is logged and the connection is closed.
    */
@@ -74,6 +79,8 @@ export interface HandlerSpec<Q extends Message, R extends Message> {
   readonly request: Q;
   readonly response: R;
   readonly versions: readonly [min: number, max: number];
+  /** See {@link Handler.kafka4From}. */
+  readonly kafka4From?: number;
   readonly handle: (request: Infer<Q>, context: RequestContext) => HandlerReturn<Draft<R>>;
 }
 
@@ -84,7 +91,17 @@ export function handler<Q extends Message, R extends Message>(spec: HandlerSpec<
     response: spec.response,
     minVersion: spec.versions[0],
     maxVersion: spec.versions[1],
+    kafka4From: spec.kafka4From,
     // The server decodes with `request`, so the value has its type.
     handle: (request, context) => spec.handle(request as Infer<Q>, context),
   };
+}
+
+/** Limits handlers to the versions that a value of `streamkeeper.api.versions` allows. */
+export function handlersFor(apiVersions: string, handlers: readonly Handler[]): readonly Handler[] {
+  if (apiVersions === '4.3') return handlers;
+  return handlers.flatMap((each) => {
+    const maxVersion = Math.min(each.maxVersion, (each.kafka4From ?? Number.POSITIVE_INFINITY) - 1);
+    return maxVersion < each.minVersion ? [] : [{ ...each, maxVersion }];
+  });
 }

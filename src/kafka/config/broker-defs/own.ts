@@ -6,6 +6,10 @@ import { metricsAddress } from './metrics-listener.ts';
  * Streamkeeper's own keys, which Apache's broker ignores. DescribeConfigs lists them only if they are set.
  */
 export const ownDefs = {
+  'streamkeeper.api.versions': string('3.9', {
+    valid: oneOf('3.9', '4.3'),
+    doc: "The Kafka release whose client API versions the broker advertises. Do not use 4.3 in a cluster with Apache's brokers.",
+  }),
   'streamkeeper.login.max.connections': int(4096, {
     valid: atLeast(1),
     doc: 'Maximum number of unauthenticated connections to secured listeners. Above it, the slowest connection of the address with the most connections is closed.',
@@ -29,6 +33,6 @@ export const ownDefs = {
   }),
   'streamkeeper.transactions.v2': string('off', {
     valid: oneOf('off', 'served', 'on'),
-    doc: 'Transaction protocol 2: served accepts it from clients that request it; on makes producers use it. No broker may be off while another is on.',
+    doc: 'Transaction protocol 2: served accepts it from clients that request it; on makes producers use it. No broker may be off while another is on. The default is on if streamkeeper.api.versions is 4.3.',
   }),
 };

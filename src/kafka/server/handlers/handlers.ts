@@ -11,7 +11,7 @@ import { alterReplicaLogDirsHandler } from '../../api/34-alter-replica-log-dirs.
 import { describeLogDirsHandler } from '../../api/35-describe-log-dirs.ts';
 import { createPartitionsHandler } from '../../api/37-create-partitions.ts';
 import { describeClusterHandler } from '../../api/60-describe-cluster.ts';
-import type { Handler } from '../../api/common/handler.ts';
+import { type Handler, handlersFor } from '../../api/common/handler.ts';
 import { groupHandlers } from '../../api/group-handlers.ts';
 import { shareHandlers } from '../../api/share-handlers.ts';
 import { transactionHandlers } from '../../api/transaction-handlers.ts';
@@ -27,8 +27,9 @@ import type { HandlerDependencies } from './handler-dependencies.ts';
 const FETCH_SESSION_EVICTION_MS = 120_000;
 
 /** Creates all of the broker's handlers. */
-export function createHandlers(deps: HandlerDependencies): Handler[] {
-  return [...dataHandlers(deps), ...topicHandlers(deps), ...adminHandlers(deps), ...clusterHandlers(deps)];
+export function createHandlers(deps: HandlerDependencies): readonly Handler[] {
+  const all = [dataHandlers, topicHandlers, adminHandlers, clusterHandlers].flatMap((create) => create(deps));
+  return handlersFor(deps.config().streamkeeperApiVersions, all);
 }
 
 function dataHandlers(deps: HandlerDependencies): Handler[] {
