@@ -168,7 +168,8 @@ async function readsJoiningTables(capture: Capture): Promise<void> {
   await capture.catchUp('items');
   const markers = capture.events.map(({ source }) => source.snapshot);
   assert.deepEqual(markers, ['first', ...Array(18).fill('true'), 'last']);
-  await capture.sql(`CREATE TABLE pairs (a text, "B" int, PRIMARY KEY ("B", a));
+  await capture.sql(`CREATE TYPE no_labels AS ENUM ();
+    CREATE TABLE pairs (a text, "B" int, unset no_labels, PRIMARY KEY ("B", a));
     INSERT INTO pairs SELECT 'it''s \\' || n, n % 3 FROM generate_series(1, 35) n;
     CREATE TABLE keyless AS SELECT n % 5 AS n FROM generate_series(1, 35) n; ALTER TABLE keyless REPLICA IDENTITY FULL;
     CREATE TABLE parts (n int) PARTITION BY LIST ((n % 2)); ALTER TABLE parts REPLICA IDENTITY FULL;

@@ -96,7 +96,9 @@ interface TypeRow {
 const TYPE = `
   SELECT typname AS name, typbasetype AS base, typtypmod AS modifier,
          CASE WHEN typinput = 'array_in'::regproc THEN typelem ELSE 0 END AS element,
-         (SELECT json_agg(enumlabel ORDER BY enumsortorder) FROM pg_enum WHERE enumtypid = t.oid) AS labels
+         CASE WHEN typtype = 'e' THEN
+           to_json(ARRAY(SELECT enumlabel FROM pg_enum WHERE enumtypid = t.oid ORDER BY enumsortorder))
+         END AS labels
   FROM pg_type t WHERE oid = $1`;
 
 /** pgoutput omits generated columns, and the rest of such a key would be the same for different rows. */
