@@ -185,6 +185,18 @@ async function readsJoiningTables(capture: Capture): Promise<void> {
     );
 }
 
+async function readsRowsInsertedBeforeMigration(capture: Capture): Promise<void> {
+  await capture.sql(filled('items', 30));
+  await capture.open();
+  await capture.catchUp('items');
+  await capture.close();
+  await capture.sql("INSERT INTO items SELECT generate_series(31, 35), 'new'");
+  await capture.sql('ALTER TABLE items ADD rank int DEFAULT 7');
+  await capture.open();
+  await capture.pollUntil('the new snapshot', () => capture.of('items', 'r').length >= 60);
+  await capture.assertCopy('items');
+}
+
 async function readsAttachedPartition(capture: Capture): Promise<void> {
   await capture.sql(`CREATE TABLE ranges (id int PRIMARY KEY, note text) PARTITION BY RANGE (id);
     CREATE TABLE high PARTITION OF ranges FOR VALUES FROM (100) TO (200); INSERT INTO ranges VALUES (100)`);
@@ -308,6 +320,7 @@ export const connectPostgresSnapshotsScenario: Scenario = {
       replacesLostSlot,
       resumesWithoutStream,
       readsAttachedPartition,
+      readsRowsInsertedBeforeMigration,
       readsOnlyUnstreamedTables,
     ];
     for (const version of POSTGRES_VERSIONS) {
