@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
+import type pg from 'pg';
 import { SimRandom } from '../../../src/env/sim/sim-random.ts';
-import { POSTGRES_VERSIONS, type Postgres } from '../../../tools/peers/postgres.ts';
+import { POSTGRES_VERSIONS } from '../../../tools/peers/postgres.ts';
 import { until } from '../../../tools/until.ts';
 import { captureSettings, putConnector } from '../connect/capture-rig.ts';
 import { MigratingApplication } from '../connect/migrating-application.ts';
@@ -12,26 +13,28 @@ import type { Scenario } from '../scenario.ts';
 
 const SEEDS = (process.env['POSTGRES_SEEDS'] ?? '1,2').split(',').map(Number);
 const DURATION_MS = 60_000;
-const CATCH_UP_MS = Number(process.env['POSTGRES_CATCH_UP_MS'] ?? 120_000);
+const CATCH_UP_MS = 120_000;
+const STABLE_MS = 10_000;
 
 type Row = Record<string, unknown>;
+type Databases = Readonly<Record<'original' | 'copy', pg.Client>>;
 
-async function rowsOf(postgres: Postgres, database: string, table: string): Promise<Row[]> {
-  const [found] = await postgres.query(`SELECT to_regclass('${table}') AS name`, database);
-  if (found?.['name'] === null) return [];
-  const sql = `SELECT to_jsonb(t) AS row FROM ${table} t ORDER BY id`;
-  return (await postgres.query<{ row: Row }>(sql, database)).map(({ row }) => row);
+async function rowsOf(client: pg.Client, table: string): Promise<Row[]> {
+  const { rows: found } = await client.query(`SELECT WHERE to_regclass('${table}') IS NOT NULL`);
+  if (found.length === 0) return [];
+  const { rows } = await client.query<{ row: Row }>(`SELECT to_jsonb(t) AS row FROM ${table} t ORDER BY id`);
+  return rows.map(({ row }) => row);
 }
 
 /** Describes the first row that differs. The copy keeps dropped columns. */
 async function differenceOf(
-  postgres: Postgres,
+  databases: Databases,
   table: string,
   { keepsDeletedRows = false } = {},
 ): Promise<string | undefined> {
-  const original = await rowsOf(postgres, 'postgres', table);
+  const original = await rowsOf(databases.original, table);
   const ids = new Set(original.map(({ id }) => id));
-  const copy = (await rowsOf(postgres, 'copy', table)).filter(({ id }) => !keepsDeletedRows || ids.has(id));
+  const copy = (await rowsOf(databases.copy, table)).filter(({ id }) => !keepsDeletedRows || ids.has(id));
   const isEqual = (row: Row, index: number): boolean =>
     Object.entries(row).every(([column, value]) => isDeepStrictEqual(copy[index]?.[column], value));
   const index = original.findIndex((row, at) => !isEqual(row, at));
@@ -41,32 +44,32 @@ async function differenceOf(
 }
 
 /** Waits until each table equals its copy or has an error in the status, and stays so for several status reports. */
-async function settle(rig: ReplicaRig, tables: readonly string[]): Promise<string[]> {
+async function settle(rig: ReplicaRig, databases: Databases, tables: readonly string[]): Promise<string[]> {
   let unexplained: string[] = [];
   let named: string[] = [];
-  let rounds = 0;
+  let changedAtMs = performance.now();
   const isSettled = async (): Promise<boolean> => {
     const resources = (await rig.tasks()).flatMap(({ progress }) => progress?.resources ?? []);
     const before = named;
     [unexplained, named] = [[], []];
     for (const table of tables) {
-      const difference = await differenceOf(rig.postgres, table);
+      const difference = await differenceOf(databases, table);
       if (difference === undefined) continue;
       const errorOf = (suffix: string): string | null | undefined =>
         resources.find(({ name, error }) => name.endsWith(`public.${table}${suffix}`) && error !== null)
           ?.error;
       // The notice of missing deletes explains no other difference.
       const gap = errorOf(' (deleted rows)');
-      const rest = gap ? await differenceOf(rig.postgres, table, { keepsDeletedRows: true }) : difference;
+      const rest = gap ? await differenceOf(databases, table, { keepsDeletedRows: true }) : difference;
       const error = rest === undefined ? gap : errorOf('');
       if (error) named.push(`${table}: ${error}`);
       else unexplained.push(rest ?? difference);
     }
-    rounds = unexplained.length === 0 && isDeepStrictEqual(named, before) ? rounds + 1 : 0;
-    return rounds >= (named.length === 0 ? 1 : 10);
+    if (unexplained.length > 0 || !isDeepStrictEqual(named, before)) changedAtMs = performance.now();
+    return unexplained.length === 0 && (named.length === 0 || performance.now() - changedAtMs >= STABLE_MS);
   };
   await until('the copies', isSettled, { withinMs: CATCH_UP_MS, everyMs: 1000 }).catch((error: unknown) => {
-    throw new Error([`${error}`, ...unexplained].join('\n'), { cause: error });
+    throw new Error([`${error}`, ...unexplained, ...named].join('\n'), { cause: error });
   });
   return named;
 }
@@ -74,6 +77,7 @@ async function settle(rig: ReplicaRig, tables: readonly string[]): Promise<strin
 async function run(rig: ReplicaRig, seed: number): Promise<string> {
   const { postgres } = rig;
   const [faults, client] = [new SimRandom(seed + 1_000_000), await postgres.connect()];
+  const databases = { original: client, copy: await postgres.connect('copy') };
   const application = new MigratingApplication(client, new SimRandom(seed));
   const capture = (excluded = 'none'): Promise<void> =>
     putConnector(
@@ -128,7 +132,7 @@ async function run(rig: ReplicaRig, seed: number): Promise<string> {
     // What the status says of a table must survive a restart.
     await rig.replaceWorker();
     const tables = application.tableNames;
-    const named = await settle(rig, tables);
+    const named = await settle(rig, databases, tables);
     assert.ok(named.length < tables.length, `no table equals its copy:\n${named.join('\n')}`);
     const summary = `seed ${seed}: ${application.migrations.length} migrations, ${counts.kills} kills, ${counts.filters} filter changes`;
     return [`${summary}; ${tables.length - named.length} of ${tables.length} tables equal`, ...named].join(
@@ -137,7 +141,7 @@ async function run(rig: ReplicaRig, seed: number): Promise<string> {
   } catch (error) {
     throw new Error(`seed ${seed}: ${error}\n${application.migrations.join('\n')}`, { cause: error });
   } finally {
-    await client.end();
+    await Promise.all([client.end(), databases.copy.end()]);
   }
 }
 
