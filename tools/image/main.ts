@@ -1,0 +1,72 @@
+import { existsSync, mkdirSync, readdirSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
+import { run } from '../peers/process.ts';
+import { Workspace } from '../workspace.ts';
+import { BuildError, Layer } from './layer.ts';
+import { writeImages } from './oci.ts';
+import { fillPackageLayer, readManifest } from './package-layer.ts';
+import { checkHost, fillSystemLayer } from './system-layer.ts';
+import { TARGET_NAMES } from './targets.ts';
+import { fillVendorLayer } from './vendor-layer.ts';
+
+const CHECKOUT = resolve(fileURLToPath(new URL('../../..', import.meta.url)));
+const USAGE = `usage: npm run image -- [--target ${TARGET_NAMES.join('|')}] [--output DIR] [--rootfs DIR] [--no-code-cache]
+  --target         builds one image instead of all three
+  --output         receives the OCI layout and an archive for each image; default dist/image
+  --rootfs         receives the root file system, which the images share. Without --output, no image is written
+  --no-code-cache  leaves out the code cache, the only layer that differs between two builds`;
+
+const OPTIONS = {
+  target: { type: 'string' },
+  output: { type: 'string' },
+  rootfs: { type: 'string' },
+  'no-code-cache': { type: 'boolean' },
+  help: { type: 'boolean' },
+} as const;
+
+async function unpack(layers: readonly Layer[], directory: string): Promise<void> {
+  mkdirSync(directory, { recursive: true });
+  await run('cp', ['--archive', ...layers.map(({ root }) => `${root}/.`), directory]);
+}
+
+async function build(workspace: Workspace): Promise<void> {
+  const { values } = parseArgs({ options: OPTIONS });
+  if (values.help) return console.log(USAGE);
+  const targets = TARGET_NAMES.filter((name) => name === (values.target ?? name));
+  if (targets.length === 0) throw new BuildError(`There is no target ${values.target}.\n${USAGE}`);
+  const { rootfs, output = rootfs === undefined ? `${CHECKOUT}/dist/image` : undefined } = values;
+  if (rootfs !== undefined && existsSync(rootfs) && readdirSync(rootfs).length > 0)
+    throw new BuildError(`${rootfs} is not empty. Give --rootfs a new directory.`);
+  await checkHost();
+
+  const newLayer = (name: string): Layer => new Layer(workspace.dir(name));
+  const [system, packed, vendor] = [newLayer('system'), newLayer('package'), newLayer('vendor')];
+  await fillSystemLayer(system, await fillPackageLayer(packed, CHECKOUT, workspace.dir('pack')));
+  fillVendorLayer(vendor, CHECKOUT);
+  const layers = [system, packed, vendor];
+
+  if (rootfs !== undefined) {
+    await unpack(layers, rootfs);
+    console.log(resolve(rootfs));
+  }
+  if (output !== undefined)
+    console.log(
+      (await writeImages(resolve(output), layers, targets, readManifest(CHECKOUT).version)).join('\n'),
+    );
+}
+
+// The modes of the images' directories must not depend on the user's.
+process.umask(0o022);
+const workspace = new Workspace('image');
+try {
+  await build(workspace);
+} catch (error) {
+  const { code, message } = error as NodeJS.ErrnoException;
+  if (code?.startsWith('ERR_PARSE_ARGS')) console.error(`${message}\n${USAGE}`);
+  else console.error(error instanceof BuildError ? message : error);
+  process.exitCode = 1;
+} finally {
+  workspace.remove();
+}

@@ -1,0 +1,93 @@
+/** The commands, start scripts, configuration files and data directories, at the paths of the vendors' images. */
+import { join } from 'node:path';
+import type { Layer } from './layer.ts';
+import { readManifest } from './package-layer.ts';
+import { IMAGE_PROGRAM, PACKAGE_DIRECTORY, WORKING_DIRECTORY } from './targets.ts';
+
+const KAFKA_HOMES = ['/opt/kafka', '/opt/bitnami/kafka'];
+const ZOOKEEPER_HOMES = ['/opt/zookeeper', '/opt/bitnami/zookeeper'];
+
+/** Any user id may write here. There is no sticky bit, because `sed -i` replaces files that root owns. */
+const WRITABLE_DIRECTORIES = [
+  WORKING_DIRECTORY,
+  `${WORKING_DIRECTORY}/data`,
+  // Apache and Confluent
+  '/etc/confluent/docker',
+  '/etc/kafka',
+  '/etc/kafka/secrets',
+  '/mnt/shared/config',
+  '/opt/kafka/config',
+  '/opt/kafka/logs',
+  '/var/lib/kafka',
+  '/var/lib/kafka/data',
+  '/var/lib/zookeeper',
+  '/var/lib/zookeeper/data',
+  '/var/lib/zookeeper/log',
+  '/var/log/kafka',
+  // Bitnami
+  '/bitnami',
+  '/bitnami/kafka',
+  '/bitnami/kafka/config',
+  '/bitnami/kafka/data',
+  '/bitnami/zookeeper',
+  '/bitnami/zookeeper/data',
+  '/opt/bitnami/kafka/config',
+  // wurstmeister
+  '/kafka',
+  // Docker's ZooKeeper image
+  '/conf',
+  '/data',
+  '/datalog',
+  '/logs',
+];
+
+const LAUNCHER = `#!/usr/bin/env node
+// As in kafka-server-start.
+process.env.UV_THREADPOOL_SIZE ??= "16";
+require("./launch")("../dist/bundle/image.js", process.argv[2]);
+`;
+
+const RUN_BROKER = `exec ${IMAGE_PROGRAM} run`;
+const RUN_ZOOKEEPER = `exec ${IMAGE_PROGRAM} zookeeper`;
+const RUN_ARGUMENTS = 'exec "$@"';
+
+/** Testcontainers and Compose files edit these. They append commands to `configure`, so it must not use `exec`. */
+const CONFLUENT_SCRIPTS = {
+  'bash-config': '',
+  configure: `${IMAGE_PROGRAM} configure`,
+  ensure: '# The broker itself checks its directories and waits for ZooKeeper.',
+  launch: `exec ${IMAGE_PROGRAM} launch`,
+  run: '/etc/confluent/docker/configure\n/etc/confluent/docker/ensure\nexec /etc/confluent/docker/launch',
+};
+
+const SCRIPTS = {
+  '/etc/kafka/docker/run': RUN_BROKER,
+  '/opt/bitnami/scripts/kafka/entrypoint.sh': RUN_ARGUMENTS,
+  '/opt/bitnami/scripts/kafka/run.sh': RUN_BROKER,
+  '/opt/bitnami/scripts/zookeeper/entrypoint.sh': RUN_ARGUMENTS,
+  '/opt/bitnami/scripts/zookeeper/run.sh': RUN_ZOOKEEPER,
+  '/entrypoint.sh': RUN_ARGUMENTS,
+  '/run.sh': RUN_BROKER,
+  '/usr/bin/start-kafka.sh': RUN_BROKER,
+};
+
+const script = (body: string): string => `#!/bin/bash\nset -e\n${body}\n`;
+
+export function fillVendorLayer(layer: Layer, checkout: string): void {
+  for (const path of WRITABLE_DIRECTORIES) layer.directory(path, 0o777);
+  layer.write(IMAGE_PROGRAM, LAUNCHER, 0o755);
+  for (const [name, body] of Object.entries(CONFLUENT_SCRIPTS))
+    layer.write(`/etc/confluent/docker/${name}`, script(body), 0o777);
+  for (const [path, body] of Object.entries(SCRIPTS)) layer.write(path, script(body), 0o755);
+  layer.copy(join(checkout, 'tools/image/cub.sh'), '/usr/bin/cub', 0o755);
+
+  for (const [name, path] of Object.entries(readManifest(checkout).bin))
+    layer.link(`/usr/bin/${name}`, `../..${PACKAGE_DIRECTORY}/${path}`);
+  for (const home of [...KAFKA_HOMES, ...ZOOKEEPER_HOMES])
+    layer.link(`${home}/bin`, `${PACKAGE_DIRECTORY}/bin`);
+  for (const directory of ['/etc/kafka', ...KAFKA_HOMES.map((home) => `${home}/config`)])
+    for (const name of ['server.properties', 'zookeeper.properties'])
+      layer.copy(join(checkout, 'config', name), `${directory}/${name}`, 0o666);
+  // Health checks use paths relative to the vendors' working directories: ./opt/kafka/bin/... and bin/zkServer.sh.
+  for (const name of ['opt', 'bin']) layer.link(`${WORKING_DIRECTORY}/${name}`, `/${name}`);
+}
