@@ -251,6 +251,7 @@ async function readsBeforeUnflushedLog(capture: Capture): Promise<void> {
   await capture.open({ 'snapshot.mode': 'no_data' });
   await capture.catchUp('items');
   await capture.open({ 'snapshot.request.tables': '.*\\.items', 'snapshot.request.id': '1' });
+  await capture.pollUntil('the first chunk arrives', () => capture.events.length > 0);
   // No commit follows this record, so the server flushes only its full pages.
   const unflushed = `SELECT pg_logical_emit_message(false, 'test', repeat('x', 20000)); SELECT 1 / 0`;
   await assert.rejects(capture.sql(unflushed), /division by zero/);
