@@ -128,7 +128,9 @@ async function save(context: Context, verb: 'create' | 'update'): Promise<number
     throw new ConsoleError('NOT_FOUND', `there is no connector ${name}: use connector create`);
   const { errors: invalid, warnings } = await validate(api, config);
   for (const warning of warnings) output.warn(warning);
-  const errors = invalid.map(({ key, message }) => `\n  ${key}: ${message}`);
+  const errors = invalid.map(
+    ({ key, message }) => `\n  ${message.startsWith(`${key}: `) ? '' : `${key}: `}${message}`,
+  );
   if (errors.length > 0)
     throw new ConsoleError('INVALID_CONFIG', `the configuration of ${name} is invalid:${errors.join('')}`);
   // Workers before 3.7 reject initial_state.

@@ -141,7 +141,7 @@ export interface PartitionOffset {
 export interface SourceConnector<D extends ConfigDefs = ConfigDefs> extends ConnectorBase<D> {
   readonly kind: 'source';
   open(config: ConfigValues<D>, context: SourceContext): SourceTask | Promise<SourceTask>;
-  /** Starts to observe the external system for a task. The monitor keeps running while the task retries or has failed. */
+  /** Starts to observe the external system for a task. The monitor keeps running while the task retries, has failed or is paused. */
   monitor?(config: ConfigValues<D>, context: MonitorContext): SourceMonitor | undefined;
   /** Whether the task creates all topics that it writes to. Brokers then do not create a missing one with their defaults. */
   createsTopics?(settings: Settings): boolean;

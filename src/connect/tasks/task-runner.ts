@@ -1,14 +1,13 @@
 import { Condition } from '../../base/condition.ts';
-import { errorMessage } from '../../base/error-message.ts';
 import { isError } from '../../base/realm.ts';
 import { COMMON_KEYS } from '../core/common-keys.ts';
-import { parseConfig, type Settings } from '../core/config.ts';
-import type { SourceConnector, SourceMonitor } from '../core/connector.ts';
-import { type ProgressReport, ProgressTracker, type RetainedWal } from '../core/progress.ts';
-import { pluginContext, type TaskHost } from './host.ts';
+import { parseConfig } from '../core/config.ts';
+import { type ProgressReport, ProgressTracker } from '../core/progress.ts';
+import type { TaskHost } from './host.ts';
 import { isRecoverable, retryDelayMs, Session, type TaskOptions, type TaskReport } from './session.ts';
 import { SinkRun } from './sink-run.ts';
 import { SourceRun } from './source-run.ts';
+import { TaskMonitor } from './task-monitor.ts';
 
 /** Runs a source or sink task from construction on, and opens it again after each recoverable failure. */
 export class TaskRunner {
@@ -18,8 +17,7 @@ export class TaskRunner {
   private readonly changed: Condition;
   private readonly done: Promise<void>;
   private session: Session | undefined;
-  private monitor: SourceMonitor | undefined;
-  private retainedWal: RetainedWal | undefined;
+  private monitor: TaskMonitor | undefined;
   private isStopped = false;
   private failures = 0;
   /** Sessions that ended with an error that `progress` has not counted. */
@@ -48,23 +46,19 @@ export class TaskRunner {
     this.session?.stop();
     this.changed.notifyAll();
     await this.done;
-    const { monitor, options } = this;
+    const { monitor } = this;
     this.monitor = undefined;
-    try {
-      await monitor?.close(isDeleted);
-    } catch (cause) {
-      const error = options.redact?.(errorMessage(cause)) ?? errorMessage(cause);
-      this.host.env.log.warn('the monitor of a task did not close cleanly', {
-        connector: options.name,
-        error,
-      });
-    }
+    await monitor?.close(isDeleted);
   }
 
   /** A failure or a wait that only the trace shows is the task's current error too. */
   progressReport(): ProgressReport {
     const reported = this.progress.report();
-    const report = { ...reported, ...this.retainedWal, retries: reported.retries + this.unreportedRetries };
+    const report = {
+      ...reported,
+      ...this.monitor?.retainedWal,
+      retries: reported.retries + this.unreportedRetries,
+    };
     const trace = this.last?.trace;
     if (trace === undefined || (report.error !== null && this.last?.state !== 'FAILED')) return report;
     return { ...report, error: trace, error_since: report.error_since ?? this.traceSinceMs };
@@ -103,7 +97,8 @@ export class TaskRunner {
     const connector = await host.plugins.connector(connectorClass);
     if (this.isStopped) return;
     const settings = { ...connector.defaults, ...options.settings };
-    if (connector.kind === 'source') this.monitor ??= this.startMonitor(connector, settings);
+    if (connector.kind === 'source')
+      this.monitor ??= new TaskMonitor(host, connector, options, this.progress);
     const session = new Session(host, { ...options, settings }, this.progress, (trace) => {
       if (trace === undefined) this.failures = 0;
       this.report(trace === undefined ? { state: 'RUNNING' } : { state: 'RUNNING', trace });
@@ -121,16 +116,6 @@ export class TaskRunner {
     } finally {
       await session.close();
     }
-  }
-
-  private startMonitor(connector: SourceConnector, settings: Settings): SourceMonitor | undefined {
-    return connector.monitor?.(parseConfig(connector.config, settings), {
-      ...pluginContext(this.host, { ...this.options, settings }),
-      progress: this.progress,
-      setRetainedWal: (sizes) => {
-        this.retainedWal = sizes;
-      },
-    });
   }
 
   private report(report: TaskReport): void {

@@ -4,10 +4,12 @@ import { errorMessage } from '../../base/error-message.ts';
 import { pause } from '../../base/pause.ts';
 import { COMMON_KEYS } from '../core/common-keys.ts';
 import { parseConfig } from '../core/config.ts';
+import { type ProgressReport, ProgressTracker } from '../core/progress.ts';
 import type { PluginsApi, ResolvedConfig } from '../plugins/plugins-api.ts';
 import { fenceSourceTasks } from '../tasks/connector-offsets.ts';
 import { isExactlyOnce, pluginContext, type TaskHost } from '../tasks/host.ts';
 import { isRecoverable, retryDelayMs } from '../tasks/session.ts';
+import { TaskMonitor } from '../tasks/task-monitor.ts';
 import { TaskRunner } from '../tasks/task-runner.ts';
 import type { ConfigLog } from './config-log.ts';
 import type { StoredConnector } from './config-state.ts';
@@ -29,17 +31,16 @@ export async function runJob(parts: WorkerParts, job: Job, control: JobControl):
   const { connector, task } = job;
   let redact = (text: string): string => text;
   try {
-    if (
-      task !== undefined &&
-      (connector.target !== 'STARTED' || !connector.hasCurrentTasks || !connector.isFenced)
-    )
-      return control.report(connector.target === 'PAUSED' ? 'PAUSED' : 'UNASSIGNED');
+    const isPaused = connector.target === 'PAUSED';
+    const isReady = connector.target === 'STARTED' && connector.hasCurrentTasks && connector.isFenced;
+    if (task !== undefined && !isPaused && !isReady) return control.report('UNASSIGNED');
     if (connector.target !== 'STARTED') control.report(connector.target);
     const stored = task === undefined ? connector.config : (connector.tasks[task] ?? {});
     const resolved = await unlessAborted(parts.plugins.resolve(stored), control.signal);
     redact = resolved.redact;
     const run = new JobRun(parts, connector, resolved, control);
-    await (task === undefined ? unlessAborted(run.connector(), control.signal) : run.task(task));
+    if (task === undefined) await unlessAborted(run.connector(), control.signal);
+    else await (isPaused ? run.pausedTask(task) : run.task(task));
   } catch (error) {
     if (control.signal.aborted) return;
     const trace = redact(String(error));
@@ -107,8 +108,31 @@ class JobRun {
       },
     });
     statuses.track(unitKey(name, taskId), () => runner.progressReport(), control.signal);
-    const stop = (): Promise<void> => runner.stop({ isDeleted: log.state.connector(name) === undefined });
-    await new Promise((resolve) => control.signal.addEventListener('abort', () => resolve(stop())));
+    await this.atEnd((isDeleted) => runner.stop({ isDeleted }));
+  }
+
+  /** A paused source still uses its external system, for example with a replication slot. */
+  async pausedTask(taskId: number): Promise<void> {
+    const { host, plugins, statuses } = this.parts;
+    const { name } = this.stored;
+    const { values: settings, redact } = this.resolved;
+    if (plugins.typeOf(settings['connector.class']) !== 'source') return;
+    const connector = await host.plugins.connector(settings['connector.class']?.trim() ?? '');
+    if (connector.kind !== 'source' || connector.monitor === undefined || this.control.signal.aborted) return;
+    const progress = new ProgressTracker(host.env.clock, host.env.log.child({ connector: name }), redact);
+    const monitor = new TaskMonitor(host, connector, { name, settings, redact }, progress);
+    // Without the lag, a paused task does not count as stalled.
+    const report = (): ProgressReport => ({ ...progress.report(), ...monitor.retainedWal, lag: null });
+    statuses.track(unitKey(name, taskId), report, this.control.signal);
+    await this.atEnd((isDeleted) => monitor.close(isDeleted));
+  }
+
+  /** Calls `stop` when the job is aborted, and waits for it. */
+  private atEnd(stop: (isDeleted: boolean) => Promise<void>): Promise<void> {
+    const isDeleted = (): boolean => this.parts.log.state.connector(this.stored.name) === undefined;
+    return new Promise((resolve) =>
+      this.control.signal.addEventListener('abort', () => resolve(stop(isDeleted()))),
+    );
   }
 
   private async taskConfigs(): Promise<Properties[]> {

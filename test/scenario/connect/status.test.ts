@@ -130,3 +130,38 @@ withTasks(
     assert.deepEqual(closes, [true]);
   },
 );
+
+withBroker(
+  'the monitor of a paused source reports retained WAL and no lag, until it is deleted',
+  async ({ cluster, env }) => {
+    const closes: boolean[] = [];
+    const source = sourceConnector({
+      name: 'own',
+      config: {},
+      open: () => ({ poll: (signal) => pause(env.timers, 1000, signal).then(() => []) }),
+      monitor(_config, { progress, setRetainedWal }) {
+        progress.setLag(5);
+        setRetainedWal({ retained_wal_bytes: 7, safe_wal_bytes: null });
+        return { close: (isDeleted) => void closes.push(isDeleted) };
+      },
+    });
+    const settings = { 'bootstrap.servers': CONNECTION.bootstrapServers };
+    const worker = await startWorker(cluster.sim.host('a').env, 'a', settings, {
+      stored: [],
+      connectors: [source],
+    });
+    await worker.putConnector('in', { 'connector.class': 'own' });
+    await pause(env.timers, 15_000);
+    await worker.pause('in');
+    await pause(env.timers, 15_000);
+    const [task] = (await worker.status('in')).tasks;
+    assert.deepEqual(
+      [task?.state, task?.progress?.retained_wal_bytes, task?.progress?.lag],
+      ['PAUSED', 7, null],
+    );
+    await worker.deleteConnector('in');
+    await pause(env.timers, 15_000);
+    assert.deepEqual(closes, [false, true]);
+    await worker.close();
+  },
+);

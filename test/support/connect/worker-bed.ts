@@ -57,6 +57,7 @@ export interface Outside {
   /** What the sink has flushed. */
   readonly stored: string[];
   isBroken?: boolean;
+  readonly connectors?: readonly Connector[];
   onOpen?(context: SinkContext): void;
 }
 
@@ -75,7 +76,9 @@ function pluginsOf(outside: Outside): PluginsApi {
     },
   });
   const find = (name: string | undefined) =>
-    [numbers, store, httpSink].find((one) => one.name === name) as Connector | undefined;
+    [numbers, store, httpSink, ...(outside.connectors ?? [])].find((one) => one.name === name) as
+      | Connector
+      | undefined;
   const missing = (name: string) => Promise.reject(new ConfigError(`There is no plugin ${name}`));
   return {
     connector: async (name) => find(name) ?? missing(name),
