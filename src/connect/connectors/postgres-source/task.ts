@@ -125,7 +125,7 @@ export class CaptureTask implements SourceTask {
     const states = new TableStates(config, (partition) =>
       hasOffset ? context.offset(partition) : undefined,
     );
-    states.hasSlot = this.position !== undefined;
+    states.hasSlot = hasOffset;
     // An offset without table states covers the tables that are published already.
     const covered = this.position === undefined || states.isStored ? [] : await publishedTables(sql, config);
     const coveredOids = new Set(covered.map(({ oid }) => oid));
