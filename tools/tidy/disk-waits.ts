@@ -23,6 +23,8 @@ const AT_REST: readonly Allowance[] = [
     'writes secrets and files for clients at a start',
   ],
   ['cli/subcommands/console-token', 'replaceFile', "writes the console's token at a start"],
+  ['embedded/kraft/directories', 'replaceFile', 'formats log directories before the broker starts'],
+  ['embedded/kraft/inner-zookeeper', 'syncDirectory', 'creates its directory at the first start'],
   ['kafka/log/broker-epoch-file', 'stat readFile', 'is read at the start, before the broker serves'],
   ['kafka/log/clean-shutdown-file', 'stat remove syncDirectory', 'is consumed by the start'],
   ['kafka/log/meta-properties', 'stat readFile replaceFile', 'is written at the first start'],

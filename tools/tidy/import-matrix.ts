@@ -197,6 +197,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
     'schema-registry',
     'connect',
   ],
+  'embedded/kraft': ['embedded/settings.ts', 'zookeeper/server', 'kafka', 'storage', 'env/memory'],
   testkit: [
     'zookeeper/server',
     'kafka',
@@ -240,6 +241,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
     'kafka/log',
     'kafka/zk',
     'kafka/controller/replica-assignment.ts',
+    'kafka/metadata/uuid.ts',
     'clients',
     'formats/common',
     'wire/kafka',

@@ -1,6 +1,12 @@
-import type { ArgToolSpec } from '../argparse/arg-spec.ts';
+import type { ArgSpec, ArgToolSpec } from '../argparse/arg-spec.ts';
 
-/** The subcommands of Apache's kafka-storage.sh 3.9.2, with the same help text. */
+const config: ArgSpec = {
+  flags: ['--config', '-c'],
+  help: 'The server.properties of the node.',
+  required: true,
+};
+
+/** The subcommands of Apache's kafka-storage.sh 3.9.2, with the flags of 4.3. */
 export const kafkaStorageOptions: ArgToolSpec = {
   prog: 'kafka-storage',
   description: 'The Kafka storage tool.',
@@ -8,8 +14,48 @@ export const kafkaStorageOptions: ArgToolSpec = {
   args: [],
   commands: {
     verbs: {
-      info: { help: 'Get information about the Kafka log directories on this node.', args: [] },
-      format: { help: 'Format the Kafka log directories on this node.', args: [] },
+      info: { help: 'Get information about the Kafka log directories on this node.', args: [config] },
+      format: {
+        help: 'Format the Kafka log directories on this node.',
+        groups: { quorum: {} },
+        args: [
+          config,
+          { flags: ['--cluster-id', '-t'], help: 'The id of the new cluster.', required: true },
+          {
+            flags: ['--add-scram', '-S'],
+            help: "Adds a SCRAM credential, such as 'SCRAM-SHA-256=[name=alice,password=alice-secret]'.",
+            takes: 'each',
+          },
+          {
+            flags: ['--ignore-formatted', '-g'],
+            help: 'Skips the directories that are formatted, instead of failing.',
+            takes: 'flag',
+          },
+          { flags: ['--release-version', '-r'], help: 'Checked, but the features are always those of 4.3.' },
+          {
+            flags: ['--feature', '-f'],
+            help: 'A feature level, as NAME=LEVEL. Checked, but the broker settings decide the features.',
+            takes: 'each',
+          },
+          {
+            flags: ['--standalone', '-s'],
+            help: 'This node is the only controller.',
+            takes: 'flag',
+            group: 'quorum',
+          },
+          {
+            flags: ['--no-initial-controllers', '-N'],
+            help: 'Like --standalone, because a node cannot join other controllers.',
+            takes: 'flag',
+            group: 'quorum',
+          },
+          {
+            flags: ['--initial-controllers', '-I'],
+            help: 'This node, as ID@HOST:PORT:DIRECTORY. Several controllers are not supported.',
+            group: 'quorum',
+          },
+        ],
+      },
       'random-uuid': { help: 'Print a random UUID.', args: [] },
     },
   },

@@ -44,6 +44,8 @@ export interface ConfigLayers {
   readonly dynamicDefault: ReadonlyMap<string, string>;
   /** From server.properties or options. */
   readonly static: ReadonlyMap<string, string>;
+  /** @internal Replaces the defaults of these keys. */
+  readonly defaults?: ReadonlyMap<string, string>;
   /** The keys of `static` whose values come from config providers and are hidden. */
   readonly provided?: ReadonlySet<string>;
   /** @internal Replaces the directories of `log.dirs`, which cannot express a path with a comma. */
@@ -96,6 +98,7 @@ export function readServerProperties(content: Buffer, file: string): GivenProper
 export function loadBrokerConfig(
   given: readonly GivenProperty[],
   sources?: ConfigSources,
+  defaults?: ReadonlyMap<string, string>,
 ): LoadedBrokerConfig {
   const places = new Map(given.map(({ key, where }) => [key, where]));
   let resolved: ResolvedSettings | undefined;
@@ -115,6 +118,7 @@ export function loadBrokerConfig(
       static: withIdSynonyms(values),
       dynamicDefault: NO_LAYER,
       dynamicBroker: NO_LAYER,
+      ...(defaults && { defaults }),
       ...(written.size > 0 && { provided: new Set(withIdSynonyms(written).keys()), redactInPlace }),
     });
     authorizerSettings(values);
@@ -263,7 +267,7 @@ function build(layers: ConfigLayers): BrokerConfig {
 
 /** A dynamic setting overrides its synonyms in other units: log.retention.ms also hides minutes and hours. */
 function givenValues(layers: ConfigLayers): Map<string, string> {
-  const given = new Map(layers.static);
+  const given = new Map([...(layers.defaults ?? []), ...layers.static]);
   for (const layer of [layers.dynamicDefault, layers.dynamicBroker]) {
     for (const [key, value] of layer) {
       const synonyms = hasListenerPrefix(key) ? [] : brokerSynonyms(key);

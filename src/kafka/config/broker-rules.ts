@@ -27,7 +27,7 @@ export function checkBrokerConfig(
 
 function checkMode(config: BrokerValues): void {
   require(config.processRoles.length === 0 &&
-    !config.zookeeperMetadataMigrationEnable, 'process.roles', 'KRaft is not supported: remove process.roles and zookeeper.metadata.migration.enable, set zookeeper.connect');
+    !config.zookeeperMetadataMigrationEnable, 'process.roles', 'KRaft is not supported here: remove process.roles and zookeeper.metadata.migration.enable and set zookeeper.connect, or start a one-node configuration with kafka-server-start.sh');
   require(config.controllerListenerNames === null ||
     config.controllerListenerNames ===
       '', 'controller.listener.names', `controller.listener.names must be empty when not running in KRaft mode: ${config.controllerListenerNames}`);

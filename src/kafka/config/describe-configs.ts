@@ -193,7 +193,10 @@ function synonymsOf(config: BrokerConfig, name: string, sensitive: boolean): Con
   collect(ConfigSource.dynamicBroker, (key) => dynamicBroker.get(key));
   collect(ConfigSource.dynamicDefaultBroker, (key) => dynamicDefault.get(key));
   collect(ConfigSource.staticBroker, (key) => given.get(key));
-  collect(ConfigSource.default, (key) => (allBrokerDefs as ConfigDefs)[key]?.defaultText);
+  collect(
+    ConfigSource.default,
+    (key) => config.layers.defaults?.get(key) ?? (allBrokerDefs as ConfigDefs)[key]?.defaultText,
+  );
   // Apache's list starts at the key itself, so log.retention.hours alone does not appear for retention.ms.
   const start = found.findIndex((synonym) => synonym.name === name);
   return start < 0 ? [] : found.slice(start);

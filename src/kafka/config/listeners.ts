@@ -92,7 +92,7 @@ function names(endpoints: readonly Endpoint[]): string {
 function parseProtocolMap(text: string): Map<string, SecurityProtocol> {
   const key = 'listener.security.protocol.map';
   const protocols = new Map<string, SecurityProtocol>();
-  for (const entry of splitList(text)) {
+  for (const entry of listOf(text)) {
     const match = /^([^:]+):([^:]+)$/.exec(entry);
     const name = match?.[1]?.trim().toUpperCase();
     const wanted = match?.[2]?.trim().toUpperCase();
@@ -112,7 +112,7 @@ function parseEndpoints(
   text: string,
   protocols: ReadonlyMap<string, SecurityProtocol>,
 ): Endpoint[] {
-  const endpoints = splitList(text).map((entry) => parseEndpoint(key, entry, protocols));
+  const endpoints = listOf(text).map((entry) => parseEndpoint(key, entry, protocols));
   if (endpoints.length === 0) throw new ConfigError(`${key} must name at least one listener`, key);
   return endpoints;
 }
@@ -142,8 +142,9 @@ function parseEndpoint(
   return { listenerName, securityProtocol, host, port };
 }
 
-function splitList(text: string): string[] {
-  return text
+/** The items of a comma-separated setting. */
+export function listOf(text: string | null | undefined): string[] {
+  return (text ?? '')
     .split(',')
     .map((entry) => entry.trim())
     .filter((entry) => entry !== '');

@@ -13,7 +13,12 @@ import {
   removeCleanShutdownFile,
   writeCleanShutdownFile,
 } from './clean-shutdown-file.ts';
-import { type ParsedDirectoryName, parseDirectoryName } from './common/directory-names.ts';
+import {
+  INNER_ZOOKEEPER,
+  METADATA_LOG,
+  type ParsedDirectoryName,
+  parseDirectoryName,
+} from './common/directory-names.ts';
 import { runAsync, runBlocking } from './common/file-io.ts';
 import { completeRename } from './common/file-renames.ts';
 import type { LogConfig } from './common/log-config.ts';
@@ -28,7 +33,7 @@ import type { UnifiedLog } from './unified-log.ts';
 const TURN_MS = 20;
 
 /** Directories that Kafka or the file system keeps beside the logs. */
-const IGNORED = new Set(['lost+found', 'remote-log-index-cache', '__cluster_metadata-0']);
+const IGNORED = new Set(['lost+found', 'remote-log-index-cache', METADATA_LOG, INNER_ZOOKEEPER]);
 
 /** A log directory cannot be used. The message gives the remedy. */
 export class LogDirectoryError extends Error {

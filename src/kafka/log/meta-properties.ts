@@ -2,8 +2,14 @@ import type { Clock } from '../../env/clock.ts';
 import type { Disk } from '../../env/disk.ts';
 import { parsePropertiesFile } from '../../storage/properties.ts';
 import { replaceFile } from '../../storage/replace-file.ts';
+import { isDiskError } from './common/log-error.ts';
 
 const NAME = 'meta.properties';
+
+/** KRaft accepts the `meta.properties` of ZooKeeper mode, but not a file in the place of its metadata log. */
+export const KRAFT_FENCE = Buffer.from(
+  'This directory is in ZooKeeper mode. To use it with KRaft, run streamkeeper migrate to-kraft.\n',
+);
 
 /** The cluster and broker that own a log directory. */
 export interface MetaProperties {
@@ -16,6 +22,25 @@ export class MetaPropertiesError extends Error {
   override name = 'MetaPropertiesError';
 }
 
+export function kraftDataError(directory: string): MetaPropertiesError {
+  return new MetaPropertiesError(
+    `${directory} belongs to Apache Kafka in KRaft mode: convert it with streamkeeper migrate from-kraft ` +
+      '(add --inner-zookeeper to keep a one-node KRaft configuration), or use another log.dirs',
+  );
+}
+
+/** Throws {@link MetaPropertiesError} for a KRaft directory. Call it before locking, which creates a file. */
+export function refuseKraftData(disk: Disk, logDirs: readonly string[]): void {
+  for (const logDir of logDirs) {
+    try {
+      readMetaProperties(disk, logDir);
+    } catch (error) {
+      // The broker reports a failed directory when it opens it.
+      if (!isDiskError(error)) throw error;
+    }
+  }
+}
+
 /** Returns undefined for a new directory. Throws {@link MetaPropertiesError} for a KRaft directory. */
 export function readMetaProperties(disk: Disk, logDir: string): MetaProperties | undefined {
   const path = `${logDir}/${NAME}`;
@@ -24,6 +49,7 @@ export function readMetaProperties(disk: Disk, logDir: string): MetaProperties |
     parsePropertiesFile(disk.readFile(path), path).map(({ key, value }) => [key, value]),
   );
   const version = values.get('version') ?? '0';
+  if (version === '1') throw kraftDataError(logDir);
   if (version !== '0') {
     throw new MetaPropertiesError(
       `${path} has version ${version}, which belongs to a broker in KRaft mode: use another log.dirs`,

@@ -222,7 +222,7 @@ class BrokerServer implements Broker {
     const [logDir = ''] = logs.liveLogDirs;
     const { streamkeeperMetricsListener: metricsListener } = this.config;
     if (metricsListener !== '') await this.status.listen(metricsListener);
-    const zkEnv = withLogger(env, 'kafka.zookeeper');
+    const zkEnv = withLogger({ ...env, net: options.ownZooKeeper?.net ?? env.net }, 'kafka.zookeeper');
     this.zk = await (options.zookeeper === undefined
       ? connectZooKeeper(zkEnv, this.config, options, logDir, () => logs.lockIdentity(logDir))
       : linkTo(zkEnv, options.zookeeper));

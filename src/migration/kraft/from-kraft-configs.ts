@@ -6,21 +6,20 @@ import { ACL_AUTHORIZER, KRAFT_AUTHORIZER } from '../../kafka/config/authorizer-
 import { definitionOf, loadBrokerConfig, withDynamicConfig } from '../../kafka/config/broker-config.ts';
 import { allBrokerDefs } from '../../kafka/config/broker-defs/index.ts';
 import { kraftDefs } from '../../kafka/config/broker-defs/kraft.ts';
+import { withoutControllerListeners } from '../../kafka/config/controller-listeners.ts';
 import { asStored, isDynamicPassword } from '../../kafka/config/dynamic-passwords.ts';
 import { groupDefs } from '../../kafka/config/group-defs.ts';
-import { listenerPrefix } from '../../kafka/config/listener-settings.ts';
+import { servedProtocols } from '../../kafka/config/kraft-config.ts';
 import { topicDefs } from '../../kafka/config/topic-defs.ts';
 import { rejectUnsupportedSecuritySettings } from '../../kafka/config/unsupported-security-settings.ts';
 import type { ClusterState, Config } from '../model/cluster-state.ts';
 import { blocker, type Finding, note, warning } from '../model/finding.ts';
-import { LISTENER_LISTS } from '../settings/apache-keys.ts';
 import {
   checkControllers,
   controllerSettings,
   hasRole,
   inheritFromControllers,
 } from '../settings/controller-settings.ts';
-import { listOf } from '../settings/effective-settings.ts';
 import { warnOfRejectedConfigs } from '../settings/reconfiguration-rules.ts';
 import { checkUncleanElection } from './unclean-election.ts';
 
@@ -123,21 +122,6 @@ function storedBrokerConfigs(
   return stored;
 }
 
-function withoutControllerListeners(config: Config, file: Config): Map<string, string> {
-  const names = listOf(file.get('controller.listener.names')).map((name) => name.toUpperCase());
-  const kept = new Map(
-    [...config].filter(([key]) => !names.some((name) => key.startsWith(listenerPrefix(name)))),
-  );
-  for (const key of LISTENER_LISTS) {
-    const items = listOf(config.get(key)).filter(
-      (item) => !names.includes(item.replace(/\s*:.*/, '').toUpperCase()),
-    );
-    if (items.length > 0) kept.set(key, items.join());
-    else kept.delete(key);
-  }
-  return kept;
-}
-
 function brokerProperties(id: number, old: Config, findings: Finding[]): Map<string, string> {
   const subject = `broker ${id}`;
   const file = withoutControllerListeners(old, old);
@@ -153,14 +137,7 @@ function brokerProperties(id: number, old: Config, findings: Finding[]): Map<str
   if (file.get('authorizer.class.name')?.trim() === KRAFT_AUTHORIZER)
     file.set('authorizer.class.name', ACL_AUTHORIZER);
   const protocols = 'group.coordinator.rebalance.protocols';
-  if (file.has(protocols)) {
-    // Apache Kafka 4 enables share groups with a feature, whatever this list says.
-    const served = new Set([
-      ...listOf(file.get(protocols)).filter((protocol) => protocol !== 'streams'),
-      'share',
-    ]);
-    file.set(protocols, [...served].join());
-  }
+  if (file.has(protocols)) file.set(protocols, servedProtocols(file.get(protocols)));
   const futureLimit = 'log.message.timestamp.after.max.ms';
   if (!file.has(futureLimit))
     findings.push(

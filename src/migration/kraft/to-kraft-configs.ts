@@ -1,16 +1,19 @@
 /** Translates static and dynamic configs of ZooKeeper mode for Apache Kafka 4. */
+
 import { type ConfigDefs, checkValue, MAX_LONG } from '../../base/config-keys/config-def.ts';
 import { ConfigError } from '../../base/config-keys/config-error.ts';
 import { ACL_AUTHORIZER, KRAFT_AUTHORIZER } from '../../kafka/config/authorizer-config.ts';
 import { allBrokerDefs } from '../../kafka/config/broker-defs/index.ts';
+import { LISTENER_LISTS } from '../../kafka/config/controller-listeners.ts';
 import { isPerBroker } from '../../kafka/config/dynamic-keys.ts';
 import { isDynamicPassword } from '../../kafka/config/dynamic-passwords.ts';
 import { groupBounds, heartbeatKinds } from '../../kafka/config/group-rules.ts';
+import { listOf } from '../../kafka/config/listeners.ts';
 import { decodePassword } from '../../kafka/config/password-encoder.ts';
 import type { ClusterState, Config } from '../model/cluster-state.ts';
 import { blocker, type Finding, note, warning } from '../model/finding.ts';
-import { isRemovedInKafka4, LISTENER_LISTS } from '../settings/apache-keys.ts';
-import { dynamicLayers, listOf, shareStateSettings } from '../settings/effective-settings.ts';
+import { isRemovedInKafka4 } from '../settings/apache-keys.ts';
+import { dynamicLayers, shareStateSettings } from '../settings/effective-settings.ts';
 import { fitToDynamicConfigs } from '../settings/reconfiguration-rules.ts';
 import { checkBootstrap } from './bootstrap.ts';
 import {

@@ -1,11 +1,12 @@
 /** Compares the partition directories of a broker with the metadata. */
+
 import { join } from 'node:path';
 import { ByteReader } from '../../base/byte-reader.ts';
 import { errorMessage } from '../../base/error-message.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import type { Disk } from '../../env/disk.ts';
 import { hasCleanShutdownFile } from '../../kafka/log/clean-shutdown-file.ts';
-import { parseDirectoryName } from '../../kafka/log/common/directory-names.ts';
+import { METADATA_LOG, parseDirectoryName } from '../../kafka/log/common/directory-names.ts';
 import { LEADER_EPOCH_CHECKPOINT } from '../../kafka/log/common/file-names.ts';
 import { readPartitionMetadata } from '../../kafka/log/local/partition-metadata.ts';
 import { batchesIn } from '../../wire/kafka/records/batch.ts';
@@ -14,7 +15,6 @@ import { ConsumerGroupMemberMetadataKey } from '../../wire/kafka/stored/consumer
 import { StreamsGroupMetadataKey } from '../../wire/kafka/stored/streams-groups.ts';
 import type { ClusterState, TopicState } from '../model/cluster-state.ts';
 import { blocker, type Finding, note, warning } from '../model/finding.ts';
-import { METADATA_LOG } from './node-files.ts';
 import type { LocalNode, MigrationRequest } from './request.ts';
 
 const RESTART = 'start the cluster, wait until all replicas are in sync, and stop it cleanly';

@@ -1,8 +1,10 @@
 /** Plans the conversion of a KRaft cluster. Changes nothing. */
+
 import { join } from 'node:path';
 import type { Disk } from '../../env/disk.ts';
 import type { Env } from '../../env/env.ts';
-import { asideDirectoryName } from '../../kafka/log/common/directory-names.ts';
+import { asideDirectoryName, METADATA_LOG } from '../../kafka/log/common/directory-names.ts';
+import { KRAFT_FENCE } from '../../kafka/log/meta-properties.ts';
 import { fromKraftConfigs } from '../kraft/from-kraft-configs.ts';
 import { readMetadataLog } from '../kraft/metadata-log.ts';
 import type { ClusterState } from '../model/cluster-state.ts';
@@ -15,16 +17,12 @@ import { checkOwners, directoriesOf } from './check-directories.ts';
 import { checkLogs } from './check-logs.ts';
 import { fileStep, type Journal, type NextStep, type Step } from './journal.ts';
 import { planNewZooKeeper } from './new-zookeeper.ts';
-import { BOOTSTRAP, configPath, METADATA_LOG, metaPath, propertiesFile, readOwner } from './node-files.ts';
+import { BOOTSTRAP, configPath, metaPath, propertiesFile, readOwner } from './node-files.ts';
 import { otherBrokersOf, planForOtherHosts, readHostPlan } from './other-hosts.ts';
 import { type Conversion, hasBlocker, type MigrationRequest, setsAcls } from './request.ts';
 
 /** Neither implementation starts on a `meta.properties` with an unknown version, in either mode. */
 const FENCED_META = Buffer.from('version=fenced-by-streamkeeper-migrate-from-kraft\n');
-/** KRaft accepts the `meta.properties` of ZooKeeper mode, but not a file in the place of its metadata log. */
-const FENCE = Buffer.from(
-  'This directory is in ZooKeeper mode. To use it with KRaft, run streamkeeper migrate to-kraft.\n',
-);
 
 async function readSource(
   disk: Disk,
@@ -62,7 +60,7 @@ function fenceOf({ disk, random }: Env, directory: string): Step[] {
   const kept = asideDirectoryName({ topic: '__cluster_metadata', partition: 0 }, 'stray', random);
   return [
     ...(disk.stat(path)?.kind === 'directory' ? [{ path, renameTo: join(directory, kept) }] : []),
-    fileStep(disk, path, FENCE),
+    fileStep(disk, path, KRAFT_FENCE),
     ...(disk.stat(join(directory, BOOTSTRAP)) ? [fileStep(disk, join(directory, BOOTSTRAP), null)] : []),
   ];
 }

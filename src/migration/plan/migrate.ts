@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import { errorCodeText, errorMessage } from '../../base/error-message.ts';
 import type { Env } from '../../env/env.ts';
+import { METADATA_LOG } from '../../kafka/log/common/directory-names.ts';
 import type { ClusterState } from '../model/cluster-state.ts';
 import { blocker, type Finding, note, warning } from '../model/finding.ts';
 import type { SettingsReport } from '../settings/compare-settings.ts';
@@ -34,7 +35,6 @@ import {
 } from './journal.ts';
 import { MigrationError } from './migration-error.ts';
 import { dataDigest, isSuperseded } from './new-writes.ts';
-import { METADATA_LOG } from './node-files.ts';
 import { type Conversion, hasBlocker, type MigrationRequest, setsAcls } from './request.ts';
 import { planToKraft } from './to-kraft.ts';
 

@@ -1,11 +1,12 @@
 /** Detects whether the new servers have written, after which a conversion cannot be undone. */
+
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import type { Disk } from '../../env/disk.ts';
-import { parseDirectoryName } from '../../kafka/log/common/directory-names.ts';
+import { METADATA_LOG, parseDirectoryName } from '../../kafka/log/common/directory-names.ts';
 import { LEADER_EPOCH_CHECKPOINT } from '../../kafka/log/common/file-names.ts';
 import type { Journal } from './journal.ts';
-import { METADATA_LOG, readOwner } from './node-files.ts';
+import { readOwner } from './node-files.ts';
 
 function namesIn(disk: Disk, directory: string): string[] {
   return disk.stat(directory)?.kind === 'directory' ? disk.list(directory) : [];

@@ -4,7 +4,6 @@ import type { Disk } from '../../env/disk.ts';
 import { parsePropertiesFile, propertyLine } from '../../storage/properties.ts';
 import type { Config } from '../model/cluster-state.ts';
 
-export const METADATA_LOG = '__cluster_metadata-0';
 export const BOOTSTRAP = 'bootstrap.checkpoint';
 
 export const metaPath = (directory: string): string => join(directory, 'meta.properties');

@@ -1,7 +1,9 @@
 /** Plans the conversion of a ZooKeeper-mode cluster. Changes nothing. */
+
 import { join } from 'node:path';
 import type { Env } from '../../env/env.ts';
 import { BROKER_EPOCH_FILE } from '../../kafka/log/broker-epoch-file.ts';
+import { METADATA_LOG } from '../../kafka/log/common/directory-names.ts';
 import { encodeBootstrap } from '../kraft/bootstrap.ts';
 import { chooseVoters, toKraftConfigs, toKraftProperties } from '../kraft/to-kraft-configs.ts';
 import { checkUncleanElection } from '../kraft/unclean-election.ts';
@@ -17,7 +19,7 @@ import { checkLogs } from './check-logs.ts';
 import { digestOf } from './checked-file.ts';
 import { controllerSteps, planController } from './dedicated-controllers.ts';
 import { fileStep, type Journal, type Step } from './journal.ts';
-import { BOOTSTRAP, configPath, METADATA_LOG, metaPath, propertiesFile } from './node-files.ts';
+import { BOOTSTRAP, configPath, metaPath, propertiesFile } from './node-files.ts';
 import { otherBrokersOf, planForOtherHosts, readHostPlan } from './other-hosts.ts';
 import { type Conversion, hasBlocker, type MigrationRequest } from './request.ts';
 

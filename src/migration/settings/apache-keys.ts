@@ -1,4 +1,5 @@
 /** How the configuration keys of Apache Kafka 4.3 differ from Streamkeeper's, which are those of 3.9. */
+import { LISTENER_LISTS } from '../../kafka/config/controller-listeners.ts';
 import type { ClusterState } from '../model/cluster-state.ts';
 
 /** Keys of topics and brokers that Apache Kafka 4 does not have. */
@@ -51,12 +52,6 @@ export const REMOTE_THREAD_KEYS: readonly string[] = [
   'remote.log.manager.expiration.thread.pool.size',
   'remote.log.manager.follower.thread.pool.size',
   'remote.log.reader.threads',
-];
-
-export const LISTENER_LISTS: readonly string[] = [
-  'listeners',
-  'advertised.listeners',
-  'listener.security.protocol.map',
 ];
 
 /**

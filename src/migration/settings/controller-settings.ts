@@ -1,7 +1,7 @@
 /** The settings that KRaft takes from the controller's file, and ZooKeeper mode from each broker's. */
+import { listOf } from '../../kafka/config/listeners.ts';
 import type { Config } from '../model/cluster-state.ts';
 import { type Finding, note, warning } from '../model/finding.ts';
-import { listOf } from './effective-settings.ts';
 
 /** A broker that sets these uses its own values for the topics that it creates automatically. */
 const TOPIC_CREATION_KEYS = ['default.replication.factor', 'num.partitions'];

@@ -30,13 +30,6 @@ export interface EffectiveSettings {
 const BROKER_DEFS: ConfigDefs = allBrokerDefs;
 const TOPIC_DEFS: ConfigDefs = topicDefs;
 
-export function listOf(text: string | null | undefined): string[] {
-  return (text ?? '')
-    .split(',')
-    .map((item) => item.trim())
-    .filter((item) => item !== '');
-}
-
 /** The dynamic settings that a node accepts, of all brokers and its own. It skips the others one by one. */
 export function dynamicLayers(mode: Mode, state: ClusterState, id: number): { all: Config; own: Config } {
   const layer = (name: string): Config =>

@@ -14,13 +14,15 @@
  *
  * `DynamicProducerStateManagerConfig` rejects only values that its key's own validator rejects.
  */
+
 import { baseKey } from '../../kafka/config/dynamic-keys.ts';
+import { listOf } from '../../kafka/config/listeners.ts';
 import { THREAD_KEYS } from '../../kafka/config/reconfiguration.ts';
 import type { ClusterState, Config } from '../model/cluster-state.ts';
 import { blocker, type Finding, note, warning } from '../model/finding.ts';
 import { REMOTE_THREAD_KEYS } from './apache-keys.ts';
 import { hasRole } from './controller-settings.ts';
-import { defaultOf, dynamicLayers, effectiveSettings, listOf, merged } from './effective-settings.ts';
+import { defaultOf, dynamicLayers, effectiveSettings, merged } from './effective-settings.ts';
 
 /** The log cleaner starts before the dynamic configs apply, and what it removes in that time is lost. */
 const CLEANER_KEYS = [

@@ -13,6 +13,11 @@ export interface ParsedDirectoryName {
   readonly kind: DirectoryKind;
 }
 
+/** The directory of KRaft's metadata log. */
+export const METADATA_LOG = '__cluster_metadata-0';
+/** The data directory of the inner ZooKeeper, in one log directory of a node with a KRaft configuration. */
+export const INNER_ZOOKEEPER = 'inner-zookeeper';
+
 const MAX_NAME_LENGTH = 255;
 const UNIQUE_LENGTH = 32;
 

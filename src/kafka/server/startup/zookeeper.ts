@@ -5,6 +5,7 @@ import {
   loadZooKeeperSecurity,
 } from '../../../clients/zookeeper/security-properties.ts';
 import type { Env } from '../../../env/env.ts';
+import type { Net } from '../../../env/net.ts';
 import type { BrokerConfig } from '../../config/broker-config.ts';
 import { describeDiskError, isDiskError } from '../../log/common/log-error.ts';
 import { clientSessions, endSession, ensureChroot } from '../../zk/client-session.ts';
@@ -29,6 +30,8 @@ export interface OwnZooKeeper {
   readonly otherLogDirs: readonly string[];
   /** The saved password is outdated when `--secure` has been switched, or its secrets have been replaced. */
   passwordOf(sessionId: bigint): Buffer;
+  /** The network that reaches it, if it has no port. */
+  readonly net?: Net;
 }
 
 /** Connects with sessions that the caller provides. */

@@ -1,0 +1,87 @@
+import { resolve } from 'node:path';
+import type { InitialMetadata } from '../../embedded/kraft/node.ts';
+import type { Env } from '../../env/env.ts';
+import { nodeConfigSources } from '../../env/node/node-config-sources.ts';
+import { nodeProcessFacts } from '../../env/node/node-process-facts.ts';
+import {
+  announceReady,
+  closeOnSignal,
+  keepYoungGenerationSmall,
+  tuneEngineForServer,
+} from '../../env/node/processes.ts';
+import { acceptStopRequests } from '../../env/node/stop-requests.ts';
+import {
+  type GivenProperty,
+  loadBrokerConfig,
+  readServerProperties,
+} from '../../kafka/config/broker-config.ts';
+import { isKraftConfig, loadKraftNode } from '../../kafka/config/kraft-config.ts';
+import { refuseKraftData } from '../../kafka/log/meta-properties.ts';
+import { type Broker, type BrokerOptions, startBroker } from '../../kafka/server/broker.ts';
+import { encodingWarnings } from '../../storage/properties.ts';
+import { javaProperties } from '../common/java-flags.ts';
+import { startPauseMonitor } from './pause-monitor.ts';
+
+/**
+ * Runs a broker from a server.properties in this process, until it is stopped or fails. `initial` applies to a KRaft
+ * configuration whose directories are not formatted yet.
+ */
+export async function serveBroker(
+  env: Env,
+  path: string,
+  overrides: Readonly<Record<string, string>> = {},
+  initial: InitialMetadata = {},
+): Promise<number> {
+  tuneEngineForServer();
+  keepYoungGenerationSmall();
+  const given = readSettings(env, path, overrides);
+  const node = isKraftConfig(given) ? loadKraftNode(given, nodeConfigSources) : undefined;
+  const { config, warnings } = node ?? loadBrokerConfig(given, nodeConfigSources);
+  for (const warning of warnings) env.log.warn(warning);
+  acceptStopRequests('kafka', (message) => env.log.warn(message), String(config.brokerId));
+  const options: BrokerOptions = {
+    onFatal: (reason) => {
+      env.log.error(reason);
+      process.exit(1);
+    },
+    process: nodeProcessFacts,
+    systemProperties: javaProperties(env.disk, 'kafka-server-start'),
+  };
+  const start = async (): Promise<{ broker: Broker; close(): Promise<void> }> => {
+    if (node !== undefined) {
+      // Imported late, because only a KRaft configuration needs the ZooKeeper server.
+      const { startKraftNode } = await import('../../embedded/kraft/node.ts');
+      return startKraftNode(env, node, options, initial);
+    }
+    refuseKraftData(env.disk, config.logDirectories);
+    const broker = await startBroker(env, config, options);
+    return { broker, close: () => broker.close() };
+  };
+  const { broker, close } = await start();
+  closeOnSignal(close, (error) => env.log.error('the broker could not be closed cleanly', { error }));
+  startPauseMonitor(env);
+  console.log(`Kafka      ${broker.bootstrapServers}`);
+  if (broker.metricsUrl !== undefined) console.log(`Metrics    ${broker.metricsUrl}`);
+  console.log(`Ready in ${(env.clock.monotonicMs() / 1000).toFixed(2)} s`);
+  console.log(apacheReadyLines(broker.brokerId, node !== undefined));
+  announceReady();
+  return 0;
+}
+
+function readSettings(env: Env, path: string, overrides: Readonly<Record<string, string>>): GivenProperty[] {
+  const content = env.disk.readFile(path);
+  for (const warning of encodingWarnings(content, resolve(path))) env.log.warn(warning);
+  return [
+    ...readServerProperties(content, resolve(path)).filter(({ key }) => !Object.hasOwn(overrides, key)),
+    ...Object.entries(overrides).map(([key, value]) => ({ key, value, where: '--override' })),
+  ];
+}
+
+/** The lines of Apache's log that Testcontainers and scripts wait for. */
+function apacheReadyLines(id: number, isKraft: boolean): string {
+  if (!isKraft) return `[KafkaServer id=${id}] started (kafka.server.KafkaServer)`;
+  return [
+    `[BrokerLifecycleManager id=${id}] The broker has been unfenced. Transitioning from RECOVERY to RUNNING. (kafka.server.BrokerLifecycleManager)`,
+    `[KafkaRaftServer nodeId=${id}] Kafka Server started (kafka.server.KafkaRaftServer)`,
+  ].join('\n');
+}
