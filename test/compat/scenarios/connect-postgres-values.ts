@@ -19,6 +19,7 @@ const MIGRATIONS: [string, boolean][] = [
   ['ALTER TABLE m ADD b boolean NOT NULL DEFAULT true', false],
   ["ALTER TABLE m ADD c varchar(9) NOT NULL DEFAULT 'a, b'", false],
   ['ALTER TABLE m ALTER c TYPE varchar(20)', false],
+  ["ALTER TABLE m ALTER c SET DEFAULT 'c'", true],
   ['ALTER TABLE m ALTER b TYPE boolean USING NOT b', true],
   ['ALTER TABLE m ADD d timestamptz NOT NULL DEFAULT now()', true],
   ['ALTER TABLE m DROP a', false],

@@ -19,6 +19,7 @@ interface StoredColumn {
   readonly missing: string | null;
   /** Whether a rewrite may have given values to the rows that are older than the column. */
   readonly mayBeFilled: boolean;
+  readonly isRequired: boolean;
 }
 
 interface Storage {
@@ -41,7 +42,7 @@ const STORAGE = `
                    'number', attnum, 'name', attname, 'xid', a.xmin::text,
                    'type', concat_ws(' ', atttypid, atttypmod, d.oid),
                    'missing', CASE WHEN atthasmissing THEN array_to_string(attmissingval, '') END,
-                   'mayBeFilled', atthasdef OR attnotnull OR a.xmin = c.xmin) ORDER BY attnum)
+                   'isRequired', attnotnull, 'mayBeFilled', atthasdef OR attnotnull OR a.xmin = c.xmin) ORDER BY attnum)
           FROM pg_attribute a LEFT JOIN pg_attrdef d ON adrelid = attrelid AND adnum = attnum
           WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped AND attgenerated = '') AS columns
   FROM tree JOIN pg_class c ON c.oid = member AND relkind = 'r' ORDER BY tree.oid, c.oid`;
@@ -111,6 +112,9 @@ async function altersRows(
       if (old.name !== digest(column.name)) return true;
       if (isRewritten && old.version !== digest(column.xid) && old.version !== `=${digest(column.type)}`)
         return true;
+      // The sink may not have added the column yet, and would fill it with the new default.
+      const hasNewDefault = column.missing !== null && column.isRequired && old.version !== versionOf(column);
+      if (hasNewDefault && !(await isFilledBySink(client, config, table, column))) return true;
     } else if (column.missing === null) {
       if (isRewritten && column.mayBeFilled) return true;
     } else if (!(await isFilledBySink(client, config, table, column))) {

@@ -188,7 +188,14 @@ export class SnapshotTables {
       progress.setLag(Math.max(1, (estimate ?? 0) - rows));
       return;
     }
-    this.states.update(name, { rows, position: undefined, scope: [], boundary: undefined, status: 'done' });
+    this.states.update(name, {
+      rows,
+      position: undefined,
+      scope: [],
+      boundary: undefined,
+      unconfirmedKeys: undefined,
+      status: 'done',
+    });
     this.dequeue(name);
     this.context.log.info(`The snapshot of ${name} is complete with ${rows} rows`);
   }

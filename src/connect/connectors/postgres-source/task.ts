@@ -109,23 +109,24 @@ export class CaptureTask implements SourceTask {
     if (problems.length > 0) throw new Error(problems.map(({ message }) => message).join(' '));
     await reportUnusedColumnFilters(sql, config, this.context);
     // A connector with the slot.name of a running one must not remove that one's tables from the publication.
-    if (streams)
-      await checkSlot(sql, config, undefined).catch((error: unknown) => {
-        if (!(error instanceof PositionLostError)) throw error;
-      });
-    await this.preparePosition(sql, await this.prepareTables(sql));
+    const confirmed = streams
+      ? await checkSlot(sql, config, undefined).catch((error: unknown) => {
+          if (!(error instanceof PositionLostError)) throw error;
+        })
+      : undefined;
+    await this.preparePosition(sql, await this.prepareTables(sql, confirmed !== undefined));
     this.context.signal.throwIfAborted();
     if (streams && this.snapshot !== undefined) this.check = new ServerCheck(sql, config, this.context);
   }
 
-  private async prepareTables(sql: PostgresClient): Promise<SnapshotTables> {
+  private async prepareTables(sql: PostgresClient, hasSlot: boolean): Promise<SnapshotTables> {
     const { config, context } = this;
     // Without the position in the log, the tables' states mean nothing.
     const hasOffset = context.offset(sourcePartition(config)) !== undefined;
     const states = new TableStates(config, (partition) =>
       hasOffset ? context.offset(partition) : undefined,
     );
-    states.hasSlot = hasOffset;
+    states.hasSlot = hasSlot || hasOffset;
     // An offset without table states covers the tables that are published already.
     const covered = this.position === undefined || states.isStored ? [] : await publishedTables(sql, config);
     const coveredOids = new Set(covered.map(({ oid }) => oid));
