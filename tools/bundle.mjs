@@ -19,7 +19,9 @@ import {
 const commands = readdirSync('bin')
   .filter((name) => name !== 'launch.js')
   .map((name) => /dist\/bundle\/([\w-]+)\.js/.exec(readFileSync(`bin/${name}`, 'utf8'))?.[1])
-  .filter((name) => name !== undefined);
+  .filter((name) => name !== undefined)
+  // The container images have the launcher of this one.
+  .concat('image');
 const libraries = ['embedded', 'zookeeper', 'kafka', 'clients', 'testkit', 'streams', 'connect'];
 
 /** These packages are optional, find files beside themselves, are large and seldom needed, or have no license file to bundle. */

@@ -1,3 +1,5 @@
+import { brokerKeyOf, JAVA_VARIABLE } from '../image/broker-keys.ts';
+import { parseInitialTopics } from '../image/topics.ts';
 import { startCluster, type TestCluster } from './cluster.ts';
 import { OWN_BROKER_KEYS } from './common/layout.ts';
 import { LOOPBACK } from './loopback/held-ports.ts';
@@ -6,20 +8,17 @@ import { LOOPBACK } from './loopback/held-ports.ts';
 const KAFKA_PORT = 9093;
 const ZOOKEEPER_PORT = 2181;
 
-/** Image variables that configure the JVM or absent features. They are ignored. */
-const WITHOUT_MEANING =
-  /^KAFKA_(?:HEAP_OPTS|JVM_PERFORMANCE_OPTS|JMX_.*|LOG4J_.*|TOOLS_LOG4J_LOGLEVEL|CONFLUENT_SUPPORT_METRICS_ENABLE)$/;
+/** Variables for absent features, and for Bitnami's consent to the plain listener. They are ignored. */
+const WITHOUT_MEANING = /^(?:KAFKA_CONFLUENT_SUPPORT_METRICS_ENABLE|ALLOW_PLAINTEXT_LISTENER)$/;
 
 function refusal(what: string, remedy: string): Error {
   return new Error(`${what} is not supported without a container: ${remedy}`);
 }
 
-/** `KAFKA_NUM_PARTITIONS` and `KAFKA_CFG_NUM_PARTITIONS` are `num.partitions`; `__` is `_`, and `___` is `-`. */
 function keyOf(variable: string): string {
-  const name = /^KAFKA_(?:CFG_)?(.+)$/.exec(variable)?.[1];
-  if (name === undefined || name === 'OPTS')
+  const key = brokerKeyOf(variable);
+  if (key === undefined)
     throw refusal(variable, 'only variables that set keys of server.properties are supported');
-  const key = name.toLowerCase().replaceAll(/_{1,3}/g, (marks) => '._-'.charAt(marks.length - 1));
   if (OWN_BROKER_KEYS.test(key))
     throw refusal(variable, 'omit it. There is one broker, with id 1 and one plain listener');
   return key;
@@ -30,6 +29,7 @@ export class KafkaContainer {
   /** The requested image name. It has no effect. */
   readonly image: string | undefined;
   readonly #config: Record<string, string> = {};
+  readonly #topicVariables: Record<string, string> = {};
   readonly #hostPorts = new Map<number, number>();
 
   constructor(image?: string) {
@@ -49,7 +49,9 @@ export class KafkaContainer {
 
   withEnvironment(environment: Readonly<Record<string, string>>): this {
     for (const [variable, value] of Object.entries(environment)) {
-      if (!WITHOUT_MEANING.test(variable)) this.#config[keyOf(variable)] = value;
+      if (/^KAFKA_CREATE_TOPICS(?:_SEPARATOR)?$/.test(variable)) this.#topicVariables[variable] = value;
+      else if (!JAVA_VARIABLE.test(variable) && !WITHOUT_MEANING.test(variable))
+        this.#config[keyOf(variable)] = value;
     }
     return this;
   }
@@ -59,8 +61,9 @@ export class KafkaContainer {
     return this;
   }
 
-  /** Has no effect. The broker runs with ZooKeeper, which producers and consumers do not see. */
+  /** Serves the API versions of Kafka 4.3. The broker still runs with ZooKeeper, which clients do not see. */
   withKraft(): this {
+    this.#config['streamkeeper.api.versions'] ??= '4.3';
     return this;
   }
 
@@ -170,7 +173,17 @@ export class KafkaContainer {
     const [port = 0, zookeeperPort = 0] = [KAFKA_PORT, ZOOKEEPER_PORT].map((each) =>
       this.#hostPorts.get(each),
     );
-    return new StartedKafkaContainer(await startCluster({ config: this.#config, port, zookeeperPort }));
+    const { KAFKA_CREATE_TOPICS: list = '', KAFKA_CREATE_TOPICS_SEPARATOR: separator } = this.#topicVariables;
+    // There is one broker, so each topic gets one replica.
+    const topics = Object.fromEntries(
+      parseInitialTopics(list, separator || undefined).map(({ name, partitions, configs }) => [
+        name,
+        { partitions, config: configs },
+      ]),
+    );
+    return new StartedKafkaContainer(
+      await startCluster({ config: this.#config, topics, port, zookeeperPort }),
+    );
   }
 }
 

@@ -22,6 +22,7 @@ const AT_REST: readonly Allowance[] = [
     'replaceFile removeDirectory',
     'writes secrets and files for clients at a start',
   ],
+  ['cli/image/container', 'replaceFile', 'writes the configuration before the server starts'],
   ['cli/subcommands/console-token', 'replaceFile', "writes the console's token at a start"],
   ['embedded/kraft/directories', 'replaceFile', 'formats log directories before the broker starts'],
   ['embedded/kraft/inner-zookeeper', 'syncDirectory', 'creates its directory at the first start'],

@@ -198,6 +198,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
     'connect',
   ],
   'embedded/kraft': ['embedded/settings.ts', 'zookeeper/server', 'kafka', 'storage', 'env/memory'],
+  image: ['kafka/config', 'zookeeper/server/config', 'security'],
   testkit: [
     'zookeeper/server',
     'kafka',
@@ -209,6 +210,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
     'storage/replace-file.ts',
     'schema-registry/server.ts',
     'streams',
+    'image',
   ],
   'migration/model': ['wire/kafka', 'kafka/zk', 'security'],
   'migration/settings': ['migration/model', 'wire/kafka', 'kafka'],
@@ -253,6 +255,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
     'console/server',
     'streams/assignment',
     'connect',
+    'image',
   ],
 };
 

@@ -1,0 +1,31 @@
+import type { Env } from '../../env/env.ts';
+import { translateZooKeeper } from '../../image/zookeeper.ts';
+import { loadServerConfig } from '../../zookeeper/server/config/config-file.ts';
+import { isOptionalFlag, javaProperties } from '../common/java-flags.ts';
+import { serveZooKeeper } from '../process/zookeeper-foreground.ts';
+import { containerOf, report, useJaasFile, writePrivateFile, writeSettings } from './container.ts';
+
+/** Writes the configuration from the variables to `file`, and runs a ZooKeeper server. */
+export function runZooKeeper(env: Env, file: string): Promise<number> {
+  const plan = translateZooKeeper(process.env, containerOf(env));
+  report(env, plan);
+  if (plan.mountedFile === undefined) writeSettings(env, file, plan.settings);
+  if (plan.jaas !== undefined) {
+    writePrivateFile(env, `${file}.jaas`, Buffer.from(plan.jaas));
+    useJaasFile(`${file}.jaas`);
+  }
+  if (plan.myId !== undefined)
+    writePrivateFile(env, `${plan.settings.get('dataDir')}/myid`, Buffer.from(`${plan.myId}\n`));
+  // Confluent's image starts the server with Kafka's script, and the others with ZooKeeper's.
+  const flags = new Map([
+    ...javaProperties(env.disk, 'zkServer'),
+    ...javaProperties(env.disk, 'zookeeper-server-start'),
+  ]);
+  const direct = ['SERVER_JVMFLAGS', 'JVMFLAGS', 'KAFKA_OPTS']
+    .map((name) => process.env[name] ?? '')
+    .join(' ');
+  return serveZooKeeper(
+    env,
+    loadServerConfig(env.disk, plan.mountedFile ?? file, flags, isOptionalFlag(direct)),
+  );
+}
