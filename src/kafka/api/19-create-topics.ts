@@ -20,6 +20,8 @@ export interface CreateTopicsDependencies {
   metadata: MetadataCache;
   timers: Timers;
   isController: () => boolean;
+  /** Waits for pending deletions of these topics. Returns what is left of the timeout. */
+  awaitDeletions: (names: readonly string[], timeoutMs: number) => Promise<number>;
   /** All configurations of a topic with these overrides, as DescribeConfigs would list them (KIP-525). */
   describeConfigs: (overrides: ReadonlyMap<string, string>) => ConfigEntry[];
 }
@@ -35,13 +37,12 @@ export function createTopicsHandler(deps: CreateTopicsDependencies): Handler {
     versions: [0, 7],
     async handle(request, context) {
       const { apiVersion } = context;
-      const { topics, timeoutMs } = request;
+      const { topics } = request;
       const validateOnly = apiVersion >= 1 && request.validateOnly;
-      if (!deps.isController()) {
-        return {
-          topics: topics.map(({ name }) => ({ name, errorCode: ErrorCode.NOT_CONTROLLER, configs: [] })),
-        };
-      }
+      const notController = () => ({
+        topics: topics.map(({ name }) => ({ name, errorCode: ErrorCode.NOT_CONTROLLER, configs: [] })),
+      });
+      if (!deps.isController()) return notController();
       const counts = new Map<string, number>();
       for (const { name } of topics) counts.set(name, (counts.get(name) ?? 0) + 1);
       const mayCreateAny = mayOnCluster(context, 'CREATE', 'allowed');
@@ -50,6 +51,9 @@ export function createTopicsHandler(deps: CreateTopicsDependencies): Handler {
       const refusals = new Map(
         Array.from(counts, ([name, count]) => [name, refusal(name, count) ?? denial(name)]),
       );
+      const allowed = [...counts.keys()].filter((name) => refusals.get(name) === null);
+      const timeoutMs = await deps.awaitDeletions(allowed, request.timeoutMs);
+      if (!deps.isController()) return notController();
       const results = new Map<string, CreatedTopic | ApiError>();
       for (const topic of topics) {
         if (results.has(topic.name)) continue;

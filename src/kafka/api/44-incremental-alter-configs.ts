@@ -3,11 +3,14 @@ import {
   IncrementalAlterConfigsResponse,
 } from '../../wire/kafka/messages/44-incremental-alter-configs.ts';
 import { type Handler, handler } from './common/handler.ts';
+import { type AppliedConfigs, awaitApplied } from './configs/await-applied.ts';
 import type { ConfigAdmin } from './configs/config-admin.ts';
 import { eachResourceOnce } from './configs/each-resource-once.ts';
 
 /** IncrementalAlterConfigs: changes single overrides of a topic, of this broker or of all brokers (KIP-339). */
-export function incrementalAlterConfigsHandler(parts: { configAdmin: Pick<ConfigAdmin, 'alter'> }): Handler {
+export function incrementalAlterConfigsHandler(
+  parts: AppliedConfigs & { configAdmin: Pick<ConfigAdmin, 'alter'> },
+): Handler {
   return handler({
     request: IncrementalAlterConfigsRequest,
     response: IncrementalAlterConfigsResponse,
@@ -24,6 +27,7 @@ export function incrementalAlterConfigsHandler(parts: { configAdmin: Pick<Config
           validateOnly,
         ),
       );
+      await awaitApplied(parts, { resources, validateOnly }, responses);
       return { throttleTimeMs: 0, responses };
     },
   });

@@ -7,12 +7,15 @@ import type { Draft } from '../../wire/kafka/schema/index.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
 import { withText } from './common/api-error.ts';
 import { type Handler, handler } from './common/handler.ts';
+import type { AppliedConfigs } from './configs/await-applied.ts';
 import type { ClientQuotaAdmin } from './quotas/client-quota-admin.ts';
 
 type Entry = Draft<typeof AlterClientQuotasResponse>['entries'][number];
 
 /** AlterClientQuotas: sets and removes quotas of users, clients and addresses, entity by entity (KIP-546). */
-export function alterClientQuotasHandler(parts: { quotas: Pick<ClientQuotaAdmin, 'alter'> }): Handler {
+export function alterClientQuotasHandler(
+  parts: AppliedConfigs & { quotas: Pick<ClientQuotaAdmin, 'alter'> },
+): Handler {
   return handler({
     request: AlterClientQuotasRequest,
     response: AlterClientQuotasResponse,
@@ -33,6 +36,7 @@ export function alterClientQuotasHandler(parts: { quotas: Pick<ClientQuotaAdmin,
           entity: Array.from(byType, ([entityType, entityName]) => ({ entityType, entityName })),
         });
       }
+      if (!validateOnly) await parts.configsApplied();
       return { throttleTimeMs: 0, entries: [...results.values()] };
     },
   });

@@ -6,9 +6,10 @@ import {
 import { mayOnCluster } from '../authorizer/access.ts';
 import { apiError } from './common/api-error.ts';
 import { type Handler, handler } from './common/handler.ts';
+import type { AppliedConfigs } from './configs/await-applied.ts';
 import type { ScramAdmin } from './scram/scram-admin.ts';
 
-export interface AlterUserScramCredentialsDependencies {
+export interface AlterUserScramCredentialsDependencies extends AppliedConfigs {
   scram: Pick<ScramAdmin, 'alter'>;
   isController: () => boolean;
 }
@@ -17,6 +18,7 @@ export interface AlterUserScramCredentialsDependencies {
 export function alterUserScramCredentialsHandler({
   scram,
   isController,
+  configsApplied,
 }: AlterUserScramCredentialsDependencies): Handler {
   return handler({
     request: AlterUserScramCredentialsRequest,
@@ -31,6 +33,7 @@ export function alterUserScramCredentialsHandler({
         return { throttleTimeMs: 0, results: [...users].sort().map((user) => ({ user, ...error })) };
       }
       const results = await scram.alter(deletions, upsertions);
+      await configsApplied();
       return { throttleTimeMs: 0, results: Array.from(results, ([user, error]) => ({ user, ...error })) };
     },
   });

@@ -358,6 +358,7 @@ class BrokerServer implements Broker {
       coordination,
       security: this.security,
       loggers: this.loggers,
+      configsApplied: async () => this.configFollower?.caughtUp(),
       acls: this.authorization?.acls,
       tokens: this.tokens?.manager,
       guards: this.disabledChecks,

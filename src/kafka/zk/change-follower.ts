@@ -9,6 +9,7 @@ import { MAX_IN_FLIGHT_REQUESTS, type ZkConnection } from './zk-connection.ts';
 const RETRY_MS = 1000;
 /** How long a notification is kept for lagging brokers, as in `ZkNodeChangeNotificationListener` (3.9). */
 const NOTIFICATION_TTL_MS = 15 * 60_000;
+const CAUGHT_UP_TIMEOUT_MS = 2000;
 const PURGE_INTERVAL_MS = 60_000;
 
 /** Concurrent znode reads. Leaves capacity for the broker's other ZooKeeper requests. */
@@ -44,6 +45,8 @@ export class ChangeFollower<Key> {
   /** The existing notifications that have been processed, with the time each was first seen. */
   #seen = new Map<string, number>();
   #due: 'nothing' | 'news' | 'all' = 'nothing';
+  /** Callbacks for the end of the next read. */
+  readonly #waiting: (() => void)[] = [];
   #isBusy = false;
   #isStopped = false;
   #retry: Timer | undefined;
@@ -66,6 +69,22 @@ export class ChangeFollower<Key> {
     void this.#work();
   }
 
+  /**
+   * Resolves when the changes that this broker has written so far are applied. If ZooKeeper is slow or
+   * unreachable, it resolves after a timeout, and the changes are applied later.
+   */
+  caughtUp(): Promise<void> {
+    if (this.#isStopped) return Promise.resolve();
+    return new Promise((resolve) => {
+      const timer = this.#env.timers.after(CAUGHT_UP_TIMEOUT_MS, resolve, { inBackground: true });
+      this.#waiting.push(() => {
+        timer.cancel();
+        resolve();
+      });
+      this.#want('news');
+    });
+  }
+
   stop(): void {
     this.#isStopped = true;
     this.#retry?.cancel();
@@ -83,7 +102,9 @@ export class ChangeFollower<Key> {
       while (this.#due !== 'nothing' && !this.#isStopped) {
         const readsAll = this.#due === 'all';
         this.#due = 'nothing';
+        const waiting = this.#waiting.splice(0);
         await this.#catchUp(readsAll);
+        for (const resolve of waiting) resolve();
       }
       this.#isBusy = false;
     } catch (error) {

@@ -1,6 +1,7 @@
 import type { Env } from '../../../src/env/env.ts';
 import { ConfigAdmin } from '../../../src/kafka/api/configs/config-admin.ts';
 import { AutoTopicCreation } from '../../../src/kafka/api/topics/auto-topic-creation.ts';
+import { awaitDeletions } from '../../../src/kafka/api/topics/await-deletions.ts';
 import { TopicAdmin } from '../../../src/kafka/api/topics/topic-admin.ts';
 import { ListenerSecurity } from '../../../src/kafka/authentication/listener-security.ts';
 import { checkTopicConfigs } from '../../../src/kafka/config/alter-configs.ts';
@@ -66,6 +67,13 @@ export function adminOf(broker: FakeBroker, env: Env, properties: Readonly<Recor
     metadata,
     timers,
     isController,
+    awaitDeletions: (names: readonly string[], timeoutMs: number) =>
+      awaitDeletions(
+        { env, metadata, topics: stores.topics, controllerContext: () => broker.controller?.context },
+        names,
+        timeoutMs,
+      ),
+    configsApplied: () => Promise.resolve(),
     isTopicQueuedForDeletion: (topic: string) => broker.controller?.isTopicQueuedForDeletion(topic) ?? false,
     describeConfigs: (overrides: ReadonlyMap<string, string>) => describeTopic(config, overrides, options),
     clusterId: 'NRBzb6wMQDe2AWZcLU4ykg',

@@ -45,8 +45,8 @@ type Target =
 
 /**
  * Describes and alters configuration (`ConfigHelper`, `ConfigAdminManager` and `ZkAdminManager`, 3.9).
- * Changes are written to ZooKeeper and take effect on every broker, including this one, when the notification
- * arrives. Alterations run one at a time, because an incremental one starts from the stored value.
+ * Changes are written to ZooKeeper and take effect on every broker, including this one, when it reads the
+ * notification. Alterations run one at a time, because an incremental one starts from the stored value.
  */
 export class ConfigAdmin {
   readonly #parts: ConfigAdminDependencies;

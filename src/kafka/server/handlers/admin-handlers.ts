@@ -75,7 +75,7 @@ export function adminHandlers(deps: HandlerDependencies): Handler[] {
 }
 
 function configHandlers(deps: HandlerDependencies): Handler[] {
-  const { env, config, security, identity, metadata, stores, groupConfigs } = deps;
+  const { env, config, security, identity, metadata, stores, groupConfigs, configsApplied } = deps;
   const rules = configRules({ random: env.random, config, security });
   const configuredGroups = () => groupConfigs.groupIds();
   const configAdmin = new ConfigAdmin({
@@ -89,8 +89,8 @@ function configHandlers(deps: HandlerDependencies): Handler[] {
   });
   return [
     describeConfigsHandler({ configAdmin }),
-    alterConfigsHandler({ configAdmin }),
-    incrementalAlterConfigsHandler({ configAdmin }),
+    alterConfigsHandler({ configAdmin, configsApplied }),
+    incrementalAlterConfigsHandler({ configAdmin, configsApplied }),
     ...(rules.hasGroups() ? [listConfigResourcesHandler({ metadata, configuredGroups })] : []),
   ];
 }
@@ -99,15 +99,16 @@ function userHandlers({
   env: { net, log },
   stores: { configs },
   controller,
+  configsApplied,
 }: HandlerDependencies): Handler[] {
   const alterations = new ConfigAlterations();
   const quotas = new ClientQuotaAdmin({ configs, net, alterations, log });
   const scram = new ScramAdmin({ configs, alterations, log });
   return [
     describeClientQuotasHandler({ quotas }),
-    alterClientQuotasHandler({ quotas }),
+    alterClientQuotasHandler({ quotas, configsApplied }),
     describeUserScramCredentialsHandler({ scram }),
-    alterUserScramCredentialsHandler({ scram, isController: () => controller.isActive }),
+    alterUserScramCredentialsHandler({ scram, configsApplied, isController: () => controller.isActive }),
   ];
 }
 

@@ -1,4 +1,5 @@
 import type { Env } from '../../../env/env.ts';
+import type { AppliedConfigs } from '../../api/configs/await-applied.ts';
 import type { LoggerLevels } from '../../api/configs/logger-configs.ts';
 import type { ListenerSecurity } from '../../authentication/listener-security.ts';
 import type { AclAdmin } from '../../authorizer/acl-admin.ts';
@@ -17,7 +18,7 @@ import type { Coordination } from '../coordinators/coordination.ts';
 import type { BrokerIdentity } from '../startup/broker-identity.ts';
 
 /** The broker components that handlers use. */
-export interface HandlerDependencies {
+export interface HandlerDependencies extends AppliedConfigs {
   readonly env: Env;
   /** Returns the current configuration, which dynamic updates replace. */
   readonly config: () => BrokerConfig;

@@ -14,6 +14,7 @@ import { describeClusterHandler } from '../../api/60-describe-cluster.ts';
 import { type Handler, handlersFor } from '../../api/common/handler.ts';
 import { groupHandlers } from '../../api/group-handlers.ts';
 import { shareHandlers } from '../../api/share-handlers.ts';
+import { awaitDeletions } from '../../api/topics/await-deletions.ts';
 import { transactionHandlers } from '../../api/transaction-handlers.ts';
 import type { BrokerConfig } from '../../config/broker-config.ts';
 import { describeTopic } from '../../config/describe-configs.ts';
@@ -72,6 +73,12 @@ function topicHandlers(deps: HandlerDependencies): Handler[] {
       metadata,
       timers,
       isController,
+      awaitDeletions: (names, timeoutMs) =>
+        awaitDeletions(
+          { env, metadata, topics: stores.topics, controllerContext: () => controller.context },
+          names,
+          timeoutMs,
+        ),
       describeConfigs: (overrides) => createdConfigs(config(), overrides),
     }),
     deleteTopicsHandler({ admin, metadata, timers, isController, deleteTopicEnable }),

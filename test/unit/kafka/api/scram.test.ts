@@ -70,7 +70,11 @@ test('an empty salted password is no credential', async () => {
 });
 
 test('only the controller alters credentials', async () => {
-  const handler = alterUserScramCredentialsHandler({ scram: admin({}), isController: () => false });
+  const handler = alterUserScramCredentialsHandler({
+    configsApplied: async () => {},
+    scram: admin({}),
+    isController: () => false,
+  });
   const deletions = [
     { name: 'bob', mechanism: 1 },
     { name: 'alice', mechanism: 1 },
