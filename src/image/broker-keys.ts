@@ -16,7 +16,10 @@ export function brokerKeyOf(variable: string): string | undefined {
       .toLowerCase()
       .replaceAll(/_{1,3}/g, (marks) => '._-'.charAt(marks.length - 1))
       // Files write these listener and mechanism names with single underscores.
-      .replace(/^(listener\.name\.sasl)\.(ssl|plaintext)\.(?=.*\.)/, '$1_$2.')
+      .replace(
+        /^(listener\.name\.sasl)\.(ssl|plaintext)\.(?=(?:ssl|sasl|plain|scram|oauthbearer|connections|max)[.-])/,
+        '$1_$2.',
+      )
       .replace(/^(listener\.name\..+\.scram)\.sha\.(256|512)\./, '$1-sha-$2.')
       .replace(/^zookeeper\.client\.?cnxn\.?socket$/, 'zookeeper.clientCnxnSocket')
   );

@@ -102,6 +102,8 @@ export function translateBroker(
     if (startup.clusterId !== undefined)
       variables.warnings.push('The cluster id in the variables has no effect: ZooKeeper stores the id');
   } else {
+    if (usesKraft === false)
+      variables.warnings.push('KAFKA_ENABLE_KRAFT has no effect: KAFKA_CFG_ZOOKEEPER_CONNECT is not set');
     // The default of Apache's image.
     if (!hasListeners && !isBitnami)
       setDefault(settings, 'advertised.listeners', 'PLAINTEXT://localhost:9092');
@@ -211,6 +213,10 @@ function setReplicas(variables: Variables, settings: Settings, defaultsToOne: bo
       'Consumer groups and transactions need 3 brokers. With fewer, set KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=1',
     );
   } else if ((replicas ?? '1') === '1') {
+    if (replicas === undefined && !settings.has('process.roles'))
+      variables.warnings.push(
+        'Group offsets and transactions have one replica. With several brokers, set KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR',
+      );
     for (const key of SINGLE_REPLICA_KEYS) {
       setDefault(settings, key, '1');
       if (key !== OFFSETS_REPLICAS && settings.get(key) === '1')

@@ -274,6 +274,7 @@ it('stands in for a container', async () => {
     .withWaitStrategy({})
     .withExposedPorts(9093)
     .withEnvironment({ KAFKA_NUM_PARTITIONS: '4', KAFKA_HEAP_OPTS: '-Xmx1g' })
+    .withEnvironment({ KAFKA_CREATE_TOPICS: 'listed:2:3' })
     .start();
   await container.restart();
   await using producer = createProducer({
@@ -281,4 +282,5 @@ it('stands in for a container', async () => {
     retryBackoffMs: 1,
   });
   assert.equal((await producer.partitionsFor('orders')).length, 4);
+  assert.equal((await producer.partitionsFor('listed')).length, 2);
 });

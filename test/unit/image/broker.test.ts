@@ -24,6 +24,14 @@ const CERTS = '/opt/bitnami/kafka/config/certs';
 
 const TRANSLATIONS: [string, Texts, Record<string, string | undefined>, ContainerContent?][] = [
   [
+    'the listeners SASL and SASL_SSL are told apart',
+    {
+      KAFKA_LISTENER_NAME_SASL_SSL_CLIENT_AUTH: 'required',
+      KAFKA_LISTENER_NAME_SASL_SSL_SSL_CLIENT_AUTH: 'none',
+    },
+    { 'listener.name.sasl.ssl.client.auth': 'required', 'listener.name.sasl_ssl.ssl.client.auth': 'none' },
+  ],
+  [
     'no variables give one KRaft node on localhost',
     {},
     {
