@@ -13,6 +13,7 @@ import { connect } from './connect/measure-connect.ts';
 import { curves } from './curves/measure-curves.ts';
 import { handlers } from './handlers.ts';
 import { headline } from './headline.ts';
+import { image } from './image.ts';
 import { cleanUpOnSignal } from './interruption.ts';
 import { metrics } from './metrics-cost.ts';
 import { Tool } from './program.ts';
@@ -31,7 +32,8 @@ const usage = `usage: npm run bench -- [--curves] [--stalls] [--rounds N] [--qui
   --quick     small loads, one turn: checks that the benchmarks work; the figures are not meaningful
   --only      benchmarks whose names contain one of these texts, or whole tables: headline, clients, handlers, streams,
               lmdb, connect, applications, steady, servers (headline and all of the following),
-              servers:single, servers:clusters, servers:shares, servers:metrics
+              servers:single, servers:clusters, servers:shares, servers:metrics; and image, which needs root and
+              runs only if it is selected
   --baseline  another built checkout, whose servers take the same turns as Apache's; its figures are only printed
   --write     writes each completely measured table to docs/reference/benchmarks.md, with its plots, and the
               headline figures to README.md; not with --quick`;
@@ -41,6 +43,8 @@ const MACHINE = `${cpus().length} cores, ${Math.round(totalmem() / 2 ** 30)} GiB
 /** In running order: `clusters` and `single` use the servers of `headline`. */
 const serverTables = [headline, clusters, single, shares, metrics];
 const tables = [...serverTables, applications, ...steady, clients, handlers, streams, connect, largeState];
+/** Needs root, so it runs only if `--only` selects it. */
+const onRequest = [image];
 
 /** Runs the servers of another checkout. */
 class BaselineToolbox extends Toolbox {
@@ -137,7 +141,8 @@ async function main(): Promise<number> {
   const chosen = (name: string): boolean => wanted?.some((text) => matches(name, text)) ?? true;
   const isChosen = ({ name }: { readonly name: string }): boolean => chosen(name);
   const asked = [...(values.curves ? [curves] : []), ...(values.stalls ? [stalls] : [])];
-  const sections = (asked.length > 0 ? asked : tables).filter(({ rows }) => rows.some(isChosen));
+  const usual = wanted === undefined ? tables : [...tables, ...onRequest];
+  const sections = (asked.length > 0 ? asked : usual).filter(({ rows }) => rows.some(isChosen));
   if (sections.length === 0) throw new Error(`--only ${values.only} matches no benchmark`);
   const written = sections.filter(({ rows }) => values.write && !quick && rows.every(isChosen));
   if (values.write && written.length === 0)
