@@ -32,10 +32,10 @@ export async function serveBroker(
   overrides: Readonly<Record<string, string>> = {},
   initial: InitialMetadata = {},
 ): Promise<number> {
-  tuneEngineForServer();
-  keepYoungGenerationSmall();
   const given = readSettings(env, path, overrides);
   const node = isKraftConfig(given) ? loadKraftNode(given, nodeConfigSources) : undefined;
+  // Tuning ends the use of the code cache. A cluster's broker may load a lot of data, so it is tuned first.
+  if (node === undefined) tuneEngine();
   const { config, warnings } = node ?? loadBrokerConfig(given, nodeConfigSources);
   for (const warning of warnings) env.log.warn(warning);
   acceptStopRequests('kafka', (message) => env.log.warn(message), String(config.brokerId));
@@ -65,7 +65,13 @@ export async function serveBroker(
   console.log(`Ready in ${(env.clock.monotonicMs() / 1000).toFixed(2)} s`);
   console.log(apacheReadyLines(broker.brokerId, node !== undefined));
   announceReady();
+  if (node !== undefined) tuneEngine();
   return 0;
+}
+
+function tuneEngine(): void {
+  tuneEngineForServer();
+  keepYoungGenerationSmall();
 }
 
 function readSettings(env: Env, path: string, overrides: Readonly<Record<string, string>>): GivenProperty[] {

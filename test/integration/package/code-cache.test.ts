@@ -4,6 +4,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { CacheFileReader, writeCacheFile } from '../../../src/env/node/code-cache-file.ts';
+import { Daemon } from '../../../tools/peers/process.ts';
 import { Workspace } from '../../../tools/workspace.ts';
 import { ensureBuilt } from '../../support/built.ts';
 import { runScript } from '../../support/command.ts';
@@ -28,6 +29,30 @@ describe('the code cache', { skip: process.platform === 'win32' }, () => {
     assert.equal(files().length, 1, files().join());
     return join(directory, files()[0] ?? '');
   };
+
+  it('of a broker with a KRaft configuration includes the code that its start loads', async () => {
+    const settings = [
+      'process.roles=broker,controller',
+      'node.id=1',
+      'listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:9093',
+      'controller.listener.names=CONTROLLER',
+      'controller.quorum.voters=1@127.0.0.1:9093',
+      'log.dirs=data',
+    ];
+    const args = [join(ROOT, 'bin/kafka-server-start'), workspace.file('k.properties', settings.join('\n'))];
+    const broker = new Daemon(process.execPath, args, {
+      cwd: workspace.path,
+      logFile: join(workspace.path, 'broker.log'),
+      env: { XDG_CACHE_HOME: join(workspace.path, 'cache') },
+    });
+    await broker.shows(/Kafka Server started/, 60_000).finally(() => broker.stop());
+    const reader = new CacheFileReader(onlyFile());
+    const sources = [...reader.names()].map((name) =>
+      fs.readFileSync(join(ROOT, 'dist/bundle', name), 'utf8'),
+    );
+    reader.close();
+    assert.ok(sources.some((source) => source.includes('function startKraftNode(')));
+  });
 
   describe('of a command', () => {
     const program = (word: string) => `const say = () => console.log('${word}');\nsay();\n`;
