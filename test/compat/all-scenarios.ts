@@ -87,6 +87,7 @@ import { splitMarkersScenario } from './scenarios/split-markers.ts';
 import { streamsKillsScenarios } from './scenarios/streams-kills.ts';
 import { streamsLargeStateScenario } from './scenarios/streams-large-state.ts';
 import { streamsTakeoverScenario } from './scenarios/streams-takeover.ts';
+import { testFixtureScenarios } from './scenarios/test-fixtures.ts';
 import { testkitResetScenario } from './scenarios/testkit-reset.ts';
 import { sevenDaysScenario } from './scenarios/testkit-seven-days.ts';
 import { testkitSuiteScenario } from './scenarios/testkit-suite.ts';
@@ -202,6 +203,7 @@ export const allScenarios: readonly Scenario[] = [
   plantedBugsScenario,
   testkitResetScenario,
   testkitSuiteScenario,
+  ...testFixtureScenarios,
   mainJobScenario,
   ...documentationScenarios,
   ...earlierReleasesScenarios,

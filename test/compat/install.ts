@@ -13,6 +13,8 @@ const installs: Record<string, () => Promise<unknown>> = {
   'clients for Node': () => toolbox.node(),
   'clients for Python': () => toolbox.python(),
   'the client for Go': () => toolbox.goProgram(),
+  pytest: () => toolbox.python('pytest'),
+  JUnit: () => toolbox.junit(),
   Bun: () => bun(toolbox),
   kcat: () => toolbox.kcat(),
   Chromium: () => toolbox.chromium(),

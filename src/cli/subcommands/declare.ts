@@ -89,8 +89,12 @@ export function declareStart(program: Command): void {
     )
     .option('--metrics-host <address>', 'bind address of the metrics port')
     .option('--no-metrics', 'disable the metrics port')
+    .option(
+      '--stop-on-stdin-close',
+      'stop when standard input closes, as it does when a parent process exits',
+    )
     .option(...LOG_LEVEL)
-    .option('--json', 'print JSON')
+    .option('--json', 'print the addresses as one line of JSON when the servers are ready')
     .action(action(async () => (await import('./start.ts')).startServers));
 }
 

@@ -26,6 +26,7 @@ interface StartFlags
     StartConnectFlags {
   readonly zookeeperPort: number;
   readonly host: string;
+  readonly stopOnStdinClose?: boolean;
   readonly zookeeperOverride?: Record<string, string>;
   readonly logLevel: NonNullable<StartOptions['logLevel']>;
 }
@@ -86,7 +87,9 @@ export async function startServers(context: SubcommandContext<StartFlags>): Prom
     await close();
     throw error;
   });
-  closeOnSignal(close, (error) => output.error('FATAL', String(error)));
+  closeOnSignal(close, (error) => output.error('FATAL', String(error)), {
+    onInputEnd: flags.stopOnStdinClose,
+  });
   closeAsCompanion(close);
   startPauseMonitor(serverEnv);
   await recordBrokerCount(env.disk, output, flags);

@@ -161,12 +161,16 @@ export function terminate(pid: number, signal: string | number = 'SIGTERM'): boo
 
 /**
  * Runs `close` on the first SIGINT or SIGTERM, then exits with 0, or with 1 if closing fails. A second signal
- * exits immediately.
+ * exits immediately. With `onInputEnd`, the end of standard input also runs `close`, but never interrupts it.
  */
-export function closeOnSignal(close: () => Promise<void>, onError: (error: unknown) => void): void {
+export function closeOnSignal(
+  close: () => Promise<void>,
+  onError: (error: unknown) => void,
+  { onInputEnd = false } = {},
+): void {
   let closing = false;
-  const handle = () => {
-    if (closing) process.exit(130);
+  const stop = () => {
+    if (closing) return;
     closing = true;
     close().then(
       () => process.exit(0),
@@ -176,8 +180,11 @@ export function closeOnSignal(close: () => Promise<void>, onError: (error: unkno
       },
     );
   };
+  const handle = () => (closing ? process.exit(130) : stop());
   process.on('SIGINT', handle);
   process.on('SIGTERM', handle);
+  // A pipe whose writer was killed can fail instead of ending.
+  if (onInputEnd) process.stdin.on('end', stop).on('error', stop).resume();
 }
 
 /**
