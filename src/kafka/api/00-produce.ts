@@ -16,6 +16,7 @@ import type { ProducerIdentity } from '../coordinator/transaction/transaction.ts
 import type { ProtocolRequest } from '../coordinator/transaction/verdicts.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import type { PartitionAppend, PartitionAppended } from '../replica/delayed-produce.ts';
+import { isRefused } from '../replica/partition/partition.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
 import { RecordsRejectedError, rejected } from '../replica/validate-records.ts';
 import { closeConnection, type Handler, handler, noResponse, type RequestContext } from './common/handler.ts';
@@ -23,7 +24,7 @@ import { LeaderHints } from './common/leader-hints.ts';
 import type { TransactionGate } from './common/transaction-gate.ts';
 
 export interface ProduceDependencies {
-  readonly replicas: Pick<ReplicaManager, 'append'>;
+  readonly replicas: Pick<ReplicaManager, 'append' | 'lookup'>;
   readonly metadata: MetadataCache;
   readonly gate: TransactionGate;
 }
@@ -42,6 +43,8 @@ const LEADER_HINT_VERSION = 10;
 const ABORTABLE_VERSION = 11;
 /** First version in which producing adds the partition to the transaction (KIP-890). */
 const PROTOCOL_2_VERSION = 12;
+/** First version that identifies topics by id (KIP-516). */
+const TOPIC_ID_VERSION = 13;
 /** Transient errors from the transaction coordinator or the connection to it. */
 const COORDINATOR_ERRORS: ReadonlySet<ErrorCode> = new Set([
   ErrorCode.CONCURRENT_TRANSACTIONS,
@@ -58,7 +61,10 @@ const ADMIN_CLIENT_ID = '__admin_client';
 
 /** One partition of a request and its result. */
 interface Entry {
+  /** Empty if the topic id is unknown. */
   readonly topic: string;
+  /** Zero in versions that use names. */
+  readonly topicId: string;
   readonly index: number;
   result: PartitionAppended | undefined;
 }
@@ -79,7 +85,8 @@ export function produceHandler({ replicas, metadata, gate }: ProduceDependencies
   return handler({
     request: ProduceRequest,
     response: ProduceResponse,
-    versions: [0, gate.servesProtocol2 ? PROTOCOL_2_VERSION : ABORTABLE_VERSION],
+    versions: [0, gate.servesProtocol2 ? TOPIC_ID_VERSION : ABORTABLE_VERSION],
+    kafka4From: TOPIC_ID_VERSION,
     handle(request, context) {
       const { acks, timeoutMs } = request;
       const { apiVersion, connection, meter } = context;
@@ -88,21 +95,22 @@ export function produceHandler({ replicas, metadata, gate }: ProduceDependencies
       const accepted: Accepted[] = [];
       const producer = transactionalProducer(request);
       const whole = requestError(request, context, producer);
-      for (const { name: topic, partitionData } of request.topicData) {
-        const denied =
-          whole ??
-          (may(context, 'WRITE', 'TOPIC', topic) ? undefined : failure(ErrorCode.TOPIC_AUTHORIZATION_FAILED));
+      const isById = apiVersion >= TOPIC_ID_VERSION;
+      for (const { name, topicId, partitionData } of request.topicData) {
+        const topic = isById ? (metadata.image.topicById(topicId)?.name ?? '') : name;
+        const denied = whole ?? topicError(context, topic);
         for (const { index, records } of partitionData) {
           const known = metadata.image.partition(topic, index) !== undefined;
           const unknown = known ? undefined : failure(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
           const result = denied ?? unknown ?? refuse(request, context, topic, records);
-          const entry: Entry = { topic, index, result };
+          const entry: Entry = { topic, topicId, index, result };
           entries.push(entry);
           if (entry.result !== undefined || records === null) continue;
           accepted.push({ entry, append: { topicPartition: { topic, partition: index }, records, meter } });
         }
       }
-      const append = (admitted: readonly Accepted[]) => {
+      const append = (verified: readonly Accepted[]) => {
+        const admitted = isById ? withoutRecreated(replicas, verified) : verified;
         const finish = (results: readonly PartitionAppended[]) => {
           for (const [at, { entry }] of admitted.entries()) entry.result = results[at];
           if (acks === 0) return silentResult(entries);
@@ -183,6 +191,27 @@ function requestError(
     ErrorCode.INVALID_PRODUCER_ID_MAPPING,
     'All records of a request must have the same producer id and epoch',
   );
+}
+
+function topicError(context: RequestContext, topic: string): PartitionAppended | undefined {
+  if (topic === '' && context.apiVersion >= TOPIC_ID_VERSION) return failure(ErrorCode.UNKNOWN_TOPIC_ID);
+  return may(context, 'WRITE', 'TOPIC', topic) ? undefined : failure(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+}
+
+/**
+ * Sets an error on partitions whose replica belongs to another topic of the same name. The metadata that resolved the
+ * id can be older than the replica.
+ */
+function withoutRecreated(
+  replicas: ProduceDependencies['replicas'],
+  accepted: readonly Accepted[],
+): Accepted[] {
+  return accepted.filter(({ entry, append }) => {
+    const partition = replicas.lookup(append.topicPartition);
+    if (isRefused(partition) || partition.isOfTopic(entry.topicId)) return true;
+    entry.result = failure(ErrorCode.UNKNOWN_TOPIC_ID);
+    return false;
+  });
 }
 
 /** Checks only the first batch's attributes; the batch is validated later. */
@@ -276,11 +305,11 @@ function silentResult(entries: readonly Entry[]): typeof noResponse | typeof clo
 }
 
 function responseOf(entries: readonly Entry[], hints: LeaderHints): Response {
-  const responses: { name: string; partitionResponses: PartitionResponse[] }[] = [];
+  const responses: { name: string; topicId: string; partitionResponses: PartitionResponse[] }[] = [];
   for (const entry of entries) {
     let topic = responses.at(-1);
-    if (topic === undefined || topic.name !== entry.topic) {
-      topic = { name: entry.topic, partitionResponses: [] };
+    if (topic === undefined || topic.name !== entry.topic || topic.topicId !== entry.topicId) {
+      topic = { name: entry.topic, topicId: entry.topicId, partitionResponses: [] };
       responses.push(topic);
     }
     topic.partitionResponses.push(partitionResponse(entry, hints));

@@ -92,7 +92,9 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
   return handler({
     request: FetchRequest,
     response: FetchResponse,
-    versions: [0, 17],
+    // Version 18 adds the follower's high watermark, which only Apache's metadata quorum uses (KIP-1166).
+    versions: [0, 18],
+    kafka4From: 18,
     handle(request, context) {
       const { apiVersion: version } = context;
       const replicaId = version >= REPLICA_STATE_VERSION ? request.replicaState.replicaId : request.replicaId;

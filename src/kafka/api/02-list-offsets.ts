@@ -27,6 +27,7 @@ const SPECIAL_SINCE = new Map<Int64, number>([
   [ListOffsetsTimestamp.MAX_TIMESTAMP, 7],
   [ListOffsetsTimestamp.EARLIEST_LOCAL, 8],
   [ListOffsetsTimestamp.LATEST_TIERED, 9],
+  [ListOffsetsTimestamp.EARLIEST_PENDING_UPLOAD, 11],
 ]);
 
 /** ListOffsets: returns the log start, the log end, or the first record at or after a timestamp. */
@@ -34,7 +35,9 @@ export function listOffsetsHandler({ replicas }: { replicas: Pick<ReplicaManager
   return handler({
     request: ListOffsetsRequest,
     response: ListOffsetsResponse,
-    versions: [0, 9],
+    // The timeout of version 10 applies only to remote storage (KIP-1075).
+    versions: [0, 11],
+    kafka4From: 10,
     async handle(request, context) {
       const { apiVersion } = context;
       const { allowed, denied } = byAccess(

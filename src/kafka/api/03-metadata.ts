@@ -34,7 +34,9 @@ export function metadataHandler(deps: MetadataHandlerDependencies): Handler {
   return handler({
     request: MetadataRequest,
     response: MetadataResponse,
-    versions: [0, 12],
+    // The top-level error of version 13 is for proxies that make clients bootstrap again (KIP-1102).
+    versions: [0, 13],
+    kafka4From: 13,
     handle(request, context) {
       if (isMalformed(request, context.apiVersion)) return refusal(request);
       const { image } = deps.metadata;

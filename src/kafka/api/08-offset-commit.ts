@@ -8,6 +8,7 @@ import { commitExisting } from './common/commit-existing.ts';
 import type { GroupApi } from './common/group-request.ts';
 import { type Handler, handler } from './common/handler.ts';
 import { refusedTopics } from './common/refused-topics.ts';
+import { resolveTopicIds } from './common/topics-by-id.ts';
 
 /** Stores version 0 offsets in ZooKeeper at `/consumers/<group>/offsets/<topic>/<partition>`. */
 export interface ZooKeeperOffsetWriter {
@@ -23,6 +24,8 @@ export interface OffsetCommitApi extends GroupApi {
 
 /** First version in which the generation may be a member epoch. */
 const EPOCHS_VERSION = 9;
+/** First version that identifies topics by id. */
+const TOPIC_ID_VERSION = 10;
 
 type CommitAll = (offsets: readonly OffsetToCommit[]) => Promise<readonly number[]>;
 
@@ -34,7 +37,8 @@ export function offsetCommitHandler(api: OffsetCommitApi): Handler {
   return handler({
     request: OffsetCommitRequest,
     response: OffsetCommitResponse,
-    versions: [0, 9],
+    versions: [0, TOPIC_ID_VERSION],
+    kafka4From: TOPIC_ID_VERSION,
     async handle(request, context) {
       const { apiVersion } = context;
       if (!may(context, 'READ', 'GROUP', request.groupId))
@@ -52,7 +56,13 @@ export function offsetCommitHandler(api: OffsetCommitApi): Handler {
                 offsets,
                 knowsEpochs: apiVersion >= EPOCHS_VERSION,
               });
-      return { topics: await commitExisting(context, api.image(), request.topics, commit) };
+      const image = api.image();
+      const { known, unknown } =
+        apiVersion >= TOPIC_ID_VERSION
+          ? resolveTopicIds(image, request.topics)
+          : { known: request.topics, unknown: [] };
+      const results = await commitExisting(context, image, known, commit);
+      return { topics: refusedTopics(unknown, ErrorCode.UNKNOWN_TOPIC_ID).concat(results) };
     },
   });
 }

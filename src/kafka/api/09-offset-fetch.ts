@@ -10,8 +10,10 @@ import type {
   OffsetFetchResult,
   TopicPartitions,
 } from '../coordinator/group/state/results.ts';
+import { zeroUuid } from '../metadata/model.ts';
 import type { GroupApi } from './common/group-request.ts';
 import { type Handler, handler, type RequestContext } from './common/handler.ts';
+import { resolveTopicIds } from './common/topics-by-id.ts';
 
 /** Reads version 0 offsets from ZooKeeper. */
 export interface ZooKeeperOffsetReader {
@@ -32,6 +34,9 @@ interface RequestedTopic {
   readonly partitionIndexes: readonly number[];
 }
 
+/** First version that identifies topics by id. */
+const TOPIC_ID_VERSION = 10;
+
 const NOTHING = { offset: -1, leaderEpoch: -1, metadata: '' };
 
 /**
@@ -42,8 +47,10 @@ export function offsetFetchHandler(api: OffsetFetchApi): Handler {
   return handler({
     request: OffsetFetchRequest,
     response: OffsetFetchResponse,
-    versions: [0, 9],
+    versions: [0, TOPIC_ID_VERSION],
+    kafka4From: TOPIC_ID_VERSION,
     async handle(request, context) {
+      if (context.apiVersion >= TOPIC_ID_VERSION) return responseById(api, context, request);
       if (context.apiVersion >= 8) return batchResponse(api, context, request);
       if (context.apiVersion > 0) return singleResponse(api, context, request);
       const { groupId, topics } = request;
@@ -68,6 +75,33 @@ function batchResponse(
       const member = { memberId, memberEpoch };
       const result = fetchGroup(api, requester, { groupId, topics, requireStable }, member);
       return { groupId, errorCode: result.error, topics: result.topics.map(topicDraft) };
+    }),
+  };
+}
+
+/** A request for all topics omits those without an id, which no longer exist. */
+function responseById(
+  api: OffsetFetchApi,
+  requester: Requester,
+  { groups, requireStable }: Request,
+): Response {
+  const image = api.image();
+  return {
+    groups: groups.map(({ groupId, topics, memberId, memberEpoch }) => {
+      const { known, unknown } = resolveTopicIds(image, topics ?? []);
+      const query = { groupId, topics: topics === null ? null : known, requireStable };
+      const result = fetchGroup(api, requester, query, { memberId, memberEpoch });
+      if (result.error !== ErrorCode.NONE) return { groupId, errorCode: result.error, topics: [] };
+      const found = result.topics
+        .map((each) => ({ topicId: image.topic(each.topic)?.id ?? zeroUuid, ...topicDraft(each) }))
+        .filter(({ topicId }) => topicId !== zeroUuid);
+      const missing = unknown.flatMap((topic) =>
+        refusedWith(ErrorCode.UNKNOWN_TOPIC_ID, [topic]).map((each) => ({
+          topicId: topic.topicId,
+          ...topicDraft(each),
+        })),
+      );
+      return { groupId, errorCode: ErrorCode.NONE, topics: [...found, ...missing] };
     }),
   };
 }

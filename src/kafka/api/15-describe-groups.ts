@@ -3,17 +3,21 @@ import {
   DescribeGroupsRequest,
   DescribeGroupsResponse,
 } from '../../wire/kafka/messages/15-describe-groups.ts';
-import { byAccess, type Requester } from '../authorizer/access.ts';
+import { byAccess } from '../authorizer/access.ts';
 import type { DescribedGroup } from '../coordinator/group/state/results.ts';
 import { authorizedOperations } from './common/authorized-operations.ts';
 import type { GroupApi } from './common/group-request.ts';
-import { type Handler, handler } from './common/handler.ts';
+import { type Handler, handler, type RequestContext } from './common/handler.ts';
+
+/** First version that returns GROUP_ID_NOT_FOUND with the state `Dead` (KIP-1043). */
+const NOT_FOUND_VERSION = 6;
 
 export function describeGroupsHandler({ coordinator }: Pick<GroupApi, 'coordinator'>): Handler {
   return handler({
     request: DescribeGroupsRequest,
     response: DescribeGroupsResponse,
-    versions: [0, 5],
+    versions: [0, NOT_FOUND_VERSION],
+    kafka4From: NOT_FOUND_VERSION,
     handle(request, context) {
       const { allowed, denied } = byAccess(context, ['DESCRIBE', 'GROUP'], request.groups, (id) => id);
       const groups = [...denied.map(hidden), ...allowed.map((groupId) => coordinator.describe(groupId))];
@@ -33,10 +37,13 @@ function hidden(groupId: string): DescribedGroup {
   };
 }
 
-function draft(requester: Requester, group: DescribedGroup, includeOperations: boolean) {
-  const withOperations = includeOperations && group.error === ErrorCode.NONE;
+function draft(context: RequestContext, group: DescribedGroup, includeOperations: boolean) {
+  const notFound = context.apiVersion >= NOT_FOUND_VERSION ? group.notFound : undefined;
+  const errorCode = notFound === undefined ? group.error : ErrorCode.GROUP_ID_NOT_FOUND;
+  const withOperations = includeOperations && errorCode === ErrorCode.NONE;
   return {
-    errorCode: group.error,
+    errorCode,
+    errorMessage: notFound ?? null,
     groupId: group.groupId,
     groupState: group.state,
     protocolType: group.protocolType,
@@ -50,7 +57,7 @@ function draft(requester: Requester, group: DescribedGroup, includeOperations: b
       memberAssignment: member.assignment,
     })),
     ...(withOperations
-      ? { authorizedOperations: authorizedOperations(requester, 'GROUP', group.groupId) }
+      ? { authorizedOperations: authorizedOperations(context, 'GROUP', group.groupId) }
       : {}),
   };
 }

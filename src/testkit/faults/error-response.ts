@@ -84,6 +84,8 @@ export class ErrorResponse {
     const { api } = this.#decoded;
     if (!this.#hasError(api.response.fields)) return false;
     if (api.key === ApiKey.Fetch) return OF_FETCH_SESSIONS.has(this.#code);
+    // Clients read no other error at the top level of Metadata 13 (KIP-1102).
+    if (api.key === ApiKey.Metadata) return this.#code === ErrorCode.REBOOTSTRAP_REQUIRED;
     return !this.#levels.some((level) => this.#isNarrowedIn(level));
   }
 

@@ -97,8 +97,7 @@ function* stepsOfOne(
       name === topic && partitions > 0 ? [{ kind: 'have', topic, partitions } as const] : [],
     );
   if (api.name === 'Produce') {
-    for (const step of appends(decodedAs<typeof ProduceRequest>(request), response, done, batches))
-      yield* [...have(step.topic), step];
+    for (const step of appends(requested, response, done, batches)) yield* [...have(step.topic), step];
   }
   if (response === undefined || request.validateOnly === true) return;
   const transactionalId = typeof request.transactionalId === 'string' ? request.transactionalId : undefined;
@@ -149,24 +148,31 @@ function* stepsOfOne(
         kind: 'commit',
         group: String(request.groupId),
         transactionalId,
-        offsets: commits(request, response),
+        offsets: commits(requested, response),
       };
   }
 }
 
+/** Newer versions identify a topic by its id and leave the name empty. */
+function nameOf(requested: DecodedRequest, { name, topicId }: { name: string; topicId: string }): string {
+  return name === '' ? (requested.topicName(topicId) ?? '') : name;
+}
+
 function* appends(
-  { acks, topicData, transactionalId }: Infer<typeof ProduceRequest>,
+  requested: DecodedRequest,
   response: Struct | undefined,
   done: Done,
   batches: Set<string>,
 ): Generator<Appended> {
+  const { acks, topicData, transactionalId } = decodedAs<typeof ProduceRequest>(requested.request);
   const responses = (response as Infer<typeof ProduceResponse> | undefined)?.responses;
-  for (const { name: topic, partitionData } of topicData) {
+  for (const item of topicData) {
+    const topic = nameOf(requested, item);
     const results = responses
-      ?.filter(({ name }) => name === topic)
+      ?.filter((each) => nameOf(requested, each) === topic)
       .flatMap((each) => each.partitionResponses);
     const partitions = done.topics.find(([name]) => name === topic)?.[1] ?? 0;
-    for (const { index: partition, records } of partitionData) {
+    for (const { index: partition, records } of item.partitionData) {
       const result = results?.find(({ index }) => index === partition);
       const isAppended = acks === 0 ? partition < partitions : result?.errorCode === 0;
       const [first] = isAppended && records !== null ? batchesIn(records) : [];
@@ -221,11 +227,14 @@ function* alterations(
 }
 
 /** Also handles TxnOffsetCommit, which has the same fields. */
-function commits(request: Struct, response: Struct): Committed[] {
+function commits(requested: DecodedRequest, response: Struct): Committed[] {
   const { topics: results } = decodedAs<typeof OffsetCommitResponse>(response);
-  return decodedAs<typeof OffsetCommitRequest>(request).topics.flatMap(({ name: topic, partitions }) => {
-    const responded = results.filter(({ name }) => name === topic).flatMap((each) => each.partitions);
-    return partitions
+  return decodedAs<typeof OffsetCommitRequest>(requested.request).topics.flatMap((item) => {
+    const topic = nameOf(requested, item);
+    const responded = results
+      .filter((each) => nameOf(requested, each) === topic)
+      .flatMap((each) => each.partitions);
+    return item.partitions
       .filter(({ partitionIndex }) =>
         responded.some((each) => each.partitionIndex === partitionIndex && each.errorCode === 0),
       )

@@ -19,9 +19,9 @@ const rangesByKey = (ranges: readonly Range[]) =>
   new Map(ranges.map(({ apiKey, minVersion, maxVersion }) => [apiKey, `${minVersion}-${maxVersion}`]));
 
 /** What our broker advertises to a client. */
-async function advertised(): Promise<Map<number, string>> {
+async function advertised(settings: Record<string, string> = {}): Promise<Map<number, string>> {
   const env = memoryEnv();
-  await using cluster = await startCluster(env);
+  await using cluster = await startCluster(env, settings);
   const [host = '', port] = cluster.broker.bootstrapServers.split(':');
   const client = await RawKafkaClient.connect(env.net, { host, port: Number(port) });
   try {
@@ -50,4 +50,25 @@ it('docs/reference/compatibility.md says of every API what 3.9.1 advertises in Z
   const page = readFileSync(repositoryPath('docs/reference/compatibility.md'), 'utf8');
   const documented = page.split('\n').filter((line) => /^\| \d+ \| \w+ \| [\d-]+ \| [\d-]+ \|$/.test(line));
   assert.deepEqual(documented, rows);
+});
+
+it('docs/reference/compatibility.md lists the APIs whose versions change with streamkeeper.api.versions=4.3', async () => {
+  const usual = await advertised();
+  const rows = [...(await advertised({ 'streamkeeper.api.versions': '4.3' }))]
+    .filter(([key, range]) => usual.get(key) !== range)
+    .map(([key, range]) => `| ${apis.get(key)?.name} | ${range} |`);
+  const page = readFileSync(repositoryPath('docs/reference/compatibility.md'), 'utf8');
+  const section = page.split("### Kafka 4.3's versions")[1]?.split('\n#')[0] ?? '';
+  assert.deepEqual(section.match(/^\| \w+ \| \d+-\d+ \|/gm), rows);
+});
+
+it('an explicit streamkeeper.transactions.v2 overrides the default of streamkeeper.api.versions=4.3', async () => {
+  const ranges = await advertised({
+    'streamkeeper.api.versions': '4.3',
+    'streamkeeper.transactions.v2': 'off',
+  });
+  assert.deepEqual(
+    [ApiKey.Produce, ApiKey.EndTxn, ApiKey.OffsetCommit].map((key) => ranges.get(key)),
+    ['0-11', '0-4', '0-10'],
+  );
 });

@@ -7,6 +7,7 @@ import { refusedTopics } from './refused-topics.ts';
 
 interface Topic {
   readonly name: string;
+  readonly topicId?: string;
   readonly partitions: readonly {
     readonly partitionIndex: number;
     readonly committedOffset: Int64;
@@ -28,8 +29,9 @@ export async function commitExisting(
 ) {
   const known: OffsetToCommit[] = [];
   const { allowed, denied } = byAccess(requester, ['READ', 'TOPIC'], topics, ({ name }) => name);
-  const slots = allowed.map(({ name, partitions }) => ({
+  const slots = allowed.map(({ name, topicId, partitions }) => ({
     name,
+    topicId,
     partitions: partitions.map((each) => {
       const exists = image.partition(name, each.partitionIndex) !== undefined;
       if (exists) {
@@ -46,8 +48,9 @@ export async function commitExisting(
     }),
   }));
   const errors = known.length === 0 ? [] : await commit(known);
-  const results = slots.map(({ name, partitions }) => ({
+  const results = slots.map(({ name, topicId, partitions }) => ({
     name,
+    ...(topicId !== undefined && { topicId }),
     partitions: partitions.map(({ partitionIndex, at }) => ({
       partitionIndex,
       errorCode:

@@ -343,9 +343,13 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
   }
 
   describe(groupId: string): DescribedGroup {
-    const group = this.groups.findModernGroup(groupId) === undefined ? this.groups.find(groupId) : undefined;
+    const isModern = this.groups.findModernGroup(groupId) !== undefined;
+    const group = isModern ? undefined : this.groups.find(groupId);
     const head = { error: ErrorCode.NONE, groupId };
-    if (group === undefined) return { ...head, state: 'Dead', protocolType: '', protocol: '', members: [] };
+    if (group === undefined) {
+      const notFound = `Group ${groupId} ${isModern ? 'is not a classic group' : 'not found'}.`;
+      return { ...head, state: 'Dead', notFound, protocolType: '', protocol: '', members: [] };
+    }
     const { protocolName } = group;
     // Only stable groups report metadata and assignments. Before that, they belong to no generation.
     const stable = group.is('Stable') && protocolName !== null;

@@ -100,6 +100,7 @@ export const ListOffsetsTimestamp = {
   MAX_TIMESTAMP: -3,
   EARLIEST_LOCAL: -4,
   LATEST_TIERED: -5,
+  EARLIEST_PENDING_UPLOAD: -6,
 } as const;
 
 /** One producer as DescribeProducers shows it. */

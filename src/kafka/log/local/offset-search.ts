@@ -46,6 +46,7 @@ export function* offsetForTimestamp(
       return { timestamp: -1, offset: logStartOffset, leaderEpoch: isKnown ? earliest.epoch : -1 };
     }
     case LATEST_TIERED:
+    case ListOffsetsTimestamp.EARLIEST_PENDING_UPLOAD:
       return { timestamp: -1, offset: -1, leaderEpoch: -1 };
     case MAX_TIMESTAMP:
       return yield* searchMaxTimestamp(segments.all);

@@ -88,6 +88,7 @@ function topicHandlers(deps: HandlerDependencies): Handler[] {
     ...transactionHandlers({
       coordinator,
       ends,
+      timers,
       groupPartition,
       servesProtocol2: gate.servesProtocol2,
       image: () => metadata.image,

@@ -1,14 +1,15 @@
 /**
  * ListOffsets: looks up an offset by timestamp.
  *
- * Special timestamps: -1 latest, -2 earliest, -3 largest timestamp, -4 earliest local, -5 latest tiered.
+ * Special timestamps: -1 latest, -2 earliest, -3 largest timestamp, -4 earliest local, -5 latest tiered,
+ * -6 earliest pending upload.
  * Version 0 returns several offsets per partition, in `oldStyleOffsets`.
  */
 import { array, exactInt64, int8, int16, int32, int64, message, string } from '../schema/index.ts';
 
 export const ListOffsetsRequest = message(
   'ListOffsetsRequest',
-  { key: 2, kind: 'request', versions: '0-10', flexible: '6+' },
+  { key: 2, kind: 'request', versions: '0-11', flexible: '6+' },
   {
     replicaId: int32('0+'),
     isolationLevel: int8('2+'),
@@ -28,7 +29,7 @@ export const ListOffsetsRequest = message(
 
 export const ListOffsetsResponse = message(
   'ListOffsetsResponse',
-  { key: 2, kind: 'response', versions: '0-10', flexible: '6+' },
+  { key: 2, kind: 'response', versions: '0-11', flexible: '6+' },
   {
     throttleTimeMs: int32('2+', { ignorable: true }),
     topics: array('0+', {

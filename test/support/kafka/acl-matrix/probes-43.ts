@@ -1,4 +1,6 @@
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
+import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
+import { someRecords, TIMEOUT_MS } from '../conversations/common.ts';
 import * as api from '../pairs.ts';
 import type { RawKafkaClient } from '../raw-kafka-client.ts';
 import * as shares from '../share-pairs.ts';
@@ -6,6 +8,8 @@ import { addAcls, addTopic, type Edition, logIn, type Probe, probe, type Stage, 
 import { allow } from './story-39.ts';
 
 const TOPICS = ['m-topic', 'm-missing'];
+const NO_TOPIC = 'AAAAAAAAAAAAAAAAAAAAZA';
+const COMMITTED = [{ partitionIndex: 0, committedOffset: 1, committedMetadata: '' }];
 const JOINING = { memberId: 'member', memberEpoch: 0 };
 const NEW_MEMBER = { ...JOINING, rebalanceTimeoutMs: 10_000, topicPartitions: [] };
 /** Longer than any run. */
@@ -39,6 +43,47 @@ function groupProbes(): Probe[] {
     ),
     probe(api.ListConfigResources, 1, { resourceTypes: [4] }),
   ];
+}
+
+/** Writes go to another topic than reads, so that responses do not depend on earlier requests. */
+function dataProbes(topicId: string, sinkId: string): Probe[] {
+  const withUnknown = <T>(id: string, rest: T) => [id, NO_TOPIC].map((each) => ({ topicId: each, ...rest }));
+  const topicData = withUnknown(sinkId, {
+    partitionData: [{ index: 0, records: buildBatch(someRecords(1)) }],
+  });
+  const fetched = withUnknown(topicId, {
+    partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1000 }],
+  });
+  const ends = TOPICS.map((name) => ({ name, partitions: [{ partitionIndex: 0, timestamp: -6 }] }));
+  const groupId = 'm-classic';
+  const read = withUnknown(sinkId, { partitionIndexes: [0] });
+  const filters = { stateFilters: [], producerIdFilters: [], transactionalIdPattern: 'm-t.*' };
+  return [
+    probe(api.Produce, 13, { acks: 1, timeoutMs: TIMEOUT_MS, topicData }, { without: ['baseOffset'] }),
+    probe(api.Fetch, 18, { maxWaitMs: 0, minBytes: 0, topics: fetched }),
+    probe(api.ListOffsets, 11, { replicaId: -1, topics: ends }),
+    probe(api.Metadata, 13, { topics: TOPICS.map((name) => ({ name })), allowAutoTopicCreation: false }),
+    probe(api.OffsetCommit, 10, { groupId, topics: withUnknown(sinkId, { partitions: COMMITTED }) }),
+    probe(api.OffsetFetch, 10, { groups: [{ groupId, topics: read }] }),
+    probe(api.OffsetFetch, 10, { groups: [{ groupId, topics: null }] }, { what: 'of all' }),
+    probe(api.DescribeGroups, 6, { groups: [groupId, 'm-new', 'm-nobody'] }),
+    probe(api.ListTransactions, 2, filters, { without: ['producerId'] }),
+  ];
+}
+
+/** A topic with a committed offset, and two transactional ids. Returns the topic's id. */
+async function prepareData(stage: Stage, admin: RawKafkaClient): Promise<string> {
+  const topicId = await addTopic(stage, admin, 'm-sink');
+  const commit = () =>
+    admin.call(api.OffsetCommit, 10, { groupId: 'm-classic', topics: [{ topicId, partitions: COMMITTED }] });
+  await until(stage, commit, ({ topics }) => topics[0]?.partitions[0]?.errorCode === ErrorCode.NONE);
+  for (const transactionalId of ['m-txn', 'm-idle']) {
+    const find = () => admin.call(api.FindCoordinator, 3, { key: transactionalId, keyType: 1 });
+    await until(stage, find, ({ nodeId }) => nodeId === 0);
+    const init = () => admin.call(api.InitProducerId, 4, { transactionalId, transactionTimeoutMs: 900_000 });
+    await until(stage, init, ({ errorCode }) => errorCode === ErrorCode.NONE);
+  }
+  return topicId;
 }
 
 function fetchOf(topicId: string, memberId: string, partitionIndex = 0) {
@@ -137,13 +182,15 @@ async function prepare(stage: Stage, admin: RawKafkaClient): Promise<Probe[]> {
     () => admin.call(shares.ShareFetch, 2, waiting),
     ({ responses }) => responses[0]?.partitions[0]?.errorCode === ErrorCode.NONE,
   );
-  return [...groupProbes(), ...deliveryProbes(topicId)];
+  const sinkId = await prepareData(stage, admin);
+  return [...groupProbes(), ...deliveryProbes(topicId), ...dataProbes(topicId, sinkId)];
 }
 
-/** The APIs of Apache 4.3 that 3.9 does not serve. */
+/** The APIs and versions of Apache 4.3 that 3.9 does not serve. */
 export const edition43: Edition = {
   name: '4.3',
   settings: {
+    'streamkeeper.api.versions': '4.3',
     'group.consumer.session.timeout.ms': SESSION_MS,
     'group.consumer.max.session.timeout.ms': SESSION_MS,
     'group.share.session.timeout.ms': SESSION_MS,

@@ -3,6 +3,7 @@ import { configuring, describingServers, nonsense } from './administration.ts';
 import { consumerGroups, convertingGroups } from './consumer-groups.ts';
 import { fetching, fetchSessions } from './fetches.ts';
 import { findingCoordinators, groupMembership, groupOffsets } from './groups.ts';
+import { kafka4Versions } from './kafka-4-versions.ts';
 import { describingProducers, refusing } from './producers.ts';
 import { reconfiguring } from './reconfiguration.ts';
 import { epochEnds, listingOffsets, producing, sequences, topicRules } from './records.ts';
@@ -42,6 +43,7 @@ export const conversations: readonly Conversation[] = [
   transactionalOffsets,
   epochsOfTransactions,
   offsetsOfTransactions,
+  kafka4Versions,
   reconfiguring,
   consumerGroups,
   convertingGroups,

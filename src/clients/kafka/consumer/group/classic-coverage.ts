@@ -19,7 +19,7 @@ export async function hasUnreadPartitions(
 ): Promise<boolean> {
   const coordinator = { coordinator: 'group', key: groupId } as const;
   const [group] = (await cluster.request(coordinator, API, { groups: [groupId] })).groups;
-  if (group === undefined) return false;
+  if (group === undefined || group.groupState === 'Dead') return false;
   cluster.coordinatorMoved('group', groupId, group.errorCode);
   throwIfError(group.errorCode, `description of group ${groupId}`);
   if (group.groupState !== 'Stable') return false;

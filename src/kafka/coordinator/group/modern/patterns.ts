@@ -1,59 +1,17 @@
-import { RE2JS, RE2JSException } from 're2js';
+import type { RE2JS } from 're2js';
 import type { TimeSlicer } from '../../../../base/time-slicer.ts';
 import type { Clock } from '../../../../env/clock.ts';
 import type { ClusterImage } from '../../../metadata/cluster-image.ts';
+import { compilePattern, matchCostUs } from '../../client-pattern.ts';
 import type { PatternMatches } from '../state/modern-records.ts';
-
-/**
- * Maximum size of a compiled pattern; a list of a thousand topics needs fewer. Each instruction can cost a
- * step per character of a name.
- */
-const MAX_INSTRUCTIONS = 30_000;
-
-/**
- * Unicode classes and ranges take milliseconds each to compile, and topic names cannot contain such
- * characters.
- */
-const MAX_WIDE = 4;
-const WIDE = /[^\0-\x7f]|\\[pP]|\\x\{/gu;
-
-/** Matches a repetition count, an escape, a character class or any other character. */
-const TOKEN = /\{(\d+)(?:,(\d*))?\}|\\Q.*?(?:\\E|$)|\\.|\[\^?\]?(?:\[:\w+:\]|\\.|[^\]\\])*\]?|./gs;
-
-/** Estimates, without compiling, whether a pattern is too expensive. Returns the reason, or undefined. */
-function excessOf(pattern: string): string | undefined {
-  if ((pattern.match(WIDE)?.length ?? 0) > MAX_WIDE)
-    return 'it has too many characters that cannot occur in a topic name';
-  const outer: number[] = [];
-  let size = 0;
-  let last = 0;
-  for (const [token, least, most] of pattern.matchAll(TOKEN)) {
-    if (least !== undefined) {
-      const times = Math.max(1, Number(least), Number(most ?? 0));
-      size += last * (times - 1);
-      last *= times;
-    } else if (token === '(') {
-      outer.push(size);
-    } else if (token === ')') {
-      last = size - (outer.pop() ?? 0);
-    } else {
-      last = token.startsWith('\\Q') ? token.length : 1;
-      size += last;
-    }
-    if (size > MAX_INSTRUCTIONS) return 'it is too large';
-  }
-  return undefined;
-}
 
 /** Total instructions of cached patterns, about 70 bytes each. The least recently used pattern is evicted. */
 const MAX_CACHED_INSTRUCTIONS = 500_000;
 /** Fixed overhead per cached pattern, in instructions. */
 const SEARCH_INSTRUCTIONS = 500;
 
-/** Worst-case microseconds to check a known name, and to match a pattern against a new one. */
+/** Worst-case microseconds to check a known name. */
 const CHECK_US = 0.2;
-const TRY_US = 5;
-const STEP_US = 0.02;
 /** Maximum time spent matching within a heartbeat. */
 const MAX_INLINE_US = 3000;
 
@@ -66,15 +24,6 @@ interface Search {
   readonly compiled: RE2JS;
   found: Found | undefined;
   isRunning: boolean;
-}
-
-function compile(pattern: string): RE2JS | string {
-  try {
-    return excessOf(pattern) ?? RE2JS.compile(pattern);
-  } catch (error) {
-    if (error instanceof RE2JSException) return error.message;
-    throw error;
-  }
 }
 
 function weightOf({ compiled }: Search): number {
@@ -112,7 +61,7 @@ export class Patterns {
 
   private searchOf(pattern: string): Search | string {
     const known = this.searches.get(pattern);
-    const compiled = known?.compiled ?? compile(pattern);
+    const compiled = known?.compiled ?? compilePattern(pattern, 'topic name');
     if (typeof compiled === 'string') return compiled;
     const search = known ?? { compiled, found: undefined, isRunning: false };
     if (!this.searches.delete(pattern)) this.weight += weightOf(search);
@@ -147,7 +96,7 @@ function* scanTopics(search: Search, image: ClusterImage, timestampMs: number): 
   for (const { name } of image.topics()) {
     const isSeen = found?.image.topic(name) !== undefined;
     if (isSeen ? matched.has(name) : compiled.testExact(name)) topicNames.push(name);
-    yield isSeen ? CHECK_US : TRY_US + name.length * compiled.programSize() * STEP_US;
+    yield isSeen ? CHECK_US : matchCostUs(compiled, name);
   }
   search.found = { image, topicNames: topicNames.sort(), timestampMs };
   search.isRunning = false;

@@ -167,6 +167,8 @@ export interface DescribedGroup {
   readonly groupId: string;
   /** Empty with an error; `Dead` for a group that does not exist. */
   readonly state: string;
+  /** Set if there is no classic group with this id: the reason. */
+  readonly notFound?: string;
   readonly protocolType: string;
   readonly protocol: string;
   readonly members: readonly DescribedMember[];
