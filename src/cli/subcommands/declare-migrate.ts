@@ -63,6 +63,12 @@ export function declareMigrate(program: Command): void {
         'write into these running ZooKeeper servers instead; may end with a chroot',
       ).conflicts(['zookeeper', 'data', 'plan']),
     )
+    .addOption(
+      new Option(
+        '--inner-zookeeper',
+        'for one node: keep its KRaft configuration, and store the metadata in log.dirs',
+      ).conflicts(['zookeeper', 'ensemble', 'data', 'plan']),
+    )
     .action(action(async () => (await import('./migrate.ts')).fromKraft));
   kafka(migrate.command('verify').description('record a fingerprint of a cluster, or compare it with one'))
     .addOption(new Option('--record <file>', 'write the fingerprint to this file').conflicts('against'))

@@ -1,16 +1,21 @@
 /** Turns the flags of `migrate to-kraft` and `from-kraft` into the nodes and the ZooKeeper to convert. */
+
 import { join, resolve } from 'node:path';
 import { addressOf } from '../../base/address.ts';
 import { ConfigError } from '../../base/config-keys/config-error.ts';
 import { ConnectStringError, parseConnectString } from '../../clients/zookeeper/core/connect-string.ts';
 import { KAFKA_TLS_KEYS, loadZooKeeperSecurity } from '../../clients/zookeeper/security-properties.ts';
 import { markPath } from '../../embedded/common/secured-mark.ts';
+import { findInnerZooKeeper } from '../../embedded/kraft/directories.ts';
 import { additionalLogDirs, logDirsInData } from '../../embedded/log-directories.ts';
 import { serverIdentity } from '../../embedded/security/secrets.ts';
 import { readSecrets } from '../../embedded/security/security-files.ts';
 import { brokerSettings, hostsIn } from '../../embedded/security/server-settings.ts';
 import { localBroker, quickGroupsBeside } from '../../embedded/settings.ts';
 import type { Env } from '../../env/env.ts';
+import { nodeConfigSources } from '../../env/node/node-config-sources.ts';
+import { isKraftConfig, KRAFT_DEFAULTS, loadKraftNode } from '../../kafka/config/kraft-config.ts';
+import { INNER_ZOOKEEPER } from '../../kafka/log/common/directory-names.ts';
 import type { Config } from '../../migration/model/cluster-state.ts';
 import type { Direction } from '../../migration/plan/journal.ts';
 import { readOwner, readProperties } from '../../migration/plan/node-files.ts';
@@ -29,6 +34,8 @@ export interface SourceFlags {
   readonly zookeeperConfig?: string;
   readonly zookeeperData?: string;
   readonly zookeeperLogData?: string;
+  readonly plan?: string;
+  readonly innerZookeeper?: boolean;
   readonly kafkaPort?: number;
   readonly host?: string;
   readonly certificateHost?: readonly string[];
@@ -52,11 +59,47 @@ export function nodesOf(env: Env, direction: Direction, flags: SourceFlags): Loc
             throw new UsageError(`${path}: no such file: check --config`);
           return new Map([...readProperties(env.disk, path), ...Object.entries(override)]);
         });
+  const inner = innerNodeOf(env, direction, flags, configs);
+  if (inner !== undefined) return [inner];
   const nodes = configs.map((config) => nodeOf(env, direction, config)).sort((a, b) => a.id - b.id);
   const twice = nodes.find((node, index) => node.id === nodes[index + 1]?.id);
   if (twice !== undefined)
     throw new UsageError(`two configurations have the id ${twice.id}: specify each node once`);
   return nodes;
+}
+
+/** The node, if it runs from a one-node KRaft configuration on Streamkeeper's side of the conversion. */
+function innerNodeOf(
+  env: Env,
+  direction: Direction,
+  flags: SourceFlags,
+  configs: readonly Config[],
+): LocalNode | undefined {
+  const [file] = flags.config ?? [];
+  const all = configs.map((config) =>
+    Array.from(config, ([key, value]) => ({ key, value, where: file ?? '' })),
+  );
+  const isTo = direction === 'to-kraft';
+  // A file of both modes describes a broker with a ZooKeeper server, if the user names one.
+  const hasSource =
+    flags.zookeeper !== undefined || flags.zookeeperData !== undefined || flags.plan !== undefined;
+  if (isTo ? hasSource || !all.some(isKraftConfig) : flags.innerZookeeper !== true) return undefined;
+  const [given = [], ...others] = all;
+  if (file === undefined || others.length > 0 || !isKraftConfig(given))
+    throw new UsageError(
+      'a node with an inner ZooKeeper is a cluster of its own: specify one --config, with process.roles',
+    );
+  const { config, settings, metadataDir, controllerListeners } = loadKraftNode(given, nodeConfigSources);
+  const logDirs = config.logDirectories;
+  const own = (isTo ? settings : given).map(({ key, value }) => [key, value] as const);
+  const properties = new Map([...KRAFT_DEFAULTS, ...own]).set('log.dirs', joinLogDirs(logDirs));
+  for (const key of ['log.dir', 'zookeeper.connect']) properties.delete(key);
+  const inner = {
+    file: resolve(file),
+    zookeeperDir: findInnerZooKeeper(env.disk, logDirs) ?? join(logDirs[0] ?? '', INNER_ZOOKEEPER),
+    controllerPort: Number(/\d+$/.exec(controllerListeners[0] ?? '')?.[0]) || 9093,
+  };
+  return { id: config.brokerId, properties, logDirs, metadataDir, inner };
 }
 
 function nodeOf({ disk }: Env, direction: Direction, given: Config): LocalNode {
@@ -158,6 +201,7 @@ export async function sourceOf(
   const configured = nodes[0]?.properties.get('zookeeper.connect');
   const dataDir =
     flags.zookeeperData ??
+    nodes[0]?.inner?.zookeeperDir ??
     (data !== undefined && zookeeper === undefined ? join(data, 'zookeeper') : undefined);
   if (dataDir !== undefined) {
     const chroot = /\/.+$/.exec(configured ?? '')?.[0];

@@ -20,7 +20,6 @@ import { type CommonFlags, EXIT, type SubcommandContext, UsageError } from './su
 
 interface MigrateFlags extends CommonFlags, SourceFlags {
   readonly out?: string;
-  readonly plan?: string;
   readonly apply?: boolean;
   readonly undo?: boolean;
   readonly otherHostsUndone?: boolean;

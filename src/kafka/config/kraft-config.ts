@@ -20,7 +20,7 @@ export const INNER_ADDRESS = { host: 'inner-zookeeper', port: 2181 } as const;
 export const INNER_ENCODER_SECRET = 'inner-zookeeper';
 
 /** The defaults that differ under a KRaft configuration. */
-const DEFAULTS: ReadonlyMap<string, string> = new Map([
+export const KRAFT_DEFAULTS: ReadonlyMap<string, string> = new Map([
   ['log.message.timestamp.after.max.ms', '3600000'],
   ['num.recovery.threads.per.data.dir', '2'],
   ['broker.id.generation.enable', 'false'],
@@ -50,6 +50,8 @@ export const SEVERAL_NODES_REMEDY =
 
 /** A node that is both the broker and the only controller. */
 export interface KraftNode extends LoadedBrokerConfig {
+  /** The broker's settings in ZooKeeper mode, with references to config providers as they are written. */
+  readonly settings: readonly GivenProperty[];
   /** `metadata.log.dir`, else the first log directory. */
   readonly metadataDir: string;
   /** The log directories and `metadataDir`. */
@@ -90,7 +92,7 @@ export function loadKraftNode(given: readonly GivenProperty[], sources?: ConfigS
     if (changed === undefined) return [];
     return changed === values.get(key) ? property : { key, where, value: changed };
   });
-  const loaded = loadBrokerConfig(settings, sources, DEFAULTS);
+  const loaded = loadBrokerConfig(settings, sources, KRAFT_DEFAULTS);
   const { brokerId, logDirectories } = loaded.config;
   const [voter] = listOf(values.get(VOTERS));
   if (voter !== undefined && Number(/^(\d+)@.+:\d+$/.exec(voter)?.[1]) !== brokerId)
@@ -107,6 +109,7 @@ export function loadKraftNode(given: readonly GivenProperty[], sources?: ConfigS
     );
   return {
     config: loaded.config,
+    settings,
     warnings: [...warnings, ...loaded.warnings],
     metadataDir,
     directories: [...new Set([...logDirectories, metadataDir])],

@@ -24,7 +24,7 @@ export class MetaPropertiesError extends Error {
 
 export function kraftDataError(directory: string): MetaPropertiesError {
   return new MetaPropertiesError(
-    `${directory} belongs to Apache Kafka in KRaft mode: convert it with streamkeeper migrate from-kraft ` +
+    `${directory} belongs to a broker in KRaft mode, and Streamkeeper cannot use its metadata as it is: convert it with streamkeeper migrate from-kraft ` +
       '(add --inner-zookeeper to keep a one-node KRaft configuration), or use another log.dirs',
   );
 }

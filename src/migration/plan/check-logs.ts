@@ -125,6 +125,7 @@ function* problemsOf(
       const path = join(logDir, name);
       if (name === '.pending-rename') yield ['unrecovered', path];
       if (disk.stat(path)?.kind !== 'directory' || name === 'remote-log-index-cache') continue;
+      if (path === node.inner?.zookeeperDir) continue;
       const parsed = parseDirectoryName(name);
       if (name === METADATA_LOG || parsed === undefined) {
         if (toKraft) yield [parsed === undefined ? 'foreign' : 'metadataLog', path];

@@ -3,7 +3,8 @@
 import { join } from 'node:path';
 import type { Disk } from '../../env/disk.ts';
 import type { Env } from '../../env/env.ts';
-import { asideDirectoryName, METADATA_LOG } from '../../kafka/log/common/directory-names.ts';
+import { INNER_ENCODER_SECRET } from '../../kafka/config/kraft-config.ts';
+import { METADATA_LOG } from '../../kafka/log/common/directory-names.ts';
 import { KRAFT_FENCE } from '../../kafka/log/meta-properties.ts';
 import { fromKraftConfigs } from '../kraft/from-kraft-configs.ts';
 import { readMetadataLog } from '../kraft/metadata-log.ts';
@@ -17,7 +18,7 @@ import { checkOwners, directoriesOf } from './check-directories.ts';
 import { checkLogs } from './check-logs.ts';
 import { fileStep, type Journal, type NextStep, type Step } from './journal.ts';
 import { planNewZooKeeper } from './new-zookeeper.ts';
-import { BOOTSTRAP, configPath, metaPath, propertiesFile, readOwner } from './node-files.ts';
+import { BOOTSTRAP, configPath, metaPath, oldMetadataPath, propertiesFile, readOwner } from './node-files.ts';
 import { otherBrokersOf, planForOtherHosts, readHostPlan } from './other-hosts.ts';
 import { type Conversion, hasBlocker, type MigrationRequest, setsAcls } from './request.ts';
 
@@ -57,16 +58,22 @@ async function readSource(
 /** Makes a directory unusable for KRaft. The metadata log is kept under a name that all brokers ignore. */
 function fenceOf({ disk, random }: Env, directory: string): Step[] {
   const path = join(directory, METADATA_LOG);
-  const kept = asideDirectoryName({ topic: '__cluster_metadata', partition: 0 }, 'stray', random);
   return [
-    ...(disk.stat(path)?.kind === 'directory' ? [{ path, renameTo: join(directory, kept) }] : []),
+    ...(disk.stat(path)?.kind === 'directory'
+      ? [{ path, renameTo: oldMetadataPath(random, directory) }]
+      : []),
     fileStep(disk, path, KRAFT_FENCE),
     ...(disk.stat(join(directory, BOOTSTRAP)) ? [fileStep(disk, join(directory, BOOTSTRAP), null)] : []),
   ];
 }
 
-function commandsOf({ start, out, plan, ensemble }: MigrationRequest, ids: readonly number[]): NextStep[] {
+function commandsOf(
+  { start, out, plan, ensemble, nodes }: MigrationRequest,
+  ids: readonly number[],
+): NextStep[] {
   const here = (purpose: string, ...command: string[]): NextStep => ({ host: 'this host', purpose, command });
+  const inner = nodes[0]?.inner;
+  if (inner !== undefined) return [here('start the node', 'kafka-server-start.sh', inner.file)];
   if (start !== undefined) {
     const flags = [
       ...(ids.length > 1 ? ['--brokers', String(ids.length)] : []),
@@ -105,7 +112,12 @@ export async function planFromKraft(env: Env, request: MigrationRequest): Promis
   const zookeeperConnect =
     plan?.zookeeperConnect ?? ensemble?.connectString ?? request.zookeeperConnect ?? '127.0.0.1:2181';
   const files = new Map(nodes.map((node) => [node.id, node.properties]));
-  const translated = fromKraftConfigs(random, read.state, files, zookeeperConnect, plan?.settings);
+  // A node with an inner ZooKeeper keeps its file.
+  const keepsFile = nodes[0]?.inner !== undefined;
+  const inherited = keepsFile
+    ? { secrets: new Map(nodes.map(({ id }) => [id, INNER_ENCODER_SECRET])) }
+    : plan?.settings;
+  const translated = fromKraftConfigs(random, read.state, files, zookeeperConnect, inherited);
   const { state, properties, shared } = translated;
   const after: Side = { mode: 'zookeeper', state, files: properties };
   const { settings, findings: ofSettings } = compareSettings(
@@ -124,10 +136,17 @@ export async function planFromKraft(env: Env, request: MigrationRequest): Promis
     zookeeperConnect,
   });
   const findings = read.findings.concat(
-    translated.findings,
+    translated.findings.filter(({ severity }) => !keepsFile || severity !== 'note'),
+    keepsFile && otherBrokers.length > 0
+      ? blocker(
+          '--inner-zookeeper',
+          `the cluster also has brokers ${otherBrokers.join(', ')}`,
+          'convert it without this option',
+        )
+      : [],
     ofSettings,
     start === undefined ? [] : checkSettingsOfStart(after),
-    checkForZooKeeper(state, ensemble !== undefined && setsAcls(nodes)),
+    checkForZooKeeper(state, keepsFile || (ensemble !== undefined && setsAcls(nodes))),
     others.findings,
     // Metadata with a blocker is incomplete, so partitions would look unassigned.
     hasBlocker(read.findings) ? [] : checkLogs(disk, request, state),
@@ -149,7 +168,8 @@ export async function planFromKraft(env: Env, request: MigrationRequest): Promis
   if (hasBlocker(findings)) return { findings, state, settings };
 
   const directories = nodes.flatMap(directoriesOf);
-  const ids = [...properties.keys()];
+  const newFiles = keepsFile ? [] : [...properties];
+  const ids = newFiles.map(([id]) => id);
   const journal: Journal = {
     ...{ phase: 'fencing', direction: 'from-kraft', clusterId, directories, otherBrokers },
     ...(zookeeper && { newZooKeeper: zookeeper.directories }),
@@ -162,16 +182,14 @@ export async function planFromKraft(env: Env, request: MigrationRequest): Promis
     ],
     activate: [
       ...(zookeeper?.activate ?? []),
-      ...nodes.flatMap(({ id, logDirs }) =>
-        logDirs.map((logDir) => ({
+      ...nodes.flatMap((node) =>
+        (keepsFile ? directoriesOf(node) : node.logDirs).map((logDir) => ({
           path: metaPath(logDir),
           before: FENCED_META,
-          after: propertiesFile({ version: 0, 'cluster.id': clusterId, 'broker.id': id }),
+          after: propertiesFile({ version: 0, 'cluster.id': clusterId, 'broker.id': node.id }),
         })),
       ),
-      ...Array.from(properties, ([id, config]) =>
-        fileStep(disk, configPath(out, id), propertiesFile(config)),
-      ),
+      ...newFiles.map(([id, config]) => fileStep(disk, configPath(out, id), propertiesFile(config))),
       ...others.steps,
     ],
     configs: ids.map((id) => configPath(out, id)),

@@ -27,23 +27,27 @@ export async function planNewZooKeeper(
 ): Promise<NewZooKeeper> {
   const { disk, random } = env;
   const { start, out } = request;
-  const path = join(start?.directory ?? out, 'zookeeper');
+  const inner = request.nodes[0]?.inner;
+  const path = inner?.zookeeperDir ?? join(start?.directory ?? out, 'zookeeper');
   const suffix = random.bytes(4).toString('hex');
   const [staging, old] = [`${path}.new-${suffix}`, `${path}.old-${suffix}`];
   const activate = [
     { path: staging, renameTo: path },
-    fileStep(disk, join(out, 'zoo.cfg'), zooConfig(path, connect)),
+    ...(inner ? [] : [fileStep(disk, join(out, 'zoo.cfg'), zooConfig(path, connect))]),
   ];
   const plan = {
     directories: { path, staging },
-    findings: start ? [] : compareWithQuorum(request, path),
+    findings: start || inner ? [] : compareWithQuorum(request, path),
     fence: [],
     activate,
   };
   if (disk.stat(path) === undefined) return plan;
   const subject = `directory ${path}`;
   if (start === undefined)
-    return { ...plan, findings: [blocker(subject, 'already exists', 'choose another --out')] };
+    return {
+      ...plan,
+      findings: [blocker(subject, 'already exists', inner ? 'move it away' : 'choose another --out')],
+    };
 
   // Kafka's metadata from before to-kraft is outdated, but the other znodes are not.
   const fence = [{ path, renameTo: old }];

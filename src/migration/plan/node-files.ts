@@ -1,6 +1,9 @@
 /** The files of a node that a conversion reads and writes. */
+
 import { join } from 'node:path';
 import type { Disk } from '../../env/disk.ts';
+import type { Random } from '../../env/random.ts';
+import { asideDirectoryName } from '../../kafka/log/common/directory-names.ts';
 import { parsePropertiesFile, propertyLine } from '../../storage/properties.ts';
 import type { Config } from '../model/cluster-state.ts';
 
@@ -8,6 +11,11 @@ export const BOOTSTRAP = 'bootstrap.checkpoint';
 
 export const metaPath = (directory: string): string => join(directory, 'meta.properties');
 export const configPath = (out: string, id: number): string => join(out, `server-${id}.properties`);
+
+/** A new path in `directory` for old metadata, which both Streamkeeper and Apache Kafka ignore. */
+export function oldMetadataPath(random: Random, directory: string): string {
+  return join(directory, asideDirectoryName({ topic: '__cluster_metadata', partition: 0 }, 'stray', random));
+}
 
 export function readProperties(disk: Disk, path: string): Map<string, string> {
   return new Map(parsePropertiesFile(disk.readFile(path), path).map(({ key, value }) => [key, value.trim()]));

@@ -23,14 +23,15 @@ export function otherBrokersOf({ plan, nodes }: MigrationRequest, state: Cluster
 
 export function planForOtherHosts(
   disk: Disk,
-  { out, start, direction, plan: givenPlan }: MigrationRequest,
+  { out, start, direction, nodes, plan: givenPlan }: MigrationRequest,
   others: readonly number[],
   plan: HostPlan,
 ): { findings: Finding[]; steps: Step[]; next: NextStep[] } {
   const path = join(out, 'plan.json');
   const steps = (): Step[] => [fileStep(disk, path, checkedFile('plan', plan))];
   if (others.length === 0) {
-    if (start !== undefined || givenPlan !== undefined) return { findings: [], steps: [], next: [] };
+    const isOnlyHost = start !== undefined || nodes[0]?.inner !== undefined;
+    if (isOnlyHost || givenPlan !== undefined) return { findings: [], steps: [], next: [] };
     // The metadata of a stopped cluster does not list every node.
     const message = 'no other broker has replicas, but other hosts may have nodes without any';
     const remedy = `convert those with the ${path} that --apply writes`;

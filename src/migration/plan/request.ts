@@ -6,6 +6,14 @@ import type { SettingsReport } from '../settings/compare-settings.ts';
 import type { EnsembleSource, ZooKeeperSource } from '../zookeeper/source.ts';
 import type { Direction, Journal } from './journal.ts';
 
+interface InnerNode {
+  /** The path of its `server.properties`. */
+  readonly file: string;
+  /** The data directory of its inner ZooKeeper. */
+  readonly zookeeperDir: string;
+  readonly controllerPort: number;
+}
+
 /** A broker or controller whose directories are on this host. All paths are absolute. */
 export interface LocalNode {
   readonly id: number;
@@ -14,6 +22,8 @@ export interface LocalNode {
   readonly logDirs: readonly string[];
   /** The directory that holds `__cluster_metadata-0` in KRaft mode. */
   readonly metadataDir: string;
+  /** Set if the node runs from a one-node KRaft configuration: before `to-kraft`, or after `from-kraft`. */
+  readonly inner?: InnerNode | undefined;
 }
 
 export interface MigrationRequest {

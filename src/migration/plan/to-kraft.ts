@@ -1,6 +1,6 @@
 /** Plans the conversion of a ZooKeeper-mode cluster. Changes nothing. */
 
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { Env } from '../../env/env.ts';
 import { BROKER_EPOCH_FILE } from '../../kafka/log/broker-epoch-file.ts';
 import { METADATA_LOG } from '../../kafka/log/common/directory-names.ts';
@@ -14,12 +14,12 @@ import { compareSettings } from '../settings/compare-settings.ts';
 import { controllerSettings } from '../settings/controller-settings.ts';
 import { readZooKeeper } from '../zookeeper/read-state.ts';
 import { withoutCredentials } from '../zookeeper/source.ts';
-import { checkOwners } from './check-directories.ts';
+import { checkOwners, directoriesOf } from './check-directories.ts';
 import { checkLogs } from './check-logs.ts';
 import { digestOf } from './checked-file.ts';
 import { controllerSteps, planController } from './dedicated-controllers.ts';
 import { fileStep, type Journal, type Step } from './journal.ts';
-import { BOOTSTRAP, configPath, metaPath, propertiesFile } from './node-files.ts';
+import { BOOTSTRAP, configPath, metaPath, oldMetadataPath, propertiesFile } from './node-files.ts';
 import { otherBrokersOf, planForOtherHosts, readHostPlan } from './other-hosts.ts';
 import { type Conversion, hasBlocker, type MigrationRequest } from './request.ts';
 
@@ -91,8 +91,9 @@ export async function planToKraft(env: Env, request: MigrationRequest): Promise<
       ? toKraftConfigs(known, brokers)
       : { state: known, findings: checkUncleanElection(plan.state, files) };
   const { clusterId } = state;
-  const voters =
-    plan?.voters ?? request.voters ?? chooseVoters(brokers, FIRST_CONTROLLER_PORT, state.brokers.length);
+  const inner = nodes[0]?.inner;
+  const firstPort = inner?.controllerPort ?? FIRST_CONTROLLER_PORT;
+  const voters = plan?.voters ?? request.voters ?? chooseVoters(brokers, firstPort, state.brokers.length);
   const otherBrokers = otherBrokersOf(request, state);
   const configs = brokers.map((broker) => ({
     id: broker.id,
@@ -123,6 +124,13 @@ export async function planToKraft(env: Env, request: MigrationRequest): Promise<
   });
   const all = findings.concat(
     findingsOfStart(request),
+    inner === undefined
+      ? []
+      : note(
+          inner.file,
+          'is replaced by a file with a static quorum',
+          'start Apache Kafka with the new file',
+        ),
     ofConfigs,
     configs.flatMap((config) => config.findings),
     ofSettings,
@@ -140,12 +148,16 @@ export async function planToKraft(env: Env, request: MigrationRequest): Promise<
     ...nodes
       .filter(({ id }) => voters.some((voter) => voter.id === id))
       .map(({ metadataDir }) => fileStep(disk, join(metadataDir, BOOTSTRAP), bootstrap)),
-    ...nodes.flatMap(({ id, logDirs }) =>
-      logDirs.flatMap((logDir) => [
+    // Apache Kafka does not start with a directory that is not named like a partition.
+    ...(inner === undefined
+      ? []
+      : [{ path: inner.zookeeperDir, renameTo: oldMetadataPath(env.random, dirname(inner.zookeeperDir)) }]),
+    ...nodes.flatMap((node) =>
+      directoriesOf(node).flatMap((logDir) => [
         fileStep(
           disk,
           metaPath(logDir),
-          propertiesFile({ version: 1, 'cluster.id': clusterId, 'node.id': id }),
+          propertiesFile({ version: 1, 'cluster.id': clusterId, 'node.id': node.id }),
         ),
         // The fence of an earlier from-kraft, and an epoch that only ZooKeeper mode keeps up to date.
         ...[METADATA_LOG, BROKER_EPOCH_FILE]
@@ -157,7 +169,7 @@ export async function planToKraft(env: Env, request: MigrationRequest): Promise<
     ...configs.map(({ path, properties }) => fileStep(disk, path, propertiesFile(properties))),
     ...others.steps,
   ];
-  const logDirs = nodes.flatMap((node) => node.logDirs);
+  const logDirs = nodes.flatMap(directoriesOf);
   const journal: Journal = {
     ...{ phase: 'fencing', direction: 'to-kraft', clusterId, logDirs, directories: logDirs, otherBrokers },
     ...(plan === undefined &&

@@ -72,6 +72,7 @@ describe('stopping servers from another process', { timeout: 120_000 }, () => {
     const start = (id: number) =>
       serve(launcher('kafka-server-start.sh'), [brokerFile(id, zookeeper.address('ZooKeeper'))]);
     const [first, second] = await Promise.all([start(1), start(2)]);
+    await second.daemon.shows(/^\[KafkaServer id=2\] started/m, 60_000);
 
     assert.equal((await run('kafka-server-stop.sh', ['--node-id=2'])).code, 0);
     assert.equal(await second.daemon.exited, 0);

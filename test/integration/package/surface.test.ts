@@ -23,8 +23,15 @@ const REGISTRY_PORT = 'embedded port is: +8081';
 /** The declaration is unchanged. Topics of streams take a `Serde`, and inputs record `Buffer` beside `Uint8Array`. */
 const SERDE_AS_INPUT = 'Serde.serialize() is: +Buffer';
 
+/** Both subcommands exited with 1, whatever their arguments. They still do without these flags. */
+const STORAGE_FLAGS = [
+  'kafka-storage format needs: +--cluster-id +--config',
+  'kafka-storage info needs: +--config',
+];
+
 /** Differences from release 1 that break no program. */
 const COMPATIBLE_WITH_1 = [
+  ...STORAGE_FLAGS,
   REGISTRY_PORT,
   SERDE_AS_INPUT,
   // Programs get both from `loadBrokerConfig`, which fills these in.
@@ -76,6 +83,7 @@ const REGISTRY_CLIENT = [
 
 /** Differences from release 2 that break no program. */
 const COMPATIBLE_WITH_2 = [
+  ...STORAGE_FLAGS,
   ...REGISTRY_CLIENT,
   REGISTRY_PORT,
   SERDE_AS_INPUT,
@@ -129,6 +137,7 @@ const STREAMS_SERDES = [
 
 /** Differences from release 3 that break no program. */
 const COMPATIBLE_WITH_3 = [
+  ...STORAGE_FLAGS,
   // The function still receives a StreamRecord, which now also has a signal.
   ...['filter', 'flatMap', 'flatMapValues', 'forEach', 'map', 'mapValues'].map(
     (name) => `Stream.${name}Async(0)(0) is: -StreamRecord<K> -StreamRecord<_,V> +object`,

@@ -20,6 +20,7 @@ const WITH_SERVERS_OF_THEIR_OWN = [
   'docs/operations/delegation-tokens.md',
   'docs/getting-started/quick-start.md',
   'docs/operations/deploying-a-cluster.md',
+  'docs/operations/kraft-configuration.md',
   'docs/operations/maintenance.md',
   'docs/operations/moving-to-apache-kafka.md',
   'docs/reference/start.md',
