@@ -46,6 +46,7 @@ import { exactlyOnceProgramsScenarios } from './scenarios/exactly-once-programs.
 import { foreignMembersScenario } from './scenarios/foreign-members.ts';
 import { handlersKillsScenario } from './scenarios/handlers-kills.ts';
 import { hangingTransactionsScenario } from './scenarios/hanging-transactions.ts';
+import { imageScenarios } from './scenarios/images.ts';
 import { installationScenarios } from './scenarios/installation.ts';
 import { javaToolsScenarios } from './scenarios/java-tools.ts';
 import { kafkaAclsScenarios } from './scenarios/kafka/kafka-acls.ts';
@@ -208,5 +209,6 @@ export const allScenarios: readonly Scenario[] = [
   ...documentationScenarios,
   ...earlierReleasesScenarios,
   ...installationScenarios,
+  ...imageScenarios,
   ...platformScenarios,
 ];

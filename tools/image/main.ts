@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { run } from '../peers/process.ts';
 import { Workspace } from '../workspace.ts';
+import { fillCodeCacheLayer } from './code-cache-layer.ts';
 import { BuildError, Layer } from './layer.ts';
 import { writeImages } from './oci.ts';
 import { fillPackageLayer, readManifest } from './package-layer.ts';
@@ -46,6 +47,13 @@ async function build(workspace: Workspace): Promise<void> {
   await fillSystemLayer(system, await fillPackageLayer(packed, CHECKOUT, workspace.dir('pack')));
   fillVendorLayer(vendor, CHECKOUT);
   const layers = [system, packed, vendor];
+  if (!values['no-code-cache']) {
+    const cache = newLayer('cache');
+    const root = workspace.dir('root');
+    await unpack(layers, root);
+    await fillCodeCacheLayer(cache, root);
+    layers.push(cache);
+  }
 
   if (rootfs !== undefined) {
     await unpack(layers, rootfs);

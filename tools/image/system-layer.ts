@@ -5,9 +5,14 @@ import { run } from '../peers/process.ts';
 import { BuildError, type Layer } from './layer.ts';
 import { USER_ID, WORKING_DIRECTORY } from './targets.ts';
 
-/** BusyBox's own `nc` has no `-z`, and `busybox-static` would run it from `timeout` whatever the PATH says. */
-export const DEBIAN_PACKAGES = ['bash', 'busybox', 'netcat-openbsd', 'ca-certificates'];
-const PROGRAMS = { bash: '/bin/bash', busybox: '/bin/busybox', nc: '/bin/nc.openbsd' };
+export const DEBIAN_PACKAGES = ['bash', 'busybox', 'coreutils', 'netcat-openbsd', 'ca-certificates'];
+/** BusyBox's `nc` has no `-z`. Its `timeout` leaves an orphan, which a server as process 1 would never reap. */
+const PROGRAMS = {
+  bash: '/bin/bash',
+  busybox: '/bin/busybox',
+  nc: '/bin/nc.openbsd',
+  timeout: '/usr/bin/timeout',
+};
 const CERTIFICATES = '/etc/ssl/certs/ca-certificates.crt';
 export const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', arm64: 'arm64' };
 

@@ -3,7 +3,7 @@
 export const PACKAGE_DIRECTORY = '/opt/streamkeeper';
 /** The program behind the start scripts. */
 export const IMAGE_PROGRAM = `${PACKAGE_DIRECTORY}/bin/image`;
-export const CODE_CACHE_DIRECTORY = '/var/cache/streamkeeper';
+export const CODE_CACHE_FILE = '/var/cache/streamkeeper/code.v8cache';
 /** Testcontainers writes a file to the working directory. */
 export const WORKING_DIRECTORY = '/var/lib/streamkeeper';
 export const USER_ID = 1000;
@@ -14,23 +14,24 @@ export const ENVIRONMENT: Readonly<Record<string, string>> = {
   HOME: WORKING_DIRECTORY,
   KAFKA_HOME: '/opt/kafka',
   ZOOCFGDIR: '/conf',
-  STREAMKEEPER_CODE_CACHE_DIR: CODE_CACHE_DIRECTORY,
+  STREAMKEEPER_CODE_CACHE_FILE: CODE_CACHE_FILE,
 };
 
 interface Target {
   readonly command: readonly string[];
   readonly ports: readonly number[];
+  /** Only the default data directory: the servers look for their data where a volume is mounted. */
   readonly volumes: readonly string[];
 }
 
 export const TARGETS = {
-  broker: { command: ['/etc/kafka/docker/run'], ports: [9092], volumes: ['/var/lib/kafka/data'] },
+  broker: { command: ['/etc/kafka/docker/run'], ports: [9092], volumes: ['/var/lib/kafka'] },
   zookeeper: {
     command: [IMAGE_PROGRAM, 'zookeeper'],
     ports: [2181, 2888, 3888],
-    volumes: ['/data', '/datalog', '/var/lib/zookeeper/data', '/var/lib/zookeeper/log'],
+    volumes: ['/var/lib/zookeeper/data'],
   },
-  all: { command: [IMAGE_PROGRAM, 'all'], ports: [9092], volumes: [`${WORKING_DIRECTORY}/data`] },
+  all: { command: [IMAGE_PROGRAM, 'all'], ports: [9092], volumes: [WORKING_DIRECTORY] },
 } as const satisfies Record<string, Target>;
 
 export type TargetName = keyof typeof TARGETS;

@@ -32,6 +32,7 @@ const WRITABLE_DIRECTORIES = [
   '/bitnami/zookeeper',
   '/bitnami/zookeeper/data',
   '/opt/bitnami/kafka/config',
+  '/opt/bitnami/zookeeper/conf',
   // wurstmeister
   '/kafka',
   // Docker's ZooKeeper image
@@ -60,7 +61,14 @@ const CONFLUENT_SCRIPTS = {
   run: '/etc/confluent/docker/configure\n/etc/confluent/docker/ensure\nexec /etc/confluent/docker/launch',
 };
 
+/** Without a mounted zoo.cfg, the configuration is the one that the variables give. */
+const ZK_SERVER = `if [[ $* == start-foreground && -z $ZOOCFG ]]; then ${RUN_ZOOKEEPER}; fi
+if [[ $1 != --config && ! -e $ZOOCFGDIR/zoo.cfg ]]; then export ZOOCFG=\${ZOOCFG:-/etc/kafka/zookeeper.properties}; fi
+exec ${PACKAGE_DIRECTORY}/bin/zkServer "$@"`;
+
 const SCRIPTS = {
+  '/usr/bin/zkServer': ZK_SERVER,
+  '/usr/bin/zkServer.sh': ZK_SERVER,
   '/etc/kafka/docker/run': RUN_BROKER,
   '/opt/bitnami/scripts/kafka/entrypoint.sh': RUN_ARGUMENTS,
   '/opt/bitnami/scripts/kafka/run.sh': RUN_BROKER,
@@ -82,9 +90,8 @@ export function fillVendorLayer(layer: Layer, checkout: string): void {
   layer.copy(join(checkout, 'tools/image/cub.sh'), '/usr/bin/cub', 0o755);
 
   for (const [name, path] of Object.entries(readManifest(checkout).bin))
-    layer.link(`/usr/bin/${name}`, `../..${PACKAGE_DIRECTORY}/${path}`);
-  for (const home of [...KAFKA_HOMES, ...ZOOKEEPER_HOMES])
-    layer.link(`${home}/bin`, `${PACKAGE_DIRECTORY}/bin`);
+    if (!(`/usr/bin/${name}` in SCRIPTS)) layer.link(`/usr/bin/${name}`, `../..${PACKAGE_DIRECTORY}/${path}`);
+  for (const home of [...KAFKA_HOMES, ...ZOOKEEPER_HOMES]) layer.link(`${home}/bin`, '/usr/bin');
   for (const directory of ['/etc/kafka', ...KAFKA_HOMES.map((home) => `${home}/config`)])
     for (const name of ['server.properties', 'zookeeper.properties'])
       layer.copy(join(checkout, 'config', name), `${directory}/${name}`, 0o666);

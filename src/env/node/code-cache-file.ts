@@ -1,6 +1,6 @@
 /**
  * The files of the code cache. V8 executes their content without validating it, so they must be intact and
- * writable by this user only.
+ * writable only by this user or root.
  *
  * Format: the length and the CRC-32 of the index (4 bytes each, big-endian), the index as JSON, and the data
  * of the entries.
@@ -40,7 +40,9 @@ type IndexEntry = readonly [offset: number, length: number, checksum: number];
 
 /** The path of the cache file with this name. Undefined if the user has no cache directory. */
 export function cacheFilePath(name: string): string | undefined {
-  const { XDG_CACHE_HOME, LOCALAPPDATA, HOME = '' } = process.env;
+  const { STREAMKEEPER_CODE_CACHE_FILE: shared = '', XDG_CACHE_HOME, LOCALAPPDATA, HOME = '' } = process.env;
+  // For container images, which move between hosts: a name depends on the processor, but the content does not.
+  if (isAbsolute(shared)) return shared;
   const usual =
     process.platform === 'win32'
       ? LOCALAPPDATA
@@ -55,7 +57,7 @@ function isOwn({ uid }: Stats): boolean {
 }
 
 function isPrivate(stats: Stats): boolean {
-  return process.geteuid === undefined || (isOwn(stats) && (stats.mode & 0o022) === 0);
+  return process.geteuid === undefined || ((isOwn(stats) || stats.uid === 0) && (stats.mode & 0o022) === 0);
 }
 
 /** The cache is optional: a missing, full or read-only disk, or Node's permission model, only disables it. */

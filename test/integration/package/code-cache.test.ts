@@ -112,6 +112,16 @@ describe('the code cache', { skip: process.platform === 'win32' }, () => {
       assert.equal(files().length, 2);
     });
 
+    it('is the file in STREAMKEEPER_CODE_CACHE_FILE for every command', () => {
+      const env = { STREAMKEEPER_CODE_CACHE_FILE: join(directory, 'shared.v8cache') };
+      run(env);
+      workspace.file('dist/bundle/other.js', program('two'));
+      workspace.file('bin/command', 'require("./launch")("../dist/bundle/other.js");');
+      assert.equal(run(env), 'two\n');
+      const reader = new CacheFileReader(onlyFile());
+      assert.deepEqual(reader.names().sort(), ['command.js', 'other.js']);
+    });
+
     it('keeps the file names and line numbers of stack traces', () => {
       writeProgram('\nconst where = () => new Error().stack.split("\\n")[1];\nconsole.log(where());');
       const expected = run({ STREAMKEEPER_DISABLE_CODE_CACHE: '1' });
