@@ -20,7 +20,7 @@ STOPSIGNAL SIGTERM
 
 FROM base AS zookeeper
 EXPOSE 2181 2888 3888
-VOLUME /var/lib/zookeeper/data
+VOLUME /var/lib/zookeeper
 CMD ["/opt/streamkeeper/bin/image","zookeeper"]
 
 FROM base AS all

@@ -20,7 +20,7 @@ export const ENVIRONMENT: Readonly<Record<string, string>> = {
 interface Target {
   readonly command: readonly string[];
   readonly ports: readonly number[];
-  /** Only the default data directory: the servers look for their data where a volume is mounted. */
+  /** The parent of the default data directory, so that a user's volume works at either path. */
   readonly volumes: readonly string[];
 }
 
@@ -29,7 +29,7 @@ export const TARGETS = {
   zookeeper: {
     command: [IMAGE_PROGRAM, 'zookeeper'],
     ports: [2181, 2888, 3888],
-    volumes: ['/var/lib/zookeeper/data'],
+    volumes: ['/var/lib/zookeeper'],
   },
   all: { command: [IMAGE_PROGRAM, 'all'], ports: [9092], volumes: [WORKING_DIRECTORY] },
 } as const satisfies Record<string, Target>;
