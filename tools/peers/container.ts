@@ -11,6 +11,8 @@ import { Daemon, type Outcome, type RunOptions, run } from './process.ts';
 import { Missing, type Toolbox } from './toolbox.ts';
 
 const START_LIMIT_MS = 60_000;
+/** Runs after chroot. Until then, /proc/PID/root is the host's root, and `copyIn` would write there. */
+const ANNOUNCE = 'echo "container $pid"; ';
 
 /** Runs `npm run image` without its build step. Throws `Missing` where containers cannot run. */
 export async function buildImages(toolbox: Toolbox, flags: readonly string[]): Promise<void> {
@@ -124,11 +126,11 @@ export class Container {
         ([path, source]) => `mount --bind -o X-mount.mkdir ${quote(source)} root${quote(path)}`,
       ),
       ...(isReadOnly ? ['mount -o remount,bind,ro root'] : []),
-      'echo "container $pid"',
+      'export pid',
       'exec "$@"',
     ].join('\n');
     const unshare = ['unshare', '--mount', '--uts', '--pid', '--fork', '--kill-child'];
-    const args = [...this.network, ...unshare, 'sh', '-ec', script, 'sh', ...this.inRoot(command)];
+    const args = [...this.network, ...unshare, 'sh', '-ec', script, 'sh', ...this.inRoot(command, ANNOUNCE)];
     const daemon = new Daemon('nsenter', args, { cwd: this.directory, logFile: `${this.directory}.log` });
     const [, pid] = await daemon.shows(/^container (\d+)$/m, START_LIMIT_MS);
     this.running = { daemon, pid: Number(pid) };
@@ -175,13 +177,13 @@ export class Container {
     return this.running.pid;
   }
 
-  private inRoot(command: readonly string[]): string[] {
+  private inRoot(command: readonly string[], first = ''): string[] {
     const { hostname, env, user = `${USER_ID}:${USER_ID}` } = this.options;
     const variables = Object.entries({ ...ENVIRONMENT, HOSTNAME: hostname, ...env }).map((pair) =>
       pair.join('='),
     );
     const chroot = ['chroot', `--userspec=${user}`, '--groups=', join(this.directory, 'root')];
-    const inDirectory = ['/bin/sh', '-c', 'cd "$0" && exec "$@"', WORKING_DIRECTORY];
+    const inDirectory = ['/bin/sh', '-c', `${first}cd "$0" && exec "$@"`, WORKING_DIRECTORY];
     return [...chroot, ...inDirectory, 'env', '-i', ...variables, ...command];
   }
 }
