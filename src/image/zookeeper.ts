@@ -166,6 +166,9 @@ function setDefaults(settings: Settings, flags: string): void {
   for (const [key, value] of Object.entries(DEFAULTS)) setDefault(settings, key, value);
   if (!flags.includes('4lw.commands.whitelist'))
     setDefault(settings, '4lw.commands.whitelist', FOUR_LETTER_WORDS);
+  // The admin server needs no login, so it is open to other hosts only if a variable mentions it.
+  if (![...settings.keys()].some((key) => key.startsWith('admin.')) && !flags.includes('zookeeper.admin.'))
+    settings.set('admin.serverAddress', '127.0.0.1');
 }
 
 function takeMembers(variables: Variables, settings: Settings): void {

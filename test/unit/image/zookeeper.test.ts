@@ -11,6 +11,12 @@ const TRANSLATIONS: [string, Texts, Record<string, string | undefined>, Containe
     { ZOOKEEPER_PORT: 'tcp://10.0.0.1:2181' },
     { clientPort: '2181', dataDir: '/var/lib/zookeeper/data', dataLogDir: undefined },
   ],
+  ['the admin server stays on loopback', {}, { 'admin.serverAddress': '127.0.0.1' }],
+  [
+    'a variable for the admin server opens it to other hosts',
+    { ZOO_ADMINSERVER_ENABLED: 'true' },
+    { 'admin.enableServer': 'true', 'admin.serverAddress': undefined },
+  ],
   [
     "Confluent's variables",
     {
