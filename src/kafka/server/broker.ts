@@ -389,6 +389,8 @@ class BrokerServer implements Broker {
     this.dynamicConfig.react((config, before) => registrar.reconfigure(sockets, config, before));
     hosted.start(zk);
     await firstMetadata(env, metadata, this, stores.election, this.authorization !== undefined);
+    // With an inner ZooKeeper, this broker is the only controller, and its first events elect the leaders.
+    if (this.options.ownZooKeeper?.net !== undefined) await controller.idle();
     await lostLogs?.start(this.brokerEpoch, this.bootstrapServers);
     const { brokerId } = this;
     const { groups } = coordination;
