@@ -58,7 +58,7 @@ export async function describeFeatures(from: BootstrapFrom): Promise<void> {
   await withAdmin(from, async (admin) => {
     const metadata = await firstFuture('describeFeatures', () => admin.describeFeatures());
     const epoch = metadata.finalizedEpoch ?? '-';
-    // Streamkeeper brokers report transaction.version only as finalized.
+    // With 3.9's API versions, Streamkeeper's brokers report transaction.version only as finalized.
     for (const feature of [...new Set([...metadata.supported.keys(), ...metadata.finalized.keys()])].sort()) {
       const levelText = (level: number) => (feature === METADATA ? versionOf(level) : `${level}`);
       const finalized = metadata.finalized.get(feature)?.max ?? 0;

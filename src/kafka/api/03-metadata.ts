@@ -1,7 +1,7 @@
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { MetadataRequest, MetadataResponse } from '../../wire/kafka/messages/03-metadata.ts';
 import type { Draft, Infer } from '../../wire/kafka/schema/index.ts';
-import { isInternalTopic, topicNameError } from '../../wire/kafka/topic-name.ts';
+import { isInternalTopic } from '../../wire/kafka/topic-name.ts';
 import { byAccess, may, mayOnCluster } from '../authorizer/access.ts';
 import type { ClusterImage } from '../metadata/cluster-image.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
@@ -10,7 +10,12 @@ import { authorizedOperations, clusterOperations } from './common/authorized-ope
 import { type Handler, handler, type RequestContext } from './common/handler.ts';
 import { mutationPermit } from './quotas/mutation-permit.ts';
 import type { AutoTopicCreation } from './topics/auto-topic-creation.ts';
-import { reachableBrokers, topicMetadata, type ViewOptions } from './topics/topic-metadata.ts';
+import {
+  missingTopicError,
+  reachableBrokers,
+  topicMetadata,
+  type ViewOptions,
+} from './topics/topic-metadata.ts';
 
 type Request = Infer<typeof MetadataRequest>;
 type TopicDraft = Draft<typeof MetadataResponse>['topics'][number];
@@ -143,11 +148,7 @@ function respond(
 }
 
 function unknownTopic(name: string): TopicDraft {
-  const valid = topicNameError(name) === null;
-  return withoutPartitions(
-    name,
-    valid ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.INVALID_TOPIC_EXCEPTION,
-  );
+  return withoutPartitions(name, missingTopicError(name));
 }
 
 function withoutPartitions(name: string | null, errorCode: ErrorCode): TopicDraft {

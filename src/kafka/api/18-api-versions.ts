@@ -35,14 +35,21 @@ export function apiVersionsResponder(
       }
       connection.clientSoftware = { name, version };
     }
-    const { epoch, levels } = features();
+    const { epoch, levels, isKafka4 = false } = features();
+    // Clients that use an older version may reject a minimum of 0 (KAFKA-17492).
+    const supported = isKafka4 && apiVersion >= 4 ? [...levels] : [];
     return {
       errorCode: ErrorCode.NONE,
       apiKeys: [...served.versions()],
+      supportedFeatures: supported.map(([feature, level]) => ({
+        name: feature,
+        minVersion: 0,
+        maxVersion: level,
+      })),
       finalizedFeaturesEpoch: epoch,
       finalizedFeatures: Array.from(levels, ([feature, level]) => ({
         name: feature,
-        minVersionLevel: MIN_LEVEL,
+        minVersionLevel: isKafka4 ? level : MIN_LEVEL,
         maxVersionLevel: level,
       })),
     };

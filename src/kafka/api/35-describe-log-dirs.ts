@@ -23,7 +23,9 @@ export function describeLogDirsHandler({ logs }: { logs: Pick<LogManager, 'descr
   return handler({
     request: DescribeLogDirsRequest,
     response: DescribeLogDirsResponse,
-    versions: [0, 4],
+    // Version 5 reports cordoned directories (KIP-1066), and this broker has none.
+    versions: [0, 5],
+    kafka4From: 5,
     handle(request, context) {
       if (!mayOnCluster(context, 'DESCRIBE'))
         return { throttleTimeMs: 0, errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED, results: [] };

@@ -17,8 +17,9 @@ export function alterPartitionReassignmentsHandler(parts: {
   return handler({
     request: AlterPartitionReassignmentsRequest,
     response: AlterPartitionReassignmentsResponse,
-    versions: [0, 0],
-    async handle({ topics }, context) {
+    versions: [0, 1],
+    kafka4From: 1,
+    async handle({ topics, allowReplicationFactorChange }, context) {
       if (!mayOnCluster(context, 'ALTER')) {
         const error = clusterAuthorizationError('ALTER');
         const responses = topics.map(({ name, partitions }) => ({
@@ -30,7 +31,12 @@ export function alterPartitionReassignmentsHandler(parts: {
       const requests = new Map<string, ReassignmentRequest>();
       for (const { name, partitions } of topics) {
         for (const { partitionIndex, replicas } of partitions) {
-          requests.set(`${name}-${partitionIndex}`, { topic: name, partition: partitionIndex, replicas });
+          requests.set(`${name}-${partitionIndex}`, {
+            topic: name,
+            partition: partitionIndex,
+            replicas,
+            keepsReplicationFactor: !allowReplicationFactorChange,
+          });
         }
       }
       const outcomes = await parts.controller.alterReassignments([...requests.values()]);
@@ -39,7 +45,8 @@ export function alterPartitionReassignmentsHandler(parts: {
       return {
         throttleTimeMs: 0,
         errorCode: ErrorCode.NONE,
-        errorMessage: '',
+        errorMessage: context.apiVersion === 0 ? '' : null,
+        allowReplicationFactorChange,
         responses: [...byTopic(outcomes)].map(([name, results]) => ({
           name,
           partitions: results.map(({ partition, errorCode, errorMessage }) => ({

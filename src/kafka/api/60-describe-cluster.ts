@@ -17,7 +17,9 @@ export function describeClusterHandler(parts: { metadata: MetadataCache; cluster
   return handler({
     request: DescribeClusterRequest,
     response: DescribeClusterResponse,
-    versions: [0, 1],
+    // Version 2 can include fenced brokers (KIP-1073). There are none: a registration ends with its session.
+    versions: [0, 2],
+    kafka4From: 2,
     handle({ endpointType, includeClusterAuthorizedOperations }, context) {
       const { clusterId } = parts;
       if (endpointType === controllerEndpoint) {
@@ -39,6 +41,7 @@ export function describeClusterHandler(parts: { metadata: MetadataCache; cluster
           host: endpoint.host,
           port: endpoint.port,
           rack: broker.rack,
+          isFenced: false,
         })),
         clusterAuthorizedOperations: clusterOperations(context, includeClusterAuthorizedOperations),
       };

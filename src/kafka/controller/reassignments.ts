@@ -19,6 +19,8 @@ import { sendUpdateMetadata } from './send-update-metadata.ts';
 /** The target replicas of one partition. Null cancels the reassignment in progress. */
 export interface ReassignmentRequest extends TopicPartition {
   readonly replicas: readonly number[] | null;
+  /** Whether to refuse a target with another number of replicas (KIP-860). */
+  readonly keepsReplicationFactor?: boolean;
 }
 
 export interface ReassignmentOutcome extends TopicPartition {
@@ -111,9 +113,8 @@ export class Reassignments {
   async alter(requests: readonly ReassignmentRequest[]): Promise<ReassignmentOutcome[]> {
     const refused = new Map<ReassignmentRequest, ReassignmentOutcome>();
     for (const request of requests) {
-      const reason = request.replicas === null ? null : this.#replicasError(request, request.replicas);
-      if (reason !== null)
-        refused.set(request, outcome(request, ErrorCode.INVALID_REPLICA_ASSIGNMENT, reason));
+      const refusal = this.#refusal(request);
+      if (refusal !== null) refused.set(request, refusal);
     }
     const valid = requests.filter((request) => !refused.has(request));
     await this.#removeRequest((item) =>
@@ -194,6 +195,20 @@ export class Reassignments {
     const current = this.#machines.context.partition(topic, partition)?.assignment ?? none;
     if (replicas !== null) return reassignTo(current, replicas);
     return isBeingReassigned(current) ? reassignTo(current, originReplicas(current)) : null;
+  }
+
+  /** Returns the error of an invalid request, or null. */
+  #refusal(request: ReassignmentRequest): ReassignmentOutcome | null {
+    const { topic, partition, replicas, keepsReplicationFactor = false } = request;
+    if (replicas === null) return null;
+    const reason = this.#replicasError(request, replicas);
+    if (reason !== null) return outcome(request, ErrorCode.INVALID_REPLICA_ASSIGNMENT, reason);
+    const current = this.#machines.context.partition(topic, partition)?.assignment;
+    if (!keepsReplicationFactor || current === undefined) return null;
+    const factor = targetReplicas(current).length;
+    if (factor === replicas.length) return null;
+    const change = `The replication factor is changed from ${factor} to ${replicas.length}`;
+    return outcome(request, ErrorCode.INVALID_REPLICATION_FACTOR, change);
   }
 
   /** Validates a replica list. Returns null if it is valid. */

@@ -189,6 +189,10 @@ import {
   ListConfigResourcesResponse,
 } from '../../../src/wire/kafka/messages/74-list-config-resources.ts';
 import {
+  DescribeTopicPartitionsRequest,
+  DescribeTopicPartitionsResponse,
+} from '../../../src/wire/kafka/messages/75-describe-topic-partitions.ts';
+import {
   ShareGroupHeartbeatRequest,
   ShareGroupHeartbeatResponse,
 } from '../../../src/wire/kafka/messages/76-share-group-heartbeat.ts';
@@ -240,6 +244,10 @@ export const IncrementalAlterConfigs = {
   response: IncrementalAlterConfigsResponse,
 };
 export const OffsetDelete = { request: OffsetDeleteRequest, response: OffsetDeleteResponse };
+export const DescribeTopicPartitions = {
+  request: DescribeTopicPartitionsRequest,
+  response: DescribeTopicPartitionsResponse,
+};
 export const DescribeCluster = { request: DescribeClusterRequest, response: DescribeClusterResponse };
 export const SaslHandshake = { request: SaslHandshakeRequest, response: SaslHandshakeResponse };
 export const SaslAuthenticate = { request: SaslAuthenticateRequest, response: SaslAuthenticateResponse };

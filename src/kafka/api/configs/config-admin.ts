@@ -37,6 +37,11 @@ export interface ConfigAdminDependencies {
   log: Log;
 }
 
+const NO_CLIENT_METRICS = apiError(
+  ErrorCode.INVALID_REQUEST,
+  'Client metrics subscriptions (KIP-714) are not supported, because Streamkeeper does not collect metrics from clients. Export them from the client process instead.',
+);
+
 /** The config entity in ZooKeeper that stores a resource's overrides. */
 type Target =
   | { type: 'topics'; entity: string }
@@ -75,6 +80,7 @@ export class ConfigAdmin {
       if (resourceName === '') return apiError(ErrorCode.INVALID_REQUEST, 'Group name must not be empty');
       return rules.describeGroup(await configs.get('groups', groupEntity(resourceName)), options);
     }
+    if (resourceType === ResourceType.clientMetrics) return NO_CLIENT_METRICS;
     if (resourceType !== ResourceType.broker && resourceType !== ResourceType.brokerLogger) {
       return apiError(ErrorCode.INVALID_REQUEST, `Unsupported resource type: ${resourceType}`);
     }
@@ -190,6 +196,7 @@ export class ConfigAdmin {
       }
       return { type: 'groups', entity: groupEntity(resourceName), groupId: resourceName };
     }
+    if (resourceType === ResourceType.clientMetrics) return NO_CLIENT_METRICS;
     if (resourceType !== ResourceType.broker) {
       return apiError(ErrorCode.INVALID_REQUEST, `Unknown resource type ${resourceType}`);
     }

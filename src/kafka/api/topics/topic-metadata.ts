@@ -1,7 +1,7 @@
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { MetadataResponse } from '../../../wire/kafka/messages/03-metadata.ts';
 import type { Draft } from '../../../wire/kafka/schema/index.ts';
-import { isInternalTopic } from '../../../wire/kafka/topic-name.ts';
+import { isInternalTopic, topicNameError } from '../../../wire/kafka/topic-name.ts';
 import type { ClusterImage, PartitionImage, TopicImage } from '../../metadata/cluster-image.ts';
 import type { Broker, BrokerEndpoint } from '../../metadata/model.ts';
 
@@ -42,6 +42,22 @@ export function topicMetadata(image: ClusterImage, topic: TopicImage, options: V
   };
 }
 
+/** The error for a topic that does not exist. */
+export function missingTopicError(name: string): ErrorCode {
+  return topicNameError(name) === null
+    ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+    : ErrorCode.INVALID_TOPIC_EXCEPTION;
+}
+
+/** The partition's leader, or -1 if it cannot be reached over the listener. */
+export function reachableLeader(
+  image: ClusterImage,
+  { leader }: PartitionImage,
+  listenerName: string,
+): number {
+  return endpointOf(image.broker(leader), listenerName) === undefined ? -1 : leader;
+}
+
 function partitionMetadata(
   image: ClusterImage,
   partition: PartitionImage,
@@ -52,18 +68,18 @@ function partitionMetadata(
     options.errorUnavailableEndpoints ? ids.filter(reachable) : [...ids];
   const replicaNodes = shown(partition.replicas);
   const isrNodes = shown(partition.isr);
-  const hasLeader = reachable(partition.leader);
+  const leaderId = reachableLeader(image, partition, options.listenerName);
   const allShown =
     replicaNodes.length === partition.replicas.length && isrNodes.length === partition.isr.length;
   let errorCode: ErrorCode = allShown ? ErrorCode.NONE : ErrorCode.REPLICA_NOT_AVAILABLE;
-  if (!hasLeader) {
+  if (leaderId < 0) {
     const unreachable = options.errorUnavailableListeners && image.broker(partition.leader) !== undefined;
     errorCode = unreachable ? ErrorCode.LISTENER_NOT_FOUND : ErrorCode.LEADER_NOT_AVAILABLE;
   }
   return {
     errorCode,
     partitionIndex: partition.partition,
-    leaderId: hasLeader ? partition.leader : -1,
+    leaderId,
     leaderEpoch: partition.leaderEpoch,
     replicaNodes,
     isrNodes,

@@ -31,7 +31,10 @@ export const networkDefs = {
   'max.connections.per.ip': int(2_147_483_647, { valid: atLeast(0), update: 'cluster-wide' }),
   'max.connections.per.ip.overrides': string('', { update: 'cluster-wide' }),
   'max.incremental.fetch.session.cache.slots': int(1000, { valid: atLeast(0) }),
-  'max.request.partition.size.limit': int(2000, { valid: atLeast(1), inert: true }),
+  'max.request.partition.size.limit': int(2000, {
+    valid: atLeast(1),
+    doc: 'Maximum number of partitions in a DescribeTopicPartitions response. That API needs streamkeeper.api.versions=4.3.',
+  }),
   'num.io.threads': int(8, { valid: atLeast(1), importance: 'HIGH', update: 'cluster-wide', inert: true }),
   'num.network.threads': int(3, {
     valid: atLeast(1),

@@ -17,6 +17,7 @@ import { alterUserScramCredentialsHandler } from '../../api/51-alter-user-scram-
 import { envelopeHandler } from '../../api/58-envelope.ts';
 import { describeProducersHandler } from '../../api/61-describe-producers.ts';
 import { listConfigResourcesHandler } from '../../api/74-list-config-resources.ts';
+import { describeTopicPartitionsHandler } from '../../api/75-describe-topic-partitions.ts';
 import type { Handler } from '../../api/common/handler.ts';
 import { ConfigAdmin } from '../../api/configs/config-admin.ts';
 import { ConfigAlterations } from '../../api/configs/config-alterations.ts';
@@ -56,7 +57,7 @@ export function configRules(deps: BrokerAlterationDependencies): ConfigRules {
   };
 }
 
-/** Creates the admin handlers: configuration, quotas, credentials, ACLs, tokens and producers. */
+/** Creates the admin handlers: configuration, quotas, credentials, ACLs, tokens, producers and partitions. */
 export function adminHandlers(deps: HandlerDependencies): Handler[] {
   const { metadata, replicas, acls, tokens } = deps;
   return [
@@ -70,6 +71,7 @@ export function adminHandlers(deps: HandlerDependencies): Handler[] {
     expireDelegationTokenHandler(tokens),
     describeDelegationTokenHandler(tokens),
     describeProducersHandler({ metadata, replicas }),
+    describeTopicPartitionsHandler({ metadata, maxPartitions: deps.config().maxRequestPartitionSizeLimit }),
     ...refusingHandlers(),
   ];
 }

@@ -10,6 +10,7 @@ import { updateFeaturesHandler } from '../../api/57-update-features.ts';
 import { allocateProducerIdsHandler } from '../../api/67-allocate-producer-ids.ts';
 import type { Handler } from '../../api/common/handler.ts';
 import { CommandOrder } from '../../api/common/refused-command.ts';
+import { featureLevels } from '../../config/feature-levels.ts';
 import { interBrokerVersions } from '../../inter-broker/inter-broker-versions.ts';
 import { REPLICATION_SAFETY_CHECKS } from '../../replica/partition/safety-checks.ts';
 import type { HandlerDependencies } from './handler-dependencies.ts';
@@ -31,6 +32,7 @@ export function clusterHandlers(deps: HandlerDependencies): Handler[] {
     listPartitionReassignmentsHandler({ controller }),
     updateFeaturesHandler({
       controller,
+      configured: featureLevels(config()),
       isFeatureVersioningSupported: () =>
         interBrokerVersions(config().interBrokerProtocolVersion).isFeatureVersioningSupported,
     }),

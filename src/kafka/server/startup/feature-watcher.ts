@@ -1,10 +1,12 @@
 import type { Env } from '../../../env/env.ts';
 import {
   type FinalizedFeatures,
+  kafka4Features,
   noFeatures,
   withTransactionProtocol2,
 } from '../../api/common/finalized-features.ts';
 import type { BrokerConfig } from '../../config/broker-config.ts';
+import { featureLevels } from '../../config/feature-levels.ts';
 import type { ZkStores } from '../../zk/stores.ts';
 import type { ZkConnection } from '../../zk/zk-connection.ts';
 
@@ -15,6 +17,8 @@ export class FeatureWatcher {
   private readonly env: Env;
   private readonly store: ZkStores['election'];
   private readonly hasProtocol2: boolean;
+  /** Replaces the features in ZooKeeper if the broker serves Kafka 4's API versions. */
+  private readonly configured: FinalizedFeatures | undefined;
   private known = noFeatures;
   private tail: Promise<void> = Promise.resolve();
   /** Numbers the reads, so that watches from an earlier read or session are ignored. */
@@ -25,11 +29,13 @@ export class FeatureWatcher {
     this.env = env;
     this.store = store;
     this.hasProtocol2 = config.streamkeeperTransactionsV2 === 'on';
+    const levels = featureLevels(config);
+    this.configured = levels === undefined ? undefined : kafka4Features(levels);
   }
 
   /** The current features. */
   get features(): FinalizedFeatures {
-    return this.hasProtocol2 ? withTransactionProtocol2(this.known) : this.known;
+    return this.configured ?? (this.hasProtocol2 ? withTransactionProtocol2(this.known) : this.known);
   }
 
   async start(zk: ZkConnection): Promise<void> {

@@ -3,7 +3,7 @@ import { array, bool, int16, int32, int64, message, string } from '../schema/ind
 
 export const DescribeLogDirsRequest = message(
   'DescribeLogDirsRequest',
-  { key: 35, kind: 'request', versions: '0-4', flexible: '2+' },
+  { key: 35, kind: 'request', versions: '0-5', flexible: '2+' },
   {
     topics: array(
       '0+',
@@ -18,7 +18,7 @@ export const DescribeLogDirsRequest = message(
 
 export const DescribeLogDirsResponse = message(
   'DescribeLogDirsResponse',
-  { key: 35, kind: 'response', versions: '0-4', flexible: '2+' },
+  { key: 35, kind: 'response', versions: '0-5', flexible: '2+' },
   {
     throttleTimeMs: int32('0+'),
     errorCode: int16('3+', { ignorable: true }),
@@ -36,6 +36,7 @@ export const DescribeLogDirsResponse = message(
       }),
       totalBytes: int64('4+', { default: -1, ignorable: true }),
       usableBytes: int64('4+', { default: -1, ignorable: true }),
+      isCordoned: bool('5+', { default: false, ignorable: true }),
     }),
   },
 );

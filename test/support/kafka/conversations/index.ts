@@ -3,6 +3,7 @@ import { configuring, describingServers, nonsense } from './administration.ts';
 import { consumerGroups, convertingGroups } from './consumer-groups.ts';
 import { fetching, fetchSessions } from './fetches.ts';
 import { findingCoordinators, groupMembership, groupOffsets } from './groups.ts';
+import { kafka4Administration } from './kafka-4-administration.ts';
 import { kafka4Versions } from './kafka-4-versions.ts';
 import { describingProducers, refusing } from './producers.ts';
 import { reconfiguring } from './reconfiguration.ts';
@@ -29,6 +30,7 @@ export const conversations: readonly Conversation[] = [
   fetchSessions,
   describingServers,
   configuring,
+  kafka4Administration,
   nonsense,
   findingCoordinators,
   groupMembership,
