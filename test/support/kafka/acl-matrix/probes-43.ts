@@ -86,6 +86,26 @@ async function prepareData(stage: Stage, admin: RawKafkaClient): Promise<string>
   return topicId;
 }
 
+/** Requests that change nothing, even if they are allowed. */
+function adminProbes(): Probe[] {
+  const topics = TOPICS.map((name) => ({ name }));
+  const partitions = [{ partitionIndex: 0, replicas: [0] }];
+  const move = { allowReplicationFactorChange: false, topics: [{ name: 'm-missing', partitions }] };
+  const directories = { topics: [{ topic: 'm-topic', partitions: [0] }] };
+  const cursor = { topicName: 'm-t', partitionIndex: 0 };
+  return [
+    probe(api.DescribeTopicPartitions, 0, { topics }),
+    probe(api.DescribeTopicPartitions, 0, { topics: [], cursor }, { what: 'of all' }),
+    probe(api.DescribeLogDirs, 5, directories, { without: ['totalBytes', 'usableBytes'] }),
+    probe(api.AlterPartitionReassignments, 1, move),
+    probe(api.UpdateFeatures, 2, {
+      featureUpdates: [{ feature: 'share.version', maxVersionLevel: 1 }],
+      validateOnly: true,
+    }),
+    probe(api.DescribeCluster, 2, { includeClusterAuthorizedOperations: true, includeFencedBrokers: true }),
+  ];
+}
+
 function fetchOf(topicId: string, memberId: string, partitionIndex = 0) {
   const partitions = [{ partitionIndex, acknowledgementBatches: [] }];
   const limits = { maxWaitMs: 0, minBytes: 0, maxRecords: 1, batchSize: 1 };
@@ -183,7 +203,7 @@ async function prepare(stage: Stage, admin: RawKafkaClient): Promise<Probe[]> {
     ({ responses }) => responses[0]?.partitions[0]?.errorCode === ErrorCode.NONE,
   );
   const sinkId = await prepareData(stage, admin);
-  return [...groupProbes(), ...deliveryProbes(topicId), ...dataProbes(topicId, sinkId)];
+  return [...groupProbes(), ...deliveryProbes(topicId), ...dataProbes(topicId, sinkId), ...adminProbes()];
 }
 
 /** The APIs and versions of Apache 4.3 that 3.9 does not serve. */
