@@ -53,7 +53,9 @@ export function alterPartitionReassignmentsHandler(parts: {
             partitionIndex: partition,
             errorCode,
             errorMessage:
-              errorCode === ErrorCode.NO_REASSIGNMENT_IN_PROGRESS ? errorOf(errorCode).text : errorMessage,
+              errorCode === ErrorCode.NO_REASSIGNMENT_IN_PROGRESS && context.apiVersion === 0
+                ? errorOf(errorCode).text
+                : errorMessage,
           })),
         })),
       };

@@ -58,7 +58,9 @@ function confirm(configured: ReadonlyMap<string, FeatureLevel>, updates: readonl
     const text = `Invalid update version ${update.level} for feature ${update.feature.slice(0, 255)}. ${reason}`;
     return refused(apiError(ErrorCode.INVALID_UPDATE_VERSION, text));
   }
-  return { throttleTimeMs: 0, ...noError, results: updates.map(({ feature }) => ({ feature, ...noError })) };
+  // Apache's controller (4.3) sends the name of the code as the message.
+  const results = updates.map(({ feature }) => ({ feature, ...apiError(ErrorCode.NONE, 'NONE') }));
+  return { throttleTimeMs: 0, ...noError, results };
 }
 
 function updateError({ level, change }: FeatureUpdate, current: FeatureLevel | undefined): string | null {

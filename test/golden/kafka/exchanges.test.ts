@@ -25,6 +25,8 @@ const BETTER: Readonly<Record<string, RegExp>> = {
   // Apache 4.3 fails the whole request with UNKNOWN_SERVER_ERROR.
   'sharing a topic that is not there': /^{"errorCode":0,.*"partitionIndex":0,"errorCode":100,/,
   'acknowledging there with a fetch': /^{"errorCode":0,.*"acknowledgeErrorCode":100,/,
+  'a missing topic and invalid names':
+    /:17,"name":"",.*:3,"name":"__consumer_offsets",.*:0,"name":"b",.*:17,"name":"in valid",.*:3,"name":"missing"/,
   // It says why.
   'a group without state': /"partitionIndex":0,"errorCode":-1,"errorMessage":"a sentence"/,
 };
