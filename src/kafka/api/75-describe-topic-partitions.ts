@@ -31,8 +31,10 @@ export function describeTopicPartitionsHandler({ metadata, maxPartitions }: Depe
     kafka4From: 0,
     handle({ topics, cursor, responsePartitionLimit }, context) {
       const requested = topics.map(({ name }) => name);
-      if (!isValid(cursor, requested))
-        return { topics: requested.map((name) => refused(name, ErrorCode.INVALID_REQUEST)) };
+      if (!isValid(cursor, requested)) {
+        const invalid = requested.map((name) => refused(name, ErrorCode.INVALID_REQUEST));
+        return { throttleTimeMs: 0, topics: invalid };
+      }
       const { image } = metadata;
       const isAhead = (name: string) => cursor === null || name >= cursor.topicName;
       const { allowed, denied } =
@@ -42,7 +44,7 @@ export function describeTopicPartitionsHandler({ metadata, maxPartitions }: Depe
       const limit = Math.max(1, Math.min(maxPartitions, responsePartitionLimit));
       const { described, nextCursor } = page(image, context, { names: allowed.toSorted(), cursor, limit });
       const hidden = denied.map((name) => refused(name, ErrorCode.TOPIC_AUTHORIZATION_FAILED));
-      return { topics: described.concat(hidden), nextCursor };
+      return { throttleTimeMs: 0, topics: described.concat(hidden), nextCursor };
     },
   });
 }
@@ -114,5 +116,5 @@ function describe(
 }
 
 function refused(name: string, errorCode: ErrorCode): TopicDraft {
-  return { errorCode, name, partitions: [] };
+  return { errorCode, name, topicId: zeroUuid, partitions: [] };
 }
