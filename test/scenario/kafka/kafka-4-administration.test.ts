@@ -68,7 +68,10 @@ describe('a broker with streamkeeper.api.versions=4.3', () => {
     new ClusterSimulation(1, KAFKA_4).run(1, async (cluster) => {
       const configs = [{ name: 'interval.ms', configOperation: 0, value: '1000' }];
       const resources = [{ resourceType: 16, resourceName: 'all', configs }];
-      const { responses } = await cluster.ask(1, api.IncrementalAlterConfigs, 1, { resources, validateOnly: false });
+      const { responses } = await cluster.ask(1, api.IncrementalAlterConfigs, 1, {
+        resources,
+        validateOnly: false,
+      });
       assert.equal(responses[0]?.errorCode, ErrorCode.INVALID_REQUEST);
       assert.match(responses[0]?.errorMessage ?? '', /does not collect metrics from clients/);
     }));
