@@ -1,5 +1,3 @@
-import type { FeatureLevel } from '../../config/feature-levels.ts';
-
 /** The cluster's finalized features (KIP-584). */
 export interface FinalizedFeatures {
   /** Increases with every change; -1 if the cluster has no finalized features. */
@@ -21,7 +19,7 @@ export function withTransactionProtocol2({ epoch, levels }: FinalizedFeatures): 
 }
 
 /** Advertises only the features that are on: a client that sees a supported feature expects its APIs. */
-export function kafka4Features(features: ReadonlyMap<string, FeatureLevel>): FinalizedFeatures {
+export function kafka4Features(features: ReadonlyMap<string, { readonly level: number }>): FinalizedFeatures {
   const levels = [...features].flatMap(([name, { level }]) => (level > 0 ? [[name, level] as const] : []));
   return { epoch: 0, levels: new Map(levels), isKafka4: true };
 }
