@@ -7,11 +7,12 @@ import { Daemon, run } from '../../tools/peers/process.ts';
 import { versions } from '../../tools/peers/toolbox.ts';
 import { Bed } from './bed.ts';
 import { newDirectory } from './brokers.ts';
-import { APACHE, OURS, settle } from './makes.ts';
+import { OURS, settle } from './makes.ts';
 import { compared, type Section } from './section.ts';
 import type { Job, Load, Side } from './turns.ts';
 import { residentMegabytes } from './usage.ts';
 
+const APACHE = `Apache ${versions.newKafka}`;
 const READY = /Kafka Server started/;
 const START_LIMIT_MS = 180_000;
 const CLUSTER_ID = 'c3RyZWFta2VlcGVyLWJlbg';
@@ -120,7 +121,8 @@ const images = new Bed<Image>(async (job) => [await apacheImage(job), await ourI
 
 export const image: Section = compared({
   marker: 'image',
-  peers: `Apache Kafka ${versions.newKafka}`,
+  // With `peers`, the caption would name the Java on PATH.
+  columns: { sides: [APACHE, OURS], ratios: [[OURS, APACHE]] },
   steps: images.steps(starts),
   install: (toolbox) => Promise.all([toolbox.java21(), toolbox.newKafkaServer()]),
 });
