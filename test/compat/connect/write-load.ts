@@ -72,7 +72,10 @@ export class WriteLoad {
     }
   }
 
-  /** Fails unless the records are the table at one point of the history, followed by each later change once. */
+  /**
+   * Fails unless the records have each change after one point of the history once, and every row. A resumed snapshot runs beside
+   * the stream, so each of its rows must have the version of its place in the topic.
+   */
   verify(records: readonly KeyAndValue[]): string {
     const events = records
       .filter(({ value }) => value !== 'null')
@@ -80,22 +83,28 @@ export class WriteLoad {
         const { op, before, after } = JSON.parse(value).payload;
         return { op, id: (after ?? before).id, version: after?.version };
       });
-    const streamed = events.filter(({ op }) => op !== 'r').length;
-    const start = this.history.length - streamed;
-    const rows = new Map(this.history.slice(0, start).map((change) => [change.id, change]));
-    const snapshot = [...rows.values()].filter(({ op }) => op !== 'd').map((row) => ({ ...row, op: 'r' }));
+    const streamed = events.filter(({ op }) => op !== 'r');
+    const start = this.history.length - streamed.length;
     const byKey = (changes: readonly Change[]): string[] =>
       changes.toSorted((a, b) => a.id - b.id).map(({ op, id, version }) => `${id} ${op} ${version}`);
-    const [actual, expected] = [byKey(events), byKey([...snapshot, ...this.history.slice(start)])];
+    const [actual, expected] = [byKey(streamed), byKey(this.history.slice(start))];
     const at = expected.findIndex((line, index) => line !== actual[index]);
     assert.equal(at, -1, `expected ${expected.slice(at, at + 5)} but read ${actual.slice(at, at + 5)}`);
-    assert.equal(actual.length, expected.length);
+    const versions = new Map(this.history.slice(0, start).map(({ id, version }) => [id, version]));
+    const unseen = new Set([...versions].flatMap(([id, version]) => (version === undefined ? [] : id)));
+    for (const { op, id, version } of events) {
+      if (op === 'r')
+        assert.equal(version, versions.get(id), `the snapshot has another version of row ${id}`);
+      versions.set(id, version);
+      unseen.delete(id);
+    }
+    assert.deepEqual([...unseen], [], 'rows without an event');
     assert.equal(
       records.length - events.length,
       events.filter(({ op }) => op === 'd').length,
       'one tombstone per delete',
     );
     assert.ok(start > INITIAL_ROWS, 'the snapshot was not taken under load');
-    return `${snapshot.length} snapshot rows and ${streamed} changes, each once`;
+    return `${events.length - streamed.length} snapshot rows, and ${streamed.length} changes once each`;
   }
 }
