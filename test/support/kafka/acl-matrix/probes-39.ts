@@ -246,7 +246,12 @@ function clusterProbes(topicId: string): Probe[] {
     probe(api.AlterReplicaLogDirs, 2, {
       dirs: [{ path: '/nowhere', topics: [{ name: 'm-topic', partitions: [0] }] }],
     }),
-    probe(api.DescribeLogDirs, 4, { topics: topicPartitions }, { without: ['totalBytes', 'usableBytes'] }),
+    probe(
+      api.DescribeLogDirs,
+      4,
+      { topics: topicPartitions },
+      { without: ['totalBytes', 'usableBytes', 'isCordoned'] },
+    ),
     probe(api.ElectLeaders, 0, { topicPartitions }),
     probe(api.ElectLeaders, 2, { electionType: 0, topicPartitions: null }),
     probe(api.AlterPartitionReassignments, 0, { topics: moves }),
