@@ -66,6 +66,7 @@ import { kafkaRequestTimeScenario } from './scenarios/kafka/kafka-request-time.t
 import { kafkaRollingScenarios } from './scenarios/kafka/kafka-rolling.ts';
 import { kafkaSecuringScenario } from './scenarios/kafka/kafka-securing.ts';
 import { znodeAclsScenario } from './scenarios/kafka/kafka-znode-acls.ts';
+import { kafka4AdminScenario } from './scenarios/kafka/kafka4-admin.ts';
 import { kcatScenario } from './scenarios/kcat.ts';
 import { mainJobScenario } from './scenarios/main-job.ts';
 import { migrationKillsScenario } from './scenarios/migration/migration-kills.ts';
@@ -122,6 +123,7 @@ export const allScenarios: readonly Scenario[] = [
   ...javaToolsScenarios,
   ...kafkaConfigsScenarios,
   ...kafkaAdminScenarios,
+  kafka4AdminScenario,
   ...kafkaAclsScenarios,
   ...ourAdminCommandsScenarios,
   zookeeperShellScenario,

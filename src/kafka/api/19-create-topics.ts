@@ -20,6 +20,8 @@ export interface CreateTopicsDependencies {
   metadata: MetadataCache;
   timers: Timers;
   isController: () => boolean;
+  /** Further checks of a new topic. Present if the broker follows the rules of Apache Kafka 4.3. */
+  kafka4Error?: ((topic: NewTopic) => ApiError | null) | undefined;
   /** Waits for pending deletions of these topics. Returns what is left of the timeout. */
   awaitDeletions: (names: readonly string[], timeoutMs: number) => Promise<number>;
   /** All configurations of a topic with these overrides, as DescribeConfigs would list them (KIP-525). */
@@ -57,10 +59,11 @@ export function createTopicsHandler(deps: CreateTopicsDependencies): Handler {
       const results = new Map<string, CreatedTopic | ApiError>();
       for (const topic of topics) {
         if (results.has(topic.name)) continue;
-        const refused = refusals.get(topic.name);
+        const wanted = toNewTopic(topic);
+        const refused = refusals.get(topic.name) ?? deps.kafka4Error?.(wanted);
         results.set(
           topic.name,
-          refused ?? (await deps.admin.create(toNewTopic(topic), validateOnly, mutationPermit(context, 6))),
+          refused ?? (await deps.admin.create(wanted, validateOnly, mutationPermit(context, 6))),
         );
       }
       const late = validateOnly
@@ -120,7 +123,8 @@ function toResult(
 ): TopicResult {
   assert(result !== undefined, `no result for topic ${name}`);
   if (isApiError(result)) return { name, ...result, configs: [] };
-  const topicId = validateOnly || result.topicId === null ? {} : { topicId: result.topicId };
+  const hidesId = validateOnly && deps.kafka4Error === undefined;
+  const topicId = hidesId || result.topicId === null ? {} : { topicId: result.topicId };
   if (isLate) return { name, ...topicId, ...apiError(ErrorCode.REQUEST_TIMED_OUT), configs: [] };
   return {
     name,

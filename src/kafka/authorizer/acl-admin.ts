@@ -36,6 +36,8 @@ export interface AclAdminDependencies {
   readonly mirror: AclMirror;
   /** Whether prefixed ACLs are allowed; brokers before 2.0 would not see them. */
   readonly takesPrefixes: boolean;
+  /** As in Apache Kafka 4.3, a malformed principal fails only its own ACL, with INVALID_REQUEST. */
+  readonly hasKafka4Rules?: boolean;
 }
 
 /** Computes a znode's new entries; undefined leaves it unchanged. */
@@ -143,7 +145,8 @@ export class AclAdmin {
       .map((patternType) => ({ resourceType, resourceName, patternType }));
   }
 
-  #mistakeIn({ resourceType, resourceName, patternType }: ResourcePattern): AclFailure | undefined {
+  #mistakeIn({ resourceType, resourceName, patternType, principal }: Acl): AclFailure | undefined {
+    if (this.#parts.hasKafka4Rules && !principal.includes(':')) return invalid(principalAdvice(principal));
     if (resourceType === 'CLUSTER' && resourceName !== CLUSTER_NAME)
       return invalid(`The only valid name for the CLUSTER resource is ${CLUSTER_NAME}`);
     if (resourceName === '') return invalid('Invalid empty resource name');
@@ -201,11 +204,14 @@ function entryKey({ principal, host, operation, permissionType }: AclEntry): str
   return JSON.stringify([principal, host, operation, permissionType]);
 }
 
+function principalAdvice(principal: string): string {
+  return `A principal must be TYPE:NAME, such as User:${shortened(principal)}`;
+}
+
 function withAdded({ entries, damage }: StoredAcls, added: readonly AclEntry[]): ReturnType<Change> {
   if (damage !== undefined) return failed(`${shortened(damage)}. Remove all ACLs of this resource first.`);
   const odd = added.find(({ principal }) => !principal.includes(':'));
-  if (odd !== undefined)
-    return failed(`A principal must be TYPE:NAME, such as User:${shortened(odd.principal)}`);
+  if (odd !== undefined) return failed(principalAdvice(odd.principal));
   const all = new Map(entries.map((entry) => [entryKey(entry), entry]));
   const sizeBefore = all.size;
   for (const entry of added) all.set(entryKey(entry), entry);

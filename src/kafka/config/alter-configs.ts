@@ -12,6 +12,7 @@ import { compactionLagConflict } from './broker-rules.ts';
 import { baseKey, isDynamic, isPerBroker, needsListenerPrefix } from './dynamic-keys.ts';
 import { checkGroupOverrides } from './group-config.ts';
 import { groupDefs } from './group-defs.ts';
+import { kafka4TopicProblem } from './kafka4-rules.ts';
 import { checkReconfiguration } from './reconfiguration.ts';
 import { checkedTopicConfig } from './topic-config.ts';
 import { topicDefs } from './topic-defs.ts';
@@ -54,7 +55,7 @@ export function alterTopic(
   const malformed = checkAlterations(alterations);
   if (malformed !== undefined) return malformed;
   const applied = applyAlterations(alterations, current, topicDefs);
-  return 'errorCode' in applied ? applied : validated(config, topic, applied.configs);
+  return 'errorCode' in applied ? applied : validated(config, topic, applied.configs, current);
 }
 
 /** Replaces all overrides of a topic. */
@@ -67,7 +68,16 @@ export function replaceTopicConfigs(
   return malformed ?? validated(config, topic, toMap(given));
 }
 
-function validated(config: BrokerConfig, topic: string, configs: ReadonlyMap<string, string>): AlterOutcome {
+function validated(
+  config: BrokerConfig,
+  topic: string,
+  configs: ReadonlyMap<string, string>,
+  current?: ReadonlyMap<string, string>,
+): AlterOutcome {
+  // An override from before a migration must not prevent other changes.
+  const changed = [...configs].filter(([name, value]) => current?.get(name) !== value);
+  const problem = kafka4TopicProblem(config, changed);
+  if (problem !== undefined) return refusal(ErrorCode.INVALID_CONFIG, problem);
   const resource = `ConfigResource(type=TOPIC, name='${topic}')`;
   return checkTopicConfigs(config, configs, `Invalid config value for resource ${resource}: `) ?? { configs };
 }

@@ -8,6 +8,7 @@ import { allBrokerDefs, brokerDefs } from './broker-defs/index.ts';
 import { brokerSynonyms, isDynamic } from './dynamic-keys.ts';
 import { checkedGroupConfig } from './group-config.ts';
 import { groupDefs } from './group-defs.ts';
+import { hasKafka4Rules, KAFKA_4_TYPES, REMOVED_TOPIC_KEYS } from './kafka4-rules.ts';
 import { checkedTopicConfig } from './topic-config.ts';
 import { topicDefs } from './topic-defs.ts';
 
@@ -55,7 +56,9 @@ export function describeTopic(
   options: DescribeOptions,
 ): ConfigEntry[] {
   const values = checkedTopicConfig(config, overrides);
-  const names = [...new Set([...values.keys(), ...overrides.keys()])];
+  const hidden = hasKafka4Rules(config) ? REMOVED_TOPIC_KEYS : [];
+  const defined = [...values.keys()].filter((name) => !hidden.includes(name));
+  const names = [...new Set([...defined, ...overrides.keys()])];
   return wanted(names, options).map((name) => {
     const definition = Object.hasOwn(topicDefs, name) ? (topicDefs as ConfigDefs)[name] : undefined;
     const text = values.get(name)?.text ?? null;
@@ -122,8 +125,10 @@ export function describeBroker(config: BrokerConfig, options: DescribeOptions): 
       !layers.dynamicDefault.has(name);
     const sensitive = isSensitive(definition) || isProvided;
     const value = sensitive ? null : (text ?? null);
+    const type = hasKafka4Rules(config) ? KAFKA_4_TYPES.get(name) : undefined;
     return {
       ...entry({ name, value, definition, synonyms, readOnly: !isDynamic(name) }, options),
+      ...(type && { configType: typeNumbers[type] }),
       isSensitive: sensitive,
     };
   });

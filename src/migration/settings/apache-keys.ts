@@ -1,5 +1,7 @@
 /** How the configuration keys of Apache Kafka 4.3 differ from Streamkeeper's, which are those of 3.9. */
+
 import { LISTENER_LISTS } from '../../kafka/config/controller-listeners.ts';
+import { REMOVED_TOPIC_KEYS } from '../../kafka/config/kafka4-rules.ts';
 import type { ClusterState } from '../model/cluster-state.ts';
 
 /** Keys of topics and brokers that Apache Kafka 4 does not have. */
@@ -20,9 +22,7 @@ const REMOVED_KEYS: ReadonlySet<string> = new Set([
   'log.message.downconversion.enable',
   'log.message.format.version',
   'log.message.timestamp.difference.max.ms',
-  'message.downconversion.enable',
-  'message.format.version',
-  'message.timestamp.difference.max.ms',
+  ...REMOVED_TOPIC_KEYS,
   'offsets.commit.required.acks',
   'reserved.broker.max.id',
 ]);

@@ -63,6 +63,8 @@ interface ClientQuotaAdminDependencies {
   /** Shared with everything else that alters user configuration. */
   readonly alterations: ConfigAlterations;
   readonly log: Log;
+  /** As in Apache Kafka 4.3, a quota must be greater than 0. */
+  readonly needsPositive?: boolean;
 }
 
 /** The config entity that stores the quotas, and its valid keys. */
@@ -156,6 +158,8 @@ export class ClientQuotaAdmin {
       const before = await unlessDamaged(this.#parts.configs.get(target.type, target.entity));
       const config = new Map(before);
       for (const { key, value } of ops) {
+        if (this.#parts.needsPositive && value !== null && value <= 0)
+          return apiError(ErrorCode.INVALID_REQUEST, `Quota ${key} must be greater than 0`);
         const text = value === null ? null : checkedText(target, key, value);
         if (text === null) config.delete(key);
         else if (typeof text === 'string') config.set(key, text);

@@ -37,6 +37,7 @@ import {
   describeTopic,
 } from '../../config/describe-configs.ts';
 import { hasGroupConfigs } from '../../config/group-rules.ts';
+import { hasKafka4Rules } from '../../config/kafka4-rules.ts';
 import { type BrokerAlterationDependencies, brokerAlterations } from './broker-alterations.ts';
 import type { HandlerDependencies } from './handler-dependencies.ts';
 
@@ -100,11 +101,18 @@ function configHandlers(deps: HandlerDependencies): Handler[] {
 function userHandlers({
   env: { net, log },
   stores: { configs },
+  config,
   controller,
   configsApplied,
 }: HandlerDependencies): Handler[] {
   const alterations = new ConfigAlterations();
-  const quotas = new ClientQuotaAdmin({ configs, net, alterations, log });
+  const quotas = new ClientQuotaAdmin({
+    configs,
+    net,
+    alterations,
+    log,
+    needsPositive: hasKafka4Rules(config()),
+  });
   const scram = new ScramAdmin({ configs, alterations, log });
   return [
     describeClientQuotasHandler({ quotas }),

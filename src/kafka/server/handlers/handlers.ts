@@ -15,9 +15,11 @@ import { type Handler, handlersFor } from '../../api/common/handler.ts';
 import { groupHandlers } from '../../api/group-handlers.ts';
 import { shareHandlers } from '../../api/share-handlers.ts';
 import { awaitDeletions } from '../../api/topics/await-deletions.ts';
+import { kafka4TopicError } from '../../api/topics/kafka4-topic-error.ts';
 import { transactionHandlers } from '../../api/transaction-handlers.ts';
 import type { BrokerConfig } from '../../config/broker-config.ts';
 import { describeTopic } from '../../config/describe-configs.ts';
+import { hasKafka4Rules } from '../../config/kafka4-rules.ts';
 import { FetchSessions } from '../../replica/fetch-session.ts';
 import { createTopicCreation } from '../coordinators/common/topic-creation.ts';
 import { adminHandlers } from './admin-handlers.ts';
@@ -79,6 +81,9 @@ function topicHandlers(deps: HandlerDependencies): Handler[] {
           names,
           timeoutMs,
         ),
+      kafka4Error: hasKafka4Rules(config())
+        ? (topic) => kafka4TopicError(config(), metadata.image, topic)
+        : undefined,
       describeConfigs: (overrides) => createdConfigs(config(), overrides),
     }),
     deleteTopicsHandler({ admin, metadata, timers, isController, deleteTopicEnable }),

@@ -1,0 +1,26 @@
+import { ErrorCode } from '../../../wire/kafka/errors.ts';
+import type { BrokerConfig } from '../../config/broker-config.ts';
+import { kafka4TopicProblem } from '../../config/kafka4-rules.ts';
+import type { ClusterImage } from '../../metadata/cluster-image.ts';
+import { type ApiError, apiError } from '../common/api-error.ts';
+import type { NewTopic } from './topic-admin.ts';
+import { invalidAssignment } from './topic-plan.ts';
+
+/** The checks of `ReplicationControlManager` (4.3) that 3.9 lacks in ZooKeeper mode. */
+export function kafka4TopicError(
+  config: BrokerConfig,
+  image: ClusterImage,
+  topic: NewTopic,
+): ApiError | null {
+  // TOPIC_ALREADY_EXISTS takes precedence.
+  if (image.topic(topic.name) !== undefined) return null;
+  const configs = [...topic.configs].flatMap(([name, value]) =>
+    value === null ? [] : [[name, value] as const],
+  );
+  const problem = kafka4TopicProblem(config, configs);
+  if (problem !== undefined) return apiError(ErrorCode.INVALID_CONFIG, problem);
+  const unknown = [...topic.assignments.values()].flat().find((id) => !image.brokers.has(id));
+  return unknown === undefined
+    ? null
+    : invalidAssignment(`Unknown broker in replica assignment: ${unknown}.`);
+}
