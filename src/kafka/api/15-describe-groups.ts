@@ -1,3 +1,4 @@
+import { OPERATIONS_ON, OPERATIONS_ON_NEW_GROUPS } from '../../wire/kafka/acl.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import {
   DescribeGroupsRequest,
@@ -40,6 +41,7 @@ function hidden(groupId: string): DescribedGroup {
 function draft(context: RequestContext, group: DescribedGroup, includeOperations: boolean) {
   const notFound = context.apiVersion >= NOT_FOUND_VERSION ? group.notFound : undefined;
   const errorCode = notFound === undefined ? group.error : ErrorCode.GROUP_ID_NOT_FOUND;
+  const operations = context.apiVersion >= NOT_FOUND_VERSION ? OPERATIONS_ON_NEW_GROUPS : OPERATIONS_ON.GROUP;
   const withOperations = includeOperations && errorCode === ErrorCode.NONE;
   return {
     errorCode,
@@ -57,7 +59,7 @@ function draft(context: RequestContext, group: DescribedGroup, includeOperations
       memberAssignment: member.assignment,
     })),
     ...(withOperations
-      ? { authorizedOperations: authorizedOperations(context, 'GROUP', group.groupId) }
+      ? { authorizedOperations: authorizedOperations(context, 'GROUP', group.groupId, operations) }
       : {}),
   };
 }

@@ -5,6 +5,7 @@ import type { DescribeConfigsResponse } from '../../wire/kafka/messages/32-descr
 import type { Draft } from '../../wire/kafka/schema/index.ts';
 import { type BrokerConfig, definitionOf, strayBrokerKeys } from './broker-config.ts';
 import { allBrokerDefs, brokerDefs } from './broker-defs/index.ts';
+import { sharesDefs } from './broker-defs/shares.ts';
 import { brokerSynonyms, isDynamic } from './dynamic-keys.ts';
 import { checkedGroupConfig } from './group-config.ts';
 import { groupDefs } from './group-defs.ts';
@@ -110,7 +111,8 @@ export function describeBroker(config: BrokerConfig, options: DescribeOptions): 
     ...layers.dynamicDefault.keys(),
     ...layers.dynamicBroker.keys(),
   ]);
-  for (const [name, definition] of Object.entries<ConfigDef>(brokerDefs)) {
+  const listed = hasKafka4Rules(config) ? { ...brokerDefs, ...sharesDefs } : brokerDefs;
+  for (const [name, definition] of Object.entries<ConfigDef>(listed)) {
     if (!definition.internal) names.add(name);
   }
   return wanted([...names], options).map((name) => {

@@ -91,8 +91,8 @@ test('connection limits change at run time', async () => {
   const env = memoryEnv();
   await using cluster = await startCluster(env);
   const port = cluster.broker.listeners[0]?.port ?? 0;
-  await alter(env.net, port, { 'max.connections.per.ip': '1' });
   const one = await RawKafkaClient.connect(env.net, { host: '127.0.0.1', port });
+  await alter(env.net, port, { 'max.connections.per.ip': '1' });
   await one.call(Metadata, 1, { topics: [] });
   await eventually('refused', () =>
     toldAt(env.net, port).then(
