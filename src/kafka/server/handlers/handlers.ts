@@ -15,7 +15,6 @@ import { type Handler, handlersFor } from '../../api/common/handler.ts';
 import { groupHandlers } from '../../api/group-handlers.ts';
 import { shareHandlers } from '../../api/share-handlers.ts';
 import { awaitDeletions } from '../../api/topics/await-deletions.ts';
-import { kafka4TopicError } from '../../api/topics/kafka4-topic-error.ts';
 import { transactionHandlers } from '../../api/transaction-handlers.ts';
 import type { BrokerConfig } from '../../config/broker-config.ts';
 import { describeTopic } from '../../config/describe-configs.ts';
@@ -25,6 +24,7 @@ import { createTopicCreation } from '../coordinators/common/topic-creation.ts';
 import { adminHandlers } from './admin-handlers.ts';
 import { clusterHandlers } from './cluster-handlers.ts';
 import type { HandlerDependencies } from './handler-dependencies.ts';
+import { kafka4TopicError } from './kafka4-topic-error.ts';
 
 /** `min.incremental.fetch.session.eviction.ms`, which is not configurable. */
 const FETCH_SESSION_EVICTION_MS = 120_000;

@@ -1,10 +1,10 @@
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
+import { type ApiError, apiError } from '../../api/common/api-error.ts';
+import type { NewTopic } from '../../api/topics/topic-admin.ts';
+import { invalidAssignment } from '../../api/topics/topic-plan.ts';
 import type { BrokerConfig } from '../../config/broker-config.ts';
 import { kafka4TopicProblem } from '../../config/kafka4-rules.ts';
 import type { ClusterImage } from '../../metadata/cluster-image.ts';
-import { type ApiError, apiError } from '../common/api-error.ts';
-import type { NewTopic } from './topic-admin.ts';
-import { invalidAssignment } from './topic-plan.ts';
 
 /** The checks of `ReplicationControlManager` (4.3) that 3.9 lacks in ZooKeeper mode. */
 export function kafka4TopicError(
