@@ -81,7 +81,8 @@ final class Results {
       System.setErr(ERR);
       Exit.resetExitProcedure();
     }
-    String text = output.toString();
+    // Log4j reports its own status with a timestamp.
+    String text = output.toString().replaceAll("(?m)^\\d{4}-\\S+Z main .*$", "");
     int code = codes.isEmpty() ? 0 : codes.get(0);
     var errors = java.util.regex.Pattern.compile("\\w+Exception\\b").matcher(text).results().map(each -> each.group()).distinct().toList();
     var lines = text.lines().map(line -> line.replaceAll("(?<=TopicId: )\\S+|(?<=Epoch: )\\d+", "SET").replaceAll("\\s+", " ").trim());
