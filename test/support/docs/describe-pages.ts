@@ -17,6 +17,7 @@ const NOT_FOR_USERS = [
 const WITH_SERVERS_OF_THEIR_OWN = [
   'README.md',
   'docs/getting-started/docker-compose.md',
+  'docs/operations/clients-in-containers.md',
   'docs/operations/delegation-tokens.md',
   'docs/getting-started/quick-start.md',
   'docs/operations/deploying-a-cluster.md',
