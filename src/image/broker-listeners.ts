@@ -1,3 +1,4 @@
+import { isLoopback } from '../base/address.ts';
 import { type Variables, words } from './variables.ts';
 
 /** The keys and values of a server.properties. */
@@ -40,6 +41,18 @@ function controllerNames(settings: Settings): string[] {
 /** The listeners that the broker opens. A controller's listener is never opened. */
 export function brokerListeners(settings: Settings, key = 'listeners'): ImageListener[] {
   return listenersOf(settings, key).filter(({ name }) => !controllerNames(settings).includes(name));
+}
+
+/**
+ * Whether only loopback addresses are advertised, although ZooKeeper is on another host. Brokers that share the
+ * host's network can reach each other on loopback, but they find ZooKeeper there too.
+ */
+export function isUnreachableForBrokers(settings: Settings): boolean {
+  const isLocal = (address: string): boolean =>
+    isLoopback(address.replace(/^.*:\/\/|(?::\d+)?(?:\/.*)?$/g, ''));
+  const advertised = words(settings.get('advertised.listeners'));
+  const keepers = words(settings.get('zookeeper.connect'));
+  return advertised.length > 0 && advertised.every(isLocal) && !keepers.some(isLocal);
 }
 
 /** Sets `listeners` as the images do without it, and converts the host and port settings of Kafka 2. */

@@ -9,6 +9,7 @@ import {
   brokerListeners,
   completeSingleNode,
   deriveListeners,
+  isUnreachableForBrokers,
   removeController,
   type Settings,
   setDefault,
@@ -208,7 +209,7 @@ function withListenerName(key: string, settings: Settings): string {
 /** Sets the replication of the internal topics. Kafka's default of 3 cannot work with one broker. */
 function setReplicas(variables: Variables, settings: Settings, defaultsToOne: boolean): void {
   const replicas = settings.get(OFFSETS_REPLICAS);
-  if (replicas === undefined && !defaultsToOne) {
+  if (replicas === undefined && !defaultsToOne && !isUnreachableForBrokers(settings)) {
     variables.warnings.push(
       'Consumer groups and transactions need 3 brokers. With fewer, set KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=1',
     );

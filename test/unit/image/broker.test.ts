@@ -57,6 +57,20 @@ const TRANSLATIONS: [string, Texts, Record<string, string | undefined>, Containe
     },
   ],
   [
+    'a broker that other containers cannot reach gets internal topics with one replica',
+    { ...ZK, KAFKA_BROKER_ID: '1', KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://localhost:9092' },
+    { 'offsets.topic.replication.factor': '1', 'transaction.state.log.min.isr': '1' },
+  ],
+  [
+    "brokers on the host's network keep internal topics with three replicas",
+    {
+      KAFKA_ZOOKEEPER_CONNECT: 'localhost:22181/kafka',
+      KAFKA_BROKER_ID: '1',
+      KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://localhost:19092',
+    },
+    { 'offsets.topic.replication.factor': undefined },
+  ],
+  [
     "the controller's listener avoids the broker's ports",
     {
       KAFKA_BROKER_ID: '7',
