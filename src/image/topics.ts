@@ -3,13 +3,14 @@ import { shortened } from '../base/text.ts';
 
 export interface InitialTopic {
   readonly name: string;
-  readonly partitions: number;
-  readonly replicationFactor: number;
+  /** Without a number, the broker's default applies. */
+  readonly partitions?: number;
+  readonly replicationFactor?: number;
   readonly configs: Readonly<Record<string, string>>;
 }
 
 const TOPIC =
-  /^([\w.-]{1,249}):([1-9]\d{0,8}):([1-9]\d{0,3})(?::((?:compact|delete)(?:,(?:compact|delete))?)?)?$/;
+  /^([\w.-]{1,249})(?::([1-9]\d{0,8})(?::([1-9]\d{0,3})(?::((?:compact|delete)(?:,(?:compact|delete))?)?)?)?)?$/;
 
 /** Parses wurstmeister's `KAFKA_CREATE_TOPICS`. Throws ConfigError. */
 export function parseInitialTopics(list: string, separator = ','): InitialTopic[] {
@@ -20,11 +21,17 @@ export function parseInitialTopics(list: string, separator = ','): InitialTopic[
     .filter((item) => item !== '')
     .map((item) => {
       const [, name, partitions, replicas, policy] = TOPIC.exec(item) ?? [];
-      if (name === undefined)
+      // With the default separator, the end of `a:1:1:compact,delete` would become a topic.
+      if (name === undefined || item === 'compact' || item === 'delete')
         throw new ConfigError(
           `KAFKA_CREATE_TOPICS has the invalid item ${shortened(item)}: write name:partitions:replicas, optionally followed by :compact`,
         );
       const configs = policy === undefined ? {} : { 'cleanup.policy': policy };
-      return { name, partitions: Number(partitions), replicationFactor: Number(replicas), configs };
+      return {
+        name,
+        configs,
+        ...(partitions !== undefined && { partitions: Number(partitions) }),
+        ...(replicas !== undefined && { replicationFactor: Number(replicas) }),
+      };
     });
 }

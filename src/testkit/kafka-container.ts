@@ -178,7 +178,7 @@ export class KafkaContainer {
     const topics = Object.fromEntries(
       parseInitialTopics(list, separator || undefined).map(({ name, partitions, configs }) => [
         name,
-        { partitions, config: configs },
+        { config: configs, ...(partitions !== undefined && { partitions }) },
       ]),
     );
     return new StartedKafkaContainer(

@@ -213,6 +213,7 @@ const REFUSALS: [Texts, RegExp, ContainerContent?][] = [
   [{ ...SASL, KAFKA_CLIENT_PASSWORDS: 'hunter2' }, /differ in length/],
   [{ ...SASL, KAFKA_INTER_BROKER_USER: '', KAFKA_INTER_BROKER_PASSWORD: '' }, /no default passwords/],
   [{ KAFKA_CREATE_TOPICS: 'orders:x:1' }, /invalid item orders:x:1/],
+  [{ KAFKA_CREATE_TOPICS: 'orders:1:1:compact,delete' }, /invalid item delete/],
   [{ CUSTOM_INIT_SCRIPT: 'true' }, /not supported/],
 ];
 
@@ -257,6 +258,13 @@ test('broker image: KAFKA_CREATE_TOPICS takes a separator and a cleanup policy',
   assert.deepEqual(translateBroker(variables, containerWith()).topics, [
     { name: 'a', partitions: 2, replicationFactor: 1, configs: {} },
     { name: 'b', partitions: 1, replicationFactor: 3, configs: { 'cleanup.policy': 'compact,delete' } },
+  ]);
+});
+
+test('broker image: KAFKA_CREATE_TOPICS leaves missing numbers to the defaults of the broker', () => {
+  assert.deepEqual(translateBroker({ KAFKA_CREATE_TOPICS: 'a,b:2' }, containerWith()).topics, [
+    { name: 'a', configs: {} },
+    { name: 'b', partitions: 2, configs: {} },
   ]);
 });
 
