@@ -4,8 +4,8 @@ import { resolveImport, type SourceFile } from './source-file.ts';
 const ZOOKEEPER_WIRE = ['wire/jute', 'wire/zookeeper'];
 
 /**
- * Folders of src and what they may import besides themselves, `base` and the interfaces of `env`. The longest
- * matching folder applies; an entry covers everything below it, and a leading `!` excludes a part.
+ * Folders of src and what they may import besides themselves, `base`, `events` and the interfaces of `env`. The
+ * longest matching folder applies; an entry covers everything below it, and a leading `!` excludes a part.
  */
 export const MATRIX: Readonly<Record<string, readonly string[]>> = {
   base: [],
@@ -18,6 +18,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
   'wire/jute': [],
   'wire/zookeeper': ['wire/jute'],
   'wire/kafka': [],
+  events: [],
   formats: [],
   storage: [],
   security: ['storage', 'http', 'env/handshake'],
@@ -313,7 +314,7 @@ const isInterface = (path: string): boolean => /^env\/[^/]+$/.test(path) || path
 export function mayImport(from: string, to: string): boolean {
   const zone = zoneOf(from);
   if (zone === undefined) return false;
-  if (isWithin(to, 'base') || isInterface(to)) return true;
+  if (isWithin(to, 'base') || isWithin(to, 'events') || isInterface(to)) return true;
   // The entry points of subsystems (`kafka/index.ts`) re-export the files below them.
   if (isWithin(to, zone) && (zoneOf(to) === zone || from.slice(zone.length + 1) === 'index.ts')) return true;
   const allowed = MATRIX[zone] ?? [];

@@ -1,0 +1,172 @@
+import type { ClusterEvent, EventServer, PartitionChange, RebalanceCause } from './event.ts';
+
+type Of<Type extends ClusterEvent['type']> = Extract<ClusterEvent, { type: Type }>;
+type Reasons<Type extends ClusterEvent['type']> = Readonly<Record<Of<Type>['cause'], string | null>>;
+
+const STOPS: Record<Of<'server-stopped'>['cause'], string> = {
+  shutdown: 'shut down',
+  killed: 'was killed',
+  unreachable: 'became unreachable',
+};
+
+const VOTES: Reasons<'vote-changed'> = {
+  'own-vote': 'each server first votes for itself',
+  'higher-epoch': 'that server has a higher epoch',
+  'higher-zxid': 'that server has a higher zxid',
+  'higher-id': 'that server has the same zxid and a higher id',
+  'newer-round': 'a newer election round began',
+};
+
+const ROLES: Reasons<'role-changed'> = {
+  startup: 'it started',
+  election: 'the election ended',
+  'leader-lost': 'it lost its leader',
+  'quorum-lost': 'it lost the quorum',
+  reconfiguration: 'the ensemble was reconfigured',
+  unknown: null,
+};
+
+const ELECTIONS: Reasons<'controller-elected'> = {
+  'no-controller': 'there was no controller',
+  'controller-lost': "the previous controller's znode was deleted",
+  unknown: null,
+};
+
+const RESIGNATIONS: Reasons<'controller-resigned'> = {
+  shutdown: 'it is shutting down',
+  'session-expired': 'its ZooKeeper session expired',
+  replaced: 'it no longer owns /controller',
+  error: 'of an error, which is in its log',
+};
+
+const LOSSES: Reasons<'broker-lost'> = {
+  'controlled-shutdown': 'it shut down',
+  'session-ended': 'its ZooKeeper session ended without a controlled shutdown',
+  restarted: 'it registered again with a new ZooKeeper session',
+  unknown: null,
+};
+
+const TRUNCATIONS: Reasons<'log-truncated'> = {
+  diverged: "its log diverged from the leader's",
+  'ahead-of-leader': "its log was longer than the leader's",
+  'behind-log-start': 'the leader has already deleted the records that it needs',
+  'high-watermark': 'records above the high watermark may not be on the leader',
+};
+
+const REBALANCES: Record<RebalanceCause, string | null> = {
+  'member-joined': 'a member joined',
+  'member-left': 'a member left',
+  'member-timed-out': 'a member timed out',
+  'member-rejoined': 'a member rejoined',
+  'subscription-changed': 'a subscription changed',
+  'partitions-changed': 'the partitions of a subscribed topic changed',
+  unknown: null,
+};
+
+const MAX_LISTED_MOVES = 5;
+
+/** One English sentence, without the time. Names chosen by clients are quoted, with control characters escaped. */
+export function describeEvent(event: ClusterEvent): string {
+  return `${sentence(event)}${event.derived === true ? ' (derived from observation)' : ''}.`;
+}
+
+function sentence(event: ClusterEvent): string {
+  const server = serverName(event.server);
+  switch (event.type) {
+    case 'server-started':
+      return `${server} started`;
+    case 'server-stopped':
+      return `${server} ${STOPS[event.cause]}`;
+    case 'vote-changed':
+      return `${server} voted for server ${event.candidate} (epoch ${event.epoch}, zxid ${event.zxid}) in round ${event.round}${because(VOTES[event.cause])}`;
+    case 'role-changed':
+      return `${server} ${roleText(event)}${because(ROLES[event.cause])}`;
+    case 'session-expired':
+      return `Session ${event.sessionId}, with ${count(event.ephemeralCount, 'ephemeral node')}, expired after ${event.timeoutMs} ms without a heartbeat`;
+    case 'controller-elected':
+      return `Broker ${event.controller} became the controller in epoch ${event.controllerEpoch}${because(ELECTIONS[event.cause])}`;
+    case 'controller-resigned':
+      return `Broker ${event.controller} resigned as controller${because(RESIGNATIONS[event.cause])}`;
+    case 'state-loaded':
+      return `The controller loaded the cluster state, with brokers ${list(event.brokers)}`;
+    case 'broker-registered':
+      return `Broker ${event.broker} registered in ZooKeeper`;
+    case 'broker-stopping':
+      return `Broker ${event.broker} began a controlled shutdown`;
+    case 'broker-lost':
+      return `Broker ${event.broker} left the cluster${because(LOSSES[event.cause])}`;
+    case 'topic-created':
+      return `Topic ${event.topic} was created with ${count(event.partitionCount, 'partition')}`;
+    case 'topic-deleted':
+      return `Topic ${event.topic} was deleted`;
+    case 'topic-loaded':
+      return `The controller loaded ${count(event.partitions.length, 'partition')} of topic ${event.topic}`;
+    case 'leader-changed':
+      return `${event.topic}-${event.partition} ${leaderText(event)}${because(partitionReason(event))}`;
+    case 'isr-changed':
+      return `The ISR of ${event.topic}-${event.partition} changed from ${list(event.previousIsr)} to ${list(event.isr)}${because(partitionReason(event))}`;
+    case 'replicas-changed':
+      return `The replicas of ${event.topic}-${event.partition} changed to ${list(event.replicas)}${because(partitionReason(event))}`;
+    case 'log-truncated':
+      return `${server} truncated ${event.topic}-${event.partition} from offset ${event.fromOffset} to ${event.toOffset}${because(TRUNCATIONS[event.cause])}`;
+    case 'rebalance-started':
+      return `Group ${quote(event.group)} began to rebalance${because(REBALANCES[event.cause])}${event.memberId === null ? '' : ` (${quote(event.memberId)})`}`;
+    case 'rebalance-completed':
+      return `Group ${quote(event.group)} rebalanced to generation ${event.generation} with ${count(event.members.length, 'member')}, and ${movesText(event)}`;
+    case 'group-deleted':
+      return `Group ${quote(event.group)} ${event.cause === 'expired' ? 'expired' : 'was deleted'}`;
+  }
+}
+
+function roleText({ role, leader, epoch }: Of<'role-changed'>): string {
+  if (role === 'looking') return 'began to look for a leader';
+  if (role === 'standalone' || role === 'read-only') return `began to serve in ${role} mode`;
+  const inEpoch = epoch === null ? '' : ` in epoch ${epoch}`;
+  if (role === 'leader') return `became the leader${inEpoch}`;
+  const ofLeader = leader === null ? '' : ` of server ${leader}`;
+  return `became ${role === 'observer' ? 'an' : 'a'} ${role}${ofLeader}${inEpoch}`;
+}
+
+function leaderText({ leader, previousLeader, isr }: PartitionChange): string {
+  if (leader === null) return `went offline with ISR ${list(isr)}`;
+  if (previousLeader === null) return `got broker ${leader} as its leader with ISR ${list(isr)}`;
+  return `changed its leader from broker ${previousLeader} to broker ${leader} with ISR ${list(isr)}`;
+}
+
+function partitionReason({ cause, broker }: PartitionChange): string | null {
+  const subject = broker === null ? 'a broker' : `broker ${broker}`;
+  const reasons: Record<PartitionChange['cause'], string | null> = {
+    'new-partition': 'the partition is new',
+    'broker-lost': `${subject} left the cluster`,
+    'broker-restarted': `${subject} restarted and may have lost records`,
+    'log-dir-failed': `a log directory of ${subject} failed`,
+    'replica-returned': `the replica on ${subject} is available again`,
+    'controlled-shutdown': `${subject} is shutting down`,
+    preferred: 'of a preferred leader election',
+    reassignment: 'of a reassignment',
+    unclean: 'no in-sync replica was available (an unclean election, which can lose records)',
+    lagging: `${subject} did not catch up within replica.lag.time.max.ms`,
+    'caught-up': `${subject} caught up with the leader`,
+    'topic-deletion': 'the topic is being deleted',
+    unknown: null,
+  };
+  return reasons[cause];
+}
+
+function movesText({ moved }: Of<'rebalance-completed'>): string {
+  if (moved.length === 0) return 'no partition moved';
+  const names = moved
+    .slice(0, MAX_LISTED_MOVES)
+    .map(({ topic, partition }) => escapeControls(`${topic}-${partition}`));
+  if (moved.length > names.length) names.push('...');
+  return `${count(moved.length, 'partition')} moved (${names.join(', ')})`;
+}
+
+const serverName = ({ kind, id }: EventServer): string =>
+  `${kind === 'broker' ? 'Broker' : 'ZooKeeper server'} ${id}`;
+const because = (reason: string | null): string => (reason === null ? '' : ` because ${reason}`);
+const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? '' : 's'}`;
+const list = (ids: readonly number[]): string => `[${ids.join(', ')}]`;
+const quote = (name: string): string => escapeControls(JSON.stringify(name));
+const escapeControls = (text: string): string =>
+  text.replace(/\p{Cc}/gu, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`);

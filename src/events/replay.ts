@@ -1,0 +1,135 @@
+import { getOrPut } from '../base/collections.ts';
+import type { ClusterEvent, GroupMemberState, PartitionState, ZooKeeperRole } from './event.ts';
+
+export interface ReplayedGroup {
+  readonly generation: number;
+  readonly rebalancing: boolean;
+  readonly members: readonly GroupMemberState[];
+}
+
+/** The cluster as its events describe it. What no event mentions is absent. */
+export interface ReplayedCluster {
+  /** By server id. */
+  readonly ensemble: Map<number, ZooKeeperRole | 'stopped'>;
+  /** The controller's view: a killed broker stays registered until its session expires. */
+  readonly brokers: Map<number, 'registered' | 'stopping' | 'lost'>;
+  /** The brokers whose process is known to have stopped. */
+  readonly stoppedBrokers: Set<number>;
+  controller: number | null;
+  controllerEpoch: number;
+  /** By topic and partition. */
+  readonly topics: Map<string, Map<number, PartitionState>>;
+  readonly groups: Map<string, ReplayedGroup>;
+}
+
+/**
+ * Computes the state after `events`. Each server's events must be in order. The order between controllers
+ * does not matter, because the highest controller epoch wins.
+ */
+export function replay(events: Iterable<ClusterEvent>): ReplayedCluster {
+  const cluster: ReplayedCluster = {
+    ensemble: new Map(),
+    brokers: new Map(),
+    stoppedBrokers: new Set(),
+    controller: null,
+    controllerEpoch: -1,
+    topics: new Map(),
+    groups: new Map(),
+  };
+  for (const event of events) {
+    if ('controllerEpoch' in event) {
+      if (event.controllerEpoch < cluster.controllerEpoch) continue;
+      cluster.controllerEpoch = event.controllerEpoch;
+    }
+    applyToServers(cluster, event);
+    applyToTopics(cluster.topics, event);
+    applyToGroups(cluster.groups, event);
+  }
+  return cluster;
+}
+
+function applyToServers(cluster: ReplayedCluster, event: ClusterEvent): void {
+  const { ensemble, brokers, stoppedBrokers } = cluster;
+  const { kind, id } = event.server;
+  switch (event.type) {
+    case 'server-started':
+      if (kind === 'broker') stoppedBrokers.delete(id);
+      else if (ensemble.get(id) === 'stopped') ensemble.set(id, 'looking');
+      break;
+    case 'server-stopped':
+      if (kind === 'zookeeper') ensemble.set(id, 'stopped');
+      else stoppedBrokers.add(id);
+      if (kind === 'broker' && cluster.controller === id) cluster.controller = null;
+      break;
+    case 'role-changed':
+      ensemble.set(id, event.role);
+      break;
+    case 'controller-elected':
+      cluster.controller = event.controller;
+      break;
+    case 'controller-resigned':
+      cluster.controller = null;
+      break;
+    case 'state-loaded':
+      for (const broker of brokers.keys()) brokers.set(broker, 'lost');
+      for (const broker of event.brokers) brokers.set(broker, 'registered');
+      break;
+    case 'broker-registered':
+      brokers.set(event.broker, 'registered');
+      break;
+    case 'broker-stopping':
+      brokers.set(event.broker, 'stopping');
+      break;
+    case 'broker-lost':
+      brokers.set(event.broker, 'lost');
+      break;
+  }
+}
+
+function applyToTopics(topics: ReplayedCluster['topics'], event: ClusterEvent): void {
+  switch (event.type) {
+    case 'state-loaded':
+      topics.clear();
+      break;
+    case 'topic-created':
+      topics.set(event.topic, new Map());
+      break;
+    case 'topic-deleted':
+      topics.delete(event.topic);
+      break;
+    case 'topic-loaded': {
+      const partitions = getOrPut(topics, event.topic, () => new Map());
+      for (const state of event.partitions) partitions.set(state.partition, state);
+      break;
+    }
+    case 'leader-changed':
+    case 'isr-changed':
+    case 'replicas-changed': {
+      const { topic, partition, leader, leaderEpoch, isr, replicas } = event;
+      getOrPut(topics, topic, () => new Map()).set(partition, {
+        partition,
+        leader,
+        leaderEpoch,
+        isr,
+        replicas,
+      });
+      break;
+    }
+  }
+}
+
+function applyToGroups(groups: ReplayedCluster['groups'], event: ClusterEvent): void {
+  switch (event.type) {
+    case 'rebalance-started': {
+      const { generation = 0, members = [] } = groups.get(event.group) ?? {};
+      groups.set(event.group, { generation, members, rebalancing: true });
+      break;
+    }
+    case 'rebalance-completed':
+      groups.set(event.group, { generation: event.generation, members: event.members, rebalancing: false });
+      break;
+    case 'group-deleted':
+      groups.delete(event.group);
+      break;
+  }
+}
