@@ -62,6 +62,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
   'clients/zookeeper': [...ZOOKEEPER_WIRE, 'security', 'env/handshake'],
   'clients/kafka': ['wire/kafka', 'security', 'storage/text-file.ts'],
   'clients/kafka/zookeeper-based': ['wire/kafka', 'clients/kafka', 'clients/zookeeper'],
+  'clients/events': ['wire/kafka', 'clients/kafka', 'clients/zookeeper'],
   'clients/kafkajs': ['wire/kafka', 'security', 'clients/kafka'],
   'clients/schema-registry': [
     'formats',

@@ -14,7 +14,7 @@ export async function fourLetterWord(
   env: Env,
   host: string | undefined,
   port: number,
-  word: string,
+  word: string | Buffer,
   security: ZooKeeperSecurity = {},
   refused: (error: TlsError) => void = () => undefined,
   limitMs: number = LIMIT_MS,

@@ -1,0 +1,134 @@
+import { errorMessage } from '../../base/error-message.ts';
+import type { Env } from '../../env/env.ts';
+import type { ClusterEvent, EventServer } from '../../events/event.ts';
+import type { EventCursor } from '../../events/history.ts';
+import { mergeEvents } from '../../events/merge.ts';
+import { parsePage, type TransferredPage } from '../../events/transfer.ts';
+import type { Cluster } from '../kafka/cluster/cluster.ts';
+import type { ZooKeeperSecurity } from '../zookeeper/core/security.ts';
+import { brokerSources } from './broker-sources.ts';
+import type { EventSource, ReadFailure } from './event-source.ts';
+import { zooKeeperSource } from './zookeeper-source.ts';
+
+export interface EventServers {
+  /** Reads all brokers in its metadata. Create it with `isImpatient`, so that `timeoutMs` covers connecting. */
+  readonly kafka?: Cluster | undefined;
+  readonly zookeeper?:
+    | {
+        readonly servers: readonly { readonly host: string; readonly port: number }[];
+        readonly security?: ZooKeeperSecurity | undefined;
+      }
+    | undefined;
+  /** The timeout of each request. Default 5000. */
+  readonly timeoutMs?: number | undefined;
+}
+
+interface ServerName {
+  readonly kind: EventServer['kind'];
+  /** Null for a ZooKeeper server that has never sent events, and for bootstrap servers that do not respond. */
+  readonly id: number | null;
+  /** `host:port` */
+  readonly address: string;
+}
+
+/** The position in each server's history. Plain JSON. */
+export type EventCursors = Readonly<Record<string, ServerName & { readonly cursor: EventCursor | null }>>;
+
+/** The outcome of one read for one server. A server that fails after its first page has events and an error. */
+export interface ServerReport extends ServerName {
+  readonly status: 'read' | ReadFailure['status'];
+  /** Null if the status is `read`. */
+  readonly error: string | null;
+  /** The server has restarted since the last read, so its last events before the restart may be missing. */
+  readonly restarted: boolean;
+  /** The number of events that the server dropped before they were read. */
+  readonly dropped: number;
+  /** The number of events that the client is not authorized to see. */
+  readonly withheld: number;
+}
+
+export interface EventBatch {
+  /** Ordered by time. Each server's events keep their order. */
+  readonly events: readonly ClusterEvent[];
+  /** Pass them to the next read. */
+  readonly cursors: EventCursors;
+  readonly servers: readonly ServerReport[];
+}
+
+const DEFAULT_TIMEOUT_MS = 5000;
+/** More than a full history has. It ends a read of a server that records faster than it is read. */
+const MAX_PAGES = 100;
+
+/**
+ * Reads the events of all servers after `cursors`, or their whole histories. A server that cannot be read is
+ * reported in `servers` and keeps its cursor.
+ */
+export async function readEvents(
+  env: Env,
+  { kafka, zookeeper, timeoutMs = DEFAULT_TIMEOUT_MS }: EventServers,
+  cursors: EventCursors = {},
+): Promise<EventBatch> {
+  const readAll = (sources: readonly EventSource[]) =>
+    Promise.all(sources.map((source) => readServer(source, cursors[source.key])));
+  const seenBrokers = Object.values(cursors).filter(({ kind }) => kind === 'broker');
+  const results = await Promise.all([
+    readAll(zookeeper?.servers.map((each) => zooKeeperSource(env, each, zookeeper.security, timeoutMs)) ?? []),
+    kafka === undefined ? [] : brokerSources(kafka, seenBrokers, timeoutMs).then(readAll),
+  ]);
+  const reads = results.flat();
+  return {
+    events: mergeEvents(reads.map(({ events }) => events)),
+    cursors: Object.fromEntries(reads.map(({ key, position }) => [key, position])),
+    servers: reads.map(({ report }) => report),
+  };
+}
+
+interface ServerRead {
+  readonly key: string;
+  readonly position: EventCursors[string];
+  readonly events: readonly ClusterEvent[];
+  readonly report: ServerReport;
+}
+
+async function readServer(source: EventSource, before: EventCursors[string] | undefined): Promise<ServerRead> {
+  const pages: TransferredPage[] = [];
+  let cursor = before?.cursor ?? null;
+  let failure: ReadFailure | undefined;
+  let restarted = false;
+  while (pages.length < MAX_PAGES) {
+    const page = await readPage(source, cursor);
+    if ('status' in page) {
+      failure = page;
+      break;
+    }
+    pages.push(page);
+    restarted ||= cursor !== null && cursor.startId !== page.cursor.startId;
+    cursor = page.cursor;
+    if (!page.more) break;
+  }
+  const { key, kind, address } = source;
+  const name = { kind, id: source.id ?? pages.at(-1)?.server.id ?? before?.id ?? null, address };
+  return {
+    key,
+    position: { ...name, cursor },
+    events: pages.flatMap(({ events }) => events),
+    report: {
+      ...name,
+      status: failure?.status ?? 'read',
+      error: failure?.error ?? null,
+      restarted,
+      dropped: pages.reduce((sum, { dropped }) => sum + dropped, 0),
+      withheld: pages.reduce((sum, { withheld }) => sum + withheld, 0),
+    },
+  };
+}
+
+async function readPage(source: EventSource, cursor: EventCursor | null): Promise<TransferredPage | ReadFailure> {
+  const response = await source.request(cursor);
+  if (typeof response !== 'string') return response;
+  try {
+    return parsePage(response);
+  } catch (error) {
+    return { status: 'unreachable', error: `its response is incomplete or invalid: ${errorMessage(error)}` };
+  }
+}
