@@ -22,6 +22,9 @@ const ROLES: Reasons<'role-changed'> = {
   election: 'the election ended',
   'leader-lost': 'it lost its leader',
   'quorum-lost': 'it lost the quorum',
+  'stepped-down': 'it stepped down as leader',
+  resync: 'it needs a full snapshot from the leader',
+  'no-leader': 'it found no leader',
   reconfiguration: 'the ensemble was reconfigured',
   unknown: null,
 };
@@ -80,9 +83,9 @@ function sentence(event: ClusterEvent): string {
     case 'vote-changed':
       return `${server} voted for server ${event.candidate} (epoch ${event.epoch}, zxid ${event.zxid}) in round ${event.round}${because(VOTES[event.cause])}`;
     case 'role-changed':
-      return `${server} ${roleText(event)}${because(ROLES[event.cause])}`;
+      return `${server} ${roleText(event)}${because(ROLES[event.cause])}${event.detail === undefined ? '' : ` (${escapeControls(event.detail)})`}`;
     case 'session-expired':
-      return `Session ${event.sessionId}, with ${count(event.ephemeralCount, 'ephemeral node')}, expired after ${event.timeoutMs} ms without a heartbeat`;
+      return `${event.sessionId === null ? 'A session' : `Session ${event.sessionId}`}, with ${ephemeralsText(event)}, expired after ${event.timeoutMs} ms without a heartbeat`;
     case 'controller-elected':
       return `Broker ${event.controller} became the controller in epoch ${event.controllerEpoch}${because(ELECTIONS[event.cause])}`;
     case 'controller-resigned':
@@ -125,6 +128,12 @@ function roleText({ role, leader, epoch }: Of<'role-changed'>): string {
   if (role === 'leader') return `became the leader${inEpoch}`;
   const ofLeader = leader === null ? '' : ` of server ${leader}`;
   return `became ${role === 'observer' ? 'an' : 'a'} ${role}${ofLeader}${inEpoch}`;
+}
+
+function ephemeralsText({ ephemeralCount, ephemerals }: Of<'session-expired'>): string {
+  const counted = count(ephemeralCount, 'ephemeral node');
+  if (ephemerals.length === 0) return counted;
+  return `${counted} (${ephemerals.map(quote).join(', ')}${ephemeralCount > ephemerals.length ? ', ...' : ''})`;
 }
 
 function leaderText({ leader, previousLeader, isr }: PartitionChange): string {

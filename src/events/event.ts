@@ -36,7 +36,21 @@ export type ZooKeeperEvent =
     }
   | {
       readonly type: 'role-changed';
-      readonly cause: 'startup' | 'election' | 'leader-lost' | 'quorum-lost' | 'reconfiguration' | 'unknown';
+      readonly cause:
+        | 'startup'
+        | 'election'
+        | 'leader-lost'
+        | 'quorum-lost'
+        /** A leader ended its term for another reason, such as the need for a new epoch. */
+        | 'stepped-down'
+        /** The server cannot truncate its log, and takes a full snapshot from the same leader. */
+        | 'resync'
+        /** No leader was found in time, and `readonlymode.enabled` is set. */
+        | 'no-leader'
+        | 'reconfiguration'
+        | 'unknown';
+      /** Why the last role ended, as in the server's log. */
+      readonly detail?: string;
       readonly role: ZooKeeperRole;
       readonly leader: number | null;
       readonly epoch: number | null;
@@ -44,9 +58,12 @@ export type ZooKeeperEvent =
   | {
       readonly type: 'session-expired';
       readonly cause: 'timeout';
-      readonly sessionId: string;
+      /** Null if the reader may not see it. */
+      readonly sessionId: string | null;
       readonly timeoutMs: number;
       readonly ephemeralCount: number;
+      /** The paths of the first few, without those that the reader may not see. */
+      readonly ephemerals: readonly string[];
     };
 
 /** The epoch of the controller that recorded the event. A replay ignores events of replaced controllers. */

@@ -29,7 +29,8 @@ export async function brokerSources(
     source(broker.id, addressOf(broker), (cursor) => requestPage(cluster, broker.id, cursor, timeoutMs)),
   );
   for (const { id, address } of seen) {
-    if (id !== null && !brokers.has(id)) sources.push(source(id, address, async () => failure ?? UNREGISTERED));
+    if (id !== null && !brokers.has(id))
+      sources.push(source(id, address, async () => failure ?? UNREGISTERED));
   }
   if (sources.length > 0) return sources.sort((a, b) => (a.id ?? 0) - (b.id ?? 0));
   const reason = failure ?? { status: 'unreachable', error: 'the cluster metadata has no brokers yet' };

@@ -72,7 +72,9 @@ export async function readEvents(
     Promise.all(sources.map((source) => readServer(source, cursors[source.key])));
   const seenBrokers = Object.values(cursors).filter(({ kind }) => kind === 'broker');
   const results = await Promise.all([
-    readAll(zookeeper?.servers.map((each) => zooKeeperSource(env, each, zookeeper.security, timeoutMs)) ?? []),
+    readAll(
+      zookeeper?.servers.map((each) => zooKeeperSource(env, each, zookeeper.security, timeoutMs)) ?? [],
+    ),
     kafka === undefined ? [] : brokerSources(kafka, seenBrokers, timeoutMs).then(readAll),
   ]);
   const reads = results.flat();
@@ -90,7 +92,10 @@ interface ServerRead {
   readonly report: ServerReport;
 }
 
-async function readServer(source: EventSource, before: EventCursors[string] | undefined): Promise<ServerRead> {
+async function readServer(
+  source: EventSource,
+  before: EventCursors[string] | undefined,
+): Promise<ServerRead> {
   const pages: TransferredPage[] = [];
   let cursor = before?.cursor ?? null;
   let failure: ReadFailure | undefined;
@@ -123,7 +128,10 @@ async function readServer(source: EventSource, before: EventCursors[string] | un
   };
 }
 
-async function readPage(source: EventSource, cursor: EventCursor | null): Promise<TransferredPage | ReadFailure> {
+async function readPage(
+  source: EventSource,
+  cursor: EventCursor | null,
+): Promise<TransferredPage | ReadFailure> {
   const response = await source.request(cursor);
   if (typeof response !== 'string') return response;
   try {

@@ -8,6 +8,8 @@ import { type EventSource, type ReadFailure, UNSUPPORTED } from './event-source.
 const SRVR = Buffer.from('srvr');
 /** A server without a quorum does not report its version. */
 const APACHE_VERSION = /^Zookeeper version: (?!.*streamkeeper)/;
+/** A server that receives the word before the marker responds with its status, like one without events. */
+const ATTEMPTS = 2;
 
 /** Requests events with `srvr`, the only word that every server accepts, even without a quorum. */
 export function zooKeeperSource(
@@ -36,8 +38,12 @@ export function zooKeeperSource(
         if (typeof status !== 'string') return status;
         if (APACHE_VERSION.test(status)) return UNSUPPORTED;
       }
-      const response = await send(Buffer.concat([SRVR, Buffer.of(EVENTS_MARKER), encodeCursor(cursor)]));
-      return typeof response !== 'string' || response.startsWith('{') ? response : UNSUPPORTED;
+      const request = Buffer.concat([SRVR, Buffer.of(EVENTS_MARKER), encodeCursor(cursor)]);
+      for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
+        const response = await send(request);
+        if (typeof response !== 'string' || response.startsWith('{')) return response;
+      }
+      return UNSUPPORTED;
     },
   };
 }

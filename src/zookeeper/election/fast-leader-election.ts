@@ -3,7 +3,16 @@ import type { PeerRole } from './peer-spec.ts';
 import { parseQuorumConfig } from './quorum-config.ts';
 import { QuorumConfigError, type QuorumVerifier } from './quorum-verifier.ts';
 import { SyncedLearnerTracker } from './synced-learner-tracker.ts';
-import { type Candidate, isAhead, NOTHING, type Notification, sameVote, type Vote } from './vote.ts';
+import {
+  advantageOf,
+  type Candidate,
+  isAhead,
+  NOTHING,
+  type Notification,
+  sameVote,
+  type Vote,
+  type VoteCause,
+} from './vote.ts';
 
 /** The server state that the election needs. It changes, so it is read on every use. */
 export interface ElectionPeer {
@@ -39,6 +48,8 @@ export interface ElectionPorts {
    * if it was adopted and changes the servers, which starts a new round.
    */
   adoptConfig(config: QuorumVerifier): boolean;
+  /** Called when this server changes its vote. Never called for a server that does not vote. */
+  voted?(vote: Vote, cause: VoteCause): void;
   /** Called when the election ends. */
   decided(decision: Decision): void;
 }
@@ -152,9 +163,9 @@ export class FastLeaderElection {
     this.outOfElection = new Map();
     this.notificationMs = this.minNotificationMs;
     this.round++;
-    this.proposal = this.ownCandidate();
-    this.log.info('new election', { round: this.round, zxid: this.proposal.zxid });
-    this.notifyVoters();
+    const own = this.ownCandidate();
+    this.log.info('new election', { round: this.round, zxid: own.zxid });
+    this.propose(own, 'own-vote');
     this.considerRound();
   }
 
@@ -293,14 +304,19 @@ export class FastLeaderElection {
     if (notification.electionEpoch > this.round) {
       this.round = notification.electionEpoch;
       this.received = new Map();
-      this.proposal = this.isPreferred(notification, own) ? candidateOf(notification) : own;
-      this.notifyVoters();
+      if (this.isPreferred(notification, own)) this.propose(notification, advantageOf(notification, own));
+      else this.propose(own, 'newer-round');
     } else if (this.isPreferred(notification)) {
-      this.proposal = candidateOf(notification);
-      this.notifyVoters();
+      this.propose(notification, advantageOf(notification, this.proposal));
     }
     this.received.set(from, { ...voteOf(notification), state: 'LOOKING', version: 0 });
     this.considerRound();
+  }
+
+  private propose({ leader, zxid, peerEpoch }: Candidate, cause: VoteCause): void {
+    this.proposal = { leader, zxid, peerEpoch };
+    if (this.peer.config.participants.has(this.peer.id)) this.ports.voted?.(this.vote, cause);
+    this.notifyVoters();
   }
 
   /** Handles a vote from a server that is following or leading. */
@@ -444,11 +460,6 @@ export class FastLeaderElection {
     const { config, lastSeenConfig } = this.peer;
     return new Set([...config.participants.keys(), ...lastSeenConfig.participants.keys()]);
   }
-}
-
-function candidateOf(notification: Notification): Candidate {
-  const { leader, zxid, peerEpoch } = notification;
-  return { leader, zxid, peerEpoch };
 }
 
 function voteOf(notification: Notification): Vote {

@@ -52,3 +52,12 @@ export function isAhead(a: Candidate, b: Candidate): boolean {
   if (a.zxid !== b.zxid) return a.zxid > b.zxid;
   return a.leader > b.leader;
 }
+
+/** Why a server votes for a candidate. */
+export type VoteCause = 'own-vote' | 'newer-round' | 'higher-epoch' | 'higher-zxid' | 'higher-id';
+
+/** The value that puts `a` ahead of `b`. */
+export function advantageOf(a: Candidate, b: Candidate): VoteCause {
+  if (a.peerEpoch !== b.peerEpoch) return 'higher-epoch';
+  return a.zxid === b.zxid ? 'higher-id' : 'higher-zxid';
+}

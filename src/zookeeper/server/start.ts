@@ -4,6 +4,7 @@ import type { Env } from '../../env/env.ts';
 import type { Listener } from '../../env/net.ts';
 import type { ProcessFacts } from '../../env/process-facts.ts';
 import type { Timer } from '../../env/timers.ts';
+import { EventHistory } from '../../events/history.ts';
 import type { Observed } from '../../metrics/routes.ts';
 import { storedLimitBytes } from '../../wire/jute/limits.ts';
 import { TREE_PACE, type TreePace } from '../persistence/snapshot-writer.ts';
@@ -42,6 +43,8 @@ export interface RunningZooKeeperServer extends AsyncDisposable {
   readonly metricsPort: number | undefined;
   /** @internal For a metrics endpoint shared with other servers. */
   readonly observed: Observed;
+  /** @internal The recent votes, roles and session expiries. */
+  readonly events: EventHistory;
   /** @internal Lets a broker in the same process close its old session. */
   readonly passwordOf: (sessionId: bigint) => Buffer;
   /** Resolves with the error if the log can no longer be written, which stops the server. */
@@ -55,6 +58,8 @@ export interface ZooKeeperServerHooks {
   observer?: TxnObserver;
   /** Process information for `mntr`, `envi` and metrics. */
   process?: ProcessFacts;
+  /** @internal The history to record events in. Default: a new one. */
+  events?: EventHistory | undefined;
   /** @internal For tests: disables each safety check that is set to `false`. */
   unsafeDisabledChecks?: Partial<ZabSafetyChecks>;
   /** @deprecated Disabling a safety check can lose acknowledged writes. Remove this option. */
@@ -141,7 +146,7 @@ function openStore(env: Env, config: ZooKeeperServerConfig, hooks: ZooKeeperServ
   });
 }
 
-async function serve(given: Omit<ServerDependencies, 'failed'>): Promise<RunningZooKeeperServer> {
+async function serve(given: Omit<ServerDependencies, 'failed' | 'events'>): Promise<RunningZooKeeperServer> {
   const { env, config, store, security, hooks } = given;
   let hasFailed = false;
   let fail: (error: unknown) => void = () => {};
@@ -154,7 +159,9 @@ async function serve(given: Omit<ServerDependencies, 'failed'>): Promise<Running
     fail(error);
   };
   void store.lost.then(failed);
-  const dependencies = { failed, ...given };
+  const events = hooks.events ?? new EventHistory({ kind: 'zookeeper', id: config.serverId }, env.clock);
+  events.record({ type: 'server-started', cause: 'startup' });
+  const dependencies = { failed, events, ...given };
   const { ensemble } = config;
   const server = await (ensemble === undefined ? standalone(dependencies) : member(dependencies, ensemble));
   const { core, listener } = server;
@@ -174,6 +181,7 @@ async function serve(given: Omit<ServerDependencies, 'failed'>): Promise<Running
     security.close();
     await ports.close();
     await server.stop();
+    events.record({ type: 'server-stopped', cause: 'shutdown' });
     try {
       await server.storage.close();
     } catch (error) {
@@ -195,6 +203,7 @@ async function serve(given: Omit<ServerDependencies, 'failed'>): Promise<Running
     adminPort: ports.adminPort,
     metricsPort: ports.metricsPort,
     observed: observedServer(env, { core, process: hooks.process }),
+    events,
     passwordOf: (sessionId) => core.passwordOf(sessionId),
     get mode() {
       return core.role?.mode;
@@ -211,6 +220,7 @@ interface ServerDependencies {
   store: Store;
   security: ServerSecurity;
   hooks: ZooKeeperServerHooks;
+  events: EventHistory;
   failed(error: unknown): void;
 }
 
@@ -228,6 +238,7 @@ async function standalone({
   store,
   security,
   hooks,
+  events,
   failed,
 }: ServerDependencies): Promise<Started> {
   const tree = emptyTree(env, config, hooks);
@@ -235,11 +246,12 @@ async function standalone({
   const sessionTimeouts = recovered.sessions;
   const storage = new StoreStorage({ env, config, store, tree, sessionTimeouts });
   storage.recovered(recovered);
-  const core = new ServerCore({ env, config, tree, sessionTimeouts, storage, security });
+  const core = new ServerCore({ env, config, tree, sessionTimeouts, storage, security, events });
   const server = new StandaloneServer(core, failed);
   await leaveSnapshot(core);
   const listener = await core.listen(new FourLetterWords(core, env));
   server.start();
+  events.record({ type: 'role-changed', cause: 'startup', role: 'standalone', leader: null, epoch: null });
   const stop = async (): Promise<void> => {
     const logged = server.stop();
     await core.close();
@@ -249,12 +261,22 @@ async function standalone({
 }
 
 async function member(dependencies: ServerDependencies, ensemble: EnsembleConfig): Promise<Started> {
-  const { env, config, store, security, hooks, failed } = dependencies;
+  const { env, config, store, security, hooks, events, failed } = dependencies;
   const { observer, unsafeDisabledChecks: guards } = hooks;
   // Keep disk writes off the main thread: the other members continue if this disk stalls, and so must this
   // server's clients.
   for (const directory of [config.dataDir, config.dataLogDir]) env.disk.distrust?.(`${directory}/version-2`);
-  const peer = await QuorumPeer.load({ env, config, ensemble, store, security, observer, guards, failed });
+  const peer = await QuorumPeer.load({
+    env,
+    config,
+    ensemble,
+    store,
+    security,
+    events,
+    observer,
+    guards,
+    failed,
+  });
   const { core } = peer;
   await leaveSnapshot(core);
   const listener = await core.listen(new FourLetterWords(core, env));

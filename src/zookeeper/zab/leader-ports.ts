@@ -49,5 +49,5 @@ export interface LeaderPorts {
   /** A server's current epoch, from its vote for itself in the election. Undefined if unknown. */
   takeVotedEpoch(id: number): number | undefined;
   /** The leader has stepped down. The server stops serving and starts a new election. */
-  ended(reason: string): void;
+  ended(reason: string, hasLostQuorum: boolean): void;
 }

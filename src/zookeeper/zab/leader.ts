@@ -124,11 +124,11 @@ export class Leader implements LearnerMaster {
   }
 
   /** Steps down, for an external or internal reason, and calls {@link LeaderPorts.ended}. */
-  end(reason: string): void {
+  end(reason: string, hasLostQuorum = false): void {
     if (this.phase === 'ended') return;
     this.phase = 'ended';
     for (const handler of [...this.handlers]) handler.close(reason);
-    this.ports.ended(reason);
+    this.ports.ended(reason, hasLostQuorum);
   }
 
   private enter(phase: LeaderPhase): void {
@@ -540,13 +540,13 @@ export class Leader implements LearnerMaster {
       // Ping synced learners so that they do not time out while waiting for the others.
       for (const handler of this.handlers) handler.ping(makeZxid(this.chosenEpoch ?? 0, 0));
       if (this.monotonicMs() - this.phaseSinceMs > this.initTimeoutMs) {
-        this.end(`no quorum of servers connected and synchronized within initLimit (${this.phase})`);
+        this.end(`no quorum of servers connected and synchronized within initLimit (${this.phase})`, true);
       }
       return;
     }
     this.halfTicks++;
     if (this.halfTicks % 2 === 0 && !this.hasQuorum()) {
-      this.end('not enough followers respond');
+      this.end('not enough followers respond', true);
       return;
     }
     this.ping();

@@ -2,10 +2,12 @@ import { addressOf } from '../../../base/address.ts';
 import { hex } from '../../../base/hex.ts';
 import { javaDate } from '../../../base/java-date.ts';
 import type { Env } from '../../../env/env.ts';
+import { CURSOR_BYTES, decodeCursor, EVENTS_MARKER } from '../../../events/transfer.ts';
 import { CONFIG_PATH } from '../../tree/path.ts';
 import type { ClientConnection, FourLetterResponse } from '../core/client-connection.ts';
 import type { FourLetterHandler, ServerCore } from '../core/server-core.ts';
 import type { ServerRole, SessionOverview } from '../core/server-role.ts';
+import { eventPage } from './event-page.ts';
 import { dumpMetrics, javaDouble, metricsOf, monitorText } from './monitor.ts';
 import { SERVER_VERSION } from './version.ts';
 
@@ -24,6 +26,7 @@ function codeOf(word: string): number {
   return Buffer.from(word, 'latin1').readInt32BE(0);
 }
 
+const SERVER_STATUS = codeOf('srvr');
 const SET_TRACE_MASK = codeOf('stmk');
 const TRACE_MASK_BYTES = 8;
 
@@ -94,12 +97,21 @@ export class FourLetterWords implements FourLetterHandler {
   }
 
   /** Commands about connections cover only the port that they arrived on. */
-  respond(code: number, isSecure: boolean): FourLetterResponse | undefined {
+  respond(code: number, isSecure: boolean, nextByte?: number): FourLetterResponse | undefined {
+    if (code === SERVER_STATUS && nextByte === EVENTS_MARKER) {
+      return { argumentBytes: 1 + CURSOR_BYTES, text: (argument) => this.events(argument.subarray(1)) };
+    }
     if (code === SET_TRACE_MASK) return this.enabled.has('stmk') ? this.setTraceMask : refusal('stmk');
     const found = this.words.get(code);
     if (found === undefined) return undefined;
     const { word, answer } = found;
     return this.enabled.has(word) ? { argumentBytes: 0, text: () => answer(isSecure) } : refusal(word);
+  }
+
+  private events(cursorBytes: Buffer): string {
+    const cursor = decodeCursor(cursorBytes);
+    if (cursor === undefined) return lines('The event cursor is invalid.');
+    return JSON.stringify(eventPage(this.server, cursor, this.enabled.has('dump')));
   }
 
   private isReadOnly(): string {

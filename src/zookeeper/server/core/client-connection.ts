@@ -65,7 +65,7 @@ export interface ConnectionHost {
   isOverloaded(): boolean;
   mayRead(event: WatchEvent, identities: readonly Id[]): boolean;
   /** Looks up a four-letter word; undefined if these bytes are not one. */
-  fourLetterWord(word: number, isOfSecurePort: boolean): FourLetterResponse | undefined;
+  fourLetterWord(word: number, isOfSecurePort: boolean, nextByte?: number): FourLetterResponse | undefined;
   /** Resolves when the last committed configuration is durable. */
   configWritten(): Promise<void>;
   /** Called when the connection has closed. */
@@ -235,7 +235,9 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
 
   private handleFourLetterWord(): boolean {
     const word = this.assembler.peekInt32();
-    const response = word === undefined ? undefined : this.host.fourLetterWord(word, this.isOfSecurePort);
+    if (word === undefined) return false;
+    const nextByte = this.assembler.peek(WORD_BYTES + 1)?.[WORD_BYTES];
+    const response = this.host.fourLetterWord(word, this.isOfSecurePort, nextByte);
     if (response === undefined) return false;
     // Wait for the argument bytes.
     const bytes = this.assembler.peek(WORD_BYTES + response.argumentBytes);

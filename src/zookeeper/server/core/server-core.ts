@@ -5,6 +5,7 @@ import type { LogFields } from '../../../env/log.ts';
 import type { Listener } from '../../../env/net.ts';
 import type { ProcessFacts } from '../../../env/process-facts.ts';
 import type { Timer } from '../../../env/timers.ts';
+import type { EventHistory } from '../../../events/history.ts';
 import { isSameSecret } from '../../../security/is-same-secret.ts';
 import type { Id } from '../../../wire/zookeeper/data.ts';
 import { Perms } from '../../../wire/zookeeper/op-codes.ts';
@@ -33,8 +34,8 @@ import type { ServerStorage } from './server-storage.ts';
 
 /** Handles four-letter words, which a client sends in place of a connect request. */
 export interface FourLetterHandler {
-  /** Returns undefined if `code` is not a known word. */
-  respond(code: number, isOfSecurePort: boolean): FourLetterResponse | undefined;
+  /** Returns undefined if `code` is not a known word. `nextByte` follows the word, if it has arrived. */
+  respond(code: number, isOfSecurePort: boolean, nextByte?: number): FourLetterResponse | undefined;
 }
 
 /** A connection that buffers its output until the end of the event loop turn. */
@@ -50,6 +51,7 @@ export interface ServerCoreOptions {
   sessionTimeouts: Map<bigint, number>;
   storage: ServerStorage;
   security: ServerSecurity;
+  events: EventHistory;
   /** The first zxid of this server's current epoch. Absent on a standalone server. */
   firstZxidOfEpoch?: () => number;
   /** Resolves when the last committed configuration is durable. Absent on a standalone server. */
@@ -83,6 +85,7 @@ export class ServerCore implements ConnectionHost {
   readonly sessionTimeouts: Map<bigint, number>;
   readonly access: AccessControl;
   readonly security: ServerSecurity;
+  readonly events: EventHistory;
   readonly plainPort: ClientPort;
   readonly securePort: ClientPort;
   readonly loginRules: LoginRules;
@@ -133,6 +136,7 @@ export class ServerCore implements ConnectionHost {
     this.quotaLog = new QuotaLog(env);
     this.refusals = new RefusalLog(env);
     this.security = security;
+    this.events = options.events;
     this.loginRules = { access: this.access, config, sasl: security.sasl, enforced: enforcedSchemes(config) };
     this.plainPort = this.newPort(false);
     this.securePort = this.newPort(true);
@@ -312,8 +316,8 @@ export class ServerCore implements ConnectionHost {
     return this.currentRole?.mode === 'read-only';
   }
 
-  fourLetterWord(word: number, isOfSecurePort: boolean): FourLetterResponse | undefined {
-    return this.fourLetterHandler?.respond(word, isOfSecurePort);
+  fourLetterWord(word: number, isOfSecurePort: boolean, nextByte?: number): FourLetterResponse | undefined {
+    return this.fourLetterHandler?.respond(word, isOfSecurePort, nextByte);
   }
 
   mayRead(event: WatchEvent, identities: readonly Id[]): boolean {

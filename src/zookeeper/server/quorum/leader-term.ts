@@ -82,7 +82,7 @@ export class LeaderTerm implements PeerTerm, LeaderPeer {
           this.server?.revalidate(learner, sessionId, timeoutMs) ?? false,
         forwarded: (learner, request) => this.forwarded(learner, request),
         takeVotedEpoch: (id) => host.takeVotedEpoch(id),
-        ended: (reason) => host.over(reason),
+        ended: (reason, hasLostQuorum) => host.over(reason, hasLostQuorum ? 'quorum-lost' : 'stepped-down'),
       },
     });
   }

@@ -110,7 +110,7 @@ export class LearnerTerm implements PeerTerm {
   start(): void {
     void this.connect().then((socket) => {
       if (this.isStopped) socket?.destroy();
-      else if (socket === undefined) this.host.over('the leader cannot be reached');
+      else if (socket === undefined) this.host.over('the leader cannot be reached', 'leader-lost');
       else this.learn(socket);
     });
   }
@@ -148,7 +148,7 @@ export class LearnerTerm implements PeerTerm {
       isReady: () => !this.learner.isBusy,
       readTimeoutMs: () => this.learner.readTimeoutMs,
       failed: (error) => this.host.failed(error),
-      closed: (reason) => this.host.over(`the leader is gone: ${reason}`),
+      closed: (reason) => this.host.over(`the leader is gone: ${reason}`, 'leader-lost'),
     });
     this.connection = connection;
     connection.start();
@@ -167,7 +167,7 @@ export class LearnerTerm implements PeerTerm {
         if (this.isStopped) return;
         if (error instanceof CannotTruncateError) this.host.rejoin(error.message);
         else if (isProtocolError(error))
-          this.host.over(`the snapshot from the leader is incomplete: ${error.message}`);
+          this.host.over(`the snapshot from the leader is incomplete: ${error.message}`, 'leader-lost');
         else this.host.failed(error);
       },
     );

@@ -13,6 +13,9 @@ import type { PeerEpochs } from './peer-epochs.ts';
 
 const DESIGNATED_LEADER_BYTES = 8;
 
+/** Why a term ends, as its event reports it. */
+export type TermEnd = 'leader-lost' | 'quorum-lost' | 'stepped-down';
+
 /** The server's interface to its leader and learner terms. */
 export interface TermHost {
   readonly env: Env;
@@ -38,7 +41,7 @@ export interface TermHost {
   /** Called when the server starts serving in this epoch. */
   serving(epoch: number): void;
   /** Ends the term and starts a new election. */
-  over(reason: string): void;
+  over(reason: string, cause: TermEnd): void;
   /** Ends the term and starts another with the same leader, without an election. */
   rejoin(reason: string): void;
   /** Stops the server after a disk failure. */

@@ -1,6 +1,9 @@
 import { addressOf } from '../../../base/address.ts';
+import { hex } from '../../../base/hex.ts';
 import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
+import type { ZooKeeperEvent } from '../../../events/event.ts';
+import type { EventHistory } from '../../../events/history.ts';
 import {
   type Decision,
   type ElectionPeer,
@@ -14,7 +17,7 @@ import {
   type PeerSpec,
 } from '../../election/peer-spec.ts';
 import { type QuorumVerifier, sameMembership } from '../../election/quorum-verifier.ts';
-import type { Vote } from '../../election/vote.ts';
+import type { Vote, VoteCause } from '../../election/vote.ts';
 import type { Store } from '../../persistence/store.ts';
 import { makeZxid } from '../../pipeline/zxid.ts';
 import type { TxnObserver } from '../../tree/data-tree.ts';
@@ -30,7 +33,7 @@ import { LearnerTerm } from './learner-term.ts';
 import { Membership } from './membership.ts';
 import { PeerDatabase } from './peer-database.ts';
 import { PeerEpochs } from './peer-epochs.ts';
-import type { ObserverView, PeerTerm, TermHost } from './peer-term.ts';
+import type { ObserverView, PeerTerm, TermEnd, TermHost } from './peer-term.ts';
 
 export interface QuorumPeerOptions {
   env: Env;
@@ -38,6 +41,7 @@ export interface QuorumPeerOptions {
   ensemble: EnsembleConfig;
   store: Store;
   security: ServerSecurity;
+  events: EventHistory;
   observer?: TxnObserver | undefined;
   /** For tests only: safety checks to disable. */
   guards?: Partial<ZabSafetyChecks> | undefined;
@@ -47,6 +51,8 @@ export interface QuorumPeerOptions {
 
 /** The leader that a reconfiguration names. */
 type Successor = Pick<Vote, 'leader' | 'zxid' | 'electionEpoch' | 'peerEpoch'>;
+
+type RoleChange = Extract<ZooKeeperEvent, { type: 'role-changed' }>;
 
 export type QuorumPeerState = 'LOOKING' | 'LEADING' | 'FOLLOWING' | 'OBSERVING' | 'STOPPED';
 
@@ -93,6 +99,10 @@ export class QuorumPeer implements ElectionPeer, TermHost {
   /** Number of failed attempts to follow since this server last served. */
   private failedTerms = 0;
   private pause: Timer | undefined;
+  /** Whether a reconfiguration has changed the role or the leader of the current term. */
+  private isReconfigured = false;
+  /** How the current term began. */
+  private termCause: RoleChange['cause'] = 'election';
 
   private constructor(options: QuorumPeerOptions, database: PeerDatabase, membership: Membership) {
     const { env, config, ensemble, store } = options;
@@ -110,6 +120,7 @@ export class QuorumPeer implements ElectionPeer, TermHost {
       sessionTimeouts,
       storage,
       security: options.security,
+      events: options.events,
       firstZxidOfEpoch: () => makeZxid(this.epochs.current, 0),
       configWritten: () => membership.decided,
     });
@@ -126,6 +137,7 @@ export class QuorumPeer implements ElectionPeer, TermHost {
         setTimer: (name, delayMs) => this.setElectionTimer(name, delayMs),
         cancelTimer: (name) => this.electionTimers.get(name)?.cancel(),
         adoptConfig: (config) => this.adoptConfig(config),
+        voted: (vote, cause) => this.recordVote(vote, cause),
         decided: (decision) => this.decided(decision),
       },
     });
@@ -187,6 +199,7 @@ export class QuorumPeer implements ElectionPeer, TermHost {
     // The effective configuration may be newer than the one that this server was started with.
     const { client } = this.config.members.get(this.id) ?? {};
     if (this.config !== this.ensemble.quorum && client !== undefined) void this.core.plainPort.moveTo(client);
+    this.recordLeaderless('looking', 'startup');
     this.beginLooking();
   }
 
@@ -300,12 +313,17 @@ export class QuorumPeer implements ElectionPeer, TermHost {
     if (leader === undefined) {
       this.successor = undefined;
       const [now, old] = [config, before].map(({ participants }) => participants.get(vote.leader));
-      return hasNewRole || !keepsQuorumAddress(now, old);
+      return this.reconfigured(hasNewRole || !keepsQuorumAddress(now, old));
     }
     const hasNewLeader = leader !== vote.leader;
     if (hasNewLeader) this.successor = { leader, zxid, electionEpoch: -1, peerEpoch: -1 };
     else if (hasNewRole) this.successor = vote;
-    return hasNewRole || hasNewLeader;
+    return this.reconfigured(hasNewRole || hasNewLeader);
+  }
+
+  private reconfigured(endsTerm: boolean): boolean {
+    this.isReconfigured ||= endsTerm;
+    return endsTerm;
   }
 
   /** Adopts a configuration from an election notification. Returns true if it changes the servers. */
@@ -338,6 +356,7 @@ export class QuorumPeer implements ElectionPeer, TermHost {
     if (this.peerState === 'STOPPED') return;
     this.core.stats.electionMs.add(Math.round(this.core.monotonicMs() - this.lookingSinceMs));
     this.env.log.info('a leader has been elected', { leader: vote.leader, state });
+    this.termCause = 'election';
     this.begin(state, vote.leader);
   }
 
@@ -349,6 +368,7 @@ export class QuorumPeer implements ElectionPeer, TermHost {
     this.readOnlyTimer = env.timers.after(delayMs, () => {
       env.log.warn('no leader has been found: serving reads only');
       core.serve(new ReadOnlyServer(core, this.id));
+      this.recordLeaderless('read-only', 'no-leader');
     });
   }
 
@@ -361,6 +381,7 @@ export class QuorumPeer implements ElectionPeer, TermHost {
     this.endReadOnly();
     this.peerState = state;
     this.electedId = leader;
+    this.isReconfigured = false;
     const term = state === 'LEADING' ? new LeaderTerm(this) : this.learnerTerm(leader);
     this.term = term;
     term.start();
@@ -380,6 +401,10 @@ export class QuorumPeer implements ElectionPeer, TermHost {
     this.countUnavailable();
     this.election.confirmEpoch(epoch);
     this.env.log.info('serving', { state: this.peerState, epoch });
+    const learnerRole = this.role === 'observer' ? 'observer' : 'follower';
+    const role = this.peerState === 'LEADING' ? 'leader' : learnerRole;
+    const leader = this.electedId ?? null;
+    this.core.events.record({ type: 'role-changed', cause: this.termCause, role, leader, epoch });
   }
 
   private countUnavailable(): void {
@@ -391,15 +416,21 @@ export class QuorumPeer implements ElectionPeer, TermHost {
     this.unavailableSinceMs = undefined;
   }
 
-  over(reason: string): void {
+  over(reason: string, cause: TermEnd): void {
     if (this.term === undefined) return;
     this.env.log.warn('looking for a leader again', { reason });
+    // The next term begins without an election only if a reconfiguration has named its leader.
+    this.termCause = 'reconfiguration';
+    if (this.isReconfigured) this.recordLeaderless('looking', 'reconfiguration');
+    else this.recordLeaderless('looking', cause, reason);
     this.endTerm();
   }
 
   rejoin(reason: string): void {
     if (this.term === undefined) return;
     this.env.log.warn('requesting a full snapshot from the leader', { reason });
+    this.termCause = 'resync';
+    this.recordLeaderless('looking', 'resync');
     this.successor = this.election.vote;
     this.endTerm();
   }
@@ -460,6 +491,18 @@ export class QuorumPeer implements ElectionPeer, TermHost {
     this.endTerm();
     void this.electionPort.close();
     this.options.failed(error);
+  }
+
+  // Events
+
+  private recordVote({ leader, zxid, peerEpoch, electionEpoch }: Vote, cause: VoteCause): void {
+    const vote = { candidate: leader, zxid: hex(zxid), epoch: peerEpoch, round: electionEpoch };
+    this.core.events.record({ type: 'vote-changed', cause, ...vote });
+  }
+
+  private recordLeaderless(role: 'looking' | 'read-only', cause: RoleChange['cause'], detail?: string): void {
+    const change = { type: 'role-changed', cause, role, leader: null, epoch: null } as const;
+    this.core.events.record(detail === undefined ? change : { ...change, detail });
   }
 }
 

@@ -7,6 +7,7 @@ import { SessionExpiry } from '../../session/session-expiry.ts';
 import { firstSessionId, SessionTracker } from '../../session/session-tracker.ts';
 import type { ServerCore } from '../core/server-core.ts';
 import type { ServerMode, ServerRole, SessionOverview } from '../core/server-role.ts';
+import { expiryEvent } from './expiry-event.ts';
 
 export interface LocalSessionServerOptions {
   core: ServerCore;
@@ -64,6 +65,7 @@ export class LocalSessionServer implements ServerRole {
   private expire(sessionIds: readonly bigint[]): void {
     for (const sessionId of sessionIds) {
       this.core.stats.staleSessionsExpired++;
+      this.core.events.record(expiryEvent(sessionId, this.local.get(sessionId)?.timeoutMs ?? 0, new Set()));
       this.local.remove(sessionId);
       this.core.dropSession(sessionId);
     }

@@ -155,7 +155,7 @@ export class PrimaryServer implements ServerRole {
   }
 
   sessionEnded(sessionId: bigint): void {
-    this.sessions.tracker.remove(sessionId);
+    this.sessions.sessionEnded(sessionId);
   }
 
   monitorValues(): [name: string, value: string | number][] {

@@ -1,6 +1,7 @@
 import { ByteWriter } from '../../../base/byte-writer.ts';
 import { hex } from '../../../base/hex.ts';
 import type { Env } from '../../../env/env.ts';
+import type { EventBody, EventRecorder } from '../../../events/event.ts';
 import { storedLimitBytes } from '../../../wire/jute/limits.ts';
 import { ustring } from '../../../wire/jute/types.ts';
 import type { Id } from '../../../wire/zookeeper/data.ts';
@@ -20,6 +21,7 @@ import type { ZooKeeperServerConfig } from '../config/config.ts';
 import type { SessionOverview } from '../core/server-role.ts';
 import type { ServerStats } from '../core/server-stats.ts';
 import { ContainerReaper } from './container-reaper.ts';
+import { expiryEvent } from './expiry-event.ts';
 
 /** The parts of the server that a WriteOrderer uses. */
 export interface WriteOrdererHost {
@@ -28,6 +30,7 @@ export interface WriteOrdererHost {
   readonly tree: DataTree;
   readonly access: AccessControl;
   readonly stats: ServerStats;
+  readonly events: EventRecorder;
   /** Identifies this server as a session owner. */
   readonly owner: unknown;
   /** Open sessions with their timeouts in milliseconds. */
@@ -66,6 +69,8 @@ export class WriteOrderer implements SessionOverview {
   private isStopped = false;
   /** Sessions that an earlier leader or run had started to close. */
   private readonly ending: bigint[] = [];
+  /** Expiries that are not committed yet. A leader that has lost its quorum never commits them. */
+  private readonly expiring = new Map<bigint, EventBody>();
 
   constructor(options: WriteOrdererOptions) {
     const { host, zxids } = options;
@@ -91,7 +96,7 @@ export class WriteOrderer implements SessionOverview {
       timers: env.timers,
       tracker: this.tracker,
       tickMs: config.tickTimeMs,
-      expired: (sessionIds) => host.turn(() => this.expire(sessionIds)),
+      expired: (sessionIds) => host.turn(() => this.timedOut(sessionIds)),
     });
     const { enforceQuota, reconfigEnabled } = config;
     const sessions = this.tracker;
@@ -185,6 +190,23 @@ export class WriteOrderer implements SessionOverview {
       for (const session of bucket) text.push(`\t${hex(session.id)}`);
     }
     return text;
+  }
+
+  /** Called when the end of a session is committed. */
+  sessionEnded(sessionId: bigint): void {
+    this.tracker.remove(sessionId);
+    const event = this.expiring.get(sessionId);
+    if (event === undefined) return;
+    this.expiring.delete(sessionId);
+    this.host.events.record(event);
+  }
+
+  private timedOut(sessionIds: readonly bigint[]): void {
+    for (const id of sessionIds) {
+      const timeoutMs = this.tracker.get(id)?.timeoutMs ?? 0;
+      this.expiring.set(id, expiryEvent(id, timeoutMs, this.host.tree.ephemeralsOf(id)));
+    }
+    this.expire(sessionIds);
   }
 
   private expire(sessionIds: readonly bigint[]): void {
