@@ -7,6 +7,7 @@ import {
   declareCompletion,
   declareConsole,
   declareDoctor,
+  declareEvents,
   declareRecordCommands,
   declareStart,
   declareStop,
@@ -45,6 +46,7 @@ function createProgram(json: boolean): Command {
   declareConnectorCommands(program);
   declareConsole(program);
   declareDoctor(program);
+  declareEvents(program);
   declareMigrate(program);
   declareCompletion(program);
   addExamples(program);

@@ -337,6 +337,23 @@ export function declareDoctor(program: Command): void {
     .action(action(async () => (await import('./doctor.ts')).examine));
 }
 
+export function declareEvents(program: Command): void {
+  kafka(
+    program.command('events').description('show recent elections, ISR changes and rebalances, with causes'),
+  )
+    .option(
+      '-z, --zookeeper <host:port,...>',
+      'ZooKeeper servers, for their votes, roles and session expiries',
+    )
+    .option(...ZOOKEEPER_CONFIG)
+    .option('-f, --follow', 'keep printing new events')
+    .option('--since <time>', 'only events from this time on, such as 2026-01-31T14:00Z or 30m')
+    .option('--type <type,...>', 'only events of these types, such as leader-changed', collected)
+    .option('-t, --topic <topic>', 'only events of this topic', collected)
+    .option('-g, --group <id>', 'only events of this group', collected)
+    .action(streamingAction(async () => (await import('./events.ts')).showEvents));
+}
+
 /** Declares `completion`. Call it last, because it describes the other subcommands. */
 export function declareCompletion(program: Command): void {
   program

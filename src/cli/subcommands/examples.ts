@@ -56,6 +56,7 @@ const EXAMPLES: Readonly<Record<string, string>> = {
   'zk status': '-z zk1:2181,zk2:2181,zk3:2181',
   console: '-b localhost:9092 -z localhost:2181 --read-only',
   doctor: '-b localhost:9092 -z localhost:2181',
+  events: '-b localhost:9092 -z localhost:2181 --since 30m --follow',
   'migrate to-kraft': '--data ./data --apply',
   'migrate from-kraft': '--config server.properties --out ./from-kraft --apply',
   'migrate verify': '-b localhost:9092 --record before.fingerprint',
