@@ -2,7 +2,12 @@ import * as v from 'valibot';
 import { change, type Failure, read } from './call.ts';
 import { listed, type Paged, sortable, whole, wireText } from './lists.ts';
 
-export type Trouble = 'under-replicated' | 'under-min-isr' | 'offline';
+export type Trouble =
+  | 'under-replicated'
+  | 'under-min-isr'
+  | 'offline'
+  | 'leader-unreachable'
+  | 'follower-unreachable';
 
 export interface TopicRow {
   readonly name: string;

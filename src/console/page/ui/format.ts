@@ -46,6 +46,12 @@ export function duration(ms: number): string {
   return parts.join(' ') || t.milliseconds('0');
 }
 
+/** Formats the age of a value in its largest unit, as `12 s` or `3 min`. */
+export function age(ms: number): string {
+  const size = Math.max(1000, TIME_UNITS.find(([, each]) => each <= ms)?.[1] ?? 0);
+  return duration(Math.max(1, Math.floor(ms / size)) * size);
+}
+
 /** The browser's time zone at that time, as `UTC`, `UTC-8` or `UTC+5:30`. */
 export function zone(ms: number): string {
   const ahead = -Math.round(new Date(ms).getTimezoneOffset());

@@ -38,6 +38,8 @@ export const t = texts({
   assignment: ['assignment', '副本分配'],
   settings: ['settings', '配置'],
   stateNode: ['state', '状态'],
+  'leader-unreachable': ['leader unreachable', 'Leader 无法连接'],
+  'follower-unreachable': ['follower unreachable', 'Follower 无法连接'],
   healthy: ['healthy', '正常'],
   offline: ['offline', '离线'],
   'under-min-isr': ['below min ISR', '低于最小 ISR'],

@@ -8,7 +8,12 @@ export function Troubles({ troubles }: { troubles: readonly (readonly [Trouble, 
   return (
     <span class="row">
       {troubles.map(([trouble, partitions]) => (
-        <span key={trouble} class={trouble === 'under-replicated' ? 'badge warn' : 'badge bad'}>
+        <span
+          key={trouble}
+          class={
+            trouble === 'under-replicated' || trouble === 'follower-unreachable' ? 'badge warn' : 'badge bad'
+          }
+        >
           {partitions && count(partitions)} {t[trouble]}
         </span>
       ))}
