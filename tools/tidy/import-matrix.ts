@@ -172,7 +172,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
     'storage',
     'env/node',
   ],
-  'console/api': ['wire/kafka/acl.ts', 'formats/common'],
+  'console/api': ['wire/kafka/acl.ts', 'clients/kafka/admin/partition-problem.ts', 'formats/common'],
   'console/page': ['console/api', 'security/secret-settings.ts'],
   'console/server': [
     'console/api',
