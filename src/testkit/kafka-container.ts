@@ -1,5 +1,6 @@
+import { errorMessage } from '../base/error-message.ts';
 import { brokerKeyOf, JAVA_VARIABLE } from '../image/broker-keys.ts';
-import { parseInitialTopics } from '../image/topics.ts';
+import { type InitialTopic, parseInitialTopics } from '../image/topics.ts';
 import { startCluster, type TestCluster } from './cluster.ts';
 import { OWN_BROKER_KEYS } from './common/layout.ts';
 import { LOOPBACK } from './loopback/held-ports.ts';
@@ -61,9 +62,8 @@ export class KafkaContainer {
     return this;
   }
 
-  /** Serves the API versions of Kafka 4.3. The broker still runs with ZooKeeper, which clients do not see. */
+  /** Has no effect. For the API versions of Kafka 4.3, set the variable `KAFKA_STREAMKEEPER_API_VERSIONS` to `4.3`. */
   withKraft(): this {
-    this.#config['streamkeeper.api.versions'] ??= '4.3';
     return this;
   }
 
@@ -174,16 +174,27 @@ export class KafkaContainer {
       this.#hostPorts.get(each),
     );
     const { KAFKA_CREATE_TOPICS: list = '', KAFKA_CREATE_TOPICS_SEPARATOR: separator } = this.#topicVariables;
-    // There is one broker, so each topic gets one replica.
-    const topics = Object.fromEntries(
-      parseInitialTopics(list, separator || undefined).map(({ name, partitions, configs }) => [
-        name,
-        { config: configs, ...(partitions !== undefined && { partitions }) },
-      ]),
-    );
-    return new StartedKafkaContainer(
-      await startCluster({ config: this.#config, topics, port, zookeeperPort }),
-    );
+    const start = async (listed: readonly InitialTopic[]): Promise<StartedKafkaContainer> => {
+      // There is one broker, so each topic gets one replica.
+      const topics = Object.fromEntries(
+        listed.map(({ name, partitions, configs }) => [
+          name,
+          { config: configs, ...(partitions !== undefined && { partitions }) },
+        ]),
+      );
+      return new StartedKafkaContainer(
+        await startCluster({ config: this.#config, topics, port, zookeeperPort }),
+      );
+    };
+    if (list === '') return start([]);
+    try {
+      return await start(parseInitialTopics(list, separator || undefined));
+    } catch (error) {
+      // wurstmeister's image also starts without its topics. If they were not the cause, this start fails too.
+      const container = await start([]);
+      process.emitWarning(`KAFKA_CREATE_TOPICS is ignored: ${errorMessage(error)}`);
+      return container;
+    }
   }
 }
 
