@@ -108,6 +108,10 @@ async function writeWhileBrokersDie(cluster: ClusterSimulation): Promise<void> {
 describe('a transaction', () => {
   story('is seen whole or not at all, whoever dies meanwhile', [1, 2, 3, 4], writeWhileBrokersDie);
 
+  story("is atomic under broker failures with Kafka 4.3's API versions", [1, 2, 3], writeWhileBrokersDie, {
+    'streamkeeper.api.versions': '4.3',
+  });
+
   story('whose producer says nothing more is aborted when its time is over', [1], async (cluster) => {
     const silent = producerOf(cluster, { transactionTimeoutMs: 2000 });
     await silent.initTransactions();
