@@ -1,10 +1,16 @@
 /** Translates the broker's variables to the flags of `streamkeeper start`. */
 import { ConfigError } from '../base/config-keys/config-error.ts';
+import type { ConfigSources } from '../env/config-sources.ts';
+import {
+  isKraftConfig,
+  KRAFT_DEFAULTS,
+  type KraftNode,
+  loadKraftNode,
+} from '../kafka/config/kraft-config.ts';
 import { JAAS_FILE_PROPERTY } from '../security/sasl/jaas/jaas-file.ts';
 import { type BrokerPlan, translateBroker } from './broker.ts';
-import { removeController } from './broker-listeners.ts';
 import type { Container } from './container.ts';
-import { type Environment, Variables, words } from './variables.ts';
+import { type Environment, Variables } from './variables.ts';
 
 export interface StartPlan extends BrokerPlan {
   readonly flags: readonly string[];
@@ -19,9 +25,12 @@ const ADDRESS_FLAGS = ['console', 'schema-registry', 'connect', 'metrics'].flatM
 const USE_BROKER_IMAGE = "use the broker's image";
 
 /** Only the broker's listeners are open to other hosts, unless a variable names another address. Throws ConfigError. */
-export function translateAll(environment: Environment, container: Container): StartPlan {
+export function translateAll(
+  environment: Environment,
+  container: Container,
+  sources?: ConfigSources,
+): StartPlan {
   const plan = translateBroker(environment, container, { defaultDirectory: DATA_DIRECTORY });
-  const settings = new Map(plan.settings);
   const variables = new Variables(environment, container);
   if (plan.jaas !== undefined || environment['KAFKA_OPTS']?.includes(JAAS_FILE_PROPERTY))
     throw new ConfigError(
@@ -31,9 +40,12 @@ export function translateAll(environment: Environment, container: Container): St
     throw new ConfigError(
       `this image creates no SCRAM users: set KAFKA_CFG_SASL_ENABLED_MECHANISMS=PLAIN, or ${USE_BROKER_IMAGE}`,
     );
+  const given = Array.from(plan.settings, ([key, value]) => ({ key, value, where: 'the variables' }));
+  const node = isKraftConfig(given) ? loadKraftNode(given, sources) : undefined;
+  const settings = node === undefined ? new Map(plan.settings) : settingsOfNode(node);
   const flags = ['--data', takeDataDirectory(settings, container)];
-  if (settings.has('process.roles')) {
-    removeKraft(settings);
+  if (node !== undefined) {
+    variables.warnings.push(...node.translationWarnings);
     if (plan.clusterId !== undefined)
       variables.warnings.push('The cluster id in the variables has no effect: ZooKeeper stores the id');
   } else flags.push('--zookeeper-connect', settings.get('zookeeper.connect') ?? '');
@@ -63,18 +75,9 @@ function takeDataDirectory(settings: Map<string, string>, container: Container):
   return directory;
 }
 
-function removeKraft(settings: Map<string, string>): void {
-  const voters =
-    settings.get('controller.quorum.voters') ?? settings.get('controller.quorum.bootstrap.servers');
-  if (words(voters).length > 1 || new Set(words(settings.get('process.roles'))).size !== 2)
-    throw new ConfigError(
-      `this image runs one node that is both broker and controller: set KAFKA_PROCESS_ROLES=broker,controller and one voter, or ${USE_BROKER_IMAGE} with ZooKeeper`,
-    );
-  removeController(settings);
-  settings.delete('zookeeper.connect');
-  settings.set('broker.id', settings.get('node.id') ?? '');
-  settings.delete('node.id');
-  if (!settings.has('streamkeeper.api.versions')) settings.set('streamkeeper.api.versions', '4.3');
-  if (settings.get('authorizer.class.name')?.endsWith('.StandardAuthorizer'))
-    settings.set('authorizer.class.name', 'kafka.security.authorizer.AclAuthorizer');
+/** The settings of a KRaft node, for the broker and the ZooKeeper server of `start`. */
+function settingsOfNode({ config, settings }: KraftNode): Map<string, string> {
+  const result = new Map([...KRAFT_DEFAULTS, ...settings.map(({ key, value }) => [key, value] as const)]);
+  for (const key of ['zookeeper.connect', 'node.id']) result.delete(key);
+  return result.set('broker.id', String(config.brokerId));
 }

@@ -5,6 +5,8 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** Kubernetes and Docker's links set these for a service named `kafka`, `kafka-1` or `zookeeper`. */
 const OF_SERVICE = /_SERVICE_(?:HOST|PORT(?:_\w+)?)$|_PORT_\d+_(?:TCP|UDP)(?:_ADDR|_PORT|_PROTO)?$|_ENV_/;
+/** The user chooses a part of these names, as in `KAFKA_CONFIG_PROVIDERS_ENV_CLASS`. */
+const OF_NAMED_SETTING = /^KAFKA_(?:CFG_)?(?:CONFIG_PROVIDERS|LISTENER_NAME)_/;
 /** Bitnami's form for Docker secrets: the variable without `_FILE` gets the content of the file. */
 const FROM_FILE = /^((?:KAFKA|ZOO)_\w*(?:PASSWORD|USER)S?)_FILE$/;
 const SECURITY =
@@ -13,6 +15,7 @@ const SECURITY =
 const TURNED_OFF = /^(?:false|no|none|plaintext|)$/i;
 
 function isServiceVariable(name: string, value: string): boolean {
+  if (OF_NAMED_SETTING.test(name)) return false;
   return OF_SERVICE.test(name) || (name.endsWith('_PORT') && /^(?:tcp|udp):\/\//.test(value));
 }
 

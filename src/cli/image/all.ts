@@ -1,5 +1,6 @@
 import { Command } from 'commander';
 import type { Env } from '../../env/env.ts';
+import { nodeConfigSources } from '../../env/node/node-config-sources.ts';
 import { translateAll } from '../../image/all.ts';
 import { CliError } from '../common/failure.ts';
 import { declareStart } from '../subcommands/declare.ts';
@@ -13,7 +14,7 @@ export async function runAll(env: Env, moreFlags: readonly string[]): Promise<nu
     throw new CliError(
       '--secure does not work with the variables: use `streamkeeper start --secure` as the command',
     );
-  const plan = translateAll(await resolvedEnvironment(), containerOf(env));
+  const plan = translateAll(await resolvedEnvironment(), containerOf(env), nodeConfigSources);
   report(env, plan);
   const connectString = plan.settings.get('zookeeper.connect');
   if (connectString !== undefined) await waitForZooKeeper(env, connectString, plan.zookeeperTimeoutMs);

@@ -52,6 +52,8 @@ export const SEVERAL_NODES_REMEDY =
 export interface KraftNode extends LoadedBrokerConfig {
   /** The broker's settings in ZooKeeper mode, with references to config providers as they are written. */
   readonly settings: readonly GivenProperty[];
+  /** The part of `warnings` that loading `settings` does not repeat. */
+  readonly translationWarnings: readonly string[];
   /** `metadata.log.dir`, else the first log directory. */
   readonly metadataDir: string;
   /** The log directories and `metadataDir`. */
@@ -111,6 +113,7 @@ export function loadKraftNode(given: readonly GivenProperty[], sources?: ConfigS
     config: loaded.config,
     settings,
     warnings: [...warnings, ...loaded.warnings],
+    translationWarnings: warnings,
     metadataDir,
     directories: [...new Set([...logDirectories, metadataDir])],
     controllerListeners,

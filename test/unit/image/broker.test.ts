@@ -303,3 +303,38 @@ test('image of everything: refuses what start cannot do', () => {
   const files = { '/var/lib/kafka/data/meta.properties': '' };
   assert.throws(() => translateAll({}, containerWith({ files })), /data of a separate broker/);
 });
+
+test('image of everything: translates a KRaft configuration as the broker does', () => {
+  const { settings, warnings } = translateAll(
+    {
+      KAFKA_NODE_ID: '2000',
+      KAFKA_AUTHORIZER_CLASS_NAME: 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+      KAFKA_GROUP_COORDINATOR_REBALANCE_PROTOCOLS: 'classic,streams',
+      KAFKA_GROUP_COORDINATOR_APPEND_LINGER_MS: '-1',
+    },
+    containerWith(),
+  );
+  assert.equal(settings.get('broker.id'), '2000');
+  assert.equal(settings.has('group.coordinator.append.linger.ms'), false);
+  assert.equal(settings.get('authorizer.class.name'), 'kafka.security.authorizer.AclAuthorizer');
+  assert.equal(settings.get('group.coordinator.rebalance.protocols'), 'classic,share');
+  assert.equal(settings.get('streamkeeper.api.versions'), '4.3');
+  assert.equal(settings.has('zookeeper.connect'), false);
+  assert.match(warnings.join(), /streams protocol is not supported/);
+  const otherVoter = { KAFKA_NODE_ID: '1', KAFKA_CONTROLLER_QUORUM_VOTERS: '2@b:9093' };
+  assert.throws(() => translateAll(otherVoter, containerWith()), /must be this node/);
+});
+
+test('broker image: a config provider or listener named env is not taken for a Docker link', () => {
+  const { settings } = translateBroker(
+    {
+      KAFKA_CONFIG_PROVIDERS_ENV_PARAM_ALLOWLIST_PATTERN: 'A.*',
+      KAFKA_LISTENER_NAME_ENV_SSL_CLIENT_AUTH: 'required',
+      KAFKA_ENV_KAFKA_VERSION: '1',
+    },
+    containerWith(),
+  );
+  assert.equal(settings.get('config.providers.env.param.allowlist.pattern'), 'A.*');
+  assert.equal(settings.get('listener.name.env.ssl.client.auth'), 'required');
+  assert.equal(settings.has('env.kafka.version'), false);
+});
