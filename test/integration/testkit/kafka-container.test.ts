@@ -18,7 +18,7 @@ test("KafkaContainer serves Kafka 4.3's versions with the variable, and not with
 
 test('KafkaContainer starts with a warning if KAFKA_CREATE_TOPICS is invalid', async (t) => {
   const { mock } = t.mock.method(process, 'emitWarning', () => {});
-  for (const list of ['orders', '..:1:1']) {
+  for (const list of ['orders:x', '..:1:1']) {
     await using container = await new KafkaContainer().withEnvironment({ KAFKA_CREATE_TOPICS: list }).start();
     assert.equal((await container.cluster.admin().listTopics()).size, 0);
     assert.match(String(mock.calls.at(-1)?.arguments[0]), /^KAFKA_CREATE_TOPICS is ignored: /);

@@ -48,12 +48,12 @@ test("three brokers with Kafka 4.3's API versions keep records and offsets when 
     assert.deepEqual(read, sent);
 
     const [topic] = (await cluster.ask(1, Metadata, 13, { topics: [{ name: 't' }] })).topics;
-    assert.ok(topic);
+    const { topicId, partitions } = topic ?? assert.fail('the topic is missing');
     for (const id of [1, 2, 3]) {
       const records = buildBatch([{ timestamp: 1000, key: null, value: Buffer.from('by id') }]);
-      const topicData = [{ topicId: topic.topicId, partitionData: [{ index: 0, records }] }];
+      const topicData = [{ topicId, partitionData: [{ index: 0, records }] }];
       const { responses } = await cluster.ask(id, Produce, 13, { acks: -1, timeoutMs: 5000, topicData });
-      const isLeader: boolean = id === topic.partitions[0]?.leaderId;
+      const isLeader = id === partitions[0]?.leaderId;
       assert.equal(
         responses[0]?.partitionResponses[0]?.errorCode,
         isLeader ? ErrorCode.NONE : ErrorCode.NOT_LEADER_OR_FOLLOWER,
