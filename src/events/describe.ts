@@ -111,6 +111,9 @@ function sentence(event: ClusterEvent): string {
     case 'replicas-changed':
       return `The replicas of ${event.topic}-${event.partition} changed to ${list(event.replicas)}${because(partitionReason(event))}`;
     case 'log-truncated':
+      if (event.cause === 'behind-log-start') {
+        return `${server} deleted its log of ${event.topic}-${event.partition}, which ended at offset ${event.fromOffset}, and started it at ${event.toOffset}${because(TRUNCATIONS[event.cause])}`;
+      }
       return `${server} truncated ${event.topic}-${event.partition} from offset ${event.fromOffset} to ${event.toOffset}${because(TRUNCATIONS[event.cause])}`;
     case 'rebalance-started':
       return `Group ${quote(event.group)} began to rebalance${because(REBALANCES[event.cause])}${event.memberId === null ? '' : ` (${quote(event.memberId)})`}`;

@@ -107,6 +107,7 @@ export interface PartitionState {
   readonly partition: number;
   /** Null if the partition is offline. */
   readonly leader: number | null;
+  /** As of this event. A change of the epoch alone is not recorded. */
   readonly leaderEpoch: number;
   readonly isr: readonly number[];
   readonly replicas: readonly number[];

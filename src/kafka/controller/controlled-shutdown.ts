@@ -32,6 +32,7 @@ export async function shutDownBroker(
     return { errorCode: ErrorCode.STALE_BROKER_EPOCH, remaining: [] };
   }
   log.info('a broker is shutting down', { broker: brokerId });
+  machines.events.brokerStopping(brokerId);
   context.shuttingDown.add(brokerId);
   const led: PartitionContext[] = [];
   const followed: PartitionContext[] = [];

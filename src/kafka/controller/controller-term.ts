@@ -1,8 +1,5 @@
 import { getOrPut } from '../../base/collections.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
-import type { Log } from '../../env/log.ts';
-import type { Random } from '../../env/random.ts';
-import type { Timers } from '../../env/timers.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { topicNameError } from '../../wire/kafka/topic-name.ts';
 import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
@@ -21,21 +18,13 @@ import {
   replicasOfPartition,
   type TopicContext,
 } from './controller-context.ts';
-import type { ControllerCounts } from './controller-counts.ts';
 import { type FeatureOutcome, type FeatureUpdate, updateFeatures } from './feature-updates.ts';
 import { inSlices } from './in-slices.ts';
 import { alterIsrs } from './isr-alterations.ts';
 import { type ElectionOutcome, type ElectionType, LeaderElections } from './leader-elections.ts';
 import type { Machines } from './machines.ts';
 import { type MachineDependencies, PartitionStates, readStates } from './partition-states.ts';
-import type {
-  BrokerChannel,
-  ControllerStore,
-  FeatureProtocol,
-  ReplicaEndsPort,
-  StoredTopic,
-  VersionedTopic,
-} from './ports.ts';
+import type { StoredTopic, VersionedTopic } from './ports.ts';
 import {
   type OngoingReassignment,
   type ReassignmentOutcome,
@@ -44,44 +33,16 @@ import {
 } from './reassignments.ts';
 import { ReplicaStates } from './replica-states.ts';
 import { sendUpdateMetadata } from './send-update-metadata.ts';
+import type { TermDependencies } from './term-dependencies.ts';
+import { TermEvents } from './term-events.ts';
 import { TopicDeletion } from './topic-deletion.ts';
 import { UnseenRestarts } from './unseen-restarts.ts';
 import { WatchSlot } from './watch-slot.ts';
-
-/** What `inter.broker.protocol.version` allows. */
-export interface ControllerProtocol {
-  /** Whether topics without an id get one (KIP-516). */
-  topicIds: boolean;
-  /** Whether partition states record the leader recovery state (KIP-704). */
-  leaderRecovery: boolean;
-  features: FeatureProtocol;
-}
 
 export interface ProducerIdAllocation {
   readonly errorCode: number;
   readonly first: bigint;
   readonly count: number;
-}
-
-export interface TermDependencies {
-  controllerId: number;
-  counts: ControllerCounts;
-  epoch: number;
-  epochZkVersion: number;
-  /** The broker epochs that earlier controllers have handled, by broker id. Null if unknown. */
-  settledEpochs: ReadonlyMap<number, number> | null;
-  store: ControllerStore;
-  channel: BrokerChannel;
-  replicaEnds: ReplicaEndsPort;
-  random: Random;
-  timers: Timers;
-  log: Log;
-  deleteTopicEnable: boolean;
-  uncleanElectionDefault: () => boolean;
-  protocol: ControllerProtocol;
-  knownTopicId: (topic: string) => string | undefined;
-  /** Queues an event. It is dropped if the term ends before it runs. */
-  enqueue(name: string, run: () => Promise<void>): void;
 }
 
 /**
@@ -92,6 +53,7 @@ export interface TermDependencies {
 export class ControllerTerm {
   readonly context: ControllerContext;
   readonly #parts: TermDependencies;
+  readonly #events: TermEvents;
   readonly #partitions: PartitionStates;
   readonly #replicas: ReplicaStates;
   readonly #deletion: TopicDeletion;
@@ -112,10 +74,12 @@ export class ControllerTerm {
   constructor(deps: TermDependencies) {
     this.#parts = deps;
     this.context = new ControllerContext(deps.epoch, deps.epochZkVersion);
+    this.#events = new TermEvents(this.context, deps.events);
     const machines: MachineDependencies = {
       controllerId: deps.controllerId,
       context: this.context,
       counts: deps.counts,
+      events: this.#events,
       topics: deps.store.topics,
       configs: deps.store.configs,
       replicaEnds: deps.replicaEnds,
@@ -164,6 +128,7 @@ export class ControllerTerm {
       (topic) => topic ?? [],
     );
     await this.#readLeaders(topics);
+    this.#events.loaded();
     await this.#queueDeletions(await store.topics.deletions(this.#deletionsWatch.arm()));
     // Send full metadata first. Later steps send single partitions, so a newly started broker would show
     // clients incomplete topics.
@@ -200,9 +165,9 @@ export class ControllerTerm {
     const elected = this.#parts.counts.beginElections();
     this.#parts.channel.setBrokers([...found.values()]);
     await this.#brokersStarted(added);
-    await this.#brokersFailed(ids(bounced));
+    await this.#brokersFailed(ids(bounced), 'restarted');
     await this.#brokersStarted(bounced);
-    await this.#brokersFailed(dead);
+    await this.#brokersFailed(dead, 'session-ended');
     elected();
     await this.#restarts.settle();
   }
@@ -210,12 +175,17 @@ export class ControllerTerm {
   /** Gives new topics leaders and, if needed, an id. Forgets deleted topics. */
   async topicsChanged(): Promise<void> {
     const names = new Set(await this.#parts.store.topics.topics(this.#topicsWatch.arm()));
-    for (const name of [...this.context.topics.keys()]) if (!names.has(name)) this.context.removeTopic(name);
+    for (const name of [...this.context.topics.keys()]) {
+      if (names.has(name)) continue;
+      this.context.removeTopic(name);
+      this.#events.topicDeleted(name, 'unknown');
+    }
     for (const name of [...this.#topicWatches.keys()]) if (!names.has(name)) this.#topicWatches.delete(name);
     const unknown = [...names].filter((name) => !this.context.topics.has(name));
     const topics = (await Promise.all(unknown.map((name) => this.#readTopic(name)))).flatMap(
       (topic) => topic ?? [],
     );
+    for (const topic of topics) this.#events.topicCreated(topic);
     await this.#createPartitions(topics.flatMap((topic) => [...topic.partitions.values()]));
   }
 
@@ -265,6 +235,7 @@ export class ControllerTerm {
       if (context !== undefined) notified.push(context);
       const state = context && (await topics.partitionState(topic, partition));
       if (!context || !state || state.partitionEpoch <= (context.leadership?.partitionEpoch ?? -1)) continue;
+      this.#events.changed(context, state);
       context.leadership = state;
       changed.push(context);
     }
@@ -370,6 +341,7 @@ export class ControllerTerm {
       context.forgetFailedDirs(broker.id);
       context.stopped.delete(broker.id);
       context.brokers.set(broker.id, broker);
+      this.#events.brokerRegistered(broker.id);
     }
     const ids = new Set(brokers.map((broker) => broker.id));
     await sendUpdateMetadata(this.#machines, before, []);
@@ -384,9 +356,10 @@ export class ControllerTerm {
     await this.#deletion.resume(new Set(replicas.map(({ partition }) => partition.topic)));
   }
 
-  async #brokersFailed(brokerIds: readonly number[]): Promise<void> {
+  async #brokersFailed(brokerIds: readonly number[], seen: 'restarted' | 'session-ended'): Promise<void> {
     if (brokerIds.length === 0) return;
     for (const id of brokerIds) {
+      this.#events.brokerLost(id, seen);
       this.context.brokers.delete(id);
       if (this.context.shuttingDown.delete(id)) this.context.stopped.add(id);
       this.context.forgetFailedDirs(id);

@@ -2,18 +2,20 @@ import type { Clock } from '../../env/clock.ts';
 import type { Log } from '../../env/log.ts';
 import type { Random } from '../../env/random.ts';
 import type { Timer, Timers } from '../../env/timers.ts';
+import type { EventBody, EventRecorder } from '../../events/event.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
 import type { AlterPartitionCommand, AlterPartitionResult } from '../metadata/alter-partition.ts';
 import type { ControlledShutdownResult } from './controlled-shutdown.ts';
 import type { ControllerContext } from './controller-context.ts';
 import { ControllerCounts } from './controller-counts.ts';
-import { type ControllerProtocol, ControllerTerm, type ProducerIdAllocation } from './controller-term.ts';
+import { ControllerTerm, type ProducerIdAllocation } from './controller-term.ts';
 import { type ControllerEvent, EventQueue } from './event-queue.ts';
 import type { FeatureOutcome, FeatureUpdate } from './feature-updates.ts';
 import type { ElectionOutcome, ElectionType } from './leader-elections.ts';
 import type { BrokerChannel, ControllerStore, Election, ReplicaEndsPort } from './ports.ts';
 import type { OngoingReassignment, ReassignmentOutcome, ReassignmentRequest } from './reassignments.ts';
+import type { ControllerProtocol } from './term-dependencies.ts';
 import { WatchSlot } from './watch-slot.ts';
 
 export interface ControllerOptions {
@@ -21,6 +23,7 @@ export interface ControllerOptions {
   brokerId: number;
   store: ControllerStore;
   channel: BrokerChannel;
+  events: EventRecorder;
   replicaEnds: ReplicaEndsPort;
   /** `delete.topic.enable`. */
   deleteTopicEnable: boolean;
@@ -110,7 +113,7 @@ export class Controller {
     this.#stopped = true;
     this.#retry?.cancel();
     await this.#queue.close();
-    this.#resign();
+    this.#resign('shutdown');
   }
 
   /** Called when the session expires. Another broker may be elected at any moment. */
@@ -120,7 +123,7 @@ export class Controller {
     this.#registered = false;
     this.#queue.put('session lost', async () => {
       this.#activeControllerId = null;
-      this.#resign();
+      this.#resign('session-expired');
     });
   }
 
@@ -250,16 +253,17 @@ export class Controller {
       await registerBroker();
       this.#registered = true;
     }
+    const previousController = this.#activeControllerId;
     const found = await store.election.controllerId(this.#controllerWatch.arm());
     this.#activeControllerId = found;
     // Apache's `KafkaController.elect` (3.9) mistakes its own leftover znode for an active controller,
     // leaving the cluster without one.
     const isLeft = found === brokerId && this.#term === null && (await store.election.abandon());
     if (found !== null && !isLeft) {
-      if (found !== brokerId) this.#resign();
+      if (found !== brokerId) this.#resign('replaced');
       return;
     }
-    this.#resign();
+    this.#resign('replaced');
     let won: Election;
     try {
       won = await store.election.register(brokerId);
@@ -269,6 +273,13 @@ export class Controller {
       this.#log.debug('another broker was elected controller', { controller: this.#activeControllerId });
       return;
     }
+    this.#options.events.record({
+      type: 'controller-elected',
+      cause: previousController === null ? 'no-controller' : 'controller-lost',
+      controllerEpoch: won.epoch,
+      controller: brokerId,
+      previousController,
+    });
     await this.#reign(won);
   }
 
@@ -309,9 +320,12 @@ export class Controller {
     });
   }
 
-  #resign(): void {
+  #resign(cause: Extract<EventBody, { type: 'controller-resigned' }>['cause']): void {
     if (this.#term === null) return;
-    this.#log.info('no longer controller', { epoch: this.#term.context.epoch });
+    const { events, brokerId } = this.#options;
+    const { epoch } = this.#term.context;
+    this.#log.info('no longer controller', { epoch });
+    events.record({ type: 'controller-resigned', cause, controllerEpoch: epoch, controller: brokerId });
     this.#term = null;
     this.#balance?.cancel();
     this.#options.channel.setBrokers([]);
@@ -321,7 +335,7 @@ export class Controller {
     if (this.#stopped) return;
     if (this.#options.store.isControllerMoved(error)) {
       this.#log.info('another controller has been elected', { event: event.name });
-      this.#resign();
+      this.#resign('replaced');
       this.#queue.put('look for the controller', () => this.#elect());
       return;
     }
@@ -332,7 +346,7 @@ export class Controller {
   /** Resigns as controller, and rejoins the election after a pause. */
   async #giveUp(): Promise<void> {
     const term = this.#term;
-    this.#resign();
+    this.#resign('error');
     this.#activeControllerId = null;
     this.#queue.clear();
     if (term !== null) {

@@ -168,6 +168,7 @@ async function write(
         : isConflict && (await refresh(machines, partition, next));
     if (typeof partitionEpoch === 'number') {
       const state = { ...next, partitionEpoch };
+      machines.events.changed(partition, state);
       partition.leadership = leadershipOf(state, context.epoch);
       responses.set(asked, toResponse(asked, { state }, partition));
       altered.push(partition);
@@ -189,13 +190,14 @@ async function write(
  * the leader's next attempt is validated against it. Apache's controller keeps its stale state.
  */
 async function refresh(
-  { context, topics }: Machines,
+  { context, topics, events }: Machines,
   partition: PartitionContext,
   next: LeaderAndIsr,
 ): Promise<number | undefined> {
   const found = await topics.partitionState(partition.topic.name, partition.partition);
   if (found === null || found.controllerEpoch > context.epoch) return undefined;
   const { writtenZxid: _, ...state } = found;
+  events.changed(partition, state);
   partition.leadership = state;
   const isOurs =
     state.partitionEpoch === next.partitionEpoch + 1 &&

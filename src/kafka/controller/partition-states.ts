@@ -3,6 +3,7 @@ import { mapConcurrently } from '../../base/concurrency-limiter.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import type { Log } from '../../env/log.ts';
 import type { Timers } from '../../env/timers.ts';
+import type { PartitionChangeCause } from '../../events/event.ts';
 import type { LeaderAndIsr } from '../metadata/model.ts';
 import { CommandBatch } from './command-batch.ts';
 import {
@@ -16,6 +17,7 @@ import type { ControllerCounts } from './controller-counts.ts';
 import { inSlices } from './in-slices.ts';
 import { type ElectionStrategy, electLeader, firstLeadership, leadershipOf } from './leader-election.ts';
 import type { ConfigsPort, ReplicaEndsPort, StateWrite, TopicsPort } from './ports.ts';
+import type { TermEvents } from './term-events.ts';
 import { chooseUncleanLeaders } from './unclean-leaders.ts';
 
 /** Dependencies shared by the state machines of one controller term. */
@@ -28,6 +30,7 @@ export interface MachineDependencies {
   /** `unclean.leader.election.enable` of topics that do not set it. */
   uncleanElectionDefault: () => boolean;
   counts: ControllerCounts;
+  events: TermEvents;
   /** Whether partition states mark an uncleanly elected leader as recovering (KIP-704). */
   leaderRecovery: boolean;
   /** Sends the commands of a finished step. */
@@ -54,6 +57,9 @@ interface Candidate {
   recipients: readonly number[];
   /** The leader was not in the ISR. */
   isUnclean?: boolean;
+  /** The state in ZooKeeper before the election. */
+  current?: LeaderAndIsr;
+  cause?: PartitionChangeCause | undefined;
 }
 
 /** The reason for each failed state change. */
@@ -305,7 +311,8 @@ export class PartitionStates {
     if (elected === null) return null;
     const isUnclean = !current.isr.includes(elected.leader);
     const leaderRecovering = elected.leaderRecovering && this.#parts.leaderRecovery;
-    return { partition, elected: { ...elected, leaderRecovering }, recipients, isUnclean };
+    const cause = isUnclean ? 'unclean' : strategyCauses[strategy.kind];
+    return { partition, elected: { ...elected, leaderRecovering }, recipients, isUnclean, current, cause };
   }
 
   async #uncleanAllowed(topic: string): Promise<boolean> {
@@ -319,7 +326,8 @@ export class PartitionStates {
   }
 
   #lead(candidate: Candidate, partitionEpoch: number, batch: CommandBatch, isNew: boolean): void {
-    const { partition, elected, recipients } = candidate;
+    const { partition, elected, recipients, current, cause } = candidate;
+    this.#parts.events.changed(partition, elected, current, cause);
     partition.leadership = leadershipOf(elected, this.#parts.context.epoch, partitionEpoch);
     batch.leaderAndIsr(recipients, partition, isNew);
   }
@@ -350,6 +358,12 @@ function moveError(partition: PartitionContext, phase: PartitionPhase): string |
   if (mayMovePartition(partition.phase, phase)) return null;
   return `it cannot go from ${partition.phase} to ${phase}`;
 }
+
+/** The other strategies replace an unavailable leader, and the event says why it is unavailable. */
+const strategyCauses: Partial<Record<ElectionStrategy['kind'], PartitionChangeCause>> = {
+  reassign: 'reassignment',
+  preferred: 'preferred',
+};
 
 /** Strategy names as they appear in ElectLeaders error messages. */
 const strategyNames: Readonly<Record<ElectionStrategy['kind'], string>> = {

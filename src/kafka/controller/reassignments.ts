@@ -274,6 +274,7 @@ export class Reassignments {
     const current = partition.assignment;
     if (!isSameAssignment(current, next)) {
       await this.#write(partition, next);
+      this.#machines.events.reassigned(partition, next);
       partition.assignment = next;
       this.#machines.log.info('moving replicas', {
         partition: partitionName(partition),
@@ -295,6 +296,7 @@ export class Reassignments {
       addingReplicas: [],
       removingReplicas: [],
     };
+    this.#machines.events.reassigned(partition, final);
     partition.assignment = final;
     await this.#moveLeader(partition);
     await this.#remove(partition, reached.removingReplicas);
@@ -358,7 +360,10 @@ export class Reassignments {
         [{ topic: topic.name, partition: partition.partition, state, partitionEpoch }],
         context.epochZkVersion,
       );
-      if (result?.kind === 'written') return { ...next, partitionEpoch: result.partitionEpoch };
+      if (result?.kind === 'written') {
+        this.#machines.events.changed(partition, next, current, 'reassignment');
+        return { ...next, partitionEpoch: result.partitionEpoch };
+      }
       if (result?.kind !== 'conflict') throw new ReassignmentError(result?.reason ?? 'nothing was written');
     }
   }

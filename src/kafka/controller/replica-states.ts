@@ -99,7 +99,7 @@ export class ReplicaStates {
       topics,
       replicas.map(({ partition }) => partition),
     );
-    const leaving: { replica: Replica; next: PartitionLeadership }[] = [];
+    const leaving: { replica: Replica; current: PartitionLeadership; next: PartitionLeadership }[] = [];
     await inSlices(this.#parts, replicas, (replica, index) => {
       const current = states[index];
       if (current === null || current === undefined) {
@@ -107,10 +107,10 @@ export class ReplicaStates {
           this.#logFailure(replica, 'it has no state in ZooKeeper');
       } else if (current.controllerEpoch > context.epoch) {
         this.#logFailure(replica, `a controller of epoch ${current.controllerEpoch} wrote the state`);
-      } else if (!current.isr.includes(replica.brokerId)) this.#gone(replica, current, batch);
+      } else if (!current.isr.includes(replica.brokerId)) this.#gone(replica, current, current, batch);
       else {
         const next = withoutReplica(current, replica.brokerId, noLeader);
-        leaving.push({ replica, next: leadershipOf(next, context.epoch) });
+        leaving.push({ replica, current, next: leadershipOf(next, context.epoch) });
       }
     });
     const results = await topics.updatePartitionStates(
@@ -123,18 +123,24 @@ export class ReplicaStates {
       context.epochZkVersion,
     );
     const retry = new Set<Replica>();
-    await inSlices(this.#parts, leaving, ({ replica, next }, index) => {
+    await inSlices(this.#parts, leaving, ({ replica, current, next }, index) => {
       const result = results[index];
       if (result?.kind === 'conflict') retry.add(replica);
       else if (result?.kind === 'written') {
-        this.#gone(replica, leadershipOf(next, context.epoch, result.partitionEpoch), batch);
+        this.#gone(replica, current, leadershipOf(next, context.epoch, result.partitionEpoch), batch);
       } else this.#logFailure(replica, result?.reason ?? 'no result');
     });
     return retry;
   }
 
-  #gone(replica: Replica, leadership: PartitionLeadership, batch: CommandBatch): void {
+  #gone(
+    replica: Replica,
+    read: PartitionLeadership,
+    leadership: PartitionLeadership,
+    batch: CommandBatch,
+  ): void {
     const { partition, brokerId } = replica;
+    this.#parts.events.changed(partition, leadership, read);
     partition.leadership = leadershipOf(leadership, this.#parts.context.epoch);
     partition.replicaPhases.set(brokerId, 'offline');
     // The caller that removed the leader may fail to elect another. Marking it offline makes the next

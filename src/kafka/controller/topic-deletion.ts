@@ -136,6 +136,7 @@ export class TopicDeletion {
     await this.#replicas.move(replicas, 'nonExistent');
     await topics.deleteTopic(topic.name, context.epochZkVersion);
     context.removeTopic(topic.name);
+    this.#parts.events.topicDeleted(topic.name, 'requested');
     log.info('deleted a topic', { topic: topic.name });
   }
 }

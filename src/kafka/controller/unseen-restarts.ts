@@ -61,7 +61,7 @@ export class UnseenRestarts {
 
   /** Treats the replicas to remove as failed, until {@link rejoin}. */
   async setAside(): Promise<void> {
-    const { context, log, partitions } = this.#machines;
+    const { context, events, log, partitions } = this.#machines;
     const findings = this.#findings.splice(0).filter(({ partition }) => partition.topic.deletion === 'none');
     if (findings.length === 0) return;
     const staying = findings.flatMap((finding) => finding.staying);
@@ -70,13 +70,15 @@ export class UnseenRestarts {
       leaving: this.#leaving.length,
       alone: staying.length,
     });
+    events.setRestartedUnseen([...staying, ...this.#leaving].map(({ brokerId }) => brokerId));
     for (const { brokerId, partition } of this.#leaving) context.setOnFailedDir(brokerId, partition, true);
     const led = staying.filter(({ brokerId, partition }) => partition.leadership?.leader === brokerId);
     await partitions.reelect(led.map(({ partition }) => partition));
   }
 
   async rejoin(): Promise<void> {
-    const { context, partitions, replicas } = this.#machines;
+    const { context, events, partitions, replicas } = this.#machines;
+    events.setRestartedUnseen([]);
     const leaving = this.#leaving;
     this.#leaving = [];
     if (leaving.length === 0) return;

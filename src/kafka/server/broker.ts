@@ -3,6 +3,7 @@ import type { LoadedSecurity } from '../../clients/zookeeper/security-properties
 import type { Env } from '../../env/env.ts';
 import { withLogger } from '../../env/log.ts';
 import type { ProcessFacts } from '../../env/process-facts.ts';
+import { EventHistory } from '../../events/history.ts';
 import type { Observed } from '../../metrics/routes.ts';
 import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
 import { HandlerTable } from '../api/table.ts';
@@ -76,6 +77,8 @@ export interface BrokerOptions extends SafetyCheckOptions {
   readonly onReplicas?: (replicas: ReplicaManager) => void;
   /** @internal For the test kit: receives the handlers and metadata cache before the broker serves. */
   readonly onHandlers?: (table: HandlerTable, metadata: MetadataCache) => void;
+  /** @internal The history to record into, so that its owner keeps it across kills. Default: a new one. */
+  readonly events?: EventHistory;
   /** @internal For metrics of the process and its event loop. */
   readonly process?: ProcessFacts;
   /** @internal Receives the broker's metrics and readiness before it starts, for the owner's own endpoint. */
@@ -100,6 +103,8 @@ export interface Broker extends AsyncDisposable {
   readonly metricsUrl?: string | undefined;
   /** @internal The broker's cluster metadata. */
   readonly metadata: MetadataCache;
+  /** @internal The broker's recent cluster events. */
+  readonly events: EventHistory;
   /** @internal */
   readonly security: Pick<ListenerSecurity, 'localClient'>;
   /** Stops serving, flushes the logs and closes the ZooKeeper session. */
@@ -148,6 +153,7 @@ class BrokerServer implements Broker {
   private readonly registered = new Promise<void>((resolve) => {
     this.markRegistered = resolve;
   });
+  private history: EventHistory | undefined;
   private registrar: BrokerRegistrar | undefined;
   private zk: ZooKeeperLink | undefined;
   private stores: ZkStores | undefined;
@@ -198,6 +204,11 @@ class BrokerServer implements Broker {
     return this.dynamicConfig.current;
   }
 
+  get events(): EventHistory {
+    assert(this.history !== undefined, 'the history is created once the broker id is known');
+    return this.history;
+  }
+
   get bootstrapServers(): string {
     return this.registrar?.bootstrapServers ?? '';
   }
@@ -235,6 +246,8 @@ class BrokerServer implements Broker {
     this.brokerId = identity.brokerId;
     this.clusterId = identity.clusterId;
     const { brokerId, metadata, topicConfigs, throttles } = this;
+    this.history = options.events ?? new EventHistory({ kind: 'broker', id: brokerId }, env.clock);
+    this.history.record({ type: 'server-started', cause: 'startup' });
     const config = () => this.config;
     const registrar = new BrokerRegistrar({ env, brokerId, config, brokers: stores.brokers });
     registrar.ownSessions.add(firstSession);
@@ -266,6 +279,7 @@ class BrokerServer implements Broker {
       brokerEpoch: () => this.brokerEpoch,
       dial: this.interBrokerSettings().dial,
       logs,
+      events: this.events,
       metadata,
       topicConfigs,
       throttles,
@@ -327,6 +341,7 @@ class BrokerServer implements Broker {
       config,
       brokerId: this.brokerId,
       stores,
+      events: this.events,
       metadata,
       commands,
       registrar,
@@ -520,6 +535,7 @@ class BrokerServer implements Broker {
       try {
         await this.logs?.shutdown(this.brokerEpoch);
       } finally {
+        this.history?.record({ type: 'server-stopped', cause: 'shutdown' });
         await this.status.close();
         await this.zk?.close();
       }

@@ -1,6 +1,7 @@
 import type { Env } from '../../env/env.ts';
 import { withLogger } from '../../env/log.ts';
 import type { Timer } from '../../env/timers.ts';
+import type { EventRecorder } from '../../events/event.ts';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import { CommandChannel } from '../controller/command-channel.ts';
 import { Controller, type ControllerOptions } from '../controller/controller.ts';
@@ -23,6 +24,7 @@ export interface HostedControllerDependencies {
   /** Returns the current configuration. */
   readonly config: () => BrokerConfig;
   readonly stores: ZkStores;
+  readonly events: EventRecorder;
   readonly metadata: MetadataCache;
   readonly commands: BrokerCommands;
   readonly registrar: BrokerRegistrar;
@@ -64,6 +66,7 @@ export class HostedController {
       // A stop must not wait for the znodes of thousands of partitions. The next controller completes them.
       store: { ...deps.stores, topics: deps.stores.topics.until(this.stopping.signal) },
       channel: this.channel,
+      events: deps.events,
       replicaEnds: deps.replicaEnds,
       deleteTopicEnable: config().deleteTopicEnable,
       uncleanElectionDefault: () => config().uncleanLeaderElectionEnable,

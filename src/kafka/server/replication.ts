@@ -1,5 +1,6 @@
 import { ConfigError } from '../../base/config-keys/config-error.ts';
 import type { Env } from '../../env/env.ts';
+import type { EventRecorder } from '../../events/event.ts';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import { replicationProtocol } from '../config/replication-protocol.ts';
 import type { ReplicationThrottles } from '../dynamic-config/replication-throttles.ts';
@@ -34,6 +35,7 @@ export interface ReplicationDependencies {
   /** Returns the current broker epoch. */
   readonly brokerEpoch: () => number;
   readonly logs: LogManager;
+  readonly events: EventRecorder;
   /** Connects to the inter-broker listener of other brokers. */
   readonly dial: Dial;
   readonly metadata: MetadataCache;
@@ -113,6 +115,7 @@ export function createReplication(deps: ReplicationDependencies): Replication {
       responseMaxBytes: config.replicaFetchResponseMaxBytes,
       backoffMs: config.replicaFetchBackoffMs,
       quota: throttles.follower,
+      events: deps.events,
       fetchersPerLeader: () => Math.max(1, deps.config().numReplicaFetchers),
       connect: (leaderId, slot) =>
         new BrokerLink({

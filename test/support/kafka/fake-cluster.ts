@@ -1,4 +1,6 @@
 import type { Env } from '../../../src/env/env.ts';
+import type { ClusterEvent } from '../../../src/events/event.ts';
+import { EventHistory } from '../../../src/events/history.ts';
 import { Controller } from '../../../src/kafka/controller/controller.ts';
 import type { BrokerChannel } from '../../../src/kafka/controller/ports.ts';
 import type { CommandResult, ControllerCommand } from '../../../src/kafka/metadata/controller-commands.ts';
@@ -76,6 +78,8 @@ export interface FakeBrokerOptions {
 /** Several brokers' controllers on one ZooKeeper, in virtual time. */
 export class FakeCluster {
   readonly brokers = new Map<number, FakeBroker>();
+  /** The events of all controllers, in order. */
+  readonly events: ClusterEvent[] = [];
   readonly #open: OpenSession;
   readonly #env: Env;
   readonly #registrationWaitMs: number;
@@ -108,7 +112,10 @@ export class FakeCluster {
     };
     await register();
     await new TokenStore(zk).ensurePaths();
+    const events = new EventHistory({ kind: 'broker', id }, this.#env.clock);
+    events.subscribe((event) => this.events.push(event));
     const controller = new Controller({
+      events,
       env: this.#env,
       brokerId: id,
       store: stores,

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import type { Disk } from '../../../src/env/disk.ts';
 import { MemoryDisk } from '../../../src/env/memory/memory-disk.ts';
 import type { Timer, Timers } from '../../../src/env/timers.ts';
+import type { EventBody } from '../../../src/events/event.ts';
 import { fetchHandler } from '../../../src/kafka/api/01-fetch.ts';
 import { listOffsetsHandler } from '../../../src/kafka/api/02-list-offsets.ts';
 import { offsetForLeaderEpochHandler } from '../../../src/kafka/api/23-offset-for-leader-epoch.ts';
@@ -92,6 +93,7 @@ export class ReplicaNode {
   private timers: ProcessTimers | undefined;
   private logs: LogManager | undefined;
   private handlers: readonly Handler[] = [];
+  readonly events: EventBody[] = [];
 
   constructor(cluster: ReplicaCluster, id: number) {
     this.cluster = cluster;
@@ -142,6 +144,7 @@ export class ReplicaNode {
         quota: options.followerQuota ?? defaults.fetching.quota,
         protocol: replicationProtocol(options.protocol ?? '3.9-IV0'),
         backoffMs: 100,
+        events: { record: (event) => void this.events.push(event) },
         connect: (leaderId) => this.cluster.connect(this.id, leaderId),
       },
     });

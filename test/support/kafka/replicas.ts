@@ -55,6 +55,7 @@ export function replicaManagerOptions(
       responseMaxBytes: 10 * 1024 * 1024,
       backoffMs: 1000,
       quota: noQuota(),
+      events: { record: () => undefined },
       fetchersPerLeader: () => 1,
       connect: () => SILENT_LEADER,
     },

@@ -2,6 +2,7 @@ import { groupBy } from '../../../base/collections.ts';
 import { errorMessage } from '../../../base/error-message.ts';
 import type { Env } from '../../../env/env.ts';
 import type { Timer } from '../../../env/timers.ts';
+import type { EventRecorder, TruncationEvent } from '../../../events/event.ts';
 import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
 import {
   FetchSessionHandler,
@@ -48,6 +49,7 @@ export interface FetcherSettings {
   /** `replica.fetch.backoff.ms` */
   readonly backoffMs: number;
   readonly quota: ReplicaQuota;
+  readonly events: EventRecorder;
 }
 
 const ListOffsets = { request: ListOffsetsRequest, response: ListOffsetsResponse };
@@ -114,7 +116,7 @@ export class ReplicaFetcher {
     this.settings = settings;
     this.leaderId = leaderId;
     this.port = port;
-    this.truncator = new FollowerTruncator(env.timers);
+    this.truncator = new FollowerTruncator(env.timers, settings.events, leaderId);
   }
 
   get size(): number {
@@ -276,7 +278,7 @@ export class ReplicaFetcher {
       if (leaderEpoch !== undefined && this.settings.protocol.knowsLeaderEpochs) {
         asked.set(entry.key, { entry, leaderEpoch });
       } else {
-        this.truncateLog(entry, { offset: entry.fetchOffset, complete: true });
+        this.truncateLog(entry, { offset: entry.fetchOffset, complete: true }, 'high-watermark');
       }
     }
     if (asked.size === 0) return false;
@@ -311,16 +313,20 @@ export class ReplicaFetcher {
 
   private truncateToEpochEnd(entry: Entry, reply: { leaderEpoch: number; endOffset: number }): void {
     const { localLog } = entry.partition;
-    if (localLog !== undefined) this.truncateLog(entry, truncationFor(localLog, reply, entry.fetchOffset));
+    if (localLog === undefined) return;
+    const cause = reply.endOffset < 0 ? 'high-watermark' : 'diverged';
+    this.truncateLog(entry, truncationFor(localLog, reply, entry.fetchOffset), cause);
   }
 
-  private truncateLog(entry: Entry, { offset, complete }: Truncation): void {
+  private truncateLog(entry: Entry, { offset, complete }: Truncation, cause: TruncationEvent['cause']): void {
     const { partition } = entry;
     const log = partition.localLog;
     if (log === undefined) return;
     const next = complete || this.settings.protocol.truncatesOnFetch ? 'fetching' : 'truncating';
     if (offset < log.logEndOffset)
-      this.awaitTruncation(entry, next, (isWanted) => this.truncator.truncateTo(partition, offset, isWanted));
+      this.awaitTruncation(entry, next, (isWanted) =>
+        this.truncator.truncateTo(partition, offset, cause, isWanted),
+      );
     else if (this.guard(entry, () => partition.truncateTo(offset))) this.resumeFrom(entry, log, next);
   }
 
@@ -409,7 +415,7 @@ export class ReplicaFetcher {
     this.env.log.warn(
       `Truncating the log of ${entry.key} from ${log.logEndOffset} to the leader's log end offset, ${offset}`,
     );
-    this.truncateLog(entry, { offset, complete: true });
+    this.truncateLog(entry, { offset, complete: true }, 'ahead-of-leader');
   }
 
   private resumeFrom(entry: Entry, log: UnifiedLog, phase: Entry['phase'] = 'fetching'): void {

@@ -158,3 +158,13 @@ describe('a follower with many segments', () => {
     assert.deepEqual(await countsUntil(cluster, 2, 'z'), [120, 70, 20, 1]);
   });
 });
+
+it('a follower records one event for a truncation, with its offsets and cause', async () => {
+  const { cluster, node, release } = await preparing();
+  assert.deepEqual(node.events, []);
+  await release();
+  assert.deepEqual(node.events, [
+    { type: 'log-truncated', cause: 'diverged', ...PARTITION, leader: 2, fromOffset: 3, toOffset: 1 },
+  ]);
+  await cluster.close();
+});

@@ -27,6 +27,7 @@ import type { ClusterObservation, Observation } from './observation.ts';
 import { CHURNED_PARTITIONS, CHURNED_TOPICS, Operator } from './operator.ts';
 import { PartitionNames } from './partition-names.ts';
 import { bringUpAll, troubleOf } from './recovery.ts';
+import { checkReplay } from './replayed-events.ts';
 import * as rules from './rules.ts';
 import { BROKER_PORT, type BrokerChanges, Brokers, ZooKeeperServers } from './servers.ts';
 import {
@@ -201,6 +202,7 @@ class ClusterRun implements SystemRun {
     for (const server of brokers.servers) await this.agrees(brokers.servers.indexOf(server));
     await this.within('every partition can be read', () => this.checkIndexes());
     await this.replicasAreEqual();
+    await checkReplay(sim, brokers.histories, tap);
     this.history.judgeEnd();
   }
 
@@ -215,6 +217,7 @@ class ClusterRun implements SystemRun {
       offsetsRead: countOf('offset read'),
       states: countOf('state'),
       controllers: countOf('controller'),
+      clusterEvents: this.brokers.histories.reduce((sum, history) => sum + history.read().cursor.sequence, 0),
       lapses: this.durability.count,
       actions: this.operator.actions,
       lives: this.brokers.servers.reduce((sum, { life }) => sum + life, 0),

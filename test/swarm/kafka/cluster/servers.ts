@@ -1,6 +1,7 @@
 import type { Env } from '../../../../src/env/env.ts';
 import type { Simulation } from '../../../../src/env/sim/simulation.ts';
 import { SupervisedServer } from '../../../../src/env/sim/supervised-server.ts';
+import { EventHistory } from '../../../../src/events/history.ts';
 import { loadBrokerConfig } from '../../../../src/kafka/config/broker-config.ts';
 import type { CoordinatorSafetyChecks } from '../../../../src/kafka/coordinator/safety-checks.ts';
 import type { RequestInterceptor } from '../../../../src/kafka/network/request-dispatcher.ts';
@@ -111,6 +112,8 @@ export class ZooKeeperServers {
 export class Brokers {
   readonly servers: readonly SupervisedServer<RunningBroker>[];
   readonly logDirs: readonly string[];
+  /** One for each start, with the time of the broker's own clock. */
+  readonly histories: EventHistory[] = [];
   private readonly taps = new Map<number, { life: number; tap: ReplicaTap }>();
   private readonly parts: ServerParts;
   private readonly changes: BrokerChanges;
@@ -160,7 +163,10 @@ export class Brokers {
         });
         const prepared = this.changes.prepare?.(env, id);
         const { config } = loadBrokerConfig(this.configOf(id, prepared?.settings));
+        const events = new EventHistory({ kind: 'broker', id }, env.clock);
+        this.histories.push(events);
         const broker = await startBroker(env, config, {
+          events,
           ...(prepared && { systemProperties: prepared.systemProperties }),
           onFatal: (reason) => fail(reason),
           unsafeDisabledChecks: { ...guards, ...coordinatorGuards, ...shareGuards },
