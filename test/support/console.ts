@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
-import type { AllCalls } from '../../src/console/api/all-calls.ts';
+import type { AllCalls as ConsoleCalls } from '../../src/console/api/all-calls.ts';
 import type { Failure, Given, Sent } from '../../src/console/api/call.ts';
+import type { labCalls } from '../../src/console/api/lab.ts';
 
+type AllCalls = ConsoleCalls & typeof labCalls;
 type Name = keyof AllCalls;
 
 /**

@@ -16,6 +16,7 @@ import {
 import { declareAclCommands } from '../subcommands/declare-acls.ts';
 import { declareConnect } from '../subcommands/declare-connect.ts';
 import { declareConnectorCommands } from '../subcommands/declare-connectors.ts';
+import { declareLab } from '../subcommands/declare-lab.ts';
 import { declareMaintenance } from '../subcommands/declare-maintenance.ts';
 import { declareMigrate } from '../subcommands/declare-migrate.ts';
 import { declareSchemaCommands, declareSchemaRegistry } from '../subcommands/declare-schemas.ts';
@@ -45,6 +46,7 @@ function createProgram(json: boolean): Command {
   declareConnect(program);
   declareConnectorCommands(program);
   declareConsole(program);
+  declareLab(program);
   declareDoctor(program);
   declareEvents(program);
   declareMigrate(program);

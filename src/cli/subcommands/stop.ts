@@ -14,7 +14,15 @@ interface StopFlags extends CommonFlags {
 }
 
 /** A server stops before those that it may depend on. */
-const ORDER: readonly ServerKind[] = ['console', 'connect', 'schema-registry', 'kafka', 'start', 'zookeeper'];
+const ORDER: readonly ServerKind[] = [
+  'lab',
+  'console',
+  'connect',
+  'schema-registry',
+  'kafka',
+  'start',
+  'zookeeper',
+];
 
 /** The `stop` subcommand. Stops server processes one at a time, and waits for each to exit. */
 export async function stopServers(context: SubcommandContext<StopFlags>): Promise<number> {

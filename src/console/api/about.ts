@@ -9,6 +9,8 @@ export interface About {
   readonly hasSchemaRegistry: boolean;
   readonly hasConnect: boolean;
   readonly isReadOnly: boolean;
+  /** Set only by `streamkeeper lab`. */
+  readonly isLab?: true;
 }
 
 export const aboutCalls = {

@@ -32,6 +32,8 @@ const FILES = new Map([
 export interface RunningConsole {
   /** Does not include the token. */
   readonly url: string;
+  /** Drops the clients and all cached state, after the clusters were replaced at the same addresses. */
+  forgetClusters(): void;
   close(): Promise<void>;
 }
 
@@ -98,6 +100,13 @@ export async function startConsole(env: Env, options: ConsoleOptions): Promise<R
   const shown = host === '0.0.0.0' || host === '::' ? env.net.hostname() : host;
   return {
     url: `http://${addressOf({ host: shown, port: server.port })}/`,
+    forgetClusters() {
+      const old = loading;
+      loading = undefined;
+      old
+        ?.then((each) => each.close())
+        .catch((error: unknown) => env.log.warn('cannot close the clients', { reason: String(error) }));
+    },
     async close() {
       loadSoon.cancel();
       await server.close();

@@ -3,7 +3,7 @@ import * as v from 'valibot';
 import type { Env } from '../../env/env.ts';
 import type { HttpRequest, HttpResponse } from '../../http/http-server.ts';
 import { allCalls } from '../api/all-calls.ts';
-import type { Call, Calls } from '../api/call.ts';
+import type { Call } from '../api/call.ts';
 import { allHandlers } from './all-handlers.ts';
 import { Clusters } from './common/clusters.ts';
 import { ConsoleError, failureOf, toFailure } from './common/console-error.ts';
@@ -25,7 +25,7 @@ type AnyHandler = (input: unknown, signal: AbortSignal) => unknown;
 /** Validates a call, runs its handler and builds the response. */
 export class Dispatcher {
   private readonly parts: AreaDependencies;
-  private readonly calls = new Map(Object.entries(allCalls as Calls));
+  private readonly calls: ReadonlyMap<string, Call>;
   private readonly handlers: ReadonlyMap<string, AnyHandler>;
   private readonly downloads: Downloads;
   private readonly closing = new AbortController();
@@ -37,7 +37,9 @@ export class Dispatcher {
     this.parts = parts;
     // A sample sends requests to all brokers at once, and each adds an abort listener.
     setMaxListeners(0, parts.closing);
-    this.handlers = new Map(Object.entries(allHandlers(parts)) as [string, AnyHandler][]);
+    this.calls = new Map(Object.entries({ ...allCalls, ...options.lab?.calls }));
+    const handlers = { ...allHandlers(parts), ...options.lab?.handlers };
+    this.handlers = new Map(Object.entries(handlers) as [string, AnyHandler][]);
     this.downloads = new Downloads(parts.env);
   }
 

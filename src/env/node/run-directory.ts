@@ -8,7 +8,7 @@ import { join, resolve } from 'node:path';
 import { isCode, pidNamespace } from './lock-holder.ts';
 import { isRunning } from './processes.ts';
 
-export type ServerKind = 'start' | 'kafka' | 'zookeeper' | 'connect' | 'schema-registry' | 'console';
+export type ServerKind = 'start' | 'kafka' | 'zookeeper' | 'connect' | 'schema-registry' | 'console' | 'lab';
 
 /** The content of a process's file. Other releases read it, so fields may only be added. */
 export interface Registration {

@@ -124,7 +124,8 @@ export class Blueprint {
     const members = layout.zookeeperIds.map((each) => {
       const machine = { role: 'zookeeper', id: each } as const;
       const { port } = places.addressOf(machine, 'election');
-      return [`server.${each}`, `${addressOf(places.addressOf(machine, 'quorum'))}:${port}`];
+      const role = layout.observerIds?.includes(each) ? ':observer' : '';
+      return [`server.${each}`, `${addressOf(places.addressOf(machine, 'quorum'))}:${port}${role}`];
     });
     const { host, port } = places.addressOf({ role: 'zookeeper', id }, 'client');
     return {

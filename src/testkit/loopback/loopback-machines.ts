@@ -99,6 +99,10 @@ export class LoopbackMachines implements Machines {
     this.disks.set(name, this.diskOf(machine).copy(this.time.clock));
   }
 
+  processOf(machine: MachineName): LoopbackProcess | undefined {
+    return this.processes.get(nameOf(machine));
+  }
+
   /** Creates a process that uses the real disk. */
   spawn(role: MachineName['role'] | 'client', name: string, options?: MachineOptions): LoopbackProcess {
     const timed = this.time.machine(role, options);

@@ -1,8 +1,11 @@
 import { errorMessage } from '../../../base/error-message.ts';
-import type { AllCalls } from '../../api/all-calls.ts';
+import type { AllCalls as ConsoleCalls } from '../../api/all-calls.ts';
 import type { CallKind, Failure, Given, Sent } from '../../api/call.ts';
+import type { labCalls } from '../../api/lab.ts';
 import { texts } from './language.ts';
 import { currentToken, TOKEN_REFUSED } from './token.ts';
+
+type AllCalls = ConsoleCalls & typeof labCalls;
 
 export type NameOf<Kind extends CallKind> = {
   [Name in keyof AllCalls]: AllCalls[Name]['kind'] extends Kind ? Name : never;

@@ -10,6 +10,7 @@ export function aboutHandlers({ options }: AreaDependencies): Handlers<typeof ab
       hasSchemaRegistry: options.schemaRegistry !== undefined,
       hasConnect: options.connectUrl !== undefined,
       isReadOnly,
+      ...(options.lab && { isLab: true }),
     }),
   };
 }

@@ -1,3 +1,4 @@
+import type { Calls } from '../../api/call.ts';
 import type { ClusterAddresses } from './clusters.ts';
 
 export interface ConsoleOptions extends ClusterAddresses {
@@ -9,4 +10,6 @@ export interface ConsoleOptions extends ClusterAddresses {
    */
   readonly token?: string | undefined;
   readonly isReadOnly?: boolean | undefined;
+  /** The additional calls of `streamkeeper lab`, and a handler for each. */
+  readonly lab?: { readonly calls: Calls; readonly handlers: object };
 }

@@ -1,0 +1,98 @@
+import * as v from 'valibot';
+import { change, read } from './call.ts';
+
+export const MAX_SAMPLE_CONSUMERS = 12;
+/** Longer than every timeout of the lab's servers and sample clients. */
+export const SKIP_MS = 25_000;
+/** Up to this length, every timer fires at its exact time. */
+const MAX_SKIP_MS = 60_000;
+
+/** The topic that sample consumers read, and their group, unless a call names others. */
+export const SAMPLE_TOPIC = 'orders';
+export const SAMPLE_GROUP = 'billing';
+
+/**
+ * - `kill`: like `kill -9`. The server keeps its data.
+ * - `restart`: stops the server gracefully if it is running, and starts it.
+ * - `pause`, `resume`: like SIGSTOP and SIGCONT.
+ * - `isolate`, `heal`: disconnects the server from all other servers, and ends that. Clients still reach it.
+ */
+export const SERVER_ACTIONS = ['kill', 'restart', 'pause', 'resume', 'isolate', 'heal'] as const;
+export type ServerAction = (typeof SERVER_ACTIONS)[number];
+
+export interface LabServerName {
+  readonly role: 'zookeeper' | 'broker';
+  readonly id: number;
+}
+
+/** The true state of a server's process, which the rest of the cluster may not know yet. */
+export interface LabServer extends LabServerName {
+  readonly address: string;
+  readonly state: 'down' | 'starting' | 'running' | 'stopping';
+  readonly isPaused: boolean;
+  readonly isIsolated: boolean;
+  /** The actions that apply in this state. */
+  readonly actions: readonly ServerAction[];
+  /** Why its last start or graceful stop failed. */
+  readonly failure: string | null;
+}
+
+export interface SampleProducer {
+  readonly name: string;
+  readonly topic: string;
+  readonly acks: 1 | 'all';
+  readonly acknowledged: number;
+  /** Records that were sent, and have neither been acknowledged nor failed. */
+  readonly pending: number;
+  readonly failed: number;
+  /** The last error, until a record is acknowledged again. */
+  readonly failure: string | null;
+}
+
+export interface SampleConsumer {
+  /** Also its client id. */
+  readonly name: string;
+  readonly group: string;
+  readonly topic: string;
+  readonly partitions: readonly number[];
+  readonly received: number;
+  /** The last error, until a record is received again. */
+  readonly failure: string | null;
+}
+
+export interface LabState {
+  /** The number of resets so far. */
+  readonly generation: number;
+  readonly servers: readonly LabServer[];
+  readonly producers: readonly SampleProducer[];
+  readonly consumers: readonly SampleConsumer[];
+  /** How far the cluster's clock is ahead of the real one. */
+  readonly skippedMs: number;
+}
+
+const name = v.pipe(v.string(), v.minLength(1), v.maxLength(249));
+
+/** The calls that only `streamkeeper lab` serves. */
+export const labCalls = {
+  'lab.state': read(v.strictObject({})).gives<LabState>(),
+  /** Returns without waiting for the server to start or stop, or for the cluster to react. */
+  'lab.control': change(
+    v.strictObject({
+      role: v.picklist(['zookeeper', 'broker']),
+      id: v.pipe(v.number(), v.integer()),
+      action: v.picklist(SERVER_ACTIONS),
+    }),
+  ).gives(),
+  'lab.addConsumer': change(
+    v.strictObject({ group: v.optional(name, SAMPLE_GROUP), topic: v.optional(name, SAMPLE_TOPIC) }),
+  ).gives<{ readonly name: string }>(),
+  /** A consumer that is killed does not leave its group, so it stays a member until its session expires. */
+  'lab.removeConsumer': change(v.strictObject({ name, kill: v.optional(v.boolean(), false) })).gives(),
+  'lab.skip': change(
+    v.strictObject({
+      ms: v.optional(v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(MAX_SKIP_MS)), SKIP_MS),
+    }),
+  ).gives(),
+  /** Replaces the cluster with a new one at the same addresses. */
+  'lab.reset': change(v.strictObject({})).gives(),
+};

@@ -1,0 +1,156 @@
+import {
+  type LabServerName,
+  type LabState,
+  MAX_SAMPLE_CONSUMERS,
+  SAMPLE_GROUP,
+  SAMPLE_TOPIC,
+  type ServerAction,
+} from '../console/api/lab.ts';
+import { ConsoleError } from '../console/server/common/console-error.ts';
+import type { Env } from '../env/env.ts';
+import { ClusterGeneration } from '../testkit/cluster-generation.ts';
+import type { Blueprint } from '../testkit/common/blueprint.ts';
+import { SERVER_TIMEOUT } from '../testkit/common/inspector.ts';
+import type { Nodes } from '../testkit/common/nodes.ts';
+import { Waiting } from '../testkit/common/waiting.ts';
+import type { LoopbackMachines } from '../testkit/loopback/loopback-machines.ts';
+import { CLICKS_TOPIC } from './layout.ts';
+import { LabNetwork } from './network.ts';
+import { type ClientProcess, CountingConsumer, SteadyProducer } from './sample-clients.ts';
+import { ServerControl } from './server-control.ts';
+
+const PORT_NAMES = ['client', 'quorum', 'election'] as const;
+
+export interface LabClusterDependencies {
+  readonly real: Env;
+  readonly machines: LoopbackMachines;
+  readonly blueprint: Blueprint;
+  /** The number of resets so far. */
+  readonly generation: number;
+}
+
+/** The lab's servers and clients from one reset to the next: what a button or a lesson can do and check. */
+export class LabCluster {
+  private readonly deps: LabClusterDependencies;
+  private readonly kit: ClusterGeneration;
+  private readonly network = new LabNetwork();
+  private readonly servers: readonly ServerControl[];
+  private readonly processes = new Set<ClientProcess>();
+  private readonly producers: SteadyProducer[] = [];
+  private readonly consumers = new Map<string, CountingConsumer>();
+  private consumersAdded = 0;
+
+  constructor(deps: LabClusterDependencies) {
+    const { real, machines, blueprint } = deps;
+    const { network } = this;
+    this.deps = deps;
+    const names = [
+      ...blueprint.layout.zookeeperIds.map((id) => ({ role: 'zookeeper', id }) as const),
+      ...blueprint.layout.brokerIds.map((id) => ({ role: 'broker', id }) as const),
+    ];
+    const hosts = names.map((name) => {
+      const ports = PORT_NAMES.map((port) => machines.addressOf(name, port).port);
+      return { name, host: network.addHost(ports.filter((port) => port > 0)) };
+    });
+    const attach = (role: LabServerName['role'], id: number, env: Env): Env =>
+      network.attach(env, hosts.find(({ name }) => name.role === role && name.id === id)?.host);
+    this.kit = new ClusterGeneration({
+      real,
+      blueprint,
+      machines,
+      waiting: new Waiting(real, SERVER_TIMEOUT.within),
+      hooks: {
+        broker: (id, env) => ({ env: attach('broker', id, env), options: {} }),
+        zookeeper: (id, env) => attach('zookeeper', id, env),
+        kit: (env) => network.attach(env),
+      },
+    });
+    const { nodes } = this.kit;
+    this.servers = hosts.map(({ name, host }) => new ServerControl(name, { nodes, machines, network, host }));
+  }
+
+  /** Direct access to the servers, such as ZooKeeper's roles and each broker's metadata. */
+  get nodes(): Nodes {
+    return this.kit.nodes;
+  }
+
+  async start(): Promise<void> {
+    await this.kit.startZooKeeper(this.deps.generation);
+    await this.kit.startBrokers(true);
+    const producers = [
+      { name: 'shop', topic: SAMPLE_TOPIC, acks: 'all' },
+      { name: 'website', topic: CLICKS_TOPIC, acks: 1 },
+    ] as const;
+    for (const each of producers) this.producers.push(new SteadyProducer(this.spawn(each.name), each));
+    for (let count = 0; count < 2; count++) this.newConsumer(SAMPLE_GROUP, SAMPLE_TOPIC);
+  }
+
+  state(): LabState {
+    return {
+      generation: this.deps.generation,
+      servers: this.servers.map((server) => server.describe()),
+      producers: this.producers.map((producer) => producer.describe()),
+      consumers: [...this.consumers.values()].map((consumer) => consumer.describe()),
+      skippedMs: this.deps.machines.time.leadMs,
+    };
+  }
+
+  control({ role, id }: LabServerName, action: ServerAction): void {
+    const server = this.servers.find(({ name }) => name.role === role && name.id === id);
+    if (server === undefined) throw new ConsoleError('NOT_FOUND', `the lab has no ${role} ${id}`, 404);
+    server.check(action);
+    server.apply(action);
+  }
+
+  /** Returns the name of the new consumer. */
+  addConsumer(group: string, topic: string): string {
+    if (this.consumers.size >= MAX_SAMPLE_CONSUMERS) {
+      const text = `the lab runs at most ${MAX_SAMPLE_CONSUMERS} sample consumers: remove one first`;
+      throw new ConsoleError('TOO_MANY', text, 409);
+    }
+    const images = this.nodes.images();
+    if (topic !== SAMPLE_TOPIC && !images.some((image) => image.topic(topic) !== undefined))
+      throw new ConsoleError('NOT_FOUND', `no running broker knows the topic ${topic}: create it first`, 404);
+    return this.newConsumer(group, topic);
+  }
+
+  removeConsumer(name: string, kill: boolean): void {
+    const consumer = this.consumers.get(name);
+    if (consumer === undefined) throw new ConsoleError('NOT_FOUND', `the lab has no consumer ${name}`, 404);
+    this.consumers.delete(name);
+    if (kill) consumer.kill();
+    else void consumer.close();
+  }
+
+  /** Creates a process for a client of any kind. A reset kills it. */
+  spawn(name: string): ClientProcess {
+    const machine = this.deps.machines.spawn('client', name);
+    const client: ClientProcess = {
+      env: this.network.attach(machine.env),
+      bootstrapServers: this.deps.blueprint.bootstrapServers,
+      kill: () => {
+        this.processes.delete(client);
+        machine.end();
+      },
+    };
+    this.processes.add(client);
+    return client;
+  }
+
+  /** Advances the cluster's clock. Calls must not overlap. */
+  skip(ms: number): Promise<void> {
+    return this.deps.machines.time.advance(ms);
+  }
+
+  async close(): Promise<void> {
+    for (const client of this.processes) client.kill();
+    for (const server of this.servers) server.close();
+    await this.kit.end();
+  }
+
+  private newConsumer(group: string, topic: string): string {
+    const name = `consumer-${++this.consumersAdded}`;
+    this.consumers.set(name, new CountingConsumer(this.spawn(name), { name, group, topic }));
+    return name;
+  }
+}

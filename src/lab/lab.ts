@@ -1,0 +1,94 @@
+import { ConsoleError } from '../console/server/common/console-error.ts';
+import type { Env } from '../env/env.ts';
+import { Blueprint } from '../testkit/common/blueprint.ts';
+import { LoopbackMachines } from '../testkit/loopback/loopback-machines.ts';
+import { LabCluster } from './lab-cluster.ts';
+import { labLayout } from './layout.ts';
+
+/** Owns the lab's ports and clock, and replaces its cluster on a reset. */
+export class Lab {
+  readonly blueprint: Blueprint;
+  private readonly real: Env;
+  private readonly machines: LoopbackMachines;
+  private current: LabCluster | undefined;
+  private isReady = false;
+  private isClosed = false;
+  private generation = 0;
+  /** Serializes resets, skips and close. */
+  private lastChange: Promise<unknown> = Promise.resolve();
+
+  private constructor(real: Env, machines: LoopbackMachines, blueprint: Blueprint) {
+    this.real = real;
+    this.machines = machines;
+    this.blueprint = blueprint;
+  }
+
+  /** Takes the ports, starting from the given one for each role, or free ones for 0. `reset` starts the servers. */
+  static async open(env: Env, firstPorts: { broker: number; zookeeper: number }): Promise<Lab> {
+    // A clock jump would not wait for jobs on other threads.
+    const real = { ...env, threads: undefined };
+    const machines = new LoopbackMachines(real);
+    const layout = labLayout();
+    await machines.takePorts(layout, firstPorts).catch(async (error: unknown) => {
+      await machines.ports.close();
+      throw error;
+    });
+    return new Lab(real, machines, new Blueprint(layout, machines));
+  }
+
+  /** Throws during a reset. */
+  get cluster(): LabCluster {
+    if (this.current !== undefined && this.isReady) return this.current;
+    throw new ConsoleError('RESETTING', 'the lab has no cluster: wait for the reset, or reset it again', 503);
+  }
+
+  /** The time on the cluster's clock. */
+  nowMs(): number {
+    return this.machines.time.clock.nowMs();
+  }
+
+  skip(ms: number): Promise<void> {
+    return this.inTurn(() => this.cluster.skip(ms));
+  }
+
+  reset(): Promise<void> {
+    return this.inTurn(async () => {
+      const { real, machines, blueprint } = this;
+      // Outside clients would otherwise auto-create the sample topics.
+      machines.ports.detain();
+      try {
+        await this.endCluster();
+        machines.time.leadMs = 0;
+        this.current = new LabCluster({ real, machines, blueprint, generation: this.generation++ });
+        await this.current.start();
+        this.isReady = true;
+      } finally {
+        machines.ports.admit();
+      }
+    });
+  }
+
+  async close(): Promise<void> {
+    this.isClosed = true;
+    await this.lastChange;
+    await this.endCluster();
+    await this.machines.ports.close();
+  }
+
+  private async endCluster(): Promise<void> {
+    this.isReady = false;
+    await this.current?.close();
+    this.current = undefined;
+    this.machines.replaceDisks(new Map());
+  }
+
+  private inTurn(change: () => Promise<void>): Promise<void> {
+    const done = this.lastChange.then(() => {
+      if (this.isClosed) throw new ConsoleError('CLOSED', 'the lab is closed', 503);
+      return change();
+    });
+    // The caller receives any error through `done`.
+    this.lastChange = done.catch(() => undefined);
+    return done;
+  }
+}

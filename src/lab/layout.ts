@@ -1,0 +1,41 @@
+import { SAMPLE_TOPIC } from '../console/api/lab.ts';
+import { type Layout, layoutOf } from '../testkit/common/layout.ts';
+
+const MIB = 1024 * 1024;
+
+export const CLICKS_TOPIC = 'clicks';
+
+/**
+ * The lab's servers and topics. A failure is detected after 10 to 20 s, so that a learner sees the state before
+ * it. All data is in memory, so every log has a size limit.
+ */
+export function labLayout(): Layout {
+  const layout = layoutOf({
+    zookeeper: 4,
+    brokers: 3,
+    topics: {
+      [SAMPLE_TOPIC]: { partitions: 3, config: { 'min.insync.replicas': 2 } },
+      [CLICKS_TOPIC]: 1,
+    },
+    config: {
+      'zookeeper.session.timeout.ms': 18_000,
+      // A broker that is started without a quorum waits for one.
+      'zookeeper.connection.timeout.ms': 3_600_000,
+      'replica.lag.time.max.ms': 10_000,
+      // The test kit's 20 ms would keep the followers of a dead leader busy.
+      'replica.fetch.backoff.ms': 1000,
+      // Leaders move only because of what the learner does.
+      'auto.leader.rebalance.enable': false,
+      'log.segment.bytes': MIB,
+      'log.retention.bytes': 2 * MIB,
+      'log.retention.check.interval.ms': 10_000,
+      'log.segment.delete.delay.ms': 1000,
+      'log.cleaner.dedupe.buffer.size': 2 * MIB,
+      'offsets.topic.segment.bytes': MIB,
+      'transaction.state.log.segment.bytes': MIB,
+      'share.coordinator.state.topic.segment.bytes': MIB,
+    },
+    zookeeperConfig: { snapCount: 1000, 'autopurge.purgeInterval': 1, '4lw.commands.whitelist': '*' },
+  });
+  return { ...layout, observerIds: [4] };
+}

@@ -1,0 +1,145 @@
+import { pause } from '../base/pause.ts';
+import type { Env } from '../env/env.ts';
+import type { Connection, ConnectOptions, Net } from '../env/net.ts';
+
+/** Time until a connection attempt to an unreachable server fails. */
+const CONNECT_TIMEOUT_MS = 1000;
+/** Connections from outside clients that wait for a paused server, like a listen backlog. */
+const MAX_BACKLOG = 128;
+
+/** The network interface of one server. It outlives the server's processes. */
+export class Host {
+  isIsolated = false;
+  isPaused = false;
+  /** For each accepted connection, applies `isPaused`. */
+  readonly readers = new Set<() => void>();
+  readonly backlog: (() => void)[] = [];
+
+  /** Stops or resumes reading from sockets, which the test kit's `freeze` does not affect. */
+  setPaused(isPaused: boolean): void {
+    this.isPaused = isPaused;
+    for (const apply of this.readers) apply();
+    if (!isPaused) for (const accept of this.backlog.splice(0)) accept();
+  }
+
+  /** Call when the server's process has ended. */
+  clear(): void {
+    this.isPaused = false;
+    this.readers.clear();
+    this.backlog.length = 0;
+  }
+}
+
+/** The network between the lab's servers and clients, in which a server can be paused or isolated. */
+export class LabNetwork {
+  private readonly hosts = new Map<number, Host>();
+  /** Connections that have dropped bytes, and the two hosts of each. */
+  private readonly broken = new Map<Connection, readonly Host[]>();
+
+  addHost(ports: readonly number[]): Host {
+    const host = new Host();
+    for (const port of ports) this.hosts.set(port, host);
+    return host;
+  }
+
+  /** Connects an environment to this network. Clients have no host. */
+  attach(env: Env, host?: Host): Env {
+    const { net } = env;
+    const attached: Net = {
+      listen: (options, accept) => net.listen(options, host ? pausableAccept(host, accept) : accept),
+      connect: (options) => this.connect(env, host, options),
+      resolve: (name) => net.resolve(name),
+      hostname: () => net.hostname(),
+    };
+    return { ...env, net: attached };
+  }
+
+  /** Ends the isolation of a host. Connections that have dropped bytes cannot continue, and are closed. */
+  heal(host: Host): void {
+    host.isIsolated = false;
+    for (const [connection, ends] of this.broken) {
+      if (isCut(ends)) continue;
+      this.broken.delete(connection);
+      connection.destroy();
+    }
+  }
+
+  private async connect({ net, timers }: Env, from: Host | undefined, options: ConnectOptions) {
+    const to = this.hosts.get(options.port);
+    const ends = from === undefined || to === undefined || from === to ? [] : [from, to];
+    const isUnreachable = (): boolean => to?.isPaused === true || isCut(ends);
+    // A paused server accepts nothing, so its pending connections would accumulate.
+    if (isUnreachable()) await pause(timers, CONNECT_TIMEOUT_MS);
+    if (isUnreachable()) {
+      const message = `ETIMEDOUT: cannot connect to ${options.host}:${options.port}`;
+      throw Object.assign(new Error(message), { code: 'ETIMEDOUT' });
+    }
+    const connection = await net.connect(options);
+    if (ends.length > 0) this.dropWhileCut(connection, ends);
+    return connection;
+  }
+
+  /** Drops the bytes of both directions silently, so that each side needs a timeout to notice. */
+  private dropWhileCut(connection: Connection, ends: readonly Host[]): void {
+    const [start, write] = [connection.start.bind(connection), connection.write.bind(connection)];
+    let isOpen = true;
+    const drops = (): boolean => {
+      if (isOpen && isCut(ends)) this.broken.set(connection, ends);
+      return this.broken.has(connection);
+    };
+    connection.write = (chunks, waits, isLast) => write(drops() ? [] : chunks, waits, isLast);
+    connection.start = (handler) =>
+      start({
+        data: (bytes) => {
+          if (!drops()) handler.data(bytes);
+        },
+        drain: () => handler.drain?.(),
+        close: (error) => {
+          isOpen = false;
+          this.broken.delete(connection);
+          handler.close(error);
+        },
+      });
+  }
+}
+
+function isCut(ends: readonly Host[]): boolean {
+  return ends.some((host) => host.isIsolated);
+}
+
+function pausableAccept(host: Host, accept: (connection: Connection) => void) {
+  return (connection: Connection): void => {
+    const admit = (): void => accept(pausable(host, connection));
+    if (!host.isPaused) admit();
+    else if (host.backlog.length < MAX_BACKLOG) host.backlog.push(admit);
+    else connection.destroy();
+  };
+}
+
+/** The connection reads only while the host is not paused, and the server has not paused it either. */
+function pausable(host: Host, connection: Connection): Connection {
+  const start = connection.start.bind(connection);
+  const [stopReading, read] = [connection.pause.bind(connection), connection.resume.bind(connection)];
+  let isPausedByServer = false;
+  const apply = (): void => (isPausedByServer || host.isPaused ? stopReading() : read());
+  connection.pause = () => {
+    isPausedByServer = true;
+    apply();
+  };
+  connection.resume = () => {
+    isPausedByServer = false;
+    apply();
+  };
+  connection.start = (handler) => {
+    host.readers.add(apply);
+    start({
+      data: (bytes) => handler.data(bytes),
+      drain: () => handler.drain?.(),
+      close: (error) => {
+        host.readers.delete(apply);
+        handler.close(error);
+      },
+    });
+  };
+  return connection;
+}

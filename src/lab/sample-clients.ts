@@ -1,0 +1,121 @@
+import { errorMessage } from '../base/error-message.ts';
+import { pause } from '../base/pause.ts';
+import { Consumer } from '../clients/kafka/consumer/consumer.ts';
+import { Producer } from '../clients/kafka/producer/producer.ts';
+import type { SampleConsumer, SampleProducer } from '../console/api/lab.ts';
+import type { Env } from '../env/env.ts';
+
+const SEND_EVERY_MS = 1000;
+const RETRY_AFTER_MS = 1000;
+const CLOSE_TIMEOUT_MS = 5000;
+const CUSTOMERS = ['ana', 'bo', 'chen', 'dara', 'emil', 'fay', 'gus'];
+
+/** A client's own process in the lab, on the cluster's clock. */
+export interface ClientProcess {
+  readonly env: Env;
+  readonly bootstrapServers: string;
+  /** Like `kill -9`: its timers and connections end, and its pending calls never settle. */
+  kill(): void;
+}
+
+/** Sends one record per second until its process ends. */
+export class SteadyProducer {
+  private readonly settings: Pick<SampleProducer, 'name' | 'topic' | 'acks'>;
+  private readonly producer: Producer;
+  private sent = 0;
+  private acknowledged = 0;
+  private failed = 0;
+  private failure: string | null = null;
+
+  constructor({ env, bootstrapServers }: ClientProcess, settings: SteadyProducer['settings']) {
+    this.settings = settings;
+    this.producer = new Producer(env, {
+      bootstrapServers,
+      clientId: settings.name,
+      acks: settings.acks,
+      requestTimeoutMs: 20_000,
+      // Bounds the records that wait while no broker is available.
+      deliveryTimeoutMs: 60_000,
+    });
+    env.timers.every(SEND_EVERY_MS, () => void this.send());
+  }
+
+  describe(): SampleProducer {
+    const { sent, acknowledged, failed, failure } = this;
+    return { ...this.settings, acknowledged, pending: sent - acknowledged - failed, failed, failure };
+  }
+
+  private async send(): Promise<void> {
+    const number = ++this.sent;
+    const key = CUSTOMERS[number % CUSTOMERS.length] ?? null;
+    try {
+      await this.producer.send({ topic: this.settings.topic, key, value: JSON.stringify({ number }) });
+      this.acknowledged++;
+      this.failure = null;
+    } catch (error) {
+      this.failed++;
+      this.failure = errorMessage(error);
+    }
+  }
+}
+
+/** A group member that counts the records it receives. */
+export class CountingConsumer {
+  private readonly settings: Pick<SampleConsumer, 'name' | 'group' | 'topic'>;
+  private readonly own: ClientProcess;
+  private readonly consumer: Consumer;
+  private received = 0;
+  private failure: string | null = null;
+  private isClosed = false;
+
+  constructor(own: ClientProcess, settings: CountingConsumer['settings']) {
+    this.settings = settings;
+    this.own = own;
+    this.consumer = new Consumer(own.env, {
+      bootstrapServers: own.bootstrapServers,
+      clientId: settings.name,
+      groupId: settings.group,
+      autoOffsetReset: 'earliest',
+      allowAutoCreateTopics: false,
+      sessionTimeoutMs: 15_000,
+      autoCommitIntervalMs: 2000,
+    });
+    this.consumer.subscribe(settings.topic);
+    void this.read();
+  }
+
+  describe(): SampleConsumer {
+    const partitions = this.consumer.assignment().map(({ partition }) => partition);
+    const { received, failure } = this;
+    return { ...this.settings, partitions: partitions.sort((a, b) => a - b), received, failure };
+  }
+
+  /** Commits and leaves the group, if the coordinator responds in time. */
+  async close(): Promise<void> {
+    this.isClosed = true;
+    try {
+      await this.consumer.close({ timeoutMs: CLOSE_TIMEOUT_MS });
+    } catch (error) {
+      this.own.env.log.warn('the sample consumer did not close cleanly', { reason: errorMessage(error) });
+    }
+    this.kill();
+  }
+
+  kill(): void {
+    this.isClosed = true;
+    this.own.kill();
+  }
+
+  private async read(): Promise<void> {
+    while (!this.isClosed) {
+      try {
+        const records = await this.consumer.poll();
+        this.received += records.length;
+        if (records.length > 0) this.failure = null;
+      } catch (error) {
+        this.failure = errorMessage(error);
+        await pause(this.own.env.timers, RETRY_AFTER_MS);
+      }
+    }
+  }
+}

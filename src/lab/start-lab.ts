@@ -1,0 +1,73 @@
+import { labCalls } from '../console/api/lab.ts';
+import type { Handlers } from '../console/server/common/handlers.ts';
+import { type RunningConsole, startConsole } from '../console/server/console-server.ts';
+import type { Env } from '../env/env.ts';
+import { LOOPBACK } from '../testkit/loopback/held-ports.ts';
+import { Lab } from './lab.ts';
+
+/** 0 picks free ports. */
+export interface LabOptions {
+  readonly port: number;
+  readonly kafkaPort: number;
+  readonly zookeeperPort: number;
+}
+
+export interface RunningLab {
+  readonly url: string;
+  readonly bootstrapServers: string;
+  readonly zookeeperConnect: string;
+  close(): Promise<void>;
+}
+
+/** Starts a disposable cluster, and a console with the calls that control it. Both listen only on loopback. */
+export async function startLab(env: Env, options: LabOptions): Promise<RunningLab> {
+  const lab = await Lab.open(env, { broker: options.kafkaPort, zookeeper: options.zookeeperPort });
+  const { bootstrapServers, zookeeperConnect } = lab.blueprint;
+  let served: RunningConsole | undefined;
+  const close = async (): Promise<void> => {
+    await Promise.all([served?.close(), lab.close()]);
+  };
+  // The console's timeouts are in real time, but it compares timestamps with those of the servers.
+  const clock = { nowMs: () => lab.nowMs(), monotonicMs: () => env.clock.monotonicMs() };
+  try {
+    await lab.reset();
+    served = await startConsole(
+      { ...env, clock },
+      {
+        host: LOOPBACK,
+        port: options.port,
+        kafka: { bootstrapServers },
+        zookeeper: { connectString: zookeeperConnect },
+        lab: { calls: labCalls, handlers: labHandlers(lab, () => served?.forgetClusters()) },
+      },
+    );
+  } catch (error) {
+    await close();
+    throw error;
+  }
+  return { url: served.url, bootstrapServers, zookeeperConnect, close };
+}
+
+function labHandlers(lab: Lab, afterReset: () => void): Handlers<typeof labCalls> {
+  return {
+    'lab.state': async () => lab.cluster.state(),
+    'lab.control': async ({ action, ...name }) => {
+      lab.cluster.control(name, action);
+      return null;
+    },
+    'lab.addConsumer': async ({ group, topic }) => ({ name: lab.cluster.addConsumer(group, topic) }),
+    'lab.removeConsumer': async ({ name, kill }) => {
+      lab.cluster.removeConsumer(name, kill);
+      return null;
+    },
+    'lab.skip': async ({ ms }) => {
+      await lab.skip(ms);
+      return null;
+    },
+    'lab.reset': async () => {
+      await lab.reset();
+      afterReset();
+      return null;
+    },
+  };
+}
