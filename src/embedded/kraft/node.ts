@@ -1,7 +1,8 @@
 /** Formats and starts a one-node KRaft configuration, as a broker with an inner ZooKeeper. */
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { Env } from '../../env/env.ts';
 import type { KraftNode } from '../../kafka/config/kraft-config.ts';
+import { INNER_ZOOKEEPER } from '../../kafka/log/common/directory-names.ts';
 import { describeDiskError, isDiskError } from '../../kafka/log/common/log-error.ts';
 import { MetaPropertiesError } from '../../kafka/log/meta-properties.ts';
 import { randomUuid } from '../../kafka/metadata/uuid.ts';
@@ -78,7 +79,10 @@ export async function startKraftNode(
     void server.failure.then((error) =>
       options.onFatal?.(`the inner ZooKeeper has failed: ${String(error)}`),
     );
-    const ownZooKeeper = { otherLogDirs: [], passwordOf: server.passwordOf, net };
+    const logDir = node.config.logDirectories.find(
+      (path) => join(path, INNER_ZOOKEEPER) === found.zookeeperDir,
+    );
+    const ownZooKeeper = { otherLogDirs: [], passwordOf: server.passwordOf, net, logDir };
     const broker = await startBroker(env, node.config, { ...options, ownZooKeeper });
     return { broker, close: () => broker.close().finally(() => server.close()) };
   } catch (error) {

@@ -68,7 +68,7 @@ export interface BrokerOptions extends SafetyCheckOptions {
   readonly systemProperties?: ReadonlyMap<string, string>;
   /** Run before every request handler; the first is outermost. */
   readonly interceptors?: readonly RequestInterceptor[];
-  /** Called when all log directories have failed. The owner must stop the broker. */
+  /** Called when all log directories have failed, or the one with the metadata. The owner must stop the broker. */
   readonly onFatal?: (reason: string) => void;
   /**
    * Receives the replica manager before the broker starts serving, for in-process observers.
@@ -439,6 +439,10 @@ class BrokerServer implements Broker {
 
   private logDirFailed(logDir: string, partitions: readonly TopicPartition[]): void {
     this.replication?.replicas.markOffline(partitions);
+    if (logDir === this.options.ownZooKeeper?.logDir)
+      this.options.onFatal?.(
+        `${logDir}, which holds the metadata, has failed: repair it, then restart the broker`,
+      );
     // Before registration, the controller learns of the failure from the replicas that fail to open.
     if (this.brokerEpoch < 0 || this.stores === undefined) return;
     this.stores.notifications.logDirFailed(this.brokerId).catch((error: unknown) => {

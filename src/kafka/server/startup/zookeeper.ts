@@ -32,6 +32,8 @@ export interface OwnZooKeeper {
   passwordOf(sessionId: bigint): Buffer;
   /** The network that reaches it, if it has no port. */
   readonly net?: Net;
+  /** The broker's log directory that holds its data, if any. The broker must not run without that directory. */
+  readonly logDir?: string | undefined;
 }
 
 /** Connects with sessions that the caller provides. */
