@@ -24,6 +24,7 @@ const EXPECTED: ReadonlySet<string> = new Set([
   'PersistenceError',
   'PropertiesError',
   'StartError',
+  'WorkerError',
   'ZooKeeperConfigError',
 ]);
 

@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import { splitFlags, systemProperties } from '../../../src/base/system-properties.ts';
 import { describeFailure } from '../../../src/cli/common/failure.ts';
 import { isOptionalFlag, javaProperties } from '../../../src/cli/common/java-flags.ts';
+import { WorkerError } from '../../../src/connect/worker/worker-api.ts';
 import { MemoryDisk } from '../../../src/env/memory/memory-disk.ts';
 import { loadServerConfig } from '../../../src/zookeeper/server/config/config-file.ts';
 
@@ -127,6 +128,11 @@ describe('a failure', () => {
       assert.match(describeFailure(system(code)), remedy);
     });
   }
+
+  it('of a Connect worker is one line', () => {
+    const message = 'Cannot write to topic connect-configs: earlier writes took too long';
+    assert.equal(describeFailure(new WorkerError('UNAVAILABLE', message)), message);
+  });
 
   it('that is a bug keeps its stack', () => {
     assert.match(describeFailure(new TypeError('x is not a function')), /\n\s+at /);
