@@ -49,7 +49,7 @@ export function takeUsers(variables: Variables, namesVariable: string, passwords
   const passwords = words(variables.take(passwordsVariable));
   if (names.length !== passwords.length)
     throw new ConfigError(
-      `${namesVariable} and ${passwordsVariable} differ in length: give one password for each user, separated by commas. There are no default passwords`,
+      `${namesVariable} and ${passwordsVariable} differ in length: give one password for each user, separated by commas. A password cannot contain a comma, a semicolon or a space. There are no default passwords`,
     );
   return names.map((name, index) => ({ name, password: passwords[index] ?? '' }));
 }

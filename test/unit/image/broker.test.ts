@@ -211,6 +211,7 @@ const REFUSALS: [Texts, RegExp, ContainerContent?][] = [
   [TLS, /there is no key store/],
   [{ ...TLS, KAFKA_SSL_KEY_CREDENTIALS: 'hunter2' }, /names no file/],
   [{ ...SASL, KAFKA_CLIENT_PASSWORDS: 'hunter2' }, /differ in length/],
+  [{ ...SASL, KAFKA_CLIENT_USERS: 'u', KAFKA_CLIENT_PASSWORDS: 'hunter2;x' }, /cannot contain .* semicolon/],
   [{ ...SASL, KAFKA_INTER_BROKER_USER: '', KAFKA_INTER_BROKER_PASSWORD: '' }, /no default passwords/],
   [{ KAFKA_CREATE_TOPICS: 'orders:x:1' }, /invalid item orders:x:1/],
   [{ KAFKA_CREATE_TOPICS: 'orders:1:1:compact,delete' }, /invalid item delete/],
