@@ -1,10 +1,14 @@
+import type { EventHistory } from '../../events/history.ts';
+import { decodeCursor, EVENTS_TAG } from '../../events/transfer.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import {
   DescribeClusterRequest,
   DescribeClusterResponse,
 } from '../../wire/kafka/messages/60-describe-cluster.ts';
+import { unknownTags } from '../../wire/kafka/schema/field.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import { clusterOperations } from './common/authorized-operations.ts';
+import { eventPage } from './common/event-page.ts';
 import { type Handler, handler } from './common/handler.ts';
 import { reachableBrokers } from './topics/topic-metadata.ts';
 
@@ -12,15 +16,19 @@ import { reachableBrokers } from './topics/topic-metadata.ts';
 const brokerEndpoint = 1;
 const controllerEndpoint = 2;
 
-/** DescribeCluster: brokers and controller. */
-export function describeClusterHandler(parts: { metadata: MetadataCache; clusterId: string }): Handler {
+/** DescribeCluster: brokers and controller, and this broker's events if a tagged field asks for them. */
+export function describeClusterHandler(parts: {
+  metadata: MetadataCache;
+  clusterId: string;
+  events: EventHistory;
+}): Handler {
   return handler({
     request: DescribeClusterRequest,
     response: DescribeClusterResponse,
     // Version 2 can include fenced brokers (KIP-1073). There are none: a registration ends with its session.
     versions: [0, 2],
     kafka4From: 2,
-    handle({ endpointType, includeClusterAuthorizedOperations }, context) {
+    handle({ endpointType, includeClusterAuthorizedOperations, [unknownTags]: tags }, context) {
       const { clusterId } = parts;
       if (endpointType === controllerEndpoint) {
         return refused(
@@ -31,7 +39,7 @@ export function describeClusterHandler(parts: { metadata: MetadataCache; cluster
       if (endpointType !== brokerEndpoint)
         return refused(ErrorCode.UNSUPPORTED_ENDPOINT_TYPE, `Unsupported endpoint type ${endpointType}`);
       const { image } = parts.metadata;
-      return {
+      const response = {
         throttleTimeMs: 0,
         errorCode: ErrorCode.NONE,
         clusterId,
@@ -45,6 +53,12 @@ export function describeClusterHandler(parts: { metadata: MetadataCache; cluster
         })),
         clusterAuthorizedOperations: clusterOperations(context, includeClusterAuthorizedOperations),
       };
+      const wanted = tags?.find(({ tag }) => tag === EVENTS_TAG);
+      if (wanted === undefined) return response;
+      const cursor = decodeCursor(wanted.data);
+      if (cursor === undefined) return refused(ErrorCode.INVALID_REQUEST, 'The event cursor is invalid');
+      const data = Buffer.from(JSON.stringify(eventPage(parts.events, cursor, context)));
+      return { ...response, [unknownTags]: [{ tag: EVENTS_TAG, data }] };
     },
   });
 }

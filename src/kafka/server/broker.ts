@@ -371,6 +371,7 @@ class BrokerServer implements Broker {
       controller,
       commands,
       coordination,
+      events: this.events,
       security: this.security,
       loggers: this.loggers,
       configsApplied: async () => this.configFollower?.caughtUp(),

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { EventHistory } from '../../../src/events/history.ts';
 import { createTopicsHandler } from '../../../src/kafka/api/19-create-topics.ts';
 import { initProducerIdHandler } from '../../../src/kafka/api/22-init-producer-id.ts';
 import { describeConfigsHandler } from '../../../src/kafka/api/32-describe-configs.ts';
@@ -45,7 +46,8 @@ const initProducerId = { request: InitProducerIdRequest, response: InitProducerI
 const describeCluster = { request: DescribeClusterRequest, response: DescribeClusterResponse };
 
 scenario('the cluster is described to a client, and not as a controller', async ({ admin }) => {
-  const handler = describeClusterHandler(admin);
+  const events = new EventHistory({ kind: 'broker', id: 1 }, { nowMs: () => 0 });
+  const handler = describeClusterHandler({ metadata: admin.metadata, clusterId: admin.clusterId, events });
   const found = await callHandler(handler, describeCluster, 1, {
     includeClusterAuthorizedOperations: false,
   });

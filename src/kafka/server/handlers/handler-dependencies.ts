@@ -1,4 +1,5 @@
 import type { Env } from '../../../env/env.ts';
+import type { EventHistory } from '../../../events/history.ts';
 import type { AppliedConfigs } from '../../api/configs/await-applied.ts';
 import type { LoggerLevels } from '../../api/configs/logger-configs.ts';
 import type { ListenerSecurity } from '../../authentication/listener-security.ts';
@@ -25,6 +26,7 @@ export interface HandlerDependencies extends AppliedConfigs {
   readonly identity: BrokerIdentity;
   readonly stores: ZkStores;
   readonly metadata: MetadataCache;
+  readonly events: EventHistory;
   readonly logs: LogManager;
   readonly loggers: LoggerLevels;
   readonly topicConfigs: TopicConfigs;

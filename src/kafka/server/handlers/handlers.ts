@@ -88,7 +88,7 @@ function topicHandlers(deps: HandlerDependencies): Handler[] {
     }),
     deleteTopicsHandler({ admin, metadata, timers, isController, deleteTopicEnable }),
     createPartitionsHandler({ admin, metadata, timers, isController, isTopicQueuedForDeletion }),
-    describeClusterHandler({ metadata, clusterId }),
+    describeClusterHandler({ metadata, clusterId, events: deps.events }),
     initProducerIdHandler({ producerIds, coordinator }),
     ...transactionHandlers({
       coordinator,
