@@ -7,6 +7,7 @@ import {
 } from '../../clients/events/read-events.ts';
 import { Cluster } from '../../clients/kafka/cluster/cluster.ts';
 import { parseConnectString } from '../../clients/zookeeper/core/connect-string.ts';
+import { endWhenUnread } from '../../env/node/standard-output.ts';
 import { describeEvent } from '../../events/describe.ts';
 import type { ClusterEvent } from '../../events/event.ts';
 import { securityOfSubcommand } from '../common/zookeeper-access.ts';
@@ -31,6 +32,7 @@ const FOLLOW_INTERVAL_MS = 1000;
 /** The `events` subcommand. */
 export async function showEvents(context: Context): Promise<number> {
   const matches = eventFilter(context.flags, context.env.clock.nowMs());
+  if (context.flags.follow === true) endWhenUnread();
   const servers = await serversOf(context);
   try {
     return await (context.flags.follow === true ? follow : printOnce)(context, servers, matches);
