@@ -66,7 +66,7 @@ async function planAndExecute(context: SubcommandContext<MoveFlags>, job: Job): 
   const { env, flags, output, signal } = context;
   await using admin = connectAdmin(context);
   const layout = await readLayout(admin, { signal });
-  const plan = planJob(layout, job);
+  const plan = await planJob(env.timers, layout, job, signal);
   const stored = await readStoredReplicas(admin, [...layout.racks.keys()], { signal });
   for (const { message } of stored.errors) output.warn(`the sizes are incomplete: ${message}`);
   warnOfHiddenTopics(

@@ -30,6 +30,8 @@ export interface JobRunOptions {
   readonly concurrency: number;
   /** Cancels the moves in flight and removes the throttle. */
   readonly signal: AbortSignal;
+  /** Called as soon as moves complete, with their number so far. `onProgress` is called only every 5 s. */
+  onCompleted?(moves: number): void;
   onProgress(progress: JobProgress): void;
   onWarning(text: string): void;
 }
@@ -97,6 +99,7 @@ export class JobRun {
       const completed = [...this.inFlight.keys()].filter((key) => !ongoing.has(key));
       for (const key of completed) this.inFlight.delete(key);
       this.completedMoves += completed.length;
+      if (completed.length > 0) this.options.onCompleted?.(this.completedMoves);
       if (this.env.clock.monotonicMs() - reportedMs >= PROGRESS_MS) {
         await this.report(totalMoves);
         reportedMs = this.env.clock.monotonicMs();
@@ -162,7 +165,7 @@ export class JobRun {
       );
       let problem = unmoved && `the move of ${partitionKey(unmoved)} was canceled or changed by someone else`;
       if (problem === undefined) {
-        const { moves: further, elections } = planJob(layout, job);
+        const { moves: further, elections } = await planJob(this.env.timers, layout, job, signal);
         if (further.length > 0)
           throw invalidState('topics or brokers have changed meanwhile: repeat the command');
         const [first] = elections;

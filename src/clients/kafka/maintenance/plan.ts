@@ -1,3 +1,6 @@
+import type { Steps } from '../../../base/steps.ts';
+import { TimeSlicer } from '../../../base/time-slicer.ts';
+import type { Timers } from '../../../env/timers.ts';
 import { partitionKey } from '../admin/item-results.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
 import { invalidArgument, invalidState } from '../common/kafka-error.ts';
@@ -42,15 +45,27 @@ export interface Plan {
 
 /**
  * Plans a job, starting from the targets of the reassignments in progress. Planning the same job on its
- * result gives no moves, so a job can be repeated. Throws if the job is impossible.
+ * result gives no moves, so a job can be repeated. Rejects if the job is impossible. It yields to the event
+ * loop, because rebalancing 10,000 partitions takes seconds, and a broker may run in the same process.
  */
-export function planJob(layout: Layout, job: Job): Plan {
+export async function planJob(
+  timers: Pick<Timers, 'soon'>,
+  layout: Layout,
+  job: Job,
+  signal: AbortSignal,
+): Promise<Plan> {
+  const plan = await new TimeSlicer(timers).run(planSteps(layout, job), () => !signal.aborted);
+  if (plan === undefined) throw signal.reason;
+  return plan;
+}
+
+function* planSteps(layout: Layout, job: Job): Steps<Plan> {
   const excluded = job.excluded ?? [];
   checkBrokersExist(layout, excluded);
   const moves: Move[] = [];
   const elections: TopicPartition[] = [];
   const blocked: BlockedPartition[] = [];
-  for (const { current, replicas: to } of place(layout, job, excluded).assignments) {
+  for (const { current, replicas: to } of (yield* place(layout, job, excluded)).assignments) {
     const { topic, partition, replicas: from, leader } = current;
     if (!isSameOrder(from, to)) {
       const offline = to.find((id) => !layout.racks.has(id));
@@ -64,12 +79,12 @@ export function planJob(layout: Layout, job: Job): Plan {
   return { moves, elections, blocked };
 }
 
-function place(layout: Layout, job: Job, excluded: readonly number[]): Placement {
+function* place(layout: Layout, job: Job, excluded: readonly number[]): Steps<Placement> {
   switch (job.kind) {
     case 'drain':
       return drain(layout, job, excluded);
     case 'rebalance':
-      return rebalance(layout, job, excluded);
+      return yield* rebalance(layout, job, excluded);
     case 'set-replication-factor':
       return setReplicationFactor(layout, job, excluded);
   }
@@ -93,11 +108,11 @@ function drain(layout: Layout, { brokers }: Drain, excluded: readonly number[]):
   return placement;
 }
 
-function rebalance(
+function* rebalance(
   layout: Layout,
   { topics, leadersOnly }: Rebalance,
   excluded: readonly number[],
-): Placement {
+): Steps<Placement> {
   const partitions = topics === undefined ? layout.partitions : partitionsOfTopics(layout, topics);
   for (const partition of partitions) {
     const offline = partition.replicas.find((id) => !layout.racks.has(id));
@@ -110,10 +125,10 @@ function rebalance(
   }
   const placement = new Placement(layout.racks, partitions, excluded);
   if (leadersOnly !== true) {
-    spreadOverRacks(placement);
-    balanceReplicas(placement);
+    yield* spreadOverRacks(placement);
+    yield* balanceReplicas(placement);
   }
-  balanceLeaders(placement);
+  yield* balanceLeaders(placement);
   return placement;
 }
 

@@ -58,7 +58,7 @@ class World {
       onProgress: (progress) => this.progress.push(progress),
       onWarning: (text) => this.warnings.push(text),
       ...options,
-    }).execute(job, layout, planJob(layout, job));
+    }).execute(job, layout, await planJob(this.env.timers, layout, job, new AbortController().signal));
   }
 
   async throttles(): Promise<string[]> {

@@ -32,15 +32,18 @@ function randomLayout(seed: number, hasRacks = seed % 2 === 0): Layout {
   return layoutOf(racks, assignments);
 }
 
+const planned = (layout: Layout, job: Job) =>
+  planJob({ soon: setImmediate }, layout, job, new AbortController().signal);
+
 /** Plans and applies a job, and checks what holds for every job. */
-function applied(layout: Layout, job: Job) {
-  const { moves, blocked } = planJob(layout, job);
+async function applied(layout: Layout, job: Job) {
+  const { moves, blocked } = await planned(layout, job);
   assert.deepEqual(blocked, []);
   const after = layout.partitions.map(
     ({ partition, replicas }) => moves.find((move) => move.partition === partition)?.to ?? replicas,
   );
   for (const replicas of after) assert.equal(new Set(replicas).size, replicas.length);
-  const again = planJob(layoutOf([...layout.racks.values()], after), job);
+  const again = await planned(layoutOf([...layout.racks.values()], after), job);
   assert.deepEqual(again, { moves: [], elections: [], blocked: [] }, 'a repeated job does nothing');
   return { after, moves, copies: moves.flatMap(addedBy) };
 }
@@ -52,10 +55,10 @@ const loads = ({ racks }: Layout, ids: readonly (number | undefined)[]) =>
 const rackCount = ({ racks }: Layout, ids: Iterable<number>) =>
   new Set([...ids].map((id) => racks.get(id) ?? id)).size;
 
-function forSeeds(check: (seed: number) => void): void {
+async function forSeeds(check: (seed: number) => Promise<void>): Promise<void> {
   for (let seed = 1; seed <= 150; seed++) {
     try {
-      check(seed);
+      await check(seed);
     } catch (cause) {
       throw new Error(`seed ${seed}`, { cause });
     }
@@ -63,10 +66,10 @@ function forSeeds(check: (seed: number) => void): void {
 }
 
 describe('the plan of a drain', () => {
-  it('copies exactly the replicas of the broker, and uses as many racks as it can', () => {
-    forSeeds((seed) => {
+  it('copies exactly the replicas of the broker, and uses as many racks as it can', async () => {
+    await forSeeds(async (seed) => {
       const layout = randomLayout(seed);
-      const { after, moves, copies } = applied(layout, { kind: 'drain', brokers: [0] });
+      const { after, moves, copies } = await applied(layout, { kind: 'drain', brokers: [0] });
       assert.ok(!after.flat().includes(0));
       assert.deepEqual(sizes(after), sizes(replicasOf(layout)));
       assert.equal(copies.length, loads(layout, replicasOf(layout).flat())[0]);
@@ -78,12 +81,12 @@ describe('the plan of a drain', () => {
     });
   });
 
-  it('moves the replicas of an offline broker, and lists the partitions that cannot move', () => {
+  it('moves the replicas of an offline broker, and lists the partitions that cannot move', async () => {
     const layout = layoutOf([null, null, null], [[0, 7], [7], [0, 7, 8]]);
     const partitions = layout.partitions.map((state) =>
       state.leader === 7 ? { ...state, leader: -1 } : state,
     );
-    const { moves, blocked } = planJob({ ...layout, partitions }, { kind: 'drain', brokers: [7] });
+    const { moves, blocked } = await planned({ ...layout, partitions }, { kind: 'drain', brokers: [7] });
     assert.deepEqual(
       moves.map(({ to }) => to),
       [[0, 1]],
@@ -94,21 +97,21 @@ describe('the plan of a drain', () => {
     );
   });
 
-  it('refuses to exclude an unknown broker, and refuses too few remaining brokers', () => {
+  it('refuses to exclude an unknown broker, and refuses too few remaining brokers', async () => {
     const layout = layoutOf([null, null, null], [[0, 1]]);
-    assert.throws(
-      () => planJob(layout, { kind: 'drain', brokers: [0], excluded: [9] }),
+    await assert.rejects(
+      planned(layout, { kind: 'drain', brokers: [0], excluded: [9] }),
       /broker 9 is not running/,
     );
-    assert.throws(() => planJob(layout, { kind: 'drain', brokers: [0], excluded: [2] }), /add a broker/);
+    await assert.rejects(planned(layout, { kind: 'drain', brokers: [0], excluded: [2] }), /add a broker/);
   });
 });
 
 describe('the plan of a rebalance', () => {
-  it('evens out the replicas with the fewest possible copies, if there are no racks', () => {
-    forSeeds((seed) => {
+  it('evens out the replicas with the fewest possible copies, if there are no racks', async () => {
+    await forSeeds(async (seed) => {
       const layout = randomLayout(seed, false);
-      const { after, copies } = applied(layout, { kind: 'rebalance' });
+      const { after, copies } = await applied(layout, { kind: 'rebalance' });
       const result = loads(layout, after.flat()).sort((a, b) => a - b);
       assert.ok(Math.max(...result) - Math.min(...result) <= 1);
       const before = loads(layout, replicasOf(layout).flat()).sort((a, b) => a - b);
@@ -117,10 +120,10 @@ describe('the plan of a rebalance', () => {
     });
   });
 
-  it('spreads each partition over the racks, and evens out the brokers of each rack', () => {
-    forSeeds((seed) => {
+  it('spreads each partition over the racks, and evens out the brokers of each rack', async () => {
+    await forSeeds(async (seed) => {
       const layout = randomLayout(seed, true);
-      const { after } = applied(layout, { kind: 'rebalance' });
+      const { after } = await applied(layout, { kind: 'rebalance' });
       assert.deepEqual(sizes(after), sizes(replicasOf(layout)));
       const racks = rackCount(layout, layout.racks.keys());
       for (const replicas of after)
@@ -132,10 +135,10 @@ describe('the plan of a rebalance', () => {
     });
   });
 
-  it('copies nothing for leaders only, and leaves no leadership that a less busy replica could take', () => {
-    forSeeds((seed) => {
+  it('copies nothing for leaders only, and leaves no leadership that a less busy replica could take', async () => {
+    await forSeeds(async (seed) => {
       const layout = randomLayout(seed);
-      const { after, copies } = applied(layout, { kind: 'rebalance', leadersOnly: true });
+      const { after, copies } = await applied(layout, { kind: 'rebalance', leadersOnly: true });
       assert.deepEqual(copies, []);
       const led = loads(
         layout,
@@ -147,7 +150,7 @@ describe('the plan of a rebalance', () => {
     });
   });
 
-  it('passes leaderships on through a broker in between', () => {
+  it('passes leaderships on through a broker in between', async () => {
     const layout = layoutOf(
       [null, null, null],
       [
@@ -156,22 +159,26 @@ describe('the plan of a rebalance', () => {
         [1, 2],
       ],
     );
-    const { after } = applied(layout, { kind: 'rebalance', leadersOnly: true });
+    const { after } = await applied(layout, { kind: 'rebalance', leadersOnly: true });
     assert.deepEqual(after.map(([leader]) => leader).sort(), [0, 1, 2]);
   });
 
-  it('gives a new broker a share of every topic', () => {
+  it('gives a new broker a share of every topic', async () => {
     const layout = layoutOf(
       [null, null],
       Array.from({ length: 12 }, () => [0]),
     );
-    const topics = applied(layout, { kind: 'rebalance' }).moves.map(({ topic }) => topic);
+    const topics = (await applied(layout, { kind: 'rebalance' })).moves.map(({ topic }) => topic);
     assert.deepEqual(topics.sort(), ['t0', 't0', 't1', 't1', 't2', 't2']);
   });
 
-  it('leaves excluded brokers and other topics as they are', () => {
-    forSeeds((seed) => {
-      const { moves } = applied(randomLayout(seed), { kind: 'rebalance', topics: ['t1'], excluded: [1] });
+  it('leaves excluded brokers and other topics as they are', async () => {
+    await forSeeds(async (seed) => {
+      const { moves } = await applied(randomLayout(seed), {
+        kind: 'rebalance',
+        topics: ['t1'],
+        excluded: [1],
+      });
       for (const { topic, from, to } of moves) {
         assert.equal(topic, 't1');
         assert.deepEqual([to.includes(1), to[0] === 1], [from.includes(1), from[0] === 1]);
@@ -179,19 +186,22 @@ describe('the plan of a rebalance', () => {
     });
   });
 
-  it('refuses while a broker with replicas is offline', () => {
-    assert.throws(() => planJob(layoutOf([null], [[0, 1]]), { kind: 'rebalance' }), /broker 1 .* is offline/);
+  it('refuses while a broker with replicas is offline', async () => {
+    await assert.rejects(
+      planned(layoutOf([null], [[0, 1]]), { kind: 'rebalance' }),
+      /broker 1 .* is offline/,
+    );
   });
 });
 
 describe('the plan of a new replication factor', () => {
   const job = (factor: number): Job => ({ kind: 'set-replication-factor', topics: ['t0'], factor });
 
-  it('only adds or only removes replicas, keeps the leader, and uses as many racks as it can', () => {
-    forSeeds((seed) => {
+  it('only adds or only removes replicas, keeps the leader, and uses as many racks as it can', async () => {
+    await forSeeds(async (seed) => {
       const layout = randomLayout(seed);
       const factor = 1 + (seed % 3);
-      const { after, moves } = applied(layout, job(factor));
+      const { after, moves } = await applied(layout, job(factor));
       const expected = layout.partitions.map(({ topic, replicas }) =>
         topic === 't0' ? factor : replicas.length,
       );
@@ -208,12 +218,37 @@ describe('the plan of a new replication factor', () => {
     });
   });
 
-  it('removes a replica that is out of sync first, and respects min.insync.replicas', () => {
+  it('removes a replica that is out of sync first, and respects min.insync.replicas', async () => {
     const layout = layoutOf([null, null, null], [[0, 1, 2]]);
     const partitions = layout.partitions.map((state) => ({ ...state, leader: 1, isr: [1, 2], minIsr: 2 }));
-    assert.deepEqual(planJob({ ...layout, partitions }, job(2)).moves[0]?.to, [1, 2]);
-    assert.throws(() => planJob({ ...layout, partitions }, job(1)), /min.insync.replicas=2/);
-    assert.throws(() => planJob(layout, job(4)), /cannot have 4 replicas on 3 brokers/);
-    assert.throws(() => planJob(layoutOf([null], []), job(1)), /there is no topic t0/);
+    assert.deepEqual((await planned({ ...layout, partitions }, job(2))).moves[0]?.to, [1, 2]);
+    await assert.rejects(planned({ ...layout, partitions }, job(1)), /min.insync.replicas=2/);
+    await assert.rejects(planned(layout, job(4)), /cannot have 4 replicas on 3 brokers/);
+    await assert.rejects(planned(layoutOf([null], []), job(1)), /there is no topic t0/);
+  });
+});
+
+describe('planning a large rebalance', () => {
+  const layout = layoutOf(
+    [null, null, null],
+    Array.from({ length: 1000 }, () => [0]),
+  );
+
+  it('takes many turns of the event loop', async () => {
+    let turns = 0;
+    const soon = (action: () => void) => {
+      turns++;
+      setImmediate(action);
+    };
+    const { moves } = await planJob({ soon }, layout, { kind: 'rebalance' }, new AbortController().signal);
+    assert.equal(moves.length, 666);
+    assert.ok(turns > 20, `${turns} turns`);
+  });
+
+  it('stops when its signal is aborted', async () => {
+    const aborting = new AbortController();
+    const planning = planJob({ soon: setImmediate }, layout, { kind: 'rebalance' }, aborting.signal);
+    aborting.abort();
+    await assert.rejects(planning, { name: 'AbortError' });
   });
 });
