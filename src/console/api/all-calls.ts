@@ -4,6 +4,8 @@ import { configCalls } from './configs.ts';
 import { connectorCalls } from './connectors.ts';
 import { groupCalls } from './groups.ts';
 import { overviewCalls } from './overview.ts';
+import { pictureCalls } from './picture.ts';
+import { rebalanceCalls } from './rebalance.ts';
 import { recordsCalls } from './records.ts';
 import { schemaCalls } from './schemas.ts';
 import { topicCalls } from './topics.ts';
@@ -12,6 +14,8 @@ import { znodeCalls } from './znodes.ts';
 export const allCalls = {
   ...aboutCalls,
   ...overviewCalls,
+  ...pictureCalls,
+  ...rebalanceCalls,
   ...accessCalls,
   ...groupCalls,
   ...configCalls,

@@ -47,6 +47,15 @@ export interface Overview {
   readonly raft: readonly RaftMember[] | Failure | null;
 }
 
+/** What the metadata does not show until a broker's session expires. */
+export interface Reachability {
+  /** The registered brokers that do not respond. */
+  readonly brokers: readonly number[];
+  /** The number of partitions that they lead, of which `troubled` has the first. */
+  readonly partitions: number;
+  readonly troubled: readonly TroubledPartition[];
+}
+
 export interface Rates {
   readonly atMs: number;
   readonly recordsPerSecond: number;
@@ -101,6 +110,7 @@ const id = v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(0x7fff_ffff
 
 export const overviewCalls = {
   overview: read(nothing).gives<Overview>(),
+  reachability: read(nothing).gives<Reachability>(),
   throughput: read(nothing).gives<Throughput>(),
   keeperServers: read(nothing).gives<readonly KeeperServer[]>(),
   keeperMembers: read(nothing).gives<readonly KeeperMember[]>(),

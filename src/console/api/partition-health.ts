@@ -1,4 +1,5 @@
 import { problemOf } from '../../clients/kafka/admin/partition-problem.ts';
+import type { BrokerState, PicturePartition, PictureReplica } from './picture.ts';
 import type { Trouble } from './topics.ts';
 
 /** The worst first. */
@@ -36,4 +37,17 @@ export function countTroubles(troubles: readonly (Trouble | undefined)[]): (read
   return TROUBLES.map(
     (trouble) => [trouble, troubles.filter((each) => each === trouble).length] as const,
   ).filter(([, count]) => count > 0);
+}
+
+export type ReplicaState = 'leader' | 'in-sync' | 'out-of-sync' | 'unreachable' | 'offline';
+
+export function replicaStateOf(
+  { leader, isr }: Pick<PicturePartition, 'leader' | 'isr'>,
+  { broker, fault }: Omit<PictureReplica, 'end'>,
+  brokerState: BrokerState = 'offline',
+): ReplicaState {
+  if (brokerState !== 'up') return brokerState;
+  if (fault !== undefined) return fault;
+  if (broker === leader) return 'leader';
+  return isr.includes(broker) ? 'in-sync' : 'out-of-sync';
 }

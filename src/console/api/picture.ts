@@ -1,5 +1,6 @@
-import type { Failure } from './call.ts';
-import type { Paged } from './lists.ts';
+import * as v from 'valibot';
+import { type Failure, read } from './call.ts';
+import { listed, type Paged } from './lists.ts';
 import type { RaftMember } from './overview.ts';
 import type { Trouble } from './topics.ts';
 
@@ -90,22 +91,18 @@ export interface Picture extends Aged {
   readonly controllerId: number | null;
   /** Those with problems come first. */
   readonly partitions: Paged<PicturePartition>;
-  /** The number of partitions whose worst problem this is, including those that are not listed. */
+  /** The number of partitions whose worst problem this is, on all pages. */
   readonly troubles: readonly (readonly [Trouble, number])[];
+  /** The number of partitions with problems that are internal or do not match the search. */
+  readonly unlistedTroubles?: number | undefined;
   readonly groups: Paged<PictureGroup>;
   /** The reasons why parts are old or missing. */
   readonly failures: readonly Failure[];
 }
 
-export type ReplicaState = 'leader' | 'in-sync' | 'out-of-sync' | 'unreachable' | 'offline';
-
-export function replicaStateOf(
-  { leader, isr }: Pick<PicturePartition, 'leader' | 'isr'>,
-  { broker, fault }: Omit<PictureReplica, 'end'>,
-  brokerState: BrokerState = 'offline',
-): ReplicaState {
-  if (brokerState !== 'up') return brokerState;
-  if (fault !== undefined) return fault;
-  if (broker === leader) return 'leader';
-  return isr.includes(broker) ? 'in-sync' : 'out-of-sync';
-}
+export const pictureCalls = {
+  /** `search` applies to topics and groups, and `from` to partitions. */
+  picture: read(
+    v.strictObject({ ...listed, groupsFrom: listed.from, withInternal: v.optional(v.boolean(), false) }),
+  ).gives<Picture>(),
+};

@@ -5,6 +5,7 @@ import { deferredPage } from './deferred-page.tsx';
 
 const t = texts({
   overview: ['Overview', '概览'],
+  cluster: ['Cluster', '集群'],
   broker: ['Broker', 'Broker'],
   topics: ['Topics', '主题'],
   topic: ['Topic', '主题'],
@@ -22,6 +23,7 @@ const t = texts({
 /** In menu order. */
 export const allViews: readonly View[] = [
   { name: 'overview', title: () => t.overview, Page: OverviewPage },
+  { name: 'cluster', title: () => t.cluster, Page: deferredPage('PicturePage') },
   {
     name: 'broker',
     title: () => t.broker,

@@ -7,6 +7,7 @@ export { ConnectorEditorPage } from './areas/connectors/editor.tsx';
 export { GroupPage } from './areas/groups/group.tsx';
 export { GroupsPage } from './areas/groups/groups.tsx';
 export { BrokerPage } from './areas/overview/broker.tsx';
+export { PicturePage } from './areas/picture/picture.tsx';
 export { RegisterPage } from './areas/schemas/register.tsx';
 export { SubjectPage } from './areas/schemas/subject.tsx';
 export { SubjectsPage } from './areas/schemas/subjects.tsx';

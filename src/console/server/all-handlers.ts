@@ -5,6 +5,8 @@ import { configHandlers } from './areas/configs.ts';
 import { connectorHandlers } from './areas/connectors.ts';
 import { groupHandlers } from './areas/groups.ts';
 import { overviewHandlers } from './areas/overview.ts';
+import { pictureHandlers } from './areas/picture/handlers.ts';
+import { rebalanceHandlers } from './areas/rebalance.ts';
 import { recordsHandlers } from './areas/records.ts';
 import { schemaHandlers } from './areas/schemas.ts';
 import { topicHandlers } from './areas/topics.ts';
@@ -15,6 +17,8 @@ export function allHandlers(deps: AreaDependencies): Handlers<AllCalls> {
   return {
     ...aboutHandlers(deps),
     ...overviewHandlers(deps),
+    ...pictureHandlers(deps),
+    ...rebalanceHandlers(deps),
     ...accessHandlers(deps),
     ...groupHandlers(deps),
     ...configHandlers(deps),

@@ -2,6 +2,7 @@ import { accessTour } from './access-tour.ts';
 import { frameTour } from './frame-tour.ts';
 import { groupsTour } from './groups-tour.ts';
 import { overviewTour } from './overview-tour.ts';
+import { pictureTour } from './picture-tour.ts';
 import { recordFormatsTour } from './record-formats-tour.ts';
 import { recordsTour } from './records-tour.ts';
 import { schemasTour } from './schemas-tour.ts';
@@ -19,6 +20,7 @@ export const allTours: readonly Tour[] = [
   recordFormatsTour,
 
   groupsTour,
+  pictureTour,
 
   schemasTour,
 

@@ -1,5 +1,5 @@
 import { createContext } from 'preact';
-import { useContext, useLayoutEffect, useState } from 'preact/hooks';
+import { useContext, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { About } from '../../api/about.ts';
 import type { Failure } from '../../api/call.ts';
 import { call, failureOf, type Input, type NameOf, type Output } from './calls.ts';
@@ -17,10 +17,17 @@ export function useAbout(): About {
   return useContext(AboutContext);
 }
 
+/** Whether the data being rendered is old, so that nothing may be shown as healthy. */
+export const OutdatedContext = createContext(false);
+
+const OVERDUE_MS = 5000;
+
 export interface Reading<T> {
   /** The last result for this input. It is kept during a reload and after a failed one. */
   readonly data: T | undefined;
   readonly failure: Failure | undefined;
+  /** The age of `data`, if the last poll has failed or is overdue. */
+  readonly ageMs?: number | undefined;
   reload(): void;
 }
 
@@ -39,6 +46,8 @@ export function useRead<Name extends NameOf<'read'>>(
     initial === undefined ? {} : { key, data: initial },
   );
   const [round, setRound] = useState(0);
+  const [ageMs, setAgeMs] = useState<number>();
+  const readAtMs = useRef(Date.now());
   // useEffect would delay the request by a frame.
   useLayoutEffect(() => {
     const left = new AbortController();
@@ -46,12 +55,25 @@ export function useRead<Name extends NameOf<'read'>>(
     const again = () => {
       if (everyMs !== undefined) timer = setTimeout(() => (document.hidden ? again() : load()), everyMs);
     };
+    let aging: number | undefined;
+    const showAge = () => {
+      clearTimeout(aging);
+      setAgeMs(Date.now() - readAtMs.current);
+      aging = setTimeout(showAge, 1000);
+    };
     const load = async () => {
+      if (everyMs !== undefined) aging ??= setTimeout(showAge, OVERDUE_MS);
       const outcome = await call(name, input, left.signal).then(
         (data) => ({ data }),
         (error: unknown) => ({ failure: failureOf(error) }),
       );
       if (left.signal.aborted) return;
+      if ('data' in outcome) {
+        clearTimeout(aging);
+        aging = undefined;
+        readAtMs.current = Date.now();
+        setAgeMs(undefined);
+      } else if (everyMs !== undefined) showAge();
       setState((before) => ({ key, data: before.key === key ? before.data : undefined, ...outcome }));
       again();
     };
@@ -62,10 +84,16 @@ export function useRead<Name extends NameOf<'read'>>(
     return () => {
       left.abort();
       clearTimeout(timer);
+      clearTimeout(aging);
     };
   }, [key, round, everyMs]);
   const { data, failure } = state.key === key || keepsLast ? state : {};
-  return { data, failure, reload: () => setRound((count) => count + 1) };
+  return {
+    data,
+    failure,
+    ageMs: data === undefined ? undefined : ageMs,
+    reload: () => setRound((count) => count + 1),
+  };
 }
 
 export interface Action {

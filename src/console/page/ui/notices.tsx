@@ -1,10 +1,19 @@
 import type { ComponentChildren } from 'preact';
+import { useContext } from 'preact/hooks';
 import type { Failure } from '../../api/call.ts';
-import type { Reading } from '../common/hooks.ts';
+import { OutdatedContext, type Reading } from '../common/hooks.ts';
 import { texts } from '../common/language.ts';
+import { age } from './format.ts';
 import { Text } from './text.tsx';
 
-const t = texts({ loading: ['Loading…', '加载中…'], again: ['Try again', '重试'] });
+const t = texts({
+  loading: ['Loading…', '加载中…'],
+  again: ['Try again', '重试'],
+  outdated: [
+    (old: string) => `These values are from ${old} ago.`,
+    (old: string) => `以下是 ${old}前的数据。`,
+  ],
+});
 
 export function Trouble({ failure, onRetry }: { failure: Failure | undefined; onRetry?: () => void }) {
   if (failure === undefined) return null;
@@ -31,11 +40,15 @@ export function Loaded<T>({
   reading: Reading<T>;
   children: (data: T) => ComponentChildren;
 }) {
-  const { data, failure, reload } = reading;
+  const { data, failure, ageMs, reload } = reading;
+  const isOutdated = useContext(OutdatedContext);
   return (
     <>
       <Trouble failure={failure} onRetry={reload} />
-      {data !== undefined && children(data)}
+      {ageMs !== undefined && <p class="notice warn outdated">{t.outdated(age(ageMs))}</p>}
+      <OutdatedContext.Provider value={isOutdated || ageMs !== undefined}>
+        {data !== undefined && children(data)}
+      </OutdatedContext.Provider>
       {data === undefined && failure === undefined && (
         <p class="loading" role="status">
           {t.loading}

@@ -5,6 +5,7 @@ import { isZooKeeperError } from '../../../clients/zookeeper/core/zookeeper-erro
 import { parseServer } from '../../../clients/zookeeper/four-letter-responses.ts';
 import { fourLetterWord } from '../../../clients/zookeeper/four-letter-word.ts';
 import type { KeeperMember, overviewCalls } from '../../api/overview.ts';
+import type { Clusters } from '../common/clusters.ts';
 import type { AreaDependencies, Handlers } from '../common/handlers.ts';
 
 type Calls = Pick<typeof overviewCalls, 'keeperServers' | 'keeperMembers'>;
@@ -25,15 +26,17 @@ export function zooKeeperHandlers({
       });
       return Promise.all(requested);
     },
-    async keeperMembers(_, signal) {
-      const client = (await clusters.zookeeper()).withSignal(signal);
-      const node = await client.getConfig().catch((error: unknown) => {
-        // ZooKeeper has no config znode before 3.5.
-        if (!isZooKeeperError(error, 'NONODE')) throw error;
-      });
-      return membersIn(node?.data?.toString() ?? '');
-    },
+    keeperMembers: (_, signal) => readMembers(clusters, signal),
   };
+}
+
+export async function readMembers(clusters: Clusters, signal: AbortSignal): Promise<KeeperMember[]> {
+  const client = (await clusters.zookeeper()).withSignal(signal);
+  const node = await client.getConfig().catch((error: unknown) => {
+    // ZooKeeper has no config znode before 3.5.
+    if (!isZooKeeperError(error, 'NONODE')) throw error;
+  });
+  return membersIn(node?.data?.toString() ?? '');
 }
 
 function membersIn(config: string): KeeperMember[] {

@@ -1,23 +1,22 @@
 import { addressOf } from '../../../base/address.ts';
 import type { Admin } from '../../../clients/kafka/admin/admin.ts';
 import { problemOf } from '../../../clients/kafka/admin/partition-problem.ts';
-import { isKafkaError, KafkaError } from '../../../clients/kafka/common/kafka-error.ts';
-import type { Overview, overviewCalls, RaftMember, TroubledPartition } from '../../api/overview.ts';
-import { toFailure } from '../common/console-error.ts';
+import type { Overview, overviewCalls, Reachability, TroubledPartition } from '../../api/overview.ts';
+import type { Clusters } from '../common/clusters.ts';
 import type { AreaDependencies, Handlers } from '../common/handlers.ts';
 import { brokerHandlers } from './overview-broker.ts';
+import { controllerOf, raftOf } from './overview-raft.ts';
 import { ThroughputSampler } from './overview-throughput.ts';
 import { zooKeeperHandlers } from './overview-zookeeper.ts';
 
 const MAX_TROUBLED = 50;
-/** Short, so that a leaderless KRaft quorum does not block the rest of the overview. */
-const QUORUM_TIMEOUT_MS = 3000;
 
 export function overviewHandlers(deps: AreaDependencies): Handlers<typeof overviewCalls> {
   const { env, clusters, closing } = deps;
   const sampler = new ThroughputSampler(env.clock);
   return {
     overview: (_, signal) => overviewOf(clusters.admin(), signal),
+    reachability: (_, signal) => reachabilityOf(clusters, signal),
     // All viewers share a sample, so one page's disconnect must not abort it.
     throughput: () => sampler.read(clusters.admin(), closing),
     ...zooKeeperHandlers(deps),
@@ -46,12 +45,10 @@ async function overviewOf(admin: Admin, signal: AbortSignal): Promise<Overview> 
         (worst === 'offline' ? offline : underReplicated).push({ topic, partition, leader, replicas, isr });
     }
   }
-  // With KRaft, metadata reports an arbitrary broker as the controller, so use the quorum leader.
-  const ofRaft = raft === null || 'code' in raft ? undefined : raft.find(({ role }) => role === 'leader')?.id;
   const internal = [...topics.values()].filter(({ isInternal }) => isInternal);
   return {
     clusterId,
-    controllerId: ofRaft ?? (raft === null && controllerId >= 0 ? controllerId : null),
+    controllerId: controllerOf(controllerId, raft),
     brokers: brokers.map((broker) => ({
       id: broker.id,
       address: addressOf(broker),
@@ -71,26 +68,17 @@ async function overviewOf(admin: Admin, signal: AbortSignal): Promise<Overview> 
   };
 }
 
-async function raftOf(admin: Admin, signal: AbortSignal): Promise<Overview['raft']> {
-  try {
-    const { leaderId, voters, observers } = await admin.describeMetadataQuorum({
-      signal,
-      timeoutMs: QUORUM_TIMEOUT_MS,
-    });
-    const end = voters.find(({ replicaId }) => replicaId === leaderId)?.logEndOffset ?? 0;
-    const member = ({ replicaId: id, logEndOffset }: (typeof voters)[number], role: RaftMember['role']) => ({
-      id,
-      role,
-      logEndOffset,
-      lag: Math.max(0, end - logEndOffset),
-    });
-    return [
-      ...voters.map((voter) => member(voter, voter.replicaId === leaderId ? 'leader' : 'follower')),
-      ...observers.map((observer) => member(observer, 'observer')),
-    ];
-  } catch (error) {
-    if (!(error instanceof KafkaError)) throw error;
-    const failure = toFailure(error);
-    return isKafkaError(error, 'UNSUPPORTED') ? null : failure;
-  }
+/** A separate call, so that the overview does not wait for an unresponsive broker. */
+async function reachabilityOf(clusters: Clusters, signal: AbortSignal): Promise<Reachability> {
+  const admin = clusters.admin();
+  const { brokers: registered } = await admin.describeCluster({ signal });
+  const brokers = await clusters.monitor().unreachable(registered.map(({ id }) => id));
+  const topics =
+    brokers.length === 0 ? [] : (await admin.listTopics({ includeInternal: true, signal })).values();
+  const led = [...topics].flatMap(({ name: topic, partitions }) =>
+    partitions
+      .filter(({ leader }) => brokers.includes(leader))
+      .map(({ partition, leader, replicas, isr }) => ({ topic, partition, leader, replicas, isr })),
+  );
+  return { brokers, partitions: led.length, troubled: led.slice(0, MAX_TROUBLED) };
 }

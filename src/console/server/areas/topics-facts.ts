@@ -1,11 +1,13 @@
 import type { Admin } from '../../../clients/kafka/admin/admin.ts';
 import type { ConfigEntry } from '../../../clients/kafka/admin/config-entry.ts';
 import { partitionKey } from '../../../clients/kafka/admin/item-results.ts';
-import { minIsrOf, problemOf } from '../../../clients/kafka/admin/partition-problem.ts';
+import { minIsrOf } from '../../../clients/kafka/admin/partition-problem.ts';
 import { servicesOf } from '../../../clients/kafka/admin/service-topics.ts';
 import type { TopicDescription } from '../../../clients/kafka/admin/topic-description.ts';
 import { KafkaError } from '../../../clients/kafka/common/kafka-error.ts';
+import { countTroubles, troublesOf } from '../../api/partition-health.ts';
 import type { PartitionRow, TopicRow } from '../../api/topics.ts';
+import type { Clusters } from '../common/clusters.ts';
 import { ConsoleError } from '../common/console-error.ts';
 
 /** Short, so that an unresponsive broker only leaves its own figures missing and does not block the page. */
@@ -28,11 +30,21 @@ export function cleanupPolicyOf(entries: readonly ConfigEntry[]): string | null 
 }
 
 /** Fetches the offsets, sizes and problems of the topics' partitions, with a few requests per broker. */
-export async function factsOf(admin: Admin, topics: readonly TopicDescription[], signal: AbortSignal) {
+export async function factsOf(clusters: Clusters, topics: readonly TopicDescription[], signal: AbortSignal) {
+  const [admin, monitor] = [clusters.admin(), clusters.monitor()];
+  const inSync = topics.flatMap(({ partitions }) =>
+    partitions.flatMap(({ leader, isr }) => (leader < 0 ? [] : isr)),
+  );
+  const checks = monitor.unreachable(inSync, FIGURES_WITHIN_MS);
+  // Do not wait again for brokers that are still down.
+  const skipped = await monitor.unreachable(
+    inSync.filter((id) => monitor.hasFailed(id)),
+    100,
+  );
   const options = { signal, timeoutMs: FIGURES_WITHIN_MS };
   const led = topics.flatMap(({ name: topic, partitions }) =>
     partitions
-      .filter(({ leader }) => leader >= 0)
+      .filter(({ leader }) => leader >= 0 && !skipped.includes(leader))
       .map(({ partition, leader }) => ({ topic, partition, leader })),
   );
   const offsets = (at: 'earliest' | 'latest') =>
@@ -43,7 +55,7 @@ export async function factsOf(admin: Admin, topics: readonly TopicDescription[],
       )
       .settled();
   const keys = ['min.insync.replicas', 'cleanup.policy'];
-  const [begins, ends, directories, configs, services] = await Promise.all([
+  const [begins, ends, directories, configs, services, unreachable] = await Promise.all([
     offsets('earliest'),
     offsets('latest'),
     admin
@@ -60,6 +72,7 @@ export async function factsOf(admin: Admin, topics: readonly TopicDescription[],
       topics.map(({ name }) => name),
       signal,
     ),
+    checks,
   ]);
   const sizes = new Map<string, number>();
   for (const [broker, outcome] of directories)
@@ -69,15 +82,19 @@ export async function factsOf(admin: Admin, topics: readonly TopicDescription[],
     const entries = unlessFailed(configs.get(`TOPIC:${topic.name}`))?.entries ?? [];
     const partitions = topic.partitions.map(({ partition, leader, replicas, isr }): PartitionRow => {
       const key = partitionKey({ topic: topic.name, partition });
+      const end = ends.get(key);
+      // Other errors, such as a missing permission, say nothing about the leader.
+      const isLeaderSilent = end instanceof KafkaError && end.retriable;
+      const isUnreachable = (id: number) => unreachable.includes(id) || (id === leader && isLeaderSilent);
       return {
         partition,
         leader: leader < 0 ? null : leader,
         replicas,
         isr,
         begin: unlessFailed(begins.get(key))?.offset ?? null,
-        end: unlessFailed(ends.get(key))?.offset ?? null,
+        end: unlessFailed(end)?.offset ?? null,
         sizeBytes: sizes.get(`${leader} ${key}`) ?? null,
-        troubles: problemOf({ leader, replicas, isr }, minIsrOf(entries)),
+        troubles: troublesOf({ leader, replicas, isr }, minIsrOf(entries), isUnreachable),
       };
     });
     const row: TopicRow = {
@@ -111,11 +128,6 @@ function summed(
     records: sum(({ begin, end }) => (begin === null || end === null ? null : Math.max(0, end - begin))),
     sizeBytes: sum(({ sizeBytes }) => sizeBytes),
     cleanupPolicy,
-    troubles: (['offline', 'under-min-isr', 'under-replicated'] as const)
-      .map(
-        (problem) =>
-          [problem, partitions.filter(({ troubles }) => troubles.includes(problem)).length] as const,
-      )
-      .filter(([, count]) => count > 0),
+    troubles: countTroubles(partitions.flatMap(({ troubles }) => troubles)),
   };
 }

@@ -107,7 +107,7 @@ export function topicHandlers(deps: AreaDependencies): Handlers<typeof topicCall
         .filter(({ name }) => holds(search, name))
         .sort((a, b) => byText(a.name, b.name));
       const rowsOf = async (topics: readonly (typeof all)[number][]) =>
-        (await factsOf(admin, topics, signal)).map(({ row }) => row);
+        (await factsOf(clusters, topics, signal)).map(({ row }) => row);
       if (sort === 'name' || sort === 'partitions' || sort === 'replicas') {
         const page = pageOf(sorted(all, BY_METADATA[sort], isDescending), from);
         return { ...page, rows: await rowsOf(page.rows) };
@@ -116,7 +116,7 @@ export function topicHandlers(deps: AreaDependencies): Handlers<typeof topicCall
     },
     async topic({ name }, signal) {
       const topic = await described(name, signal);
-      const [facts] = await factsOf(clusters.admin(), [topic], signal);
+      const [facts] = await factsOf(clusters, [topic], signal);
       assert(facts !== undefined, 'factsOf must return an entry for each topic');
       return { ...facts.row, topicId: topic.topicId };
     },
@@ -125,7 +125,7 @@ export function topicHandlers(deps: AreaDependencies): Handlers<typeof topicCall
       const rowsOf = async (partitions: TopicDescription['partitions']): Promise<PartitionRow[]> => {
         const topics = [{ ...topic, partitions }];
         const [facts, found] = await Promise.all([
-          factsOf(clusters.admin(), topics, signal),
+          factsOf(clusters, topics, signal),
           findWaitingPartitions(clusters.admin(), topics, { signal, timeoutMs: FIGURES_WITHIN_MS }),
         ]);
         const waiting = new Map(found.map((each) => [each.partition, { waiting: each }]));

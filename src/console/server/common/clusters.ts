@@ -4,6 +4,7 @@ import type { SchemaRegistryOptions } from '../../../clients/schema-registry/opt
 import type { ZooKeeperClientOptions } from '../../../clients/zookeeper/core/client-options.ts';
 import { ZooKeeperClient } from '../../../clients/zookeeper/core/zookeeper-client.ts';
 import type { Env } from '../../../env/env.ts';
+import { BrokerMonitor } from './broker-monitor.ts';
 import type { ConnectAddress } from './connect-address.ts';
 import { ConsoleError } from './console-error.ts';
 
@@ -23,6 +24,7 @@ export class Clusters {
   private readonly addresses: ClusterAddresses;
   private isClosed = false;
   private sharedAdmin: Admin | undefined;
+  private sharedMonitor: BrokerMonitor | undefined;
   private session: Promise<ZooKeeperClient> | undefined;
   private readonly unfinished = new Set<Promise<void>>();
 
@@ -43,6 +45,11 @@ export class Clusters {
   admin(): Admin {
     this.sharedAdmin ??= new Admin(this.env, this.kafkaOptions());
     return this.sharedAdmin;
+  }
+
+  monitor(): BrokerMonitor {
+    this.sharedMonitor ??= new BrokerMonitor(this.env, this.kafkaOptions());
+    return this.sharedMonitor;
   }
 
   /** Returns the shared client, with a new session if the previous one has ended. */
@@ -84,6 +91,6 @@ export class Clusters {
     this.isClosed = true;
     // A connection failure was already reported to the calls that waited for the session.
     const client = await this.session?.catch(() => undefined);
-    await Promise.all([this.sharedAdmin?.close(), client?.close()]);
+    await Promise.all([this.sharedAdmin?.close(), this.sharedMonitor?.close(), client?.close()]);
   }
 }

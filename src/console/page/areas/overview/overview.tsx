@@ -1,4 +1,10 @@
-import type { BrokerSummary, Overview, Throughput, TroubledPartition } from '../../../api/overview.ts';
+import type {
+  BrokerSummary,
+  Overview,
+  Reachability,
+  Throughput,
+  TroubledPartition,
+} from '../../../api/overview.ts';
 import { href } from '../../common/address.ts';
 import { useAbout, useRead } from '../../common/hooks.ts';
 import { Chart } from '../../ui/chart.tsx';
@@ -34,10 +40,13 @@ function Kafka() {
 /** Requests offsets and sizes after the overview has loaded, because they are slow in a large cluster. */
 function Cluster({ overview, isStale }: { overview: Overview; isStale: boolean }) {
   const { data, failure } = useRead('throughput', {}, { everyMs: 2000 });
+  const { data: reachability } = useRead('reachability', {}, { everyMs: 2000 });
+  const unreachable = reachability?.brokers ?? [];
+  const isConfirmed = reachability?.brokers.length === 0;
   const { clusterId, controllerId, missingBrokers, raft } = overview;
   const hasZnodes = useAbout().zookeeperConnect !== null && raft === null;
   const alarming = (value: number, tone: string) => (
-    <span class={value > 0 ? tone : 'good'}>{count(value)}</span>
+    <span class={value > 0 ? tone : isConfirmed ? 'good' : undefined}>{count(value)}</span>
   );
   const points = (of: 'recordsPerSecond' | 'bytesPerSecond') =>
     (data?.rates ?? []).map((rates) => ({ atMs: rates.atMs, value: rates[of] }));
@@ -74,6 +83,9 @@ function Cluster({ overview, isStale }: { overview: Overview; isStale: boolean }
             [t.topics, topics],
             [t.partitions, partitions],
             [t.offline, alarming(overview.offline, 'bad')],
+            ...(reachability?.partitions
+              ? [[t.leaderUnreachable, alarming(reachability.partitions, 'bad')] as const]
+              : []),
             [t.underReplicated, alarming(overview.underReplicated, 'warn')],
             [t.controller, controller],
             [t.cluster, id],
@@ -85,13 +97,23 @@ function Cluster({ overview, isStale }: { overview: Overview; isStale: boolean }
           {t.missing(missingBrokers.map((missing) => `${t.broker} ${missing}`).join(', '))}
         </p>
       )}
+      {unreachable.length > 0 && (
+        <p class="notice bad">
+          {t.notResponding(unreachable.map((each) => `${t.broker} ${each}`).join(', '))}
+        </p>
+      )}
       <div class="cards">
         <Chart title={t.recordsIn} points={points('recordsPerSecond')} format={count} />
         <Chart title={t.bytesIn} points={points('bytesPerSecond')} format={bytes} isBytes />
       </div>
       {isStale || <Trouble failure={failure ?? data?.failure ?? undefined} />}
-      <Brokers overview={overview} sizes={data?.sizes ?? []} hasZnodes={hasZnodes} />
-      {overview.troubled.length > 0 && <Troubled overview={overview} />}
+      <Brokers
+        overview={overview}
+        unreachable={unreachable}
+        sizes={data?.sizes ?? []}
+        hasZnodes={hasZnodes}
+      />
+      <Troubled overview={overview} reachability={reachability} />
       {raft !== null && <Raft members={raft} />}
     </>
   );
@@ -99,10 +121,12 @@ function Cluster({ overview, isStale }: { overview: Overview; isStale: boolean }
 
 function Brokers({
   overview,
+  unreachable,
   sizes,
   hasZnodes,
 }: {
   overview: Overview;
+  unreachable: readonly number[];
   sizes: Throughput['sizes'];
   hasZnodes: boolean;
 }) {
@@ -114,7 +138,10 @@ function Brokers({
       cell: ({ id }) => (
         <>
           <a href={href('broker', { id })}>{`${t.broker}\u00a0${id}`}</a>{' '}
-          {id === overview.controllerId && <span class="badge good">{t.controller}</span>}
+          {id === overview.controllerId && (
+            <span class={unreachable.includes(id) ? 'badge faint' : 'badge good'}>{t.controller}</span>
+          )}{' '}
+          {unreachable.includes(id) && <span class="badge bad">{t.unreachable}</span>}
         </>
       ),
     },
@@ -145,7 +172,22 @@ function Brokers({
   );
 }
 
-function Troubled({ overview: { troubled, offline, underReplicated } }: { overview: Overview }) {
+function Troubled({
+  overview,
+  reachability,
+}: {
+  overview: Overview;
+  reachability: Reachability | undefined;
+}) {
+  const { brokers = [], partitions = 0, troubled: withoutResponse = [] } = reachability ?? {};
+  const keyOf = (row: TroubledPartition) => `${row.topic}-${row.partition}`;
+  const troubled = [
+    ...new Map([...withoutResponse, ...overview.troubled].map((row) => [keyOf(row), row])).values(),
+  ];
+  if (troubled.length === 0) return null;
+  const isPartial =
+    overview.offline + overview.underReplicated > overview.troubled.length ||
+    partitions > withoutResponse.length;
   const columns: Column<TroubledPartition>[] = [
     {
       title: t.topic,
@@ -167,8 +209,8 @@ function Troubled({ overview: { troubled, offline, underReplicated } }: { overvi
       title: t.state,
       sort: (row) => Number(row.leader >= 0),
       cell: ({ leader }) => (
-        <span class={leader < 0 ? 'badge bad' : 'badge warn'}>
-          {leader < 0 ? t.offline : t.underReplicated}
+        <span class={leader < 0 || brokers.includes(leader) ? 'badge bad' : 'badge warn'}>
+          {leader < 0 ? t.offline : brokers.includes(leader) ? t.leaderUnreachable : t.underReplicated}
         </span>
       ),
     },
@@ -178,14 +220,8 @@ function Troubled({ overview: { troubled, offline, underReplicated } }: { overvi
   return (
     <section class="stack">
       <h2>{t.troubled}</h2>
-      <Table
-        label={t.troubled}
-        columns={columns}
-        rows={troubled}
-        keyOf={(row) => `${row.topic}-${row.partition}`}
-        empty=""
-      />
-      {offline + underReplicated > troubled.length && <p class="faint">{t.firstOnly(troubled.length)}</p>}
+      <Table label={t.troubled} columns={columns} rows={troubled} keyOf={keyOf} empty="" />
+      {isPartial && <p class="faint">{t.firstOnly(troubled.length)}</p>}
     </section>
   );
 }

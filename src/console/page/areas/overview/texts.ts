@@ -12,6 +12,12 @@ export const t = texts({
     (ids: string) => `Offline, with replicas assigned: ${ids}`,
     (ids: string) => `持有副本但未在服务：${ids}`,
   ],
+  notResponding: [
+    (ids: string) => `Registered, but not responding: ${ids}`,
+    (ids: string) => `已注册但没有响应：${ids}`,
+  ],
+  unreachable: ['unreachable', '无法连接'],
+  leaderUnreachable: ['Leader unreachable', 'Leader 无法连接'],
   topic: ['Topic', '主题'],
   topics: ['Topics', '主题'],
   internal: [(n: string) => `+ ${n} internal`, (n: string) => `+ ${n} 个内部`],

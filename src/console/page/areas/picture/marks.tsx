@@ -1,4 +1,5 @@
-import type { KeeperRole, ReplicaState } from '../../../api/picture.ts';
+import type { ReplicaState } from '../../../api/partition-health.ts';
+import type { KeeperRole } from '../../../api/picture.ts';
 import { age } from '../../ui/format.ts';
 import { t } from './texts.ts';
 

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import type { Picture } from '../../../api/picture.ts';
 import { useAbout } from '../../common/hooks.ts';
-import { age } from '../../ui/format.ts';
+import { age, count } from '../../ui/format.ts';
 import { Trouble } from '../../ui/notices.tsx';
 import { Troubles } from '../topics/troubles.tsx';
 import { GroupNode } from './groups.tsx';
@@ -85,13 +85,14 @@ function Tier({
 }
 
 function Brokers({ picture, actions, partitionPager }: PictureProps) {
-  const { brokers, controllerId, partitions, troubles } = picture;
+  const { brokers, controllerId, partitions, troubles, unlistedTroubles = 0 } = picture;
   const columns =
     brokers.length > MAX_COLUMNS ? 'never' : brokers.length > MAX_NARROW_COLUMNS ? 'wide' : 'always';
   const aside = (
     <>
       {controllerId === null && <span class="badge bad">{t.noController}</span>}
       {troubles.length > 0 && <Troubles troubles={troubles} />}
+      {unlistedTroubles > 0 && <small>{t.unlisted(count(unlistedTroubles))}</small>}
     </>
   );
   return (

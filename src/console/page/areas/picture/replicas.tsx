@@ -1,11 +1,5 @@
-import { troublesOf, worstOf } from '../../../api/partition-health.ts';
-import {
-  type PictureBroker,
-  type PicturePartition,
-  type PictureReplica,
-  type ReplicaState,
-  replicaStateOf,
-} from '../../../api/picture.ts';
+import { type ReplicaState, replicaStateOf, troublesOf, worstOf } from '../../../api/partition-health.ts';
+import type { PictureBroker, PicturePartition, PictureReplica } from '../../../api/picture.ts';
 import { href } from '../../common/address.ts';
 import { count } from '../../ui/format.ts';
 import { Text } from '../../ui/text.tsx';

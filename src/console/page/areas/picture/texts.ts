@@ -43,6 +43,10 @@ export const t = texts({
   committed: ['committed: consumers can read it', '已提交：消费者可以读取'],
   uncommitted: ['not yet on all in-sync replicas', '尚未写入所有同步副本'],
   legendOffset: ['A bar is the end of a log, with its end offset.', '条形表示日志的末尾，数字是其末端位移。'],
+  unlisted: [
+    (n: string) => `${n} hidden partitions have problems`,
+    (n: string) => `${n} 个未显示的分区存在异常`,
+  ],
   noPartitions: ['No partitions to show.', '没有可显示的分区。'],
   groups: ['Consumer groups', '消费组'],
   noGroups: ['No groups to show.', '没有可显示的消费组。'],

@@ -40,6 +40,7 @@ export const t = texts({
   stateNode: ['state', '状态'],
   'leader-unreachable': ['leader unreachable', 'Leader 无法连接'],
   'follower-unreachable': ['follower unreachable', 'Follower 无法连接'],
+  unknownHealth: ['unknown', '未知'],
   healthy: ['healthy', '正常'],
   offline: ['offline', '离线'],
   'under-min-isr': ['below min ISR', '低于最小 ISR'],

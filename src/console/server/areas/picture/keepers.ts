@@ -1,0 +1,71 @@
+import { addressOf } from '../../../../base/address.ts';
+import { getOrPut } from '../../../../base/collections.ts';
+import { securityOf } from '../../../../clients/zookeeper/core/client-options.ts';
+import { parseConnectString } from '../../../../clients/zookeeper/core/connect-string.ts';
+import { parseServer } from '../../../../clients/zookeeper/four-letter-responses.ts';
+import { fourLetterWord } from '../../../../clients/zookeeper/four-letter-word.ts';
+import { sorted } from '../../../api/lists.ts';
+import type { KeeperMember } from '../../../api/overview.ts';
+import type { KeeperRole, PictureKeeper } from '../../../api/picture.ts';
+import { REACHABLE_WITHIN_MS } from '../../common/broker-monitor.ts';
+import type { AreaDependencies } from '../../common/handlers.ts';
+import { Probe } from '../../common/probe.ts';
+import { readMembers } from '../overview-zookeeper.ts';
+
+const MODES: readonly KeeperRole[] = ['leader', 'follower', 'observer', 'standalone', 'read-only'];
+const MEMBERS_REUSE_MS = 15_000;
+
+interface Server {
+  readonly host: string;
+  readonly port: number;
+}
+
+type Status = Pick<PictureKeeper, 'role' | 'zxid'>;
+
+/** Reads the role of each ZooKeeper server in the connect string. This needs no session, and so no quorum. */
+export class Keepers {
+  private readonly deps: AreaDependencies;
+  private readonly probes = new Map<string, Probe<Status>>();
+  private readonly members: Probe<readonly KeeperMember[]>;
+
+  constructor(deps: AreaDependencies) {
+    this.deps = deps;
+    this.members = new Probe(deps.env, () => readMembers(deps.clusters, deps.closing));
+  }
+
+  async read(): Promise<PictureKeeper[]> {
+    const { env, options } = this.deps;
+    if (options.zookeeper === undefined) return [];
+    const { servers } = parseConnectString(options.zookeeper.connectString);
+    // The members only provide the ids, which are omitted while they cannot be read.
+    const members = this.members.sample(REACHABLE_WITHIN_MS, MEMBERS_REUSE_MS);
+    const keepers = servers.map(async (server): Promise<PictureKeeper> => {
+      const address = addressOf(server);
+      const probe = getOrPut(this.probes, address, () => new Probe(env, () => this.statusOf(server)));
+      const { value, isCurrent, ageMs } = await probe.sample(REACHABLE_WITHIN_MS);
+      const id = idOf(server, (await members).value ?? []);
+      return { id, address, isReachable: isCurrent, ageMs, role: 'unknown', zxid: null, ...value };
+    });
+    return sorted(await Promise.all(keepers), ({ id }) => id, false);
+  }
+
+  private async statusOf({ host, port }: Server): Promise<Status> {
+    const { env, options } = this.deps;
+    const security = options.zookeeper && securityOf(env, options.zookeeper);
+    const response = await fourLetterWord(env, host, port, 'srvr', security);
+    if (response === undefined) throw new Error('no response to srvr');
+    const facts = parseServer(response);
+    if (facts !== undefined)
+      return { role: MODES.find((mode) => mode === facts.mode) ?? 'unknown', zxid: facts.zxid };
+    return { role: response.includes('not currently serving') ? 'looking' : 'unknown', zxid: null };
+  }
+}
+
+/** Members often listen on 0.0.0.0 or omit their client address, so the host or the port alone may have to do. */
+function idOf({ host, port }: Server, members: readonly KeeperMember[]): number | null {
+  const onHost = members.filter(({ address }) => address.replace(/[[\]]/g, '').startsWith(`${host}:`));
+  const onPort = members.filter(({ clientAddress }) => clientAddress?.split(':').at(-1) === `${port}`);
+  const onBoth = onHost.filter((member) => onPort.includes(member));
+  const [member] = [onBoth, onHost, onPort].find(({ length }) => length === 1) ?? [];
+  return member === undefined ? null : Number(member.id);
+}
