@@ -70,7 +70,28 @@ const MAX_LISTED_MOVES = 5;
 
 /** One English sentence, without the time. Names chosen by clients are quoted, with control characters escaped. */
 export function describeEvent(event: ClusterEvent): string {
-  return `${sentence(event)}${event.derived === true ? ' (derived from observation)' : ''}.`;
+  if (event.derived !== true) return `${sentence(event)}.`;
+  return `${observedState(event) ?? sentence(event)} (derived from observation).`;
+}
+
+/** An observer knows these states, but not always when or how they began. */
+function observedState(event: ClusterEvent): string | undefined {
+  switch (event.type) {
+    case 'role-changed':
+      return `${serverName(event.server)} is ${event.role === 'looking' ? 'looking for a leader' : `in ${event.role} mode`}`;
+    case 'controller-elected':
+      return `Broker ${event.controller} is the controller${event.previousController === null ? '' : ` instead of broker ${event.previousController}`}`;
+    case 'state-loaded':
+      return `The cluster has brokers ${list(event.brokers)}`;
+    case 'topic-loaded':
+      return `Found ${count(event.partitions.length, 'partition')} of topic ${event.topic}`;
+    case 'broker-registered':
+      return `Broker ${event.broker} joined the cluster`;
+    case 'rebalance-started':
+      return `Group ${quote(event.group)} is rebalancing`;
+    default:
+      return undefined;
+  }
 }
 
 function sentence(event: ClusterEvent): string {
@@ -116,9 +137,11 @@ function sentence(event: ClusterEvent): string {
       }
       return `${server} truncated ${event.topic}-${event.partition} from offset ${event.fromOffset} to ${event.toOffset}${because(TRUNCATIONS[event.cause])}`;
     case 'rebalance-started':
-      return `Group ${quote(event.group)} began to rebalance${because(REBALANCES[event.cause])}${event.memberId === null ? '' : ` (${quote(event.memberId)})`}`;
+      return `Group ${quote(event.group)} began to rebalance${because(REBALANCES[event.cause])}${triggerText(event)}`;
     case 'rebalance-completed':
-      return `Group ${quote(event.group)} rebalanced to generation ${event.generation} with ${count(event.members.length, 'member')}, and ${movesText(event)}`;
+      return `Group ${quote(event.group)} rebalanced${resultText(event)}, and ${movesText(event)}`;
+    case 'group-loaded':
+      return `Group ${quote(event.group)} has ${count(event.members.length + (event.omittedMembers ?? 0), 'member')}`;
     case 'group-deleted':
       return `Group ${quote(event.group)} ${event.cause === 'expired' ? 'expired' : 'was deleted'}`;
   }
@@ -165,17 +188,34 @@ function partitionReason({ cause, broker }: PartitionChange): string | null {
   return reasons[cause];
 }
 
-function movesText({ moved }: Of<'rebalance-completed'>): string {
+function triggerText({ memberId, clientReason }: Of<'rebalance-started'>): string {
+  if (memberId === null) return '';
+  return ` (${quote(memberId)}${clientReason === undefined ? '' : `, with the reason ${quote(clientReason)}`})`;
+}
+
+function resultText({
+  generation,
+  durationMs,
+  members,
+  omittedMembers = 0,
+}: Of<'rebalance-completed'>): string {
+  const toGeneration = generation < 0 ? '' : ` to generation ${generation}`;
+  const inTime = durationMs === undefined ? '' : ` in ${durationMs} ms`;
+  return `${toGeneration} with ${count(members.length + omittedMembers, 'member')}${inTime}`;
+}
+
+function movesText({ moved, omittedMoves = 0, movesUnknown }: Of<'rebalance-completed'>): string {
+  if (movesUnknown === true) return 'the moved partitions are not known';
   if (moved.length === 0) return 'no partition moved';
   const names = moved
     .slice(0, MAX_LISTED_MOVES)
     .map(({ topic, partition }) => escapeControls(`${topic}-${partition}`));
   if (moved.length > names.length) names.push('...');
-  return `${count(moved.length, 'partition')} moved (${names.join(', ')})`;
+  return `${count(moved.length + omittedMoves, 'partition')} moved (${names.join(', ')})`;
 }
 
-const serverName = ({ kind, id }: EventServer): string =>
-  `${kind === 'broker' ? 'Broker' : 'ZooKeeper server'} ${id}`;
+const serverName = ({ kind, id, address }: EventServer): string =>
+  `${kind === 'broker' ? 'Broker' : 'ZooKeeper server'} ${address ?? id}`;
 const because = (reason: string | null): string => (reason === null ? '' : ` because ${reason}`);
 const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? '' : 's'}`;
 const list = (ids: readonly number[]): string => `[${ids.join(', ')}]`;

@@ -4,6 +4,8 @@ export interface EventServer {
   readonly kind: 'zookeeper' | 'broker';
   /** `broker.id` or `myid`. A standalone ZooKeeper server has 0. */
   readonly id: number;
+  /** `host:port` of an observed ZooKeeper server, which does not report its id. It gets a negative one. */
+  readonly address?: string;
 }
 
 /** Where and when an event was recorded. */
@@ -68,6 +70,7 @@ export type ZooKeeperEvent =
 
 /** The epoch of the controller that recorded the event. A replay ignores events of replaced controllers. */
 export interface ByController {
+  /** -1 in a derived event. */
   readonly controllerEpoch: number;
 }
 
@@ -148,7 +151,7 @@ export type TopicEvent = ByController &
   (
     | {
         readonly type: 'topic-created';
-        readonly cause: 'requested';
+        readonly cause: 'requested' | 'unknown';
         readonly topic: string;
         readonly partitionCount: number;
       }
@@ -202,23 +205,46 @@ export type RebalanceCause =
   | 'partitions-changed'
   | 'unknown';
 
+export interface RebalanceResult {
+  readonly members: readonly GroupMemberState[];
+  readonly moved: readonly MovedPartition[];
+  /** The numbers of members and moves that a very large group's event does not list. */
+  readonly omittedMembers?: number;
+  readonly omittedMoves?: number;
+}
+
 export type GroupEvent =
   | {
       readonly type: 'rebalance-started';
       readonly cause: RebalanceCause;
       readonly group: string;
       readonly memberId: string | null;
+      /** The reason that the client sent, if any. */
+      readonly clientReason?: string;
     }
-  | {
+  | ({
       readonly type: 'rebalance-completed';
       readonly cause: RebalanceCause;
       readonly group: string;
-      /** The generation of a classic group, or else the group epoch. */
+      /** The generation of a classic group, or else the group epoch. -1 if it cannot be observed. */
       readonly generation: number;
-      readonly members: readonly GroupMemberState[];
-      readonly moved: readonly MovedPartition[];
-    }
-  | { readonly type: 'group-deleted'; readonly cause: 'requested' | 'expired'; readonly group: string };
+      /** Absent if this server did not see the start. */
+      readonly durationMs?: number;
+      /** The assignments before or after could not be decoded, as for Connect's workers. `moved` is empty. */
+      readonly movesUnknown?: true;
+    } & RebalanceResult)
+  /** The state in which an observer found the group. */
+  | ({
+      readonly type: 'group-loaded';
+      readonly cause: 'first-observation';
+      readonly group: string;
+      readonly generation: number;
+    } & RebalanceResult)
+  | {
+      readonly type: 'group-deleted';
+      readonly cause: 'requested' | 'expired' | 'unknown';
+      readonly group: string;
+    };
 
 /** An event as its source reports it, before the history adds the origin. */
 export type EventBody = (

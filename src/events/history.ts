@@ -110,8 +110,9 @@ export class EventHistory implements EventRecorder {
     return this.#dropped;
   }
 
-  record(body: EventBody): void {
-    const { server, startId } = this;
+  /** An observer of several servers passes the one that the event is about. */
+  record(body: EventBody, server: EventServer = this.server): void {
+    const { startId } = this;
     const event = { server, startId, sequence: ++this.#sequence, timeMs: this.#clock.nowMs(), ...body };
     const kind = kindOf(body);
     const queue = this.#queues.get(kind) ?? new EventQueue(LIMITS[kind]);

@@ -37,7 +37,7 @@ export function replay(events: Iterable<ClusterEvent>): ReplayedCluster {
     groups: new Map(),
   };
   for (const event of events) {
-    if ('controllerEpoch' in event) {
+    if ('controllerEpoch' in event && event.derived !== true) {
       if (event.controllerEpoch < cluster.controllerEpoch) continue;
       cluster.controllerEpoch = event.controllerEpoch;
     }
@@ -125,6 +125,7 @@ function applyToGroups(groups: ReplayedCluster['groups'], event: ClusterEvent): 
       groups.set(event.group, { generation, members, rebalancing: true });
       break;
     }
+    case 'group-loaded':
     case 'rebalance-completed':
       groups.set(event.group, { generation: event.generation, members: event.members, rebalancing: false });
       break;

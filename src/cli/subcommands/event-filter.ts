@@ -31,6 +31,7 @@ const TYPES: Readonly<Record<ClusterEvent['type'], true>> = {
   'log-truncated': true,
   'rebalance-started': true,
   'rebalance-completed': true,
+  'group-loaded': true,
   'group-deleted': true,
 };
 

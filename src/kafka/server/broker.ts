@@ -320,6 +320,7 @@ class BrokerServer implements Broker {
       groupConfigs,
       replicas,
       stores,
+      events: this.events,
       shareGuards: this.disabledChecks,
       guards: { ...COORDINATOR_SAFETY_CHECKS, ...this.disabledChecks },
     });

@@ -3,6 +3,7 @@ import { TimeSlicer } from '../../../src/base/time-slicer.ts';
 import type { Env } from '../../../src/env/env.ts';
 import type { Log } from '../../../src/env/log.ts';
 import { SimRandom } from '../../../src/env/sim/sim-random.ts';
+import type { EventBody } from '../../../src/events/event.ts';
 import { groupCodec } from '../../../src/kafka/coordinator/group/group-codec.ts';
 import {
   GroupCoordinator,
@@ -219,6 +220,8 @@ export class GroupHarness {
   readonly time = new VirtualTime();
   readonly log = new MemoryPartitionLog();
   readonly around = new Surroundings();
+  /** The events of all coordinators. */
+  readonly events: EventBody[] = [];
   config: GroupConfig;
   coordinator: GroupCoordinator;
   epoch = 0;
@@ -261,6 +264,7 @@ export class GroupHarness {
       pace,
       config,
       partitionLog: log,
+      events: { record: (event) => void this.events.push(event) },
       ...this.around.options,
     });
     this.log.onHighWatermark = (highWatermark) => coordinator.highWatermarkAdvanced(0, highWatermark);

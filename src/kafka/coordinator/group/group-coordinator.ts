@@ -1,5 +1,6 @@
 import type { TimeSlicer } from '../../../base/time-slicer.ts';
 import type { Env } from '../../../env/env.ts';
+import type { EventRecorder } from '../../../events/event.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { CompressionName } from '../../../wire/kafka/records/batch.ts';
 import type { ClusterImage } from '../../metadata/cluster-image.ts';
@@ -59,6 +60,8 @@ export interface GroupCoordinatorOptions {
   readonly shareStates: ShareStates;
   /** For each deleted topic, the log offset in the partition below which its commits are obsolete. */
   readonly deletionsIn?: (partition: number) => ReadonlyMap<string, number>;
+  /** Receives rebalances and deletions of groups. */
+  readonly events?: EventRecorder;
   readonly guards?: CoordinatorSafetyChecks;
 }
 
@@ -79,12 +82,12 @@ export class GroupCoordinator {
   constructor(options: GroupCoordinatorOptions) {
     const { env, pace, config, partitionLog, offsetsTopicPartitions, compression } = options;
     const log = env.log.child({ part: 'group-coordinator', logger: 'kafka.coordinator.group' });
-    const { image, settingsOf, guards = COORDINATOR_SAFETY_CHECKS } = options;
+    const { image, settingsOf, events = { record: () => {} }, guards = COORDINATOR_SAFETY_CHECKS } = options;
     const { clock, random } = env;
     const patterns = new Patterns(clock, pace);
     const targets = new Targets({ clock, image, patterns, assignors: config.assignors });
     const ids = { newMemberId: memberIds(random), newUuid: () => randomUuid(random) };
-    const shard = { config, clock, log, image, settingsOf, patterns, targets, guards, ...ids };
+    const shard = { config, clock, log, events, image, settingsOf, patterns, targets, guards, ...ids };
     this.epochs = new ModernGroupCoordinator({
       ...shard,
       states: options.shareStates,

@@ -1,6 +1,7 @@
 import type { TimeSlicer } from '../../../base/time-slicer.ts';
 import type { Clock } from '../../../env/clock.ts';
 import type { Log } from '../../../env/log.ts';
+import type { EventRecorder } from '../../../events/event.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { ClusterImage } from '../../metadata/cluster-image.ts';
 import type { GroupSettings } from '../../metadata/group-settings.ts';
@@ -35,6 +36,7 @@ import {
   timerKeyOf,
 } from './state/group-timers.ts';
 import type { ModernGroup } from './state/modern-group.ts';
+import { RebalanceEvents } from './state/rebalance-events.ts';
 import type { GroupRecord } from './state/records.ts';
 import {
   type DescribedGroup,
@@ -65,6 +67,7 @@ export interface GroupShardOptions {
   readonly config: GroupConfig;
   readonly clock: Clock;
   readonly log: Log;
+  readonly events: EventRecorder;
   readonly newMemberId: (prefix: string) => string;
   readonly newUuid: () => string;
   readonly image: () => ClusterImage;
@@ -92,6 +95,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
   private readonly groups: GroupTable;
   private readonly membership: Membership;
   private readonly rebalancer: Rebalancer;
+  private readonly rebalances: RebalanceEvents;
   private readonly config: GroupConfig;
   private readonly clock: Clock;
   private readonly timers: TimerTable<GroupTimer>;
@@ -108,12 +112,14 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
     this.log = log;
     const groups = new GroupTable(this.store, config.epochKinds);
     const gate = new WriteGate(clock, timers);
-    const rebalancer = new Rebalancer({ config, clock, timers, log, store: this.store });
+    const rebalances = new RebalanceEvents({ store: this.store, groups, ...options });
+    const rebalancer = new Rebalancer({ config, clock, timers, log, store: this.store, rebalances });
+    this.rebalances = rebalances;
     this.groups = groups;
     this.gate = gate;
     this.rebalancer = rebalancer;
-    this.membership = new Membership({ config, clock, rebalancer, newMemberId, log });
-    const parts = { ...options, timers, pace, store: this.store, groups, gate, rebalancer };
+    this.membership = new Membership({ config, clock, rebalancer, rebalances, newMemberId, log });
+    const parts = { ...options, timers, pace, store: this.store, groups, gate, rebalancer, rebalances };
     this.removal = new OffsetRemoval(parts);
     this.offsets = new Offsets({ ...parts, membership: this.membership, removal: this.removal });
     this.members = new ModernMembers(parts);
@@ -138,12 +144,16 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
       if (group.size > this.config.maxSize) {
         // The maximum was lowered. A rebalance lets members commit before some are rejected. No member has
         // rejoined yet, so `prepare` returns nothing to write.
-        this.rebalancer.prepare(group, `${group.size} members exceed the maximum group size`);
+        this.rebalancer.prepare(group, `${group.size} members exceed the maximum group size`, {
+          cause: 'unknown',
+        });
       }
       for (const member of group.members) this.rebalancer.touch(group, member);
       yield 1 + group.size;
     }
-    for (const { groupId, members } of this.groups.modernGroups) {
+    for (const group of this.groups.modernGroups) {
+      const { groupId, members } = group;
+      this.rebalances.loaded(group);
       for (const memberId of members.keys()) this.members.watch(groupId, memberId);
       yield 1 + 4 * members.size;
     }
@@ -189,7 +199,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
     const group = this.groups.findModernGroup(groupId);
     if (group?.members.has(memberId) !== true) return undefined;
     const draft = new Draft(group);
-    const reason = `did not ${duty} in time`;
+    const removal = { cause: 'member-timed-out', reason: `did not ${duty} in time` } as const;
     // If the write fails, the member's timeout restarts.
     const whenWritten = (result: unknown): void => {
       if (result instanceof Refusal)
@@ -199,8 +209,9 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
           error: result.error,
         });
     };
-    if (group.kind === 'consumer') return this.consumers.remove(draft, [memberId], reason, whenWritten, null);
-    this.members.remove(draft, [memberId], reason);
+    if (group.kind === 'consumer')
+      return this.consumers.remove(draft, [memberId], removal, whenWritten, null);
+    this.members.remove(draft, [memberId], removal);
     return this.members.write(draft, whenWritten, null);
   }
 

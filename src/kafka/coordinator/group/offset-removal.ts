@@ -11,6 +11,7 @@ import type { GroupStore, StoredOffset } from './state/group-store.ts';
 import type { GroupTable } from './state/group-table.ts';
 import type { GroupResult, Sweep } from './state/group-timers.ts';
 import type { ModernGroup } from './state/modern-group.ts';
+import type { RebalanceEvents } from './state/rebalance-events.ts';
 import type { GroupRecord } from './state/records.ts';
 import type { OffsetDeleteResult, TopicPartitions } from './state/results.ts';
 import { respondNow } from './state/results.ts';
@@ -27,6 +28,7 @@ interface GroupRemoval {
   readonly group: ClassicGroup;
   readonly doomed: PartitionsToRemove;
   readonly bury: boolean;
+  readonly isExpiry?: true;
 }
 
 /**
@@ -55,6 +57,7 @@ export class OffsetRemoval {
   private readonly store: GroupStore;
   private readonly groups: GroupTable;
   private readonly rebalancer: Rebalancer;
+  private readonly rebalances: RebalanceEvents;
   private readonly pace: TimeSlicer;
   private readonly gate: WriteGate;
   /** Groups that may have offsets of deleted topics, and those topics. */
@@ -68,6 +71,7 @@ export class OffsetRemoval {
     store: GroupStore;
     groups: GroupTable;
     rebalancer: Rebalancer;
+    rebalances: RebalanceEvents;
     pace: TimeSlicer;
     gate: WriteGate;
   }) {
@@ -77,6 +81,7 @@ export class OffsetRemoval {
     this.store = options.store;
     this.groups = options.groups;
     this.rebalancer = options.rebalancer;
+    this.rebalances = options.rebalances;
     this.pace = options.pace;
   }
 
@@ -112,9 +117,12 @@ export class OffsetRemoval {
         ? this.removal([{ group, doomed: this.allOf(group), bury: true }])
         : undefined;
     return this.gate.hold(consumers.groupId, {
-      ...offsets,
       records: [...(offsets?.records ?? []), ...consumers.tombstones()],
       splittable: true,
+      settled: () => {
+        offsets?.settled?.();
+        this.rebalances.deleted(consumers.groupId, 'requested');
+      },
       committed: (error) => respondNow(respond, modernWriteError(error)),
     });
   }
@@ -239,14 +247,20 @@ export class OffsetRemoval {
   *expire(): Generator<GroupResult, GroupResult> {
     // Retries what could not be written after loading.
     yield* this.deleteDisabledGroups();
-    const removalOf = (group: ClassicGroup) => ({ group, doomed: this.expired(group), bury: true });
+    const removalOf = (group: ClassicGroup): GroupRemoval => ({
+      group,
+      doomed: this.expired(group),
+      bury: true,
+      isExpiry: true,
+    });
     const last = yield* this.inPortions(this.living(), removalOf);
     if (!this.groups.modernGroups.some((group) => this.isAbandoned(group))) return last;
     yield last;
     for (const group of this.groups.modernGroups) {
       if (!this.isAbandoned(group)) continue;
       this.pace.spend(REMOVED_US);
-      yield this.gate.hold(group.groupId, { records: group.tombstones() });
+      const settled = () => this.rebalances.deleted(group.groupId, 'expired');
+      yield this.gate.hold(group.groupId, { records: group.tombstones(), settled });
     }
     return undefined;
   }
@@ -395,15 +409,15 @@ export class OffsetRemoval {
    */
   private removal(plan: readonly GroupRemoval[]): GroupResult {
     const records: GroupRecord[] = [];
-    const buried: { group: ClassicGroup; before: number | undefined }[] = [];
-    for (const { group, doomed, bury } of plan) {
+    const buried: { group: ClassicGroup; before: number | undefined; isExpiry: boolean }[] = [];
+    for (const { group, doomed, bury, isExpiry = false } of plan) {
       for (const { topic, partition } of doomed.values()) {
         records.push({ type: 'offset', group: group.groupId, topic, partition, value: null });
       }
       // During another write, the tombstone could land after the records of a group that is replacing this
       // one.
       if (!bury || this.gate.isWriting(group.groupId) || !this.isBareWithout(group, doomed)) continue;
-      buried.push({ group, before: group.stateTimestampMs });
+      buried.push({ group, before: group.stateTimestampMs, isExpiry });
       group.transitionTo('Dead', this.clock.nowMs());
       // A group that never had a generation has no record of its own, unless another coordinator wrote one.
       if (group.generation > 0 || this.store.groups.has(group.groupId))
@@ -416,7 +430,12 @@ export class OffsetRemoval {
       records,
       splittable: true,
       settled: () => {
-        for (const { group, before } of buried) this.groups.finishDeletion(group, before);
+        for (const { group, before, isExpiry } of buried) {
+          this.groups.finishDeletion(group, before);
+          // A group without a generation only held offsets, and has no other events.
+          if (group.generation > 0)
+            this.rebalances.deleted(group.groupId, isExpiry ? 'expired' : 'requested');
+        }
       },
     };
   }

@@ -1,3 +1,4 @@
+import type { EventRecorder } from '../../../events/event.ts';
 import {
   groupMetadataTopic,
   shareGroupStateTopic,
@@ -28,6 +29,7 @@ export interface Coordination {
 export interface CoordinationDependencies extends BrokerDependencies {
   readonly groupConfigs: GroupConfigs;
   readonly stores: ZkStores;
+  readonly events: EventRecorder;
   readonly guards: CoordinatorSafetyChecks;
   readonly shareGuards: Partial<ShareSafetyChecks> | undefined;
 }

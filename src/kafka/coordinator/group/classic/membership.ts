@@ -6,6 +6,7 @@ import type { ClassicGroup } from '../state/classic-group.ts';
 import { type GroupConfig, NEW_MEMBER_JOIN_TIMEOUT_MS } from '../state/group-config.ts';
 import { GroupMember, NO_BYTES } from '../state/group-member.ts';
 import type { GroupResult } from '../state/group-timers.ts';
+import type { RebalanceEvents } from '../state/rebalance-events.ts';
 import {
   type HeartbeatRequest,
   type JoinRequest,
@@ -36,6 +37,7 @@ interface MembershipDependencies {
   readonly config: GroupConfig;
   readonly clock: Clock;
   readonly rebalancer: Rebalancer;
+  readonly rebalances: RebalanceEvents;
   /** Creates a unique, unguessable id with the given prefix. */
   readonly newMemberId: (prefix: string) => string;
   readonly log: Log;
@@ -127,6 +129,7 @@ export class Membership {
     return this.deps.rebalancer.prepareOrCheck(
       group,
       `member ${memberId} joins (${request.reason ?? 'no reason given'})`,
+      { cause: 'member-joined', memberId, clientReason: request.reason },
     );
   }
 
@@ -165,11 +168,13 @@ export class Membership {
     request: JoinRequest,
     respond: Respond<JoinResult>,
   ): GroupResult {
+    const cause = this.deps.rebalances.causeOfRejoin(group, member, request.protocols);
     group.respondToJoin(member, joinError(member.memberId, ErrorCode.REBALANCE_IN_PROGRESS));
     group.update(member, request, respond);
     return this.deps.rebalancer.prepareOrCheck(
       group,
       `member ${member.memberId} joins again (${request.reason ?? 'no reason given'})`,
+      { cause, memberId: member.memberId, clientReason: request.reason },
     );
   }
 
@@ -200,15 +205,21 @@ export class Membership {
       sessionTimeoutMs: member.sessionTimeoutMs,
     };
     group.update(member, request, respond);
+    const trigger = {
+      cause: 'member-rejoined',
+      memberId: newMemberId,
+      clientReason: request.reason,
+    } as const;
     if (group.is('CompletingRebalance')) {
       // The leader may be assigning partitions to the old member id right now.
-      return this.deps.rebalancer.prepare(group, `static member ${groupInstanceId} rejoined`);
+      return this.deps.rebalancer.prepare(group, `static member ${groupInstanceId} rejoined`, trigger);
     }
     if (!group.is('Stable')) return this.deps.rebalancer.checkJoin(group);
     if (group.selectProtocol() !== group.protocolName) {
       return this.deps.rebalancer.prepare(
         group,
         `static member ${groupInstanceId} rejoined with different protocols`,
+        trigger,
       );
     }
     const { generation } = group;
@@ -302,7 +313,9 @@ export class Membership {
         if (!group.is('CompletingRebalance') || group.generation !== generation) return undefined;
         if (error !== ErrorCode.NONE) {
           this.deps.rebalancer.resetAssignments(group, groupWriteError(error));
-          return this.deps.rebalancer.prepare(group, `the assignment could not be written (error ${error})`);
+          return this.deps.rebalancer.prepare(group, `the assignment could not be written (error ${error})`, {
+            cause: 'unknown',
+          });
         }
         group.transitionTo('Stable', this.deps.clock.nowMs());
         this.deps.rebalancer.assign(group, assignments);
@@ -352,9 +365,10 @@ export class Membership {
       if (error !== ErrorCode.NONE) return { error };
     }
     const reason = `left (${leaving.reason ?? 'no reason given'})`;
+    const trigger = { cause: 'member-left', memberId, clientReason: leaving.reason } as const;
     return {
       error: ErrorCode.NONE,
-      result: this.deps.rebalancer.removeMember(group, group.get(memberId), reason),
+      result: this.deps.rebalancer.removeMember(group, group.get(memberId), reason, trigger),
     };
   }
 

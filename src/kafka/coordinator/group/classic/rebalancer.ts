@@ -14,6 +14,7 @@ import {
   memberTimerKey,
   syncTimerKey,
 } from '../state/group-timers.ts';
+import type { RebalanceEvents, RebalanceTrigger } from '../state/rebalance-events.ts';
 import type { GroupRecord, StoredGroup } from '../state/records.ts';
 import { type JoinResult, joinError, syncError, UNKNOWN_MEMBER_ID } from '../state/results.ts';
 
@@ -65,6 +66,7 @@ export class Rebalancer {
   private readonly timers: TimerTable<GroupTimer>;
   private readonly log: Log;
   private readonly store: GroupStore;
+  private readonly rebalances: RebalanceEvents;
 
   constructor(options: {
     config: GroupConfig;
@@ -72,12 +74,14 @@ export class Rebalancer {
     timers: TimerTable<GroupTimer>;
     log: Log;
     store: GroupStore;
+    rebalances: RebalanceEvents;
   }) {
     this.config = options.config;
     this.clock = options.clock;
     this.timers = options.timers;
     this.log = options.log;
     this.store = options.store;
+    this.rebalances = options.rebalances;
   }
 
   /**
@@ -137,11 +141,12 @@ export class Rebalancer {
    * Starts a rebalance or, if one is already waiting for members, completes its join phase once all have
    * joined.
    */
-  prepareOrCheck(group: ClassicGroup, reason: string): GroupResult {
-    return group.canRebalance ? this.prepare(group, reason) : this.checkJoin(group);
+  prepareOrCheck(group: ClassicGroup, reason: string, trigger: RebalanceTrigger): GroupResult {
+    return group.canRebalance ? this.prepare(group, reason, trigger) : this.checkJoin(group);
   }
 
-  prepare(group: ClassicGroup, reason: string): GroupResult {
+  /** `reason` is for the log, and `trigger` for the event. */
+  prepare(group: ClassicGroup, reason: string, trigger: RebalanceTrigger): GroupResult {
     if (group.is('CompletingRebalance')) this.resetAssignments(group, ErrorCode.REBALANCE_IN_PROGRESS);
     this.clearPendingSync(group);
     const initial = group.is('Empty');
@@ -151,6 +156,7 @@ export class Rebalancer {
       generation: group.generation,
       reason,
     });
+    this.rebalances.started(group.groupId, trigger);
     if (initial) {
       const delayMs = this.config.initialRebalanceDelayMs;
       group.inInitialDelay = true;
@@ -216,6 +222,7 @@ export class Rebalancer {
 
   private storeEmpty(group: ClassicGroup): GroupResult {
     this.log.info('group is now empty', { group: group.groupId, generation: group.generation });
+    this.rebalances.classicCompleted(group);
     return {
       records: this.recordsOf(group, new Map()),
       committed: (error) => {
@@ -243,7 +250,10 @@ export class Rebalancer {
     if (group.pendingSync.size === 0) return undefined;
     const late = [...group.pendingSync];
     for (const memberId of late) this.drop(group, memberId, 'sent no SyncGroup in time');
-    return this.prepare(group, `${late.length} members sent no SyncGroup in time`);
+    return this.prepare(group, `${late.length} members sent no SyncGroup in time`, {
+      cause: 'member-timed-out',
+      memberId: late[0],
+    });
   }
 
   /** Called when a member's session, or an issued but unused member id, expires. */
@@ -259,14 +269,19 @@ export class Rebalancer {
     // Members waiting on the coordinator need no heartbeats. A new member still expires, because it has no id
     // to send heartbeats with and may be gone.
     if (!member.isNew && (member.isAwaitingJoin || member.isAwaitingSync)) return undefined;
-    return this.removeMember(group, member, 'session timed out');
+    return this.removeMember(group, member, 'session timed out', { cause: 'member-timed-out', memberId });
   }
 
   /** Takes a member out of the group, and rebalances without it. */
-  removeMember(group: ClassicGroup, member: GroupMember, reason: string): GroupResult {
+  removeMember(
+    group: ClassicGroup,
+    member: GroupMember,
+    reason: string,
+    trigger: RebalanceTrigger,
+  ): GroupResult {
     this.drop(group, member.memberId, reason);
     if (group.is('Empty', 'Dead')) return undefined;
-    return this.prepareOrCheck(group, `member ${member.memberId}: ${reason}`);
+    return this.prepareOrCheck(group, `member ${member.memberId}: ${reason}`, trigger);
   }
 
   /** Removes a member. If its client is still waiting, it rejoins with a new id. */
@@ -293,6 +308,7 @@ export class Rebalancer {
       // Its session timer may have fired without effect while it waited, so restart it.
       if (responded) this.touch(group, member);
     }
+    this.rebalances.classicCompleted(group);
   }
 
   /** Clears all assignments and fails every pending SyncGroup with `error`. */

@@ -23,7 +23,7 @@ import { type ConsumerGroups, checkMember, takeOver } from './consumer-groups.ts
 import { type Conversions, commonProtocols } from './conversions.ts';
 import { Draft } from './draft.ts';
 import { readSubscription, writeAssignment } from './embedded-protocol.ts';
-import { checkCapacity, type ModernMembers } from './modern-members.ts';
+import { checkCapacity, LEFT, type ModernMembers } from './modern-members.ts';
 import { waitsForOthers } from './reconcile.ts';
 import { isTooLong, Refusal } from './requests.ts';
 
@@ -107,7 +107,11 @@ export class ClassicMembers {
       rebalanceTimeoutMs,
       classic,
     };
-    members.applyHeartbeat(draft, memberId, profile, { owned, sight: undefined });
+    members.applyHeartbeat(draft, memberId, profile, {
+      owned,
+      sight: undefined,
+      clientReason: request.reason,
+    });
     const joined = {
       ...joinError(memberId, ErrorCode.NONE),
       generation: draft.group.progressOf(memberId).epoch,
@@ -178,7 +182,11 @@ export class ClassicMembers {
     const whenWritten = (result: LeaveResult | Refusal): void =>
       respond(result instanceof Refusal ? { error: result.error, members: [] } : result);
     const result = { error: ErrorCode.NONE, members };
-    return this.deps.consumers.remove(new Draft(group), [...gone], 'left', whenWritten, result);
+    const removal = {
+      clientReason: leaving[members.findIndex(({ error }) => error === ErrorCode.NONE)]?.reason,
+      ...LEFT,
+    };
+    return this.deps.consumers.remove(new Draft(group), [...gone], removal, whenWritten, result);
   }
 
   private callToJoin(group: ModernGroup, memberId: string): number {

@@ -8,7 +8,14 @@ import { NO_PROFILE, sortedNames } from '../state/profile.ts';
 import { respondNow } from '../state/results.ts';
 import type { Conversions } from './conversions.ts';
 import type { Draft } from './draft.ts';
-import { checkCapacity, checkEpoch, type ModernMembers, unknownMember } from './modern-members.ts';
+import {
+  checkCapacity,
+  checkEpoch,
+  LEFT,
+  type ModernMembers,
+  type Removal,
+  unknownMember,
+} from './modern-members.ts';
 import type { Patterns } from './patterns.ts';
 import {
   AWAY_EPOCH,
@@ -95,7 +102,7 @@ export class ConsumerGroups {
           checkEpoch(draft.group, memberId, memberEpoch, owned))) ??
       this.checkPattern(request.subscribedTopicRegex);
     if (refusal !== undefined) return respondNow(respond, refusal);
-    conversions.commitTo(draft);
+    conversions.commitTo(draft, memberId);
     // A join has all fields: a restarted static member does not inherit an assignor or a pattern that it no longer sets.
     const before = joins ? undefined : draft.group.members.get(memberId);
     members.applyHeartbeat(draft, memberId, profileOf(request, before ?? NO_PROFILE), {
@@ -119,14 +126,14 @@ export class ConsumerGroups {
   remove<T>(
     draft: Draft,
     memberIds: readonly string[],
-    reason: string,
+    removal: Removal,
     respond: Respond<T>,
     result: T,
   ): GroupResult {
     const { members, conversions } = this.deps;
     const [goneId] = memberIds;
     if (goneId === undefined) return respondNow(respond, result);
-    members.remove(draft, memberIds, reason);
+    members.remove(draft, memberIds, removal);
     return members.write(draft, respond, result, [...memberIds, ...conversions.downgrade(draft, goneId)]);
   }
 
@@ -159,7 +166,7 @@ export class ConsumerGroups {
     const refusal = checkMember(draft.group, memberId, request.instanceId);
     if (refusal !== undefined) return respondNow(respond, refusal);
     const left = { memberId, memberEpoch, heartbeatIntervalMs: 0, assignment: null };
-    if (memberEpoch !== AWAY_EPOCH) return this.remove(draft, [memberId], 'left', respond, left);
+    if (memberEpoch !== AWAY_EPOCH) return this.remove(draft, [memberId], LEFT, respond, left);
     const progress = draft.group.progressOf(memberId);
     // The replacement member may commit offsets for these partitions from its first epoch on.
     const assigned = heldSince(partitionsOf(listPartitions(progress.assigned)), JOIN_EPOCH);

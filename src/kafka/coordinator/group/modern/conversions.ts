@@ -92,10 +92,13 @@ export class Conversions {
    * Call once the draft is certain to be written. Restarts a classic rebalance that is about to assign
    * partitions, because the consumer group would not know of them.
    */
-  commitTo(draft: Draft): void {
+  commitTo(draft: Draft, memberId: string): void {
     const classic = this.deps.groups.find(draft.group.groupId);
     if (classic?.is('CompletingRebalance') === true)
-      this.deps.rebalancer.prepare(classic, 'a member of the consumer protocol joins');
+      this.deps.rebalancer.prepare(classic, 'a member of the consumer protocol joins', {
+        cause: 'member-joined',
+        memberId,
+      });
   }
 
   /**
@@ -228,7 +231,11 @@ export class Conversions {
       classic.become(value);
       if (!group.members.has(goneId)) classic.remove(goneId);
       for (const member of classic.members) rebalancer.touch(classic, member);
-      rebalancer.prepare(classic, 'the last member of the consumer protocol left');
+      rebalancer.prepare(
+        classic,
+        'the last member of the consumer protocol left',
+        draft.trigger ?? { cause: 'member-left', memberId: goneId },
+      );
     };
     return [...draft.base.members.keys()];
   }

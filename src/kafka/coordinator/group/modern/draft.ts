@@ -1,5 +1,6 @@
 import type { ModernGroup } from '../state/modern-group.ts';
 import type { ModernGroupChange } from '../state/modern-records.ts';
+import type { RebalanceTrigger } from '../state/rebalance-events.ts';
 import type { GroupRecord } from '../state/records.ts';
 
 /** Collects the records of one write, and the group state that will result from them. */
@@ -9,6 +10,8 @@ export class Draft {
   readonly base: ModernGroup;
   /** In-memory updates to run once the records are committed or have failed for good. */
   whenSettled: (() => void) | undefined;
+  /** Set if these records start a rebalance. */
+  trigger: RebalanceTrigger | undefined;
   private current: ModernGroup;
 
   constructor(group: ModernGroup) {

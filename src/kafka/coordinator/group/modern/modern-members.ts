@@ -21,6 +21,7 @@ import {
   type Partitions,
 } from '../state/partitions.ts';
 import { areSameNames, NO_PROFILE } from '../state/profile.ts';
+import type { RebalanceEvents, RebalanceTrigger } from '../state/rebalance-events.ts';
 import type { WriteGate } from '../state/write-gate.ts';
 import type { Draft } from './draft.ts';
 import { reconcile } from './reconcile.ts';
@@ -76,6 +77,19 @@ class AssignmentDelivery {
   }
 }
 
+/** Why members are removed. `reason` is for the log. */
+export interface Removal extends Omit<RebalanceTrigger, 'memberId'> {
+  readonly reason: string;
+}
+
+export const LEFT: Removal = { cause: 'member-left', reason: 'left' };
+
+interface HeartbeatDetails {
+  readonly owned: Partitions | null;
+  readonly sight: PatternResolver['sight'] | undefined;
+  readonly clientReason?: RebalanceTrigger['clientReason'];
+}
+
 const DUTIES: readonly Duty[] = ['heartbeat', 'revoke', 'rejoin', 'resync'];
 
 /**
@@ -91,6 +105,7 @@ interface ModernMembersDependencies {
   readonly groups: GroupTable;
   readonly gate: WriteGate;
   readonly targets: Targets;
+  readonly rebalances: RebalanceEvents;
   readonly guards: CoordinatorSafetyChecks;
   readonly image: () => ClusterImage;
   readonly settingsOf: (groupId: string) => GroupSettings;
@@ -156,11 +171,19 @@ export class ModernMembers {
     draft: Draft,
     memberId: string,
     profile: MemberProfile,
-    { owned, sight }: { owned: Partitions | null; sight: PatternResolver['sight'] | undefined },
+    { owned, sight, clientReason }: HeartbeatDetails,
   ): void {
     const { targets, gate, image, guards } = this.deps;
+    const { epoch } = draft.group;
+    const known = draft.group.members.get(memberId);
     const hasSubscriptionChanged = updateProfile(draft, memberId, profile);
     targets.advance(draft, hasSubscriptionChanged, sight && { pattern: profile.pattern, sight });
+    if (draft.group.epoch > epoch) {
+      if (known === undefined) draft.trigger = { cause: 'member-joined', memberId, clientReason };
+      else if (hasSubscriptionChanged || known.assignor !== profile.assignor)
+        draft.trigger = { cause: 'subscription-changed', memberId, clientReason };
+      else draft.trigger = { cause: 'partitions-changed' };
+    }
     targets.assign(draft, gate.hasWaiting(draft.group.groupId));
     reconcile(draft, { memberId, image: image(), owned, hasSubscriptionChanged, guards });
   }
@@ -193,7 +216,8 @@ export class ModernMembers {
     });
   }
 
-  remove(draft: Draft, memberIds: readonly string[], reason: string): void {
+  remove(draft: Draft, memberIds: readonly string[], { reason, cause, clientReason }: Removal): void {
+    draft.trigger = { cause, memberId: memberIds[0], clientReason };
     for (const memberId of memberIds) {
       this.deps.log.info('removing member', { group: draft.group.groupId, memberId, reason });
       draft.removeMember(memberId);
@@ -218,12 +242,14 @@ export class ModernMembers {
     const named = draft.records.flatMap((each) =>
       each.type === 'profile' || each.type === 'progress' ? [each.memberId] : [],
     );
+    const recordEvents = this.eventsOf(draft);
     let isLate = false;
     return this.deps.gate.hold(groupId, {
       records: draft.records,
       settled: () => {
         draft.whenSettled?.();
         const group = this.deps.groups.findModernGroup(groupId);
+        if (group !== undefined) recordEvents(group);
         for (const each of draft.records) {
           // Each reconciliation step gets a fresh timeout.
           if (each.type === 'progress' && group?.progressOf(each.memberId) === each.value)
@@ -240,6 +266,17 @@ export class ModernMembers {
         return undefined;
       },
     });
+  }
+
+  /** Call before the draft is written. Returns a function that records its events, given the group after the write. */
+  private eventsOf({ trigger, group: { groupId, epoch } }: Draft): (written: ModernGroup) => void {
+    const { rebalances } = this.deps;
+    const before = trigger && rebalances.assignmentsOf(groupId);
+    return (written) => {
+      // A failed write leaves the old epoch.
+      if (trigger !== undefined && written.epoch === epoch) rebalances.started(groupId, trigger, before);
+      rebalances.modernWritten(written);
+    };
   }
 
   /** Restarts the member's session timer. */

@@ -15,16 +15,18 @@ import {
   partitionsOf,
 } from '../state/partitions.ts';
 import { NO_PROFILE, sortedNames } from '../state/profile.ts';
+import type { RebalanceEvents } from '../state/rebalance-events.ts';
 import { respondNow } from '../state/results.ts';
 import type { Conversions } from './conversions.ts';
 import type { Draft } from './draft.ts';
-import { checkCapacity, checkEpoch, type ModernMembers, unknownMember } from './modern-members.ts';
+import { checkCapacity, checkEpoch, LEFT, type ModernMembers, unknownMember } from './modern-members.ts';
 import { type HeartbeatResult, JOIN_EPOCH, Refusal, type Respond, type ShareHeartbeat } from './requests.ts';
 
 export interface ShareGroupsDependencies {
   readonly config: GroupConfig;
   readonly members: ModernMembers;
   readonly conversions: Conversions;
+  readonly rebalances: RebalanceEvents;
   readonly image: () => ClusterImage;
 }
 
@@ -86,7 +88,7 @@ export class ShareGroups {
     const before = group.members.get(memberId);
     if (before === undefined && !joins) return respondNow(respond, unknownMember(group, memberId));
     if (memberEpoch < JOIN_EPOCH) {
-      members.remove(draft, [memberId], 'left');
+      members.remove(draft, [memberId], LEFT);
       return members.write(draft, respond, {
         memberId,
         memberEpoch,
@@ -186,6 +188,7 @@ export class ShareGroups {
     const draft = this.openEmpty(groupId, false);
     if (draft instanceof Refusal) return respondNow(respond, draft);
     draft.records.push(...draft.group.tombstones());
+    draft.whenSettled = () => this.parts.rebalances.deleted(groupId, 'requested');
     return this.parts.members.write(draft, respond, null);
   }
 

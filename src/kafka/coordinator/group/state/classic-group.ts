@@ -146,6 +146,11 @@ export class ClassicGroup {
     this.stateTimestampMs = stateTimestampMs;
   }
 
+  /** Undefined if unknown. */
+  get subscribedTopics(): ReadonlySet<string> | undefined {
+    return this.topics;
+  }
+
   get canRebalance(): boolean {
     return PREVIOUS_STATES.PreparingRebalance.includes(this.currentState);
   }

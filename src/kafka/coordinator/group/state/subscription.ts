@@ -22,3 +22,21 @@ export function subscribedTopics(metadata: Buffer): Set<string> | undefined {
     throw error;
   }
 }
+
+/** Like {@link subscribedTopics}, for the partitions in an assignment. An empty assignment has none. */
+export function assignedPartitions(
+  assignment: Buffer,
+): readonly { readonly topic: string; readonly partitions: readonly number[] }[] | undefined {
+  if (assignment.length === 0) return [];
+  const reader = new ByteReader(assignment);
+  try {
+    reader.int16();
+    return Array.from({ length: reader.checkCount(reader.int32(), 6) }, () => ({
+      topic: reader.utf8(reader.int16()),
+      partitions: Array.from({ length: reader.checkCount(reader.int32(), 4) }, () => reader.int32()),
+    }));
+  } catch (error) {
+    if (error instanceof MalformedError) return undefined;
+    throw error;
+  }
+}

@@ -1,4 +1,5 @@
 import type { Env } from '../../../../env/env.ts';
+import type { EventRecorder } from '../../../../events/event.ts';
 import type { CompressionName } from '../../../../wire/kafka/records/batch.ts';
 import { COMPRESSION_NAMES } from '../../../../wire/kafka/records/batch.ts';
 import { groupMetadataTopic } from '../../../../wire/kafka/topic-name.ts';
@@ -26,6 +27,7 @@ interface GroupsDependencies extends BrokerDependencies {
   readonly shareStates: ShareStates;
   readonly topics: TopicStore;
   readonly groupConfigs: GroupConfigs;
+  readonly events: EventRecorder;
   readonly guards: CoordinatorSafetyChecks;
 }
 
@@ -129,6 +131,7 @@ export function createGroupCoordinator(parts: GroupsDependencies): GroupCoordina
     settingsOf: (groupId) => parts.groupConfigs.settingsOf(groupId),
     shareStates: parts.shareStates,
     deletionsIn: (partition) => deletions.positionsIn(partition),
+    events: parts.events,
     guards: parts.guards,
   });
   bindCoordinator(coordinator, { env, topic: offsetsTopic, replicas, metadata });
