@@ -24,6 +24,7 @@ import type { LogLevel } from '../env/log.ts';
 import { saveCodeCache } from '../env/node/code-cache.ts';
 import { createNodeEnv } from '../env/node/create-node-env.ts';
 import { unfakedTime } from '../env/node/unfaked-time.ts';
+import type { ClusterEvent } from '../events/event.ts';
 import { type KeptIds, type RunningSchemaRegistry, startSchemaRegistry } from '../schema-registry/server.ts';
 import type { Topic } from '../streams/core/topic.ts';
 import type { Topology } from '../streams/dsl/topology.ts';
@@ -175,7 +176,7 @@ export class TestCluster implements AsyncDisposable {
       options.assertionTimeout ?? options.patience ?? 4000,
       'assertionTimeout',
     );
-    this.#waiting = new Waiting(this.#real, patienceMs);
+    this.#waiting = new Waiting(this.#real, patienceMs, () => this.#generation?.nodes.events.recent() ?? []);
     this.#watch = new ClientWatch({
       isExternal: (port) => this.#machines.time.isExternal(port),
       isRunning: (id) => this.#generation?.nodes.isRunning({ role: 'broker', id }) === true,
@@ -224,6 +225,11 @@ export class TestCluster implements AsyncDisposable {
   /** The client requests recorded since `traffic.record()` was called. */
   get traffic(): Traffic {
     return this.#interference.traffic;
+  }
+
+  /** The events of all servers, including killed ones, since the last start, reset or restore. Oldest first. */
+  events(): ClusterEvent[] {
+    return this.#now().nodes.events.all();
   }
 
   /** The servers, to stop and start them. Clients connect to `bootstrapServers`. */

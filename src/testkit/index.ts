@@ -1,5 +1,6 @@
 /** `streamkeeper/testkit` runs complete clusters inside the test process. See docs/testing/test-kit.md. */
 export type { Duration } from '../base/duration.ts';
+export type { ClusterEvent } from '../events/event.ts';
 export type { Deserializers, Serializers } from './cluster/record-serdes.ts';
 export type { Content, DecodedRecord, ExpectedRecord, NewRecord, TestRecord } from './cluster/records.ts';
 export type { ReadOptions, TestTopic } from './cluster/topic.ts';

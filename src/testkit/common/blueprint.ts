@@ -4,6 +4,7 @@ import { localBroker, localKeeper, quickGroupsBeside } from '../../embedded/sett
 import type { Env } from '../../env/env.ts';
 import { nodeConfigSources } from '../../env/node/node-config-sources.ts';
 import { syncDirectoryAsync } from '../../env/off-thread.ts';
+import type { EventHistory } from '../../events/history.ts';
 import { type BrokerConfig, loadBrokerConfig } from '../../kafka/config/broker-config.ts';
 import { type Broker, type BrokerOptions, startBroker } from '../../kafka/server/broker.ts';
 import type { ZooKeeperServerOptions } from '../../zookeeper/server/config/config.ts';
@@ -53,7 +54,7 @@ export class Blueprint {
   /**
    * Resolves when the server is listening. An ensemble member serves requests only after a leader is elected.
    */
-  async runZooKeeper(id: number, env: Env): Promise<RunningZooKeeperServer> {
+  async runZooKeeper(id: number, env: Env, events: EventHistory): Promise<RunningZooKeeperServer> {
     if (env.disk.stat(`${DATA_DIRECTORY}/myid`) === undefined) {
       env.disk.makeDirectory(DATA_DIRECTORY);
       const file = env.disk.open(`${DATA_DIRECTORY}/myid`, 'create');
@@ -62,7 +63,7 @@ export class Blueprint {
       file.close();
       for (const directory of [DATA_DIRECTORY, '/']) await syncDirectoryAsync(env.disk, directory);
     }
-    return startZooKeeperServer(env, this.keeperOptionsOf(id, env));
+    return startZooKeeperServer(env, this.keeperOptionsOf(id, env), { events });
   }
 
   /** Compacts the data of a standalone server, which must not be running. */

@@ -14,6 +14,8 @@ export interface FaultHost {
   /** All brokers, including stopped ones. */
   readonly brokerIds: readonly number[];
   readonly zookeeperIds: readonly number[];
+  /** The lines that the message of a failed `Fault.hit` ends with. */
+  recentEvents?(): readonly string[];
   struck?(description: string): void;
   /** Reports that a fault could not be applied, or that the user's `where` threw (`isMistake`). */
   failed(error: Error, isMistake: boolean): void;

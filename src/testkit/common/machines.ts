@@ -10,6 +10,8 @@ export type PortName = 'client' | 'quorum' | 'election';
 
 /** The hosts of a cluster's servers: either ports of this process or simulated hosts. */
 export interface Machines {
+  /** The clock of the cluster's events. */
+  readonly clock: Pick<Env['clock'], 'nowMs'>;
   /** The address stays the same across restarts. */
   addressOf(machine: MachineName, port: PortName): { readonly host: string; readonly port: number };
   /** Starts a new process with the disk that the previous one left. */

@@ -1,10 +1,12 @@
 import { unlessAborted } from '../../base/abort.ts';
 import type { Env } from '../../env/env.ts';
+import type { EventHistory } from '../../events/history.ts';
 import type { ClusterImage } from '../../kafka/metadata/cluster-image.ts';
 import type { Broker, BrokerOptions } from '../../kafka/server/broker.ts';
 import type { ServerMode } from '../../zookeeper/server/core/server-role.ts';
 import type { RunningZooKeeperServer } from '../../zookeeper/server/start.ts';
 import type { Blueprint } from './blueprint.ts';
+import { ClusterEvents, type ProcessHistory } from './cluster-events.ts';
 import type { MachineName, Machines } from './machines.ts';
 
 /** Hooks that wrap a server's environment. Called at every start. */
@@ -16,6 +18,7 @@ export interface NodeHooks {
 interface Incarnation<S> {
   readonly ended: AbortController;
   readonly started: Promise<S>;
+  readonly history: ProcessHistory;
   /** Set once the server has started. */
   server?: S;
 }
@@ -27,11 +30,13 @@ interface Incarnation<S> {
  */
 class Node<S extends { close(): Promise<void> }> {
   private readonly machines: Machines;
+  private readonly events: ClusterEvents;
   private readonly name: MachineName;
-  private readonly run: (env: Env, fail: (reason: unknown) => void) => Promise<S>;
+  private readonly run: (env: Env, events: EventHistory, fail: (reason: unknown) => void) => Promise<S>;
   private incarnation: Incarnation<S> | undefined;
 
-  constructor(machines: Machines, name: MachineName, run: Node<S>['run']) {
+  constructor(machines: Machines, events: ClusterEvents, name: MachineName, run: Node<S>['run']) {
+    this.events = events;
     this.machines = machines;
     this.name = name;
     this.run = run;
@@ -62,6 +67,7 @@ class Node<S extends { close(): Promise<void> }> {
   kill(): void {
     const { incarnation: life, name } = this;
     this.incarnation = undefined;
+    life?.history.end();
     this.machines.kill(name);
     if (life !== undefined) life.ended.abort(new Error(`${name.role} ${name.id} was stopped during startup`));
   }
@@ -69,6 +75,7 @@ class Node<S extends { close(): Promise<void> }> {
   private begin(): Incarnation<S> {
     const ended = new AbortController();
     const env = this.machines.boot(this.name);
+    const history = this.events.open(this.name);
     const end = (): void => {
       if (!ended.signal.aborted) this.kill();
     };
@@ -77,7 +84,7 @@ class Node<S extends { close(): Promise<void> }> {
       // Deferred, so that the server is not killed from within the failing call.
       env.timers.soon(end);
     };
-    const started = unlessAborted(this.run(env, fail), ended.signal).then(
+    const started = unlessAborted(this.run(env, history, fail), ended.signal).then(
       (server) => {
         incarnation.server = server;
         return server;
@@ -87,7 +94,7 @@ class Node<S extends { close(): Promise<void> }> {
         throw error;
       },
     );
-    const incarnation: Incarnation<S> = { ended, started };
+    const incarnation: Incarnation<S> = { ended, started, history };
     return incarnation;
   }
 }
@@ -95,25 +102,27 @@ class Node<S extends { close(): Promise<void> }> {
 /** Starts and stops the servers of a cluster on their machines. */
 export class Nodes {
   readonly blueprint: Blueprint;
+  readonly events: ClusterEvents;
   private readonly brokers = new Map<number, Node<Broker>>();
   private readonly keepers = new Map<number, Node<RunningZooKeeperServer>>();
 
   constructor(blueprint: Blueprint, machines: Machines, hooks: NodeHooks = {}) {
     this.blueprint = blueprint;
+    this.events = new ClusterEvents(machines.clock);
     for (const id of blueprint.layout.zookeeperIds) {
-      const run = async (env: Env, fail: (reason: unknown) => void) => {
-        const server = await blueprint.runZooKeeper(id, hooks.zookeeper?.(id, env) ?? env);
+      const run = async (env: Env, events: EventHistory, fail: (reason: unknown) => void) => {
+        const server = await blueprint.runZooKeeper(id, hooks.zookeeper?.(id, env) ?? env, events);
         void server.failure.then(fail);
         return server;
       };
-      this.keepers.set(id, new Node(machines, { role: 'zookeeper', id }, run));
+      this.keepers.set(id, new Node(machines, this.events, { role: 'zookeeper', id }, run));
     }
     for (const id of blueprint.layout.brokerIds) {
-      const run = (given: Env, onFatal: (reason: string) => void) => {
+      const run = (given: Env, events: EventHistory, onFatal: (reason: string) => void) => {
         const { env, options } = hooks.broker?.(id, given) ?? { env: given };
-        return blueprint.runBroker(id, env, { onFatal, ...options });
+        return blueprint.runBroker(id, env, { onFatal, events, ...options });
       };
-      this.brokers.set(id, new Node(machines, { role: 'broker', id }, run));
+      this.brokers.set(id, new Node(machines, this.events, { role: 'broker', id }, run));
     }
   }
 

@@ -20,7 +20,8 @@ const POLL_MS = 10;
 const MIN_CHECK_MS = 1000;
 
 /** With any other operator, Jest prints a comparison of `undefined` with `undefined` around the message. */
-export function assertionFailure(message: string): Error {
+export function assertionFailure(failure: string, recentEvents: readonly string[] = []): Error {
+  const message = [failure, ...recentEvents].join('\n');
   return new AssertionError({ message, operator: 'fail', stackStartFn: assertionFailure });
 }
 
@@ -28,8 +29,11 @@ export function assertionFailure(message: string): Error {
 export class Waiting {
   private readonly env: Pick<Env, 'clock' | 'timers'>;
   private readonly timeoutMs: number;
+  private readonly recentEvents: (() => readonly string[]) | undefined;
 
-  constructor(env: Pick<Env, 'clock' | 'timers'>, timeoutMs: number) {
+  /** `recentEvents` returns the lines that a failure's message ends with. */
+  constructor(env: Pick<Env, 'clock' | 'timers'>, timeoutMs: number, recentEvents?: () => readonly string[]) {
+    this.recentEvents = recentEvents;
     this.env = env;
     this.timeoutMs = timeoutMs;
   }
@@ -56,6 +60,7 @@ export class Waiting {
     }
     throw assertionFailure(
       `${expected}${expected.includes('\n') ? '\n' : ', '}but after ${withinMs} ms ${seen}`,
+      this.recentEvents?.(),
     );
   }
 

@@ -100,7 +100,7 @@ export class LiveFault implements Fault {
       const miss = (why: string): void => {
         const spared = this.#spare > 0 ? `, after skipping ${this.#passed} of ${this.#spare}` : '';
         const message = `the fault ${this.#description} has triggered ${this.hits} of ${count} times${spared}: ${why}`;
-        settle(assertionFailure(message));
+        settle(assertionFailure(message, this.#host.recentEvents?.()));
       };
       const check = (): void => {
         if (this.#completed >= count) settle();

@@ -61,6 +61,10 @@ export class LoopbackMachines implements Machines {
     this.time = new ClusterTime({ ...real, net: this.ports.net });
   }
 
+  get clock(): Env['clock'] {
+    return this.time.clock;
+  }
+
   /**
    * `first` holds the first port for each role. Other servers use the following ports, and 0 picks free ones.
    */

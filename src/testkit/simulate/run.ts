@@ -78,6 +78,8 @@ const REMEDIES: Readonly<Record<NondeterminismSource, string>> = {
 export interface Outcome {
   readonly breakage: Breakage | undefined;
   readonly story: readonly string[];
+  /** The lines that describe the cluster's last events before the breakage. */
+  readonly recentEvents: readonly string[];
   readonly faults: readonly FaultKind[];
   readonly events: number;
   readonly simulatedMs: number;
@@ -109,6 +111,7 @@ export class Run<S> {
   private judge: RuleChecker | undefined;
   private breakage: Breakage | undefined;
   private ending: readonly string[] = [];
+  private recentEvents: readonly string[] = [];
   private isOver = false;
   private beganAtMs = 0;
   private eventsSeen = 0;
@@ -182,6 +185,7 @@ export class Run<S> {
     return {
       breakage: this.breakage,
       story: this.ending,
+      recentEvents: this.recentEvents,
       faults: this.nemesis.struck,
       events: sim.events,
       simulatedMs: sim.nowMs - this.beganAtMs,
@@ -196,6 +200,8 @@ export class Run<S> {
     if (this.breakage !== undefined && !outweighs) return;
     this.breakage = breakage;
     this.ending = this.stage.story.ending();
+    const beganMs = this.sim.epochMs + this.beganAtMs;
+    this.recentEvents = this.servers.nodes.events.recent((timeMs) => seconds(timeMs - beganMs).padStart(8));
   }
 
   /** Called between events. Returns true when the run is over. */

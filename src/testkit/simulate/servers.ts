@@ -89,6 +89,7 @@ export class Servers {
       blueprint,
       {
         addressOf,
+        clock: { nowMs: () => Math.floor(sim.epochMs + sim.nowMs) },
         boot: (machine) => this.boot(machine),
         kill: (machine) => this.end(machine),
       },

@@ -85,7 +85,8 @@ async function verify(runOf: RunOf, seed: number, first: Outcome): Promise<Simul
     if (breakage?.rule === STAYS_INSIDE) return new SimulationFailure(seed, breakage, story);
   }
   const isSame = again.digest === first.digest && again.breakage?.rule === first.breakage?.rule;
-  if (isSame) return again.breakage && new SimulationFailure(seed, again.breakage, again.story);
+  if (isSame)
+    return again.breakage && new SimulationFailure(seed, again.breakage, again.story, again.recentEvents);
   const { breakage, story } = first.breakage === undefined ? again : first;
   const besides = breakage === undefined ? '' : `. One of them broke '${breakage.rule}': ${breakage.detail}`;
   return new SimulationFailure(seed, { ...NOT_REPEATED, detail: NOT_REPEATED.detail + besides }, story);

@@ -8,9 +8,15 @@ export class SimulationFailure extends Error {
   /** The most recent faults, starts, crashes and output lines, with timestamps. */
   declare readonly story: readonly string[];
 
-  constructor(seed: number, { rule, detail, cause }: Breakage, story: readonly string[]) {
+  constructor(
+    seed: number,
+    { rule, detail, cause }: Breakage,
+    story: readonly string[],
+    recentEvents: readonly string[] = [],
+  ) {
     const lines = [
       `seed ${seed} breaks '${rule}': ${detail}`,
+      ...(recentEvents.length === 0 ? [] : [...recentEvents, 'Recent faults and output:']),
       ...story,
       `To run only this seed, pass { seed: ${seed} } to simulate; add { verbose: true } for the full log.`,
     ];

@@ -47,6 +47,12 @@ const CHANGED_OUTPUT: readonly ChangedOutput[] = [
     now: 'never arrived: ...\n...\nTo run only this seed, pass { seed: ... } to simulate; add { verbose: true } for the full log.',
     reason: 'release 3 reworded the printed report; programs read the fields of `SimulationFailure`',
   },
+  {
+    pages: ['2/docs/testing.md', '3/docs/testing/test-kit.md'],
+    before: `key: '7', value: '{"apples":2}' }\n`,
+    now: `key: '7', value: '{"apples":2}' }\nRecent cluster events:\n...\n`,
+    reason: "the message of a failed assertion has added lines for the cluster's recent events",
+  },
 ];
 
 /**

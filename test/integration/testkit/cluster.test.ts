@@ -115,10 +115,13 @@ describe('a cluster for tests', () => {
       name: 'AssertionError',
       // Makes Jest print only the message.
       operator: 'fail',
-      message:
-        "topic orders should have 1 record:\n  { value: 'b' }\nbut after 0 ms it has 1 record:\n" +
-        `  { partition: 1, offset: 0, key: 'k', value: '{"n":1}', headers: { h: 'x' } }`,
     });
+    const { message } = await orders.shouldHave(['b'], AT_ONCE).catch((error) => error);
+    assert.equal(
+      message.split('\nRecent cluster events:\n')[0],
+      "topic orders should have 1 record:\n  { value: 'b' }\nbut after 0 ms it has 1 record:\n" +
+        `  { partition: 1, offset: 0, key: 'k', value: '{"n":1}', headers: { h: 'x' } }`,
+    );
     await assert.rejects(
       cluster.topic('order').shouldHave(0, AT_ONCE),
       /no topic order; the cluster has \[ 'orders' \]/,

@@ -1,0 +1,86 @@
+import { getOrPut } from '../../base/collections.ts';
+import type { Clock } from '../../env/clock.ts';
+import { describeEvent } from '../../events/describe.ts';
+import type { ClusterEvent, EventBody } from '../../events/event.ts';
+import { type EventCursor, EventHistory, type EventPage } from '../../events/history.ts';
+import type { MachineName } from './machines.ts';
+
+const PRINTED_EVENTS = 10;
+
+/** One process's access to its server's history. The leftover work of a killed process records nothing. */
+export class ProcessHistory extends EventHistory {
+  readonly #kept: EventHistory;
+  #isRunning = false;
+  #hasEnded = false;
+
+  constructor(kept: EventHistory) {
+    super(kept.server, { nowMs: () => kept.startId });
+    this.#kept = kept;
+  }
+
+  override get dropped(): number {
+    return this.#kept.dropped;
+  }
+
+  override record(body: EventBody): void {
+    if (this.#hasEnded) return;
+    if (body.type === 'server-started') this.#isRunning = true;
+    if (body.type === 'server-stopped') this.#isRunning = false;
+    this.#kept.record(body);
+  }
+
+  override read(after?: EventCursor | null, limit?: number): EventPage {
+    return this.#kept.read(after, limit);
+  }
+
+  override subscribe(listener: (event: ClusterEvent) => void): () => void {
+    return this.#kept.subscribe(listener);
+  }
+
+  /** Records a kill, unless the server has recorded its own shutdown. */
+  end(): void {
+    if (this.#isRunning) this.record({ type: 'server-stopped', cause: 'killed' });
+    this.#hasEnded = true;
+  }
+}
+
+/** The events of all servers of a cluster. Each server keeps one history across its restarts. */
+export class ClusterEvents {
+  readonly #clock: Pick<Clock, 'nowMs'>;
+  readonly #histories = new Map<string, EventHistory>();
+  /** The order of recording, because many events have the same time. */
+  readonly #positions = new WeakMap<ClusterEvent, number>();
+  #recorded = 0;
+
+  constructor(clock: Pick<Clock, 'nowMs'>) {
+    this.#clock = clock;
+  }
+
+  /** Returns the history for a new process of a server. */
+  open({ role, id }: MachineName): ProcessHistory {
+    const kept = getOrPut(this.#histories, `${role} ${id}`, () => {
+      const history = new EventHistory({ kind: role, id }, this.#clock);
+      history.subscribe((event) => this.#positions.set(event, this.#recorded++));
+      return history;
+    });
+    return new ProcessHistory(kept);
+  }
+
+  /** Oldest first. */
+  all(): ClusterEvent[] {
+    const positionOf = (event: ClusterEvent): number => this.#positions.get(event) ?? 0;
+    const events = [...this.#histories.values()].flatMap((history) => history.read().events);
+    return events.sort((a, b) => positionOf(a) - positionOf(b));
+  }
+
+  /** The lines that a failure's message gets. None if there are no events. */
+  recent(timeOf: (timeMs: number) => string = timeOfDay): string[] {
+    const events = this.all().slice(-PRINTED_EVENTS);
+    const lines = events.map((event) => `  ${timeOf(event.timeMs)}  ${describeEvent(event)}`);
+    return lines.length === 0 ? [] : ['Recent cluster events:', ...lines];
+  }
+}
+
+function timeOfDay(timeMs: number): string {
+  return new Date(timeMs).toISOString().slice(-'00:00:00.000Z'.length);
+}
