@@ -114,14 +114,14 @@ function printEvent(output: Output, event: ClusterEvent): void {
   const { timeMs, server, type } = event;
   const time = output.style('dim', new Date(timeMs).toISOString());
   const text = isKnownType(type) ? describeEvent(event) : jsonText(event);
-  output.line(`${time}  ${`${server.kind} ${server.id}`.padEnd(11)}  ${text}`);
+  output.line(`${time}  ${`${server.kind} ${server.id < 0 ? '?' : server.id}`.padEnd(11)}  ${text}`);
 }
 
 /** Warns of missing events, and of a status that differs from the last one. */
 function printNotices(output: Output, report: ServerReport, last?: ServerReport): void {
   const { kind, id, address, status, error, restarted, dropped, withheld } = report;
   const name = `${kind === 'broker' ? 'broker' : 'ZooKeeper server'} ${id === null ? '' : `${id} `}at ${address}`;
-  if (status !== (last?.status ?? 'read')) {
+  if (status !== (last?.status ?? 'read') || (status === 'unsupported' && error !== last?.error)) {
     if (status === 'read') output.remark(`${name} responds again`);
     else output.warn(`cannot read the events of ${name}: ${error}`);
   }

@@ -24,5 +24,6 @@ export interface EventSource {
 
 export const UNSUPPORTED: ReadFailure = {
   status: 'unsupported',
-  error: "it is Apache's server or an earlier release, which keeps no events",
+  error:
+    "it is Apache's server or an earlier release, which keeps no events; changes are derived while it is watched",
 };

@@ -7,6 +7,7 @@ import { parsePage, type TransferredPage } from '../../events/transfer.ts';
 import type { Cluster } from '../kafka/cluster/cluster.ts';
 import type { ZooKeeperSecurity } from '../zookeeper/core/security.ts';
 import { brokerSources } from './broker-sources.ts';
+import { type Derived, deriveForBrokers, deriveForEnsemble } from './derived/derive-events.ts';
 import type { EventSource, ReadFailure } from './event-source.ts';
 import { zooKeeperSource } from './zookeeper-source.ts';
 
@@ -61,41 +62,66 @@ const MAX_PAGES = 100;
 
 /**
  * Reads the events of all servers after `cursors`, or their whole histories. A server that cannot be read is
- * reported in `servers` and keeps its cursor.
+ * reported in `servers` and keeps its cursor. For servers that keep no events, each call compares their state
+ * with that of the last call with the same `env` and `kafka`.
  */
 export async function readEvents(
   env: Env,
   { kafka, zookeeper, timeoutMs = DEFAULT_TIMEOUT_MS }: EventServers,
   cursors: EventCursors = {},
 ): Promise<EventBatch> {
-  const readAll = (sources: readonly EventSource[]) =>
-    Promise.all(sources.map((source) => readServer(source, cursors[source.key])));
+  const readAll = async (sources: readonly EventSource[]): Promise<EventBatch> =>
+    merged(await Promise.all(sources.map((source) => readServer(source, cursors[source.key]))));
   const seenBrokers = Object.values(cursors).filter(({ kind }) => kind === 'broker');
-  const results = await Promise.all([
-    readAll(
-      zookeeper?.servers.map((each) => zooKeeperSource(env, each, zookeeper.security, timeoutMs)) ?? [],
-    ),
-    kafka === undefined ? [] : brokerSources(kafka, seenBrokers, timeoutMs).then(readAll),
-  ]);
-  const reads = results.flat();
+  const readEnsemble = async (ensemble: NonNullable<typeof zookeeper>): Promise<EventBatch> => {
+    const batch = await readAll(
+      ensemble.servers.map((each) => zooKeeperSource(env, each, ensemble.security, timeoutMs)),
+    );
+    return withDerived(batch, await deriveForEnsemble(env, ensemble, batch.servers, timeoutMs), cursors);
+  };
+  const readBrokers = async (cluster: Cluster): Promise<EventBatch> => {
+    const batch = await readAll(await brokerSources(cluster, seenBrokers, timeoutMs));
+    return withDerived(batch, await deriveForBrokers(cluster, batch.servers, timeoutMs), cursors);
+  };
+  return merged(
+    await Promise.all([
+      ...(zookeeper === undefined ? [] : [readEnsemble(zookeeper)]),
+      ...(kafka === undefined ? [] : [readBrokers(kafka)]),
+    ]),
+  );
+}
+
+function merged(batches: readonly EventBatch[]): EventBatch {
   return {
-    events: mergeEvents(reads.map(({ events }) => events)),
-    cursors: Object.fromEntries(reads.map(({ key, position }) => [key, position])),
-    servers: reads.map(({ report }) => report),
+    events: mergeEvents(batches.map(({ events }) => events)),
+    cursors: Object.fromEntries(batches.flatMap(({ cursors }) => Object.entries(cursors))),
+    servers: batches.flatMap(({ servers }) => servers),
   };
 }
 
-interface ServerRead {
-  readonly key: string;
-  readonly position: EventCursors[string];
-  readonly events: readonly ClusterEvent[];
-  readonly report: ServerReport;
+/** Adds the derived events. What is missing from them is reported with the first server that keeps no events. */
+function withDerived(batch: EventBatch, derived: Derived | undefined, cursors: EventCursors): EventBatch {
+  const first = batch.servers.find(({ status }) => status === 'unsupported') ?? batch.servers[0];
+  if (derived === undefined || first === undefined) return batch;
+  const { kind, address } = first;
+  const key = `derived ${kind}`;
+  const { events, cursor, dropped } = derived.history.read(cursors[key]?.cursor);
+  const error =
+    derived.problem === undefined
+      ? first.error
+      : `${first.error}. The last observation failed: ${derived.problem}`;
+  const report = { ...first, error, dropped: first.dropped + dropped };
+  const servers = batch.servers.map((each) => (each === first ? report : each));
+  return merged([
+    { ...batch, servers },
+    { events, cursors: { [key]: { kind, id: null, address, cursor } }, servers: [] },
+  ]);
 }
 
 async function readServer(
   source: EventSource,
   before: EventCursors[string] | undefined,
-): Promise<ServerRead> {
+): Promise<EventBatch> {
   const pages: TransferredPage[] = [];
   let cursor = before?.cursor ?? null;
   let failure: ReadFailure | undefined;
@@ -114,17 +140,18 @@ async function readServer(
   const { key, kind, address } = source;
   const name = { kind, id: source.id ?? pages.at(-1)?.server.id ?? before?.id ?? null, address };
   return {
-    key,
-    position: { ...name, cursor },
+    cursors: { [key]: { ...name, cursor } },
     events: pages.flatMap(({ events }) => events),
-    report: {
-      ...name,
-      status: failure?.status ?? 'read',
-      error: failure?.error ?? null,
-      restarted,
-      dropped: pages.reduce((sum, { dropped }) => sum + dropped, 0),
-      withheld: pages.reduce((sum, { withheld }) => sum + withheld, 0),
-    },
+    servers: [
+      {
+        ...name,
+        status: failure?.status ?? 'read',
+        error: failure?.error ?? null,
+        restarted,
+        dropped: pages.reduce((sum, { dropped }) => sum + dropped, 0),
+        withheld: pages.reduce((sum, { withheld }) => sum + withheld, 0),
+      },
+    ],
   };
 }
 

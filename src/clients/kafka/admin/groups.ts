@@ -38,35 +38,42 @@ export function listGroups(
   call: AdminCall,
   options: ListGroupsOptions,
 ): ItemResults<number, readonly GroupListing[], readonly GroupListing[]> {
-  const { states = [], types = [], protocolTypes } = options;
-  const onlyClassic = types.length > 0 && types.every((type) => type.toLowerCase() === 'classic');
   return call.toAllBrokers(
-    async (brokerId): Promise<readonly GroupListing[]> => {
-      const { response, version } = await call.ask(
-        brokerId,
-        { request: ListGroupsRequest, response: ListGroupsResponse },
-        (version) => ({
-          ...(states.length > 0 ? { statesFilter: [...states] } : {}),
-          // A broker without the type filter has only classic groups.
-          ...(types.length > 0 && !(onlyClassic && version < 5) ? { typesFilter: [...types] } : {}),
-        }),
-      );
-      throwIfError(response.errorCode, `groups of broker ${brokerId}`);
-      return response.groups
-        .filter(({ protocolType }) => protocolTypes?.includes(protocolType) ?? true)
-        .map(({ groupId, protocolType, groupState, groupType }) => ({
-          groupId,
-          protocolType,
-          state: version >= 4 ? groupState : undefined,
-          type: version >= 5 ? capitalised(groupType) : undefined,
-        }));
-    },
+    (brokerId) => listGroupsOf(call, brokerId, options),
     (byBroker) => {
       // A group that is changing coordinator may be listed by both the old and the new one.
       const groups = keyed([...byBroker.values()].flat(), ({ groupId }) => groupId);
       return [...groups.values()];
     },
   );
+}
+
+/** @internal The groups that one broker coordinates. Not retried. */
+export async function listGroupsOf(
+  call: AdminCall,
+  brokerId: number,
+  options: ListGroupsOptions,
+): Promise<readonly GroupListing[]> {
+  const { states = [], types = [], protocolTypes } = options;
+  const onlyClassic = types.length > 0 && types.every((type) => type.toLowerCase() === 'classic');
+  const { response, version } = await call.ask(
+    brokerId,
+    { request: ListGroupsRequest, response: ListGroupsResponse },
+    (version) => ({
+      ...(states.length > 0 ? { statesFilter: [...states] } : {}),
+      // A broker without the type filter has only classic groups.
+      ...(types.length > 0 && !(onlyClassic && version < 5) ? { typesFilter: [...types] } : {}),
+    }),
+  );
+  throwIfError(response.errorCode, `groups of broker ${brokerId}`);
+  return response.groups
+    .filter(({ protocolType }) => protocolTypes?.includes(protocolType) ?? true)
+    .map(({ groupId, protocolType, groupState, groupType }) => ({
+      groupId,
+      protocolType,
+      state: version >= 4 ? groupState : undefined,
+      type: version >= 5 ? capitalised(groupType) : undefined,
+    }));
 }
 
 /** Brokers return `classic`, while Java's client shows `Classic`. */
