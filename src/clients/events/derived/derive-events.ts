@@ -6,7 +6,6 @@ import type { EventHistory } from '../../../events/history.ts';
 import type { Cluster } from '../../kafka/cluster/cluster.ts';
 import type { ZooKeeperSecurity } from '../../zookeeper/core/security.ts';
 import { fourLetterWord } from '../../zookeeper/four-letter-word.ts';
-import type { ReadFailure } from '../event-source.ts';
 import { ClusterObserver, type ObservedBrokers } from './cluster-observer.ts';
 import { EnsembleObserver, type ObservedServer } from './ensemble-observer.ts';
 import { ObservedHistory } from './observed-history.ts';
@@ -14,7 +13,7 @@ import { ObservedHistory } from './observed-history.ts';
 /** How a server responded to the request for its events. */
 interface Asked {
   readonly id: number | null;
-  readonly status: 'read' | ReadFailure['status'];
+  readonly status: 'read' | 'unsupported' | 'unreachable' | 'refused';
 }
 
 interface Ensemble {
