@@ -1,3 +1,4 @@
+import { groupBy } from '../../../../src/base/collections.ts';
 import type { Simulation } from '../../../../src/env/sim/simulation.ts';
 import type { ClusterEvent } from '../../../../src/events/event.ts';
 import type { EventHistory } from '../../../../src/events/history.ts';
@@ -19,8 +20,12 @@ export async function checkReplay(
   histories: readonly EventHistory[],
   tap: ZooKeeperTap,
 ): Promise<void> {
-  const difference = (): string | undefined =>
-    replayDifference(mergeEvents(histories.map((history) => history.read().events)), tap);
+  const difference = (): string | undefined => {
+    // A broker's histories form one list, because its clock may jump between two starts.
+    const byBroker = groupBy(histories, ({ server }) => server.id).values();
+    const lists = Array.from(byBroker, (own) => own.flatMap((history) => history.read().events));
+    return replayDifference(mergeEvents(lists), tap);
+  };
   await eventually(
     sim,
     RULE,
