@@ -85,6 +85,8 @@ export interface PictureGroup extends Aged {
 /** The state of a cluster at one time. `ageMs` is that of the Kafka metadata. */
 export interface Picture extends Aged {
   readonly keepers: readonly PictureKeeper[];
+  /** The number of ensemble members that are not in the connect string, and so are not checked. */
+  readonly unlistedKeepers?: number | undefined;
   /** The members of a KRaft quorum. */
   readonly raft?: readonly RaftMember[] | undefined;
   readonly brokers: readonly PictureBroker[];

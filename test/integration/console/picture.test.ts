@@ -6,7 +6,12 @@ import { startCluster } from '../../../src/testkit/index.ts';
 import { ConsoleCaller } from '../../support/console.ts';
 
 it('the picture pages and searches partitions, lists problems first, and needs no right to change', async (t) => {
-  await using cluster = await startCluster({ brokers: 2, logLevel: 'silent', assertionTimeout: '30 s' });
+  await using cluster = await startCluster({
+    brokers: 2,
+    zookeeper: 3,
+    logLevel: 'silent',
+    assertionTimeout: '30 s',
+  });
   await cluster.admin().createTopics([
     { name: 'many', assignments: Array.from({ length: 60 }, () => [1]) },
     { name: 'orders', assignments: [[2, 1]] },
@@ -19,21 +24,19 @@ it('the picture pages and searches partitions, lists problems first, and needs n
     host: '127.0.0.1',
     port: 0,
     kafka: { bootstrapServers: cluster.bootstrapServers },
-    zookeeper: { connectString: cluster.zookeeperConnect },
+    zookeeper: { connectString: cluster.zookeeperConnect.split(',').slice(1).join() },
     isReadOnly: true,
   });
   t.after(() => served.close());
   const caller = new ConsoleCaller(served.url);
 
-  const { partitions, keepers } = await caller.call('picture', { from: 50 });
+  const { partitions, keepers, unlistedKeepers } = await caller.call('picture', { from: 50 });
   assert.deepEqual(
     [partitions.total, partitions.rows.length, partitions.rows.at(-1)?.topic],
     [61, 11, 'orders'],
   );
-  assert.deepEqual(
-    keepers.map(({ role }) => role),
-    ['standalone'],
-  );
+  assert.deepEqual([keepers.map(({ id }) => id), unlistedKeepers], [[2, 3], 1]);
+  for (const { role } of keepers) assert.match(role, /^(leader|follower)$/);
   const [orders, ...others] = (await caller.call('picture', { search: 'ORD' })).partitions.rows;
   assert.deepEqual(
     [others, orders?.highWatermark, orders?.replicas.map(({ end }) => end?.offset)],

@@ -8,6 +8,9 @@ import type { KeeperMember, overviewCalls } from '../../api/overview.ts';
 import type { Clusters } from '../common/clusters.ts';
 import type { AreaDependencies, Handlers } from '../common/handlers.ts';
 
+/** Short, because the roles of the other servers wait for it. */
+const SRVR_TIMEOUT_MS = 2000;
+
 type Calls = Pick<typeof overviewCalls, 'keeperServers' | 'keeperMembers'>;
 
 export function zooKeeperHandlers({
@@ -21,7 +24,15 @@ export function zooKeeperHandlers({
       if (zookeeper === undefined) return [];
       const security = securityOf(env, zookeeper);
       const requested = parseConnectString(zookeeper.connectString).servers.map(async (server) => {
-        const response = await fourLetterWord(env, server.host, server.port, 'srvr', security);
+        const response = await fourLetterWord(
+          env,
+          server.host,
+          server.port,
+          'srvr',
+          security,
+          undefined,
+          SRVR_TIMEOUT_MS,
+        );
         return { address: addressOf(server), facts: parseServer(response ?? '') ?? null };
       });
       return Promise.all(requested);

@@ -29,7 +29,7 @@ export function GroupNode({ group }: { group: PictureGroup }) {
   const isCurrent = state !== null && ageMs === undefined;
   const tone = state === 'Stable' ? 'good' : state === 'Empty' ? 'faint' : 'warn';
   return (
-    <li class="server" data-state={isCurrent ? 'up' : 'unreachable'} data-group={id}>
+    <li class="server" data-state={isCurrent ? tone : 'unreachable'} data-group={id}>
       <div class="row between">
         <strong>
           <a href={href('group', { id })}>

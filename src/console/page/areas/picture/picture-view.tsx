@@ -22,7 +22,7 @@ interface PictureProps {
 
 /** Draws a picture, live or past. It makes no calls. */
 export function PictureView(props: PictureProps) {
-  const { keepers, raft = [], groups, failures, ageMs } = props.picture;
+  const { keepers, unlistedKeepers = 0, raft = [], groups, failures, ageMs } = props.picture;
   const hasKafka = useAbout().bootstrapServers !== null;
   return (
     <div class="picture stack">
@@ -37,6 +37,7 @@ export function PictureView(props: PictureProps) {
               <KeeperNode key={keeper.address} keeper={keeper} actions={props.actions} />
             ))}
           </ul>
+          {unlistedKeepers > 0 && <small>{t.unlistedKeepers(unlistedKeepers)}</small>}
         </Tier>
       )}
       {raft.length > 0 && (

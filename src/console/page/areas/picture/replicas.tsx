@@ -43,14 +43,19 @@ interface ReplicaProps {
 function Replica({ partition, replica: { broker, end }, state, column }: ReplicaProps) {
   const { highWatermark } = partition;
   const scale = scaleOf(partition);
-  // An old end offset says nothing about the distance now.
+  // An old offset says nothing about the distance now.
   const ahead =
-    end === null || highWatermark === null || end.ageMs !== undefined ? 0 : end.offset - highWatermark.offset;
+    end === null || highWatermark === null || (end.ageMs ?? highWatermark.ageMs) !== undefined
+      ? 0
+      : end.offset - highWatermark.offset;
   return (
     <li class="replica" data-state={state} data-broker={broker} style={{ '--column': column }}>
       <small class="replica-broker">{t.broker(broker)}</small>
       <div class="row between">
-        <StateMark state={state} />
+        <span>
+          <StateMark state={state} />{' '}
+          {state !== 'leader' && broker === partition.leader && <small>{t.was(t.leader)}</small>}
+        </span>
         {end !== null && (
           <span class="replica-end" title={t.endOffset}>
             <small>

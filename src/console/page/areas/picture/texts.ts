@@ -2,9 +2,13 @@ import { texts } from '../../common/language.ts';
 
 export const t = texts({
   cluster: ['Cluster', '集群'],
-  search: ['Search topics and groups', '搜索主题和消费组'],
+  search: ['Topic or group', '主题或消费组'],
   internal: ['Show internal topics', '显示内部主题'],
   ensembleHint: ['Stores the metadata and elects the controller', '保存元数据并选举控制器'],
+  unlistedKeepers: [
+    (n: number) => `Members that are not in -z, and are not checked: ${n}`,
+    (n: number) => `不在 -z 中、未被检查的成员：${n}`,
+  ],
   raft: ['KRaft quorum', 'KRaft 仲裁'],
   server: [(id: number) => `Server ${id}`, (id: number) => `服务器 ${id}`],
   node: [(id: number) => `Node ${id}`, (id: number) => `节点 ${id}`],
@@ -44,7 +48,7 @@ export const t = texts({
   uncommitted: ['not yet on all in-sync replicas', '尚未写入所有同步副本'],
   legendOffset: ['A bar is the end of a log, with its end offset.', '条形表示日志的末尾，数字是其末端位移。'],
   unlisted: [
-    (n: string) => `${n} hidden partitions have problems`,
+    (n: string) => `Hidden partitions with problems: ${n}`,
     (n: string) => `${n} 个未显示的分区存在异常`,
   ],
   noPartitions: ['No partitions to show.', '没有可显示的分区。'],

@@ -36,7 +36,7 @@ export function pictureHandlers(deps: AreaDependencies): Handlers<typeof picture
   return {
     async picture(input, signal) {
       const [ensemble, kafka] = await Promise.all([keepers.read(), readKafka(input, signal)]);
-      return { keepers: ensemble, ...kafka };
+      return { ...ensemble, ...kafka };
     },
   };
 }
