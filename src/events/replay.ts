@@ -24,10 +24,11 @@ export interface ReplayedCluster {
 
 /**
  * Computes the state after `events`. Each server's events must be in order. The order between controllers
- * does not matter, because the highest controller epoch wins.
+ * does not matter, because the highest controller epoch wins. `earlier` is the state before the
+ * events, and is updated in place.
  */
-export function replay(events: Iterable<ClusterEvent>): ReplayedCluster {
-  const cluster: ReplayedCluster = {
+export function replay(events: Iterable<ClusterEvent>, earlier?: ReplayedCluster): ReplayedCluster {
+  const cluster: ReplayedCluster = earlier ?? {
     ensemble: new Map(),
     brokers: new Map(),
     stoppedBrokers: new Set(),

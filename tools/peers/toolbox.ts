@@ -409,6 +409,12 @@ export class Toolbox {
     return (await run('which', [await this.ofSystem('chromium', '--version')])).stdout.trim();
   }
 
+  /** The script of axe-core, which checks a page's accessibility. */
+  async axe(): Promise<string> {
+    const dir = await this.packages({ 'axe-core': '4.14.1' });
+    return readFileSync(join(dir, 'node_modules/axe-core/axe.min.js'), 'utf8');
+  }
+
   /** Debian's Prometheus, unpacked: installed, it would be started as a service. */
   async prometheus(): Promise<{ prometheus: string; promtool: string }> {
     const dir = await this.once('prometheus', (target) =>

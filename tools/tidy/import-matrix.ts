@@ -172,9 +172,15 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
     'storage',
     'env/node',
   ],
-  'console/api': ['wire/kafka/acl.ts', 'clients/kafka/admin/partition-problem.ts', 'formats/common'],
-  'console/page': ['console/api', 'security/secret-settings.ts'],
+  'console/api': [
+    'wire/kafka/acl.ts',
+    'clients/kafka/admin/partition-problem.ts',
+    'formats/common',
+    'events',
+  ],
+  'console/page': ['console/api', 'events', 'security/secret-settings.ts'],
   'console/server': [
+    'events',
     'console/api',
     'http',
     'clients',

@@ -8,6 +8,7 @@ import { pictureCalls } from './picture.ts';
 import { rebalanceCalls } from './rebalance.ts';
 import { recordsCalls } from './records.ts';
 import { schemaCalls } from './schemas.ts';
+import { timelineCalls } from './timeline.ts';
 import { topicCalls } from './topics.ts';
 import { znodeCalls } from './znodes.ts';
 
@@ -16,6 +17,7 @@ export const allCalls = {
   ...overviewCalls,
   ...pictureCalls,
   ...rebalanceCalls,
+  ...timelineCalls,
   ...accessCalls,
   ...groupCalls,
   ...configCalls,

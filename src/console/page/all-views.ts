@@ -6,6 +6,7 @@ import { deferredPage } from './deferred-page.tsx';
 const t = texts({
   overview: ['Overview', '概览'],
   cluster: ['Cluster', '集群'],
+  timeline: ['Timeline', '时间线'],
   broker: ['Broker', 'Broker'],
   topics: ['Topics', '主题'],
   topic: ['Topic', '主题'],
@@ -24,6 +25,7 @@ const t = texts({
 export const allViews: readonly View[] = [
   { name: 'overview', title: () => t.overview, Page: OverviewPage },
   { name: 'cluster', title: () => t.cluster, Page: deferredPage('PicturePage') },
+  { name: 'timeline', title: () => t.timeline, Page: deferredPage('TimelinePage') },
   {
     name: 'broker',
     title: () => t.broker,

@@ -14,6 +14,7 @@ const t = texts({
   otherLanguage: ['中文', 'English'],
   readOnly: ['read-only', '只读'],
   skip: ['Skip to content', '跳到正文'],
+  menu: ['Main menu', '主菜单'],
   theme: ['Theme', '配色'],
   system: ['System', '跟随系统'],
   light: ['Light', '浅色'],
@@ -83,7 +84,7 @@ export function Frame({ about, onLanguage }: { about: About; onLanguage(): void 
           <img src="icon.svg" alt="" width="22" height="22" />
           Streamkeeper
         </a>
-        <nav>
+        <nav aria-label={t.menu}>
           {allViews
             .filter((each) => each.within === undefined && isServed(each, about))
             .map((each) => (

@@ -11,6 +11,7 @@ export { PicturePage } from './areas/picture/picture.tsx';
 export { RegisterPage } from './areas/schemas/register.tsx';
 export { SubjectPage } from './areas/schemas/subject.tsx';
 export { SubjectsPage } from './areas/schemas/subjects.tsx';
+export { TimelinePage } from './areas/timeline/timeline.tsx';
 export { TopicPage } from './areas/topics/topic.tsx';
 export { TopicsPage } from './areas/topics/topics.tsx';
 export { ZnodesPage } from './areas/znodes/znodes.tsx';

@@ -9,6 +9,7 @@ import { pictureHandlers } from './areas/picture/handlers.ts';
 import { rebalanceHandlers } from './areas/rebalance.ts';
 import { recordsHandlers } from './areas/records.ts';
 import { schemaHandlers } from './areas/schemas.ts';
+import { timelineHandlers } from './areas/timeline/handlers.ts';
 import { topicHandlers } from './areas/topics.ts';
 import { znodeHandlers } from './areas/znodes.ts';
 import type { AreaDependencies, Handlers } from './common/handlers.ts';
@@ -19,6 +20,7 @@ export function allHandlers(deps: AreaDependencies): Handlers<AllCalls> {
     ...overviewHandlers(deps),
     ...pictureHandlers(deps),
     ...rebalanceHandlers(deps),
+    ...timelineHandlers(deps),
     ...accessHandlers(deps),
     ...groupHandlers(deps),
     ...configHandlers(deps),

@@ -6,6 +6,7 @@ import { pictureTour } from './picture-tour.ts';
 import { recordFormatsTour } from './record-formats-tour.ts';
 import { recordsTour } from './records-tour.ts';
 import { schemasTour } from './schemas-tour.ts';
+import { timelineTour } from './timeline-tour.ts';
 import { topicsTour } from './topics-tour.ts';
 import type { Tour } from './tour.ts';
 import { znodesTour } from './znodes-tour.ts';
@@ -20,6 +21,7 @@ export const allTours: readonly Tour[] = [
   recordFormatsTour,
 
   groupsTour,
+  timelineTour,
   pictureTour,
 
   schemasTour,

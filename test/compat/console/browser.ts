@@ -4,6 +4,7 @@ import { chromium, type Page } from 'playwright-core';
 import { Daemon } from '../../../tools/peers/process.ts';
 import type { Toolbox } from '../../../tools/peers/toolbox.ts';
 import type { Workspace } from '../../../tools/workspace.ts';
+import { accessibilityViolations } from './accessibility.ts';
 
 const WIDE = { width: 1280, height: 800 };
 const NARROW = { width: 390, height: 800 };
@@ -32,6 +33,7 @@ export async function visitConsole<T>(
   { args, pictures }: { readonly args: readonly string[]; readonly pictures: string },
   use: (visit: Visit) => Promise<T>,
 ): Promise<T> {
+  const axe = await toolbox.axe();
   const browser = await chromium.launch({ executablePath: await toolbox.chromium() });
   const command = [join(toolbox.root, 'bin/streamkeeper'), 'console', '--port', '0', ...args];
   const daemon = new Daemon(process.execPath, command, { logFile: join(workspace.path, 'console.log') });
@@ -46,6 +48,7 @@ export async function visitConsole<T>(
       'console',
       (said) => said.type() === 'error' && !REFUSAL.test(said.text()) && errors.push(said.text()),
     );
+    const violations: string[] = [];
     const look = async (name: string): Promise<void> => {
       for (const [viewport, colorScheme, suffix] of [
         [NARROW, 'dark', '-narrow'],
@@ -56,6 +59,8 @@ export async function visitConsole<T>(
         await page.screenshot({ path: join(folder, `${name}${suffix}.png`) });
         const width = Number(await page.evaluate('document.documentElement.scrollWidth'));
         assert.ok(width <= viewport.width, `${name} is ${width} wide in a window of ${viewport.width}`);
+        for (const found of await accessibilityViolations(page, axe))
+          violations.push(`${name}${suffix}: ${found}`);
       }
       assert.equal(await page.locator('#planted, main img, main script').count(), 0, `markup in ${name}`);
       assert.doesNotMatch(
@@ -71,6 +76,7 @@ export async function visitConsole<T>(
       throw errors.length === 0 ? error : new Error(errors.join('\n'), { cause: error });
     });
     assert.deepEqual(errors, []);
+    assert.ok(violations.length === 0, `axe-core found violations:\n${violations.join('\n')}`);
     return result;
   } finally {
     await browser.close();

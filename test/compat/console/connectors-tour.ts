@@ -102,6 +102,7 @@ export async function tourConnectors(
   await look('connector-text');
   await open('connectors');
   await rowWith(page, 'copy').getByText('1 failed').waitFor();
+  await rowWith(page, 'copy').locator('.badge.bad', { hasText: 'RUNNING' }).waitFor();
   await rowWith(page, 'access log').getByText('STOPPED').waitFor();
   await look('connectors');
 

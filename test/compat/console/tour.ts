@@ -13,7 +13,8 @@ export interface Stage {
   open(address: string): Promise<void>;
   /**
    * Saves a screenshot. Fails if user-supplied markup or bidirectional control characters have reached the
-   * page or a field, or if the page is wider than its window.
+   * page or a field, or if the page is wider than its window. Violations that axe-core finds fail the
+   * scenario at its end.
    */
   look(name: string): Promise<void>;
 }

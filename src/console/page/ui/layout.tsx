@@ -1,4 +1,7 @@
 import type { ComponentChildren } from 'preact';
+import { texts } from '../common/language.ts';
+
+const t = texts({ tabs: ['Tabs', '标签页'] });
 
 /** The heading of a view. The children are its buttons. */
 export function Heading({ title, children }: { title: ComponentChildren; children?: ComponentChildren }) {
@@ -19,7 +22,7 @@ export interface Tab {
 /** Tabs are links, so that each has a URL. */
 export function Tabs({ tabs }: { tabs: readonly Tab[] }) {
   return (
-    <nav class="tabs">
+    <nav class="tabs" aria-label={t.tabs}>
       {tabs.map(({ title, href, isCurrent }) => (
         <a key={href} href={href} aria-current={isCurrent && 'page'}>
           {title}

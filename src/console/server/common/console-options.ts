@@ -1,3 +1,4 @@
+import type { ClusterEvent } from '../../../events/event.ts';
 import type { Calls } from '../../api/call.ts';
 import type { ClusterAddresses } from './clusters.ts';
 
@@ -11,5 +12,10 @@ export interface ConsoleOptions extends ClusterAddresses {
   readonly token?: string | undefined;
   readonly isReadOnly?: boolean | undefined;
   /** The additional calls of `streamkeeper lab`, and a handler for each. */
-  readonly lab?: { readonly calls: Calls; readonly handlers: object };
+  readonly lab?: {
+    readonly calls: Calls;
+    readonly handlers: object;
+    /** The timeline's events, oldest first. They replace those that the console would read from the servers. */
+    readonly events?: () => readonly ClusterEvent[];
+  };
 }

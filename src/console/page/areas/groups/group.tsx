@@ -11,12 +11,13 @@ import { Facts, Heading, Tabs } from '../../ui/layout.tsx';
 import { ListPager, listAt, SearchBox } from '../../ui/lists.tsx';
 import { Loaded } from '../../ui/notices.tsx';
 import { Text } from '../../ui/text.tsx';
+import { EventsOf } from '../events/events-of.tsx';
 import { State } from './groups.tsx';
 import { Reset } from './reset.tsx';
 import { Members, Positions } from './tables.tsx';
 import { t } from './texts.ts';
 
-const TABS = ['offsets', 'members'] as const;
+const TABS = ['offsets', 'members', 'rebalances'] as const;
 
 export function GroupPage({ query }: Pick<Address, 'query'>) {
   return <Group key={query.id} id={query.id ?? ''} query={query} />;
@@ -60,23 +61,29 @@ function Group({ id, query }: { id: string; query: Address['query'] }) {
                 isCurrent: one === tab,
               }))}
             />
-            <div class="row">
-              <SearchBox label={t.searchWithin} list={list} />
-            </div>
-            {tab === 'offsets' ? (
-              <Positions
-                sorting={sorting}
-                rows={group.positions.rows}
-                empty={search === '' ? t.noOffsets : t.noMatch}
-              />
+            {tab === 'rebalances' ? (
+              <EventsOf view="group" query={query} filter={{ group: id }} />
             ) : (
-              <Members
-                sorting={sorting}
-                rows={group.memberRows.rows}
-                empty={search === '' ? t.noMembers : t.noMatch}
-              />
+              <>
+                <div class="row">
+                  <SearchBox label={t.searchWithin} list={list} />
+                </div>
+                {tab === 'offsets' ? (
+                  <Positions
+                    sorting={sorting}
+                    rows={group.positions.rows}
+                    empty={search === '' ? t.noOffsets : t.noMatch}
+                  />
+                ) : (
+                  <Members
+                    sorting={sorting}
+                    rows={group.memberRows.rows}
+                    empty={search === '' ? t.noMembers : t.noMatch}
+                  />
+                )}
+                <ListPager page={tab === 'offsets' ? group.positions : group.memberRows} list={list} />
+              </>
             )}
-            <ListPager page={tab === 'offsets' ? group.positions : group.memberRows} list={list} />
           </>
         )}
       </Loaded>

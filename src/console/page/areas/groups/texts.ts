@@ -17,6 +17,7 @@ export const t = texts({
   noName: ['(empty name)', '（空名称）'],
   kind: ['Kind', '类型'],
   state: ['State', '状态'],
+  rebalances: ['Rebalances', '再平衡'],
   members: ['Members', '成员'],
   member: ['Member', '成员'],
   topics: ['Topics', '主题'],

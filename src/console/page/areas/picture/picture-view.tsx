@@ -34,7 +34,7 @@ export function PictureView(props: PictureProps) {
         <Tier title="ZooKeeper" aside={hasKafka && raft.length === 0 && <small>{t.ensembleHint}</small>}>
           <ul class="servers">
             {keepers.map((keeper) => (
-              <KeeperNode key={keeper.address} keeper={keeper} actions={props.actions} />
+              <KeeperNode key={keeper.address || keeper.id} keeper={keeper} actions={props.actions} />
             ))}
           </ul>
           {unlistedKeepers > 0 && <small>{t.unlistedKeepers(unlistedKeepers)}</small>}

@@ -27,6 +27,7 @@ export const t = texts({
   size: ['Size', '大小'],
   state: ['State', '状态'],
   config: ['Configuration', '配置'],
+  events: ['Events', '事件'],
   groups: ['Groups', '消费组'],
   cleanup: ['Cleanup', '清理策略'],
   leader: ['Leader', 'Leader'],

@@ -7,6 +7,7 @@ import { bytes, count, NONE } from '../../ui/format.ts';
 import { Facts, Heading, Tabs } from '../../ui/layout.tsx';
 import { Loaded } from '../../ui/notices.tsx';
 import { Text } from '../../ui/text.tsx';
+import { EventsOf } from '../events/events-of.tsx';
 import { GroupList } from '../groups/groups.tsx';
 import { Records } from '../records/records.tsx';
 import { TopicSubjects } from '../schemas/links.tsx';
@@ -16,7 +17,7 @@ import { Partitions } from './partitions.tsx';
 import { t } from './texts.ts';
 import { Troubles } from './troubles.tsx';
 
-const TABS = ['records', 'partitions', 'config', 'groups'] as const;
+const TABS = ['records', 'partitions', 'config', 'groups', 'events'] as const;
 
 export function TopicPage({ query }: Pick<Address, 'query'>) {
   return <Topic key={query.name} name={query.name ?? ''} query={query} />;
@@ -52,6 +53,7 @@ function Topic({ name, query }: { name: string; query: Address['query'] }) {
               {tab === 'records' && <Records topic={name} query={query} />}
               {tab === 'partitions' && <Partitions name={name} query={query} />}
               {tab === 'groups' && <GroupList topic={name} query={query} />}
+              {tab === 'events' && <EventsOf view="topic" query={query} filter={{ topic: name }} />}
               {tab === 'config' && <Configs type="TOPIC" name={name} />}
             </div>
           </>

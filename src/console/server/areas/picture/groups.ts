@@ -3,11 +3,11 @@ import { getOrPut, groupBy } from '../../../../base/collections.ts';
 import { groupMetadataTopic } from '../../../../wire/kafka/topic-name.ts';
 import type { Failure } from '../../../api/call.ts';
 import { byText, holds, pageOf, sorted } from '../../../api/lists.ts';
-import type { Picture, PictureGroup } from '../../../api/picture.ts';
+import type { Picture, PictureGroup, PictureMember } from '../../../api/picture.ts';
 import { type BrokerMonitor, REACHABLE_WITHIN_MS } from '../../common/broker-monitor.ts';
 import type { AreaDependencies } from '../../common/handlers.ts';
 import { Probe } from '../../common/probe.ts';
-import { describeGroups, type Group } from '../groups-facts.ts';
+import { describeGroups } from '../groups-facts.ts';
 import { unlessFailed } from '../topics-facts.ts';
 import type { BrokersState } from './brokers.ts';
 import { LastValues } from './last-values.ts';
@@ -53,7 +53,7 @@ export class Groups {
     const rows = page.rows.map(({ id, coordinator }): PictureGroup => {
       const group = unlessFailed(found.get(id));
       const unknown = { id, coordinator, state: null, memberCount: 0, members: [] };
-      return this.described.update(id, group && drawn(group, coordinator)) ?? unknown;
+      return this.described.update(id, group && pictureGroup(group, coordinator)) ?? unknown;
     });
     return { groups: { ...page, rows }, failures };
   }
@@ -107,7 +107,18 @@ export class Groups {
   }
 }
 
-function drawn({ groupId: id, state, members }: Group, coordinator: number): PictureGroup {
+export function pictureGroup(
+  {
+    groupId: id,
+    state,
+    members,
+  }: {
+    readonly groupId: string;
+    readonly state: string;
+    readonly members: readonly Omit<PictureMember, 'partitions'>[];
+  },
+  coordinator: number | null,
+): PictureGroup {
   const first = members.toSorted((a, b) => byText(a.clientId, b.clientId) || byText(a.memberId, b.memberId));
   return {
     id,

@@ -1,0 +1,161 @@
+import { describeEvent } from '../../../../events/describe.ts';
+import type { ClusterEvent, EventServer, ZooKeeperRole } from '../../../../events/event.ts';
+
+type Of<Type extends ClusterEvent['type']> = Extract<ClusterEvent, { type: Type }>;
+
+/** `@` stands for the broker that the cause is about. Null if the sentence needs no reason. */
+const REASONS: Readonly<Record<ClusterEvent['cause'] | 'user', string | null>> = {
+  unknown: null,
+  user: null,
+  requested: null,
+  'first-observation': null,
+  'controller-elected': null,
+  'new-session': null,
+  timeout: null,
+  startup: '服务器启动',
+  shutdown: '正常关闭',
+  killed: '进程被终止',
+  unreachable: '无法连接',
+  'own-vote': '每台服务器先投票给自己',
+  'higher-epoch': '该服务器的纪元更高',
+  'higher-zxid': '该服务器的 zxid 更大',
+  'higher-id': '该服务器的 zxid 相同而 id 更大',
+  'newer-round': '新一轮选举已开始',
+  election: '选举结束',
+  'leader-lost': '与领导者失去联系',
+  'quorum-lost': '失去仲裁',
+  'stepped-down': '领导者卸任',
+  resync: '需要从领导者获取完整快照',
+  'no-leader': '未找到领导者',
+  reconfiguration: '集群被重新配置',
+  'no-controller': '当时没有控制器',
+  'controller-lost': '上一任控制器的 znode 已被删除',
+  'session-expired': '其 ZooKeeper 会话已过期',
+  replaced: '它不再拥有 /controller',
+  error: '发生错误，详见其日志',
+  'controlled-shutdown': '@ 受控关闭',
+  'session-ended': '其 ZooKeeper 会话未经受控关闭即结束',
+  restarted: '它以新的 ZooKeeper 会话重新注册',
+  'new-partition': '这是新分区',
+  'broker-lost': '@ 离开了集群',
+  'broker-restarted': '@ 已重启，可能丢失了记录',
+  'log-dir-failed': '@ 的日志目录发生故障',
+  'replica-returned': '@ 上的副本恢复可用',
+  preferred: '优先 Leader 选举',
+  reassignment: '分区重新分配',
+  unclean: '没有可用的同步副本（非同步副本选举，可能丢失记录）',
+  lagging: '@ 未在 replica.lag.time.max.ms 内追上',
+  'caught-up': '@ 已追上 Leader',
+  'topic-deletion': '主题正在删除',
+  diverged: '其日志与 Leader 的日志出现分歧',
+  'ahead-of-leader': '其日志比 Leader 的日志更长',
+  'behind-log-start': 'Leader 已删除它所需的记录',
+  'high-watermark': '高水位之上的记录可能不在 Leader 上',
+  'member-joined': '有成员加入',
+  'member-left': '有成员离开',
+  'member-timed-out': '有成员超时',
+  'member-rejoined': '有成员重新加入',
+  'subscription-changed': '订阅发生变化',
+  'partitions-changed': '所订阅主题的分区发生变化',
+  expired: '已过期',
+};
+
+const ROLES: Readonly<Record<ZooKeeperRole, string>> = {
+  looking: '正在寻找领导者',
+  leader: '成为领导者',
+  follower: '成为跟随者',
+  observer: '成为观察者',
+  standalone: '以单机模式提供服务',
+  'read-only': '以只读模式提供服务',
+};
+
+/** The Chinese form of {@link describeEvent}. */
+export function describeInChinese(event: ClusterEvent): string {
+  const broker = 'broker' in event && event.broker !== null ? `Broker ${event.broker}` : '某个 Broker';
+  const reason = event.type === 'server-started' ? null : REASONS[event.cause]?.replace('@', broker);
+  const text = serverSentence(event) ?? topicSentence(event) ?? groupSentence(event);
+  return text === undefined ? describeEvent(event) : `${text}${reason ? `，原因：${reason}` : ''}。`;
+}
+
+function serverSentence(event: ClusterEvent): string | undefined {
+  const server = nameOf(event.server);
+  switch (event.type) {
+    case 'server-started':
+      return `${server} 已启动`;
+    case 'server-stopped':
+      return `${server} 已停止`;
+    case 'vote-changed':
+      return `${server} 在第 ${event.round} 轮投票给服务器 ${event.candidate}（纪元 ${event.epoch}，zxid ${event.zxid}）`;
+    case 'role-changed':
+      return `${server} ${roleText(event)}`;
+    case 'session-expired':
+      return `会话${event.sessionId === null ? '' : ` ${event.sessionId} `}因 ${event.timeoutMs} 毫秒没有心跳而过期，它有 ${event.ephemeralCount} 个临时节点${aside(event.ephemerals)}`;
+    case 'controller-elected':
+      return `Broker ${event.controller} 成为控制器${aside([event.controllerEpoch >= 0 && `纪元 ${event.controllerEpoch}`])}`;
+    case 'controller-resigned':
+      return `Broker ${event.controller} 不再担任控制器`;
+    case 'state-loaded':
+      return `已加载集群状态，Broker 为 ${list(event.brokers)}`;
+    case 'broker-registered':
+      return `Broker ${event.broker} 加入了集群`;
+    case 'broker-stopping':
+      return `Broker ${event.broker} 开始关闭`;
+    case 'broker-lost':
+      return `Broker ${event.broker} 离开了集群`;
+    default:
+      return undefined;
+  }
+}
+
+function topicSentence(event: ClusterEvent): string | undefined {
+  const name = 'partition' in event ? `${event.topic}-${event.partition}` : '';
+  switch (event.type) {
+    case 'topic-created':
+      return `主题 ${event.topic} 已创建，有 ${event.partitionCount} 个分区`;
+    case 'topic-deleted':
+      return `主题 ${event.topic} 已删除`;
+    case 'topic-loaded':
+      return `已加载主题 ${event.topic} 的 ${event.partitions.length} 个分区`;
+    case 'leader-changed':
+      if (event.leader === null) return `${name} 已离线，ISR 为 ${list(event.isr)}`;
+      return `${name} 的 Leader ${event.previousLeader === null ? '' : `从 Broker ${event.previousLeader} `}变为 Broker ${event.leader}，ISR 为 ${list(event.isr)}`;
+    case 'isr-changed':
+      return `${name} 的 ISR 从 ${list(event.previousIsr)} 变为 ${list(event.isr)}`;
+    case 'replicas-changed':
+      return `${name} 的副本变为 ${list(event.replicas)}`;
+    case 'log-truncated':
+      return event.cause === 'behind-log-start'
+        ? `${nameOf(event.server)} 删除了 ${name} 止于位移 ${event.fromOffset} 的日志，并从 ${event.toOffset} 重新开始`
+        : `${nameOf(event.server)} 将 ${name} 从位移 ${event.fromOffset} 截断到 ${event.toOffset}`;
+    default:
+      return undefined;
+  }
+}
+
+function groupSentence(event: ClusterEvent): string | undefined {
+  if (!('group' in event)) return undefined;
+  const group = `消费组“${event.group}”`;
+  if (event.type === 'group-deleted') return `${group}已删除`;
+  if (event.type === 'rebalance-started')
+    return `${group}开始再平衡${aside([event.memberId, event.clientReason])}`;
+  const members = `有 ${event.members.length + (event.omittedMembers ?? 0)} 个成员`;
+  if (event.type === 'group-loaded') return `${group}${members}`;
+  const { generation, durationMs, moved, omittedMoves = 0, movesUnknown } = event;
+  const facts = [generation >= 0 && `第 ${generation} 代`, durationMs !== undefined && `${durationMs} 毫秒`];
+  const moves = movesUnknown ? '迁移的分区未知' : `迁移了 ${moved.length + omittedMoves} 个分区`;
+  return `${group}完成再平衡${aside(facts)}，${members}，${moves}`;
+}
+
+function roleText({ role, leader, epoch, detail }: Of<'role-changed'>): string {
+  const ofLeader = leader !== null && role !== 'leader' && `领导者为服务器 ${leader}`;
+  return `${ROLES[role]}${aside([ofLeader, epoch !== null && `纪元 ${epoch}`, detail])}`;
+}
+
+function aside(parts: readonly (string | false | null | undefined)[]): string {
+  const given = parts.filter(Boolean);
+  return given.length === 0 ? '' : `（${given.join('，')}）`;
+}
+
+const nameOf = ({ kind, id, address }: EventServer): string =>
+  `${kind === 'broker' ? 'Broker' : 'ZooKeeper 服务器'} ${address ?? id}`;
+const list = (ids: readonly number[]): string => `[${ids.join(', ')}]`;

@@ -1,0 +1,33 @@
+import { EVENT_KINDS, type EventFilter } from '../../../api/timeline.ts';
+import { type Address, go, href } from '../../common/address.ts';
+
+/** The view that shows a timeline. Its URL holds the filters, the page and the chosen event (`at`). */
+export interface Place extends Pick<Address, 'query'> {
+  readonly view: string;
+}
+
+type Changes = Parameters<typeof href>[1];
+
+/** Any change but that of the page returns to the page of the chosen event. */
+export function hrefWith({ view, query }: Place, changes: Changes): string {
+  return href(view, { ...query, eventsFrom: undefined, ...changes });
+}
+
+export function change(place: Place, changes: Changes): void {
+  go(hrefWith(place, changes), { replaces: true });
+}
+
+export function wholeNumber(text: string | undefined): number | undefined {
+  return /^\d{1,15}$/.test(text ?? '') ? Number(text) : undefined;
+}
+
+export function filterOf({ since, until, kind, server, topic, group }: Address['query']): EventFilter {
+  return {
+    sinceMs: wholeNumber(since),
+    untilMs: wholeNumber(until),
+    kind: EVENT_KINDS.find((each) => each === kind),
+    server,
+    topic,
+    group,
+  };
+}

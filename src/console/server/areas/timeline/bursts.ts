@@ -1,0 +1,75 @@
+import type { ClusterEvent } from '../../../../events/event.ts';
+import { topicsOf } from '../../../../events/topics-of.ts';
+import { brokersOf, type EventFilter, kindOf, serverKey } from '../../../api/timeline.ts';
+
+const MIN_BURST_EVENTS = 4;
+const MAX_GAP_MS = 2000;
+
+/** The events of one row of the timeline. */
+export interface Burst {
+  readonly events: [ClusterEvent, ...ClusterEvent[]];
+  /** The index of each among all events. */
+  readonly indexes: number[];
+  last: ClusterEvent;
+  lastIndex: number;
+}
+
+function matches(event: ClusterEvent, filter: EventFilter): boolean {
+  const { sinceMs = Number.NEGATIVE_INFINITY, untilMs = Number.POSITIVE_INFINITY } = filter;
+  const { kind, server, topic, group } = filter;
+  return (
+    event.timeMs >= sinceMs &&
+    event.timeMs <= untilMs &&
+    (kind === undefined || kindOf(event) === kind) &&
+    (server === undefined || serversOf(event).includes(server)) &&
+    (topic === undefined || topicsOf(event).includes(topic)) &&
+    (group === undefined || ('group' in event && event.group === group))
+  );
+}
+
+function serversOf(event: ClusterEvent): string[] {
+  if (event.server.kind !== 'broker') return [serverKey(event.server)];
+  return brokersOf(event).map((id) => serverKey({ kind: 'broker', id }));
+}
+
+/** Events with the same result can share a row. Undefined for an event that always has its own. */
+function similarityOf(event: ClusterEvent): string | undefined {
+  if (event.type === 'vote-changed' || event.type === 'session-expired') return event.type;
+  if (!('topic' in event)) return undefined;
+  // An offline partition must not be hidden among those that got a new leader.
+  const isOffline = 'isr' in event && event.leader === null;
+  return [event.type, event.cause, 'broker' in event && event.broker, isOffline, event.derived].join();
+}
+
+function single(event: ClusterEvent, index: number): Burst {
+  return { events: [event], indexes: [index], last: event, lastIndex: index };
+}
+
+/** Groups the matching events into rows, ordered by their last events. No burst spans an event of its own row. */
+export function burstsOf(events: readonly ClusterEvent[], filter: EventFilter): Burst[] {
+  const bursts: Burst[] = [];
+  const open = new Map<string, Burst>();
+  for (const [index, event] of events.entries()) {
+    if (!matches(event, filter)) continue;
+    const similarity = similarityOf(event);
+    const burst = similarity === undefined ? undefined : open.get(similarity);
+    if (burst !== undefined && event.timeMs - burst.last.timeMs <= MAX_GAP_MS) {
+      burst.events.push(event);
+      burst.indexes.push(index);
+      burst.last = event;
+      burst.lastIndex = index;
+      continue;
+    }
+    const started = single(event, index);
+    bursts.push(started);
+    if (similarity === undefined) open.clear();
+    else open.set(similarity, started);
+  }
+  return bursts
+    .flatMap((burst) =>
+      burst.events.length >= MIN_BURST_EVENTS
+        ? [burst]
+        : burst.events.map((event, at) => single(event, burst.indexes[at] ?? burst.lastIndex)),
+    )
+    .sort((a, b) => a.lastIndex - b.lastIndex);
+}
