@@ -76,7 +76,7 @@ async function printOnce({ env, output }: Context, servers: EventServers, matche
   output.result({ events, servers: batch.servers }, () => {
     for (const event of events) printEvent(output, event);
     for (const report of batch.servers) printNotices(output, report);
-    if (events.length === 0) output.remark(batch.events.length === 0 ? 'no events' : 'no event matches');
+    if (events.length === 0 && batch.events.length > 0) output.remark('no event matches');
   });
   return batch.servers.every(({ status }) => status === 'read') ? EXIT.ok : EXIT.failed;
 }
