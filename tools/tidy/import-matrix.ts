@@ -178,7 +178,12 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
     'formats/common',
     'events',
   ],
-  'console/page': ['console/api', 'events', 'security/secret-settings.ts'],
+  'console/page': [
+    'console/api',
+    'events',
+    'formats/common/record-formats.ts',
+    'security/secret-settings.ts',
+  ],
   'console/server': [
     'events',
     'console/api',
@@ -254,6 +259,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
     'kafka/controller/replica-assignment.ts',
     'kafka/metadata/uuid.ts',
     'clients',
+    'formats/chosen',
     'formats/common',
     'wire/kafka',
     'storage',
@@ -289,6 +295,7 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   '@cfworker/json-schema': ['formats/json/string-formats.ts'],
   'csv-parse': ['connect/connectors/file'],
   'csv-stringify': ['connect/connectors/file'],
+  '@msgpack/msgpack': ['formats/chosen/message-pack.ts'],
   protobufjs: ['formats/protobuf', 'connect/converters'],
   // Node reads neither JKS nor the parts of PKCS12, and writes no certificate. Of the libraries that do the whole job
   // node-forge knows no EC keys and PKI.js works by promises, without 3DES and RC2.

@@ -6,8 +6,9 @@ import { Consumer } from '../../clients/kafka/consumer/consumer.ts';
 import { type PartitionOffset, readUntil } from '../../clients/kafka/consumer/read-until.ts';
 import type { ConsumerRecord } from '../../clients/kafka/consumer/state/consumer-record.ts';
 import { parseConsumerConfig } from '../../clients/kafka/node-config.ts';
-import { idHeaderOf, schemaIdOf } from '../../clients/schema-registry/wire-format.ts';
+import { idHeaderOf, isLikelyId, schemaIdOf } from '../../clients/schema-registry/wire-format.ts';
 import { outputClosed } from '../../env/node/standard-output.ts';
+import type { ChosenDecoder } from '../../formats/chosen/decoder.ts';
 import { rewind } from '../common/rewind.ts';
 import { OutputBuffer } from '../console/formatters/output-buffer.ts';
 import { kafkaOpts } from '../tool/client-settings.ts';
@@ -28,6 +29,8 @@ import { EXIT, type SubcommandContext, UsageError } from './subcommand.ts';
 
 interface ConsumeFlags extends RegistryClientFlags {
   readonly decode?: boolean;
+  readonly keyFormat?: string;
+  readonly valueFormat?: string;
   readonly partition?: readonly number[];
   readonly offset?: string;
   readonly count?: number;
@@ -56,12 +59,20 @@ export async function consume(given: Context): Promise<number> {
   }
   if (flags.group === undefined && begin === 'stored')
     throw new UsageError('--offset stored needs a --group');
-  const print = flags.decode ? printer(context) : namingDecode(context, printer(context));
+  const isValueDecoded = flags.decode || flags.valueFormat !== undefined;
+  const print = isValueDecoded ? printer(context) : namingDecode(context, printer(context));
+  const chosen = {
+    key: await chosenBy(context, '--key-format', flags.keyFormat),
+    value: await chosenBy(context, '--value-format', flags.valueFormat),
+  };
   const properties = clientProperties(context.env, flags);
   const hasResetPolicy = properties.has('auto.offset.reset');
   const registry =
     flags.decode && (await (await import('./registry-client.ts')).connectRegistry(context, properties));
-  const decoder = registry ? new RecordDecoder(registry, context.output) : undefined;
+  const decoder =
+    registry || chosen.key || chosen.value
+      ? new RecordDecoder(registry || undefined, context.output, chosen)
+      : undefined;
   const started = new Set<string>();
   const consumer: Consumer = new Consumer(clientEnv(context), {
     ...consumerOptions(context, begin, properties),
@@ -99,8 +110,20 @@ export async function consume(given: Context): Promise<number> {
   }
   deleted.signal.throwIfAborted();
   if (decoder === undefined || decoder.failures === 0) return EXIT.ok;
-  context.output.warn(`${decoder.failures} values could not be decoded, and were printed as they are`);
+  context.output.warn(
+    `${decoder.failures} ${chosen.key ? 'keys or values' : 'values'} could not be decoded, and were printed as they are`,
+  );
   return EXIT.failed;
+}
+
+async function chosenBy(
+  { env }: Context,
+  flag: string,
+  text: string | undefined,
+): Promise<ChosenDecoder | undefined> {
+  return text === undefined
+    ? undefined
+    : (await import('./chosen-formats.ts')).decoderOfFlag(env.disk, flag, text);
 }
 
 /** Improves the error for a share group id, which brokers reject with ambiguous error codes. */
@@ -226,8 +249,7 @@ type Print = (record: ConsumerRecord, output: OutputBuffer) => void;
 function namingDecode({ output }: Context, print: Print): Print {
   let hasWarned = false;
   return (record, buffer) => {
-    // Registries start at id 1, and small 64-bit integers look like id 0.
-    if (!hasWarned && ((schemaIdOf(record.value) ?? 0) > 0 || idHeaderOf(record.headers, 'value'))) {
+    if (!hasWarned && (isLikelyId(schemaIdOf(record.value) ?? 0) || idHeaderOf(record.headers, 'value'))) {
       hasWarned = true;
       output.warn(
         `values in ${record.topic} look like Avro, Protobuf or JSON Schema data: add --decode to print JSON`,

@@ -247,6 +247,11 @@ export function declareRecordCommands(program: Command): void {
     .option('-D, --delimiter <text>', 'delimiter after each record (default: newline)')
     .option('--isolation <level>', 'read_uncommitted or read_committed')
     .option('--decode', 'print Avro, Protobuf and JSON Schema data as JSON')
+    .option(
+      '--key-format <format>',
+      'decode keys: int32, int64, float64, uuid, msgpack, FILE.proto:MESSAGE, ...',
+    )
+    .option('--value-format <format>', 'decode values, with the same formats')
     .addOption(implying('decode', ...REGISTRY_URL))
     .action(streamingAction(async () => (await import('./consume.ts')).consume));
 }

@@ -51,6 +51,12 @@ export function schemaIdOf(bytes: Uint8Array | null | undefined): number | undef
   return id < 0 ? undefined : id;
 }
 
+/**
+ * Any binary value may start with a zero byte. Registries count from 1, so a prefix with id 0 or a very large id is
+ * most likely other data, such as a 64-bit integer.
+ */
+export const isLikelyId = (id: IdOrGuid): boolean => typeof id === 'string' || (id > 0 && id < 2 ** 20);
+
 /** The schema that a header identifies, or else the prefix. Throws if that is not in the wire format. */
 export function idNamedBy(bytes: Uint8Array, idHeader?: Uint8Array): IdOrGuid {
   if (isUint8Array(idHeader) && idHeader[0] === 1 && idHeader.length >= GUID_HEAD_BYTES)

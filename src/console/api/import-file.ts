@@ -1,3 +1,4 @@
+import { isRecordFormat } from '../../formats/common/record-formats.ts';
 /** Reads an exported file, also after an editor or a spreadsheet has saved it. Runs in the page. */
 
 import { parseJson } from '../../base/json.ts';
@@ -111,6 +112,8 @@ function jsonRecord(json: string): Parsed {
       'the record has no "value": write it as {"key": ..., "value": ...}, with null for a tombstone',
     );
   const part = (name: string): FileContent => {
+    if (isRecordFormat(members.get(`${name}Format`)?.replaceAll('"', '') ?? ''))
+      throw new MalformedError(`the ${name} is not as it was stored: consume without --${name}-format`);
     const decoded = members.get(`${name}Decoded`);
     const hasBytes = members.has(name) || members.has(`${name}Base64`);
     if (!hasBytes && decoded !== undefined) return { form: 'decoded', text: decoded };

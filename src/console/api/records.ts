@@ -1,4 +1,5 @@
 import * as v from 'valibot';
+import { MAX_PROTO_CHARS, RECORD_FORMATS } from '../../formats/common/record-formats.ts';
 import { change, download, type Failure, read, stream } from './call.ts';
 import { whole } from './lists.ts';
 
@@ -42,6 +43,15 @@ export type Filter = v.InferOutput<typeof filter>;
  */
 const display = v.optional(v.boolean());
 
+const chosenFormat = v.strictObject({
+  name: v.picklist(RECORD_FORMATS),
+  proto: v.optional(upTo(MAX_PROTO_CHARS)),
+  message: v.optional(upTo(1000)),
+});
+/** A key or value with a chosen format is decoded only as that, whatever it starts with. */
+const formats = v.strictObject({ key: v.optional(chosenFormat), value: v.optional(chosenFormat) });
+export type Formats = v.InferOutput<typeof formats>;
+
 const selection = v.strictObject({
   topic,
   partition: v.optional(partition),
@@ -49,6 +59,7 @@ const selection = v.strictObject({
   uncommitted: v.optional(v.boolean(), false),
   filter: v.optional(filter, {}),
   display,
+  formats: v.optional(formats),
 });
 export type Selection = v.InferOutput<typeof selection>;
 
@@ -92,13 +103,13 @@ const newRecord = v.strictObject({
 });
 export type NewRecord = v.InferOutput<typeof newRecord>;
 
-/** Bytes decoded with a schema from the registry, or as the record of an internal topic. */
+/** Bytes decoded with a schema from the registry, in a chosen format, or as the record of an internal topic. */
 export interface Decoded {
-  /** -1 for the type `INTERNAL`, and with `schemaGuid`. */
+  /** -1 without a schema from the registry, and with `schemaGuid`. */
   readonly schemaId: number;
   /** Present if a header identifies the schema by its GUID. */
   readonly schemaGuid?: string;
-  /** `AVRO`, `PROTOBUF`, `JSON` or `INTERNAL`. */
+  /** `AVRO`, `PROTOBUF`, `JSON`, `INTERNAL`, or the name of a chosen format. */
   readonly type: string;
   readonly name: string | undefined;
   readonly json: string;
@@ -116,7 +127,7 @@ export interface ShownBytes {
   readonly base64: string;
   readonly size: number;
   readonly decoded?: Omit<Decoded, 'json'> & { readonly base64: string; readonly size: number };
-  /** The reason why bytes with a schema id could not be decoded. */
+  /** The reason why bytes with a schema id or a chosen format could not be decoded. */
   readonly undecoded?: string;
 }
 
@@ -144,7 +155,7 @@ export interface ScanReport {
    * The number of records for which the expression threw, which count as non-matching, and the first error.
    */
   readonly thrown: { readonly count: number; readonly message: string } | null;
-  /** Number of keys and values that have a schema id but were filtered as raw bytes. */
+  /** Number of keys and values that have a schema id or a chosen format but were filtered as raw bytes. */
   readonly undecoded: number;
   /** Number of records in which the expression saw a fraction rounded to 17 digits. */
   readonly rounded: number;
@@ -205,13 +216,15 @@ const redrive = v.strictObject({
   fallback: v.optional(topic),
   /** Sends every record to `fallback`. */
   ignoresOrigin: v.optional(v.boolean(), false),
+  /** Also sends the records that were sent before. */
+  again: v.optional(v.boolean()),
 });
 export type Redrive = v.InferOutput<typeof redrive>;
 
 export interface RedrivePreview {
   /** The consumer group whose offsets record what has been redriven. */
   readonly groupId: string;
-  /** Number of offsets that an earlier redrive has passed. */
+  /** Number of offsets that an earlier redrive has passed, and of later records that were sent back on their own. */
   readonly passed: number;
   /** Record counts by destination and error. A null destination is unknown. */
   readonly routes: readonly { readonly to: string | null; readonly reason: string; readonly count: number }[];
@@ -228,6 +241,8 @@ export interface RedriveJob {
   /** From 0 to 1. */
   readonly progress: number;
   readonly failure: Failure | null;
+  /** Present if the history topic cannot be used, so that what was sent is forgotten when the group's offsets expire. */
+  readonly historyFailure?: string;
 }
 
 export const recordsCalls = {
@@ -241,7 +256,11 @@ export const recordsCalls = {
   'records.tail': stream(
     v.strictObject({ ...selection.entries, after: v.optional(cursor) }),
   ).gives<TailStep>(),
-  'records.one': read(v.strictObject({ ...place.entries, display })).gives<ShownRecord>(),
+  'records.one': read(
+    v.strictObject({ ...place.entries, display, formats: v.optional(formats) }),
+  ).gives<ShownRecord>(),
+  /** Fails if a `.proto` file or its message cannot be used. */
+  'records.checkFormats': read(formats).gives(),
   /** Exports in offset order within each partition. From `newest`, it exports the whole topic. */
   'records.export': download(
     v.strictObject({

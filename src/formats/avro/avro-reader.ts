@@ -4,7 +4,7 @@ import { shortestFloat } from '../common/decimals.ts';
 import { put } from '../common/definitions.ts';
 import type { Budget } from '../common/format.ts';
 import { type AvroType, MAX_DEPTH } from './avro-types.ts';
-import { DISPLAY, type Form, inUnion } from './forms.ts';
+import { type Form, inUnion } from './forms.ts';
 
 /** Names and symbols are repeated in the output for every value, so long ones count as several values. */
 export const CHARACTERS_A_VALUE = 64;
@@ -89,7 +89,7 @@ export class AvroReader {
     if (typeof scalar !== 'number') return scalar;
     if (Object.is(scalar, -0)) return '-0';
     if (!Number.isFinite(scalar)) return String(scalar);
-    return form === DISPLAY && kind === 'float' ? shortestFloat(scalar) : scalar;
+    return form.isJson && form.isLogical && kind === 'float' ? shortestFloat(scalar) : scalar;
   }
 
   protected named(name: string): string {

@@ -1,3 +1,5 @@
+import { javaDoubleText } from '../../base/java-double.ts';
+
 import { JsonNumber } from './exact-json.ts';
 
 /** Above PostgreSQL's largest declared precision of 1,000. Longer numbers are slow to convert. */
@@ -64,9 +66,14 @@ export function twosComplement(value: bigint, size?: number): Buffer {
 
 /** The shortest number that is the same 32-bit float: 0.1 instead of 0.10000000149011612. */
 export function shortestFloat(value: number): number {
-  for (let digits = 1; digits < 10; digits++) {
+  if (value === 0) return value;
+  // Java prints at least two digits: 1.4E-45, not 1.0E-45.
+  for (let digits = 2; digits < 10; digits++) {
     const short = Number(value.toPrecision(digits));
     if (Math.fround(short) === value) return short;
   }
   return value;
 }
+
+/** Formats a 32-bit float like Java's `Float.toString`. */
+export const javaFloatText = (value: number): string => javaDoubleText(shortestFloat(value));

@@ -44,6 +44,23 @@ function elementJson(field: protobuf.Field, value: unknown): unknown {
   return scalarJson(elementOf(field, value), field.type);
 }
 
+/** Replaces the 32-bit floats of a decoded message, because ProtoJSON prints them with the digits of a double. */
+export function shortenFloats(type: protobuf.Type, message: object): object {
+  for (const { name, type: kind, resolvedType, map, repeated } of type.fieldsArray) {
+    const isMessage = resolvedType instanceof protobuf.Type;
+    if ((kind !== 'float' && !isMessage) || !Object.hasOwn(message, name)) continue;
+    const shorten = (one: unknown): unknown =>
+      isMessage ? one && shortenFloats(resolvedType, one as object) : shortestFloat(Number(one));
+    const value = Reflect.get(message, name);
+    Reflect.set(
+      message,
+      name,
+      map ? mapValues(value, shorten) : repeated ? value.map(shorten) : shorten(value),
+    );
+  }
+  return message;
+}
+
 const NEEDS_DISPLAY = new WeakMap<protobuf.Type, boolean>();
 
 /** Whether a message can contain a logical type that ProtoJSON does not convert, such as a decimal. */

@@ -58,6 +58,20 @@ function hasTag(type: protobuf.Type, tag: number): boolean {
   return wireType === (WIRE_TYPES[field.type] ?? VARINT) || (field.repeated && wireType === LENGTH_DELIMITED);
 }
 
+/**
+ * Throws unless `bytes` can be this message. Some unknown fields are accepted, because a newer writer adds them,
+ * but decoding would turn a message of only unknown fields into an empty one.
+ */
+export function checkFields({ name, type }: Message, bytes: Buffer): void {
+  const tags = tagsIn(bytes);
+  if (tags === undefined || tags.some((tag) => tag >>> 3 === 0))
+    throw new Error('it is not a Protobuf message');
+  const known = tags.filter((tag) => type.fieldsById[tag >>> 3] !== undefined);
+  if (known.length === 0 && tags.length > 0) throw new Error(`it has none of the fields of ${name}`);
+  const wrong = known.find((tag) => !hasTag(type, tag));
+  if (wrong !== undefined) throw new Error(`field ${wrong >>> 3} has another type than in ${name}`);
+}
+
 /** The messages that have every field in `bytes`. */
 function fitting(messages: readonly Message[], bytes: Buffer): Message[] {
   const tags = tagsIn(bytes);

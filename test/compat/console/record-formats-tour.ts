@@ -131,7 +131,19 @@ async function redriving(stage: Stage): Promise<void> {
   await page.getByText('Redrive complete: 7 records sent.').waitFor();
   await button('Redrive').click();
   await dialog.getByText('There are no records to redrive.').waitFor();
+  await dialog.getByLabel('Also send the records that were sent before').check();
+  await dialog.getByText('Name a topic for them').waitFor();
   await button('Cancel').click();
+
+  await open('group?id=streamkeeper-redrive-store.orders.dead');
+  await page.locator('a[href*="from=offset"]').first().click();
+  await page.getByText('This is the end of the partition').waitFor();
+
+  await open('topic?name=store.orders.dead');
+  await page.getByLabel('Show values as').selectOption('int64');
+  await rows.first().click();
+  await page.getByText('does not fit int64').waitFor();
+  await page.getByLabel('Show values as').selectOption('');
 
   await open('topic?name=__consumer_offsets&text=redrive-store');
   await rows.filter({ hasText: 'Internal' }).first().click();

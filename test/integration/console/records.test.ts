@@ -278,8 +278,9 @@ test('records are written, shown, filtered and exported by their schemas, or say
       ['PROTOBUF', '{"n":7}'],
     ],
   );
-  assert.deepEqual([undecoded, new Set(registry.requests.slice(asked)).size], [60, 50]);
-  const unknown = await caller.call('records.one', { topic, partition: 0, offset: 2 });
+  assert.deepEqual([undecoded, new Set(registry.requests.slice(asked)).size], [0, 50]);
+  await producer.send({ topic, value: Buffer.of(0, 0, 0, 0, 99) });
+  const unknown = await caller.call('records.one', { topic, partition: 0, offset: 62 });
   assert.match(unknown.value?.undecoded ?? '', /not found/i);
   const file = await caller.download('records.export', { topic, format: 'ndjson', until: [[0, 1]] });
   assert.deepEqual(JSON.parse(await file.text()).valueDecoded, { n: 7 });
@@ -503,10 +504,10 @@ test('a redrive sends each dead letter to its origin once, also after a failure,
     return `${state} ${records}`;
   };
   assert.equal(await redrive(), 'failed 0');
-  assert.equal(await redrive({ fallback }), 'failed 1000');
+  assert.equal(await redrive({ fallback }), 'failed 1002');
   const changes = [{ name: 'max.message.bytes', operation: 'DELETE' }] as const;
   await admin.incrementalAlterConfigs([{ type: 'TOPIC', name: target, changes }]);
-  assert.equal(await redrive({ fallback }), 'done 3');
+  assert.equal(await redrive({ fallback }), 'done 1');
   assert.equal(await redrive({ fallback }), 'done 0');
   const { passed, scanned } = await preview();
   assert.deepEqual([passed, scanned], [1003, 1]);
@@ -530,5 +531,69 @@ test('a redrive sends each dead letter to its origin once, also after a failure,
   assert.match(
     await newest('__transaction_state'),
     /"streamkeeper-redrive-dead".*"transactionStatus":"Empty"/,
+  );
+});
+
+test('a redrive remembers what was sent without its group, and repeats it only on request', async () => {
+  const [topic, target] = [
+    await create('dead-kept'),
+    await create('strict', 1, { 'max.message.bytes': '500' }),
+  ];
+  const headers = { 'dead-letter-from': `${target}-0@0` };
+  const noise = Buffer.concat(times(30, (at) => createHash('sha256').update(`${at}`).digest()));
+  const fill = (keys: string) => producer.sendMany([...keys].map((key) => ({ topic, key, headers })));
+  await fill('abcd');
+  await producer.send({ topic, key: 'e', value: noise, headers });
+  const redrive = async (end: number, again = false) => {
+    await caller.call('records.redrive', { topic, until: [[0, end]], again });
+    const job = () => caller.call('records.redriveJob', { topic });
+    await until('the redrive', async () => (await job())?.state !== 'running');
+    const sent = keysOf(await pageOf({ topic: target, uncommitted: true }));
+    return `${(await job())?.state} ${sent.join('')}`;
+  };
+  await caller.call('records.resend', { from: { topic, partition: 0, offset: 1 }, topic: target });
+  assert.equal(await redrive(5), 'failed bacd');
+  assert.equal(await redrive(5), 'failed bacd');
+  // To the console, this is the same as expired offsets.
+  await admin.deleteConsumerGroupOffsets(`streamkeeper-redrive-${topic}`, [{ topic, partition: 0 }]);
+  assert.equal(await redrive(4), 'done bacd');
+  assert.equal(await redrive(2, true), 'done bacdab');
+  assert.equal(await redrive(4), 'done bacdab');
+  await admin.deleteTopics([topic]);
+  await until('the new topic', () => create(topic).then(Boolean, () => false));
+  await fill('vwxyz');
+  assert.equal(await redrive(5), 'done bacdabvwxyz');
+});
+
+test('a chosen format applies to lists, records, filters, the tail and exports', async () => {
+  const topic = await create('counts');
+  const long = (value: bigint) => Buffer.from(value.toString(16).padStart(16, '0'), 'hex');
+  const values = [long(1234567n), long(2n ** 53n + 1n), Buffer.from('odd')];
+  await producer.sendMany(values.map((value) => ({ topic, key: Buffer.alloc(16), value })));
+  const [plain] = (await pageOf({ topic })).records;
+  assert.deepEqual([plain?.value?.decoded, plain?.value?.undecoded], [undefined, undefined]);
+  const formats = { key: { name: 'uuid' }, value: { name: 'int64' } } as const;
+  const shown = ({ records }: Pick<RecordPage, 'records'>) =>
+    records.map(({ value }) => value?.undecoded ?? textOf(value?.decoded));
+  const all = ['1234567', '9007199254740993', 'does not fit int64: the size is 3, not 8 bytes'];
+  assert.deepEqual(shown(await pageOf({ topic, formats })), all);
+  const one = await caller.call('records.one', { topic, partition: 0, offset: 0, formats });
+  assert.equal(textOf(one.key?.decoded), '00000000-0000-0000-0000-000000000000');
+  const filters = [{ expression: 'value === 1234567' }, { expression: 'value === 9007199254740993' }];
+  for (const [at, filter] of filters.entries())
+    assert.deepEqual(shown(await pageOf({ topic, formats, filter })), [all[at]]);
+  assert.deepEqual(shown(await pageOf({ topic, formats, filter: { text: '34567' } })), [all[0]]);
+  for await (const step of caller.follow('records.tail', { topic, formats, after: [[0, 0]] })) {
+    if (step.records.length === 0) continue;
+    assert.deepEqual(shown(step), all);
+    break;
+  }
+  const exported = async (format: 'csv' | 'ndjson') =>
+    (await caller.download('records.export', { topic, formats, format })).text();
+  assert.match(await exported('csv'), /"1234567","",uuid,int64\r\n.*\r\n.*"odd","",uuid,text/);
+  assert.match(await exported('ndjson'), /"valueDecoded":9007199254740993}/);
+  await assert.rejects(
+    caller.call('records.checkFormats', { value: { name: 'proto', proto: 'message {' } }),
+    { code: 'BAD_INPUT' },
   );
 });

@@ -1,5 +1,6 @@
 import { javaDoubleText } from '../../../base/java-double.ts';
 import { isErrorOf } from '../../../base/realm.ts';
+import { javaFloatText } from '../../../formats/common/decimals.ts';
 import { JavaError } from '../../java/java-error.ts';
 
 /**
@@ -20,16 +21,6 @@ function fixed(size: number, deserializer: string, text: TextOfBytes): Factory {
     if (bytes.length === size) return text(bytes);
     throw serializationError(`Size of data received by ${deserializer} is not ${size}`);
   };
-}
-
-/** Returns the shortest decimal that identifies the float, like Java's `Float.toString`. */
-function floatText(value: number): string {
-  if (!Number.isFinite(value)) return String(value);
-  for (let digits = 1; digits < 9; digits++) {
-    const shorter = Number(value.toPrecision(digits));
-    if (Math.fround(shorter) === value) return javaDoubleText(shorter);
-  }
-  return javaDoubleText(Number(value.toPrecision(9)));
 }
 
 function booleanText(bytes: Buffer): string {
@@ -90,7 +81,7 @@ const DESERIALIZERS: Readonly<Record<string, Factory>> = {
   },
   BytesDeserializer: () => escapedText,
   DoubleDeserializer: fixed(8, 'Deserializer', (bytes) => javaDoubleText(bytes.readDoubleBE())),
-  FloatDeserializer: fixed(4, 'Deserializer', (bytes) => floatText(bytes.readFloatBE())),
+  FloatDeserializer: fixed(4, 'Deserializer', (bytes) => javaFloatText(bytes.readFloatBE())),
   IntegerDeserializer: fixed(4, 'IntegerDeserializer', (bytes) => String(bytes.readInt32BE())),
   LongDeserializer: fixed(8, 'LongDeserializer', (bytes) => String(bytes.readBigInt64BE())),
   ShortDeserializer: fixed(2, 'ShortDeserializer', (bytes) => String(bytes.readInt16BE())),

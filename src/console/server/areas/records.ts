@@ -4,9 +4,10 @@ import type { recordsCalls } from '../../api/records.ts';
 import { ConsoleError } from '../common/console-error.ts';
 import type { AreaDependencies, Handlers } from '../common/handlers.ts';
 import { browse } from './records/browse.ts';
+import { decodersOf } from './records/chosen-formats.ts';
 import { exported, FORMATS, partitionScansToExport } from './records/export.ts';
 import { encoded, importBatch, produce, required } from './records/produce.ts';
-import { NO_FILTER, Readings } from './records/reading.ts';
+import { NO_FILTER, Readings, requireLeaders } from './records/reading.ts';
 import { Redrives } from './records/redrive.ts';
 import { partitionScansAt, scan } from './records/scan.ts';
 import { Schemas } from './records/schemas.ts';
@@ -31,12 +32,7 @@ export function recordsHandlers(deps: AreaDependencies): Handlers<typeof records
     signal: AbortSignal,
   ): Promise<StoredRecord> => {
     const { log } = await readings.open({ topic, partition, uncommitted: true, filter: NO_FILTER }, signal);
-    if (log.leaderless.length > 0)
-      throw new ConsoleError(
-        'LEADER_NOT_AVAILABLE',
-        `${topic}-${partition} has no available leader: try again later`,
-        409,
-      );
+    requireLeaders(topic, log);
     const lanes = (await partitionScansAt(log, { offset })).map((lane) => ({
       ...lane,
       end: Math.min(lane.end, offset + 1),
@@ -53,8 +49,13 @@ export function recordsHandlers(deps: AreaDependencies): Handlers<typeof records
     async *'records.tail'(input, signal) {
       yield* tail(await readings.open(input, signal), input.after);
     },
-    'records.one': async ({ display, ...place }, signal) =>
-      shownRecord(await recordAt(place, signal), new Schemas(registry, env, display), ALONE),
+    'records.one': async ({ display, formats, ...place }, signal) =>
+      shownRecord(
+        await recordAt(place, signal),
+        new Schemas(registry, env, display, await decodersOf(formats)),
+        ALONE,
+      ),
+    'records.checkFormats': (formats) => decodersOf(formats).then(() => null),
     async 'records.export'(input, signal) {
       // Validate now, while the page can still show an error.
       const lanes = await partitionScansToExport(await readings.open(input, signal), input.from, input.until);
@@ -71,8 +72,11 @@ export function recordsHandlers(deps: AreaDependencies): Handlers<typeof records
       produce(deps, await encoded(topic, record, registry), signal),
     'records.import': (input, signal) => importBatch(deps, input, registry, signal),
     async 'records.resend'({ from, topic, partition }, signal) {
-      const { key, value, headers } = await recordAt(from, signal);
-      return produce(deps, { topic, partition, key, value, headers }, signal);
+      const record = await recordAt(from, signal);
+      const { key, value, headers } = record;
+      const written = await produce(deps, { topic, partition, key, value, headers }, signal);
+      await redrives.noteResent(record, topic, signal);
+      return written;
     },
     'records.subjects': async () => (await registry?.subjects())?.slice(0, MAX_SUBJECTS) ?? null,
     'records.schemasOf': async ({ topic }, signal) =>

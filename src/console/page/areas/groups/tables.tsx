@@ -3,6 +3,7 @@ import { href } from '../../common/address.ts';
 import { count, NONE } from '../../ui/format.ts';
 import { type Sorting, Table } from '../../ui/table.tsx';
 import { Text } from '../../ui/text.tsx';
+import { recordHref } from '../records/choice.ts';
 import { t } from './texts.ts';
 
 interface Props<Row> {
@@ -34,7 +35,13 @@ export function Positions(props: Props<PositionRow>) {
           isNumber: true,
           cell: (row) => row.partition,
         },
-        { title: t.offset, sort: 'offset', isNumber: true, cell: (row) => count(row.offset) },
+        {
+          title: t.offset,
+          sort: 'offset',
+          isNumber: true,
+          cell: ({ topic, partition, offset }) =>
+            offset === null ? NONE : <a href={recordHref({ topic, partition, offset })}>{count(offset)}</a>,
+        },
         { title: t.end, sort: 'end', isNumber: true, cell: (row) => count(row.end) },
         { title: t.lag, sort: 'lag', isNumber: true, cell: (row) => count(row.lag) },
         { title: t.readers, sort: 'readers', cell: (row) => <Text>{row.readers.join(', ') || NONE}</Text> },

@@ -10,6 +10,7 @@ import { ColumnChooser } from './column-chooser.tsx';
 import { useColumns } from './columns.ts';
 import { useFollowing } from './following.ts';
 import { RecordList, Remarks } from './list.tsx';
+import { missingRecordText } from './missing-record.ts';
 import { t } from './texts.ts';
 
 interface BrowseProps {
@@ -45,6 +46,9 @@ export function Browse({ choice, first, buttons, onWritten }: BrowseProps) {
   const newer = turner(t.newer, page?.hasNewer ? { after: page.high } : undefined);
   const isScanning = isRunning && page?.isDone === false;
   const isBare = !isFiltered && !page?.hasOlder && !page?.hasNewer;
+  const { partition } = selection;
+  const isAtOffset = typeof from === 'object' && 'offset' in from && partition !== undefined && !isFiltered;
+  const missing = isAtOffset && page && missingRecordText(page, partition, from.offset);
   return (
     <>
       <div class="row between">
@@ -76,6 +80,11 @@ export function Browse({ choice, first, buttons, onWritten }: BrowseProps) {
         </div>
       </div>
       <Trouble failure={failure} onRetry={start} />
+      {missing && (
+        <p class="notice" role="status">
+          {missing}
+        </p>
+      )}
       {page && <Remarks report={page} />}
       {page !== undefined && page.heldBack > 0 && (
         <p class="notice warn">{t.heldBack(count(page.heldBack))}</p>

@@ -1,4 +1,4 @@
-import type { Origin, Selection } from '../../../api/records.ts';
+import type { Formats, Origin, Selection } from '../../../api/records.ts';
 import { type Address, href } from '../../common/address.ts';
 
 export const FROM = ['newest', 'beginning', 'offset', 'time'] as const;
@@ -10,6 +10,15 @@ export interface Choice {
   readonly isFiltered: boolean;
 }
 
+/** The browser remembers the formats of each topic. */
+export function formatsOf(topic: string): Formats {
+  return JSON.parse(localStorage.getItem(`formats ${topic}`) ?? '{}');
+}
+
+export function storeFormats(topic: string, formats: Formats): void {
+  localStorage.setItem(`formats ${topic}`, JSON.stringify(formats));
+}
+
 export function choiceOf(topic: string, query: Address['query']): Choice {
   const { partition, from, at, text = '', header = '', js: expression = '', uncommitted } = query;
   const selection = {
@@ -18,6 +27,7 @@ export function choiceOf(topic: string, query: Address['query']): Choice {
     uncommitted: uncommitted !== undefined,
     filter: { text, header, expression },
     display: true,
+    formats: formatsOf(topic),
   };
   let origin: Origin = from === 'beginning' ? from : 'newest';
   if (from === 'offset') origin = { offset: Number(at ?? 0) };

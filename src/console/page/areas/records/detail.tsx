@@ -1,4 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
+import { isRecordFormat } from '../../../../formats/common/record-formats.ts';
 import type { ShownBytes, ShownRecord } from '../../../api/records.ts';
 import { call } from '../../common/calls.ts';
 import { useAbout, useAction } from '../../common/hooks.ts';
@@ -11,7 +12,7 @@ import { Trouble } from '../../ui/notices.tsx';
 import { Table } from '../../ui/table.tsx';
 import { Text } from '../../ui/text.tsx';
 import { SchemaVersions } from '../schemas/links.tsx';
-import { type Place, recordHref } from './choice.ts';
+import { formatsOf, type Place, recordHref } from './choice.ts';
 import { ProduceDialog, ResendFields } from './produce.tsx';
 import { targetOf } from './target.tsx';
 import { formatName, t } from './texts.ts';
@@ -34,7 +35,9 @@ export function Detail({ topic, listed, onWritten }: DetailProps) {
   const place = { topic, partition, offset };
   const canLoad = listed.isCut && whole === undefined;
   const load = async () => {
-    const loaded = canLoad ? await call('records.one', { ...place, display: true }) : record;
+    const loaded = canLoad
+      ? await call('records.one', { ...place, display: true, formats: formatsOf(topic) })
+      : record;
     setWhole(loaded);
     return loaded;
   };
@@ -123,7 +126,8 @@ function Part({ topic, label, shown, ...more }: PartProps) {
         )}
       </>
     );
-  const title = `${label} · ${decoded.type === 'INTERNAL' ? decoded.name : `${formatName(decoded.type)} · schema ${decoded.schemaGuid ?? decoded.schemaId}`}`;
+  const schema = isRecordFormat(decoded.type) ? '' : ` · schema ${decoded.schemaGuid ?? decoded.schemaId}`;
+  const title = `${label} · ${decoded.type === 'INTERNAL' ? decoded.name : formatName(decoded.type) + schema}`;
   return (
     <>
       <BytesView label={title} base64={decoded.base64} size={decoded.size} {...more} />

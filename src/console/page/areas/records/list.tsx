@@ -105,6 +105,7 @@ function Cells({ record, part, ids }: { record: ShownRecord; part: Part; ids: re
   const shown = record[part];
   return (
     <td class="mono" colSpan={Math.max(1, ids.length)}>
+      {part === 'key' && shown?.undecoded && <span class="badge warn">{t.notDecoded}</span>}
       {shown ? <Preview shown={shown} /> : part === 'value' && <span class="badge warn">{t.tombstone}</span>}
     </td>
   );

@@ -6,6 +6,7 @@ import { count } from '../../ui/format.ts';
 import { Browse } from './browse.tsx';
 import { choiceOf, type Place, recordHref } from './choice.ts';
 import { Chooser } from './chooser.tsx';
+import { FormatChooser } from './formats.tsx';
 import { ImportDialog } from './import.tsx';
 import { ProduceDialog } from './produce.tsx';
 import { RedriveDialog, RedriveProgress } from './redrive.tsx';
@@ -64,6 +65,7 @@ export function Records({ topic, query }: { topic: string; query: Address['query
           setMode({ liveAt: live ? to : undefined, round });
         }}
       />
+      <FormatChooser topic={topic} onChange={() => setMode({ ...mode, round })} />
       {written && (
         <p class="notice good" role="status">
           <a href={recordHref(written)} onClick={() => setMode({ round })}>

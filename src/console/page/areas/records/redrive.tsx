@@ -25,8 +25,14 @@ export function RedriveDialog({
 }) {
   const [fallback, setFallback] = useState('');
   const [isForAll, setForAll] = useState(false);
+  const [again, setAgain] = useState(false);
   const [seen, setSeen] = useState<{ key: string; preview: RedrivePreview }>();
-  const order: Redrive = { topic, ignoresOrigin: isForAll && fallback !== '', ...(fallback && { fallback }) };
+  const order: Redrive = {
+    topic,
+    again,
+    ignoresOrigin: isForAll && fallback !== '',
+    ...(fallback && { fallback }),
+  };
   const key = JSON.stringify(order);
   const { failure, start } = useFollowing(
     (signal) => follow('records.previewRedrive', order, signal),
@@ -78,11 +84,16 @@ export function RedriveDialog({
         />
       )}
       {hasUnknown && <p class="notice warn">{t.needsFallback}</p>}
-      {preview !== undefined && preview.passed > 0 && (
+      {!again && preview !== undefined && preview.passed > 0 && (
         <p class="faint">
           {t.passed(count(preview.passed))}{' '}
           <a href={href('group', { id: preview.groupId })}>{preview.groupId}</a>
         </p>
+      )}
+      {(again || (seen?.preview.passed ?? 0) > 0) && (
+        <label>
+          <input type="checkbox" checked={again} onChange={() => setAgain(!again)} /> {t.redriveAgain}
+        </label>
       )}
       <Field label={t.fallback}>
         <input value={fallback} onInput={(event) => setFallback(event.currentTarget.value.trim())} />
@@ -119,6 +130,13 @@ export function RedriveProgress({ topic }: { topic: string }) {
           </button>
         )}
       </p>
+      {job.historyFailure && (
+        <p class="notice warn">
+          <span>
+            {t.noHistory} <Text>{job.historyFailure}</Text>
+          </span>
+        </p>
+      )}
       <Trouble failure={job.failure ?? action.failure} />
     </>
   );

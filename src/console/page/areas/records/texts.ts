@@ -169,8 +169,49 @@ export const t = texts({
   ],
   passed: [
     (some: string) =>
-      `Offsets that were redriven earlier and are skipped: ${some}. To send them again, reset the group`,
-    (some: string) => `已重投过的 ${some} 个偏移量将被跳过。如需再次发送，请重置消费组`,
+      `Offsets that were redriven earlier and are skipped: ${some}. The position is kept by the group`,
+    (some: string) => `已重投过的 ${some} 个偏移量将被跳过。进度记录在消费组`,
+  ],
+  redriveAgain: ['Also send the records that were sent before', '同时再次发送已重投过的消息'],
+  noHistory: [
+    "The console may not use the topic __streamkeeper_redrives. Once the group's offsets expire, a redrive would send these records again.",
+    '控制台无权使用主题 __streamkeeper_redrives。消费组的偏移量过期后，重投会再次发送这些消息。',
+  ],
+  keyFormat: ['Show keys as', '键的格式'],
+  valueFormat: ['Show values as', '值的格式'],
+  automatic: ['Automatic', '自动'],
+  protoFile: ['.proto file', '.proto 文件'],
+  protoText: ['Content', '内容'],
+  protoMessage: ['Message name', '消息类型名称'],
+  protoMessageHint: [
+    'With or without its package. Default: the first message.',
+    '可带或不带包名。默认为第一个消息类型。',
+  ],
+  protoTooLarge: [
+    (limit: string) => `The file is larger than ${limit}.`,
+    (limit: string) => `文件超过 ${limit}。`,
+  ],
+  offsetDeleted: [
+    (offset: number, start: number) =>
+      `The record at offset ${offset} has been deleted. The partition now starts at offset ${start}.`,
+    (offset: number, start: number) =>
+      `偏移量 ${offset} 处的消息已被删除。该分区现在从偏移量 ${start} 开始。`,
+  ],
+  offsetSkipped: [
+    (offset: number, next: number) =>
+      `Offset ${offset} has no record to show: it was compacted, aborted, or is a transaction marker. The next record is at offset ${next}.`,
+    (offset: number, next: number) =>
+      `偏移量 ${offset} 处没有可显示的消息：它已被压实、已中止，或是事务标记。下一条消息位于偏移量 ${next}。`,
+  ],
+  offsetAtEnd: [
+    (offset: number) =>
+      `This is the end of the partition: there is no record at or after offset ${offset} yet.`,
+    (offset: number) => `已到分区末尾：偏移量 ${offset} 及之后还没有消息。`,
+  ],
+  offsetBeyondEnd: [
+    (offset: number, end: number) =>
+      `Offset ${offset} is beyond the end of the partition, which is at offset ${end}.`,
+    (offset: number, end: number) => `偏移量 ${offset} 超出了分区末尾（偏移量 ${end}）。`,
   ],
   fallback: ['Topic for records of unknown origin', '来源未知的消息发往的主题'],
   fallbackForAll: ['Send all records to this topic', '将全部消息发往此主题'],
@@ -229,5 +270,24 @@ export const t = texts({
 
 /** Names the type of a decoded key or value. */
 export function formatName(type: string): string {
-  return { AVRO: 'Avro', PROTOBUF: 'Protobuf', JSON: 'JSON Schema', INTERNAL: t.internal }[type] ?? type;
+  return (
+    {
+      AVRO: 'Avro',
+      PROTOBUF: 'Protobuf',
+      JSON: 'JSON Schema',
+      INTERNAL: t.internal,
+      text: t.text,
+      hex: t.hex,
+      int16: 'Int16',
+      int32: 'Int32',
+      int64: 'Int64',
+      uint32: 'UInt32',
+      uint64: 'UInt64',
+      float32: 'Float32',
+      float64: 'Float64',
+      uuid: 'UUID',
+      msgpack: 'MessagePack',
+      proto: 'Protobuf',
+    }[type] ?? type
+  );
 }

@@ -1,5 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { recordJson, type StoredRecord } from '../../../../clients/kafka/consumer/record-json.ts';
+import { isRecordFormat, unquoted } from '../../../../formats/common/record-formats.ts';
 import { csvCell } from '../../../api/csv.ts';
 import type { Cursor, Decoded, Origin } from '../../../api/records.ts';
 import { ConsoleError } from '../../common/console-error.ts';
@@ -50,6 +51,8 @@ function member(name: string, decoded: Decoded | undefined): string {
 
 function written(bytes: Buffer | null, decoded: Decoded | undefined, namesMessage: boolean) {
   if (bytes === null) return { text: '', encoding: 'null' };
+  if (decoded !== undefined && isRecordFormat(decoded.type))
+    return { text: unquoted(decoded.json), encoding: decoded.type };
   // Without the name, an import would encode the schema's first message, whose index follows the id as a 0.
   if (namesMessage && decoded?.type === 'PROTOBUF' && bytes[5] !== 0)
     return { text: decoded.json, encoding: `protobuf:${decoded.name?.replace(/[^\w.]/g, '')}` };

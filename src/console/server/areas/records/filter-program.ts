@@ -64,11 +64,13 @@ const EITHER_FORM = String.raw`
  * message: `y` for a match, `n` for none, in upper case if a number was rounded, and `!` if the expression threw.
  *
  * Integers beyond 2^53 become bigints, in the records and in the expression, so that they compare exactly.
+ * `numeric` tells whether the key and the value have a format of numbers.
  * `traced` is the result of `tracedExpression`, for records that come with their encoded key and value.
  */
 export const programOf = (
   expression: string,
   isForDisplay: boolean,
+  numeric: readonly [key: boolean, value: boolean],
   traced?: string,
 ): string => String.raw`(() => {
   ${isForDisplay ? UNION_BRANCHES : ''}
@@ -105,7 +107,9 @@ export const programOf = (
     if (!/^\s*[[{]/.test(text)) return text;
     try { return exactly(text); } catch (error) { if (error instanceof SyntaxError) return text; throw error; }
   };
-  const [readKey, readValue] = [/\bkey\b/, /\bvalue\b/].map((name) => name.test(source) ? parsed : () => null);
+  const number = (text) => /^-?(?:0|[1-9]\d*)(?:\.\d+(?:E-?\d+)?)?$/.test(text) ? exactly('[' + text + ']')[0] : text;
+  const [readKey, readValue] = [/\bkey\b/, /\bvalue\b/].map((name, at) =>
+    !name.test(source) ? () => null : ${JSON.stringify(numeric)}[at] ? number : parsed);
   return (input) => {
     let signs = '', first;
     for (const [key, value, encoded, headers, ...place] of JSON.parse(input)) {

@@ -3,6 +3,7 @@ import { Sandbox } from '../../../../env/node/sandbox.ts';
 import type { ScanReport, Selection } from '../../../api/records.ts';
 import { ConsoleError } from '../../common/console-error.ts';
 import type { AreaDependencies } from '../../common/handlers.ts';
+import { decodersOf } from './chosen-formats.ts';
 import { RecordFilter } from './record-filter.ts';
 import { offsetsLeft, type PartitionScan } from './scan.ts';
 import { Schemas } from './schemas.ts';
@@ -30,6 +31,15 @@ export function reportOf(
   return { scanned, thrown, undecoded, rounded, leaderless: log.leaderless, left };
 }
 
+export function requireLeaders(topic: string, { leaderless }: TopicLog): void {
+  if (leaderless.length > 0)
+    throw new ConsoleError(
+      'LEADER_NOT_AVAILABLE',
+      `${topic}-${leaderless[0]} has no available leader: try again later`,
+      409,
+    );
+}
+
 export class Readings {
   private readonly deps: AreaDependencies;
   private readonly registry: SchemaRegistry | undefined;
@@ -43,10 +53,11 @@ export class Readings {
   /** The connections and the sandbox thread are released when the request's `signal` is aborted. */
   async open(selection: Selection, signal: AbortSignal): Promise<Reading> {
     const { env, clusters } = this.deps;
+    const decoders = await decodersOf(selection.formats);
     signal.throwIfAborted();
     const log = new TopicLog(env, clusters.kafkaOptions(), selection, signal);
     signal.addEventListener('abort', () => log.close(), { once: true });
-    const schemas = new Schemas(this.registry, env, selection.display);
+    const schemas = new Schemas(this.registry, env, selection.display, decoders);
     const filter = new RecordFilter(selection.filter, schemas);
     await Promise.all([log.describe(), filter.open(() => this.startSandbox(signal))]);
     return { log, filter, schemas };

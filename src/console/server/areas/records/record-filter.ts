@@ -1,7 +1,8 @@
 import type { StoredRecord } from '../../../../clients/kafka/consumer/record-json.ts';
 import type { Sandbox } from '../../../../env/node/sandbox.ts';
 import { WorkerError } from '../../../../env/node/worker-thread.ts';
-import type { Decoded, Filter, ScanReport } from '../../../api/records.ts';
+import { unquoted } from '../../../../formats/common/record-formats.ts';
+import type { Filter, ScanReport } from '../../../api/records.ts';
 import { ConsoleError } from '../../common/console-error.ts';
 import { programOf } from './filter-program.ts';
 import type { Schemas } from './schemas.ts';
@@ -41,7 +42,8 @@ export class RecordFilter {
     const { expression } = this.filter;
     const { display } = this.schemas;
     const traced = display === undefined ? await tracedExpression(expression) : undefined;
-    const program = programOf(expression, display !== false, traced);
+    const numeric = [this.schemas.isNumeric('key'), this.schemas.isNumeric('value')] as const;
+    const program = programOf(expression, display !== false, numeric, traced);
     await this.sandbox.load(program, TIME_LIMIT_MS).catch(explained);
   }
 
@@ -80,10 +82,10 @@ export class RecordFilter {
     const { display } = this.schemas;
     const outcome = await this.schemas.decode(record, part, display ?? true);
     if (typeof outcome === 'string') this.undecoded++;
-    const text = typeof outcome === 'object' ? textOf(outcome) : bytes.toString();
+    const text = typeof outcome === 'object' ? unquoted(outcome.json) : bytes.toString();
     if (typeof outcome !== 'object' || display !== undefined) return [text, text];
     const encoded = await this.schemas.decode(record, part, false);
-    return [text, typeof encoded === 'object' ? textOf(encoded) : text];
+    return [text, typeof encoded === 'object' ? unquoted(encoded.json) : text];
   }
 
   private async byExpression(all: readonly Texts[]): Promise<readonly Texts[]> {
@@ -111,8 +113,6 @@ export class RecordFilter {
     return all.filter((_, at) => result[at] === 'y' || result[at] === 'Y');
   }
 }
-
-const textOf = ({ json }: Decoded): string => (json.startsWith('"') ? (JSON.parse(json) as string) : json);
 
 /** Ignores a match inside a longer number, or a search for `42` would find records by the digits of their timestamps. */
 function containsWhole(text: string, part: string): boolean {

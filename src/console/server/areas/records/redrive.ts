@@ -1,5 +1,6 @@
 import { unlessAborted } from '../../../../base/abort.ts';
 import { getOrPut } from '../../../../base/collections.ts';
+import { errorMessage } from '../../../../base/error-message.ts';
 import { partitionKey } from '../../../../clients/kafka/admin/item-results.ts';
 import { isKafkaError } from '../../../../clients/kafka/common/kafka-error.ts';
 import type { StoredRecord } from '../../../../clients/kafka/consumer/record-json.ts';
@@ -9,9 +10,11 @@ import type { Cursor, Redrive, RedriveJob, RedrivePreview } from '../../../api/r
 import { ConsoleError, failureOf, toFailure } from '../../common/console-error.ts';
 import type { AreaDependencies } from '../../common/handlers.ts';
 import { originOf, redrivenHeaders } from './dead-letters.ts';
-import { producerOf } from './produce.ts';
-import { NO_FILTER, type Readings } from './reading.ts';
+import { produce, producerOf } from './produce.ts';
+import { NO_FILTER, type Readings, requireLeaders } from './reading.ts';
+import { isDenied, RedriveHistory } from './redrive-history.ts';
 import { offsetsLeft, partitionScansAt, scan } from './scan.ts';
+import { TransactionSplitter } from './transaction-splitter.ts';
 
 const MAX_RUNNING = 4;
 const MAX_KEPT = 100;
@@ -38,7 +41,7 @@ interface Job {
 
 /**
  * Sends the records of dead letter topics back. Each transaction commits a slice of records together with a
- * group's offset after them, so a redrive that is stopped, fails or is repeated sends each record once.
+ * group's offset after them and the same offset in the {@link RedriveHistory}, so a redrive that is stopped, fails or is repeated sends each record once.
  */
 export class Redrives {
   private readonly deps: AreaDependencies;
@@ -59,8 +62,8 @@ export class Redrives {
 
   async *preview(order: Redrive, signal: AbortSignal): AsyncGenerator<RedrivePreview> {
     const { clock } = this.deps.env;
-    const { log, lanes, targetOf, left } = await this.plan(order, undefined, signal);
-    const passed = lanes.reduce((sum, { start, position }) => sum + position - start, 0);
+    const { log, lanes, targetOf, left, history } = await this.plan(order, undefined, signal);
+    let passed = lanes.reduce((sum, { start, redriven }) => sum + redriven - start, 0);
     const until: Cursor = lanes.map(({ partition, end }) => [partition, end]);
     const counts = new Map<string, { to: string | null; reason: string; count: number }>();
     let scanned = 0;
@@ -71,6 +74,11 @@ export class Redrives {
     let reportedAtMs = clock.monotonicMs();
     for await (const { records } of scan(log, lanes)) {
       for (const record of records) {
+        if (!order.again && history.wasSentAlone(record)) {
+          passed++;
+          continue;
+        }
+        scanned++;
         const to = targetOf(record)?.topic ?? null;
         const reason = originOf(record)?.reason?.slice(0, MAX_REASON_CHARS) ?? '';
         let pattern = withoutIds(reason);
@@ -79,7 +87,6 @@ export class Redrives {
         if (route.reason !== reason || pattern === '…') route.reason = pattern;
         route.count++;
       }
-      scanned += records.length;
       if (clock.monotonicMs() - reportedAtMs < PROGRESS_EVERY_MS) continue;
       yield report(false);
       reportedAtMs = clock.monotonicMs();
@@ -126,6 +133,20 @@ export class Redrives {
     return null;
   }
 
+  /** Records that a dead letter was sent back to its origin on its own, so that a redrive skips it. */
+  async noteResent(record: StoredRecord, to: string, signal: AbortSignal): Promise<void> {
+    if (to === record.topic || originOf(record)?.topic !== to) return;
+    try {
+      const history = await RedriveHistory.read(this.deps, this.readings, record.topic, signal);
+      await history.prepare(signal);
+      await produce(this.deps, history.sentAloneEntry(record), signal);
+    } catch (error) {
+      const text = `the record was sent, but a redrive would send it again: ${errorMessage(error)}`;
+      // The call has done what it was asked to, and an error would invite the user to repeat it.
+      this.deps.env.log.warn(text);
+    }
+  }
+
   private async run(order: Redrive, until: Cursor, job: Job): Promise<void> {
     const { topic } = order;
     const { signal } = job.stopping;
@@ -135,31 +156,55 @@ export class Redrives {
     using _deadline = this.closeSoonAfterConsole(producer);
     // Fences a redrive in another console and ends its transaction, before the offsets are read.
     await unlessAborted(producer.initTransactions(), signal);
-    const { log, lanes, targetOf, left } = await this.plan(order, until, signal);
+    const { log, lanes, targetOf, left, history } = await this.plan(order, until, signal);
     const total = left();
+    if (total === 0 && lanes.every((lane) => lane.redriven === history.positionOf(lane.partition))) return;
+    const redriven = new Map(lanes.map((lane) => [lane.partition, lane.redriven]));
+    try {
+      await history.prepare(signal);
+      // Finds a missing permission before any record is written, and keeps offsets that only the group has.
+      const entries = lanes.map((lane) => history.positionEntry(lane.partition, lane.redriven));
+      await producer.transaction(() => producer.sendMany(entries));
+    } catch (error) {
+      if (!isDenied(error)) throw error;
+      job.status = { ...job.status, historyFailure: errorMessage(error) };
+    }
+    const splitter = new TransactionSplitter();
     for await (const { lane, records } of scan(log, lanes)) {
-      const outgoing = records.map((record) => {
+      const { partition } = lane;
+      const unsent = records.filter((record) => order.again || !history.wasSentAlone(record));
+      const routed = unsent.map((record) => {
         const target = targetOf(record);
-        if (target)
-          return { key: record.key, value: record.value, headers: redrivenHeaders(record), ...target };
+        if (target) return { record, target };
         const place = `${partitionKey(record)} at offset ${record.offset}`;
         throw new ConsoleError(
           'NO_ORIGIN',
           `${place} names no existing topic: choose a topic for such records`,
         );
       });
-      // Not abortable: an aborted transaction would leave records that read_uncommitted consumers see twice.
-      await producer.transaction(async () => {
-        const next = { topic, partition: lane.partition, offset: lane.position };
-        // The offset goes first, so that a missing permission for the group fails before any record is written.
-        await producer.sendOffsetsToTransaction([next], { groupId: id });
-        await producer.sendMany(outgoing);
-      });
-      job.status = {
-        ...job.status,
-        records: job.status.records + records.length,
-        progress: 1 - left() / total,
-      };
+      const parts = splitter.split(routed);
+      for (const [index, part] of parts.entries()) {
+        signal.throwIfAborted();
+        const reached = parts[index + 1]?.[0]?.record.offset ?? lane.position;
+        // Sending records again never moves the offset back, or the next redrive would send the rest unasked.
+        const offset = Math.max(reached, redriven.get(partition) ?? 0);
+        const outgoing = part.map(({ record, target }) => ({
+          key: record.key,
+          value: record.value,
+          headers: redrivenHeaders(record),
+          ...target,
+        }));
+        // Not abortable: an aborted transaction would leave records that read_uncommitted consumers see twice.
+        await producer.transaction(async () => {
+          // The offsets go first, so that a failure to store them comes before any record is written.
+          await producer.sendOffsetsToTransaction([{ topic, partition, offset }], { groupId: id });
+          if (job.status.historyFailure === undefined)
+            await producer.send(history.positionEntry(partition, offset));
+          await producer.sendMany(outgoing);
+        });
+        job.status = { ...job.status, records: job.status.records + part.length };
+      }
+      job.status = { ...job.status, progress: 1 - left() / total };
     }
   }
 
@@ -181,18 +226,13 @@ export class Redrives {
 
   /** Finds the offset ranges that have not been redriven, and how to route their records. */
   private async plan(
-    { topic, fallback, ignoresOrigin }: Redrive,
+    { topic, fallback, ignoresOrigin, again }: Redrive,
     until: Cursor | undefined,
     signal: AbortSignal,
   ) {
     const admin = this.deps.clusters.admin();
     const { log } = await this.readings.open({ topic, uncommitted: false, filter: NO_FILTER }, signal);
-    if (log.leaderless.length > 0)
-      throw new ConsoleError(
-        'LEADER_NOT_AVAILABLE',
-        `${topic}-${log.leaderless[0]} has no available leader: try again later`,
-        409,
-      );
+    requireLeaders(topic, log);
     const topics = await admin.listTopics({ signal });
     const countOf = (name = '') => (name === topic ? 0 : (topics.get(name)?.partitions.length ?? 0));
     if (fallback !== undefined && countOf(fallback) === 0)
@@ -210,12 +250,22 @@ export class Redrives {
         (groups) => groups.get(idOf(topic)),
         (error: unknown) => (isKafkaError(error, 'GROUP_ID_NOT_FOUND') ? undefined : Promise.reject(error)),
       );
+    const history = await RedriveHistory.read(this.deps, this.readings, topic, signal);
     const ends = until && new Map(until);
     const lanes = (await partitionScansAt(log, 'beginning')).map(({ partition, start, end }) => {
-      const offset = committed?.get(partitionKey({ topic, partition }))?.offset ?? start;
+      // The group comes first, because users reset it to skip or repeat records.
+      const offset =
+        committed?.get(partitionKey({ topic, partition }))?.offset ?? history.positionOf(partition) ?? start;
       // An offset beyond the end belongs to a deleted topic of the same name.
-      const position = offset > end ? start : Math.max(start, offset);
-      return { partition, start, position, end: ends ? Math.min(end, ends.get(partition) ?? 0) : end };
+      const redriven = offset > end ? start : Math.max(start, offset);
+      const position = again ? start : redriven;
+      return {
+        partition,
+        start,
+        position,
+        redriven,
+        end: ends ? Math.min(end, ends.get(partition) ?? 0) : end,
+      };
     });
     const targetOf = (
       record: StoredRecord,
@@ -230,6 +280,7 @@ export class Redrives {
       log,
       lanes,
       targetOf,
+      history,
       left: () => lanes.reduce((sum, lane) => sum + offsetsLeft(lane, false), 0),
     };
   }

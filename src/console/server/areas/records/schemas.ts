@@ -1,18 +1,19 @@
 import { TimeSlicer } from '../../../../base/time-slicer.ts';
 import type { StoredRecord } from '../../../../clients/kafka/consumer/record-json.ts';
-import type { Schema } from '../../../../clients/schema-registry/schema.ts';
 import type { SchemaRegistry } from '../../../../clients/schema-registry/schema-registry.ts';
 import {
   choiceOf,
   type IdOrGuid,
   idHeaderOf,
   idNamedBy,
+  isLikelyId,
   schemaIdOf,
 } from '../../../../clients/schema-registry/wire-format.ts';
 import type { Clock } from '../../../../env/clock.ts';
 import type { Env } from '../../../../env/env.ts';
 import { SchemaRegistryError } from '../../../../formats/common/registry-error.ts';
 import type { Decoded } from '../../../api/records.ts';
+import type { ChosenDecoders } from './chosen-formats.ts';
 import { decodeInternal } from './internal-topics.ts';
 
 /**
@@ -20,8 +21,8 @@ import { decodeInternal } from './internal-topics.ts';
  * record.
  */
 const MAX_FAILED_IDS = 50;
-/** Real schema ids are small, so large accidental ids have a separate failure limit. */
-const isLikely = (id: IdOrGuid) => typeof id === 'string' || id < 2 ** 20;
+/** The outcome for a prefix whose id is unlikely and unknown: the bytes are shown without a warning. */
+const NOT_AN_ID = '';
 const RETRY_AFTER_MS = 30_000;
 /**
  * Limits the decoded size. A scan holds 1,000 records at a time, and a few bytes can encode a million
@@ -33,12 +34,13 @@ const maxCharactersOf = (bytes: Buffer) => 32 * 1024 + 100 * bytes.length;
 export class Schemas {
   /** The call's `display` option. */
   readonly display: boolean | undefined;
+  private readonly chosen: ChosenDecoders;
   private readonly registry: SchemaRegistry | undefined;
   private readonly clock: Clock;
   private readonly slicer: TimeSlicer;
   private readonly known = new Set<IdOrGuid>();
   private readonly failed = new Map<IdOrGuid, string>();
-  /** The reason why lookups of new ids are suspended, keyed by {@link isLikely}. */
+  /** The reason why lookups of new ids are suspended, keyed by {@link isLikelyId}. */
   private readonly givenUp = new Map<boolean, string>();
   private failedAtMs = 0;
 
@@ -46,7 +48,9 @@ export class Schemas {
     registry: SchemaRegistry | undefined,
     { clock, timers }: Pick<Env, 'clock' | 'timers'>,
     display?: boolean,
+    chosen: ChosenDecoders = {},
   ) {
+    this.chosen = chosen;
     this.display = display;
     this.registry = registry;
     this.clock = clock;
@@ -64,6 +68,14 @@ export class Schemas {
   ): Promise<Decoded | string | undefined> {
     const bytes = record[part];
     if (bytes === null) return undefined;
+    const chosen = this.chosen[part];
+    if (chosen !== undefined) {
+      if (this.slicer.isSpent) await this.slicer.nextTurn();
+      return this.bounded(bytes, 'the format', () => {
+        const outcome = chosen.decode(bytes);
+        return typeof outcome === 'string' ? outcome : { schemaId: -1, name: undefined, ...outcome };
+      });
+    }
     const internal = this.display === true ? decodeInternal(record, bytes, part) : undefined;
     if (internal !== undefined) return internal;
     const idHeader = idHeaderOf(record.headers, part);
@@ -72,33 +84,34 @@ export class Schemas {
     try {
       id = idNamedBy(bytes, idHeader);
       const reason = this.known.has(id) ? undefined : this.reasonNotToAsk(id);
-      if (reason !== undefined) return reason;
+      if (reason !== undefined) return reason === NOT_AN_ID ? undefined : reason;
       const schema = await this.registry.schema(choiceOf(id));
       this.known.add(id);
       if (this.slicer.isSpent) await this.slicer.nextTurn();
-      return this.decodeBy(schema, bytes, idHeader, display);
+      const options = { idHeader, logicalTypes: display !== false, keepsEncoding: display === undefined };
+      return this.bounded(bytes, `schema ${schema.label}`, () => schema.decodeJson(bytes, options));
     } catch (error) {
       if (!(error instanceof SchemaRegistryError)) throw error;
-      if (id !== undefined && error.code !== 'INVALID_RECORD') this.remember(id, error);
-      return error.message;
+      if (id === undefined || error.code === 'INVALID_RECORD') return error.message;
+      const isOtherData = error.code === 'NOT_FOUND' && idHeader === undefined && !isLikelyId(id);
+      this.remember(id, error.code, isOtherData ? NOT_AN_ID : error.message);
+      return isOtherData ? undefined : error.message;
     }
   }
 
-  private decodeBy(
-    schema: Schema,
-    bytes: Buffer,
-    idHeader: Buffer | undefined,
-    display: boolean | undefined,
-  ): Decoded | string {
+  /** Whether the user has chosen a format of numbers. */
+  isNumeric(part: 'key' | 'value'): boolean {
+    return /^(?:u?int|float)/.test(this.chosen[part]?.format ?? '');
+  }
+
+  private bounded(bytes: Buffer, decoder: string, decode: () => Decoded | string): Decoded | string {
     const beganMs = this.clock.monotonicMs();
     try {
-      const { json, ...origin } = schema.decodeJson(bytes, {
-        idHeader,
-        logicalTypes: display !== false,
-        keepsEncoding: display === undefined,
-      });
+      const outcome = decode();
+      if (typeof outcome === 'string') return outcome;
+      const { json, ...origin } = outcome;
       if (json.length <= maxCharactersOf(bytes)) return { json: json.trim(), ...origin };
-      return `schema ${schema.label} decodes these ${bytes.length} bytes to ${json.length} characters, too many to show`;
+      return `${decoder} decodes these ${bytes.length} bytes to ${json.length} characters, too many to show`;
     } finally {
       this.slicer.spend(1000 * (this.clock.monotonicMs() - beganMs));
     }
@@ -106,22 +119,24 @@ export class Schemas {
 
   private reasonNotToAsk(id: IdOrGuid): string | undefined {
     if (this.clock.monotonicMs() - this.failedAtMs < RETRY_AFTER_MS)
-      return this.failed.get(id) ?? this.givenUp.get(isLikely(id));
+      return this.failed.get(id) ?? this.givenUp.get(isLikelyId(id));
     this.failed.clear();
     this.givenUp.clear();
     return undefined;
   }
 
-  private remember(id: IdOrGuid, { code, message }: SchemaRegistryError): void {
+  private remember(id: IdOrGuid, code: SchemaRegistryError['code'], message: string): void {
     this.known.delete(id);
     this.failed.set(id, message);
     this.failedAtMs = this.clock.monotonicMs();
-    const alike = [...this.failed.keys()].filter((other) => isLikely(other) === isLikely(id));
+    const alike = [...this.failed.keys()].filter((other) => isLikelyId(other) === isLikelyId(id));
     if (code === 'UNAVAILABLE') this.givenUp.set(true, message).set(false, message);
     else if (alike.length >= MAX_FAILED_IDS)
       this.givenUp.set(
-        isLikely(id),
-        `the registry was not queried, because lookups failed for ${MAX_FAILED_IDS} other ids`,
+        isLikelyId(id),
+        message === NOT_AN_ID
+          ? NOT_AN_ID
+          : `the registry was not queried, because lookups failed for ${MAX_FAILED_IDS} other ids`,
       );
   }
 }

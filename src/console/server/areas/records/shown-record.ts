@@ -1,4 +1,5 @@
 import type { StoredRecord } from '../../../../clients/kafka/consumer/record-json.ts';
+import { isRecordFormat, unquoted } from '../../../../formats/common/record-formats.ts';
 import type { ShownBytes, ShownRecord } from '../../../api/records.ts';
 import { fieldsOf, formatOf } from './fields.ts';
 import { sizeOf } from './scan.ts';
@@ -34,8 +35,12 @@ export async function shownRecord(
     if (outcome === undefined) return shown.format === 'json' ? { ...fieldsOf(bytes), ...shown } : shown;
     if (typeof outcome === 'string') return { undecoded: outcome, ...shown };
     const { json, ...schema } = outcome;
-    const decoded = Buffer.from(json);
-    return { decoded: { ...schema, ...truncate(decoded, limits.bytes) }, ...fieldsOf(decoded), ...shown };
+    const decoded = Buffer.from(isRecordFormat(schema.type) ? unquoted(json) : json);
+    return {
+      decoded: { ...schema, ...truncate(decoded, limits.bytes) },
+      ...(json.startsWith('{') ? fieldsOf(decoded) : {}),
+      ...shown,
+    };
   };
   const [key, value] = [await part('key'), await part('value')];
   const headers = record.headers.slice(0, limits.headers).map((header) => {

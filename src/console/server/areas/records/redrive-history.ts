@@ -1,0 +1,109 @@
+import { partitionKey } from '../../../../clients/kafka/admin/item-results.ts';
+import { isKafkaError } from '../../../../clients/kafka/common/kafka-error.ts';
+import type { AreaDependencies } from '../../common/handlers.ts';
+import { NO_FILTER, type Readings, requireLeaders } from './reading.ts';
+import { partitionScansAt, scan } from './scan.ts';
+
+const HISTORY_TOPIC = '__streamkeeper_redrives';
+
+interface Entry {
+  readonly topic: string;
+  readonly key: Buffer;
+  readonly value: Buffer;
+}
+
+function entryOf(key: string, offset: number): Entry {
+  return { topic: HISTORY_TOPIC, key: Buffer.from(key), value: Buffer.from(`${offset}`) };
+}
+
+/** A redrive also works without the permissions for the history. */
+export function isDenied(error: unknown): boolean {
+  const codes = ['TOPIC_AUTHORIZATION_FAILED', 'CLUSTER_AUTHORIZATION_FAILED', 'POLICY_VIOLATION'] as const;
+  return codes.some((code) => isKafkaError(error, code));
+}
+
+/**
+ * What has been redriven from one dead letter topic. It is kept in a compacted topic, because the offsets of a group
+ * expire, and dead letters are often kept for longer.
+ *
+ * The key `TOPIC-PARTITION ID` holds the offset after the last redriven record, and `TOPIC-PARTITION@OFFSET ID` a
+ * record that was sent back on its own. The topic id keeps a recreated topic from inheriting the entries.
+ */
+export class RedriveHistory {
+  private readonly entries = new Map<string, number>();
+  private readonly deps: AreaDependencies;
+  private readonly topic: string;
+  private topicId = '';
+  private replicationFactor = 1;
+  private exists = false;
+  private denial: unknown;
+
+  private constructor(deps: AreaDependencies, topic: string) {
+    this.deps = deps;
+    this.topic = topic;
+  }
+
+  static async read(
+    deps: AreaDependencies,
+    readings: Readings,
+    topic: string,
+    signal: AbortSignal,
+  ): Promise<RedriveHistory> {
+    const history = new RedriveHistory(deps, topic);
+    const topics = await deps.clusters.admin().listTopics({ signal });
+    history.topicId = `${topics.get(topic)?.topicId}`;
+    history.replicationFactor = topics.get(topic)?.partitions[0]?.replicas.length ?? 1;
+    history.exists = topics.has(HISTORY_TOPIC);
+    if (history.exists)
+      await history.load(readings, signal).catch((error: unknown) => {
+        if (!isDenied(error)) throw error;
+        history.denial = error;
+      });
+    return history;
+  }
+
+  positionOf(partition: number): number | undefined {
+    return this.entries.get(this.keyOf(partition));
+  }
+
+  wasSentAlone({ partition, offset }: { partition: number; offset: number }): boolean {
+    return this.entries.has(this.keyOf(partition, offset));
+  }
+
+  positionEntry(partition: number, position: number): Entry {
+    return entryOf(this.keyOf(partition), position);
+  }
+
+  sentAloneEntry({ partition, offset }: { partition: number; offset: number }): Entry {
+    return entryOf(this.keyOf(partition, offset), offset);
+  }
+
+  /** Creates the topic, with as many replicas as the dead letters have. Rejects if the history could not be read. */
+  async prepare(signal: AbortSignal): Promise<void> {
+    if (this.denial !== undefined) throw this.denial;
+    if (this.exists) return;
+    const { replicationFactor } = this;
+    const configs = { 'cleanup.policy': 'compact', 'segment.bytes': `${16 * 1024 * 1024}` };
+    await this.deps.clusters
+      .admin()
+      .createTopics([{ name: HISTORY_TOPIC, partitions: 1, replicationFactor, configs }], { signal })
+      .catch((error: unknown) => isKafkaError(error, 'TOPIC_ALREADY_EXISTS') || Promise.reject(error));
+  }
+
+  private keyOf(partition: number, offset?: number): string {
+    const at = offset === undefined ? '' : `@${offset}`;
+    return `${partitionKey({ topic: this.topic, partition })}${at} ${this.topicId}`;
+  }
+
+  private async load(readings: Readings, signal: AbortSignal): Promise<void> {
+    const { log } = await readings.open(
+      { topic: HISTORY_TOPIC, uncommitted: false, filter: NO_FILTER },
+      signal,
+    );
+    requireLeaders(HISTORY_TOPIC, log);
+    for await (const { records } of scan(log, await partitionScansAt(log, 'beginning')))
+      for (const { key, value } of records)
+        if (`${key}`.endsWith(` ${this.topicId}`) && /^\d+$/.test(`${value}`))
+          this.entries.set(`${key}`, Number(`${value}`));
+  }
+}
