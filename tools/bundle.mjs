@@ -119,13 +119,13 @@ writeCachedEntries(output);
 writeModuleWrappers(output);
 writeKafkajsAlias();
 
-// The console's page: two scripts and one style sheet, from the sources themselves.
+// The console's page: three scripts and one style sheet, from the sources themselves.
 const PAGE = 'src/console/page';
 const page = await build({
   input: { page: `${PAGE}/main.tsx` },
   platform: 'browser',
   tsconfig: `${PAGE}/tsconfig.json`,
-  // Keeps shared modules in page.js instead of a third script.
+  // Keeps shared modules in page.js instead of another script.
   preserveEntrySignatures: false,
   output: { dir: 'dist/page', chunkFileNames: '[name].js', format: 'esm', minify: true, cleanDir: true },
 });

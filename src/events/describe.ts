@@ -66,6 +66,18 @@ const REBALANCES: Record<RebalanceCause, string | null> = {
   unknown: null,
 };
 
+const ACTIONS: Record<Exclude<Of<'lab-action'>['action'], 'skip'>, string> = {
+  kill: 'killed',
+  restart: 'restarted',
+  pause: 'paused',
+  resume: 'resumed',
+  isolate: 'isolated',
+  heal: 'ended the isolation of',
+  'add-consumer': 'added',
+  'remove-consumer': 'removed',
+  'kill-consumer': 'killed',
+};
+
 const MAX_LISTED_MOVES = 5;
 
 /** One English sentence, without the time. Names chosen by clients are quoted, with control characters escaped. */
@@ -97,6 +109,8 @@ function observedState(event: ClusterEvent): string | undefined {
 function sentence(event: ClusterEvent): string {
   const server = serverName(event.server);
   switch (event.type) {
+    case 'lab-action':
+      return `You ${actionText(event)}`;
     case 'server-started':
       return `${server} started`;
     case 'server-stopped':
@@ -145,6 +159,12 @@ function sentence(event: ClusterEvent): string {
     case 'group-deleted':
       return `Group ${quote(event.group)} ${event.cause === 'expired' ? 'expired' : 'was deleted'}`;
   }
+}
+
+function actionText(event: Of<'lab-action'>): string {
+  if (event.action === 'skip') return `skipped ${event.ms / 1000} s`;
+  const subject = 'target' in event ? serverName(event.target).replace('Broker', 'broker') : event.consumer;
+  return `${ACTIONS[event.action]} ${subject}`;
 }
 
 function roleText({ role, leader, epoch }: Of<'role-changed'>): string {

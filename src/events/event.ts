@@ -1,7 +1,8 @@
 /** The events that servers record. They are plain JSON, and browser code imports this folder. */
 
 export interface EventServer {
-  readonly kind: 'zookeeper' | 'broker';
+  /** `lab` records the actions of the user of `streamkeeper lab`. */
+  readonly kind: 'zookeeper' | 'broker' | 'lab';
   /** `broker.id` or `myid`. A standalone ZooKeeper server has 0. */
   readonly id: number;
   /** `host:port` of an observed ZooKeeper server, which does not report its id. It gets a negative one. */
@@ -246,6 +247,15 @@ export type GroupEvent =
       readonly group: string;
     };
 
+/** What the user of `streamkeeper lab` did. */
+export type LabAction =
+  | {
+      readonly action: 'kill' | 'restart' | 'pause' | 'resume' | 'isolate' | 'heal';
+      readonly target: EventServer;
+    }
+  | { readonly action: 'add-consumer' | 'remove-consumer' | 'kill-consumer'; readonly consumer: string }
+  | { readonly action: 'skip'; readonly ms: number };
+
 /** An event as its source reports it, before the history adds the origin. */
 export type EventBody = (
   | ServerEvent
@@ -254,6 +264,7 @@ export type EventBody = (
   | TopicEvent
   | TruncationEvent
   | GroupEvent
+  | ({ readonly type: 'lab-action'; readonly cause: 'user' } & LabAction)
 ) & {
   /** The server did not report the event. It was derived from two observations, so its time is approximate. */
   readonly derived?: true;

@@ -8,6 +8,9 @@ import {
 } from '../console/api/lab.ts';
 import { ConsoleError } from '../console/server/common/console-error.ts';
 import type { Env } from '../env/env.ts';
+import type { ClusterEvent, LabAction } from '../events/event.ts';
+import { EventHistory } from '../events/history.ts';
+import { mergeEvents } from '../events/merge.ts';
 import { ClusterGeneration } from '../testkit/cluster-generation.ts';
 import type { Blueprint } from '../testkit/common/blueprint.ts';
 import { SERVER_TIMEOUT } from '../testkit/common/inspector.ts';
@@ -15,7 +18,7 @@ import type { Nodes } from '../testkit/common/nodes.ts';
 import { Waiting } from '../testkit/common/waiting.ts';
 import type { LoopbackMachines } from '../testkit/loopback/loopback-machines.ts';
 import { CLICKS_TOPIC } from './layout.ts';
-import { LabNetwork } from './network.ts';
+import type { LabNetwork } from './network.ts';
 import { type ClientProcess, CountingConsumer, SteadyProducer } from './sample-clients.ts';
 import { ServerControl } from './server-control.ts';
 
@@ -25,6 +28,7 @@ export interface LabClusterDependencies {
   readonly real: Env;
   readonly machines: LoopbackMachines;
   readonly blueprint: Blueprint;
+  readonly network: LabNetwork;
   /** The number of resets so far. */
   readonly generation: number;
 }
@@ -33,27 +37,27 @@ export interface LabClusterDependencies {
 export class LabCluster {
   private readonly deps: LabClusterDependencies;
   private readonly kit: ClusterGeneration;
-  private readonly network = new LabNetwork();
   private readonly servers: readonly ServerControl[];
   private readonly processes = new Set<ClientProcess>();
   private readonly producers: SteadyProducer[] = [];
   private readonly consumers = new Map<string, CountingConsumer>();
+  private readonly actions: EventHistory;
   private consumersAdded = 0;
 
   constructor(deps: LabClusterDependencies) {
-    const { real, machines, blueprint } = deps;
-    const { network } = this;
+    const { real, machines, blueprint, network } = deps;
     this.deps = deps;
+    this.actions = new EventHistory({ kind: 'lab', id: 0 }, machines.time.clock);
     const names = [
       ...blueprint.layout.zookeeperIds.map((id) => ({ role: 'zookeeper', id }) as const),
       ...blueprint.layout.brokerIds.map((id) => ({ role: 'broker', id }) as const),
     ];
     const hosts = names.map((name) => {
       const ports = PORT_NAMES.map((port) => machines.addressOf(name, port).port);
-      return { name, host: network.addHost(ports.filter((port) => port > 0)) };
+      return { name, host: network.addHost(ports.filter((port) => port > 0), name.role === 'broker') };
     });
     const attach = (role: LabServerName['role'], id: number, env: Env): Env =>
-      network.attach(env, hosts.find(({ name }) => name.role === role && name.id === id)?.host);
+      network.attach(env, hosts.find(({ name }) => name.role === role && name.id === id)?.host ?? 'client');
     this.kit = new ClusterGeneration({
       real,
       blueprint,
@@ -62,7 +66,7 @@ export class LabCluster {
       hooks: {
         broker: (id, env) => ({ env: attach('broker', id, env), options: {} }),
         zookeeper: (id, env) => attach('zookeeper', id, env),
-        kit: (env) => network.attach(env),
+        kit: (env) => network.attach(env, 'client'),
       },
     });
     const { nodes } = this.kit;
@@ -95,10 +99,16 @@ export class LabCluster {
     };
   }
 
+  /** The user's actions and the events of all servers, including killed ones. Oldest first. */
+  events(): ClusterEvent[] {
+    return mergeEvents([this.actions.read().events, this.nodes.events.all()]);
+  }
+
   control({ role, id }: LabServerName, action: ServerAction): void {
     const server = this.servers.find(({ name }) => name.role === role && name.id === id);
     if (server === undefined) throw new ConsoleError('NOT_FOUND', `the lab has no ${role} ${id}`, 404);
     server.check(action);
+    this.record({ action, target: { kind: role, id } });
     server.apply(action);
   }
 
@@ -111,13 +121,16 @@ export class LabCluster {
     const images = this.nodes.images();
     if (topic !== SAMPLE_TOPIC && !images.some((image) => image.topic(topic) !== undefined))
       throw new ConsoleError('NOT_FOUND', `no running broker knows the topic ${topic}: create it first`, 404);
-    return this.newConsumer(group, topic);
+    const consumer = this.newConsumer(group, topic);
+    this.record({ action: 'add-consumer', consumer });
+    return consumer;
   }
 
   removeConsumer(name: string, kill: boolean): void {
     const consumer = this.consumers.get(name);
     if (consumer === undefined) throw new ConsoleError('NOT_FOUND', `the lab has no consumer ${name}`, 404);
     this.consumers.delete(name);
+    this.record({ action: kill ? 'kill-consumer' : 'remove-consumer', consumer: name });
     if (kill) consumer.kill();
     else void consumer.close();
   }
@@ -126,7 +139,7 @@ export class LabCluster {
   spawn(name: string): ClientProcess {
     const machine = this.deps.machines.spawn('client', name);
     const client: ClientProcess = {
-      env: this.network.attach(machine.env),
+      env: this.deps.network.attach(machine.env, 'client'),
       bootstrapServers: this.deps.blueprint.bootstrapServers,
       kill: () => {
         this.processes.delete(client);
@@ -139,6 +152,7 @@ export class LabCluster {
 
   /** Advances the cluster's clock. Calls must not overlap. */
   skip(ms: number): Promise<void> {
+    this.record({ action: 'skip', ms });
     return this.deps.machines.time.advance(ms);
   }
 
@@ -146,6 +160,10 @@ export class LabCluster {
     for (const client of this.processes) client.kill();
     for (const server of this.servers) server.close();
     await this.kit.end();
+  }
+
+  private record(action: LabAction): void {
+    this.actions.record({ type: 'lab-action', cause: 'user', ...action });
   }
 
   private newConsumer(group: string, topic: string): string {

@@ -3,13 +3,15 @@ import type { Env } from '../env/env.ts';
 import { Blueprint } from '../testkit/common/blueprint.ts';
 import { LoopbackMachines } from '../testkit/loopback/loopback-machines.ts';
 import { LabCluster } from './lab-cluster.ts';
-import { labLayout } from './layout.ts';
+import { labLayout, withMembers } from './layout.ts';
+import { LabNetwork } from './network.ts';
 
 /** Owns the lab's ports and clock, and replaces its cluster on a reset. */
 export class Lab {
   readonly blueprint: Blueprint;
   private readonly real: Env;
   private readonly machines: LoopbackMachines;
+  private readonly network = new LabNetwork();
   private current: LabCluster | undefined;
   private isReady = false;
   private isClosed = false;
@@ -33,7 +35,7 @@ export class Lab {
       await machines.ports.close();
       throw error;
     });
-    return new Lab(real, machines, new Blueprint(layout, machines));
+    return new Lab(real, machines, new Blueprint(withMembers(layout, machines), machines));
   }
 
   /** Throws during a reset. */
@@ -42,9 +44,10 @@ export class Lab {
     throw new ConsoleError('RESETTING', 'the lab has no cluster: wait for the reset, or reset it again', 503);
   }
 
-  /** The time on the cluster's clock. */
-  nowMs(): number {
-    return this.machines.time.clock.nowMs();
+  /** The console's timeouts are in real time, but it compares timestamps with those of the servers. */
+  attachConsole(env: Env): Env {
+    const clock = { nowMs: () => this.machines.time.clock.nowMs(), monotonicMs: () => env.clock.monotonicMs() };
+    return this.network.attach({ ...env, clock }, 'console');
   }
 
   skip(ms: number): Promise<void> {
@@ -53,13 +56,13 @@ export class Lab {
 
   reset(): Promise<void> {
     return this.inTurn(async () => {
-      const { real, machines, blueprint } = this;
+      const { real, machines, blueprint, network } = this;
       // Outside clients would otherwise auto-create the sample topics.
       machines.ports.detain();
       try {
         await this.endCluster();
         machines.time.leadMs = 0;
-        this.current = new LabCluster({ real, machines, blueprint, generation: this.generation++ });
+        this.current = new LabCluster({ real, machines, blueprint, network, generation: this.generation++ });
         await this.current.start();
         this.isReady = true;
       } finally {
@@ -79,6 +82,7 @@ export class Lab {
     this.isReady = false;
     await this.current?.close();
     this.current = undefined;
+    this.network.clear();
     this.machines.replaceDisks(new Map());
   }
 

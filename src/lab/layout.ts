@@ -1,7 +1,10 @@
+import { addressOf } from '../base/address.ts';
 import { SAMPLE_TOPIC } from '../console/api/lab.ts';
 import { type Layout, layoutOf } from '../testkit/common/layout.ts';
+import type { Machines, PortName } from '../testkit/common/machines.ts';
 
 const MIB = 1024 * 1024;
+const OBSERVER_ID = 4;
 
 export const CLICKS_TOPIC = 'clicks';
 
@@ -10,7 +13,7 @@ export const CLICKS_TOPIC = 'clicks';
  * it. All data is in memory, so every log has a size limit.
  */
 export function labLayout(): Layout {
-  const layout = layoutOf({
+  return layoutOf({
     zookeeper: 4,
     brokers: 3,
     topics: {
@@ -37,5 +40,14 @@ export function labLayout(): Layout {
     },
     zookeeperConfig: { snapCount: 1000, 'autopurge.purgeInterval': 1, '4lw.commands.whitelist': '*' },
   });
-  return { ...layout, observerIds: [4] };
+}
+
+/** Adds the ensemble's members, once their ports are known. Their client addresses let the console identify them. */
+export function withMembers(layout: Layout, machines: Pick<Machines, 'addressOf'>): Layout {
+  const members = layout.zookeeperIds.map((id) => {
+    const at = (port: PortName) => machines.addressOf({ role: 'zookeeper', id }, port);
+    const role = id === OBSERVER_ID ? 'observer' : 'participant';
+    return [`server.${id}`, `${addressOf(at('quorum'))}:${at('election').port}:${role};${addressOf(at('client'))}`];
+  });
+  return { ...layout, zookeeperConfig: { ...layout.zookeeperConfig, ...Object.fromEntries(members) } };
 }

@@ -9,11 +9,16 @@ const MAX_BACKLOG = 128;
 
 /** The network interface of one server. It outlives the server's processes. */
 export class Host {
+  readonly isBroker: boolean;
   isIsolated = false;
   isPaused = false;
   /** For each accepted connection, applies `isPaused`. */
   readonly readers = new Set<() => void>();
   readonly backlog: (() => void)[] = [];
+
+  constructor(isBroker: boolean) {
+    this.isBroker = isBroker;
+  }
 
   /** Stops or resumes reading from sockets, which the test kit's `freeze` does not affect. */
   setPaused(isPaused: boolean): void {
@@ -30,24 +35,42 @@ export class Host {
   }
 }
 
+/**
+ * Who makes a connection. Clients reach every server. The console does not reach an isolated broker, because the
+ * picture would alternate between that broker's outdated metadata and the cluster's.
+ */
+type Origin = Host | 'client' | 'console';
+
+/** The hosts whose isolation cuts a connection. */
+function endsOf(from: Origin, to: Host | undefined): Host[] {
+  if (to === undefined || from === to || from === 'client') return [];
+  if (from === 'console') return to.isBroker ? [to] : [];
+  return [from, to];
+}
+
 /** The network between the lab's servers and clients, in which a server can be paused or isolated. */
 export class LabNetwork {
   private readonly hosts = new Map<number, Host>();
-  /** Connections that have dropped bytes, and the two hosts of each. */
+  /** Connections that have dropped bytes, and the ends of each. */
   private readonly broken = new Map<Connection, readonly Host[]>();
 
-  addHost(ports: readonly number[]): Host {
-    const host = new Host();
+  addHost(ports: readonly number[], isBroker: boolean): Host {
+    const host = new Host(isBroker);
     for (const port of ports) this.hosts.set(port, host);
     return host;
   }
 
-  /** Connects an environment to this network. Clients have no host. */
-  attach(env: Env, host?: Host): Env {
+  /** Removes all hosts. */
+  clear(): void {
+    for (const host of this.hosts.values()) this.heal(host);
+    this.hosts.clear();
+  }
+
+  attach(env: Env, origin: Origin): Env {
     const { net } = env;
     const attached: Net = {
-      listen: (options, accept) => net.listen(options, host ? pausableAccept(host, accept) : accept),
-      connect: (options) => this.connect(env, host, options),
+      listen: (options, accept) => net.listen(options, typeof origin === 'string' ? accept : pausableAccept(origin, accept)),
+      connect: (options) => this.connect(env, origin, options),
       resolve: (name) => net.resolve(name),
       hostname: () => net.hostname(),
     };
@@ -64,9 +87,9 @@ export class LabNetwork {
     }
   }
 
-  private async connect({ net, timers }: Env, from: Host | undefined, options: ConnectOptions) {
+  private async connect({ net, timers }: Env, from: Origin, options: ConnectOptions): Promise<Connection> {
     const to = this.hosts.get(options.port);
-    const ends = from === undefined || to === undefined || from === to ? [] : [from, to];
+    const ends = endsOf(from, to);
     const isUnreachable = (): boolean => to?.isPaused === true || isCut(ends);
     // A paused server accepts nothing, so its pending connections would accumulate.
     if (isUnreachable()) await pause(timers, CONNECT_TIMEOUT_MS);

@@ -27,12 +27,10 @@ export async function startLab(env: Env, options: LabOptions): Promise<RunningLa
   const close = async (): Promise<void> => {
     await Promise.all([served?.close(), lab.close()]);
   };
-  // The console's timeouts are in real time, but it compares timestamps with those of the servers.
-  const clock = { nowMs: () => lab.nowMs(), monotonicMs: () => env.clock.monotonicMs() };
   try {
     await lab.reset();
     served = await startConsole(
-      { ...env, clock },
+      lab.attachConsole(env),
       {
         host: LOOPBACK,
         port: options.port,

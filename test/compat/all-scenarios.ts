@@ -34,6 +34,7 @@ import { connectRestScenario, connectSecuredScenario } from './scenarios/connect
 import { consoleScenarios } from './scenarios/console/console.ts';
 import { consoleConnectorsScenarios } from './scenarios/console/console-connectors.ts';
 import { consoleFrameScenarios } from './scenarios/console/console-frame.ts';
+import { labScenario } from './scenarios/console/console-lab.ts';
 import { consolePictureScenario } from './scenarios/console/console-picture.ts';
 import { consoleRecordsScenarios } from './scenarios/console/console-records.ts';
 import { consoleTopicsScenario } from './scenarios/console/console-topics.ts';
@@ -198,6 +199,7 @@ export const allScenarios: readonly Scenario[] = [
   ...consoleScenarios,
   consoleTopicsScenario,
   consolePictureScenario,
+  labScenario,
   largeNodeScenario,
   ...consoleFrameScenarios,
   ...consoleConnectorsScenarios,

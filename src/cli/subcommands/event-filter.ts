@@ -10,7 +10,7 @@ export interface EventFilterFlags {
   readonly group?: readonly string[];
 }
 
-const TYPES: Readonly<Record<ClusterEvent['type'], true>> = {
+const TYPES: Readonly<Record<Exclude<ClusterEvent['type'], 'lab-action'>, true>> = {
   'server-started': true,
   'server-stopped': true,
   'vote-changed': true,

@@ -1,9 +1,10 @@
 import { OverviewPage } from './areas/overview/overview.tsx';
 import { texts } from './common/language.ts';
 import type { View } from './common/view.ts';
-import { deferredPage } from './deferred-page.tsx';
+import { deferredPage, LabPage } from './deferred-page.tsx';
 
 const t = texts({
+  lab: ['Lab', '实验室'],
   overview: ['Overview', '概览'],
   cluster: ['Cluster', '集群'],
   timeline: ['Timeline', '时间线'],
@@ -21,8 +22,9 @@ const t = texts({
   znodes: ['Znodes', 'Znode'],
 });
 
-/** In menu order. */
+/** In menu order. The first one that the console serves is its home page. */
 export const allViews: readonly View[] = [
+  { name: 'lab', title: () => t.lab, needs: 'lab', Page: LabPage },
   { name: 'overview', title: () => t.overview, Page: OverviewPage },
   { name: 'cluster', title: () => t.cluster, Page: deferredPage('PicturePage') },
   { name: 'timeline', title: () => t.timeline, Page: deferredPage('TimelinePage') },

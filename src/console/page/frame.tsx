@@ -36,11 +36,13 @@ const t = texts({
     'This console has no Connect worker configured: start it with --connect-url.',
     '此控制台未连接 Connect Worker：请使用 --connect-url 启动。',
   ],
+  lab: ['Only streamkeeper lab has this page.', '只有 streamkeeper lab 提供此页面。'],
   home: ['Go to the overview', '返回概览'],
   broken: ['This page failed to load', '此页面出错了'],
 });
 
 function isServed({ needs }: View, about: About): boolean {
+  if (needs === 'lab') return about.isLab === true;
   if (needs === 'registry') return about.hasSchemaRegistry;
   if (needs === 'connect') return about.hasConnect;
   return (
@@ -50,7 +52,7 @@ function isServed({ needs }: View, about: About): boolean {
 
 export function Frame({ about, onLanguage }: { about: About; onLanguage(): void }) {
   const address = useAddress();
-  const view = address.view === '' ? allViews[0] : allViews.find(({ name }) => name === address.view);
+  const view = allViews.find((each) => (address.view === '' ? isServed(each, about) : each.name === address.view));
   const cluster = about.bootstrapServers ?? about.zookeeperConnect ?? '';
   const { name, id, path } = address.query;
   const title = [

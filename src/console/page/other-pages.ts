@@ -15,3 +15,5 @@ export { TimelinePage } from './areas/timeline/timeline.tsx';
 export { TopicPage } from './areas/topics/topic.tsx';
 export { TopicsPage } from './areas/topics/topics.tsx';
 export { ZnodesPage } from './areas/znodes/znodes.tsx';
+
+export const importLab = () => import('./areas/lab/lab.tsx');

@@ -25,6 +25,7 @@ const FILES = new Map([
   ['/', { name: 'index.html', contentType: 'text/html; charset=utf-8' }],
   ['/page.js', { name: 'page.js', contentType: 'text/javascript; charset=utf-8' }],
   ['/other-pages.js', { name: 'other-pages.js', contentType: 'text/javascript; charset=utf-8' }],
+  ['/lab.js', { name: 'lab.js', contentType: 'text/javascript; charset=utf-8' }],
   ['/page.css', { name: 'page.css', contentType: 'text/css; charset=utf-8' }],
   ['/icon.svg', { name: 'icon.svg', contentType: 'image/svg+xml' }],
 ]);
@@ -69,7 +70,8 @@ export async function startConsole(env: Env, options: ConsoleOptions): Promise<R
     if (method !== 'GET' && method !== 'HEAD')
       throw new ConsoleError('BAD_REQUEST', 'only GET is served here', 405);
     const file = FILES.get(path);
-    if (file === undefined) throw new ConsoleError('NOT_FOUND', 'there is no such page', 404);
+    if (file === undefined || (path === '/lab.js' && options.lab === undefined))
+      throw new ConsoleError('NOT_FOUND', 'there is no such page', 404);
     const bytes = await readBuilt(`page/${file.name}`);
     const read = async (name: string): Promise<unknown> => (await dispatcher()).read(name, request);
     // HTTP/1.0 has no chunked responses.

@@ -125,8 +125,7 @@ export class Blueprint {
     const members = layout.zookeeperIds.map((each) => {
       const machine = { role: 'zookeeper', id: each } as const;
       const { port } = places.addressOf(machine, 'election');
-      const role = layout.observerIds?.includes(each) ? ':observer' : '';
-      return [`server.${each}`, `${addressOf(places.addressOf(machine, 'quorum'))}:${port}${role}`];
+      return [`server.${each}`, `${addressOf(places.addressOf(machine, 'quorum'))}:${port}`];
     });
     const { host, port } = places.addressOf({ role: 'zookeeper', id }, 'client');
     return {

@@ -34,8 +34,6 @@ export const LAYOUT_OPTIONS = ['brokers', 'zookeeper', 'topics', 'config', 'zook
 export interface Layout {
   readonly brokerIds: readonly number[];
   readonly zookeeperIds: readonly number[];
-  /** The ZooKeeper servers that do not vote. */
-  readonly observerIds?: readonly number[];
   readonly topics: readonly NewTopic[];
   readonly config: Readonly<Record<string, string>>;
   readonly zookeeperConfig: Readonly<Record<string, string>>;

@@ -24,22 +24,28 @@ export interface Visit {
   look(name: string): Promise<void>;
 }
 
+interface VisitOptions {
+  readonly subcommand?: 'console' | 'lab';
+  readonly args: readonly string[];
+  readonly pictures: string;
+}
+
 /**
- * Starts `streamkeeper console` with `args`, and Chromium. Fails at any error in the page, a breach of its policy included. Pictures go
+ * Starts `streamkeeper console` or `lab` with `args`, and Chromium. Fails at any error in the page, a breach of its policy included. Pictures go
  * to `.cache/console/PICTURES`, each wide and light, and narrow and dark.
  */
 export async function visitConsole<T>(
   { toolbox, workspace }: { readonly toolbox: Toolbox; readonly workspace: Workspace },
-  { args, pictures }: { readonly args: readonly string[]; readonly pictures: string },
+  { subcommand = 'console', args, pictures }: VisitOptions,
   use: (visit: Visit) => Promise<T>,
 ): Promise<T> {
   const axe = await toolbox.axe();
   const browser = await chromium.launch({ executablePath: await toolbox.chromium() });
-  const command = [join(toolbox.root, 'bin/streamkeeper'), 'console', '--port', '0', ...args];
+  const command = [join(toolbox.root, 'bin/streamkeeper'), subcommand, '--port', '0', ...args];
   const daemon = new Daemon(process.execPath, command, { logFile: join(workspace.path, 'console.log') });
   const folder = join(toolbox.root, '.cache/console', pictures);
   try {
-    const [, url = ''] = await daemon.shows(/^Console\s+(\S+)/m, PAGE_TIMEOUT_MS);
+    const [, url = ''] = await daemon.shows(/^(?:Console|Lab)\s+(\S+)/m, PAGE_TIMEOUT_MS);
     const page = await browser.newPage({ viewport: WIDE, locale: 'en-US', colorScheme: 'light' });
     page.setDefaultTimeout(PAGE_TIMEOUT_MS);
     const errors: string[] = [];

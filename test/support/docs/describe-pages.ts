@@ -19,6 +19,7 @@ const WITH_SERVERS_OF_THEIR_OWN = [
   'docs/getting-started/docker-compose.md',
   'docs/operations/clients-in-containers.md',
   'docs/operations/delegation-tokens.md',
+  'docs/getting-started/lab.md',
   'docs/getting-started/quick-start.md',
   'docs/operations/deploying-a-cluster.md',
   'docs/operations/kraft-configuration.md',

@@ -6,7 +6,7 @@ export interface View {
   /** The view's name in URLs. */
   readonly name: string;
   title(): string;
-  readonly needs?: 'kafka' | 'zookeeper' | 'registry' | 'connect';
+  readonly needs?: 'kafka' | 'zookeeper' | 'registry' | 'connect' | 'lab';
   /** The view whose menu entry this one belongs to. If omitted, it has its own entry. */
   readonly within?: string;
   readonly Page: ComponentType<Pick<Address, 'query'>>;

@@ -1,0 +1,78 @@
+import { type LabState, SKIP_MS } from '../../../api/lab.ts';
+import type { Address } from '../../common/address.ts';
+import { call } from '../../common/calls.ts';
+import { useAbout, useAction, useRead } from '../../common/hooks.ts';
+import { ChangeButton } from '../../ui/forms.tsx';
+import { Facts, Heading } from '../../ui/layout.tsx';
+import { Loaded, Trouble } from '../../ui/notices.tsx';
+import { LivePicture } from '../picture/picture.tsx';
+import type { ServerActions } from '../picture/servers.tsx';
+import { SampleClients } from './sample-clients.tsx';
+import { type Act, ServerButtons, withAllServers } from './server-buttons.tsx';
+import { t } from './texts.ts';
+
+/** The page of `streamkeeper lab`. It has its own script, which the ordinary console does not serve. */
+export function LabPage({ query }: Pick<Address, 'query'>) {
+  const reading = useRead('lab.state', {}, { everyMs: 1000 });
+  const [change, skip] = [useAction(), useAction()];
+  const act: Act = (work) => void change.run(work).then(reading.reload);
+  return (
+    <div class="lab stack">
+      <Heading title={t.lab}>
+        <button
+          type="button"
+          class="primary"
+          title={t.skipHint}
+          disabled={skip.isBusy}
+          onClick={() => void skip.run(() => call('lab.skip', {})).then(reading.reload)}
+        >
+          {t.skip(SKIP_MS / 1000)}
+        </button>
+        <ChangeButton
+          label={t.reset}
+          title={t.reset}
+          verb={t.confirmReset}
+          isDangerous
+          onSubmit={() => call('lab.reset', {}).then(reading.reload)}
+        >
+          <p>{t.resetHint}</p>
+        </ChangeButton>
+      </Heading>
+      <p class="faint">{t.intro}</p>
+      <Trouble failure={change.failure ?? skip.failure} />
+      <Loaded reading={reading}>{(state) => <Columns state={state} act={act} query={query} />}</Loaded>
+    </div>
+  );
+}
+
+function Columns({ state, act, query }: { state: LabState; act: Act } & Pick<Address, 'query'>) {
+  const { bootstrapServers, zookeeperConnect } = useAbout();
+  const actions: ServerActions = ({ kind, id }) => {
+    const server = state.servers.find((each) => each.role === kind && each.id === id);
+    return server && <ServerButtons server={server} act={act} />;
+  };
+  return (
+    <div class="lab-columns">
+      <div key={state.generation} class="stack">
+        <LivePicture
+          view="lab"
+          query={query}
+          actions={actions}
+          complete={(picture) => withAllServers(picture, state)}
+        />
+      </div>
+      <div class="lab-side stack">
+        <SampleClients state={state} act={act} />
+        <section class="card stack">
+          <h2>{t.connect}</h2>
+          <Facts
+            facts={[
+              ['Kafka', <code key="kafka">{bootstrapServers}</code>],
+              ['ZooKeeper', <code key="zookeeper">{zookeeperConnect}</code>],
+            ]}
+          />
+        </section>
+      </div>
+    </div>
+  );
+}

@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { Workspace } from '../../../../tools/workspace.ts';
+import { type Visit, visitConsole } from '../../console/browser.ts';
+import type { Scenario } from '../../scenario.ts';
+
+const DOCS_VIEWPORT = { width: 1400, height: 900 };
+
+async function useLab({ page, url, look }: Visit, picturePath: string): Promise<void> {
+  const press = (name: string) => page.getByRole('button', { name, exact: true }).click();
+  const controller = page.locator('[data-broker][data-state="controller"]');
+  await page.goto(url);
+  await page.locator('.member', { hasText: 'consumer-2' }).waitFor();
+  const id = await controller.getAttribute('data-broker');
+  await press(`Kill broker ${id}`);
+  await page.locator(`[data-broker="${id}"][data-state="unreachable"]`).waitFor();
+  await look('lab-undetected');
+  await press('Skip 25 s');
+  await page.locator(`[data-broker="${id}"][data-state="offline"]`).waitFor();
+  assert.notEqual(await controller.getAttribute('data-broker'), id);
+  await page.locator('[data-client="shop"] .warn').waitFor({ state: 'detached' });
+  await page.locator('.member', { hasText: 'consumer-2' }).waitFor();
+  await page.mouse.move(0, 0);
+  await page.setViewportSize(DOCS_VIEWPORT);
+  await page.screenshot({ path: picturePath });
+
+  await page.getByRole('textbox', { name: 'Group' }).fill('<img id="planted">');
+  await press('Add a consumer');
+  await page.locator('[data-client="consumer-3"]', { hasText: '<img id="planted">' }).waitFor();
+  await press('Isolate ZooKeeper server 1');
+  await press('Pause ZooKeeper server 2');
+  await page.getByRole('button', { name: 'Resume ZooKeeper server 2' }).waitFor();
+  for (const other of ['1', '2', '3']) if (other !== id) await press(`Kill broker ${other}`);
+  await press('Skip 25 s');
+  await page.reload();
+  await page.getByRole('button', { name: 'Restart broker 3' }).waitFor();
+  await look('lab-without-brokers');
+
+  await press('Reset the lab');
+  await press('Reset');
+  await controller.waitFor();
+  await page.locator('[data-keeper][data-state="leader"]').waitFor();
+  assert.equal(await page.locator('.lab-faults').count(), 0);
+}
+
+export const labScenario: Scenario = {
+  name: 'console, lab',
+  shows: "the lab's buttons, its page without brokers and quorum, and the failover that the docs show",
+  fullOnly: true,
+  async run({ toolbox }) {
+    const workspace = new Workspace('lab');
+    const picture = '.cache/console/lab/lab.png';
+    try {
+      await visitConsole({ toolbox, workspace }, { subcommand: 'lab', args: [], pictures: 'lab' }, (visit) =>
+        useLab(visit, join(toolbox.root, picture)),
+      );
+    } finally {
+      workspace.remove();
+    }
+    return picture;
+  },
+};
