@@ -54,7 +54,13 @@ export class LabCluster {
     ];
     const hosts = names.map((name) => {
       const ports = PORT_NAMES.map((port) => machines.addressOf(name, port).port);
-      return { name, host: network.addHost(ports.filter((port) => port > 0), name.role === 'broker') };
+      return {
+        name,
+        host: network.addHost(
+          ports.filter((port) => port > 0),
+          name.role === 'broker',
+        ),
+      };
     });
     const attach = (role: LabServerName['role'], id: number, env: Env): Env =>
       network.attach(env, hosts.find(({ name }) => name.role === role && name.id === id)?.host ?? 'client');

@@ -46,7 +46,10 @@ export class Lab {
 
   /** The console's timeouts are in real time, but it compares timestamps with those of the servers. */
   attachConsole(env: Env): Env {
-    const clock = { nowMs: () => this.machines.time.clock.nowMs(), monotonicMs: () => env.clock.monotonicMs() };
+    const clock = {
+      nowMs: () => this.machines.time.clock.nowMs(),
+      monotonicMs: () => env.clock.monotonicMs(),
+    };
     return this.network.attach({ ...env, clock }, 'console');
   }
 

@@ -47,7 +47,10 @@ export function withMembers(layout: Layout, machines: Pick<Machines, 'addressOf'
   const members = layout.zookeeperIds.map((id) => {
     const at = (port: PortName) => machines.addressOf({ role: 'zookeeper', id }, port);
     const role = id === OBSERVER_ID ? 'observer' : 'participant';
-    return [`server.${id}`, `${addressOf(at('quorum'))}:${at('election').port}:${role};${addressOf(at('client'))}`];
+    return [
+      `server.${id}`,
+      `${addressOf(at('quorum'))}:${at('election').port}:${role};${addressOf(at('client'))}`,
+    ];
   });
   return { ...layout, zookeeperConfig: { ...layout.zookeeperConfig, ...Object.fromEntries(members) } };
 }

@@ -69,7 +69,8 @@ export class LabNetwork {
   attach(env: Env, origin: Origin): Env {
     const { net } = env;
     const attached: Net = {
-      listen: (options, accept) => net.listen(options, typeof origin === 'string' ? accept : pausableAccept(origin, accept)),
+      listen: (options, accept) =>
+        net.listen(options, typeof origin === 'string' ? accept : pausableAccept(origin, accept)),
       connect: (options) => this.connect(env, origin, options),
       resolve: (name) => net.resolve(name),
       hostname: () => net.hostname(),

@@ -29,16 +29,17 @@ export async function startLab(env: Env, options: LabOptions): Promise<RunningLa
   };
   try {
     await lab.reset();
-    served = await startConsole(
-      lab.attachConsole(env),
-      {
-        host: LOOPBACK,
-        port: options.port,
-        kafka: { bootstrapServers },
-        zookeeper: { connectString: zookeeperConnect },
-        lab: { calls: labCalls, handlers: labHandlers(lab, () => served?.forgetClusters()) },
+    served = await startConsole(lab.attachConsole(env), {
+      host: LOOPBACK,
+      port: options.port,
+      kafka: { bootstrapServers },
+      zookeeper: { connectString: zookeeperConnect },
+      lab: {
+        calls: labCalls,
+        handlers: labHandlers(lab, () => served?.forgetClusters()),
+        events: () => lab.cluster.events(),
       },
-    );
+    });
   } catch (error) {
     await close();
     throw error;

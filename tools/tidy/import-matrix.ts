@@ -225,7 +225,7 @@ export const MATRIX: Readonly<Record<string, readonly string[]>> = {
     'streams',
     'image',
   ],
-  lab: ['testkit', 'clients', 'events', 'console/api', 'console/server'],
+  lab: ['testkit', 'clients', 'console/api', 'console/server'],
   'migration/model': ['wire/kafka', 'kafka/zk', 'security'],
   'migration/settings': ['migration/model', 'wire/kafka', 'kafka'],
   'migration/kraft': ['migration/model', 'migration/settings', 'wire/kafka', 'kafka', 'security', 'storage'],

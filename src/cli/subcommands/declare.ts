@@ -39,7 +39,10 @@ export function declareStart(program: Command): void {
     .option('--zookeeper-port <port>', 'ZooKeeper port; 0 picks a free port', orUsage(parsePort), 2181)
     .option('--kafka-port <port>', 'broker port; 0 picks a free port', orUsage(parsePort), 9092)
     .addOption(
-      new Option('--brokers <n>', 'number of brokers; each additional broker runs in its own process. To try out failures, use streamkeeper lab')
+      new Option(
+        '--brokers <n>',
+        'number of brokers; each additional broker runs in its own process. To try out failures, use streamkeeper lab',
+      )
         .argParser(wholeNumber(1))
         .default(1, 'as at the last start on this data, or 1'),
     )

@@ -52,7 +52,9 @@ function isServed({ needs }: View, about: About): boolean {
 
 export function Frame({ about, onLanguage }: { about: About; onLanguage(): void }) {
   const address = useAddress();
-  const view = allViews.find((each) => (address.view === '' ? isServed(each, about) : each.name === address.view));
+  const view = allViews.find((each) =>
+    address.view === '' ? isServed(each, about) : each.name === address.view,
+  );
   const cluster = about.bootstrapServers ?? about.zookeeperConnect ?? '';
   const { name, id, path } = address.query;
   const title = [

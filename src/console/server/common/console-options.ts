@@ -11,11 +11,14 @@ export interface ConsoleOptions extends ClusterAddresses {
    */
   readonly token?: string | undefined;
   readonly isReadOnly?: boolean | undefined;
-  /** The additional calls of `streamkeeper lab`, and a handler for each. */
-  readonly lab?: {
-    readonly calls: Calls;
-    readonly handlers: object;
-    /** The timeline's events, oldest first. They replace those that the console would read from the servers. */
-    readonly events?: () => readonly ClusterEvent[];
-  };
+  readonly lab?: LabAdditions;
+}
+
+/** What `streamkeeper lab` adds to its console. */
+interface LabAdditions {
+  readonly calls: Calls;
+  /** One for each call. */
+  readonly handlers: object;
+  /** The whole timeline, oldest first, with the user's actions and the events of killed servers. */
+  events(): readonly ClusterEvent[];
 }

@@ -14,7 +14,9 @@ export function ServerButtons({ server, act }: { server: LabServer; act: Act }) 
     <>
       {(state !== 'running' || isPaused || isIsolated) && (
         <div class="row lab-faults">
-          {state !== 'running' && <span class={`badge ${state === 'down' ? 'bad' : 'warn'}`}>{t[state]}</span>}
+          {state !== 'running' && (
+            <span class={`badge ${state === 'down' ? 'bad' : 'warn'}`}>{t[state]}</span>
+          )}
           {isPaused && <span class="badge warn">{t.paused}</span>}
           {isIsolated && <span class="badge warn">{t.isolated}</span>}
           {failure !== null && (
@@ -50,7 +52,9 @@ export function withAllServers(picture: Picture, { servers }: LabState): Picture
     const seen = picture.brokers.find((broker) => broker.id === id);
     return { id, rack: null, state: 'unreachable', leaders: 0, replicas: 0, ...seen, address };
   };
-  const others = picture.brokers.filter(({ id }) => !servers.some((each) => isBroker(each) && each.id === id));
+  const others = picture.brokers.filter(
+    ({ id }) => !servers.some((each) => isBroker(each) && each.id === id),
+  );
   return {
     ...picture,
     keepers: servers.filter((server) => !isBroker(server)).map(keeperOf),

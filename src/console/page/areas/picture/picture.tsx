@@ -43,10 +43,12 @@ interface LiveProps extends Pick<Address, 'query'> {
   /** The view whose URL holds the search text and the pages. */
   readonly view: string;
   readonly actions?: ServerActions | undefined;
+  /** Adds what the caller knows about the cluster. */
+  readonly complete?: ((picture: Picture) => Picture) | undefined;
 }
 
 /** The picture of the cluster as it is now. */
-export function LivePicture({ view, query, actions }: LiveProps) {
+export function LivePicture({ view, query, actions, complete = (picture) => picture }: LiveProps) {
   const list = listAt(view, query);
   const groupsFrom = listAt(view, { from: query.groupsFrom }).from;
   const input = { search: list.search, from: list.from, groupsFrom, withInternal: query.internal === 'yes' };
@@ -55,7 +57,7 @@ export function LivePicture({ view, query, actions }: LiveProps) {
     <Loaded reading={reading}>
       {(picture) => (
         <PictureView
-          picture={reading.ageMs === undefined ? picture : outdated(picture, reading.ageMs)}
+          picture={complete(reading.ageMs === undefined ? picture : outdated(picture, reading.ageMs))}
           actions={actions}
           partitionPager={<ListPager page={picture.partitions} list={list} />}
           groupPager={
