@@ -46,6 +46,10 @@ describe('the lab', () => {
     assert.deepEqual((await modes([1, 2, 3])).sort(), ['follower', 'follower', 'leader']);
     assert.equal(await modeOf(4), 'observer');
     assert.ok(await isInSync(1, 3));
+    await until('the picture identifies the servers', async () => {
+      const { keepers } = await lab.caller.call('picture', {});
+      return keepers.map(({ id }) => id).join() === '1,2,3,4';
+    });
     await recordsFlow();
   });
 
@@ -80,6 +84,10 @@ describe('the lab', () => {
     await using producer = new Producer(lab.env, { bootstrapServers: lab.bootstrapServers, acks: 1 });
     const { offset } = await producer.send({ topic: 'orders', partition: 0, value: 'unreplicated' });
     await lab.skipUntil('it is replaced', async () => (await orders(other))?.[0]?.leader !== leader);
+    await until('the picture shows it as offline', async () => {
+      const { brokers } = await lab.caller.call('picture', {});
+      return brokers.find(({ id }) => id === leader)?.state === 'offline';
+    });
     await lab.control('heal', 'broker', leader);
     await lab.skipUntil('it is in sync again', () => isInSync(other, 3));
     await recordsFlow();
@@ -163,5 +171,6 @@ describe("the lab's calls", () => {
     const served = await startConsole(lab.env, { host: '127.0.0.1', port: 0, kafka });
     t.after(() => served.close());
     await assert.rejects(new ConsoleCaller(served.url).call('lab.state', {}), { code: 'NO_SUCH_CALL' });
+    assert.equal((await fetch(`${served.url}lab.js`)).status, 404);
   });
 });
