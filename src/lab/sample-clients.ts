@@ -8,7 +8,8 @@ import type { Env } from '../env/env.ts';
 const SEND_EVERY_MS = 1000;
 const RETRY_AFTER_MS = 1000;
 const CLOSE_TIMEOUT_MS = 5000;
-const CUSTOMERS = ['ana', 'bo', 'chen', 'dara', 'emil', 'fay', 'gus'];
+/** The default partitioner puts two of these keys in each of three partitions. */
+const CUSTOMERS = ['hana', 'ana', 'chen', 'ivo', 'bo', 'fay'];
 
 /** A client's own process in the lab, on the cluster's clock. */
 export interface ClientProcess {

@@ -6,6 +6,7 @@ import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
 import { fourLetterWord } from '../../../src/clients/zookeeper/four-letter-word.ts';
 import { MAX_SAMPLE_CONSUMERS } from '../../../src/console/api/lab.ts';
 import { startConsole } from '../../../src/console/server/console-server.ts';
+import { describeEvent } from '../../../src/events/describe.ts';
 import { until } from '../../../tools/until.ts';
 import { ConsoleCaller } from '../../support/console.ts';
 import { openLab } from '../../support/lab.ts';
@@ -61,6 +62,12 @@ describe('the lab', () => {
     assert.equal(await leads(), true);
     await lab.caller.call('lab.skip', {});
     assert.equal(await leads(), false);
+    const { page } = await lab.caller.call('timeline', {});
+    const sentences = page.rows.map(({ first }) => describeEvent(first)).reverse();
+    assert.match(
+      sentences.join('\n'),
+      /became the controller.*You killed broker.*You skipped 25 s.*became the controller/s,
+    );
     await lab.control('restart', 'broker', controllerId);
     await lab.skipUntil('the broker is in sync', () => isInSync(other, 3));
   });
@@ -94,7 +101,7 @@ describe('the lab', () => {
     await using consumer = new Consumer(lab.env, { bootstrapServers: lab.bootstrapServers });
     consumer.assign([{ topic: 'orders', partition: 0 }]);
     consumer.seek({ topic: 'orders', partition: 0 }, offset);
-    assert.match(`${(await consumer.poll())[0]?.value}`, /^\{"number":\d+\}$/);
+    assert.match(`${(await consumer.poll({ timeoutMs: 30_000 }))[0]?.value}`, /^\{"number":\d+\}$/);
   });
 
   it('responds while all servers are dead, and recovers when brokers start before ZooKeeper', async () => {

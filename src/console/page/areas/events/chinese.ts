@@ -4,7 +4,7 @@ import type { ClusterEvent, EventServer, ZooKeeperRole } from '../../../../event
 type Of<Type extends ClusterEvent['type']> = Extract<ClusterEvent, { type: Type }>;
 
 /** `@` stands for the broker that the cause is about. Null if the sentence needs no reason. */
-const REASONS: Readonly<Record<ClusterEvent['cause'] | 'user', string | null>> = {
+const REASONS: Readonly<Record<ClusterEvent['cause'], string | null>> = {
   unknown: null,
   user: null,
   requested: null,
@@ -69,6 +69,18 @@ const ROLES: Readonly<Record<ZooKeeperRole, string>> = {
   'read-only': '以只读模式提供服务',
 };
 
+const ACTIONS: Readonly<Record<Exclude<Of<'lab-action'>['action'], 'skip'>, string>> = {
+  kill: '杀死',
+  restart: '重启',
+  pause: '暂停',
+  resume: '恢复',
+  isolate: '隔离',
+  heal: '重新连通',
+  'add-consumer': '添加',
+  'remove-consumer': '移除',
+  'kill-consumer': '杀死',
+};
+
 /** The Chinese form of {@link describeEvent}. */
 export function describeInChinese(event: ClusterEvent): string {
   const broker = 'broker' in event && event.broker !== null ? `Broker ${event.broker}` : '某个 Broker';
@@ -80,6 +92,9 @@ export function describeInChinese(event: ClusterEvent): string {
 function serverSentence(event: ClusterEvent): string | undefined {
   const server = nameOf(event.server);
   switch (event.type) {
+    case 'lab-action':
+      if (event.action === 'skip') return `你快进了 ${event.ms / 1000} 秒`;
+      return `你${ACTIONS[event.action]}了 ${'target' in event ? nameOf(event.target) : event.consumer}`;
     case 'server-started':
       return `${server} 已启动`;
     case 'server-stopped':

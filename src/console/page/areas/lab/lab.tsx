@@ -1,5 +1,5 @@
 import { type LabState, SKIP_MS } from '../../../api/lab.ts';
-import type { Address } from '../../common/address.ts';
+import { type Address, go, href } from '../../common/address.ts';
 import { call } from '../../common/calls.ts';
 import { useAbout, useAction, useRead } from '../../common/hooks.ts';
 import { ChangeButton } from '../../ui/forms.tsx';
@@ -7,6 +7,8 @@ import { Facts, Heading } from '../../ui/layout.tsx';
 import { Loaded, Trouble } from '../../ui/notices.tsx';
 import { LivePicture } from '../picture/picture.tsx';
 import type { ServerActions } from '../picture/servers.tsx';
+import { PastPicture } from '../timeline/past-picture.tsx';
+import { Timeline } from '../timeline/timeline.tsx';
 import { SampleClients } from './sample-clients.tsx';
 import { type Act, ServerButtons, withAllServers } from './server-buttons.tsx';
 import { t } from './texts.ts';
@@ -16,6 +18,12 @@ export function LabPage({ query }: Pick<Address, 'query'>) {
   const reading = useRead('lab.state', {}, { everyMs: 1000 });
   const [change, skip] = [useAction(), useAction()];
   const act: Act = (work) => void change.run(work).then(reading.reload);
+  const reset = async () => {
+    await call('lab.reset', {});
+    // The chosen event no longer exists.
+    go(href('lab', { ...query, at: undefined, eventsFrom: undefined }), { replaces: true });
+    reading.reload();
+  };
   return (
     <div class="lab stack">
       <Heading title={t.lab}>
@@ -28,13 +36,7 @@ export function LabPage({ query }: Pick<Address, 'query'>) {
         >
           {t.skip(SKIP_MS / 1000)}
         </button>
-        <ChangeButton
-          label={t.reset}
-          title={t.reset}
-          verb={t.confirmReset}
-          isDangerous
-          onSubmit={() => call('lab.reset', {}).then(reading.reload)}
-        >
+        <ChangeButton label={t.reset} title={t.reset} verb={t.confirmReset} isDangerous onSubmit={reset}>
           <p>{t.resetHint}</p>
         </ChangeButton>
       </Heading>
@@ -54,14 +56,19 @@ function Columns({ state, act, query }: { state: LabState; act: Act } & Pick<Add
   return (
     <div class="lab-columns">
       <div key={state.generation} class="stack">
-        <LivePicture
-          view="lab"
-          query={query}
-          actions={actions}
-          complete={(picture) => withAllServers(picture, state)}
-        />
+        {query.at === undefined ? (
+          <LivePicture
+            view="lab"
+            query={query}
+            actions={actions}
+            complete={(picture) => withAllServers(picture, state)}
+          />
+        ) : (
+          <PastPicture view="lab" query={query} at={query.at} />
+        )}
       </div>
       <div class="lab-side stack">
+        <Timeline key={state.generation} view="lab" query={query} />
         <SampleClients state={state} act={act} />
         <section class="card stack">
           <h2>{t.connect}</h2>
