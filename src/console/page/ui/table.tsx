@@ -5,6 +5,7 @@ import { texts } from '../common/language.ts';
 import { count } from './format.ts';
 
 const t = texts({
+  actions: ['Actions', '操作'],
   previous: ['Previous', '上一页'],
   next: ['Next', '下一页'],
   range: [
@@ -14,6 +15,7 @@ const t = texts({
 });
 
 export interface Column<Row> {
+  /** Empty for a column of buttons. */
   readonly title: string;
   cell(row: Row): ComponentChildren;
   readonly isNumber?: boolean;
@@ -54,7 +56,7 @@ function Head<Row>({ column, sorting }: { column: Column<Row>; sorting: Sorting 
   return (
     <th scope="col" class={isNumber ? 'number' : undefined} aria-sort={order}>
       {by === undefined ? (
-        title
+        title || t.actions
       ) : (
         <button
           type="button"

@@ -45,7 +45,10 @@ function single(event: ClusterEvent, index: number): Burst {
   return { events: [event], indexes: [index], last: event, lastIndex: index };
 }
 
-/** Groups the matching events into rows, ordered by their last events. No burst spans an event of its own row. */
+/**
+ * Groups the matching events into rows, ordered by their last events. An event that never shares a row ends all
+ * bursts.
+ */
 export function burstsOf(events: readonly ClusterEvent[], filter: EventFilter): Burst[] {
   const bursts: Burst[] = [];
   const open = new Map<string, Burst>();
