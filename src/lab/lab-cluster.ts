@@ -42,6 +42,7 @@ export class LabCluster {
   private readonly producers: SteadyProducer[] = [];
   private readonly consumers = new Map<string, CountingConsumer>();
   private readonly actions: EventHistory;
+  private readonly closing = new AbortController();
   private consumersAdded = 0;
 
   constructor(deps: LabClusterDependencies) {
@@ -84,6 +85,11 @@ export class LabCluster {
     return this.kit.nodes;
   }
 
+  /** Ends the wait for a client's call, which never settles once its process is killed. */
+  get closed(): AbortSignal {
+    return this.closing.signal;
+  }
+
   async start(): Promise<void> {
     await this.kit.startZooKeeper(this.deps.generation);
     await this.kit.startBrokers(true);
@@ -95,7 +101,7 @@ export class LabCluster {
     for (let count = 0; count < 2; count++) this.newConsumer(SAMPLE_GROUP, SAMPLE_TOPIC);
   }
 
-  state(): LabState {
+  state(): Omit<LabState, 'lesson'> {
     return {
       generation: this.deps.generation,
       servers: this.servers.map((server) => server.describe()),
@@ -163,6 +169,7 @@ export class LabCluster {
   }
 
   async close(): Promise<void> {
+    this.closing.abort(new ConsoleError('RESET', 'the lab was reset during this call', 409));
     for (const client of this.processes) client.kill();
     for (const server of this.servers) server.close();
     await this.kit.end();

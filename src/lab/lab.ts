@@ -1,5 +1,6 @@
 import { ConsoleError } from '../console/server/common/console-error.ts';
 import type { Env } from '../env/env.ts';
+import type { ClusterEvent } from '../events/event.ts';
 import { Blueprint } from '../testkit/common/blueprint.ts';
 import { LoopbackMachines } from '../testkit/loopback/loopback-machines.ts';
 import { LabCluster } from './lab-cluster.ts';
@@ -44,6 +45,17 @@ export class Lab {
     throw new ConsoleError('RESETTING', 'the lab has no cluster: wait for the reset, or reset it again', 503);
   }
 
+  /** Waits for a reset in progress, so that the page does not show an error while a lesson starts. */
+  async afterReset(): Promise<LabCluster> {
+    if (!this.isReady) await this.lastChange;
+    return this.cluster;
+  }
+
+  /** Also works during a reset. */
+  events(): ClusterEvent[] {
+    return this.current?.events() ?? [];
+  }
+
   /** The console's timeouts are in real time, but it compares timestamps with those of the servers. */
   attachConsole(env: Env): Env {
     const clock = {
@@ -57,7 +69,8 @@ export class Lab {
     return this.inTurn(() => this.cluster.skip(ms));
   }
 
-  reset(): Promise<void> {
+  /** `start` starts the new cluster's servers and clients. */
+  reset(start = (cluster: LabCluster): Promise<void> => cluster.start()): Promise<void> {
     return this.inTurn(async () => {
       const { real, machines, blueprint, network } = this;
       // Outside clients would otherwise auto-create the sample topics.
@@ -66,7 +79,7 @@ export class Lab {
         await this.endCluster();
         machines.time.leadMs = 0;
         this.current = new LabCluster({ real, machines, blueprint, network, generation: this.generation++ });
-        await this.current.start();
+        await start(this.current);
         this.isReady = true;
       } finally {
         machines.ports.admit();

@@ -4,7 +4,7 @@ import { type Layout, layoutOf } from '../testkit/common/layout.ts';
 import type { Machines, PortName } from '../testkit/common/machines.ts';
 
 const MIB = 1024 * 1024;
-const OBSERVER_ID = 4;
+export const OBSERVER_ID = 4;
 
 export const CLICKS_TOPIC = 'clicks';
 

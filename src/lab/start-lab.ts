@@ -4,6 +4,7 @@ import { type RunningConsole, startConsole } from '../console/server/console-ser
 import type { Env } from '../env/env.ts';
 import { LOOPBACK } from '../testkit/loopback/held-ports.ts';
 import { Lab } from './lab.ts';
+import { Lessons } from './lessons/lessons.ts';
 
 /** 0 picks free ports. */
 export interface LabOptions {
@@ -37,7 +38,7 @@ export async function startLab(env: Env, options: LabOptions): Promise<RunningLa
       lab: {
         calls: labCalls,
         handlers: labHandlers(lab, () => served?.forgetClusters()),
-        events: () => lab.cluster.events(),
+        events: () => lab.events(),
       },
     });
   } catch (error) {
@@ -48,8 +49,9 @@ export async function startLab(env: Env, options: LabOptions): Promise<RunningLa
 }
 
 function labHandlers(lab: Lab, afterReset: () => void): Handlers<typeof labCalls> {
+  const lessons = new Lessons(lab);
   return {
-    'lab.state': async () => lab.cluster.state(),
+    'lab.state': async () => ({ ...(await lab.afterReset()).state(), lesson: lessons.current }),
     'lab.control': async ({ action, ...name }) => {
       lab.cluster.control(name, action);
       return null;
@@ -68,5 +70,12 @@ function labHandlers(lab: Lab, afterReset: () => void): Handlers<typeof labCalls
       afterReset();
       return null;
     },
+    'lab.startLesson': async ({ lesson }) => {
+      await lessons.start(lesson);
+      afterReset();
+      return null;
+    },
+    'lab.actInLesson': async ({ lesson, action }) => lessons.act(lesson, action),
+    'lab.checkLesson': async ({ lesson }) => lessons.check(lesson),
   };
 }

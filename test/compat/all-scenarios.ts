@@ -35,6 +35,7 @@ import { consoleScenarios } from './scenarios/console/console.ts';
 import { consoleConnectorsScenarios } from './scenarios/console/console-connectors.ts';
 import { consoleFrameScenarios } from './scenarios/console/console-frame.ts';
 import { labScenario } from './scenarios/console/console-lab.ts';
+import { lessonsScenario } from './scenarios/console/console-lessons.ts';
 import { consolePictureScenario } from './scenarios/console/console-picture.ts';
 import { consoleRecordsScenarios } from './scenarios/console/console-records.ts';
 import { consoleTopicsScenario } from './scenarios/console/console-topics.ts';
@@ -200,6 +201,7 @@ export const allScenarios: readonly Scenario[] = [
   consoleTopicsScenario,
   consolePictureScenario,
   labScenario,
+  lessonsScenario,
   largeNodeScenario,
   ...consoleFrameScenarios,
   ...consoleConnectorsScenarios,

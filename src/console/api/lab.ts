@@ -1,5 +1,6 @@
 import * as v from 'valibot';
 import { change, read } from './call.ts';
+import { type LessonId, lessonCalls } from './lessons.ts';
 
 export const MAX_SAMPLE_CONSUMERS = 12;
 /** Longer than every timeout of the lab's servers and sample clients. */
@@ -68,6 +69,8 @@ export interface LabState {
   readonly consumers: readonly SampleConsumer[];
   /** How far the cluster's clock is ahead of the real one. */
   readonly skippedMs: number;
+  /** The lesson that this cluster was started for. */
+  readonly lesson: LessonId | null;
 }
 
 const name = v.pipe(v.string(), v.minLength(1), v.maxLength(249));
@@ -95,4 +98,5 @@ export const labCalls = {
   ).gives(),
   /** Replaces the cluster with a new one at the same addresses. */
   'lab.reset': change(v.strictObject({})).gives(),
+  ...lessonCalls,
 };

@@ -9,6 +9,7 @@ import { LivePicture } from '../picture/picture.tsx';
 import type { ServerActions } from '../picture/servers.tsx';
 import { PastPicture } from '../timeline/past-picture.tsx';
 import { Timeline } from '../timeline/timeline.tsx';
+import { Lessons } from './lessons/lessons.tsx';
 import { SampleClients } from './sample-clients.tsx';
 import { type Act, ServerButtons, withAllServers } from './server-buttons.tsx';
 import { t } from './texts.ts';
@@ -18,12 +19,12 @@ export function LabPage({ query }: Pick<Address, 'query'>) {
   const reading = useRead('lab.state', {}, { everyMs: 1000 });
   const [change, skip] = [useAction(), useAction()];
   const act: Act = (work) => void change.run(work).then(reading.reload);
-  const reset = async () => {
-    await call('lab.reset', {});
+  const afterReset = () => {
     // The chosen event no longer exists.
     go(href('lab', { ...query, at: undefined, eventsFrom: undefined }), { replaces: true });
     reading.reload();
   };
+  const reset = () => call('lab.reset', {}).then(afterReset);
   return (
     <div class="lab stack">
       <Heading title={t.lab}>
@@ -42,12 +43,20 @@ export function LabPage({ query }: Pick<Address, 'query'>) {
       </Heading>
       <p class="faint">{t.intro}</p>
       <Trouble failure={change.failure ?? skip.failure} />
-      <Loaded reading={reading}>{(state) => <Columns state={state} act={act} query={query} />}</Loaded>
+      <Loaded reading={reading}>
+        {(state) => <Columns state={state} act={act} afterReset={afterReset} query={query} />}
+      </Loaded>
     </div>
   );
 }
 
-function Columns({ state, act, query }: { state: LabState; act: Act } & Pick<Address, 'query'>) {
+interface ColumnsProps extends Pick<Address, 'query'> {
+  readonly state: LabState;
+  readonly act: Act;
+  afterReset(): void;
+}
+
+function Columns({ state, act, afterReset, query }: ColumnsProps) {
   const { bootstrapServers, zookeeperConnect } = useAbout();
   const actions: ServerActions = ({ kind, id }) => {
     const server = state.servers.find((each) => each.role === kind && each.id === id);
@@ -68,6 +77,7 @@ function Columns({ state, act, query }: { state: LabState; act: Act } & Pick<Add
         )}
       </div>
       <div class="lab-side stack">
+        <Lessons state={state} onStarted={afterReset} />
         <Timeline key={state.generation} view="lab" query={query} />
         <SampleClients state={state} act={act} />
         <section class="card stack">

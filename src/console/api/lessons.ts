@@ -1,0 +1,161 @@
+import * as v from 'valibot';
+import { change, read } from './call.ts';
+
+export const LESSON_IDS = [
+  'election',
+  'majority',
+  'master',
+  'znodes',
+  'failover',
+  'acks',
+  'keys',
+  'groups',
+] as const;
+export type LessonId = (typeof LESSON_IDS)[number];
+
+/** What a lesson's own clients can do. The learner controls servers and consumers with the lab's calls. */
+export const LESSON_ACTIONS = ['write', 'killMaster', 'createTopic', 'send', 'addPartition'] as const;
+export type LessonAction = (typeof LESSON_ACTIONS)[number];
+
+/** The topic that a lesson creates. */
+export const LESSON_TOPIC = 'payments';
+export const MASTER_PATH = '/master';
+
+export interface ZnodeWrite {
+  readonly path: string;
+  /** The voting servers that were running and connected. */
+  readonly voters: number;
+  /** Null if the write was acknowledged. */
+  readonly error: string | null;
+}
+
+export type ActionOutcome =
+  | ({ readonly action: 'write' } & ZnodeWrite)
+  | { readonly action: 'killMaster'; readonly worker: string }
+  | { readonly action: 'send'; readonly count: number }
+  | { readonly action: 'createTopic' | 'addPartition'; readonly partitions: number };
+
+export interface Candidate {
+  readonly id: number;
+  readonly epoch: number;
+  readonly zxid: string;
+}
+
+export interface Election {
+  readonly leader: number;
+  readonly epoch: number;
+  /** What ranked the leader above the next candidate. `first`: a better candidate came too late. */
+  readonly reason: 'epoch' | 'zxid' | 'id' | 'first';
+  /** The servers' votes for themselves, best first. */
+  readonly candidates: readonly Candidate[];
+}
+
+export interface ShownZnode {
+  readonly path: string;
+  /** The start of its data, or of the list of its children. */
+  readonly content: string;
+  readonly isEphemeral: boolean;
+}
+
+export interface AcknowledgedRecord {
+  readonly value: string;
+  readonly acks: 1 | 'all';
+  readonly offset: number;
+  readonly isLost: boolean;
+}
+
+/** What each lesson's check found in the cluster. */
+export interface Findings {
+  readonly election: { readonly first: Election; readonly next: Election };
+  readonly majority: {
+    readonly writes: readonly (ZnodeWrite & { readonly exists: boolean })[];
+    readonly leader: number;
+    readonly epoch: number;
+  };
+  readonly master: {
+    readonly before: string;
+    readonly expiredSession: string;
+    readonly timeoutMs: number;
+    readonly after: string;
+    readonly session: string;
+  };
+  readonly znodes: {
+    readonly topic: string;
+    readonly lostBroker: number;
+    readonly znodes: readonly ShownZnode[];
+  };
+  readonly failover: {
+    readonly before: number;
+    readonly timeoutMs: number;
+    readonly after: number;
+    readonly controllerEpoch: number;
+    readonly moves: readonly {
+      readonly partition: string;
+      readonly leader: number;
+      readonly previousIsr: readonly number[];
+      readonly isr: readonly number[];
+    }[];
+  };
+  readonly acks: {
+    readonly oldLeader: number;
+    readonly newLeader: number;
+    readonly fromOffset: number;
+    readonly toOffset: number;
+    readonly records: readonly AcknowledgedRecord[];
+  };
+  readonly keys: {
+    /** The first records of each partition, as `key:value`. */
+    readonly partitions: readonly (readonly string[])[];
+    readonly moved: { readonly key: string; readonly from: number; readonly to: number };
+  };
+  readonly groups: {
+    readonly generation: number;
+    /** `from` and `to` are client ids. */
+    readonly moved: readonly { readonly partition: string; readonly from: string; readonly to: string }[];
+    readonly members: readonly {
+      readonly group: string;
+      readonly clientId: string;
+      readonly partitions: readonly number[];
+      /** Null for an outside client. */
+      readonly received: number | null;
+    }[];
+  };
+}
+
+/** The first thing that a check looked for and did not find. */
+export type Missing =
+  | 'firstLeader'
+  | 'nextLeader'
+  | 'writeWithTwo'
+  | 'failedWrite'
+  | 'quorum'
+  | 'masterExpiry'
+  | 'nextMaster'
+  | 'topic'
+  | 'lostBroker'
+  | 'controllerExpiry'
+  | 'newLeaders'
+  | 'records'
+  | 'leaderChange'
+  | 'truncation'
+  | 'acknowledgement'
+  | 'lostRecord'
+  | 'partition'
+  | 'movedKey'
+  | 'rebalance'
+  | 'secondGroup';
+
+export type LessonCheck<Id extends LessonId = LessonId> =
+  | { readonly missing: Missing }
+  | { readonly findings: Findings[Id] };
+
+const lesson = v.picklist(LESSON_IDS);
+
+export const lessonCalls = {
+  /** Resets the lab to the lesson's starting state. */
+  'lab.startLesson': change(v.strictObject({ lesson })).gives(),
+  'lab.actInLesson': change(
+    v.strictObject({ lesson, action: v.picklist(LESSON_ACTIONS) }),
+  ).gives<ActionOutcome>(),
+  'lab.checkLesson': read(v.strictObject({ lesson })).gives<LessonCheck>(),
+};

@@ -1,0 +1,194 @@
+import { useState } from 'preact/hooks';
+import type { LabState } from '../../../../api/lab.ts';
+import {
+  type ActionOutcome,
+  LESSON_IDS,
+  LESSON_TOPIC,
+  type LessonAction,
+  type LessonCheck,
+  type LessonId,
+} from '../../../../api/lessons.ts';
+import { call } from '../../../common/calls.ts';
+import { useAction } from '../../../common/hooks.ts';
+import { Trouble } from '../../../ui/notices.tsx';
+import { Text } from '../../../ui/text.tsx';
+import { type Explanation, explain } from './explanations.ts';
+import { ACTIONS, INSTRUCTIONS } from './instructions.ts';
+import { ACTION_LABELS, MISSING, t } from './texts.ts';
+
+/** Outlives the panel, because some lessons send the learner to other pages. */
+const completed = new Set<LessonId>();
+
+export function Lessons({ state, onStarted }: { state: LabState; onStarted(): void }) {
+  const [chosen, choose] = useState<LessonId>(state.lesson ?? LESSON_IDS[0]);
+  const [, setCompletedCount] = useState(completed.size);
+  const start = useAction();
+  const { look, steps } = INSTRUCTIONS[chosen];
+  const [replaced, setReplaced] = useState(-1);
+  const isStarting = start.isBusy || (replaced === state.generation && start.failure === undefined);
+  const isRunning = state.lesson === chosen && !isStarting;
+  const startChosen = (): void => {
+    setReplaced(state.generation);
+    void start.run(() => call('lab.startLesson', { lesson: chosen })).then(onStarted);
+  };
+  return (
+    <section class="card stack lessons">
+      <h2>{t.lessons}</h2>
+      <select
+        aria-label={t.lesson}
+        value={chosen}
+        onChange={({ currentTarget }) => choose(LESSON_IDS[currentTarget.selectedIndex] ?? chosen)}
+      >
+        {LESSON_IDS.map((id, at) => (
+          <option key={id} value={id}>
+            {`${at + 1}. ${INSTRUCTIONS[id].title}${completed.has(id) ? ' ✓' : ''}`}
+          </option>
+        ))}
+      </select>
+      <div class="row lesson-start">
+        <button
+          type="button"
+          class={isRunning ? undefined : 'primary'}
+          disabled={isStarting}
+          onClick={startChosen}
+        >
+          {isStarting ? t.starting : isRunning ? t.startAgain : t.start}
+        </button>
+        <small class="faint">{t.resets}</small>
+      </div>
+      <Trouble failure={start.failure} />
+      {isRunning && (
+        <>
+          <p>{withCode(look)}</p>
+          <ol>
+            {steps.split('\n').map((step) => (
+              <li key={step}>{withCode(step)}</li>
+            ))}
+          </ol>
+          <Controls
+            key={state.generation}
+            lesson={chosen}
+            onCompleted={() => setCompletedCount(completed.add(chosen).size)}
+            onChoose={choose}
+          />
+        </>
+      )}
+    </section>
+  );
+}
+
+function withCode(text: string) {
+  return text.split('`').map((part, at) => (at % 2 === 0 ? part : <code key={at}>{part}</code>));
+}
+
+interface ControlsProps {
+  readonly lesson: LessonId;
+  onCompleted(): void;
+  onChoose(lesson: LessonId): void;
+}
+
+function Controls({ lesson, onCompleted, onChoose }: ControlsProps) {
+  const [result, setResult] = useState<ActionOutcome | LessonCheck | null>(null);
+  const { isBusy, failure, run } = useAction();
+  const show = (work: () => Promise<ActionOutcome | LessonCheck>): void => {
+    if (isBusy) return;
+    setResult(null);
+    void run(async () => {
+      const given = await work();
+      setResult(given);
+      if ('findings' in given) onCompleted();
+    });
+  };
+  const act = (action: LessonAction) => show(() => call('lab.actInLesson', { lesson, action }));
+  const next = LESSON_IDS[LESSON_IDS.indexOf(lesson) + 1];
+  return (
+    <>
+      {/* A disabled button would lose the keyboard's focus. */}
+      <div class="row">
+        {ACTIONS[lesson]?.map((action) => (
+          <button key={action} type="button" aria-disabled={isBusy} onClick={() => act(action)}>
+            {ACTION_LABELS[action]}
+          </button>
+        ))}
+        <button
+          type="button"
+          class="primary"
+          aria-disabled={isBusy}
+          onClick={() => show(() => call('lab.checkLesson', { lesson }))}
+        >
+          {t.check}
+        </button>
+      </div>
+      <Trouble failure={failure} />
+      <div class="stack lesson-result" role="status">
+        {result !== null && 'action' in result && <p data-outcome={result.action}>{describe(result)}</p>}
+        {result !== null && 'missing' in result && (
+          <p data-missing={result.missing}>
+            <strong class="warn">{t.notYet}</strong> {MISSING[result.missing]}
+          </p>
+        )}
+        {result !== null && 'findings' in result && <Explained {...explain(lesson, result.findings)} />}
+      </div>
+      {result !== null && 'findings' in result && next !== undefined && (
+        <div class="row end">
+          <button type="button" onClick={() => onChoose(next)}>
+            {t.next}
+          </button>
+        </div>
+      )}
+    </>
+  );
+}
+
+function describe(outcome: ActionOutcome): string {
+  switch (outcome.action) {
+    case 'write':
+      return outcome.error === null ? t.written(outcome.path) : t.notWritten(outcome.path, outcome.error);
+    case 'killMaster':
+      return t.killed(outcome.worker);
+    case 'send':
+      return t.sent(outcome.count);
+    default:
+      return t.partitions(LESSON_TOPIC, outcome.partitions);
+  }
+}
+
+function Explained({ happened, table, rule }: Explanation) {
+  return (
+    <>
+      <strong class="good lesson-completed">✓ {t.passed}</strong>
+      <div>
+        {happened.map((sentence) => (
+          <p key={sentence}>
+            <Text>{sentence}</Text>
+          </p>
+        ))}
+      </div>
+      {table && (
+        <table>
+          <thead>
+            <tr>
+              {table.titles.map((title) => (
+                <th key={title} scope="col">
+                  {title}
+                </th>
+              ))}
+            </tr>
+          </thead>
+          <tbody>
+            {table.rows.map((row, at) => (
+              <tr key={at}>
+                {row.map((cell, column) => (
+                  <td key={column}>
+                    <Text>{cell}</Text>
+                  </td>
+                ))}
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      )}
+      <p class="lesson-rule">{rule}</p>
+    </>
+  );
+}

@@ -1,0 +1,90 @@
+import { errorMessage } from '../../base/error-message.ts';
+import { Producer } from '../../clients/kafka/producer/producer.ts';
+import { type AcknowledgedRecord, LESSON_TOPIC } from '../../console/api/lessons.ts';
+import type { LabCluster } from '../lab-cluster.ts';
+import { readRecords, withAdmin, withProcess } from './clients.ts';
+import { eventsOf, type Lesson } from './lesson.ts';
+
+/** The producers keep their leader, and keep retrying, however long the learner takes. */
+const PATIENCE_MS = 24 * 3_600_000;
+
+/** A producer that remembers which records were acknowledged. */
+class Sender {
+  readonly acknowledged: Omit<AcknowledgedRecord, 'isLost'>[] = [];
+  pending = 0;
+  private readonly acks: AcknowledgedRecord['acks'];
+  private readonly producer: Producer;
+  private readonly warn: (reason: string) => void;
+  private sent = 0;
+
+  constructor(cluster: LabCluster, acks: Sender['acks']) {
+    const clientId = `acks-${acks}`;
+    const { env, bootstrapServers } = cluster.spawn(clientId);
+    this.acks = acks;
+    this.warn = (reason) => env.log.warn("the lesson's record was not acknowledged", { reason });
+    this.producer = new Producer(env, {
+      bootstrapServers,
+      clientId,
+      acks,
+      requestTimeoutMs: 10_000,
+      deliveryTimeoutMs: PATIENCE_MS,
+      metadataMaxAgeMs: PATIENCE_MS,
+    });
+  }
+
+  async send(): Promise<void> {
+    const { acks } = this;
+    const value = `${acks === 1 ? 'A' : 'B'}${++this.sent}`;
+    this.pending++;
+    try {
+      const { offset } = await this.producer.send({ topic: LESSON_TOPIC, value });
+      this.acknowledged.push({ value, acks, offset });
+    } catch (error) {
+      this.warn(errorMessage(error));
+    } finally {
+      this.pending--;
+    }
+  }
+}
+
+export const acks: Lesson<'acks'> = async (cluster) => {
+  await cluster.start();
+  await withAdmin(cluster, async (admin) => {
+    const { controllerId } = await admin.describeCluster();
+    // Isolating the leader should not also replace the controller.
+    const others = cluster.nodes.blueprint.layout.brokerIds.filter((id) => id !== controllerId);
+    const configs = { 'min.insync.replicas': '2' };
+    await admin.createTopics([{ name: LESSON_TOPIC, assignments: [[...others, controllerId]], configs }]);
+  });
+  const senders = [new Sender(cluster, 1), new Sender(cluster, 'all')];
+  // The record with acks=all is last, so that all replicas have both.
+  for (const sender of senders) await withProcess(cluster, () => sender.send());
+  return {
+    actions: {
+      async send() {
+        // With acks=all, an isolated leader does not respond.
+        for (const sender of senders) void sender.send();
+        return { action: 'send', count: senders.length };
+      },
+    },
+    async check() {
+      const isOurs = ({ topic }: { topic: string }): boolean => topic === LESSON_TOPIC;
+      const change = eventsOf(cluster, 'leader-changed').findLast(isOurs);
+      if (change === undefined || change.previousLeader === null || change.leader === null)
+        return { missing: 'leaderChange' };
+      const { previousLeader: oldLeader, leader: newLeader } = change;
+      const truncation = eventsOf(cluster, 'log-truncated').findLast(
+        (event) => isOurs(event) && event.server.id === oldLeader,
+      );
+      if (truncation === undefined) return { missing: 'truncation' };
+      if (senders.some(({ pending }) => pending > 0)) return { missing: 'acknowledgement' };
+      // Taken before the read, so that a later record does not count as lost.
+      const acknowledged = senders.flatMap((sender) => sender.acknowledged);
+      const stored = new Set((await readRecords(cluster, 1)).flat().map(({ value }) => `${value}`));
+      const records = acknowledged.map((record) => ({ ...record, isLost: !stored.has(record.value) }));
+      if (!records.some(({ isLost }) => isLost)) return { missing: 'lostRecord' };
+      const { fromOffset, toOffset } = truncation;
+      return { findings: { oldLeader, newLeader, fromOffset, toOffset, records } };
+    },
+  };
+};

@@ -1,0 +1,78 @@
+import { unlessAborted } from '../../base/abort.ts';
+import { Admin } from '../../clients/kafka/admin/admin.ts';
+import { Consumer } from '../../clients/kafka/consumer/consumer.ts';
+import type { ConsumerRecord } from '../../clients/kafka/consumer/state/consumer-record.ts';
+import { ZooKeeperClient } from '../../clients/zookeeper/core/zookeeper-client.ts';
+import { LESSON_TOPIC } from '../../console/api/lessons.ts';
+import { ConsoleError } from '../../console/server/common/console-error.ts';
+import type { LabCluster } from '../lab-cluster.ts';
+import type { ClientProcess } from '../sample-clients.ts';
+
+const CONNECT_TIMEOUT_MS = 4000;
+/** Longer than a skip, which the learner may press during a call. */
+const CALL_TIMEOUT_MS = 30_000;
+/** Per partition. The lessons write far fewer, but outside clients can add more. */
+const MAX_READ_RECORDS = 1000;
+
+/** Runs `work` in a process of its own. Fails if the cluster does not respond in time, or is reset. */
+export async function withProcess<T>(
+  cluster: LabCluster,
+  work: (own: ClientProcess) => Promise<T>,
+): Promise<T> {
+  const own = cluster.spawn('lesson');
+  const late = new AbortController();
+  const text = 'the cluster did not respond: restart, resume or heal its servers, or start the lesson again';
+  own.env.timers.after(CALL_TIMEOUT_MS, () => late.abort(new ConsoleError('TIMED_OUT', text, 409)));
+  try {
+    return await unlessAborted(unlessAborted(work(own), late.signal), cluster.closed);
+  } finally {
+    own.kill();
+  }
+}
+
+export function withZooKeeper<T>(
+  cluster: LabCluster,
+  work: (client: ZooKeeperClient) => Promise<T>,
+): Promise<T> {
+  return withProcess(cluster, async ({ env }) => {
+    const connectString = cluster.nodes.blueprint.zookeeperConnect;
+    const client = await ZooKeeperClient.connect(env, {
+      connectString,
+      connectTimeoutMs: CONNECT_TIMEOUT_MS,
+    });
+    try {
+      // The server may be behind the leader.
+      await client.sync('/');
+      return await work(client);
+    } finally {
+      await client.close();
+    }
+  });
+}
+
+export function withAdmin<T>(cluster: LabCluster, work: (admin: Admin) => PromiseLike<T>): Promise<T> {
+  return withProcess(cluster, async ({ env, bootstrapServers }) =>
+    work(new Admin(env, { bootstrapServers })),
+  );
+}
+
+/** Returns the first records of each partition of the lesson's topic. */
+export function readRecords(cluster: LabCluster, partitionCount: number): Promise<ConsumerRecord[][]> {
+  const read = (partition: number) =>
+    withProcess(cluster, async ({ env, bootstrapServers }) => {
+      const consumer = new Consumer(env, { bootstrapServers, autoOffsetReset: 'earliest' });
+      const place = { topic: LESSON_TOPIC, partition };
+      consumer.assign([place]);
+      const [end] = await consumer.endOffsets([place]);
+      const records: ConsumerRecord[] = [];
+      while (records.length < MAX_READ_RECORDS && (await consumer.position(place)) < (end?.offset ?? 0))
+        records.push(...(await consumer.poll({ timeoutMs: 100 })));
+      return records;
+    });
+  return Promise.all(Array.from({ length: partitionCount }, (_, partition) => read(partition)));
+}
+
+/** Shortens a text that an outside client may have written. */
+export function excerpt(text: string, length: number): string {
+  return text.length > length ? `${text.slice(0, length)}…` : text;
+}

@@ -1,0 +1,73 @@
+import type { ActionOutcome, LessonAction, LessonCheck, LessonId } from '../../console/api/lessons.ts';
+import { ConsoleError } from '../../console/server/common/console-error.ts';
+import type { Lab } from '../lab.ts';
+import type { LabCluster } from '../lab-cluster.ts';
+import { acks } from './acks.ts';
+import { election } from './election.ts';
+import { failover } from './failover.ts';
+import { groups } from './groups.ts';
+import { keys } from './keys.ts';
+import type { Lesson, RunningLesson } from './lesson.ts';
+import { majority } from './majority.ts';
+import { master } from './master.ts';
+import { znodes } from './znodes.ts';
+
+const LESSONS: { readonly [Id in LessonId]: Lesson<Id> } = {
+  election,
+  majority,
+  master,
+  znodes,
+  failover,
+  acks,
+  keys,
+  groups,
+};
+
+/** Bounds what a lesson remembers and shows. */
+const MAX_ACTIONS = 25;
+
+interface Started {
+  readonly id: LessonId;
+  readonly lesson: RunningLesson;
+  actions: number;
+}
+
+/** Runs one lesson at a time. A lesson ends with its cluster. */
+export class Lessons {
+  private readonly lab: Lab;
+  private readonly started = new WeakMap<LabCluster, Started>();
+
+  constructor(lab: Lab) {
+    this.lab = lab;
+  }
+
+  get current(): LessonId | null {
+    return this.started.get(this.lab.cluster)?.id ?? null;
+  }
+
+  start(id: LessonId): Promise<void> {
+    return this.lab.reset(async (cluster) => {
+      this.started.set(cluster, { id, lesson: await LESSONS[id](cluster), actions: 0 });
+    });
+  }
+
+  act(id: LessonId, name: LessonAction): Promise<ActionOutcome> {
+    const started = this.running(id);
+    const action = started.lesson.actions?.[name];
+    if (action === undefined)
+      throw new ConsoleError('NOT_FOUND', `the lesson ${id} has no action ${name}`, 404);
+    if (++started.actions > MAX_ACTIONS)
+      throw new ConsoleError('TOO_MANY', `a lesson allows ${MAX_ACTIONS} actions: start it again`, 409);
+    return action();
+  }
+
+  check(id: LessonId): Promise<LessonCheck> {
+    return this.running(id).lesson.check();
+  }
+
+  private running(id: LessonId): Started {
+    const started = this.started.get(this.lab.cluster);
+    if (started?.id === id) return started;
+    throw new ConsoleError('WRONG_STATE', `the lesson ${id} is not running: start it first`, 409);
+  }
+}

@@ -1,0 +1,144 @@
+import assert from 'node:assert/strict';
+import { Admin } from '../../src/clients/kafka/admin/admin.ts';
+import { fourLetterWord } from '../../src/clients/zookeeper/four-letter-word.ts';
+import type { LabServerName, ServerAction } from '../../src/console/api/lab.ts';
+import {
+  LESSON_TOPIC,
+  type LessonAction,
+  type LessonId,
+  type Missing,
+} from '../../src/console/api/lessons.ts';
+import { createNodeEnv } from '../../src/env/node/create-node-env.ts';
+import { until } from '../../tools/until.ts';
+import type { ConsoleCaller } from './console.ts';
+
+/** Takes lessons, through the lab's calls or through its page. */
+export interface Learner {
+  /** Only for looking at the cluster, and for short skips. */
+  readonly caller: ConsoleCaller;
+  control(action: ServerAction, role: LabServerName['role'], id: number): Promise<unknown>;
+  act(action: LessonAction): Promise<unknown>;
+  addConsumer(group: string): Promise<unknown>;
+  skip(): Promise<unknown>;
+  /** Whether to skip all timeouts before each step too, which takes much longer. */
+  readonly waitsBeforeSteps: boolean;
+  /** Returns null if the check passes. */
+  check(): Promise<Missing | null>;
+}
+
+export const PLANTED = '<img id="planted">';
+
+const env = createNodeEnv({ logLevel: 'silent' });
+
+async function addressesOf({ caller }: Learner, role: LabServerName['role']) {
+  const { servers } = await caller.call('lab.state', {});
+  return servers.filter((server) => server.role === role).map(({ address }) => address);
+}
+
+async function ask<T>(learner: Learner, work: (admin: Admin) => Promise<T>): Promise<T> {
+  await using admin = new Admin(env, { bootstrapServers: (await addressesOf(learner, 'broker')).join() });
+  return await work(admin);
+}
+
+const controllerOf = (learner: Learner) =>
+  ask(learner, async (admin) => (await admin.describeCluster()).controllerId);
+
+async function untilMode(learner: Learner, id: number, mode: string): Promise<void> {
+  const port = Number((await addressesOf(learner, 'zookeeper'))[id - 1]?.split(':')[1]);
+  await until(`server ${id} is a ${mode}`, async () =>
+    new RegExp(`Mode: ${mode}`).test((await fourLetterWord(env, undefined, port, 'srvr', {})) ?? ''),
+  );
+}
+
+/** Skips time in short steps until the check finds this missing, or passes for null. */
+async function reaches(learner: Learner, missing: Missing | null): Promise<void> {
+  await until(`the check gives ${missing}`, async () => {
+    if ((await learner.check()) === missing) return true;
+    await learner.caller.call('lab.skip', { ms: 2000 });
+    return false;
+  });
+}
+
+/** The check fails for the same reason after all timeouts, so time alone does not replace the next step. */
+async function staysAt(learner: Learner, missing: Missing): Promise<void> {
+  await reaches(learner, missing);
+  if (!learner.waitsBeforeSteps) return;
+  await learner.skip();
+  assert.equal(await learner.check(), missing);
+}
+
+/** The steps of each lesson, after its start. The check must fail before each step, and pass after the last. */
+export const LESSON_STEPS: Record<LessonId, (learner: Learner) => Promise<void>> = {
+  async election(learner) {
+    await learner.control('restart', 'zookeeper', 1);
+    await staysAt(learner, 'firstLeader');
+    await learner.control('restart', 'zookeeper', 2);
+    await reaches(learner, 'nextLeader');
+    await learner.control('restart', 'zookeeper', 3);
+    await staysAt(learner, 'nextLeader');
+    await untilMode(learner, 3, 'follower');
+    await learner.control('kill', 'zookeeper', 2);
+    await reaches(learner, null);
+  },
+  async majority(learner) {
+    await learner.act('write');
+    await staysAt(learner, 'writeWithTwo');
+    await learner.control('kill', 'zookeeper', 1);
+    await untilMode(learner, 2, '(leader|follower)');
+    await learner.act('write');
+    assert.equal(await learner.check(), 'failedWrite');
+    await learner.control('kill', 'zookeeper', 2);
+    await learner.act('write');
+    await staysAt(learner, 'quorum');
+    await learner.control('restart', 'zookeeper', 1);
+    await reaches(learner, null);
+  },
+  async master(learner) {
+    await staysAt(learner, 'masterExpiry');
+    await learner.act('killMaster');
+    assert.equal(await learner.check(), 'masterExpiry');
+    await learner.skip();
+    await reaches(learner, null);
+  },
+  async znodes(learner) {
+    assert.equal(await learner.check(), 'topic');
+    await learner.act('createTopic');
+    await staysAt(learner, 'lostBroker');
+    await learner.control('kill', 'broker', 2);
+    await learner.skip();
+    await reaches(learner, null);
+  },
+  async failover(learner) {
+    await staysAt(learner, 'controllerExpiry');
+    await learner.control('kill', 'broker', await controllerOf(learner));
+    await learner.skip();
+    await reaches(learner, null);
+  },
+  async acks(learner) {
+    await staysAt(learner, 'leaderChange');
+    const topics = await ask(learner, async (admin) => admin.describeTopics([LESSON_TOPIC]));
+    const leader = topics.get(LESSON_TOPIC)?.partitions[0]?.leader ?? assert.fail();
+    await learner.control('isolate', 'broker', leader);
+    await learner.act('send');
+    await learner.skip();
+    await reaches(learner, 'truncation');
+    await learner.control('heal', 'broker', leader);
+    await reaches(learner, null);
+  },
+  async keys(learner) {
+    assert.equal(await learner.check(), 'records');
+    await learner.act('send');
+    assert.equal(await learner.check(), 'partition');
+    await learner.act('addPartition');
+    assert.equal(await learner.check(), 'movedKey');
+    await learner.act('send');
+    assert.equal(await learner.check(), null);
+  },
+  async groups(learner) {
+    await staysAt(learner, 'rebalance');
+    await learner.addConsumer('billing');
+    await staysAt(learner, 'secondGroup');
+    await learner.addConsumer(PLANTED);
+    await reaches(learner, null);
+  },
+};
