@@ -3,7 +3,7 @@ import type { Handlers } from '../console/server/common/handlers.ts';
 import { type RunningConsole, startConsole } from '../console/server/console-server.ts';
 import type { Env } from '../env/env.ts';
 import { LOOPBACK } from '../testkit/loopback/held-ports.ts';
-import { Lab } from './lab.ts';
+import { Lab } from './cluster/lab.ts';
 import { Lessons } from './lessons/lessons.ts';
 
 /** 0 picks free ports. */

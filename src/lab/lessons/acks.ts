@@ -1,7 +1,7 @@
 import { errorMessage } from '../../base/error-message.ts';
 import { Producer } from '../../clients/kafka/producer/producer.ts';
 import { type AcknowledgedRecord, LESSON_TOPIC } from '../../console/api/lessons.ts';
-import type { LabCluster } from '../lab-cluster.ts';
+import type { LabCluster } from '../cluster/lab-cluster.ts';
 import { readRecords, withAdmin, withProcess } from './clients.ts';
 import { eventsOf, type Lesson } from './lesson.ts';
 

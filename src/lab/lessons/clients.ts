@@ -5,8 +5,8 @@ import type { ConsumerRecord } from '../../clients/kafka/consumer/state/consumer
 import { ZooKeeperClient } from '../../clients/zookeeper/core/zookeeper-client.ts';
 import { LESSON_TOPIC } from '../../console/api/lessons.ts';
 import { ConsoleError } from '../../console/server/common/console-error.ts';
-import type { LabCluster } from '../lab-cluster.ts';
-import type { ClientProcess } from '../sample-clients.ts';
+import type { LabCluster } from '../cluster/lab-cluster.ts';
+import type { ClientProcess } from '../cluster/sample-clients.ts';
 
 const CONNECT_TIMEOUT_MS = 4000;
 /** Longer than a skip, which the learner may press during a call. */

@@ -1,6 +1,6 @@
 import type { Candidate, Election } from '../../console/api/lessons.ts';
 import type { ClusterEvent } from '../../events/event.ts';
-import { OBSERVER_ID } from '../layout.ts';
+import { OBSERVER_ID } from '../cluster/layout.ts';
 import { currentTerm, type Lesson } from './lesson.ts';
 
 /** Starts no server, so that the learner causes the first election. */

@@ -1,7 +1,7 @@
 import { SAMPLE_GROUP, SAMPLE_TOPIC } from '../../console/api/lab.ts';
 import type { Findings } from '../../console/api/lessons.ts';
 import { replay } from '../../events/replay.ts';
-import type { LabCluster } from '../lab-cluster.ts';
+import type { LabCluster } from '../cluster/lab-cluster.ts';
 import { eventsOf, type Lesson } from './lesson.ts';
 
 const MAX_SHOWN_MEMBERS = 30;

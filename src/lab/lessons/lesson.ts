@@ -1,6 +1,6 @@
 import type { ActionOutcome, LessonAction, LessonCheck, LessonId } from '../../console/api/lessons.ts';
 import type { ClusterEvent } from '../../events/event.ts';
-import type { LabCluster } from '../lab-cluster.ts';
+import type { LabCluster } from '../cluster/lab-cluster.ts';
 
 /** A lesson that has been started on a cluster. */
 export interface RunningLesson<Id extends LessonId = LessonId> {

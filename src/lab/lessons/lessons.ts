@@ -1,7 +1,7 @@
 import type { ActionOutcome, LessonAction, LessonCheck, LessonId } from '../../console/api/lessons.ts';
 import { ConsoleError } from '../../console/server/common/console-error.ts';
-import type { Lab } from '../lab.ts';
-import type { LabCluster } from '../lab-cluster.ts';
+import type { Lab } from '../cluster/lab.ts';
+import type { LabCluster } from '../cluster/lab-cluster.ts';
 import { acks } from './acks.ts';
 import { election } from './election.ts';
 import { failover } from './failover.ts';

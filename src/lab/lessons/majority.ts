@@ -1,7 +1,7 @@
 import { ZooKeeperError } from '../../clients/zookeeper/core/zookeeper-error.ts';
 import type { ZnodeWrite } from '../../console/api/lessons.ts';
-import type { LabCluster } from '../lab-cluster.ts';
-import { OBSERVER_ID } from '../layout.ts';
+import type { LabCluster } from '../cluster/lab-cluster.ts';
+import { OBSERVER_ID } from '../cluster/layout.ts';
 import { withZooKeeper } from './clients.ts';
 import { currentTerm, type Lesson } from './lesson.ts';
 

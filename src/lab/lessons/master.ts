@@ -4,7 +4,7 @@ import { ZooKeeperClient } from '../../clients/zookeeper/core/zookeeper-client.t
 import { isZooKeeperError, ZooKeeperError } from '../../clients/zookeeper/core/zookeeper-error.ts';
 import { MASTER_PATH } from '../../console/api/lessons.ts';
 import { ConsoleError } from '../../console/server/common/console-error.ts';
-import type { LabCluster } from '../lab-cluster.ts';
+import type { LabCluster } from '../cluster/lab-cluster.ts';
 import { withZooKeeper } from './clients.ts';
 import { eventsOf, type Lesson } from './lesson.ts';
 

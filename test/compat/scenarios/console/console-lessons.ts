@@ -88,6 +88,7 @@ async function takeLessons(visit: Visit, folder: string): Promise<void> {
     }
     await LESSON_STEPS[lesson](learner);
     assert.match(await result.innerText(), EXPLAINED[lesson]);
+    await page.evaluate('scrollTo(0, 0)');
     await look(lesson);
   }
 

@@ -64,6 +64,7 @@ function Columns({ state, act, afterReset, query }: ColumnsProps) {
   };
   return (
     <div class="lab-columns">
+      <Lessons state={state} onStarted={afterReset} />
       <div key={state.generation} class="stack">
         {query.at === undefined ? (
           <LivePicture
@@ -77,7 +78,6 @@ function Columns({ state, act, afterReset, query }: ColumnsProps) {
         )}
       </div>
       <div class="lab-side stack">
-        <Lessons state={state} onStarted={afterReset} />
         <Timeline key={state.generation} view="lab" query={query} />
         <SampleClients state={state} act={act} />
         <section class="card stack">

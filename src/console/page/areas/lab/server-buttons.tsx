@@ -55,8 +55,11 @@ export function withAllServers(picture: Picture, { servers }: LabState): Picture
   const others = picture.brokers.filter(
     ({ id }) => !servers.some((each) => isBroker(each) && each.id === id),
   );
+  // The brokers' cards already say that they are not running.
+  const hasNoBroker = servers.filter(isBroker).every(({ state }) => state === 'down');
   return {
     ...picture,
+    failures: picture.failures.filter(({ code }) => !(hasNoBroker && code === 'UNREACHABLE')),
     keepers: servers.filter((server) => !isBroker(server)).map(keeperOf),
     brokers: [...servers.filter(isBroker).map(brokerOf), ...others],
   };

@@ -1,6 +1,6 @@
-import { pause } from '../base/pause.ts';
-import type { Env } from '../env/env.ts';
-import type { Connection, ConnectOptions, Net } from '../env/net.ts';
+import { pause } from '../../base/pause.ts';
+import type { Env } from '../../env/env.ts';
+import type { Connection, ConnectOptions, Net } from '../../env/net.ts';
 
 /** Time until a connection attempt to an unreachable server fails. */
 const CONNECT_TIMEOUT_MS = 1000;

@@ -1,8 +1,8 @@
-import { ConsoleError } from '../console/server/common/console-error.ts';
-import type { Env } from '../env/env.ts';
-import type { ClusterEvent } from '../events/event.ts';
-import { Blueprint } from '../testkit/common/blueprint.ts';
-import { LoopbackMachines } from '../testkit/loopback/loopback-machines.ts';
+import { ConsoleError } from '../../console/server/common/console-error.ts';
+import type { Env } from '../../env/env.ts';
+import type { ClusterEvent } from '../../events/event.ts';
+import { Blueprint } from '../../testkit/common/blueprint.ts';
+import { LoopbackMachines } from '../../testkit/loopback/loopback-machines.ts';
 import { LabCluster } from './lab-cluster.ts';
 import { labLayout, withMembers } from './layout.ts';
 import { LabNetwork } from './network.ts';

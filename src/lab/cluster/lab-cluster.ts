@@ -5,18 +5,18 @@ import {
   SAMPLE_GROUP,
   SAMPLE_TOPIC,
   type ServerAction,
-} from '../console/api/lab.ts';
-import { ConsoleError } from '../console/server/common/console-error.ts';
-import type { Env } from '../env/env.ts';
-import type { ClusterEvent, LabAction } from '../events/event.ts';
-import { EventHistory } from '../events/history.ts';
-import { mergeEvents } from '../events/merge.ts';
-import { ClusterGeneration } from '../testkit/cluster-generation.ts';
-import type { Blueprint } from '../testkit/common/blueprint.ts';
-import { SERVER_TIMEOUT } from '../testkit/common/inspector.ts';
-import type { Nodes } from '../testkit/common/nodes.ts';
-import { Waiting } from '../testkit/common/waiting.ts';
-import type { LoopbackMachines } from '../testkit/loopback/loopback-machines.ts';
+} from '../../console/api/lab.ts';
+import { ConsoleError } from '../../console/server/common/console-error.ts';
+import type { Env } from '../../env/env.ts';
+import type { ClusterEvent, LabAction } from '../../events/event.ts';
+import { EventHistory } from '../../events/history.ts';
+import { mergeEvents } from '../../events/merge.ts';
+import { ClusterGeneration } from '../../testkit/cluster-generation.ts';
+import type { Blueprint } from '../../testkit/common/blueprint.ts';
+import { SERVER_TIMEOUT } from '../../testkit/common/inspector.ts';
+import type { Nodes } from '../../testkit/common/nodes.ts';
+import { Waiting } from '../../testkit/common/waiting.ts';
+import type { LoopbackMachines } from '../../testkit/loopback/loopback-machines.ts';
 import { CLICKS_TOPIC } from './layout.ts';
 import type { LabNetwork } from './network.ts';
 import { type ClientProcess, CountingConsumer, SteadyProducer } from './sample-clients.ts';

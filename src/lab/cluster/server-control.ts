@@ -1,8 +1,8 @@
-import { errorMessage } from '../base/error-message.ts';
-import type { LabServer, LabServerName, ServerAction } from '../console/api/lab.ts';
-import { ConsoleError } from '../console/server/common/console-error.ts';
-import type { Nodes } from '../testkit/common/nodes.ts';
-import type { LoopbackMachines } from '../testkit/loopback/loopback-machines.ts';
+import { errorMessage } from '../../base/error-message.ts';
+import type { LabServer, LabServerName, ServerAction } from '../../console/api/lab.ts';
+import { ConsoleError } from '../../console/server/common/console-error.ts';
+import type { Nodes } from '../../testkit/common/nodes.ts';
+import type { LoopbackMachines } from '../../testkit/loopback/loopback-machines.ts';
 import type { Host, LabNetwork } from './network.ts';
 
 interface Dependencies {

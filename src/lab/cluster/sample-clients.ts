@@ -1,9 +1,9 @@
-import { errorMessage } from '../base/error-message.ts';
-import { pause } from '../base/pause.ts';
-import { Consumer } from '../clients/kafka/consumer/consumer.ts';
-import { Producer } from '../clients/kafka/producer/producer.ts';
-import type { SampleConsumer, SampleProducer } from '../console/api/lab.ts';
-import type { Env } from '../env/env.ts';
+import { errorMessage } from '../../base/error-message.ts';
+import { pause } from '../../base/pause.ts';
+import { Consumer } from '../../clients/kafka/consumer/consumer.ts';
+import { Producer } from '../../clients/kafka/producer/producer.ts';
+import type { SampleConsumer, SampleProducer } from '../../console/api/lab.ts';
+import type { Env } from '../../env/env.ts';
 
 const SEND_EVERY_MS = 1000;
 const RETRY_AFTER_MS = 1000;

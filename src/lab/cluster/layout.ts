@@ -1,7 +1,7 @@
-import { addressOf } from '../base/address.ts';
-import { SAMPLE_TOPIC } from '../console/api/lab.ts';
-import { type Layout, layoutOf } from '../testkit/common/layout.ts';
-import type { Machines, PortName } from '../testkit/common/machines.ts';
+import { addressOf } from '../../base/address.ts';
+import { SAMPLE_TOPIC } from '../../console/api/lab.ts';
+import { type Layout, layoutOf } from '../../testkit/common/layout.ts';
+import type { Machines, PortName } from '../../testkit/common/machines.ts';
 
 const MIB = 1024 * 1024;
 export const OBSERVER_ID = 4;
