@@ -62,7 +62,11 @@ export async function startConsole(env: Env, options: ConsoleOptions): Promise<R
     const { method, path } = request;
     if (path.startsWith('/api/')) {
       admit(request, token);
-      return (await dispatcher()).call(path.slice('/api/'.length), request);
+      const used = dispatcher();
+      return (await used).call(path.slice('/api/'.length), request).catch((error: unknown) => {
+        if (loading === used || failureOf(error)?.code !== 'CLOSED') throw error;
+        throw new ConsoleError('REPLACED', 'the cluster was replaced during this call: try again', 409);
+      });
     }
     // Only GET, because HEAD would use up the ticket.
     if (method === 'GET' && path.startsWith('/download/'))

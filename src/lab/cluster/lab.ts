@@ -42,7 +42,7 @@ export class Lab {
   /** Throws during a reset. */
   get cluster(): LabCluster {
     if (this.current !== undefined && this.isReady) return this.current;
-    throw new ConsoleError('RESETTING', 'the lab has no cluster: wait for the reset, or reset it again', 503);
+    throw new ConsoleError('RESETTING', 'the lab has no cluster: wait for the reset, or reset it again', 409);
   }
 
   /** Waits for a reset in progress, so that the page does not show an error while a lesson starts. */

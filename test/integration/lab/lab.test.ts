@@ -146,7 +146,10 @@ describe('the lab', () => {
     await lab.control('pause', 'zookeeper', 1);
     await lab.control('isolate', 'zookeeper', 2);
     await lab.control('restart', 'broker', 1);
-    await lab.caller.call('lab.reset', {});
+    const reset = lab.caller.call('lab.reset', {});
+    // The page keeps polling during a reset.
+    while ((await lab.state()).generation === 0) await lab.caller.call('timeline', {});
+    await reset;
     const { generation, servers, consumers } = await lab.state();
     assert.deepEqual([generation, consumers.length], [1, 2]);
     assert.ok(servers.every((each) => each.state === 'running' && !each.isPaused && !each.isIsolated));

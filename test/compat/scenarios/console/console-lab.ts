@@ -4,25 +4,26 @@ import { Workspace } from '../../../../tools/workspace.ts';
 import { type Visit, visitConsole } from '../../console/browser.ts';
 import type { Scenario } from '../../scenario.ts';
 
-const DOCS_VIEWPORT = { width: 1400, height: 900 };
+const DOCS_VIEWPORT = { width: 1440, height: 960 };
+const BELOW_MENU = { x: 0, y: 48, width: 1440, height: 912 };
 
 async function useLab({ page, url, look }: Visit, picturePath: string): Promise<void> {
   const press = (name: string) => page.getByRole('button', { name, exact: true }).click();
-  const controller = page.locator('[data-broker][data-state="controller"]');
+  const controller = page.locator('.server[data-broker][data-state="controller"]');
   await page.goto(url);
   await page.locator('.member', { hasText: 'consumer-2' }).waitFor();
   const id = await controller.getAttribute('data-broker');
   await press(`Kill broker ${id}`);
-  await page.locator(`[data-broker="${id}"][data-state="unreachable"]`).waitFor();
+  await page.locator(`.server[data-broker="${id}"][data-state="unreachable"]`).waitFor();
   await look('lab-undetected');
   await press('Skip 25 s');
-  await page.locator(`[data-broker="${id}"][data-state="offline"]`).waitFor();
+  await page.locator(`.server[data-broker="${id}"][data-state="offline"]`).waitFor();
   assert.notEqual(await controller.getAttribute('data-broker'), id);
   await page.locator('[data-client="shop"] .warn').waitFor({ state: 'detached' });
   await page.locator('.member', { hasText: 'consumer-2' }).waitFor();
   await page.mouse.move(0, 0);
   await page.setViewportSize(DOCS_VIEWPORT);
-  await page.screenshot({ path: picturePath });
+  await page.screenshot({ path: picturePath, clip: BELOW_MENU });
 
   await page.getByRole('textbox', { name: 'Group' }).fill('<img id="planted">');
   await press('Add a consumer');
