@@ -74,7 +74,10 @@ export class AutoTopicCreation {
       if (!isApiError(result) || result.errorCode === ErrorCode.TOPIC_ALREADY_EXISTS) {
         return ErrorCode.LEADER_NOT_AVAILABLE;
       }
-      if (knowsBrokers) this.#tell(topic, result);
+      // A starting broker accepts connections before the controller has told it of any broker.
+      if (!knowsBrokers && result.errorCode === ErrorCode.INVALID_REPLICATION_FACTOR)
+        return ErrorCode.LEADER_NOT_AVAILABLE;
+      this.#tell(topic, result);
       return result.errorCode;
     } finally {
       this.#inFlight.delete(topic);
