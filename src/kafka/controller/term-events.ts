@@ -20,6 +20,8 @@ export class TermEvents {
   readonly #recorder: EventRecorder;
   /** Why brokers left during this term, until they register again. */
   readonly #departures = new Map<number, PartitionChangeCause>();
+  /** Why a partition lost its leader, if an in-sync replica was available then. A new controller elects that one in a second step. */
+  readonly #pendingElections = new WeakMap<PartitionContext, Reason>();
   #restartedUnseen: ReadonlySet<number> = new Set();
 
   constructor(context: ControllerContext, recorder: EventRecorder) {
@@ -121,6 +123,9 @@ export class TermEvents {
     const isSameLeader = previous?.leader === next.leader;
     if (isSameLeader && isSameSet(previous.isr, next.isr)) return;
     const reason = cause === undefined ? this.#reason(partition, previous, next) : { cause, broker: null };
+    const isAvailable = (id: number): boolean => id !== reason.broker && this.#context.brokers.has(id);
+    if (next.leader >= 0 || !next.isr.some(isAvailable)) this.#pendingElections.delete(partition);
+    else if (!isSameLeader) this.#pendingElections.set(partition, reason);
     const state = stateOf(partition.partition, next, partition.assignment);
     this.#record(isSameLeader ? 'isr-changed' : 'leader-changed', partition, previous, state, reason);
   }
@@ -128,7 +133,8 @@ export class TermEvents {
   #reason(partition: PartitionContext, previous: LeaderAndIsr | null, next: LeaderAndIsr): Reason {
     if (previous === null) return { cause: 'new-partition', broker: null };
     if (previous.leader !== next.leader) {
-      if (previous.leader < 0) return { cause: 'replica-returned', broker: next.leader };
+      if (previous.leader < 0)
+        return this.#pendingElections.get(partition) ?? { cause: 'replica-returned', broker: next.leader };
       return { cause: this.#unavailability(partition, previous.leader), broker: previous.leader };
     }
     const removed = previous.isr.find((id) => !next.isr.includes(id));

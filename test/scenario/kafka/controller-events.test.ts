@@ -133,3 +133,13 @@ controllerScenario("a new controller's events give the state without those of th
     [cluster.broker(2).controller?.activeControllerId, [2, 3], 2, [2, 3]],
   );
 });
+
+controllerScenario(
+  "a new controller's election of a leader names the lost broker as the cause",
+  async (story) => {
+    const { next } = await start(story, [1, 2, 3]);
+    await story.cluster.kill(1);
+    const changes = (await next()).filter((line) => line.startsWith('leader-changed'));
+    assert.equal(changes.at(-1), 'leader-changed: broker-lost 1 -> 2 [2,3] of [1,2,3]');
+  },
+);
