@@ -1,6 +1,6 @@
 import { problemOf } from '../../clients/kafka/admin/partition-problem.ts';
 import type { BrokerState, PicturePartition, PictureReplica } from './picture.ts';
-import type { Trouble } from './topics.ts';
+import type { Trouble, Unreachability } from './topics.ts';
 
 /** The worst first. */
 export const TROUBLES: readonly Trouble[] = [
@@ -20,12 +20,16 @@ export function troublesOf(
   minIsr: number,
   isUnreachable: (broker: number) => boolean,
 ): Trouble[] {
-  const { leader, isr } = partition;
-  const troubles: Trouble[] = problemOf(partition, minIsr);
-  if (leader < 0) return troubles;
-  if (isUnreachable(leader)) troubles.push('leader-unreachable');
-  else if (isr.some(isUnreachable)) troubles.push('follower-unreachable');
-  return troubles;
+  return [...problemOf(partition, minIsr), ...unreachabilityOf(partition, isUnreachable)];
+}
+
+export function unreachabilityOf(
+  { leader, isr }: { readonly leader: number; readonly isr: readonly number[] },
+  isUnreachable: (broker: number) => boolean,
+): Unreachability[] {
+  if (leader < 0) return [];
+  if (isUnreachable(leader)) return ['leader-unreachable'];
+  return isr.some(isUnreachable) ? ['follower-unreachable'] : [];
 }
 
 export function worstOf(troubles: readonly Trouble[]): Trouble | undefined {
@@ -33,10 +37,13 @@ export function worstOf(troubles: readonly Trouble[]): Trouble | undefined {
 }
 
 /** Counts each problem that occurs, the worst first. */
-export function countTroubles(troubles: readonly (Trouble | undefined)[]): (readonly [Trouble, number])[] {
-  return TROUBLES.map(
-    (trouble) => [trouble, troubles.filter((each) => each === trouble).length] as const,
-  ).filter(([, count]) => count > 0);
+export function countTroubles<T extends Trouble>(
+  troubles: readonly (T | undefined)[],
+): (readonly [T, number])[] {
+  return TROUBLES.flatMap((trouble) => {
+    const found = troubles.filter((each) => each === trouble);
+    return found[0] === undefined ? [] : [[found[0], found.length] as const];
+  });
 }
 
 export type ReplicaState = 'leader' | 'in-sync' | 'out-of-sync' | 'unreachable' | 'offline';

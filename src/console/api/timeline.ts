@@ -69,6 +69,8 @@ export interface Timeline {
   readonly sources: readonly TimelineSource[];
   /** The number of old events that the console has dropped to stay within its limit. */
   readonly evicted: number;
+  /** The latest periods in which no events were derived, because the timeline had no reader. */
+  readonly unobserved: readonly { readonly fromMs: number; readonly toMs: number }[];
   /** The first read of the servers has not ended. */
   readonly isLoading: boolean;
 }

@@ -2,12 +2,11 @@ import * as v from 'valibot';
 import { change, type Failure, read } from './call.ts';
 import { listed, type Paged, sortable, whole, wireText } from './lists.ts';
 
-export type Trouble =
-  | 'under-replicated'
-  | 'under-min-isr'
-  | 'offline'
-  | 'leader-unreachable'
-  | 'follower-unreachable';
+/** What the metadata shows. Callers of `troubles` know only these values, so others go into another field. */
+type MetadataTrouble = 'under-replicated' | 'under-min-isr' | 'offline';
+/** What the console observes before the metadata shows it. */
+export type Unreachability = 'leader-unreachable' | 'follower-unreachable';
+export type Trouble = MetadataTrouble | Unreachability;
 
 export interface TopicRow {
   readonly name: string;
@@ -25,7 +24,8 @@ export interface TopicRow {
   readonly sizeBytes: number | null;
   readonly cleanupPolicy: string | null;
   /** The number of partitions with each problem. */
-  readonly troubles: readonly (readonly [Trouble, number])[];
+  readonly troubles: readonly (readonly [MetadataTrouble, number])[];
+  readonly unreachable: readonly (readonly [Unreachability, number])[];
 }
 
 export interface PartitionRow {
@@ -36,7 +36,8 @@ export interface PartitionRow {
   readonly begin: number | null;
   readonly end: number | null;
   readonly sizeBytes: number | null;
-  readonly troubles: readonly Trouble[];
+  readonly troubles: readonly MetadataTrouble[];
+  readonly unreachable: readonly Unreachability[];
   /** Set if it has no leader because its last in-sync replica, on broker `lostOn`, has no usable log. */
   readonly waiting?: {
     readonly lostOn: number;

@@ -11,6 +11,7 @@ import { replay } from '../../../src/events/replay.ts';
 import { ApiKey } from '../../../src/wire/kafka/apis.ts';
 import { unknownTags } from '../../../src/wire/kafka/schema/field.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
+import { stageOn } from '../console/stage.ts';
 
 const bootstrapServers = 'broker-1:9092,broker-2:9092';
 
@@ -155,3 +156,22 @@ it('events derived for a ZooKeeper server follow its mode', () => {
     ]);
   });
 });
+
+it("the console's timeline stops observing after 5 minutes without a reader, and reports the gap", () =>
+  withoutEvents(async ({ cluster, requests }) => {
+    const { call, close, env, admin, producer } = stageOn(cluster);
+    const readsWithin = async (ms: number) => {
+      requests.length = 0;
+      await cluster.sim.advance(ms);
+      return requests.filter((key) => key === ApiKey.DescribeCluster).length;
+    };
+    assert.deepEqual((await call('timeline', {})).unobserved, []);
+    assert.ok((await readsWithin(310_000)) > 100);
+    assert.equal(await readsWithin(20_000), 0);
+    const toMs = env.clock.nowMs();
+    const [gap, ...others] = (await call('timeline', {})).unobserved;
+    assert.deepEqual([gap?.toMs, others], [toMs, []]);
+    assert.ok(toMs - (gap?.fromMs ?? toMs) >= 20_000);
+    assert.ok((await readsWithin(6000)) > 0);
+    await Promise.all([close(), admin.close(), producer.close()]);
+  }));

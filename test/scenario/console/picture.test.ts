@@ -106,8 +106,12 @@ for (const loss of ['killed', 'frozen'] as const)
       }
       const { rows } = await call('topicPartitions', { name: 'orders' });
       assert.deepEqual(
-        rows.map(({ troubles }) => troubles),
+        rows.map(({ unreachable }) => unreachable),
         [['follower-unreachable'], ['leader-unreachable'], []],
+      );
+      assert.deepEqual(
+        rows.flatMap(({ troubles }) => troubles),
+        [],
       );
       const { brokers, troubled } = await call('reachability', {});
       assert.deepEqual([brokers, troubled.filter(({ topic }) => topic === 'orders').length], [[2], 1]);
@@ -123,6 +127,27 @@ for (const loss of ['killed', 'frozen'] as const)
       ]);
       assert.ok((later.brokers[1]?.ageMs ?? 0) > 40_000);
       thaw?.();
+    }));
+
+for (const id of [1, 2, 3])
+  it(`the console ignores the metadata of broker ${id} after it has lost its ZooKeeper session`, () =>
+    withConsole(async ({ cluster, call }) => {
+      const leaders = async () =>
+        (await call('topicPartitions', { name: 'orders' })).rows.map(({ leader }) => leader);
+      await Promise.all([call('picture', {}), leaders()]);
+      cluster.sim.network.partition([`broker-${id}`], ['zk']);
+      await cluster.sim.advance(30_000);
+      await call('picture', {});
+      for (let refresh = 0; refresh < 5; refresh++) {
+        await cluster.sim.advance(1000);
+        const { brokers, partitions } = await call('picture', {});
+        assert.equal(brokers[id - 1]?.state, 'offline');
+        assert.ok(partitions.rows.every(({ leader }) => leader !== id));
+        assert.ok(!(await leaders()).includes(id));
+      }
+      cluster.sim.network.heal();
+      await cluster.sim.advance(30_000);
+      assert.equal((await call('picture', {})).brokers[id - 1]?.state, 'up');
     }));
 
 it('the picture keeps its last values, with their age, when no broker responds', () =>

@@ -51,7 +51,8 @@ export type AdminOptions = ClusterOptions;
  * coordinator, a lost connection, a quota) are retried until `timeoutMs`.
  */
 export class Admin implements AsyncDisposable {
-  private readonly cluster: Cluster;
+  /** @internal */
+  readonly cluster: Cluster;
 
   constructor(env: Env, options: AdminOptions) {
     warnOfUnknown(env.log, 'an admin client', options, CLUSTER_OPTIONS);

@@ -2,7 +2,7 @@ import { getOrPut } from '../../../base/collections.ts';
 import { Admin } from '../../../clients/kafka/admin/admin.ts';
 import { Cluster } from '../../../clients/kafka/cluster/cluster.ts';
 import type { ClusterOptions } from '../../../clients/kafka/cluster/cluster-options.ts';
-import { throwIfError } from '../../../clients/kafka/common/kafka-error.ts';
+import { KafkaError, throwIfError } from '../../../clients/kafka/common/kafka-error.ts';
 import type { Env } from '../../../env/env.ts';
 import { MetadataRequest, MetadataResponse } from '../../../wire/kafka/messages/03-metadata.ts';
 import { ListGroupsRequest, ListGroupsResponse } from '../../../wire/kafka/messages/16-list-groups.ts';
@@ -11,6 +11,8 @@ import { Probe, type Sample } from './probe.ts';
 /** A server that takes longer to respond is shown as unreachable. */
 export const REACHABLE_WITHIN_MS = 1000;
 const PING_TIMEOUT_MS = 3000;
+/** How long a broker's list of brokers counts as evidence against those that it omits. */
+const LISTING_EXPIRES_MS = 10_000;
 
 /**
  * Finds out which brokers respond. It has its own connections, because a request that times out closes its
@@ -22,8 +24,12 @@ export class BrokerMonitor {
   private readonly env: Env;
   private readonly cluster: Cluster;
   private readonly probes = new Map<number, Probe<void>>();
+  private readonly listings = new Map<number, { readonly ids: ReadonlySet<number>; readonly atMs: number }>();
+  private readonly shared: Admin;
 
-  constructor(env: Env, options: ClusterOptions) {
+  /** `shared` is the client of the other calls, whose metadata is corrected too. */
+  constructor(env: Env, options: ClusterOptions, shared: Admin) {
+    this.shared = shared;
     this.env = env;
     this.admin = new Admin(env, options);
     this.cluster = new Cluster(env, options);
@@ -64,6 +70,34 @@ export class BrokerMonitor {
     // The broker may have restarted with another address.
     if (this.hasFailed(id)) await this.cluster.refresh();
     const messages = { request: MetadataRequest, response: MetadataResponse };
-    await this.cluster.request(id, messages, { topics: [] }, { timeoutMs: PING_TIMEOUT_MS });
+    const { brokers } = await this.cluster.request(
+      id,
+      messages,
+      { topics: [] },
+      { timeoutMs: PING_TIMEOUT_MS },
+    );
+    await this.avoidUnregistered(id, new Set(brokers.map(({ nodeId }) => nodeId)));
+  }
+
+  /**
+   * A broker that is cut off from ZooKeeper keeps serving its last metadata, in which it is registered and leads.
+   * The other brokers omit it. A client asks only brokers that it knows, so it takes the list of one that no other omits.
+   */
+  private async avoidUnregistered(id: number, listed: ReadonlySet<number>): Promise<void> {
+    // A broker that has just started has no metadata.
+    if (!listed.has(id)) return;
+    const nowMs = this.env.clock.monotonicMs();
+    this.listings.set(id, { ids: listed, atMs: nowMs });
+    for (const { ids, atMs } of this.listings.values())
+      if (nowMs - atMs < LISTING_EXPIRES_MS && !ids.has(id)) return;
+    const corrections = [this.admin, this.shared].map(async ({ cluster }) => {
+      const known = [...cluster.metadata.brokers.keys()];
+      if (known.length > 0 && known.every((each) => listed.has(each))) return;
+      await cluster.askMetadata([], false, id).catch((error: unknown) => {
+        // The broker has responded to the check, and the next check tries again.
+        if (!(error instanceof KafkaError)) throw error;
+      });
+    });
+    await Promise.all(corrections);
   }
 }

@@ -48,7 +48,7 @@ export class Clusters {
   }
 
   monitor(): BrokerMonitor {
-    this.sharedMonitor ??= new BrokerMonitor(this.env, this.kafkaOptions());
+    this.sharedMonitor ??= new BrokerMonitor(this.env, this.kafkaOptions(), this.admin());
     return this.sharedMonitor;
   }
 

@@ -1,5 +1,5 @@
 import type { Timeline, TimelineSource } from '../../../api/timeline.ts';
-import { count } from '../../ui/format.ts';
+import { count, time } from '../../ui/format.ts';
 import { Text } from '../../ui/text.tsx';
 import { t } from './texts.ts';
 
@@ -18,9 +18,9 @@ function problemsOf({ status, restarts, dropped, withheld }: TimelineSource): st
 }
 
 /** Says which events are missing, and why. */
-export function MissingEvents({ timeline: { sources, evicted } }: { timeline: Timeline }) {
+export function MissingEvents({ timeline: { sources, evicted, unobserved } }: { timeline: Timeline }) {
   const troubled = sources.filter((source) => problemsOf(source).length > 0);
-  if (troubled.length === 0 && evicted === 0) return null;
+  if (troubled.length === 0 && evicted === 0 && unobserved.length === 0) return null;
   return (
     <ul class="notice warn missing-events">
       {troubled.map((source) => (
@@ -32,6 +32,9 @@ export function MissingEvents({ timeline: { sources, evicted } }: { timeline: Ti
             </small>
           )}
         </li>
+      ))}
+      {unobserved.map(({ fromMs, toMs }) => (
+        <li key={fromMs}>{t.unobserved(time(fromMs), time(toMs))}</li>
       ))}
       {evicted > 0 && <li>{t.evicted(count(evicted))}</li>}
     </ul>

@@ -67,6 +67,11 @@ export const t = texts({
     (n: string) => `withheld events that the console is not authorized to see: ${n}`,
     (n: string) => `有 ${n} 个事件因控制台没有权限而未返回`,
   ],
+  unobserved: [
+    (from: string, to: string) =>
+      `No changes were derived from ${from} to ${to}, because the timeline was not open`,
+    (from: string, to: string) => `${from} 至 ${to} 期间时间线未打开，因此没有推断任何变化`,
+  ],
   evicted: [
     (n: string) => `Old events that the console has dropped to limit its memory: ${n}`,
     (n: string) => `为限制内存，控制台已丢弃 ${n} 个旧事件`,

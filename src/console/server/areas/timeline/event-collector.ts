@@ -3,7 +3,7 @@ import { type EventCursors, readEvents } from '../../../../clients/events/read-e
 import { Cluster } from '../../../../clients/kafka/cluster/cluster.ts';
 import { securityOf } from '../../../../clients/zookeeper/core/client-options.ts';
 import { parseConnectString } from '../../../../clients/zookeeper/core/connect-string.ts';
-import type { TimelineSource } from '../../../api/timeline.ts';
+import type { Timeline, TimelineSource } from '../../../api/timeline.ts';
 import type { AreaDependencies } from '../../common/handlers.ts';
 import { Probe } from '../../common/probe.ts';
 import { EventStore } from './event-store.ts';
@@ -14,6 +14,9 @@ const WAIT_MS = 1000;
 /** All open pages share a read. */
 const REUSE_MS = 250;
 const BACKGROUND_INTERVAL_MS = 5000;
+/** Deriving events reads all metadata and groups, which is too much load to continue without a reader. */
+const MAX_IDLE_MS = 300_000;
+const MAX_UNOBSERVED = 5;
 
 /**
  * Reads the servers' events with the console's credentials. After its first use it continues in the background,
@@ -23,11 +26,15 @@ export class EventCollector {
   readonly store = new EventStore();
   /** Undefined until the first read has ended. */
   sources: readonly TimelineSource[] | undefined;
+  unobserved: Timeline['unobserved'] = [];
   private readonly deps: AreaDependencies;
   private readonly probe: Probe<void>;
   private kafka: Cluster | undefined;
   private cursors: EventCursors = {};
   private isStarted = false;
+  private usedAtMs = 0;
+  /** The wall clock time at which the background reads stopped, if they have. */
+  private stoppedAtMs: number | undefined;
 
   constructor(deps: AreaDependencies) {
     this.deps = deps;
@@ -35,7 +42,9 @@ export class EventCollector {
   }
 
   async update(): Promise<void> {
+    this.usedAtMs = this.deps.env.clock.monotonicMs();
     if (!this.isStarted) this.start();
+    else if (this.stoppedAtMs !== undefined) this.resume(this.stoppedAtMs);
     const { error } = await this.probe.sample(WAIT_MS, REUSE_MS);
     if (error !== undefined) throw error;
   }
@@ -54,12 +63,24 @@ export class EventCollector {
     void this.poll();
   }
 
+  private resume(fromMs: number): void {
+    const toMs = this.deps.env.clock.nowMs();
+    this.unobserved = [...this.unobserved, { fromMs, toMs }].slice(-MAX_UNOBSERVED);
+    this.stoppedAtMs = undefined;
+    void this.poll();
+  }
+
   /** The probe keeps a failure for the next call. */
   private async poll(): Promise<void> {
     const { env, closing } = this.deps;
     for (;;) {
       await pause(env.timers, BACKGROUND_INTERVAL_MS, closing).catch(() => undefined);
       if (closing.aborted) return;
+      const isIdle = env.clock.monotonicMs() - this.usedAtMs > MAX_IDLE_MS;
+      if (isIdle && this.sources?.some(({ status }) => status === 'unsupported')) {
+        this.stoppedAtMs = env.clock.nowMs();
+        return;
+      }
       await this.probe.sample(0, BACKGROUND_INTERVAL_MS / 2);
     }
   }

@@ -38,6 +38,7 @@ export function timelineHandlers(deps: AreaDependencies): Handlers<typeof timeli
         servers: serversIn(events),
         sources: collector.sources ?? [],
         evicted: store.evicted,
+        unobserved: collector.unobserved,
         isLoading: supplied === undefined && collector.sources === undefined,
       };
     },
