@@ -120,7 +120,7 @@ function sentence(event: ClusterEvent): string {
     case 'role-changed':
       return `${server} ${roleText(event)}${because(ROLES[event.cause])}${event.detail === undefined ? '' : ` (${escapeControls(event.detail)})`}`;
     case 'session-expired':
-      return `${event.sessionId === null ? 'A session' : `Session ${event.sessionId}`}, with ${ephemeralsText(event)}, expired after ${event.timeoutMs} ms without a heartbeat`;
+      return `${event.sessionId === null ? 'A session' : `Session ${event.sessionId}`}, with ${ephemeralsText(event)}, ${event.cause === 'forced' ? 'was expired by the test kit' : `expired after ${event.timeoutMs} ms without a heartbeat`}`;
     case 'controller-elected':
       return `Broker ${event.controller} became the controller in epoch ${event.controllerEpoch}${because(ELECTIONS[event.cause])}`;
     case 'controller-resigned':
@@ -154,6 +154,8 @@ function sentence(event: ClusterEvent): string {
       return `Group ${quote(event.group)} began to rebalance${because(REBALANCES[event.cause])}${triggerText(event)}`;
     case 'rebalance-completed':
       return `Group ${quote(event.group)} rebalanced${resultText(event)}, and ${movesText(event)}`;
+    case 'member-replaced':
+      return `A static member of group ${quote(event.group)} rejoined as ${quote(event.memberId)}, replacing ${quote(event.previousMemberId)}`;
     case 'group-loaded':
       return `Group ${quote(event.group)} has ${count(event.members.length + (event.omittedMembers ?? 0), 'member')}`;
     case 'group-deleted':

@@ -60,7 +60,8 @@ export type ZooKeeperEvent =
     }
   | {
       readonly type: 'session-expired';
-      readonly cause: 'timeout';
+      /** `forced`: the test kit ended the session before its timeout. */
+      readonly cause: 'timeout' | 'forced';
       /** Null if the reader may not see it. */
       readonly sessionId: string | null;
       readonly timeoutMs: number;
@@ -234,6 +235,14 @@ export type GroupEvent =
       /** The assignments before or after could not be decoded, as for Connect's workers. `moved` is empty. */
       readonly movesUnknown?: true;
     } & RebalanceResult)
+  /** A static member restarted, and keeps its partitions under a new member id. */
+  | {
+      readonly type: 'member-replaced';
+      readonly cause: 'member-rejoined';
+      readonly group: string;
+      readonly memberId: string;
+      readonly previousMemberId: string;
+    }
   /** The state in which an observer found the group. */
   | ({
       readonly type: 'group-loaded';

@@ -23,10 +23,16 @@ function kindOf(event: EventBody): Kind {
   return event.type === 'session-expired' ? 'sessions' : 'cluster';
 }
 
+/** A client can choose a group id of 32,767 bytes, so long texts count too. */
+const CHARACTERS_PER_UNIT = 256;
+const unitsOf = (text: string): number => Math.floor(text.length / CHARACTERS_PER_UNIT);
+
 /** One for the event, and one for each partition and member that it lists. */
 function sizeOf(event: EventBody): number {
+  if (event.type === 'session-expired') return 1 + unitsOf(event.ephemerals.join(''));
   if (event.type === 'topic-loaded') return 1 + event.partitions.length;
   let size = 'moved' in event ? 1 + event.moved.length : 1;
+  if ('group' in event) size += unitsOf(event.group);
   if (!('members' in event)) return size;
   for (const { assignment } of event.members) {
     size += assignment.reduce((sum, { partitions }) => sum + partitions.length, 1);

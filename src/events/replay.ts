@@ -130,6 +130,16 @@ function applyToGroups(groups: ReplayedCluster['groups'], event: ClusterEvent): 
     case 'rebalance-completed':
       groups.set(event.group, { generation: event.generation, members: event.members, rebalancing: false });
       break;
+    case 'member-replaced': {
+      const { memberId, previousMemberId } = event;
+      const group = groups.get(event.group);
+      if (group === undefined) break;
+      const members = group.members.map((each) =>
+        each.memberId === previousMemberId ? { ...each, memberId } : each,
+      );
+      groups.set(event.group, { ...group, members });
+      break;
+    }
     case 'group-deleted':
       groups.delete(event.group);
       break;

@@ -134,11 +134,13 @@ export class ClusterGeneration {
     const serving = blueprint.layout.zookeeperIds.filter((each) => this.nodes.modeOf(each) !== undefined);
     const connectString = serving.map((each) => blueprint.addressOf({ role: 'zookeeper', id: each })).join();
     const { within } = SERVER_TIMEOUT;
+    const recordExpiry = this.nodes.prepareExpiry(left.id);
     await endSession(
       this.inspector.env,
       { connectString, sessionTimeoutMs: within, connectTimeoutMs: within },
       left,
     );
+    recordExpiry();
     file.remove(left.id);
   }
 

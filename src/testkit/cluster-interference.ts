@@ -38,6 +38,7 @@ export function interferenceOf({ real, layout, patienceMs, watch, current, now }
     files: real.disk,
     failed: (error) => real.log.error(error.message),
     recentEvents: () => current()?.nodes.events.recent() ?? [],
+    prepareExpiry: (sessionId) => current()?.nodes.prepareExpiry(sessionId),
     isRunning: (machine) => current()?.nodes.isRunning(machine) === true,
     killBroker: async (id) => new TestBroker(now, { role: 'broker', id }).kill(),
     moveLeader: async (topic, partition) => new TestTopic(() => now().inspector, topic).moveLeader(partition),

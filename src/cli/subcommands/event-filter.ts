@@ -31,6 +31,7 @@ const TYPES: Readonly<Record<Exclude<ClusterEvent['type'], 'lab-action'>, true>>
   'log-truncated': true,
   'rebalance-started': true,
   'rebalance-completed': true,
+  'member-replaced': true,
   'group-loaded': true,
   'group-deleted': true,
 };

@@ -16,6 +16,8 @@ export interface FaultHost {
   readonly zookeeperIds: readonly number[];
   /** The lines that the message of a failed `Fault.hit` ends with. */
   recentEvents?(): readonly string[];
+  /** Returns a function that records the session's forced expiry, to be called once it has ended. */
+  prepareExpiry?(sessionId: bigint): (() => void) | undefined;
   struck?(description: string): void;
   /** Reports that a fault could not be applied, or that the user's `where` threw (`isMistake`). */
   failed(error: Error, isMistake: boolean): void;

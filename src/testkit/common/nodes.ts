@@ -4,6 +4,7 @@ import type { EventHistory } from '../../events/history.ts';
 import type { ClusterImage } from '../../kafka/metadata/cluster-image.ts';
 import type { Broker, BrokerOptions } from '../../kafka/server/broker.ts';
 import type { ServerMode } from '../../zookeeper/server/core/server-role.ts';
+import { expiryEvent } from '../../zookeeper/server/roles/expiry-event.ts';
 import type { RunningZooKeeperServer } from '../../zookeeper/server/start.ts';
 import type { Blueprint } from './blueprint.ts';
 import { ClusterEvents, type ProcessHistory } from './cluster-events.ts';
@@ -155,6 +156,19 @@ export class Nodes {
   /** Returns undefined while the server is not serving. */
   modeOf(zookeeperId: number): ServerMode | undefined {
     return this.keepers.get(zookeeperId)?.server?.mode;
+  }
+
+  /**
+   * Call before a session is closed in place of its expiry, which the servers cannot tell from a client's own
+   * close. Returns a function that records the expiry.
+   */
+  prepareExpiry(sessionId: bigint): () => void {
+    const servers = [...this.keepers.values()].map(({ server }) => server);
+    const leader = servers.find((server) => server?.mode === 'leader' || server?.mode === 'standalone');
+    const timeoutMs = leader?.sessionTimeouts.get(sessionId);
+    if (leader === undefined || timeoutMs === undefined) return () => {};
+    const event = expiryEvent(sessionId, timeoutMs, leader.tree.ephemeralsOf(sessionId), 'forced');
+    return () => leader.events.record(event);
   }
 
   /** Whether a majority of the ZooKeeper servers is serving. */

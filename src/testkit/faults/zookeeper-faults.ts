@@ -60,6 +60,7 @@ export class ZooKeeperFaults {
           rule.fault.isActive &&
           fitsOperation(rule.filter, seen, rule.effect.kind === 'blackHole') &&
           strikes(rule, seen),
+        prepareExpiry: (sessionId) => this.#host.prepareExpiry?.(sessionId),
         onGone: () => this.#taps.delete(tap),
       });
       this.#taps.add(tap);

@@ -22,6 +22,7 @@ interface TapOwner {
   makerOf(): Initiator | undefined;
   rules(): readonly ZooKeeperRule[];
   strikes(rule: ZooKeeperRule, seen: SeenOperation): boolean;
+  prepareExpiry(sessionId: bigint): (() => void) | undefined;
   onGone(): void;
 }
 
@@ -103,7 +104,7 @@ export class ZooKeeperTap {
     let settle = { resolve: (): void => {}, reject: (_error: Error): void => {} };
     const promise = new Promise<void>((resolve, reject) => {
       settle = { resolve, reject };
-    });
+    }).then(this.#owner.prepareExpiry(this.sessionId));
     this.#expiry = { promise, ...settle };
     this.#handler?.data(framed(RequestHeader.encode({ xid: EXPIRY_XID, type: OpCode.closeSession })));
     return promise;

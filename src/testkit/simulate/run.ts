@@ -49,6 +49,7 @@ function injectionOf({ sim, story, fail, layout, patienceMs, nodes }: InjectionD
     brokerIds: layout.brokerIds,
     zookeeperIds: layout.zookeeperIds,
     files: env.disk,
+    prepareExpiry: (sessionId) => nodes().prepareExpiry(sessionId),
     isRunning: (machine) => nodes().isRunning(machine),
     // The broker is restarted, as after a crash.
     killBroker: async (id) => nodes().kill({ role: 'broker', id }),

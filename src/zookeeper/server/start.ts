@@ -45,6 +45,8 @@ export interface RunningZooKeeperServer extends AsyncDisposable {
   readonly observed: Observed;
   /** @internal The recent votes, roles and session expiries. */
   readonly events: EventHistory;
+  /** @internal The timeouts of the open sessions, in milliseconds. */
+  readonly sessionTimeouts: ReadonlyMap<bigint, number>;
   /** @internal Lets a broker in the same process close its old session. */
   readonly passwordOf: (sessionId: bigint) => Buffer;
   /** Resolves with the error if the log can no longer be written, which stops the server. */
@@ -205,6 +207,9 @@ async function serve(given: Omit<ServerDependencies, 'failed' | 'events'>): Prom
     observed: observedServer(env, { core, process: hooks.process }),
     events,
     passwordOf: (sessionId) => core.passwordOf(sessionId),
+    get sessionTimeouts() {
+      return core.sessionTimeouts;
+    },
     get mode() {
       return core.role?.mode;
     },

@@ -20,6 +20,7 @@ describe("a test cluster's events", () => {
     assert.deepEqual(events.slice(0, earlier.length), earlier);
     const types = events.slice(earlier.length).map(({ type }) => type);
     assert.equal(types[0], 'server-stopped');
+    assert.ok(types.includes('session-expired'), types.join());
     assert.ok(types.includes('leader-changed'), types.join());
     assert.equal(replay(events).topics.get('orders')?.get(0)?.leader, orders.leaderOf(0));
     await cluster.broker(leader).start();
@@ -31,6 +32,14 @@ describe("a test cluster's events", () => {
     await cluster.reset();
     assert.deepEqual(stops(), []);
     assert.equal(cluster.events()[0]?.type, 'server-started');
+  });
+
+  it('include a forced session expiry, with its ephemeral nodes', async () => {
+    const client = await cluster.zookeeperClient();
+    await client.create('/worker', null, { mode: 'ephemeral' });
+    await cluster.faults.expireSession(client);
+    const event = cluster.events().findLast((each) => each.type === 'session-expired');
+    assert.deepEqual([event?.cause, event?.ephemerals], ['forced', ['/worker']]);
   });
 
   it('include rebalances, and end the message of a failed assertion or wait', async () => {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { encodeAssignment } from '../../../src/clients/kafka/consumer/group/consumer-protocol.ts';
 import { rebalanceResult } from '../../../src/events/rebalance-result.ts';
+import { replay } from '../../../src/events/replay.ts';
 import { writeSubscription } from '../../../src/kafka/coordinator/group/modern/embedded-protocol.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { EpochMember, settle } from '../../support/kafka/epoch-members.ts';
@@ -188,4 +189,34 @@ it('the result of a very large rebalance is bounded, and counts what it omits', 
   assert.deepEqual([members.length, omittedMembers, moved.length, omittedMoves], [100, 900, 500, 9500]);
   assert.equal(new Set(members.map(({ memberId }) => memberId)).size, members.length);
   assert.equal(members[0]?.memberId.length, 255);
+});
+
+describe('a replay has the new member id of a restarted static member', () => {
+  const replayed = ({ events }: GroupHarness) => {
+    const origin = { server: { kind: 'broker', id: 1 }, startId: 1, sequence: 1, timeMs: 1 } as const;
+    const group = replay(events.map((event) => ({ ...origin, ...event }))).groups.get(GROUP);
+    return group?.members.map(({ memberId, assignment }) => [memberId, assignment[0]?.partitions.length]);
+  };
+
+  it('in a classic group', async () => {
+    const harness = await started();
+    const join = () => harness.join({ groupInstanceId: 'one', ...subscribing('orders') }).promise;
+    const joining = join();
+    await harness.pass(3000);
+    const { memberId: first } = await joining;
+    await assign(harness, first, { [first]: [0, 1] });
+    const { memberId } = await join();
+    assert.notEqual(memberId, first);
+    assert.deepEqual(replayed(harness), [[memberId, 2]]);
+  });
+
+  it('in a consumer group', async () => {
+    const harness = await started();
+    const a = new EpochMember(harness, 'consumer', 'a', { instanceId: 'one' });
+    await settle(a);
+    await a.beat({ memberEpoch: -2, instanceId: 'one' });
+    await settle(new EpochMember(harness, 'consumer', 'b', { instanceId: 'one' }));
+    assert.deepEqual(replayed(harness), [['b', 2]]);
+    assert.equal(take(harness).at(-1), 'member-replaced member-rejoined');
+  });
 });

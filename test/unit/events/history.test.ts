@@ -118,3 +118,10 @@ it("an event's sentence states the cause, marks derived events and escapes contr
     'Group "a\\n\\u001b\\u009b" was deleted (derived from observation).',
   ]);
 });
+
+it('long group ids count towards the limits of a history and of a page', () => {
+  const history = historyOf(1);
+  const group = 'g'.repeat(32_767);
+  for (let i = 0; i < 1000; i++) history.record({ type: 'group-deleted', cause: 'expired', group });
+  assert.deepEqual([history.read().events.length, history.read(null, 2000).events.length], [78, 15]);
+});

@@ -12,6 +12,7 @@ const REASONS: Readonly<Record<ClusterEvent['cause'], string | null>> = {
   'controller-elected': null,
   'new-session': null,
   timeout: null,
+  forced: null,
   startup: '服务器启动',
   shutdown: '正常关闭',
   killed: '进程被终止',
@@ -104,7 +105,7 @@ function serverSentence(event: ClusterEvent): string | undefined {
     case 'role-changed':
       return `${server} ${roleText(event)}`;
     case 'session-expired':
-      return `会话${event.sessionId === null ? '' : ` ${event.sessionId} `}因 ${event.timeoutMs} 毫秒没有心跳而过期，它有 ${event.ephemeralCount} 个临时节点${aside(event.ephemerals)}`;
+      return `会话${event.sessionId === null ? '' : ` ${event.sessionId} `}${event.cause === 'forced' ? '被测试工具强制过期' : `因 ${event.timeoutMs} 毫秒没有心跳而过期`}，它有 ${event.ephemeralCount} 个临时节点${aside(event.ephemerals)}`;
     case 'controller-elected':
       return `Broker ${event.controller} 成为控制器${aside([event.controllerEpoch >= 0 && `纪元 ${event.controllerEpoch}`])}`;
     case 'controller-resigned':
@@ -151,6 +152,8 @@ function groupSentence(event: ClusterEvent): string | undefined {
   if (!('group' in event)) return undefined;
   const group = `消费组“${event.group}”`;
   if (event.type === 'group-deleted') return `${group}已删除`;
+  if (event.type === 'member-replaced')
+    return `${group}的静态成员 ${event.memberId} 取代了 ${event.previousMemberId}`;
   if (event.type === 'rebalance-started')
     return `${group}开始再平衡${aside([event.memberId, event.clientReason])}`;
   const members = `有 ${event.members.length + (event.omittedMembers ?? 0)} 个成员`;

@@ -227,6 +227,7 @@ export class Membership {
     return {
       records: this.deps.rebalancer.recordsOf(group, assignments),
       committed: (error) => {
+        if (error === ErrorCode.NONE) this.deps.rebalances.replaced(group.groupId, oldMemberId, newMemberId);
         // If the member was fenced again or a rebalance started meanwhile, that path sends the response.
         const unchanged = group.is('Stable') && group.generation === generation;
         if (!unchanged || member.awaitingJoin !== respond) return undefined;

@@ -57,6 +57,7 @@ export function takeOver(draft: Draft, formerId: string, memberId: string): void
   const profile = group.members.get(formerId) ?? NO_PROFILE;
   const target = group.targetOf(formerId);
   const progress = { ...group.progressOf(formerId), epoch: JOIN_EPOCH, previousEpoch: JOIN_EPOCH };
+  if (formerId !== memberId) draft.replacement = { formerId, memberId };
   draft.removeMember(formerId);
   draft.write({ type: 'profile', memberId, value: profile });
   draft.write({ type: 'target', memberId, value: target });

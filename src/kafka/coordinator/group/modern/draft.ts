@@ -12,6 +12,8 @@ export class Draft {
   whenSettled: (() => void) | undefined;
   /** Set if these records start a rebalance. */
   trigger: RebalanceTrigger | undefined;
+  /** Set if these records give a static member a new member id. */
+  replacement: { readonly formerId: string; readonly memberId: string } | undefined;
   private current: ModernGroup;
 
   constructor(group: ModernGroup) {

@@ -269,11 +269,17 @@ export class ModernMembers {
   }
 
   /** Call before the draft is written. Returns a function that records its events, given the group after the write. */
-  private eventsOf({ trigger, group: { groupId, epoch } }: Draft): (written: ModernGroup) => void {
+  private eventsOf({
+    trigger,
+    replacement,
+    group: { groupId, epoch },
+  }: Draft): (written: ModernGroup) => void {
     const { rebalances } = this.deps;
     const before = trigger && rebalances.assignmentsOf(groupId);
     return (written) => {
-      // A failed write leaves the old epoch.
+      // A failed write leaves the old members and the old epoch.
+      if (replacement !== undefined && !written.members.has(replacement.formerId))
+        rebalances.replaced(groupId, replacement.formerId, replacement.memberId);
       if (trigger !== undefined && written.epoch === epoch) rebalances.started(groupId, trigger, before);
       rebalances.modernWritten(written);
     };

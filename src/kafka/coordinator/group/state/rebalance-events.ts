@@ -80,6 +80,17 @@ export class RebalanceEvents {
     });
   }
 
+  /** Call when the new member id of a static member is committed. */
+  replaced(group: string, previousMemberId: string, memberId: string): void {
+    this.deps.events.record({
+      type: 'member-replaced',
+      cause: 'member-rejoined',
+      group,
+      memberId: boundedText(memberId),
+      previousMemberId: boundedText(previousMemberId),
+    });
+  }
+
   /** Continues a rebalance that the previous coordinator did not complete. */
   loaded(group: ModernGroup): void {
     if (isReconciled(group)) return;
