@@ -4,6 +4,7 @@ import { texts } from '../common/language.ts';
 import { fromBase64, hexDump, hexOf, indentedJson, isJson, utf8Of } from './byte-forms.ts';
 import { bytes } from './format.ts';
 import { JsonView } from './json-view.tsx';
+import { Scrollable } from './layout.tsx';
 import { Trouble } from './notices.tsx';
 import { Text } from './text.tsx';
 
@@ -81,7 +82,7 @@ export function BytesView({ label, base64, size, onWhole }: BytesProps) {
           </button>
         )}
       </div>
-      <pre class={form}>
+      <Scrollable as="pre" class={form}>
         {data.length === 0 ? (
           <i class="faint">{t.empty}</i>
         ) : form === 'json' ? (
@@ -89,7 +90,7 @@ export function BytesView({ label, base64, size, onWhole }: BytesProps) {
         ) : (
           <Text lines>{shown}</Text>
         )}
-      </pre>
+      </Scrollable>
       {(isCut || (isLong && !isAll)) && (
         <div class="row">
           <span class="faint">{t.cut}</span>

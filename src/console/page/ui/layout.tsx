@@ -45,3 +45,14 @@ export function Facts({ facts }: { facts: readonly (readonly [string, ComponentC
     </dl>
   );
 }
+
+interface ScrollableProps {
+  readonly as?: 'div' | 'pre';
+  readonly class?: string | undefined;
+  readonly children: ComponentChildren;
+}
+
+/** Content that may overflow. It takes the focus, so that the keyboard can scroll it. */
+export function Scrollable({ as: Tag = 'div', ...rest }: ScrollableProps) {
+  return <Tag tabIndex={0} {...rest} />;
+}

@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 import { PAGE_ROWS, type SortKey, sorted } from '../../api/lists.ts';
 import { texts } from '../common/language.ts';
 import { count } from './format.ts';
+import { Scrollable } from './layout.tsx';
 
 const t = texts({
   actions: ['Actions', '操作'],
@@ -89,7 +90,7 @@ export function Table<Row>({
   const rows = isPaged ? all.slice(own.from, own.from + PAGE_ROWS) : all;
   return (
     <>
-      <div class="scrolls">
+      <Scrollable class="scrolls">
         <table aria-label={label}>
           <thead>
             <tr>
@@ -110,7 +111,7 @@ export function Table<Row>({
             ))}
           </tbody>
         </table>
-      </div>
+      </Scrollable>
       {isPaged && (
         <Pager
           from={own.from}

@@ -4,7 +4,7 @@ import { call } from '../../common/calls.ts';
 import { useAbout, useAction, useRead } from '../../common/hooks.ts';
 import { count, NONE, time } from '../../ui/format.ts';
 import { ChangeButton } from '../../ui/forms.tsx';
-import { Facts, Heading, Tabs } from '../../ui/layout.tsx';
+import { Facts, Heading, Scrollable, Tabs } from '../../ui/layout.tsx';
 import { Loaded, Trouble } from '../../ui/notices.tsx';
 import { Table } from '../../ui/table.tsx';
 import { Text } from '../../ui/text.tsx';
@@ -128,9 +128,9 @@ function Trace({ trace }: { trace: string | null }) {
   return (
     <details class="trace">
       <summary class="bad">{text}</summary>
-      <pre>
+      <Scrollable as="pre">
         <Text lines>{trace}</Text>
-      </pre>
+      </Scrollable>
     </details>
   );
 }
