@@ -18,6 +18,7 @@ const installs: Record<string, () => Promise<unknown>> = {
   Bun: () => bun(toolbox),
   kcat: () => toolbox.kcat(),
   Chromium: () => toolbox.chromium(),
+  'axe-core': () => toolbox.axe(),
 };
 
 await Promise.all(

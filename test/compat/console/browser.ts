@@ -28,6 +28,8 @@ interface VisitOptions {
   readonly subcommand?: 'console' | 'lab';
   readonly args: readonly string[];
   readonly pictures: string;
+  /** Saves no screenshots, and runs axe-core only in the wide window, once for each page. */
+  readonly quick?: boolean;
 }
 
 /**
@@ -36,7 +38,7 @@ interface VisitOptions {
  */
 export async function visitConsole<T>(
   { toolbox, workspace }: { readonly toolbox: Toolbox; readonly workspace: Workspace },
-  { subcommand = 'console', args, pictures }: VisitOptions,
+  { subcommand = 'console', args, pictures, quick = false }: VisitOptions,
   use: (visit: Visit) => Promise<T>,
 ): Promise<T> {
   const axe = await toolbox.axe();
@@ -55,16 +57,20 @@ export async function visitConsole<T>(
       (said) => said.type() === 'error' && !REFUSAL.test(said.text()) && errors.push(said.text()),
     );
     const violations: string[] = [];
+    const audited = new Set<string>();
     const look = async (name: string): Promise<void> => {
+      const [view = ''] = page.url().split('?');
       for (const [viewport, colorScheme, suffix] of [
         [NARROW, 'dark', '-narrow'],
         [WIDE, 'light', ''],
       ] as const) {
         await page.setViewportSize(viewport);
         await page.emulateMedia({ colorScheme });
-        await page.screenshot({ path: join(folder, `${name}${suffix}.png`) });
+        if (!quick) await page.screenshot({ path: join(folder, `${name}${suffix}.png`) });
         const width = Number(await page.evaluate('document.documentElement.scrollWidth'));
         assert.ok(width <= viewport.width, `${name} is ${width} wide in a window of ${viewport.width}`);
+        if (quick && (viewport === NARROW || audited.has(view))) continue;
+        audited.add(view);
         for (const found of await accessibilityViolations(page, axe))
           violations.push(`${name}${suffix}: ${found}`);
       }
@@ -79,7 +85,10 @@ export async function visitConsole<T>(
     const open = async (address: string) => void (await page.goto(`${url}#/${address}`));
     const result = await use({ page, url, pid: daemon.pid, open, look }).catch(async (error: unknown) => {
       await page.screenshot({ path: join(folder, 'failed.png'), fullPage: true });
-      throw errors.length === 0 ? error : new Error(errors.join('\n'), { cause: error });
+      const findings = [...errors, ...violations];
+      throw findings.length === 0
+        ? error
+        : new Error([String(error), ...findings].join('\n'), { cause: error });
     });
     assert.deepEqual(errors, []);
     assert.ok(violations.length === 0, `axe-core found violations:\n${violations.join('\n')}`);

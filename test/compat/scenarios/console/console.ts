@@ -37,7 +37,7 @@ function toursOn(make: Stage['make']): Scenario {
     name: `console on ${make}`,
     shows: 'Chromium uses every page; CONSOLE_TOURS=NAME,... chooses among the tours',
     fullOnly: make !== 'ours',
-    async run({ toolbox, say }) {
+    async run({ toolbox, quick, say }) {
       const wanted = process.env['CONSOLE_TOURS']?.split(',');
       const tours = allTours.filter(({ name }) => wanted?.includes(name) ?? true);
       assert.ok(tours.length > 0, `there is no tour ${wanted}`);
@@ -60,7 +60,7 @@ function toursOn(make: Stage['make']): Scenario {
       try {
         await visitConsole(
           { toolbox, workspace },
-          { args, pictures: make.replace(' ', '-') },
+          { args, pictures: make.replace(' ', '-'), quick },
           async (visit) => {
             for (const tour of tours) {
               say(tour.name);
