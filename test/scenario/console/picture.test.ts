@@ -9,12 +9,13 @@ const ALL = { bootstrapServers: 'broker-1:9092,broker-2:9092,broker-3:9092' };
 type Stage = ReturnType<typeof stageOn>;
 
 /** Three brokers, and `orders` with a partition led by each, which has two records. */
-async function withConsole(use: (stage: Stage) => Promise<void>) {
+async function withConsole(use: (stage: Stage) => Promise<void>, settings = {}) {
   const cluster = new ClusterSimulation(1, {
     'offsets.topic.num.partitions': '3',
     'offsets.topic.replication.factor': '1',
     'zookeeper.session.timeout.ms': '18000',
     'auto.leader.rebalance.enable': 'false',
+    ...settings,
   });
   await cluster.run(3, async () => {
     const stage = stageOn(cluster, ALL, { connectString: 'zk:2181,zk:1' });
@@ -233,3 +234,22 @@ it('an election restores the preferred leaders that are in sync, and skips the o
       [1, 3, 1],
     );
   }));
+
+it('groups are current again as soon as another broker replaces their frozen coordinator', () =>
+  withConsole(
+    async ({ cluster, call, admin }) => {
+      for (const id of ['a', 'b', 'c'])
+        await admin.alterConsumerGroupOffsets(id, [{ topic: 'orders', partition: 0, offset: 1 }]);
+      const groups = async () => (await call('picture', {})).groups.rows;
+      assert.ok((await groups()).some(({ coordinator }) => coordinator === 2));
+      const thaw = cluster.host(2).suspend();
+      while ((await call('picture', {})).brokers[1]?.state !== 'offline') await cluster.sim.advance(1000);
+      await cluster.sim.advance(1000);
+      assert.deepEqual(
+        (await groups()).map(({ id, coordinator, ageMs }) => [id, coordinator === 2, ageMs]),
+        ['a', 'b', 'c'].map((id) => [id, false, undefined]),
+      );
+      thaw();
+    },
+    { 'offsets.topic.replication.factor': '3' },
+  ));

@@ -386,7 +386,8 @@ export class Cluster {
   async coordinatorOf(coordinator: CoordinatorType, key: string): Promise<number> {
     const id = `${coordinator} ${key}`;
     const known = this.coordinators.get(id);
-    if (known !== undefined) return known;
+    // A broker that has left the metadata no longer coordinates anything.
+    if (known !== undefined && this.known.brokers.has(known)) return known;
     const keyType = COORDINATOR_KEY_TYPES[coordinator];
     const response = await this.request(
       'any',

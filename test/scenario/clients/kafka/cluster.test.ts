@@ -101,10 +101,6 @@ describe('a client of a cluster', () => {
       brokers.coordinatorId = 1;
       brokers.alive = [1];
       await cluster.refresh();
-      await assert.rejects(
-        beat(),
-        (error) => isKafkaError(error, 'COORDINATOR_NOT_AVAILABLE') && error.retriable,
-      );
       assert.equal((await beat()).nodeId, 1);
       cluster.close();
     });
