@@ -158,12 +158,17 @@ export class SourceOffsets {
     return value === null ? undefined : decodeOffsetMap(value);
   }
 
-  /** A partition comes before those that qualify it with more members, such as a database before its tables. */
+  /** In the stored order, but those that add a member to another come last, such as the tables of a database. */
   partitions(): OffsetMap[] {
-    return [...this.stored.values()]
+    const all = [...this.stored.values()]
       .filter(({ value }) => value !== null)
-      .map(({ partition }) => partition)
-      .sort((a, b) => Object.keys(a).length - Object.keys(b).length);
+      .map(({ partition }) => partition);
+    const extendsAnother = (partition: OffsetMap): boolean =>
+      Object.keys(partition).some((added) => {
+        const { [added]: _, ...rest } = partition;
+        return this.stored.has(encodeOffsetMap(rest));
+      });
+    return [...all.filter((each) => !extendsAnother(each)), ...all.filter(extendsAnother)];
   }
 
   /** The records that store an offset. A removal goes to all topics, or an older offset would reappear. */
