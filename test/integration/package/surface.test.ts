@@ -81,8 +81,12 @@ const REGISTRY_CLIENT = [
   'typeof Schema.new(1) takes: -StoredSchema',
 ];
 
+/** Programs get the configuration from `loadBrokerConfig`, which fills this in. */
+const API_VERSIONS = 'BrokerConfig needs: +streamkeeperApiVersions';
+
 /** Differences from release 2 that break no program. */
 const COMPATIBLE_WITH_2 = [
+  API_VERSIONS,
   ...STORAGE_FLAGS,
   ...REGISTRY_CLIENT,
   REGISTRY_PORT,
@@ -137,6 +141,7 @@ const STREAMS_SERDES = [
 
 /** Differences from release 3 that break no program. */
 const COMPATIBLE_WITH_3 = [
+  API_VERSIONS,
   ...STORAGE_FLAGS,
   // The function still receives a StreamRecord, which now also has a signal.
   ...['filter', 'flatMap', 'flatMapValues', 'forEach', 'map', 'mapValues'].map(
