@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { changeOf } from '../../../src/connect/connectors/postgres-sink/changes.ts';
 import { KEYS, optionsOf } from '../../../src/connect/connectors/postgres-sink/config.ts';
-import { Catalog } from '../../../src/connect/connectors/postgres-source/catalog.ts';
+import { Catalog, type CatalogTable } from '../../../src/connect/connectors/postgres-source/catalog.ts';
 import { Changes, type WalEntry } from '../../../src/connect/connectors/postgres-source/changes.ts';
 import { CAPTURE_KEYS } from '../../../src/connect/connectors/postgres-source/config.ts';
 import type { Position } from '../../../src/connect/connectors/postgres-source/position.ts';
@@ -44,18 +44,13 @@ const transaction = (...changes: object[]) => [
 function catalogOf(names: string[], isKeyDeferrable = false) {
   const rowsOf = (sql: string) => {
     if (sql.includes('pg_type')) return [{ name: 'int4', base: 0, element: 0, labels: null }];
-    if (sql.includes('pg_attribute'))
-      return names.length === 0 ? [] : [{ ...id, keyIndex: 0, default: null, isKeyDeferrable }];
-    return names.map((name, at) => ({
-      oid: at + 1,
-      schema: 's',
-      name,
-      published: {},
-      hasFullIdentity: true,
-    }));
+    return names.length === 0 ? [] : [{ ...id, keyIndex: 0, default: null, isKeyDeferrable }];
   };
   return new Catalog({ query: async (sql: string) => ({ rows: rowsOf(sql) }) } as never);
 }
+
+const tablesOf = (...names: string[]) =>
+  names.map((name, at) => ({ oid: at + 1, schema: 's', name, hasFullIdentity: true }) as CatalogTable);
 
 function eventsOf(catalog: Catalog, messages: object[], start: Position = { commitLsn: 0n }) {
   const entries = messages.map((message, at) => ({ lsn: BigInt(at), message }) as WalEntry);
@@ -95,7 +90,7 @@ it('the sink refuses the delete of a deferrable key that another row may have, a
 it('the changes of a dropped FULL table have their key, or fail with the remedy', async () => {
   const names = ['é'];
   const catalog = catalogOf(names);
-  await catalog.load(config);
+  await catalog.load(tablesOf('é'), config);
   names.pop();
   assert.deepEqual((await eventsOf(catalog, transaction(move(1, 1))))[0]?.key, { id: 1 });
   await assert.rejects(eventsOf(catalogOf([]), transaction(move(1, 1))), /was dropped.*table.exclude.list/);
@@ -109,13 +104,13 @@ it('a tombstone alone deletes from the table that the source names', async () =>
 
 it('two tables cannot share a topic', async () => {
   const shared = catalogOf(['é', 'è']);
-  await shared.load(config);
+  await shared.load(tablesOf('é', 'è'), config);
   assert.throws(
     () => shared.reserveTopic(2, { schema: 's', name: 'è' }, config),
     /"é" and .*"è" would share the topic db.s._/,
   );
   const catalog = catalogOf(['é']);
-  await catalog.load(config);
+  await catalog.load(tablesOf('é'), config);
   // The table is renamed, and then recreated.
   for (const oid of [1, 2]) catalog.reserveTopic(oid, { schema: 's', name: 'è' }, config);
   assert.throws(() => catalog.reserveTopic(3, { schema: 's', name: 'ü' }, config), /would share/);

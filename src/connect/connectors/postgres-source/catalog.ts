@@ -126,10 +126,9 @@ export class Catalog {
   }
 
   /** Reserves the topics of the published tables, and reads the keys that are needed after a table is dropped. */
-  async load(config: CaptureConfig): Promise<void> {
+  async load(tables: readonly CatalogTable[], config: CaptureConfig): Promise<void> {
     // The oldest table keeps a shared topic. The others get their error when they are read.
-    const tables = catalogTables(await readState(this.client, config), config);
-    for (const table of tables.filter(({ published }) => published !== null).sort((a, b) => a.oid - b.oid)) {
+    for (const table of tables.toSorted((a, b) => a.oid - b.oid)) {
       const topic = topicOf(table, config);
       if (!this.topics.has(topic)) this.reserveTopic(table.oid, table, config);
       if (table.hasFullIdentity) await this.attributesOf(table.oid, true);

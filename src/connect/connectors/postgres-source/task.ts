@@ -133,12 +133,13 @@ export class CaptureTask implements SourceTask {
     // pgoutput fails on changes from before the publication, so it must be older than the slot.
     await preparePublication(sql, config, this.context);
     this.catalog = new Catalog(sql);
-    await this.catalog.load(config);
+    const captured = await this.capturedTables(sql);
+    await this.catalog.load(captured, config);
     const tables = new SnapshotTables(states, this.catalog, config, context);
     const skipsExistingRows = !takesSnapshots(config) && states.hasNewFilters;
     const isContinued = this.position !== undefined && !states.hasNewFilters;
     tables.update(
-      await this.capturedTables(sql),
+      captured,
       (table) =>
         skipsExistingRows || coveredOids.has(table.oid) || (isContinued && table.isPublishedSinceCreation),
     );
