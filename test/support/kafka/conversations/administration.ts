@@ -66,7 +66,8 @@ export const describingServers: Conversation = {
     }
     await makeTopic(talk, 'stored-here', {}, 2);
     await fill(talk, 'stored-here', [3]);
-    const mask = { mask: ['totalBytes', 'usableBytes'] };
+    // Versions before 5 have no isCordoned, which decoding fills with its default.
+    const mask = { mask: ['totalBytes', 'usableBytes'], without: ['isCordoned'] };
     for (const version of [0, 1, 2, 3, 4]) {
       await talk.ask(`directories, ${version}`, DescribeLogDirs, version, { topics: null }, mask);
       const topics = [
