@@ -362,11 +362,10 @@ export class Sender {
 
   private expire(nowMs: number): void {
     const { accumulator, settings } = this.options;
-    const before = nowMs - settings.deliveryTimeoutMs;
     let any = false;
     for (const batch of accumulator.incomplete) {
-      // Batches are in creation order, except for those from a split.
-      if (batch.createdMs > before) break;
+      // Batches are in creation order, except for those from a split. The sum is rounded as in `nextExpiryMs`.
+      if (batch.createdMs + settings.deliveryTimeoutMs > nowMs) break;
       const queue = accumulator.queueOf(batch.topic, batch.partition);
       if (queue === undefined || batch.isDone) continue;
       any = true;
