@@ -100,7 +100,11 @@ async function addFlagVariables(facts: Facts, name: string, code: string, checko
   const { SCRIPT_VARIABLES = {} } = await checkout.load<{ SCRIPT_VARIABLES?: Record<string, string[]> }>(
     'cli/common/java-flags',
   );
-  const named = found(code, /'-?([\w-]+)'/g);
+  // The module that runs a command's server may be the one that names the script.
+  const servers = found(code, /'\.\.\/(process\/[\w-]+-foreground)\.js'/g).map((module) =>
+    checkout.code(`cli/${module}`),
+  );
+  const named = found([code, ...servers].join('\n'), /'-?([\w-]+)'/g);
   for (const [script, variables] of Object.entries(SCRIPT_VARIABLES)) {
     if (!named.includes(script)) continue;
     facts.add(
