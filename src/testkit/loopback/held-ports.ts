@@ -31,7 +31,7 @@ export class HeldPorts {
   /** Binds and holds a port. 0 picks a free one. */
   async take(wanted: number): Promise<number> {
     const listener = await this.real.listen({ host: LOOPBACK, port: wanted }, (connection) =>
-      this.arrive(connection.localPort, connection),
+      this.arrive(wanted === 0 ? connection.localPort : wanted, connection),
     );
     this.listeners.push(listener);
     return listener.port;
