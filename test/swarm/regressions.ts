@@ -277,4 +277,11 @@ export const regressions: readonly Regression[] = [
     steps: 6000,
     story: 'an auto-commit during an explicit commit stored the older offset after it',
   },
+  {
+    system: 'kafka-cluster',
+    seed: 77,
+    steps: 10_000,
+    story:
+      'a broker whose only log directory failed at startup recorded the new epoch, and later took that directory for an older copy',
+  },
 ];

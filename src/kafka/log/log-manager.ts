@@ -499,10 +499,10 @@ export class LogManager {
     );
   }
 
-  /** Marks the online log directories as used by this start of the broker. Returns their number. */
+  /** Marks the online log directories as used by this start of the broker. Returns their number, or 0 if all have failed. */
   async writeBrokerEpoch(brokerEpoch: number): Promise<number> {
     await this.checkpoint((each) => each.writeBrokerEpoch(brokerEpoch), undefined, 'until written');
-    return this.directories.size;
+    return this.liveLogDirs.every((path) => this.failures.isOffline(path)) ? 0 : this.directories.size;
   }
 
   checkpointHighWatermarks(): void {
