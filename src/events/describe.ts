@@ -63,6 +63,8 @@ const REBALANCES: Record<RebalanceCause, string | null> = {
   'member-rejoined': 'a member rejoined',
   'subscription-changed': 'a subscription changed',
   'partitions-changed': 'the partitions of a subscribed topic changed',
+  'write-failed': 'its assignment could not be written to __consumer_offsets',
+  'max-size': 'it has more members than group.max.size',
   unknown: null,
 };
 

@@ -205,6 +205,8 @@ export type RebalanceCause =
   | 'member-rejoined'
   | 'subscription-changed'
   | 'partitions-changed'
+  | 'write-failed'
+  | 'max-size'
   | 'unknown';
 
 export interface RebalanceResult {

@@ -97,6 +97,21 @@ describe('the events of a classic group', () => {
     assert.equal(await rejoin('orders', 'payments'), 'subscription-changed a');
   });
 
+  it('name an assignment that could not be written, and a lowered group.max.size', async () => {
+    const { harness, a } = await classicGroup();
+    Object.assign(harness.config, { maxSize: 0 });
+    take(harness);
+    await harness.failOver();
+    assert.deepEqual(take(harness), ['max-size nobody']);
+    Object.assign(harness.config, { maxSize: 1 });
+    await harness.join({ memberId: a, ...subscribing('orders') }).promise;
+    harness.log.appendError = ErrorCode.NOT_ENOUGH_REPLICAS;
+    await assert.rejects(assign(harness, a, { [a]: [0, 1] }), {
+      actual: ErrorCode.COORDINATOR_NOT_AVAILABLE,
+    });
+    assert.deepEqual(take(harness), ['write-failed nobody']);
+  });
+
   it("compare with the previous coordinator's assignment", async () => {
     const { harness } = await classicGroup();
     await harness.failOver();

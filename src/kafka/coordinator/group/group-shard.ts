@@ -145,7 +145,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
         // The maximum was lowered. A rebalance lets members commit before some are rejected. No member has
         // rejoined yet, so `prepare` returns nothing to write.
         this.rebalancer.prepare(group, `${group.size} members exceed the maximum group size`, {
-          cause: 'unknown',
+          cause: 'max-size',
         });
       }
       for (const member of group.members) this.rebalancer.touch(group, member);

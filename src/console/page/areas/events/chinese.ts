@@ -58,6 +58,8 @@ const REASONS: Readonly<Record<ClusterEvent['cause'], string | null>> = {
   'member-rejoined': '有成员重新加入',
   'subscription-changed': '订阅发生变化',
   'partitions-changed': '所订阅主题的分区发生变化',
+  'write-failed': '其分配方案未能写入 __consumer_offsets',
+  'max-size': '其成员数超过 group.max.size',
   expired: '已过期',
 };
 

@@ -315,7 +315,7 @@ export class Membership {
         if (error !== ErrorCode.NONE) {
           this.deps.rebalancer.resetAssignments(group, groupWriteError(error));
           return this.deps.rebalancer.prepare(group, `the assignment could not be written (error ${error})`, {
-            cause: 'unknown',
+            cause: 'write-failed',
           });
         }
         group.transitionTo('Stable', this.deps.clock.nowMs());
