@@ -125,6 +125,22 @@ describe('events derived for brokers that keep none', () => {
       assert.equal(listings(), 0);
       assert.deepEqual(typesOf(await next()), ['controller-elected', 'state-loaded']);
     }));
+
+  it('report the groups that were deleted or emptied during a long gap', () =>
+    withoutEvents(async ({ cluster, admin, next }) => {
+      const consumers = ['deleted', 'emptied'].map(
+        (groupId) => new Consumer(cluster.sim.host('app').env, { bootstrapServers, groupId }),
+      );
+      for (const consumer of consumers) consumer.subscribe(['orders']);
+      await Promise.all(consumers.map((consumer) => consumer.poll({ timeoutMs: 10_000 })));
+      const state = replay(await next());
+      const sizes = () => Array.from(state.groups, ([id, { members }]) => `${id} ${members.length}`).sort();
+      assert.deepEqual(sizes(), ['deleted 1', 'emptied 1']);
+      await Promise.all(consumers.map((consumer) => consumer.close()));
+      await admin.deleteGroups(['deleted']);
+      replay(await next(70_000), state);
+      assert.deepEqual(sizes(), ['emptied 0']);
+    }));
 });
 
 it('events derived for a ZooKeeper server follow its mode', () => {
@@ -148,7 +164,7 @@ it('events derived for a ZooKeeper server follow its mode', () => {
     status = 'This ZooKeeper instance is not currently serving requests\n';
     events.push(...(await next()));
     await listener.close();
-    events.push(...(await next()), ...(await next()));
+    events.push(...(await next(70_000)), ...(await next()));
     assert.deepEqual(events.map(describeEvent), [
       'ZooKeeper server zk:2181 is in follower mode (derived from observation).',
       'ZooKeeper server zk:2181 is looking for a leader (derived from observation).',

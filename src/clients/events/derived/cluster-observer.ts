@@ -35,6 +35,11 @@ export class ClusterObserver implements Observer<ObservedBrokers> {
     }
   }
 
+  restart(): void {
+    this.#metadata = undefined;
+    this.#groups.restart();
+  }
+
   async #observeMetadata(
     { cluster, withoutEvents, withEvents }: ObservedBrokers,
     record: RecordDerived,

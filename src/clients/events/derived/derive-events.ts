@@ -40,7 +40,7 @@ export async function deriveForBrokers(
   timeoutMs: number,
 ): Promise<Derived | undefined> {
   if (!CLUSTERS.has(cluster) && !asked.some(keepsNoEvents)) return undefined;
-  const create = () => new ObservedHistory('broker', cluster.env.clock, () => new ClusterObserver());
+  const create = () => new ObservedHistory('broker', cluster.env.clock, new ClusterObserver());
   const observed = getOrPut(CLUSTERS, cluster, create);
   const idsOf = (wanted: Asked['status']): number[] =>
     asked.flatMap(({ id, status }) => (id !== null && status === wanted ? [id] : []));
@@ -63,7 +63,7 @@ export async function deriveForEnsemble(
     () => new Map<string, ObservedHistory<readonly ObservedServer[]>>(),
   );
   if (!ensembles.has(connectString) && !asked.some(keepsNoEvents)) return undefined;
-  const create = () => new ObservedHistory('zookeeper', env.clock, () => new EnsembleObserver());
+  const create = () => new ObservedHistory('zookeeper', env.clock, new EnsembleObserver());
   const observed = getOrPut(ensembles, connectString, create);
   const subjects = servers.flatMap(({ host, port }, position): ObservedServer[] => {
     const result = asked[position]?.status;

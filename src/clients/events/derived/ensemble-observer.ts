@@ -14,8 +14,8 @@ const SERVING_ROLES = ['leader', 'follower', 'observer', 'standalone', 'read-onl
 
 /** Derives the role changes of ZooKeeper servers. */
 export class EnsembleObserver implements Observer<readonly ObservedServer[]> {
-  /** By address. */
-  readonly #roles = new Map<string, ZooKeeperRole>();
+  /** By address. Undefined if the role has to be recorded again. */
+  readonly #roles = new Map<string, ZooKeeperRole | undefined>();
 
   async observe(servers: readonly ObservedServer[], record: RecordDerived): Promise<string | undefined> {
     const statuses = await Promise.all(servers.map((server) => server.status()));
@@ -36,6 +36,10 @@ export class EnsembleObserver implements Observer<readonly ObservedServer[]> {
       }
     }
     return problem;
+  }
+
+  restart(): void {
+    for (const address of this.#roles.keys()) this.#roles.set(address, undefined);
   }
 }
 

@@ -89,6 +89,12 @@ export class GroupObserver {
     if (failure !== undefined) throw failure;
   }
 
+  restart(): void {
+    this.#observations = 0;
+    for (const [id, { listing, coordinator }] of this.#groups)
+      this.#groups.set(id, { listing, coordinator, isOld: true, describedIn: 0, isRebalancing: false });
+  }
+
   /** Returns the listed ids. Groups that have been empty since they were first listed are not observed. */
   async #list(call: AdminCall, brokerIds: readonly number[]): Promise<Set<string>> {
     const lists = await Promise.all(

@@ -15,23 +15,23 @@ export interface Observer<Subject> {
   readonly intervalMs?: number;
   /** Resolves to the reason if something could not be observed. */
   observe(subject: Subject, record: RecordDerived): Promise<string | undefined>;
+  /** Makes the next observation record the whole state, and the end of whatever it no longer finds. */
+  restart(): void;
 }
 
 /** The history of an observer. It has no timer: it observes only when a reader calls `update`. */
 export class ObservedHistory<Subject> {
   readonly history: EventHistory;
   readonly #clock: Clock;
-  readonly #createObserver: () => Observer<Subject>;
-  #observer: Observer<Subject>;
+  readonly #observer: Observer<Subject>;
   #last: Promise<string | undefined> = Promise.resolve(undefined);
   #isObserving = false;
   #endedAtMs = Number.NEGATIVE_INFINITY;
 
-  constructor(kind: EventServer['kind'], clock: Clock, createObserver: () => Observer<Subject>) {
+  constructor(kind: EventServer['kind'], clock: Clock, observer: Observer<Subject>) {
     this.history = new EventHistory({ kind, id: -1 }, clock);
     this.#clock = clock;
-    this.#createObserver = createObserver;
-    this.#observer = createObserver();
+    this.#observer = observer;
   }
 
   /** Resolves to the reason if the latest observation is incomplete. */
@@ -39,7 +39,7 @@ export class ObservedHistory<Subject> {
     const gapMs = this.#clock.monotonicMs() - this.#endedAtMs;
     const intervalMs = Math.max(MIN_INTERVAL_MS, this.#observer.intervalMs ?? 0);
     if (this.#isObserving || gapMs < intervalMs) return this.#last;
-    if (gapMs > intervalMs + MAX_GAP_MS) this.#observer = this.#createObserver();
+    if (gapMs > intervalMs + MAX_GAP_MS) this.#observer.restart();
     this.#isObserving = true;
     this.#last = this.#observer
       .observe(subject, (server, event) => this.history.record({ derived: true, ...event }, server))
