@@ -167,6 +167,22 @@ it('the picture keeps its last values, with their age, when no broker responds',
     assert.deepEqual((await call('picture', {})).troubles, []);
   }));
 
+it('partitions below min.insync.replicas are counted and come first, whatever their page', () =>
+  withConsole(async ({ admin, call, cluster }) => {
+    await admin.createTopics([
+      { name: 'plenty', partitions: 50, replicationFactor: 1 },
+      { name: 'strict', assignments: [[1]], configs: { 'min.insync.replicas': '2' } },
+    ]);
+    await cluster.sim.advance(1000);
+    const { partitions, troubles } = await call('picture', {});
+    assert.deepEqual([partitions.rows[0]?.topic, partitions.rows[0]?.minIsr], ['strict', 2]);
+    assert.deepEqual(troubles, [['under-min-isr', 1]]);
+    const changes = [{ name: 'min.insync.replicas', operation: 'DELETE' }] as const;
+    await admin.incrementalAlterConfigs([{ type: 'TOPIC', name: 'strict', changes }]);
+    await cluster.sim.advance(1000);
+    assert.deepEqual((await call('picture', {})).troubles, []);
+  }));
+
 it('a rebalance executes its preview, and refuses a preview that is out of date', () =>
   withConsole(async (stage) => {
     const { admin, call, cluster } = stage;

@@ -16,10 +16,10 @@ const WITHOUT_KAFKA: Omit<Picture, 'keepers'> = {
 };
 
 export function pictureHandlers(deps: AreaDependencies): Handlers<typeof pictureCalls> {
-  const { env, options, clusters } = deps;
+  const { options, clusters } = deps;
   const keepers = new Keepers(deps);
   const brokers = new Brokers(deps);
-  const partitions = new Partitions(env.clock);
+  const partitions = new Partitions(deps);
   const groups = new Groups(deps);
 
   const readKafka = async (...[input, signal]: Parameters<Handler<typeof pictureCalls.picture>>) => {

@@ -1,19 +1,19 @@
 import type { Admin } from '../../../../clients/kafka/admin/admin.ts';
 import { partitionKey } from '../../../../clients/kafka/admin/item-results.ts';
 import { replicaKey } from '../../../../clients/kafka/admin/log-dirs.ts';
-import { minIsrOf } from '../../../../clients/kafka/admin/partition-problem.ts';
 import type {
   PartitionDescription,
   TopicDescription,
 } from '../../../../clients/kafka/admin/topic-description.ts';
-import type { Clock } from '../../../../env/clock.ts';
 import { holds, pageOf, sorted } from '../../../api/lists.ts';
 import { countTroubles, TROUBLES, troublesOf, worstOf } from '../../../api/partition-health.ts';
 import type { Picture, PictureOffset, PicturePartition, PictureReplica } from '../../../api/picture.ts';
 import { REACHABLE_WITHIN_MS } from '../../common/broker-monitor.ts';
+import type { AreaDependencies } from '../../common/handlers.ts';
 import { unlessFailed } from '../topics-facts.ts';
 import type { BrokersState } from './brokers.ts';
 import { LastValues } from './last-values.ts';
+import { MinIsrs } from './min-isrs.ts';
 
 const REMEMBERED_OFFSETS = 20_000;
 
@@ -26,14 +26,17 @@ interface Selection {
 interface Listed {
   readonly topic: TopicDescription;
   readonly state: PartitionDescription;
+  readonly minIsr: number | null;
 }
 
-/** Ranks all partitions by their metadata, and reads the offsets of one page. */
+/** Ranks all partitions by their metadata and `min.insync.replicas`, and reads the offsets of one page. */
 export class Partitions {
   private readonly offsets: LastValues<PictureOffset>;
+  private readonly minIsrs: MinIsrs;
 
-  constructor(clock: Clock) {
-    this.offsets = new LastValues(clock, REMEMBERED_OFFSETS);
+  constructor(deps: AreaDependencies) {
+    this.offsets = new LastValues(deps.env.clock, REMEMBERED_OFFSETS);
+    this.minIsrs = new MinIsrs(deps);
   }
 
   async read(
@@ -43,10 +46,13 @@ export class Partitions {
     signal: AbortSignal,
   ): Promise<Pick<Picture, 'partitions' | 'troubles' | 'unlistedTroubles'>> {
     const up = new Set(brokers.flatMap(({ id, state }) => (state === 'up' ? [id] : [])));
+    const minIsrs = await this.minIsrs.read(topics);
     const all = topics.flatMap((topic) => {
       const isListed = (withInternal || !topic.isInternal) && holds(search, topic.name);
+      const minIsr = minIsrs.get(topic.name) ?? null;
       return topic.partitions.map((state) => {
-        return { topic, state, isListed, trouble: worstOf(troublesOf(state, 0, (id) => !up.has(id))) };
+        const trouble = worstOf(troublesOf(state, minIsr ?? 0, (id) => !up.has(id)));
+        return { topic, state, minIsr, isListed, trouble };
       });
     });
     const listed = all.filter(({ isListed }) => isListed);
@@ -70,28 +76,25 @@ export class Partitions {
     signal: AbortSignal,
   ): Promise<PicturePartition[]> {
     const options = { signal, timeoutMs: REACHABLE_WITHIN_MS };
-    const named = rows.map(({ topic, state }) => ({ topic: topic.name, topicId: topic.topicId, ...state }));
-    const led = named.filter(({ leader }) => up.has(leader));
-    const resources = [...new Set(led.map(({ topic }) => topic))].map((name) => ({
-      type: 'TOPIC' as const,
-      name,
-      keys: ['min.insync.replicas'],
+    const named = rows.map(({ topic, state, minIsr }) => ({
+      topic: topic.name,
+      topicId: topic.topicId,
+      minIsr,
+      ...state,
     }));
-    const [watermarks, configs] = await Promise.all([
-      admin
-        .listOffsets(
-          led.map(({ topic, partition }) => ({ topic, partition, at: 'latest' })),
-          options,
-        )
-        .settled(),
-      admin.describeConfigs(resources, options).settled(),
-    ]);
+    const led = named.filter(({ leader }) => up.has(leader));
+    const watermarks = await admin
+      .listOffsets(
+        led.map(({ topic, partition }) => ({ topic, partition, at: 'latest' })),
+        options,
+      )
+      .settled();
     // Read after the high watermarks. Otherwise an in-sync replica could appear to be behind.
     const readable = named.flatMap(({ topic, partition, replicas }) =>
       replicas.filter((id) => up.has(id)).map((brokerId) => ({ topic, partition, brokerId })),
     );
     const ends = await admin.describeReplicaEnds(readable, options).settled();
-    return named.map(({ topic, topicId, partition, leader, isr, replicas, offlineReplicas }) => {
+    return named.map(({ topic, topicId, partition, leader, isr, replicas, offlineReplicas, minIsr }) => {
       const remembered = (key: string, offset: number | undefined) =>
         this.offsets.update(`${topicId} ${key}`, offset === undefined ? undefined : { offset });
       const replicaOn = (broker: number): PictureReplica => {
@@ -105,7 +108,6 @@ export class Partitions {
         return { broker, end: remembered(`end ${key}`, offset), fault };
       };
       const key = partitionKey({ topic, partition });
-      const entries = unlessFailed(configs.get(`TOPIC:${topic}`))?.entries;
       return {
         topic,
         partition,
@@ -113,7 +115,7 @@ export class Partitions {
         isr,
         replicas: replicas.map(replicaOn),
         highWatermark: remembered(`watermark ${key}`, unlessFailed(watermarks.get(key))?.offset),
-        minIsr: entries === undefined ? null : minIsrOf(entries),
+        minIsr,
       };
     });
   }

@@ -1,0 +1,49 @@
+import { minIsrOf } from '../../../../clients/kafka/admin/partition-problem.ts';
+import type { TopicDescription } from '../../../../clients/kafka/admin/topic-description.ts';
+import { REACHABLE_WITHIN_MS } from '../../common/broker-monitor.ts';
+import type { AreaDependencies } from '../../common/handlers.ts';
+import { Probe } from '../../common/probe.ts';
+import { FIGURES_WITHIN_MS, unlessFailed } from '../topics-facts.ts';
+
+/** The settings of 1,000 topics are read every 5 s at most. */
+const REUSE_MS_PER_TOPIC = 5;
+/** Settings rarely change, so a picture does not wait long for newer ones. */
+const REFRESH_WITHIN_MS = 100;
+
+/** Reads the `min.insync.replicas` of all topics. A topic that cannot be read keeps its last value. */
+export class MinIsrs {
+  private readonly deps: AreaDependencies;
+  private readonly probe: Probe<void>;
+  private topics: readonly TopicDescription[] = [];
+  private values: ReadonlyMap<string, number> | undefined;
+
+  constructor(deps: AreaDependencies) {
+    this.deps = deps;
+    this.probe = new Probe(deps.env, () => this.refresh());
+  }
+
+  /** By topic name. */
+  async read(topics: readonly TopicDescription[]): Promise<ReadonlyMap<string, number>> {
+    this.topics = topics;
+    const waitMs = this.values === undefined ? REACHABLE_WITHIN_MS : REFRESH_WITHIN_MS;
+    const { error } = await this.probe.sample(waitMs, topics.length * REUSE_MS_PER_TOPIC);
+    if (error !== undefined) throw error;
+    return this.values ?? new Map();
+  }
+
+  private async refresh(): Promise<void> {
+    const keys = ['min.insync.replicas'];
+    const resources = this.topics.map(({ name }) => ({ type: 'TOPIC' as const, name, keys }));
+    const configs = await this.deps.clusters
+      .monitor()
+      .admin.describeConfigs(resources, { timeoutMs: FIGURES_WITHIN_MS })
+      .settled();
+    const values = new Map<string, number>();
+    for (const { name } of resources) {
+      const entries = unlessFailed(configs.get(`TOPIC:${name}`))?.entries;
+      const value = entries === undefined ? this.values?.get(name) : minIsrOf(entries);
+      if (value !== undefined) values.set(name, value);
+    }
+    this.values = values;
+  }
+}
