@@ -1,6 +1,11 @@
 import type { Admin } from '../../clients/kafka/admin/admin.ts';
 import { type FoundGroup, findGroups, isMissing } from '../../clients/kafka/admin/find-groups.ts';
-import { consumerPartitions, sharePartitions } from '../../clients/kafka/admin/group-positions.ts';
+import {
+  consumerPartitions,
+  isBeyondEnd,
+  sharePartitions,
+} from '../../clients/kafka/admin/group-positions.ts';
+import { partitionKey } from '../../clients/kafka/admin/item-results.ts';
 import { BrokerError, KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { type ConnectionFlags, connectAdmin } from './connection.ts';
@@ -30,6 +35,7 @@ export async function describeGroups(context: SubcommandContext<ConnectionFlags>
     }
     for (const { error } of errors) output.error(error.code, error.message);
   });
+  for (const group of groups) warnBeyondEnd(output, group);
   return errors.length > 0 ? EXIT.failed : EXIT.ok;
 }
 
@@ -47,6 +53,14 @@ async function described(admin: Admin, group: FoundGroup, signal: AbortSignal) {
   return group.type === 'Share'
     ? { ...facts, type: group.type, partitions: await sharePartitions(admin, group, { signal }) }
     : { ...facts, type: group.type, partitions: await consumerPartitions(admin, group, { signal }) };
+}
+
+function warnBeyondEnd(output: Output, { group, partitions }: Described): void {
+  const beyond = partitions.filter((one) => isBeyondEnd('start' in one ? one.start : one.committed, one.end));
+  if (beyond.length === 0) return;
+  output.warn(
+    `the offset of group ${group} is beyond the end of ${beyond.map(partitionKey).join(', ')}, so it can skip the next records: move it with "group reset"`,
+  );
 }
 
 function print(output: Output, group: Described): void {

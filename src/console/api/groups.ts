@@ -14,6 +14,8 @@ export interface GroupRow {
   readonly lag: number | null;
   /** The reason why they are unknown. */
   readonly failure: Failure | null;
+  /** The number of partitions whose offset is beyond the end of the log. Absent if there are none. */
+  readonly beyondEnd?: number;
 }
 
 export interface PositionRow {

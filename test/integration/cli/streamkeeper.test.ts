@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { createAdmin } from '../../../src/clients/kafka/index.ts';
 import { launcher, runScript } from '../../support/command.ts';
 import { type RunningCluster, startCluster } from '../../support/kafka/real-broker.ts';
 import { memoryEnv } from '../../support/memory-env.ts';
@@ -114,6 +115,9 @@ describe('streamkeeper', () => {
       group?.partitions.map(({ committed, lag }) => [committed, lag]),
       [[1, 3]],
     );
+    await using admin = createAdmin({ bootstrapServers: cluster.broker.bootstrapServers });
+    await admin.alterConsumerGroupOffsets('readers', [{ topic: 'records', partition: 0, offset: 9 }]);
+    assert.match((await run('group', 'describe', 'readers')).stderr, /beyond the end of records-0/);
     assert.equal((await run('group', 'reset', 'readers', '--to', '3')).code, 0);
     assert.equal((await run('consume', 'records', '-g', 'readers', '-n', '1')).stdout, 'four\n');
     assert.match(

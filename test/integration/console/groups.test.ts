@@ -66,6 +66,18 @@ test('what is applied is what was previewed, unless the group has moved', async 
   assert.deepEqual(await offsetsOf(id), [5, 5]);
 });
 
+test('a group is marked while an offset is beyond the end of the log', async () => {
+  const id = 'ahead';
+  const marks = async () => [
+    (await caller.call('group', { id })).beyondEnd,
+    (await caller.call('groups', { search: id })).rows[0]?.beyondEnd,
+  ];
+  await commit(id, 11);
+  assert.deepEqual(await marks(), [2, 2]);
+  await commit(id, 10);
+  assert.deepEqual(await marks(), [undefined, undefined]);
+});
+
 for (const groupProtocol of ['classic', 'consumer'] as const) {
   test(`a ${groupProtocol} group shows its members, and is not reset while it has any`, async () => {
     const id = `live-${groupProtocol}`;

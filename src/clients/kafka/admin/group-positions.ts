@@ -15,6 +15,14 @@ interface Readers {
   readonly members: readonly (MemberIdentity & { readonly assignment: readonly TopicPartition[] })[];
 }
 
+/**
+ * Whether a group's offset is beyond the end of the log, as after a truncation or a commit of a wrong offset. Its lag is
+ * 0, but if the log grows past the offset before a consumer resets it, the records in between are skipped.
+ */
+export function isBeyondEnd(offset: number | null, end: number | null): boolean {
+  return offset !== null && end !== null && offset > end;
+}
+
 /** The committed offset, lag and owner of each partition of a consumer group. */
 export async function consumerPartitions(admin: Admin, group: Readers, options: CallOptions) {
   const { groupId, members } = group;

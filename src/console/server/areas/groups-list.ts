@@ -1,5 +1,6 @@
 import type { Admin } from '../../../clients/kafka/admin/admin.ts';
 import type { GroupListing } from '../../../clients/kafka/admin/group-description.ts';
+import { isBeyondEnd } from '../../../clients/kafka/admin/group-positions.ts';
 import { KafkaError } from '../../../clients/kafka/common/kafka-error.ts';
 import { groupMetadataTopic } from '../../../wire/kafka/topic-name.ts';
 import type { Failure, Given, Taken } from '../../api/call.ts';
@@ -85,7 +86,9 @@ export function rowOf(
   positions: readonly PositionRow[],
 ): GroupRow {
   const topics = new Set(positions.map(({ topic }) => topic)).size;
-  return { id, kind, state, members: members.length, topics, lag: lagOf(positions), failure: null };
+  const beyondEnd = positions.filter(({ offset, end }) => isBeyondEnd(offset, end)).length;
+  const row = { id, kind, state, members: members.length, topics, lag: lagOf(positions), failure: null };
+  return beyondEnd === 0 ? row : { ...row, beyondEnd };
 }
 
 function bareRow(listing: GroupListing, error: KafkaError | undefined): GroupRow {

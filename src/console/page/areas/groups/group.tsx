@@ -51,6 +51,9 @@ function Group({ id, query }: { id: string; query: Address['query'] }) {
         {(group) => (
           <>
             <GroupFacts group={group} />
+            {group.beyondEnd !== undefined && (
+              <p class="notice warn">{t.beyondEndHint(count(group.beyondEnd))}</p>
+            )}
             {isResetting && <Reset group={group} onEnd={endReset} />}
             <Chart title={t.lag} points={group.lagHistory} format={count} />
 

@@ -79,11 +79,12 @@ export function GroupList({ topic, query }: { topic?: string; query: Address['qu
   );
 }
 
-export function State({ group: { state, failure } }: { group: GroupRow }) {
+export function State({ group: { state, failure, beyondEnd } }: { group: GroupRow }) {
   const colour = state === 'Stable' ? 'good' : state === 'Empty' ? 'faint' : 'warn';
   return (
     <>
       <span class={`badge ${colour}`}>{state}</span>{' '}
+      {beyondEnd !== undefined && <span class="badge warn">{t.beyondEnd}</span>}{' '}
       {failure && (
         <small class="bad">
           <Text>{failure.message}</Text>

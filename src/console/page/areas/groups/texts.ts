@@ -23,6 +23,13 @@ export const t = texts({
   topics: ['Topics', '主题'],
   topic: ['Topic', '主题'],
   lag: ['Lag', '积压'],
+  beyondEnd: ['offset beyond the end', '偏移量超出末端'],
+  beyondEndHint: [
+    (n: string) =>
+      `Partitions whose offset is beyond the end of the log: ${n}. Their lag is 0, but the group can skip the next records. Reset its offsets.`,
+    (n: string) =>
+      `${n} 个分区的偏移量超出了日志末端。其积压为 0，但该消费组可能跳过接下来的消息。请重置偏移量。`,
+  ],
   assignor: ['Assignor', '分配策略'],
   coordinator: ['Coordinator', '协调者'],
   offsets: ['Offsets', '偏移量'],
