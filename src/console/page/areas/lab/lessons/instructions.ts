@@ -67,8 +67,8 @@ export const INSTRUCTIONS: Readonly<Record<LessonId, Instructions>> = {
   acks: texts({
     title: ['acks=1 against acks=all', 'acks=1 与 acks=all 的对比'],
     look: [
-      'Two producers write to `payments`: A with `acks=1`, and B with `acks=all`. Watch the end offset of each replica against the high watermark.',
-      '两个生产者写入 `payments`：A 使用 `acks=1`，B 使用 `acks=all`。请对照高水位观察各副本的末端偏移量。',
+      'Two producers write to `payments`: A with `acks=1`, and B with `acks=all`. Watch the leader and the timeline. The picture cannot read the offsets of an isolated broker, so the check shows what it acknowledged.',
+      '两个生产者写入 `payments`：A 使用 `acks=1`，B 使用 `acks=all`。请观察 Leader 和时间线。图中无法读取被隔离 Broker 的偏移量，它确认了哪些记录将在检查结果中显示。',
     ],
     steps: [
       'Isolate the broker that leads `payments`. The producers still reach it.\nSend records, one from each producer.\nSkip the time until another broker leads.\nHeal the old leader, and skip again.',
