@@ -192,6 +192,11 @@ export interface Written {
   readonly offset: number;
 }
 
+export interface Resent extends Written {
+  /** Present if a dead letter returned to its origin, but the history topic could not record it. */
+  readonly historyFailure?: string;
+}
+
 export interface SchemaSample {
   readonly id: number;
   readonly type: string;
@@ -278,7 +283,7 @@ export const recordsCalls = {
   /** Copies the key, value and headers unchanged, with the current timestamp. */
   'records.resend': change(
     v.strictObject({ from: place, topic, partition: v.optional(partition) }),
-  ).gives<Written>(),
+  ).gives<Resent>(),
   /** Returns null without a schema registry. */
   'records.subjects': read(v.strictObject({})).gives<readonly string[] | null>(),
   /** The topic's subjects, or else the schemas of its newest record. */

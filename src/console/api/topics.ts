@@ -12,7 +12,7 @@ export interface TopicRow {
   readonly name: string;
   readonly isInternal: boolean;
   /** The service that keeps its state in the topic. */
-  readonly service?: 'schema-registry' | 'connect' | undefined;
+  readonly service?: 'schema-registry' | 'connect' | 'console' | undefined;
   readonly partitions: number;
   readonly replicas: number;
   /**

@@ -1,10 +1,11 @@
-/** The topics in which the schema registry and Connect keep their state. Brokers treat them as users' topics. */
+/** The topics in which the schema registry, Connect and the console keep their state. Brokers treat them as users' topics. */
 import { errorCodeText } from '../../../base/error-message.ts';
 import type { Env } from '../../../env/env.ts';
 import type { Admin } from './admin.ts';
 
-export type Service = 'schema-registry' | 'connect';
+export type Service = 'schema-registry' | 'connect' | 'console';
 
+export const REDRIVES_TOPIC = '__streamkeeper_redrives';
 const SCHEMAS_TOPIC = '_schemas';
 const CONNECT_TOPIC = /^(.+)-(?:configs|offsets|status)$/;
 /** The defaults, and the names in common Compose files, such as `docker-connect-configs`. */
@@ -14,6 +15,7 @@ const PROBE_TIMEOUT_MS = 3000;
 /** Recognizes a service's topic by its name, and by the names of the cluster's other topics. */
 export function serviceOf(topic: string, all: { has(name: string): boolean }): Service | undefined {
   if (topic === SCHEMAS_TOPIC) return 'schema-registry';
+  if (topic === REDRIVES_TOPIC) return 'console';
   const stem = CONNECT_TOPIC.exec(topic)?.[1];
   if (stem === undefined) return undefined;
   const hasAllThree = ['configs', 'offsets', 'status'].every((kind) => all.has(`${stem}-${kind}`));
@@ -50,6 +52,8 @@ export async function reasonToKeep(
   service: Service,
   surroundings: Surroundings,
 ): Promise<string | undefined> {
+  // A console cannot be detected, and recreates its topic.
+  if (service === 'console') return undefined;
   return service === 'connect' ? runningWorkers(topic, surroundings) : runningRegistry(topic, surroundings);
 }
 

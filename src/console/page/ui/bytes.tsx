@@ -30,12 +30,14 @@ interface BytesProps {
   readonly base64: string;
   /** The full size, if `base64` is truncated. */
   readonly size?: number;
+  /** Shown instead of `size`, if the content was decoded from other bytes. */
+  readonly storedSize?: number;
   /** Loads the full content into `base64`. */
   onWhole?(): Promise<unknown>;
 }
 
 /** Shows user data as JSON, text or hex. The best fitting form is the default. */
-export function BytesView({ label, base64, size, onWhole }: BytesProps) {
+export function BytesView({ label, base64, size, storedSize, onWhole }: BytesProps) {
   const [chosen, setChosen] = useState<Form>();
   const [isAll, setAll] = useState(false);
   const [copied, setCopied] = useState<string>();
@@ -63,7 +65,7 @@ export function BytesView({ label, base64, size, onWhole }: BytesProps) {
     <section class="bytes" aria-label={label}>
       <div class="row">
         <strong>{label}</strong>
-        <span class="faint">{bytes(size ?? data.length)}</span>
+        <span class="faint">{bytes(storedSize ?? size ?? data.length)}</span>
         {forms.map((one) => (
           <button
             key={one}

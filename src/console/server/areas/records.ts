@@ -9,6 +9,7 @@ import { exported, FORMATS, partitionScansToExport } from './records/export.ts';
 import { encoded, importBatch, produce, required } from './records/produce.ts';
 import { NO_FILTER, Readings, requireLeaders } from './records/reading.ts';
 import { Redrives } from './records/redrive.ts';
+import { Resends } from './records/resend.ts';
 import { partitionScansAt, scan } from './records/scan.ts';
 import { Schemas } from './records/schemas.ts';
 import { ALONE, shownRecord } from './records/shown-record.ts';
@@ -25,7 +26,8 @@ export function recordsHandlers(deps: AreaDependencies): Handlers<typeof records
     new SchemaRegistry(env, { timeoutMs: 5000, retries: 1, latestTtlMs: 1000, ...options.schemaRegistry });
   closing.addEventListener('abort', () => registry?.close(), { once: true });
   const readings = new Readings(deps, registry);
-  const redrives = new Redrives(deps, readings);
+  const resends = new Resends(deps, readings);
+  const redrives = new Redrives(deps, readings, resends);
 
   const recordAt = async (
     { topic, partition, offset }: Pick<StoredRecord, 'topic' | 'partition' | 'offset'>,
@@ -71,13 +73,8 @@ export function recordsHandlers(deps: AreaDependencies): Handlers<typeof records
     'records.produce': async ({ topic, ...record }, signal) =>
       produce(deps, await encoded(topic, record, registry), signal),
     'records.import': (input, signal) => importBatch(deps, input, registry, signal),
-    async 'records.resend'({ from, topic, partition }, signal) {
-      const record = await recordAt(from, signal);
-      const { key, value, headers } = record;
-      const written = await produce(deps, { topic, partition, key, value, headers }, signal);
-      await redrives.noteResent(record, topic, signal);
-      return written;
-    },
+    'records.resend': async ({ from, topic, partition }, signal) =>
+      resends.send(await recordAt(from, signal), { topic, partition }, signal),
     'records.subjects': async () => (await registry?.subjects())?.slice(0, MAX_SUBJECTS) ?? null,
     'records.schemasOf': async ({ topic }, signal) =>
       registry ? schemasOf(topic, registry, readings, signal) : { key: null, value: null },

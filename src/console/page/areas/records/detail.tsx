@@ -130,7 +130,13 @@ function Part({ topic, label, shown, ...more }: PartProps) {
   const title = `${label} · ${decoded.type === 'INTERNAL' ? decoded.name : formatName(decoded.type) + schema}`;
   return (
     <>
-      <BytesView label={title} base64={decoded.base64} size={decoded.size} {...more} />
+      <BytesView
+        label={title}
+        base64={decoded.base64}
+        size={decoded.size}
+        storedSize={shown.size}
+        {...more}
+      />
       {decoded.schemaId >= 0 && <SchemaVersions id={decoded.schemaId} topic={topic} />}
       <details>
         <summary class="faint">{t.stored}</summary>

@@ -1,8 +1,9 @@
 import { useState } from 'preact/hooks';
-import type { Cursor } from '../../../api/records.ts';
+import type { Cursor, Resent } from '../../../api/records.ts';
 import { type Address, href } from '../../common/address.ts';
 import { useAbout } from '../../common/hooks.ts';
 import { count } from '../../ui/format.ts';
+import { Text } from '../../ui/text.tsx';
 import { Browse } from './browse.tsx';
 import { choiceOf, type Place, recordHref } from './choice.ts';
 import { Chooser } from './chooser.tsx';
@@ -29,12 +30,12 @@ export function Records({ topic, query }: { topic: string; query: Address['query
   const [dialog, setDialog] = useState<(typeof DIALOGS)[number]>();
   const [imported, setImported] = useState(0);
   const [redrives, setRedrives] = useState(0);
-  const [written, setWritten] = useState<Place>();
+  const [written, setWritten] = useState<Place & Resent>();
   const address = href('topic', query);
   const isLive = mode.liveAt === address;
   const choice = choiceOf(topic, query);
   const round = mode.round + 1;
-  const onWritten = (place: Place) => {
+  const onWritten = (place: Place & Resent) => {
     setWritten(place);
     if (!isLive && choice.from === 'newest') setMode({ round });
   };
@@ -71,6 +72,13 @@ export function Records({ topic, query }: { topic: string; query: Address['query
           <a href={recordHref(written)} onClick={() => setMode({ round })}>
             {t.written(written.topic, written.partition, written.offset)}
           </a>
+        </p>
+      )}
+      {written?.historyFailure !== undefined && (
+        <p class="notice warn">
+          <span>
+            {t.resendNotRecorded} <Text>{written.historyFailure}</Text>
+          </span>
         </p>
       )}
       {imported > 0 && (

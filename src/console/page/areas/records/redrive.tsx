@@ -58,7 +58,7 @@ export function RedriveDialog({
       onSubmit={submit}
       onClose={onClose}
     >
-      <p>{t.redriveHint}</p>
+      <p>{again ? t.redriveAgainHint : t.redriveHint}</p>
       <Trouble failure={failure} onRetry={start} />
       {!preview?.isDone && !failure && (
         <progress

@@ -158,6 +158,10 @@ export const t = texts({
     'Sends every dead letter that has not been redriven back to its original topic and partition, whatever the filter. The dead letters stay in this topic.',
     '将所有尚未重投的死信发回原主题和分区，不受筛选条件影响。死信仍保留在此主题中。',
   ],
+  redriveAgainHint: [
+    'Sends every dead letter back to its original topic and partition, including those that were sent before, whatever the filter. The dead letters stay in this topic.',
+    '将所有死信（包括已重投过的）发回原主题和分区，不受筛选条件影响。死信仍保留在此主题中。',
+  ],
   sendSome: [(some: string) => `Send ${records(some)}`, (some: string) => `发送 ${some} 条消息`],
   sentTo: ['To', '目标'],
   error: ['Error', '错误'],
@@ -176,6 +180,10 @@ export const t = texts({
   noHistory: [
     "The console may not use the topic __streamkeeper_redrives. Once the group's offsets expire, a redrive would send these records again.",
     '控制台无权使用主题 __streamkeeper_redrives。消费组的偏移量过期后，重投会再次发送这些消息。',
+  ],
+  resendNotRecorded: [
+    'The record was sent, but the topic __streamkeeper_redrives could not record it. A redrive from another console, or after this one restarts, would send it again.',
+    '消息已发送，但未能记录到主题 __streamkeeper_redrives。从其他控制台重投，或在此控制台重启后重投，会再次发送它。',
   ],
   keyFormat: ['Show keys as', '键的格式'],
   valueFormat: ['Show values as', '值的格式'],

@@ -53,10 +53,12 @@ function ServiceWarning({ service }: Pick<TopicRow, 'service'>) {
   return (
     <>
       <p class="notice warn">{t.ofService(service)}</p>
-      <label class="row">
-        <input name="force" type="checkbox" />
-        {t.force}
-      </label>
+      {service !== 'console' && (
+        <label class="row">
+          <input name="force" type="checkbox" />
+          {t.force}
+        </label>
+      )}
     </>
   );
 }

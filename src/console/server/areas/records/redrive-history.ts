@@ -1,10 +1,9 @@
 import { partitionKey } from '../../../../clients/kafka/admin/item-results.ts';
+import { REDRIVES_TOPIC } from '../../../../clients/kafka/admin/service-topics.ts';
 import { isKafkaError } from '../../../../clients/kafka/common/kafka-error.ts';
 import type { AreaDependencies } from '../../common/handlers.ts';
 import { NO_FILTER, type Readings, requireLeaders } from './reading.ts';
 import { partitionScansAt, scan } from './scan.ts';
-
-const HISTORY_TOPIC = '__streamkeeper_redrives';
 
 interface Entry {
   readonly topic: string;
@@ -13,7 +12,7 @@ interface Entry {
 }
 
 function entryOf(key: string, offset: number): Entry {
-  return { topic: HISTORY_TOPIC, key: Buffer.from(key), value: Buffer.from(`${offset}`) };
+  return { topic: REDRIVES_TOPIC, key: Buffer.from(key), value: Buffer.from(`${offset}`) };
 }
 
 /** A redrive also works without the permissions for the history. */
@@ -30,10 +29,11 @@ export function isDenied(error: unknown): boolean {
  * record that was sent back on its own. The topic id keeps a recreated topic from inheriting the entries.
  */
 export class RedriveHistory {
+  /** The id of the dead letter topic. */
+  topicId = '';
   private readonly entries = new Map<string, number>();
   private readonly deps: AreaDependencies;
   private readonly topic: string;
-  private topicId = '';
   private replicationFactor = 1;
   private exists = false;
   private denial: unknown;
@@ -53,7 +53,7 @@ export class RedriveHistory {
     const topics = await deps.clusters.admin().listTopics({ signal });
     history.topicId = `${topics.get(topic)?.topicId}`;
     history.replicationFactor = topics.get(topic)?.partitions[0]?.replicas.length ?? 1;
-    history.exists = topics.has(HISTORY_TOPIC);
+    history.exists = topics.has(REDRIVES_TOPIC);
     if (history.exists)
       await history.load(readings, signal).catch((error: unknown) => {
         if (!isDenied(error)) throw error;
@@ -86,7 +86,7 @@ export class RedriveHistory {
     const configs = { 'cleanup.policy': 'compact', 'segment.bytes': `${16 * 1024 * 1024}` };
     await this.deps.clusters
       .admin()
-      .createTopics([{ name: HISTORY_TOPIC, partitions: 1, replicationFactor, configs }], { signal })
+      .createTopics([{ name: REDRIVES_TOPIC, partitions: 1, replicationFactor, configs }], { signal })
       .catch((error: unknown) => isKafkaError(error, 'TOPIC_ALREADY_EXISTS') || Promise.reject(error));
   }
 
@@ -97,10 +97,10 @@ export class RedriveHistory {
 
   private async load(readings: Readings, signal: AbortSignal): Promise<void> {
     const { log } = await readings.open(
-      { topic: HISTORY_TOPIC, uncommitted: false, filter: NO_FILTER },
+      { topic: REDRIVES_TOPIC, uncommitted: false, filter: NO_FILTER },
       signal,
     );
-    requireLeaders(HISTORY_TOPIC, log);
+    requireLeaders(REDRIVES_TOPIC, log);
     for await (const { records } of scan(log, await partitionScansAt(log, 'beginning')))
       for (const { key, value } of records)
         if (`${key}`.endsWith(` ${this.topicId}`) && /^\d+$/.test(`${value}`))

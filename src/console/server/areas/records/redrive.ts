@@ -10,9 +10,10 @@ import type { Cursor, Redrive, RedriveJob, RedrivePreview } from '../../../api/r
 import { ConsoleError, failureOf, toFailure } from '../../common/console-error.ts';
 import type { AreaDependencies } from '../../common/handlers.ts';
 import { originOf, redrivenHeaders } from './dead-letters.ts';
-import { produce, producerOf } from './produce.ts';
+import { producerOf } from './produce.ts';
 import { NO_FILTER, type Readings, requireLeaders } from './reading.ts';
 import { isDenied, RedriveHistory } from './redrive-history.ts';
+import type { Resends } from './resend.ts';
 import { offsetsLeft, partitionScansAt, scan } from './scan.ts';
 import { TransactionSplitter } from './transaction-splitter.ts';
 
@@ -46,10 +47,12 @@ interface Job {
 export class Redrives {
   private readonly deps: AreaDependencies;
   private readonly readings: Readings;
+  private readonly resends: Resends;
   private readonly jobs = new Map<string, Job>();
 
-  constructor(deps: AreaDependencies, readings: Readings) {
+  constructor(deps: AreaDependencies, readings: Readings, resends: Resends) {
     this.deps = deps;
+    this.resends = resends;
     this.readings = readings;
     deps.closing.addEventListener('abort', () => {
       for (const { stopping } of this.jobs.values()) stopping.abort();
@@ -62,7 +65,7 @@ export class Redrives {
 
   async *preview(order: Redrive, signal: AbortSignal): AsyncGenerator<RedrivePreview> {
     const { clock } = this.deps.env;
-    const { log, lanes, targetOf, left, history } = await this.plan(order, undefined, signal);
+    const { log, lanes, targetOf, left, isSkipped } = await this.plan(order, undefined, signal);
     let passed = lanes.reduce((sum, { start, redriven }) => sum + redriven - start, 0);
     const until: Cursor = lanes.map(({ partition, end }) => [partition, end]);
     const counts = new Map<string, { to: string | null; reason: string; count: number }>();
@@ -74,7 +77,7 @@ export class Redrives {
     let reportedAtMs = clock.monotonicMs();
     for await (const { records } of scan(log, lanes)) {
       for (const record of records) {
-        if (!order.again && history.wasSentAlone(record)) {
+        if (isSkipped(record)) {
           passed++;
           continue;
         }
@@ -133,20 +136,6 @@ export class Redrives {
     return null;
   }
 
-  /** Records that a dead letter was sent back to its origin on its own, so that a redrive skips it. */
-  async noteResent(record: StoredRecord, to: string, signal: AbortSignal): Promise<void> {
-    if (to === record.topic || originOf(record)?.topic !== to) return;
-    try {
-      const history = await RedriveHistory.read(this.deps, this.readings, record.topic, signal);
-      await history.prepare(signal);
-      await produce(this.deps, history.sentAloneEntry(record), signal);
-    } catch (error) {
-      const text = `the record was sent, but a redrive would send it again: ${errorMessage(error)}`;
-      // The call has done what it was asked to, and an error would invite the user to repeat it.
-      this.deps.env.log.warn(text);
-    }
-  }
-
   private async run(order: Redrive, until: Cursor, job: Job): Promise<void> {
     const { topic } = order;
     const { signal } = job.stopping;
@@ -156,7 +145,7 @@ export class Redrives {
     using _deadline = this.closeSoonAfterConsole(producer);
     // Fences a redrive in another console and ends its transaction, before the offsets are read.
     await unlessAborted(producer.initTransactions(), signal);
-    const { log, lanes, targetOf, left, history } = await this.plan(order, until, signal);
+    const { log, lanes, targetOf, left, history, isSkipped } = await this.plan(order, until, signal);
     const total = left();
     if (total === 0 && lanes.every((lane) => lane.redriven === history.positionOf(lane.partition))) return;
     const redriven = new Map(lanes.map((lane) => [lane.partition, lane.redriven]));
@@ -172,7 +161,7 @@ export class Redrives {
     const splitter = new TransactionSplitter();
     for await (const { lane, records } of scan(log, lanes)) {
       const { partition } = lane;
-      const unsent = records.filter((record) => order.again || !history.wasSentAlone(record));
+      const unsent = records.filter((record) => !isSkipped(record));
       const routed = unsent.map((record) => {
         const target = targetOf(record);
         if (target) return { record, target };
@@ -281,6 +270,7 @@ export class Redrives {
       lanes,
       targetOf,
       history,
+      isSkipped: (record: StoredRecord) => !again && this.resends.wasSent(record, history),
       left: () => lanes.reduce((sum, lane) => sum + offsetsLeft(lane, false), 0),
     };
   }

@@ -1,0 +1,139 @@
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { test } from 'node:test';
+import { until } from '../../../tools/until.ts';
+import { keysOf, serveRecords, textOf, times } from './served-records.ts';
+
+const { caller, admin, producer, create, pageOf } = await serveRecords();
+
+test('a redrive sends each dead letter to its origin once, also after a failure, and internal topics show it', async () => {
+  const [topic, target] = [await create('dead'), await create('revived', 4, { 'max.message.bytes': '2000' })];
+  const fallback = await create('unclaimed');
+  const spring = (name: string, partition: number) => [
+    { key: 'kafka_dlt-original-topic', value: name },
+    { key: 'kafka_dlt-original-partition', value: Buffer.of(0, 0, 0, partition) },
+  ];
+  const ours = {
+    trace: 't',
+    'dead-letter-from': 'revived-1@7',
+    'dead-letter-reason': 'Error: no',
+    'dead-letter-cause': 'Error: no',
+    'dead-letter-stack': 'Error: no',
+  };
+  const noise = Buffer.concat(times(200, (at) => createHash('sha256').update(`${at}`).digest()));
+  await producer.sendMany([
+    ...times(1000, (at) => ({ topic, key: 'none', headers: { 'dead-letter-reason': `no order A-${at}` } })),
+    { topic, key: 'ours', headers: ours },
+    {
+      topic,
+      key: 'connect',
+      headers: { '__connect.errors.topic': target, '__connect.errors.partition': '2' },
+    },
+    { topic, key: 'spring', value: noise, headers: [...spring(target, 3), ...spring('revived-retry', 0)] },
+  ]);
+  const preview = async () => {
+    for await (const one of caller.follow('records.previewRedrive', { topic })) if (one.isDone) return one;
+    return assert.fail('the preview has not ended');
+  };
+  const { routes, until: end } = await preview();
+  assert.deepEqual(routes, [
+    { to: null, reason: 'no order …', count: 1000 },
+    { to: target, reason: '', count: 2 },
+    { to: target, reason: 'Error: no', count: 1 },
+  ]);
+  await producer.send({ topic, key: 'after the preview', headers: ours });
+  const redrive = async (more = {}) => {
+    await caller.call('records.redrive', { topic, until: end, ...more });
+    const job = () => caller.call('records.redriveJob', { topic });
+    await until('the redrive', async () => (await job())?.state !== 'running');
+    const { state, records } = (await job()) ?? assert.fail();
+    return `${state} ${records}`;
+  };
+  assert.equal(await redrive(), 'failed 0');
+  assert.equal(await redrive({ fallback }), 'failed 1002');
+  const changes = [{ name: 'max.message.bytes', operation: 'DELETE' }] as const;
+  await admin.incrementalAlterConfigs([{ type: 'TOPIC', name: target, changes }]);
+  assert.equal(await redrive({ fallback }), 'done 1');
+  assert.equal(await redrive({ fallback }), 'done 0');
+  const { passed, scanned } = await preview();
+  assert.deepEqual([passed, scanned], [1003, 1]);
+  const { records } = await pageOf({ topic: target });
+  assert.deepEqual(
+    records
+      .map(({ partition, key, headers }) => `${partition} ${textOf(key)} ${headers.map((one) => one.key)}`)
+      .sort(),
+    ['1 ours trace,redriven-from', '2 connect redriven-from', '3 spring redriven-from'],
+  );
+  assert.equal((await pageOf({ topic: fallback, filter: { text: 'absent' } })).scanned, 1000);
+
+  const newest = async (topic: string) => {
+    const [record] = (await pageOf({ topic, limit: 1, display: true })).records;
+    return `${textOf(record?.key?.decoded)} ${textOf(record?.value?.decoded)}`;
+  };
+  assert.match(
+    await newest('__consumer_offsets'),
+    /^{"type":"OffsetCommit","group":"streamkeeper-redrive-dead".*"offset":1003,.*"commitTimestamp":"20/,
+  );
+  assert.match(
+    await newest('__transaction_state'),
+    /"streamkeeper-redrive-dead".*"transactionStatus":"Empty"/,
+  );
+});
+
+test('a redrive remembers what was sent without its group, and repeats it only on request', async () => {
+  const [topic, target] = [
+    await create('dead-kept'),
+    await create('strict', 1, { 'max.message.bytes': '500' }),
+  ];
+  const headers = { 'dead-letter-from': `${target}-0@0` };
+  const noise = Buffer.concat(times(30, (at) => createHash('sha256').update(`${at}`).digest()));
+  const fill = (keys: string) => producer.sendMany([...keys].map((key) => ({ topic, key, headers })));
+  await fill('abcd');
+  await producer.send({ topic, key: 'e', value: noise, headers });
+  const redrive = async (end: number, again = false) => {
+    await caller.call('records.redrive', { topic, until: [[0, end]], again });
+    const job = () => caller.call('records.redriveJob', { topic });
+    await until('the redrive', async () => (await job())?.state !== 'running');
+    const sent = keysOf(await pageOf({ topic: target, uncommitted: true }));
+    return `${(await job())?.state} ${sent.join('')}`;
+  };
+  await caller.call('records.resend', { from: { topic, partition: 0, offset: 1 }, topic: target });
+  assert.equal(await redrive(5), 'failed bacd');
+  assert.equal(await redrive(5), 'failed bacd');
+  // To the console, this is the same as expired offsets.
+  await admin.deleteConsumerGroupOffsets(`streamkeeper-redrive-${topic}`, [{ topic, partition: 0 }]);
+  assert.equal(await redrive(4), 'done bacd');
+  assert.equal(await redrive(2, true), 'done bacdab');
+  assert.equal(await redrive(4), 'done bacdab');
+  await admin.deleteTopics([topic]);
+  await until('the new topic', () => create(topic).then(Boolean, () => false));
+  await fill('vwxyz');
+  assert.equal(await redrive(5), 'done bacdabvwxyz');
+});
+
+test('a dead letter that was sent again is not redriven, even if the history could not record it', async () => {
+  const [topic, target] = [await create('dead-unrecorded'), await create('origin')];
+  const headers = { 'dead-letter-from': `${target}-0@0` };
+  await producer.sendMany([...'abc'].map((key) => ({ topic, key, headers })));
+  const resend = (offset: number) =>
+    caller.call('records.resend', { from: { topic, partition: 0, offset }, topic: target });
+  assert.deepEqual(await resend(0), { partition: 0, offset: 0 });
+  const name = '__streamkeeper_redrives';
+  assert.equal((await caller.call('topic', { name })).service, 'console');
+  const limit = (value: string) =>
+    admin.incrementalAlterConfigs([
+      { type: 'TOPIC', name, changes: [{ name: 'max.message.bytes', operation: 'SET', value }] },
+    ]);
+  const accepts = () => producer.send({ topic: name, key: 'probe' }).then(Boolean, () => false);
+  await limit('1');
+  await until('the limit', async () => !(await accepts()));
+  assert.match((await resend(1)).historyFailure ?? '', /MESSAGE_TOO_LARGE/);
+  await limit('1000000');
+  await until('the end of the limit', accepts);
+  await caller.call('records.redrive', { topic, until: [[0, 3]] });
+  await until(
+    'the redrive',
+    async () => (await caller.call('records.redriveJob', { topic }))?.state === 'done',
+  );
+  assert.deepEqual(keysOf(await pageOf({ topic: target })), ['a', 'b', 'c']);
+});
