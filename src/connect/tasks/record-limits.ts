@@ -4,6 +4,7 @@ import type { Producer } from '../../clients/kafka/producer/producer.ts';
 import type { ProducerSettings } from '../../clients/kafka/producer/producer-options.ts';
 import { BATCH_OVERHEAD } from '../../wire/kafka/records/batch.ts';
 import { compress } from '../../wire/kafka/records/compression.ts';
+import { RetriableError } from '../core/errors.ts';
 import { withAdmin } from './host.ts';
 import type { EncodedRecord } from './pipeline.ts';
 import { isRecoverable, type Session } from './session.ts';
@@ -33,6 +34,8 @@ export class RecordLimits {
   private readonly producer: Producer;
   private readonly settings: ProducerSettings;
   private readonly byTopic = new Map<string, number>();
+  /** The topics whose limit could not be read. */
+  private readonly assumed = new Set<string>();
 
   constructor(session: Session, producer: Producer, settings: ProducerSettings) {
     this.session = session;
@@ -69,6 +72,18 @@ export class RecordLimits {
     return errors;
   }
 
+  /** The error that ends the session after Kafka has refused one of these records as too large. */
+  errorAfterRefusal(records: readonly EncodedRecord[], cause: KafkaError): Error {
+    const topic = records.find((record) => this.assumed.has(record.topic))?.topic;
+    // The topic's limit was lowered. The next session reads it again, and skips the record.
+    if (topic === undefined) return new RetriableError(cause.message, { cause });
+    return new Error(
+      `${cause.message}. The record cannot be skipped, because max.message.bytes of ${topic} cannot be read: ` +
+        'allow DescribeConfigs on the topic, or set producer.override.max.request.size to its limit',
+      { cause },
+    );
+  }
+
   /** The size that the broker checks. With compression it is a close estimate. */
   private batchBytesOf({ key, value, headers = [] }: EncodedRecord): number {
     const { compression, compressionLevel } = this.settings;
@@ -101,6 +116,7 @@ export class RecordLimits {
       if (!(outcome instanceof KafkaError)) {
         const entry = outcome?.entries.find(({ name }) => name === 'max.message.bytes');
         this.byTopic.set(resource.name, Number(entry?.value ?? DEFAULT_TOPIC_LIMIT));
+        this.assumed.delete(resource.name);
       } else if (isRecoverable(outcome)) throw outcome;
       else if (!this.byTopic.has(resource.name)) {
         // A max.request.size from the user tells what the topic accepts.
@@ -110,6 +126,7 @@ export class RecordLimits {
           error: outcome.message,
         });
         this.byTopic.set(resource.name, limit);
+        this.assumed.add(resource.name);
       }
     }
   }

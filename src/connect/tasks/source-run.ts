@@ -300,15 +300,11 @@ export class SourceRun {
         this.changed.notifyAll();
       })
       .catch((error: unknown) => {
-        // The topic's limit was lowered. The next session reads it again, and skips the record.
-        const isLimitStale = this.limits !== undefined && isKafkaError(error, 'MESSAGE_TOO_LARGE');
+        if (this.limits !== undefined && isKafkaError(error, 'MESSAGE_TOO_LARGE'))
+          return session.fail(this.limits.errorAfterRefusal(encoded, error));
         // A permission was revoked. The next session checks it again, and pauses the source partitions of that topic.
         const isPermissionStale = this.deniedTopics !== undefined && isDeniedWrite(error);
-        session.fail(
-          isLimitStale || isPermissionStale
-            ? new RetriableError(errorMessage(error), { cause: error })
-            : error,
-        );
+        session.fail(isPermissionStale ? new RetriableError(errorMessage(error), { cause: error }) : error);
       });
   }
 

@@ -88,6 +88,54 @@ describe('a source task', () => {
   );
 
   withTasks(
+    'fails with a remedy if a record exceeds a topic limit that it may not read, and skips it with the remedy',
+    async (bench) => {
+      await bench.admin.createTopics([{ name: 'strict', configs: { 'max.message.bytes': '1000' } }]);
+      const acl = {
+        resourceType: 'TOPIC',
+        resourceName: 'strict',
+        patternType: 'LITERAL',
+        principal: 'User:ANONYMOUS',
+        host: '*',
+      } as const;
+      await bench.admin.createAcls([
+        { ...acl, operation: 'ALL', permissionType: 'ALLOW' },
+        { ...acl, operation: 'DESCRIBE_CONFIGS', permissionType: 'DENY' },
+      ]);
+      await bench.wait(1000);
+      const plugin = sourceConnector({
+        name: 'counter',
+        config: {},
+        open() {
+          const records = ['x'.repeat(2000), 'b'].map((value, next) => ({
+            topic: 'strict',
+            value,
+            sourcePartition: PARTITION,
+            sourceOffset: { next },
+          }));
+          return { poll: () => records.splice(0) };
+        },
+      });
+      const settings = { ...SETTINGS, 'errors.tolerance': 'all' };
+      const failing = bench.start(bench.host([plugin]), settings);
+      await bench.until(() => bench.status.startsWith('FAILED'));
+      assert.match(bench.status, /allow DescribeConfigs/);
+      await failing.stop();
+      const runner = bench.start(bench.host([plugin]), {
+        ...settings,
+        'producer.override.max.request.size': '1000',
+      });
+      await bench.until(async () => (await bench.values('strict')).length > 0);
+      assert.deepEqual(await bench.values('strict'), ['b']);
+      await runner.stop();
+    },
+    {
+      'authorizer.class.name': 'kafka.security.authorizer.AclAuthorizer',
+      'allow.everyone.if.no.acl.found': 'true',
+    },
+  );
+
+  withTasks(
     'writes each record once through crashes of workers and the broker, and lost responses',
     async (bench) => {
       const { sim } = bench.cluster;
