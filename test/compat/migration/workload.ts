@@ -112,18 +112,28 @@ export class Workload {
     await admin.alterUserScramCredentials([{ user: 'bob', mechanism: 'SCRAM-SHA-256', remove: true }]);
   }
 
-  /** Waits until every partition has a leader and all replicas in sync. */
+  /**
+   * Waits until every partition has all replicas in sync and its preferred leader. The controller would otherwise move
+   * leaders during a round, and a new leader redelivers the records that a share group has acquired.
+   */
   async settled(): Promise<void> {
     await using admin = createAdmin(this.options.connectAs('broker'));
     const isSettled = async (): Promise<boolean> => {
       const topics = await admin.listTopics({ includeInternal: true });
       const partitions = [...topics.values()].flatMap((topic) => topic.partitions);
-      return (
+      const isInSync =
         this.topics.every((name) => topics.has(name)) &&
-        partitions.every(({ leader, isr, replicas }) => leader >= 0 && isr.length === replicas.length)
-      );
+        partitions.every(({ leader, isr, replicas }) => leader >= 0 && isr.length === replicas.length);
+      if (!isInSync) return false;
+      if (partitions.every(({ leader, replicas }) => leader === replicas[0])) return true;
+      // The next check shows whether the election has succeeded.
+      await admin.electLeaders('PREFERRED').settled();
+      return false;
     };
-    await until('all replicas are in sync', isSettled, { withinMs: 90_000, everyMs: 250 });
+    await until('all replicas are in sync, and the preferred ones lead', isSettled, {
+      withinMs: 90_000,
+      everyMs: 250,
+    });
   }
 
   private async secure(admin: Admin): Promise<void> {
