@@ -70,7 +70,8 @@ async function takeOver(stage: Stage, classPath: string, exactlyOnce: boolean): 
     for (const instance of instances) await instance.shows(/ is running/, 120_000);
     await application.caughtUp();
     const { summary } = await application.verify(instances);
-    assert.deepEqual(await topicsOf(stage), topics);
+    // Our instances use Java's internal topics, and add only their manifest.
+    assert.deepEqual(await topicsOf(stage), [...topics, `${name}-streamkeeper-manifest`].sort());
     return `${name}: Java stopped after ${byJava} of ${application.fed} lines; ${summary}`;
   } finally {
     await application.close();
