@@ -284,4 +284,11 @@ export const regressions: readonly Regression[] = [
     story:
       'a broker whose only log directory failed at startup recorded the new epoch, and later took that directory for an older copy',
   },
+  {
+    system: 'clients-kafkajs-producer',
+    seed: 68,
+    steps: 12_000,
+    story:
+      'a broker whose only log directory failed while loading recorded all its logs as lost, and did not lead with them after the repair',
+  },
 ];

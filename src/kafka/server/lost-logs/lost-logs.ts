@@ -88,9 +88,11 @@ export class LostLogs {
 
   /** Call it after the logs are loaded and before the broker registers. */
   async find(newLogDirs: ReadonlySet<string>): Promise<void> {
-    const { env, brokerId, stores } = this.deps;
+    const { env, brokerId, logs, stores } = this.deps;
     this.stored = await unlessMalformed(stores.brokers.logs(brokerId));
     this.directories = this.stored ?? this.directories;
+    // The broker stops if all its directories have failed. Their logs may be complete at the next start.
+    if (logs.loadFindings().length === 0) return;
     const lost = await findLostLogs(stores.topics, { ...this.deps, stored: this.stored, newLogDirs });
     if (lost.length === 0) return;
     const live = new Set(await stores.brokers.ids());
