@@ -20,7 +20,7 @@ it('a replica with a lost log stops waiting if it leaves and rejoins the ISR bet
       env: sim.host('broker').env,
       brokerId: 2,
       logs: {
-        loadFindings: () => [],
+        loadFindings: () => [{ logDir: '/other', brokerEpoch: -1, gone: new Set() }],
         offlineLogDirs: ['/kafka'],
         get: () => undefined,
         isUnreadable: () => false,
