@@ -82,5 +82,10 @@ export const groupsTour: Tour = {
     await incomplete.waitFor();
     await look('groups-incomplete');
     await page.unrouteAll({ behavior: 'wait' });
+
+    await admin.alterConsumerGroupOffsets('ahead', [{ topic, partition: 0, offset: 99 }]);
+    await open('group?id=ahead');
+    await page.getByText('Partitions whose offset is beyond the end of the log: 1.').waitFor();
+    await look('group-beyond-end');
   },
 };
