@@ -74,13 +74,28 @@ export class RecordLimits {
 
   /** The error that ends the session after Kafka has refused one of these records as too large. */
   errorAfterRefusal(records: readonly EncodedRecord[], cause: KafkaError): Error {
-    const topic = records.find((record) => this.assumed.has(record.topic))?.topic;
+    for (const record of records) {
+      const doubt = this.doubtAbout(record);
+      if (doubt !== undefined)
+        return new Error(`${cause.message}. The record cannot be skipped, because ${doubt}`, { cause });
+    }
     // The topic's limit was lowered. The next session reads it again, and skips the record.
-    if (topic === undefined) return new RetriableError(cause.message, { cause });
-    return new Error(
-      `${cause.message}. The record cannot be skipped, because max.message.bytes of ${topic} cannot be read: ` +
-        'allow DescribeConfigs on the topic, or set producer.override.max.request.size to its limit',
-      { cause },
+    return new RetriableError(cause.message, { cause });
+  }
+
+  /** Why `check` may accept a record that is too large in every session, with the remedy. */
+  private doubtAbout(record: EncodedRecord): string | undefined {
+    const { topic } = record;
+    if (this.assumed.has(topic))
+      return (
+        `max.message.bytes of ${topic} cannot be read: ` +
+        'allow DescribeConfigs on the topic, or set producer.override.max.request.size to its limit'
+      );
+    const limit = this.byTopic.get(topic) ?? DEFAULT_TOPIC_LIMIT;
+    if (this.settings.compression === 'none' || maxBytesOf(record) <= limit) return undefined;
+    return (
+      `its compressed size in ${topic} can only be estimated: ` +
+      'raise max.message.bytes, or set producer.override.compression.type=none'
     );
   }
 

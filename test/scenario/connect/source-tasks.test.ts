@@ -136,6 +136,38 @@ describe('a source task', () => {
   );
 
   withTasks(
+    'fails with a remedy if a record fits its topic only with the compression of the producer',
+    async (bench) => {
+      const configs = { 'max.message.bytes': '1000', 'compression.type': 'uncompressed' };
+      await bench.admin.createTopics([{ name: 'plain', configs }]);
+      const plugin = sourceConnector({
+        name: 'counter',
+        config: {},
+        open() {
+          const records = [
+            {
+              topic: 'plain',
+              value: 'x'.repeat(2000),
+              sourcePartition: PARTITION,
+              sourceOffset: { next: 1 },
+            },
+          ];
+          return { poll: () => records.splice(0) };
+        },
+      });
+      const settings = {
+        ...SETTINGS,
+        'errors.tolerance': 'all',
+        'producer.override.compression.type': 'gzip',
+      };
+      const runner = bench.start(bench.host([plugin]), settings);
+      await bench.wait(5000);
+      assert.match(bench.status, /^FAILED.*producer.override.compression.type=none/s);
+      await runner.stop();
+    },
+  );
+
+  withTasks(
     'writes each record once through crashes of workers and the broker, and lost responses',
     async (bench) => {
       const { sim } = bench.cluster;
