@@ -159,6 +159,9 @@ const COMPATIBLE_WITH_3 = [
   ...['auth', 'url'].map((name) => `schemaRegistry ${name} is: gone`),
 ];
 
+/** Differences from release 4 that break no program. */
+const COMPATIBLE_WITH_4: readonly string[] = [];
+
 /** Facts carry the name of the declaration. The `export` facts keep the old name, which must still be exported. */
 const RENAMED = new Map([
   ['ClassicMessage', 'ZooKeeperMessage'],
@@ -190,6 +193,7 @@ describe('the public surface', () => {
     [1, '9ea0bd8', COMPATIBLE_WITH_1],
     [2, 'b0d34682', COMPATIBLE_WITH_2],
     [3, 'b18025f0', COMPATIBLE_WITH_3],
+    [4, 'eb2454e1', COMPATIBLE_WITH_4],
   ] as const) {
     it(`of commit ${commit} is still there, except for the listed differences`, () => {
       assert.deepEqual(brokenFacts(recordedSurface(release), today).sort(), compatible.toSorted());
@@ -198,7 +202,7 @@ describe('the public surface', () => {
 
   it('of the latest release covers the entry points of the schema registry, streams and Connect', () => {
     for (const entry of ['schema-registry', 'streams', 'connect'])
-      assert.ok(recordedSurface(3).includes(`\nexport ./${entry} `), entry);
+      assert.ok(recordedSurface(4).includes(`\nexport ./${entry} `), entry);
   });
 
   it('contains no path of this machine', () => {

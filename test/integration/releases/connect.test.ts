@@ -54,9 +54,20 @@ function linesOf(path: string): string[] {
 /** The database is not recorded, so this checks the position at which the stopped connector would resume. */
 function assertCapturePosition({ offsets: [first] }: Offsets): void {
   const { lsn = 0, lsn_commit = 0, txId, ts_usec } = first?.offset ?? {};
+  // From release 4 on.
+  const { lsn_tx_commit, system_id, timeline, timeline_start = 0 } = first?.offset ?? {};
   assert.deepEqual(positionOf(first?.offset), {
     commitLsn: BigInt(lsn_commit),
-    change: { txId, lsn: BigInt(lsn), ordinal: 1, timeUs: ts_usec },
+    change: {
+      txId,
+      lsn: BigInt(lsn),
+      ordinal: 1,
+      timeUs: ts_usec,
+      ...(lsn_tx_commit !== undefined && { txCommitLsn: BigInt(lsn_tx_commit) }),
+    },
+    ...(system_id !== undefined && {
+      server: { systemId: system_id, timeline: { id: timeline, startLsn: BigInt(timeline_start) } },
+    }),
   });
 }
 
@@ -69,7 +80,7 @@ async function assertContinues(servers: Servers, east: Servers, stored: Stored, 
   const get = async <Body>(path: string) =>
     (await (await fetch(`${connect.url}/connectors/${path}`)).json()) as Body;
   for (const [path, wanted] of Object.entries(stored.responses))
-    assert.deepEqual(withoutCopyId(await get(path)), wanted, path);
+    assert.deepEqual(withoutCopyId(await get(path)), withoutCopyId(wanted), path);
   assertCapturePosition(await get('capture/offsets'));
 
   appendFileSync('files/in.txt', 'four\n');
