@@ -1,8 +1,8 @@
-/** Opens the data that `tools/golden/make-release-*.mjs` recorded in `test/golden/releases`. */
+/** Opens the data that the scripts in `tools/golden` recorded in `test/golden/releases`. */
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { createConsumer } from '../../src/clients/index.ts';
+import { type ConsumerOptions, createConsumer } from '../../src/clients/index.ts';
 import { type Servers, start } from '../../src/embedded/index.ts';
 import { Workspace } from '../../tools/workspace.ts';
 import { repositoryPath } from './paths.ts';
@@ -62,12 +62,13 @@ export class Recording<Stored = unknown> {
 
 /** The values of all committed records of a partition, each after its key if it has one. */
 export async function committedRecords(
-  { bootstrapServers }: Servers,
+  { bootstrapServers, sasl }: Pick<ConsumerOptions, 'bootstrapServers' | 'sasl'>,
   topic: string,
   partition = 0,
 ): Promise<string[]> {
   await using consumer = createConsumer({
     bootstrapServers,
+    ...(sasl !== undefined && { sasl }),
     autoOffsetReset: 'earliest',
     isolationLevel: 'read_committed',
     fetchMaxWaitMs: 10,

@@ -65,6 +65,8 @@ interface EnsembleOptions {
   readonly isOldApache?: boolean;
   /** The largest heap of Apache's servers (`-Xmx`). */
   readonly javaHeap?: string;
+  /** The built checkout that our servers run. Default: this one. */
+  readonly checkout?: string | undefined;
 }
 
 /** An ensemble of Apache's servers and ours, or one standalone server. */
@@ -135,6 +137,7 @@ export class Ensemble {
       env: { ...this.options.env, ...member.disk?.env },
       classPath: this.options.isOldApache === true ? await this.toolbox.oldZooKeeper() : undefined,
       javaHeap: this.options.javaHeap,
+      checkout: this.options.checkout,
       flags: this.options.flags,
       dataDir: member.dataDir,
       port: member.port,

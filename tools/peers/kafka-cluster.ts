@@ -15,6 +15,8 @@ export interface Broker {
   readonly id: number;
   /** The implementation that its next start runs. */
   kind: Kind;
+  /** The built checkout that its next start runs, if it is ours. Default: this one. */
+  checkout?: string | undefined;
   /** Settings for its next start, before all others. */
   config?: Readonly<Record<string, string>>;
   readonly port: number;
@@ -39,6 +41,8 @@ export interface PartitionState {
 interface ClusterOptions {
   /** The initial implementation of each broker; ids count from 0. */
   readonly brokers: readonly Kind[];
+  /** The built checkout that our servers initially run. Default: this one. */
+  readonly checkout?: string;
   /** One ZooKeeper server or several. */
   readonly zookeeper: readonly Kind[];
   /** Settings of zoo.cfg instead of `Ensemble`'s. */
@@ -111,9 +115,13 @@ export class KafkaCluster {
     { toolbox }: { readonly toolbox: Toolbox },
     options: ClusterOptions,
   ): Promise<KafkaCluster> {
-    const { zookeeperConfig, stallableDisks = false } = options;
+    const { zookeeperConfig, checkout, stallableDisks = false } = options;
     const config = { maxSessionTimeout: `${OBSERVER_SESSION_MS}`, ...zookeeperConfig };
-    const ensemble = await Ensemble.start({ toolbox }, options.zookeeper, { config, stallableDisks });
+    const ensemble = await Ensemble.start({ toolbox }, options.zookeeper, {
+      config,
+      checkout,
+      stallableDisks,
+    });
     let cluster: KafkaCluster | undefined;
     try {
       const zookeeper = await ZooKeeperClient.connect(createNodeEnv({ logLevel: 'silent' }), {
@@ -131,13 +139,13 @@ export class KafkaCluster {
   }
 
   private async startBrokers(): Promise<void> {
-    const { brokers: kinds, logDirs: count = 1 } = this.options;
+    const { brokers: kinds, checkout, logDirs: count = 1 } = this.options;
     const ports = await freePorts(kinds.length);
     for (const [id, kind] of kinds.entries()) {
       const logDirs = Array.from({ length: count }, (_, i) => this.workspace.dir(`broker-${id}/logs-${i}`));
       const disk =
         this.options.stallableDisks === true ? new StallableDisk(this.workspace, `broker-${id}`) : undefined;
-      this.brokers.push({ id, kind, port: ports[id] ?? 0, logDirs, disk, daemon: undefined });
+      this.brokers.push({ id, kind, checkout, port: ports[id] ?? 0, logDirs, disk, daemon: undefined });
     }
     if (this.options.secured !== undefined) {
       await this.security.storeUsers(this.ensemble.connectString, CHROOT);
@@ -199,6 +207,7 @@ export class KafkaCluster {
     const options = {
       logDir: broker.logDirs.join(','),
       port: broker.port,
+      checkout: broker.checkout,
       zookeeper: this.connectString,
       workspace: this.workspace,
       env: { ...this.options.env, ...broker.disk?.env },

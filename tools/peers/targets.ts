@@ -76,6 +76,8 @@ export interface ZooKeeperOptions {
   isConfigured?: boolean;
   /** For the process, where it is ours. */
   env?: Readonly<Record<string, string>> | undefined;
+  /** A built checkout to run instead of this one, where the server is ours. */
+  checkout?: string | undefined;
   /** System properties, as `-Dname=value`. */
   flags?: readonly string[] | undefined;
   /** Class path of the server, where it is Apache's. Default 3.9. */
@@ -115,7 +117,7 @@ export async function ready(daemon: Daemon, sign: RegExp): Promise<Daemon> {
 /** Starts only our ZooKeeper, with the standard command. */
 export async function startOurZooKeeper(toolbox: Toolbox, options: ZooKeeperOptions): Promise<Daemon> {
   const args = [
-    join(toolbox.root, 'bin/zkServer.sh'),
+    join(options.checkout ?? toolbox.root, 'bin/zkServer.sh'),
     ...(options.flags ?? []),
     'start-foreground',
     zooCfg(options),
@@ -126,7 +128,10 @@ export async function startOurZooKeeper(toolbox: Toolbox, options: ZooKeeperOpti
 
 /** Starts only our broker, with the standard command. */
 export async function startOurBroker(toolbox: Toolbox, options: BrokerOptions): Promise<Daemon> {
-  const args = [join(toolbox.root, 'bin/kafka-server-start.sh'), serverProperties(options)];
+  const args = [
+    join(options.checkout ?? toolbox.root, 'bin/kafka-server-start.sh'),
+    serverProperties(options),
+  ];
   const logFile = join(options.workspace.path, `kafka-${options.port}.log`);
   return ready(new Daemon(process.execPath, args, { logFile, env: options.env }), /^Ready in /m);
 }
@@ -157,6 +162,8 @@ interface BrokerOptions {
   workspace: Workspace;
   /** For the process, where it is ours. */
   env?: Readonly<Record<string, string>> | undefined;
+  /** A built checkout to run instead of this one, where the server is ours. */
+  checkout?: string | undefined;
   /** For the JVM, where it is Apache's. */
   flags?: readonly string[] | undefined;
 }

@@ -1,15 +1,14 @@
 import assert from 'node:assert/strict';
 import { type ConnectWorker, startApacheConnect, startOurConnect } from '../../../tools/peers/connect.ts';
+import { buildRelease } from '../../../tools/peers/earlier-release.ts';
 import { Postgres } from '../../../tools/peers/postgres.ts';
-import { run } from '../../../tools/peers/process.ts';
 import { startOurs } from '../../../tools/peers/targets.ts';
-import { Missing, type Toolbox } from '../../../tools/peers/toolbox.ts';
+import type { Toolbox } from '../../../tools/peers/toolbox.ts';
 import { until } from '../../../tools/until.ts';
 import { Workspace } from '../../../tools/workspace.ts';
 import { captureSettings, DEBEZIUM, putConnector, taskStatus, topicReader } from '../connect/capture-rig.ts';
 import type { Scenario } from '../scenario.ts';
 
-const RELEASE_3 = 'b18025f0';
 const WAIT = { withinMs: 180_000, everyMs: 100 };
 
 type StartWorker = (
@@ -17,21 +16,11 @@ type StartWorker = (
   options: { bootstrap: string; workspace: Workspace },
 ) => Promise<ConnectWorker>;
 
-/** Builds the release from the repository's history. */
-async function release3(toolbox: Toolbox): Promise<string> {
-  return toolbox.once(`release-${RELEASE_3}`, async (cwd) => {
-    const archive = `${cwd}/source.tar`;
-    await run('git', ['archive', '-o', archive, RELEASE_3], { cwd: toolbox.root }).catch((cause: unknown) => {
-      throw new Missing(`commit ${RELEASE_3}`, { cause });
-    });
-    await run('tar', ['xf', archive], { cwd });
-    await run('npm', ['ci'], { cwd, timeoutMs: 900_000 });
-  });
-}
-
 const PREDECESSORS: Readonly<Record<string, StartWorker>> = {
   'release 3': async (toolbox, options) =>
-    startOurConnect(toolbox, { ...options, root: await release3(toolbox) }),
+    startOurConnect(toolbox, { ...options, root: await buildRelease(toolbox, 3) }),
+  'release 4': async (toolbox, options) =>
+    startOurConnect(toolbox, { ...options, root: await buildRelease(toolbox, 4) }),
   Debezium: (toolbox, options) =>
     startApacheConnect(toolbox, {
       ...options,

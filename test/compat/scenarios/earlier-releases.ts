@@ -30,6 +30,7 @@ const QUICK = [
   '3/docs/clients/schema-registry.md',
   '3/docs/connect/writing-connectors.md',
   '3/docs/streams/dsl.md',
+  '4/docs/operations/kraft-configuration.md',
 ];
 
 function quickSelection(examples: readonly Example[]): Example[] {

@@ -80,6 +80,11 @@ async function assertContinues(url: string, { responses, highestId }: Stored): P
   const added = await register('changing');
   assert.deepEqual([added.id, added.version], [highestId + 1, 4]);
   assert.equal((await register('retired')).version, 2);
+  // Recorded from release 4 on.
+  if (responses['/config/:.eu:'] === undefined) return;
+  assert.equal((await register(':.eu:bills')).version, 2, "the context's level allows any change");
+  const referenced = await request(url, 'DELETE', '/subjects/:.eu:money-avro/versions/1');
+  assert.equal(referenced.body.error_code, 42206, 'the reference points into its own context');
 }
 
 describe('the schema registry on the topic of an earlier release', { timeout: 120_000 }, () => {

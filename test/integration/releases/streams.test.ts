@@ -30,6 +30,7 @@ const OUTPUT = {
   outcomes: [['p1 lamp card'], ['p2 desk cash', 'p3 sofa unpaid']],
 };
 const CHANGELOGS = 7;
+const TOPOLOGY = pathToFileURL(repositoryPath('tools/golden/release-data/topology.mjs')).href;
 
 type Rows = Iterable<{ key: streams.Windowed<string>; value: bigint }>;
 
@@ -47,8 +48,7 @@ function windows(rows: Rows): string[] {
 
 /** Checks the stores and the output. Returns the offset at which the restoring of each changelog began. */
 async function continues(recording: Recording, stateDirectory: string | undefined): Promise<number[]> {
-  const program = pathToFileURL(repositoryPath('tools/golden/release-data/topology.mjs'));
-  const { releaseTopology } = await import(program.href);
+  const { releaseTopology } = await import(TOPOLOGY);
   await using servers = await recording.start('data');
   const { bootstrapServers } = servers;
   await using producer = clients.createProducer({ bootstrapServers });
@@ -105,6 +105,23 @@ describe('a streams application of an earlier release', { timeout: 120_000 }, ()
       it(`continues from its changelogs alone: release ${release}, ${ending}`, async () => {
         using recording = new Recording(release, `services-${ending}`);
         assert.deepEqual(await continues(recording, undefined), Array(CHANGELOGS).fill(0));
+      });
+
+      // Release 3 stored no manifest.
+      if (release === '3') continue;
+      it(`refuses a window size other than that of its manifest: release ${release}, ${ending}`, async () => {
+        using recording = new Recording(release, `services-${ending}`);
+        await using servers = await recording.start('data');
+        const { releaseTopology } = await import(TOPOLOGY);
+        const tumbling = () => streams.tumbling({ sizeMs: 30_000 });
+        const application = streams.createStreams(releaseTopology({ ...streams, tumbling }, clients), {
+          bootstrapServers: servers.bootstrapServers,
+          applicationId: 'shop',
+        });
+        await assert.rejects(
+          Promise.race([application.run(), application.caughtUp()]).finally(() => application.stop()),
+          { code: 'INVALID_TOPOLOGY', message: /minutes/ },
+        );
       });
     }
   }

@@ -83,6 +83,15 @@ export async function fillRegistry(entry, { bootstrapServers, schemaRegistryUrl:
   await change('PUT', '/mode/frozen', { mode: 'READONLY' });
   await change('PUT', '/mode/imported', { mode: 'IMPORT' });
   await register('imported', 'Imported', { id: 100, version: 7 });
+  // A context with its own settings, in which an id and a reference mean other schemas than in the default one.
+  await change('PUT', '/mode/:.eu:', { mode: 'IMPORT' });
+  await register(':.eu:money-avro', 'Money', { id: 100, version: 1 });
+  await change('PUT', '/mode/:.eu:', { mode: 'READWRITE' });
+  await change('PUT', '/config/:.eu:', { compatibility: 'NONE' });
+  await change('POST', '/contexts/.eu/subjects/bills/versions', {
+    schema: avro('Bill', PRICE),
+    references: [{ name: 'shop.Money', subject: 'money-avro', version: 1 }],
+  });
   // The highest id belongs to no schema, and must not be assigned again.
   const { id: highestId } = await register('removed', 'Removed');
   await change('DELETE', '/subjects/removed');
@@ -92,6 +101,7 @@ export async function fillRegistry(entry, { bootstrapServers, schemaRegistryUrl:
   const subjects = new Set([...all.map(({ subject }) => subject), 'nickname', 'removed']);
   const paths = [
     ...['/subjects', '/subjects?deleted=true', '/contexts', '/config', '/mode', `/schemas/ids/${highestId}`],
+    ...['/config/:.eu:', '/mode/:.eu:', '/contexts/.eu/subjects', '/contexts/.eu/schemas/ids/100'],
     ...[...subjects].flatMap((subject) => [
       `/subjects/${subject}/versions`,
       `/subjects/${subject}/versions?deleted=true`,

@@ -1,6 +1,16 @@
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { buildRelease } from '../../../../tools/peers/earlier-release.ts';
 import type { Kind } from '../../../../tools/peers/ensemble.ts';
 import { KafkaCluster } from '../../../../tools/peers/kafka-cluster.ts';
+import { run } from '../../../../tools/peers/process.ts';
+import { until } from '../../../../tools/until.ts';
+import {
+  assertContinues,
+  startWithWaitingPartitions,
+  untilAllWait,
+  WAITING_TOPICS,
+} from '../../../support/kafka/waiting-partitions.ts';
 import { ClusterLoad } from '../../cluster-load.ts';
 import { ClusterTools } from '../../cluster-tools.ts';
 import { assertNoComplaints } from '../../complaints.ts';
@@ -8,6 +18,9 @@ import { assertSameLogs } from '../../replica-logs.ts';
 import type { Context, Scenario } from '../../scenario.ts';
 
 const topic = 'rolling';
+
+/** The default of `streamkeeper.replica.recovery.wait.ms`, and time for the election on a busy machine. */
+const RECOVERY_MS = 30_000 + 10_000;
 
 /**
  * Replaces the brokers one by one, the controller last; otherwise the controller would move at every step.
@@ -18,7 +31,7 @@ async function replaceAll(
   signal: NodeJS.Signals,
 ): Promise<void> {
   const { context, cluster, load } = parts;
-  const left = new Set(cluster.brokers);
+  const left = new Set(cluster.running);
   while (left.size > 0) {
     const controller = await cluster.controller();
     const next = [...left].find((broker) => broker !== controller) ?? controller;
@@ -29,7 +42,7 @@ async function replaceAll(
     await load.progress(200);
     next.kind = kind;
     await cluster.boot(next);
-    await cluster.inSync();
+    for (const name of [topic, '__consumer_offsets']) await cluster.inSync(name);
     await load.progress();
     const was = next === controller ? ', the controller,' : '';
     context.say(`broker ${next.id}${was} is ${kind} now; ${load.counts.acknowledged} records so far`);
@@ -62,6 +75,55 @@ async function story(context: Context): Promise<string> {
   }
 }
 
+/** Waits for the partitions that release 4 kept offline. Returns the topics that needed the election command. */
+async function recover({ toolbox }: Context, cluster: KafkaCluster): Promise<string[]> {
+  const deadlineMs = performance.now() + RECOVERY_MS;
+  const offline = await until(
+    'the recovery wait ends',
+    async () => {
+      const names = (await cluster.partitions())
+        .filter(({ leader }) => leader < 0)
+        .map((state) => state.topic);
+      return (names.length === 0 || performance.now() > deadlineMs) && names;
+    },
+    { everyMs: 500 },
+  );
+  for (const name of offline) {
+    await run(process.execPath, [
+      ...[join(toolbox.root, 'bin/kafka-leader-election.sh'), '--bootstrap-server', cluster.bootstrap],
+      ...['--election-type', 'unclean', '--topic', name, '--partition', '0'],
+    ]);
+  }
+  return offline;
+}
+
+async function upgrade(context: Context): Promise<string> {
+  const cluster = await startWithWaitingPartitions(context.toolbox, await buildRelease(context.toolbox, 4));
+  let load: ClusterLoad | undefined;
+  try {
+    const tools = new ClusterTools(context, cluster);
+    await tools.createTopic(topic, 6);
+    load = await ClusterLoad.start(context, cluster, { topic, perSecond: 500 });
+    await untilAllWait(cluster);
+    for (const broker of cluster.brokers) broker.checkout = context.toolbox.root;
+    await replaceAll({ context, cluster, load }, 'ours', 'SIGTERM');
+
+    const elected = await recover(context, cluster);
+    const waiting = Object.keys(WAITING_TOPICS);
+    for (const name of waiting) await assertContinues(cluster.bootstrap, name);
+    const replicas = cluster.running.map(({ id }) => id);
+    await tools.reassign(waiting.map((name) => ({ topic: name, partition: 0, replicas })));
+    const seen = await load.finish();
+    const summary = `${seen}; ${await assertSameLogs(cluster)}; elected by command: ${elected.join(', ') || 'none'}`;
+    // In the other topics, the last ISR member or its log is gone, so an operator may have to decide.
+    assert.ok(!elected.includes('in-doubt'), `in-doubt got no leader within ${RECOVERY_MS} ms. ${summary}`);
+    return summary;
+  } finally {
+    await load?.abort();
+    await cluster.stop();
+  }
+}
+
 export const kafkaRollingScenarios: readonly Scenario[] = [
   {
     name: 'Kafka cluster, rolling replacement',
@@ -70,5 +132,13 @@ export const kafkaRollingScenarios: readonly Scenario[] = [
     fullOnly: true,
     plan: { minutes: 5, isHeavy: true },
     run: story,
+  },
+  {
+    name: 'Kafka cluster, rolling upgrade',
+    shows:
+      '3 brokers of release 4 are upgraded under load; nothing is lost, and its offline partitions serve again',
+    fullOnly: true,
+    plan: { minutes: 4 },
+    run: upgrade,
   },
 ];
