@@ -33,6 +33,7 @@ export class CommandChannel implements BrokerChannel {
   #brokers: ReadonlyMap<number, Broker> = new Map();
   readonly #queues = new Map<number, CommandQueue>();
   readonly #ending = new Set<Promise<void>>();
+  #closed = false;
 
   constructor(env: { timers: Timers; log: Log }, open: OpenCommandPath) {
     this.#env = env;
@@ -41,6 +42,7 @@ export class CommandChannel implements BrokerChannel {
 
   /** Drops the queued commands of brokers that are gone or have a new epoch. */
   setBrokers(brokers: readonly Broker[]): void {
+    if (this.#closed) return;
     const before = this.#brokers;
     this.#brokers = new Map(brokers.map((broker) => [broker.id, broker]));
     for (const [id, queue] of [...this.#queues]) {
@@ -58,6 +60,12 @@ export class CommandChannel implements BrokerChannel {
 
   send(...[brokerId, command, done]: Parameters<BrokerChannel['send']>): void {
     this.#queues.get(brokerId)?.put({ command, done });
+  }
+
+  /** Drops all queued and future commands. */
+  close(): void {
+    this.setBrokers([]);
+    this.#closed = true;
   }
 
   /** Resolves when the queues of removed brokers have nothing in flight. */

@@ -2,6 +2,7 @@ import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { CommandBatch } from './command-batch.ts';
 import type { PartitionContext } from './controller-context.ts';
 import type { Machines } from './machines.ts';
+import { sendUpdateMetadata } from './send-update-metadata.ts';
 
 /** Broker epoch in requests from brokers that predate KIP-380. */
 const unknownBrokerEpoch = -1;
@@ -49,13 +50,14 @@ export async function shutDownBroker(
     followed.map((partition) => ({ partition, brokerId })),
     'offline',
   );
+  const remaining = [...context.partitions()].filter(
+    ({ leadership, topic, assignment }) =>
+      leadership?.leader === brokerId && topic.deletion === 'none' && assignment.replicas.length > 1,
+  );
+  // From their offline replicas, the broker learns whether a follower could still take over.
+  if (remaining.length > 0) await sendUpdateMetadata(machines, [brokerId], remaining);
   return {
     errorCode: ErrorCode.NONE,
-    remaining: [...context.partitions()]
-      .filter(
-        ({ leadership, topic, assignment }) =>
-          leadership?.leader === brokerId && topic.deletion === 'none' && assignment.replicas.length > 1,
-      )
-      .map(({ topic, partition }) => ({ topic: topic.name, partition })),
+    remaining: remaining.map(({ topic, partition }) => ({ topic: topic.name, partition })),
   };
 }

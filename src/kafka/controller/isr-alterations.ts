@@ -106,7 +106,11 @@ function validate(
   if (asked.leaderRecovering && (isr.length > 1 || !current.leaderRecovering)) {
     return { errorCode: ErrorCode.INVALID_REQUEST };
   }
-  if (asked.isr.some((member) => !isEligible(context, member))) {
+  // A leader that is shutting down may still add a follower, which can then take over.
+  const isHandover = context.shuttingDown.has(brokerId) && current.isr.every((id) => isr.includes(id));
+  if (
+    asked.isr.some((member) => !(isHandover && member.brokerId === brokerId) && !isEligible(context, member))
+  ) {
     const isOld = asked.topicId === zeroUuid;
     return { errorCode: isOld ? ErrorCode.OPERATION_NOT_ATTEMPTED : ErrorCode.INELIGIBLE_REPLICA };
   }

@@ -9,6 +9,7 @@ import {
   AlterPartitionRequest,
   AlterPartitionResponse,
 } from '../../wire/kafka/messages/56-alter-partition.ts';
+import type { ControlledShutdownResult } from '../controller/controlled-shutdown.ts';
 import type { Controller } from '../controller/controller.ts';
 import {
   type AlterPartitionCommand,
@@ -70,23 +71,25 @@ export class ControllerClient {
     }
   }
 
-  /**
-   * Asks the controller to move this broker's leaderships away, unless it is the last live broker. Returns
-   * false if that is incomplete after `maxRetries` attempts, for example because a partition has no other
-   * eligible leader.
-   */
-  async controlledShutdown(
-    brokerEpoch: number,
-    { maxRetries, retryBackoffMs }: { maxRetries: number; retryBackoffMs: number },
-  ): Promise<boolean> {
-    for (let left = maxRetries; left > 0 && !this.closed; left--) {
-      if (this.isAlone) return true;
-      const outcome = await this.tryShutdown(brokerEpoch);
-      if (outcome.errorCode === ErrorCode.NONE && outcome.remaining === 0) return true;
-      this.env.log.info('the controlled shutdown is not complete', { ...outcome, retriesLeft: left - 1 });
-      if (left > 1) await this.sleep(retryBackoffMs);
+  /** Asks the controller once to move this broker's leaderships away. */
+  async controlledShutdown(brokerEpoch: number): Promise<ControlledShutdownResult> {
+    const { brokerId, controller } = this.options;
+    if (this.isHere) return controller.controlledShutdown(brokerId, brokerEpoch);
+    const version = this.options.versions().controlledShutdown;
+    const messages = { request: ControlledShutdownRequest, response: ControlledShutdownResponse };
+    try {
+      const response = await this.link.request(messages, version, { brokerId, brokerEpoch });
+      const remaining = response.remainingPartitions.map(({ topicName, partitionIndex }) => ({
+        topic: topicName,
+        partition: partitionIndex,
+      }));
+      return { errorCode: response.errorCode, remaining };
+    } catch (error) {
+      this.env.log.warn('the controller did not respond to the controlled shutdown request', {
+        error: String(error),
+      });
+      return { errorCode: ErrorCode.NETWORK_EXCEPTION, remaining: [] };
     }
-    return false;
   }
 
   close(): void {
@@ -94,10 +97,6 @@ export class ControllerClient {
     this.link.close();
     this.pause?.timer.cancel();
     this.pause?.end();
-  }
-
-  private get isAlone(): boolean {
-    return [...this.options.metadata.image.brokers.keys()].every((id) => id === this.options.brokerId);
   }
 
   private get isHere(): boolean {
@@ -117,42 +116,6 @@ export class ControllerClient {
         error: String(error),
       });
       return null;
-    }
-  }
-
-  private async tryShutdown(brokerEpoch: number): Promise<{ errorCode: number; remaining: number }> {
-    const { brokerId, controller, requestTimeoutMs } = this.options;
-    const timedOut = { errorCode: ErrorCode.REQUEST_TIMED_OUT, remaining: [] };
-    if (this.isHere) {
-      const response = controller.controlledShutdown(brokerId, brokerEpoch);
-      const { errorCode, remaining } = await this.within(requestTimeoutMs, response, timedOut);
-      return { errorCode, remaining: remaining.length };
-    }
-    const version = this.options.versions().controlledShutdown;
-    const messages = { request: ControlledShutdownRequest, response: ControlledShutdownResponse };
-    try {
-      const { errorCode, remainingPartitions } = await this.link.request(messages, version, {
-        brokerId,
-        brokerEpoch,
-      });
-      return { errorCode, remaining: remainingPartitions.length };
-    } catch (error) {
-      this.env.log.warn('the controller did not respond to the controlled shutdown request', {
-        error: String(error),
-      });
-      return { errorCode: ErrorCode.NETWORK_EXCEPTION, remaining: 0 };
-    }
-  }
-
-  private async within<T>(timeoutMs: number, response: Promise<T>, late: T): Promise<T> {
-    let timer: Timer | undefined;
-    const timeout = new Promise<T>((resolve) => {
-      timer = this.env.timers.after(timeoutMs, () => resolve(late));
-    });
-    try {
-      return await Promise.race([response, timeout]);
-    } finally {
-      timer?.cancel();
     }
   }
 

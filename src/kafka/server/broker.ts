@@ -47,6 +47,7 @@ import { Loggers } from './loggers.ts';
 import { BrokerStatus } from './metrics/broker-status.ts';
 import { createReplication, type Replication } from './replication.ts';
 import { type DisabledChecks, disabledChecksOf, type SafetyCheckOptions } from './safety-check-options.ts';
+import { ShutdownHandover } from './shutdown-handover.ts';
 import { type Authorization, startAuthorization } from './startup/authorization.ts';
 import { type BrokerIdentity, claimDirectories, establishIdentity } from './startup/broker-identity.ts';
 import { BrokerRegistrar } from './startup/broker-registration.ts';
@@ -550,16 +551,11 @@ class BrokerServer implements Broker {
 
   /** Controlled shutdown: moves leadership to other brokers while this one is still serving. */
   private async leaveCluster(): Promise<void> {
-    const { config, env } = this;
+    const { config, env, brokerId, metadata, controllerClient, zk } = this;
     if (!config.controlledShutdownEnable) return;
+    assert(controllerClient !== undefined && zk !== undefined, 'a serving broker has its connections');
     this.status.phase = 'leaving';
-    const isDone = await this.controllerClient?.controlledShutdown(this.brokerEpoch, {
-      maxRetries: config.controlledShutdownMaxRetries,
-      retryBackoffMs: config.controlledShutdownRetryBackoffMs,
-    });
-    if (isDone !== false) return;
-    env.log.warn(
-      'controlled shutdown is incomplete: some partitions have no other eligible leader and will be offline until this broker restarts',
-    );
+    const request = () => controllerClient.controlledShutdown(this.brokerEpoch);
+    await new ShutdownHandover({ env, brokerId, config, metadata, zk: zk.connection, request }).run();
   }
 }

@@ -1,6 +1,6 @@
+import { completesWithin } from '../../base/within.ts';
 import type { Env } from '../../env/env.ts';
 import { withLogger } from '../../env/log.ts';
-import type { Timer } from '../../env/timers.ts';
 import type { EventRecorder } from '../../events/event.ts';
 import type { BrokerConfig } from '../config/broker-config.ts';
 import { CommandChannel } from '../controller/command-channel.ts';
@@ -103,16 +103,12 @@ export class HostedController {
     const { env } = this.deps;
     const stopped = this.controller.stop();
     this.stopping.abort();
-    let timer: Timer | undefined;
-    const late = new Promise<'late'>((resolve) => {
-      timer = env.timers.after(STOP_TIMEOUT_MS, () => resolve('late'));
-    });
-    const first = await Promise.race([stopped.then(() => this.channel.idle()), late]);
-    timer?.cancel();
-    if (first !== 'late') return;
+    const idle = stopped.then(() => this.channel.idle());
+    if (await completesWithin(env.timers, STOP_TIMEOUT_MS, idle)) return;
     env.log.warn('ZooKeeper or a disk is not responding: closing the ZooKeeper session before the logs');
     await closeZooKeeper();
-    await stopped;
+    // The running event may still wait for a response. It can now reach neither ZooKeeper nor a broker.
+    this.channel.close();
   }
 }
 

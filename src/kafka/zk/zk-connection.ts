@@ -1,5 +1,6 @@
 import { ConcurrencyLimiter } from '../../base/concurrency-limiter.ts';
 import { Summary } from '../../base/summary.ts';
+import { completesWithin } from '../../base/within.ts';
 import type { Clock } from '../../env/clock.ts';
 import type { Env } from '../../env/env.ts';
 import type { Log } from '../../env/log.ts';
@@ -26,6 +27,7 @@ export class ZkClosedError extends Error {
 export type ZkRunner = Pick<ZkConnection, 'run'>;
 
 const reopenDelayMs = 1000;
+const CLOSE_TIMEOUT_MS = 2000;
 /**
  * Bounds the responses that arrive together to a few milliseconds of work, even when the controller writes a
  * large topic.
@@ -52,6 +54,7 @@ export class ZkConnection {
   #generation = 0;
   #closed = false;
   #isConnected = false;
+  #isSessionClosed = false;
   /** Reject callbacks of the operations waiting for ZooKeeper, which can be many during an outage. */
   readonly #waiting = new Set<(error: ZkClosedError) => void>();
 
@@ -74,6 +77,11 @@ export class ZkConnection {
   /** Whether there is a session that is connected to a server. */
   get isConnected(): boolean {
     return this.#isConnected;
+  }
+
+  /** Whether {@link close} has reached ZooKeeper. Otherwise the session lasts until it expires. */
+  get isSessionClosed(): boolean {
+    return this.#isSessionClosed;
   }
 
   #connected(): void {
@@ -115,13 +123,20 @@ export class ZkConnection {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Closes the session, so that its ephemeral znodes are deleted immediately. */
+  /** Closes the session, so that its ephemeral znodes are deleted immediately. Waits only briefly. */
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
     for (const reject of this.#waiting) reject(new ZkClosedError());
+    if (await completesWithin(this.#timers, CLOSE_TIMEOUT_MS, this.#closeSession())) return;
+    this.#log.warn('ZooKeeper has not confirmed the end of the session, which may last until it expires');
+  }
+
+  async #closeSession(): Promise<void> {
     const session = await this.#session.catch(() => null);
+    const wasConnected = this.#isConnected;
     await session?.close();
+    this.#isSessionClosed = wasConnected;
   }
 
   #current(): Promise<ZooKeeperSession> {

@@ -138,9 +138,7 @@ describe('stopping servers from another process', { timeout: 120_000 }, () => {
   it('streamkeeper stop stops the servers of its directory, dependent ones first', async (t) => {
     const { serve, launch, run, workspace, isClean } = machine(t);
     const command = launcher('streamkeeper');
-    // The last in-sync replica would retry its controlled shutdown for ten seconds.
-    const settings = ['--brokers=2', '--override=controlled.shutdown.enable=false'];
-    const cluster = await serve(command, [...START, '--no-schema-registry', ...settings]);
+    const cluster = await serve(command, [...START, '--no-schema-registry', '--brokers=2']);
     const flags = ['-b', cluster.address('Kafka'), '--port=0'];
     const others = ['console', 'connect', 'schema-registry'].map((name) => launch(command, [name, ...flags]));
     for (const daemon of others) await daemon.shows(/^\w+ +http:/m, 60_000);

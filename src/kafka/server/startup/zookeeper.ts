@@ -80,7 +80,8 @@ export async function connectZooKeeper(
     connection,
     async close() {
       await connection.close();
-      ifDiskAllows(env, () => file.remove());
+      // The next start ends a session that is still open, instead of waiting for it to expire.
+      if (connection.isSessionClosed) ifDiskAllows(env, () => file.remove());
     },
   };
 }
