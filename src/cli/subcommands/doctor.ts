@@ -11,6 +11,7 @@ import { fourLetterWord } from '../../clients/zookeeper/four-letter-word.ts';
 import { securityOfSubcommand } from '../common/zookeeper-access.ts';
 import { checkAddresses } from '../doctor/addresses.ts';
 import { checkBrokers, checkController, checkVersions } from '../doctor/brokers.ts';
+import { checkDeletions } from '../doctor/deletions.ts';
 import { type Finding, VERDICTS, type Verdict } from '../doctor/finding.ts';
 import { checkGroups } from '../doctor/groups.ts';
 import { checkInternalTopics } from '../doctor/internal-topics.ts';
@@ -98,6 +99,7 @@ async function examineKafka(
         ...(areReachable ? await checkLogDirectories(admin, brokerIds) : []),
         ...(await checkPartitions(admin, brokerIds)),
         ...(await checkInternalTopics(admin, brokerIds)),
+        ...(areReachable ? await checkDeletions(admin) : []),
         ...(areReachable ? await checkGroups(admin) : []),
         ...(areReachable ? await checkMigration(admin, brokerIds) : []),
       ];

@@ -4,6 +4,7 @@ import {
   AlterPartitionReassignmentsResponse,
 } from '../../wire/kafka/messages/45-alter-partition-reassignments.ts';
 import { byTopic } from '../../wire/kafka/topic-partition.ts';
+import { RetiredBrokers, readDeletionTag } from '../../wire/kafka/waiting-deletions.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
 import type { Controller } from '../controller/controller.ts';
 import type { ReassignmentRequest } from '../controller/reassignments.ts';
@@ -12,14 +13,15 @@ import { type Handler, handler } from './common/handler.ts';
 
 /** AlterPartitionReassignments: moves replicas to other brokers, or cancels moves (KIP-455). */
 export function alterPartitionReassignmentsHandler(parts: {
-  controller: Pick<Controller, 'alterReassignments'>;
+  controller: Pick<Controller, 'alterReassignments' | 'retireBrokers'>;
 }): Handler {
   return handler({
     request: AlterPartitionReassignmentsRequest,
     response: AlterPartitionReassignmentsResponse,
     versions: [0, 1],
     kafka4From: 1,
-    async handle({ topics, allowReplicationFactorChange }, context) {
+    async handle(request, context) {
+      const { topics, allowReplicationFactorChange } = request;
       if (!mayOnCluster(context, 'ALTER')) {
         const error = clusterAuthorizationError('ALTER');
         const responses = topics.map(({ name, partitions }) => ({
@@ -28,6 +30,7 @@ export function alterPartitionReassignmentsHandler(parts: {
         }));
         return { throttleTimeMs: 0, responses, ...error };
       }
+      const retired = readDeletionTag(RetiredBrokers, request);
       const requests = new Map<string, ReassignmentRequest>();
       for (const { name, partitions } of topics) {
         for (const { partitionIndex, replicas } of partitions) {
@@ -40,7 +43,7 @@ export function alterPartitionReassignmentsHandler(parts: {
         }
       }
       const outcomes = await parts.controller.alterReassignments([...requests.values()]);
-      if (outcomes === null)
+      if (outcomes === null || (retired && !(await parts.controller.retireBrokers(retired.brokers))))
         return { throttleTimeMs: 0, ...apiError(ErrorCode.NOT_CONTROLLER), responses: [] };
       return {
         throttleTimeMs: 0,

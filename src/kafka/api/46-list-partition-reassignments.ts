@@ -4,6 +4,7 @@ import {
   ListPartitionReassignmentsResponse,
 } from '../../wire/kafka/messages/46-list-partition-reassignments.ts';
 import { byTopic } from '../../wire/kafka/topic-partition.ts';
+import { deletionTag, readDeletionTag, WaitingDeletions } from '../../wire/kafka/waiting-deletions.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
 import type { Controller } from '../controller/controller.ts';
 import { apiError, clusterAuthorizationError } from './common/api-error.ts';
@@ -13,13 +14,14 @@ const NO_MOVE = { replicas: [], addingReplicas: [], removingReplicas: [] };
 
 /** ListPartitionReassignments: returns the reassignments in progress (KIP-455). */
 export function listPartitionReassignmentsHandler(parts: {
-  controller: Pick<Controller, 'listReassignments'>;
+  controller: Pick<Controller, 'listReassignments' | 'waitingDeletions'>;
 }): Handler {
   return handler({
     request: ListPartitionReassignmentsRequest,
     response: ListPartitionReassignmentsResponse,
     versions: [0, 0],
-    async handle({ topics }, context) {
+    async handle(request, context) {
+      const { topics } = request;
       if (!mayOnCluster(context, 'DESCRIBE')) {
         const named = (topics ?? []).map(({ name, partitionIndexes }) => ({
           name,
@@ -44,6 +46,8 @@ export function listPartitionReassignmentsHandler(parts: {
             ...assignment,
           })),
         })),
+        ...(readDeletionTag(WaitingDeletions, request) &&
+          deletionTag(WaitingDeletions, { deletions: parts.controller.waitingDeletions() })),
       };
     },
   });

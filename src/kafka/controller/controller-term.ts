@@ -116,6 +116,10 @@ export class ControllerTerm {
     });
   }
 
+  get deletion(): Pick<TopicDeletion, 'waiting' | 'retire'> {
+    return this.#deletion;
+  }
+
   /** Handles failover: loads the cluster state, elects missing leaders and resumes topic deletions. */
   async start(): Promise<void> {
     const { store, channel } = this.#parts;

@@ -5,6 +5,7 @@ import type { Timer, Timers } from '../../env/timers.ts';
 import type { EventBody, EventRecorder } from '../../events/event.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
+import type { WaitingDeletion } from '../../wire/kafka/waiting-deletions.ts';
 import type { AlterPartitionCommand, AlterPartitionResult } from '../metadata/alter-partition.ts';
 import type { ControlledShutdownResult } from './controlled-shutdown.ts';
 import type { ControllerContext } from './controller-context.ts';
@@ -101,6 +102,21 @@ export class Controller {
   /** Whether a topic is being deleted. False if this broker is not the controller. */
   isTopicQueuedForDeletion(topic: string): boolean {
     return (this.#term?.context.topics.get(topic)?.deletion ?? 'none') !== 'none';
+  }
+
+  /** The topic deletions that wait for offline brokers. Empty if this broker is not the controller. */
+  waitingDeletions(): WaitingDeletion[] {
+    return this.#term?.deletion.waiting() ?? [];
+  }
+
+  /** Completes the deletions that wait only for these brokers. Returns false if this broker is not the controller. */
+  retireBrokers(brokerIds: readonly number[]): Promise<boolean> {
+    const run = async (term: ControllerTerm): Promise<boolean> => {
+      await term.brokersChanged();
+      await term.deletion.retire(new Set(brokerIds));
+      return true;
+    };
+    return this.#ask('retire brokers', run, { elsewhere: false, failed: false });
   }
 
   /** Joins the election. The broker must be registered. */

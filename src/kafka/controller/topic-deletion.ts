@@ -1,3 +1,4 @@
+import type { WaitingDeletion } from '../../wire/kafka/waiting-deletions.ts';
 import type { CommandResult } from '../metadata/controller-commands.ts';
 import { type Replica, type ReplicaPhase, replicaPhase, type TopicContext } from './controller-context.ts';
 import { inSlices } from './in-slices.ts';
@@ -10,7 +11,7 @@ import { sendUpdateMetadata } from './send-update-metadata.ts';
  *
  * Steps: queue the topic -> remove its partitions from all brokers' metadata -> stop and delete every replica
  * -> delete its znodes (topic, configuration and request). An offline replica, or one that could not be
- * deleted, makes the topic ineligible until {@link TopicDeletion.resume}.
+ * deleted, makes the topic ineligible until {@link TopicDeletion.resume} or {@link TopicDeletion.retire}.
  */
 export class TopicDeletion {
   readonly #parts: MachineDependencies;
@@ -47,6 +48,39 @@ export class TopicDeletion {
       any = true;
     }
     if (any) await this.proceed();
+  }
+
+  /** The deletions that wait for brokers that are not registered. */
+  waiting(): WaitingDeletion[] {
+    return this.#queued().flatMap((topic) => {
+      const brokers = [...new Set(this.#absentReplicas(topic).map(({ brokerId }) => brokerId))];
+      return brokers.length === 0 ? [] : [{ topic: topic.name, brokers: brokers.sort((a, b) => a - b) }];
+    });
+  }
+
+  /**
+   * Completes the deletions that wait only for these brokers, whose files stay. Others are left as they are,
+   * because the next controller would not know of the retirement.
+   */
+  async retire(brokerIds: ReadonlySet<number>): Promise<void> {
+    const released: TopicContext[] = [];
+    for (const topic of this.#queued()) {
+      const absent = this.#absentReplicas(topic);
+      if (absent.length === 0 || !absent.every(({ brokerId }) => brokerIds.has(brokerId))) continue;
+      this.#parts.log.warn('deleting a topic without its replicas on drained brokers', { topic: topic.name });
+      // Not a transition of the state machine, which would send commands.
+      for (const { partition, brokerId } of absent)
+        partition.replicaPhases.set(brokerId, 'deletionSuccessful');
+      released.push(topic);
+    }
+    await this.resume(released);
+  }
+
+  #absentReplicas(topic: TopicContext): Replica[] {
+    const { context } = this.#parts;
+    return [...context.replicasOf(topic)].filter(
+      (replica) => !context.brokers.has(replica.brokerId) && replicaPhase(replica) !== 'deletionSuccessful',
+    );
   }
 
   /** Handles a broker's response to a request to delete replicas. */
@@ -119,8 +153,9 @@ export class TopicDeletion {
     const dead: Replica[] = [];
     const alive: Replica[] = [];
     for (const replica of topics.flatMap((topic) => [...context.replicasOf(topic)])) {
+      if (replicaPhase(replica) === 'deletionSuccessful') continue;
       if (!context.isOnline(replica.brokerId, replica.partition)) dead.push(replica);
-      else if (replicaPhase(replica) !== 'deletionSuccessful') alive.push(replica);
+      else alive.push(replica);
     }
     await this.#replicas.move(
       dead.filter((replica) => replicaPhase(replica) !== 'deletionIneligible'),

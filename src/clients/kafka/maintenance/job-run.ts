@@ -1,6 +1,7 @@
 import { errorMessage } from '../../../base/error-message.ts';
 import { pause } from '../../../base/pause.ts';
 import type { Env } from '../../../env/env.ts';
+import { waitingDeletionRemedy } from '../../../wire/kafka/waiting-deletions.ts';
 import type { Admin } from '../admin/admin.ts';
 import { partitionKey } from '../admin/item-results.ts';
 import { invalidState, isKafkaError, KafkaError } from '../common/kafka-error.ts';
@@ -8,11 +9,14 @@ import { addedBy, isSameOrder, type Layout, type Move } from './layout.ts';
 import { type Job, type Plan, planJob } from './plan.ts';
 import { readLayout, readStoredReplicas, type StoredReplicas } from './read-layout.ts';
 import { Throttle } from './throttle.ts';
+import { listWaitingDeletions, retireBrokers } from './waiting-deletions.ts';
 
 const POLL_MS = 250;
 const PROGRESS_MS = 5000;
 /** How long the brokers' metadata may take to show the result. */
 const SETTLE_MS = 30_000;
+/** A running job starts its next moves within this time, even if a progress report waits for a broker. */
+const ABANDONED_MS = 15_000;
 
 export interface JobProgress {
   readonly completedMoves: number;
@@ -61,26 +65,81 @@ export class JobRun {
   /** Resolves when the metadata shows the result. Rejects with the signal's reason if that is aborted. */
   async execute(job: Job, layout: Layout, plan: Plan): Promise<void> {
     const { throttleBytesPerSecond, onWarning } = this.options;
-    const throttle = await Throttle.read(this.admin, layout, onWarning);
+    const throttle = await this.claimThrottle(job, layout, plan);
     for (const move of layout.ongoing) {
       this.inFlight.set(partitionKey(move), move);
-      if (throttle.isInherited(move)) this.own.add(move);
+      if (throttle?.isInherited(move)) this.own.add(move);
     }
+    if (throttleBytesPerSecond === undefined && this.own.size > 0)
+      onWarning('this run has no throttle, so the moves of the earlier run continue at full speed');
     try {
-      if (throttleBytesPerSecond === undefined) await throttle.remove();
-      else await throttle.set([...this.own, ...plan.moves], throttleBytesPerSecond, layout.racks);
+      if (throttleBytesPerSecond === undefined) await throttle?.remove();
+      else await throttle?.set([...this.own, ...plan.moves], throttleBytesPerSecond, layout.racks);
       await this.move(plan.moves);
     } catch (error) {
       // Cancel first, or the moves would continue at full speed.
       await this.cancel()
-        .then(() => throttle.remove())
+        .then(() => throttle?.remove())
         .catch((cause: unknown) => {
           onWarning(`moves or their throttle may remain, so repeat the command: ${errorMessage(cause)}`);
         });
       throw error;
     }
-    await throttle.remove();
+    await throttle?.remove();
     await this.settle(job, plan);
+    if (job.kind === 'drain') await this.completeDeletions(job.brokers);
+  }
+
+  /** The replicas of deleted topics are in no plan, but the topics' names stay in use while one is offline. */
+  private async completeDeletions(drained: readonly number[]): Promise<void> {
+    const { signal, onWarning } = this.options;
+    const isDrained = (id: number): boolean => drained.includes(id);
+    const waiting = (await listWaitingDeletions(this.admin, { signal })).filter(({ brokers }) =>
+      brokers.some(isDrained),
+    );
+    if (waiting.length === 0) return;
+    await retireBrokers(this.admin, drained, { signal });
+    for (const { topic, brokers } of waiting) {
+      onWarning(
+        brokers.every(isDrained)
+          ? `the files of the deleted topic ${topic} stay on broker ${brokers.join(' and ')}`
+          : `the deletion of ${topic} still waits: ${waitingDeletionRemedy(brokers)}`,
+      );
+    }
+  }
+
+  /** Returns undefined if another job is using the throttle. A broker has one rate, so jobs cannot share it. */
+  private async claimThrottle(job: Job, layout: Layout, { moves }: Plan): Promise<Throttle | undefined> {
+    const { throttleBytesPerSecond, onWarning } = this.options;
+    const throttle = await Throttle.read(this.admin, job, layout, onWarning);
+    if (!throttle.isOfAnotherJob) return throttle;
+    if (!(await this.areReplicasMoving(layout))) {
+      onWarning('removing the throttle of another job, whose moves have ended');
+      await throttle.remove();
+      return throttle;
+    }
+    if (throttleBytesPerSecond !== undefined && moves.some((move) => addedBy(move).length > 0)) {
+      throw invalidState(
+        'another job has set a throttle, and replicas are still moving: wait until the moves have ended or interrupt that job, then repeat the command',
+      );
+    }
+    onWarning('another job has set a throttle, which stays because replicas are still moving');
+    return undefined;
+  }
+
+  /** Looks twice, because a running job has no move in flight between two batches. */
+  private async areReplicasMoving(before: Layout): Promise<boolean> {
+    if (before.ongoing.length > 0) return true;
+    const { signal } = this.options;
+    await pause(this.env.timers, ABANDONED_MS, signal);
+    const { ongoing, partitions } = await readLayout(this.admin, { signal });
+    const replicas = new Map(before.partitions.map((state) => [partitionKey(state), state.replicas]));
+    return (
+      ongoing.length > 0 ||
+      partitions.some(
+        (state) => !isSameOrder(state.replicas, replicas.get(partitionKey(state)) ?? state.replicas),
+      )
+    );
   }
 
   private async move(moves: readonly Move[]): Promise<void> {

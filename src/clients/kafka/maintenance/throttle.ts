@@ -1,8 +1,10 @@
 import { groupBy } from '../../../base/collections.ts';
+import { murmur2 } from '../../../base/murmur2.ts';
 import type { Admin } from '../admin/admin.ts';
 import type { ConfigChange, ConfigChanges } from '../admin/configs.ts';
 import { isKafkaError, KafkaError } from '../common/kafka-error.ts';
 import { addedBy, type Layout, type Move } from './layout.ts';
+import type { Job } from './plan.ts';
 import { readTopicConfigs } from './read-layout.ts';
 import { coversAll, formatThrottleList, parseThrottleList, type ThrottleList } from './throttle-list.ts';
 
@@ -13,12 +15,23 @@ type TopicLists = Readonly<Record<Side, ThrottleList>>;
 const rateKey = (side: Side): string => `${side}.replication.throttled.rate`;
 const listKey = (side: Side): string => `${side}.replication.throttled.replicas`;
 
+/** Identifies a job by what it is asked to do, so that a repeated command has the same id. */
+function idOf(job: Job): number {
+  const subjects = job.kind === 'drain' ? job.brokers.map(String) : (job.topics ?? []);
+  const factor = job.kind === 'set-replication-factor' ? job.factor : null;
+  const leadersOnly = job.kind === 'rebalance' && job.leadersOnly === true;
+  return murmur2(Buffer.from(JSON.stringify([job.kind, subjects.toSorted(), factor, leadersOnly]))) >>> 1;
+}
+
 /**
  * The replication throttle (KIP-73) of a job, including what a killed run has left. The topics' lists record
  * which rates belong to the job, so they are written before the rates and cleared after them.
  */
 export class Throttle {
+  /** Whether a different job has set the throttle that was found. That job may still be running. */
+  isOfAnotherJob = false;
   private readonly admin: Admin;
+  private readonly jobId: number;
   private readonly warn: (text: string) => void;
   /** The topics that have entries of the job. */
   private readonly topics = new Set<string>();
@@ -26,17 +39,19 @@ export class Throttle {
   private readonly rates: Readonly<Record<Side, Set<number>>> = { leader: new Set(), follower: new Set() };
   private readonly inherited = new Map<string, readonly string[]>();
 
-  private constructor(admin: Admin, warn: (text: string) => void) {
+  private constructor(admin: Admin, job: Job, warn: (text: string) => void) {
     this.admin = admin;
+    this.jobId = idOf(job);
     this.warn = warn;
   }
 
-  /** Takes over the throttle of an earlier run, if there is one. */
-  static async read(admin: Admin, layout: Layout, warn: (text: string) => void): Promise<Throttle> {
-    const throttle = new Throttle(admin, warn);
+  /** Reads the throttle of an earlier run, if there is one. */
+  static async read(admin: Admin, job: Job, layout: Layout, warn: (text: string) => void): Promise<Throttle> {
+    const throttle = new Throttle(admin, job, warn);
     for (const [topic, lists] of await throttle.readLists(layout.partitions.map(({ topic }) => topic))) {
       for (const side of SIDES) {
-        const { jobEntries, jobRates } = lists[side];
+        const { jobEntries, jobRates, jobId } = lists[side];
+        if (jobId !== undefined && jobId !== throttle.jobId) throttle.isOfAnotherJob = true;
         if (jobEntries.length + jobRates.length > 0) throttle.topics.add(topic);
         for (const id of jobRates) throttle.rates[side].add(id);
       }
@@ -141,6 +156,7 @@ export class Throttle {
           userEntries: ofTopic[side].userEntries,
           jobEntries: [...new Set(entriesOf(topic, side))],
           jobRates: [...this.rates[side]],
+          jobId: this.jobId,
         });
         return value === '' ? { name, operation: 'DELETE' } : { name, operation: 'SET', value };
       }),

@@ -7,6 +7,7 @@ import {
   topicNameError,
   topicNamesCollide,
 } from '../../../wire/kafka/topic-name.ts';
+import { waitingDeletionRemedy } from '../../../wire/kafka/waiting-deletions.ts';
 import type { MetadataCache } from '../../metadata/metadata-cache.ts';
 import type { ReplicaAssignment } from '../../metadata/model.ts';
 import { randomUuid } from '../../metadata/uuid.ts';
@@ -235,14 +236,21 @@ export class TopicAdmin {
     );
   }
 
+  async #markedForDeletion(name: string): Promise<ApiError> {
+    const { stores, metadata } = this.#parts;
+    const partitions = [...((await stores.topics.assignment(name))?.partitions.values() ?? [])];
+    const brokers = new Set(partitions.flatMap(({ replicas }) => replicas));
+    const offline = [...brokers].filter((id) => !metadata.image.brokers.has(id));
+    const remedy = offline.length === 0 ? '' : ` A replica is offline: ${waitingDeletionRemedy(offline)}`;
+    return apiError(ErrorCode.TOPIC_ALREADY_EXISTS, `Topic '${name}' is marked for deletion.${remedy}`);
+  }
+
   async #nameError(name: string): Promise<ApiError | null> {
     const { stores } = this.#parts;
     const text = topicNameError(name);
     if (text !== null) return apiError(ErrorCode.INVALID_TOPIC_EXCEPTION, text);
     const [deletions, exists] = await Promise.all([stores.topics.deletions(), stores.topics.exists(name)]);
-    if (deletions.includes(name)) {
-      return apiError(ErrorCode.TOPIC_ALREADY_EXISTS, `Topic '${name}' is marked for deletion.`);
-    }
+    if (deletions.includes(name)) return this.#markedForDeletion(name);
     if (exists) return alreadyExists(name);
     if (!/[._]/.test(name)) return null;
     const colliding = (await stores.topics.topics()).filter((other) => topicNamesCollide(name, other));

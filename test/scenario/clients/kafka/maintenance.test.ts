@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { checkDeletions } from '../../../../src/cli/doctor/deletions.ts';
 import { checkPartitions } from '../../../../src/cli/doctor/partitions.ts';
 import { Admin } from '../../../../src/clients/kafka/admin/admin.ts';
 import {
@@ -150,6 +151,50 @@ describe('a job that moves replicas', () => {
       }));
   }
 
+  it("leaves another job's throttle and moves alone, also when it is interrupted or has a throttle", () =>
+    World.run(async (world) => {
+      await world.cluster.createTopic('other', [[1]]);
+      const factor = (factor: number): Job => ({
+        kind: 'set-replication-factor',
+        topics: ['other'],
+        factor,
+        excluded: [2],
+      });
+      const drain = world.execute(DRAIN, { throttleBytesPerSecond: 10_000, concurrency: 1 });
+      const throttles = await world.throttles();
+      assert.ok(throttles.length > 0);
+      await assert.rejects(world.execute(factor(2), SLOW), /another job has set a throttle/);
+      const interrupt = new AbortController();
+      const options = { ...SLOW, signal: interrupt.signal, onProgress: () => interrupt.abort() };
+      await assert.rejects(world.execute(factor(1), options), { name: 'AbortError' });
+      await world.execute(factor(2));
+      assert.deepEqual(await world.throttles(), throttles);
+      await drain;
+      assert.deepEqual(await world.replicas(), ['13', '13', '13']);
+      assert.deepEqual(await world.throttles(), []);
+    }));
+
+  for (const continues of [true, false]) {
+    it(`${continues ? 'keeps' : 'removes'} the throttle of an idle job that starts ${continues ? 'more' : 'no'} moves`, () =>
+      World.run(async (world) => {
+        const { admin, cluster } = world;
+        const lost = new Admin(world.env, { bootstrapServers });
+        const options = { throttleBytesPerSecond: 20_000, onProgress: () => void lost.close() };
+        await assert.rejects(world.execute(DRAIN, options, lost));
+        await cluster.until(
+          'the moves end',
+          async () => (await admin.listPartitionReassignments()).size === 0,
+        );
+        const second = world.execute({ kind: 'set-replication-factor', topics: ['orders'], factor: 2 });
+        const throttles = await world.throttles();
+        assert.ok(throttles.length > 0);
+        if (continues)
+          await admin.alterPartitionReassignments([{ topic: 'orders', partition: 2, replicas: [1, 3] }]);
+        await second;
+        assert.deepEqual(await world.throttles(), continues ? throttles : []);
+      }));
+  }
+
   it('drains a broker that is offline', () =>
     World.run(async (world) => {
       await world.cluster.stop(2);
@@ -157,6 +202,43 @@ describe('a job that moves replicas', () => {
       await world.execute(DRAIN, { throttleBytesPerSecond: 1e9 });
       assert.deepEqual(await world.replicas(), ['13', '13', '13']);
       assert.deepEqual(await world.throttles(), []);
+    }));
+
+  it('frees the name of a deleted topic by draining its offline broker, whose old records never return', () =>
+    World.run(async (world) => {
+      const { admin, cluster } = world;
+      await cluster.stop(2);
+      await cluster.sim.advance(1000);
+      await admin.deleteTopics(['orders']);
+      await assert.rejects(async () => admin.createTopics([{ name: 'orders' }]), /broker drain 2/);
+      const [finding] = await checkDeletions(admin);
+      assert.equal(finding?.message, 'the deletion of orders waits for offline brokers: 2');
+      await world.execute(DRAIN);
+      assert.deepEqual(await checkDeletions(admin), []);
+      await cluster.startBroker(2);
+      await cluster.createTopic('orders', [[2, 1]]);
+      await using producer = new Producer(world.env, { bootstrapServers });
+      assert.equal(Number((await producer.send({ topic: 'orders', value: Buffer.alloc(1) })).offset), 0);
+    }));
+
+  it('completes a deletion only when all its offline brokers are drained, also under a new controller', () =>
+    World.run(async (world) => {
+      const { admin, cluster } = world;
+      for (const id of [4, 5]) await cluster.startBroker(id);
+      await cluster.createTopic('old', [
+        [4, 5],
+        [3, 4],
+      ]);
+      for (const id of [4, 5]) await cluster.stop(id);
+      await admin.deleteTopics(['old']);
+      await cluster.stop(1);
+      await cluster.startBroker(1);
+      await cluster.sim.advance(2000);
+      await world.execute({ kind: 'drain', brokers: [4] });
+      assert.match(world.warnings.join(), /old still waits.*broker drain 4 5/);
+      assert.equal((await checkDeletions(admin)).length, 1);
+      await world.execute({ kind: 'drain', brokers: [4, 5] });
+      await cluster.createTopic('old', [[1]]);
     }));
 
   it('fails if someone else cancels a move', () =>
@@ -187,6 +269,15 @@ describe('waiting until a broker is safe to stop', () => {
       await world.cluster.startBroker(2);
       assert.deepEqual(await waiting, []);
       for (const { isr } of await world.cluster.partitions('orders')) assert.equal(isr.length, 2);
+    }));
+
+  it('does not count on a crashed broker that is still in the ISR', () =>
+    World.run(async (world) => {
+      await world.cluster.startBroker(4, { 'zookeeper.session.timeout.ms': '10000' });
+      await world.cluster.createTopic('shared', [[3, 4]]);
+      world.cluster.kill(4);
+      assert.deepEqual(await world.obstacles(2, 0), []);
+      assert.deepEqual(await world.obstacles(3, 0), ['its replica on broker 4 does not respond']);
     }));
 
   it('fails immediately for partitions with too few replicas, unless their outage is accepted', () =>
