@@ -129,6 +129,11 @@ export class Session {
   private search: Timer | undefined;
   /** The session id is reused only after a read-write server has accepted the session. */
   private wasReadWrite: boolean;
+  /**
+   * A read-only server does not renew a session of the ensemble. So with `readOnly`, every other round of
+   * attempts asks for a temporary session, and the client keeps its own for when there is a quorum again.
+   */
+  private isTemporary = false;
   /** {@link aliveUntilMs} as of the last connection to a read-write server. */
   private wasAliveUntilMs = 0;
   /** Why the last attempt failed for each server. Cleared by a connect response. */
@@ -253,7 +258,7 @@ export class Session {
           protocolVersion: 0,
           lastZxidSeen: this.lastZxid,
           timeOut: this.#options.sessionTimeoutMs,
-          sessionId: this.wasReadWrite ? this.sessionId : 0n,
+          sessionId: this.wasReadWrite && !this.isTemporary ? this.sessionId : 0n,
           passwd: this.#password,
           readOnly: this.#options.readOnly,
         },
@@ -273,6 +278,7 @@ export class Session {
       return;
     }
     this.timeoutMs = response.timeOut;
+    if (this.isTemporary) return;
     this.sessionId = response.sessionId;
     this.#password = ownCopy(response.passwd ?? Buffer.alloc(PASSWORD_BYTES));
     if (!response.readOnly) this.wasReadWrite = true;
@@ -284,6 +290,13 @@ export class Session {
   }
 
   private established(connection: SessionConnection, response: ConnectResponse): void {
+    const hasQuorumAgain = this.isTemporary && !response.readOnly;
+    this.isTemporary = false;
+    if (hasQuorumAgain) {
+      // The temporary session owns nothing, and expires.
+      this.switchTo(connection.server, connection);
+      return;
+    }
     this.nextServer %= this.servers.length;
     this.current = response.readOnly ? 'connectedReadOnly' : 'connected';
     connection.startIdleTimer({
@@ -303,11 +316,15 @@ export class Session {
   }
 
   private searchReadWrite(connection: SessionConnection): void {
-    this.search = findReadWriteServer(this.env, this.servers, this.#options.security, (server) => {
-      connection.drop();
-      this.nextServer = this.servers.indexOf(server);
-      this.lost(connection, `switching to the read-write server ${server.host}:${server.port}`);
-    });
+    this.search = findReadWriteServer(this.env, this.servers, this.#options.security, (server) =>
+      this.switchTo(server, connection),
+    );
+  }
+
+  private switchTo(server: ServerAddress, connection: SessionConnection): void {
+    connection.drop();
+    this.nextServer = this.servers.indexOf(server);
+    this.lost(connection, `switching to the read-write server ${server.host}:${server.port}`);
   }
 
   private sendAuth(auth: AuthEntry): void {
@@ -393,7 +410,10 @@ export class Session {
     if (wasConnected) this.#options.onEvent('disconnected');
     if (this.state !== 'connecting') return;
     const roundIsOver = this.nextServer >= this.servers.length;
-    if (roundIsOver) this.nextServer = 0;
+    if (roundIsOver) {
+      this.nextServer = 0;
+      this.isTemporary = !this.isTemporary && this.#options.readOnly && this.wasReadWrite;
+    }
     const pauseMs = roundIsOver ? this.env.random.below(ROUND_PAUSE_MS) : 0;
     this.env.timers.after(pauseMs, () => {
       if (this.current === 'connecting' && this.#connection === connection) this.connect();

@@ -408,6 +408,11 @@ export class ServerCore implements ConnectionHost {
     }
     role.reattach(sessionId, timeoutMs, (isAlive) => {
       if (connection.isClosed) return;
+      if (isAlive === 'unknown') {
+        this.refused(connection, 'refusing to renew a session without a quorum', {});
+        connection.destroy();
+        return;
+      }
       if (!isAlive) {
         connection.refuse();
         return;

@@ -31,7 +31,7 @@ export interface ServerRole {
    * Checks whether a session with a valid password can continue on this server. Calls back now or in a later
    * turn.
    */
-  reattach(sessionId: bigint, timeoutMs: number, respond: (isAlive: boolean) => void): void;
+  reattach(sessionId: bigint, timeoutMs: number, respond: (isAlive: boolean | 'unknown') => void): void;
   /** Submits a request from a local client, and touches its session. */
   submit(request: Request, sessionTimeoutMs: number): void;
   /** A transaction has been applied to the tree. */

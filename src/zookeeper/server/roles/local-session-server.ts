@@ -91,7 +91,7 @@ export class LocalSessionServer implements ServerRole {
     return this.local.create(timeoutMs, this.core.monotonicMs());
   }
 
-  reattach(sessionId: bigint, timeoutMs: number, respond: (isAlive: boolean) => void): void {
+  reattach(sessionId: bigint, timeoutMs: number, respond: (isAlive: boolean | 'unknown') => void): void {
     if (this.has(sessionId)) respond(this.local.touch(sessionId, timeoutMs, this.core.monotonicMs()));
     else this.inner.reattach(sessionId, timeoutMs, respond);
   }

@@ -8,7 +8,7 @@ import type { ServerMode, ServerRole, SessionOverview } from '../core/server-rol
 /**
  * The role of an ensemble member without a leader (ReadOnlyZooKeeperServer). It serves reads to clients that
  * allow it, from data that may be stale or uncommitted. Sessions opened here are local and end with this
- * mode. Existing global sessions can also attach.
+ * mode. Only a quorum knows whether any other session is alive.
  */
 export class ReadOnlyServer implements ServerRole, SessionOverview {
   readonly mode: ServerMode = 'read-only';
@@ -29,8 +29,8 @@ export class ReadOnlyServer implements ServerRole, SessionOverview {
     return this.nextSessionId++;
   }
 
-  reattach(sessionId: bigint, _timeoutMs: number, respond: (isAlive: boolean) => void): void {
-    respond(this.opened.has(sessionId) || this.core.sessionTimeouts.has(sessionId));
+  reattach(sessionId: bigint, _timeoutMs: number, respond: (isAlive: boolean | 'unknown') => void): void {
+    respond(this.opened.has(sessionId) || 'unknown');
   }
 
   submit(request: Request): void {

@@ -41,13 +41,17 @@ describe('A server without a leader', () => {
         const writer = await zk.open(1);
         await assert.rejects(writer.connect(), /closed the connection/);
         const known = await zk.open(1);
-        const back = await known.connect({ ...old.session, readOnly: true });
-        assert.equal(back.sessionId, old.session.sessionId, 'a session of the ensemble may come by');
+        await assert.rejects(known.connect({ ...old.session, readOnly: true }), /closed the connection/);
+        const local = await zk.open(1);
+        const own = await local.connect({ readOnly: true });
+        const resumed = await zk.open(1);
+        const back = await resumed.connect({ ...own, readOnly: true });
+        assert.equal(back.sessionId, own.sessionId, 'only a session of this server is renewed');
         await reader.call(OpCode.closeSession);
         await reader.closed();
         await zk.restart(2, 3);
         await zk.serving();
-        await known.closed();
+        await resumed.closed();
         await write(await zk.client(1), '/b');
       },
       { withinMs: 600_000 },

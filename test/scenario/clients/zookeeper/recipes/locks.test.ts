@@ -191,6 +191,21 @@ describe('ownership', () => {
       assert.deepEqual(await client.getChildren(PATH), []);
     }));
 
+  it('stays with the same session, however long the quorum was lost', () =>
+    withoutQuorum(async (zk, client) => {
+      await new Lock(client, PATH).acquire();
+      const nodes = await client.getChildren(PATH);
+      for (const outageMs of [300, 900, 1500, 2500, 20_000]) {
+        zk.kill(1, 2, 3);
+        await zk.restart(1);
+        await zk.sim.advance(outageMs);
+        await zk.restart(2, 3);
+        await zk.sim.runUntil(() => client.state === 'connected', { withinMs: 30_000 });
+        await zk.sim.advance(12_000);
+        assert.deepEqual(await client.getChildren(PATH), nodes);
+      }
+    }));
+
   it('is never granted by a read-only server', () =>
     withoutQuorum(async (zk, client) => {
       const first = await new Lock(client, PATH).acquire();
