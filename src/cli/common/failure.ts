@@ -11,6 +11,7 @@ export class CliError extends Error {
 const EXPECTED: ReadonlySet<string> = new Set([
   'AddressTakenError',
   'BrokerIdTakenError',
+  'RestoredMetadataError',
   'CheckpointError',
   'CliError',
   'ConfigChangedError',

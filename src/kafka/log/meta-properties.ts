@@ -93,7 +93,9 @@ export function checkMetaProperties(
     if (meta?.clusterId !== undefined && meta.clusterId !== expected.clusterId) {
       throw new MetaPropertiesError(
         `log directory ${logDir} belongs to cluster ${meta.clusterId}, but ZooKeeper has cluster id ` +
-          `${expected.clusterId}: check zookeeper.connect, or use another log.dirs`,
+          `${expected.clusterId}: check zookeeper.connect. If it is right, ZooKeeper's data was not kept, as when its ` +
+          "container is recreated without a volume. Restore ZooKeeper's dataDir and dataLogDir, or start without the old " +
+          'topics by using another log.dirs',
       );
     }
     if (meta?.brokerId === undefined) continue;

@@ -55,6 +55,7 @@ import { type DelegationTokens, startDelegationTokens } from './startup/delegati
 import { FeatureWatcher } from './startup/feature-watcher.ts';
 import { firstMetadata } from './startup/first-metadata.ts';
 import type { ProvisionDependencies } from './startup/provision.ts';
+import { repairRestoredMetadata } from './startup/restored-metadata/repair.ts';
 import { removeStaleTopics } from './startup/stale-topics.ts';
 import { connectZooKeeper, linkTo, type OwnZooKeeper, type ZooKeeperLink } from './startup/zookeeper.ts';
 
@@ -273,6 +274,7 @@ class BrokerServer implements Broker {
       return { topicId: present.topicId, isInSync: state?.isr.includes(this.brokerId) === true };
     });
     this.status.phase = 'joining';
+    await repairRestoredMetadata({ env, brokerId, logs, stores }, this.config.zookeeperSessionTimeoutMs);
     const replication = createReplication({
       env: withLogger(env, 'kafka.server.ReplicaManager'),
       config,

@@ -10,6 +10,10 @@ import {
 const blockSize = 1000n;
 const lastProducerId = 2n ** 63n - 1n;
 
+function firstAfter(block: Buffer | null): bigint {
+  return block === null ? 0n : decodeProducerIdBlock(block).last + 1n;
+}
+
 /** Hands out blocks of producer ids that no other broker gets (`ZkProducerIdManager`). */
 export class ProducerIdStore {
   readonly #zk: ZkConnection;
@@ -18,10 +22,16 @@ export class ProducerIdStore {
     this.#zk = zk;
   }
 
-  async nextBlock(brokerId: number): Promise<ProducerIdBlock> {
+  async firstUnissued(): Promise<bigint> {
+    return firstAfter((await this.#zk.run((session) => session.getData(producerIdBlockPath))).data);
+  }
+
+  /** Ids below `atLeast` are skipped for good. */
+  async nextBlock(brokerId: number, atLeast = 0n): Promise<ProducerIdBlock> {
     for (;;) {
       const { data, stat } = await this.#zk.run((session) => session.getData(producerIdBlockPath));
-      const first = data === null ? 0n : decodeProducerIdBlock(data).last + 1n;
+      const unissued = firstAfter(data);
+      const first = unissued > atLeast ? unissued : atLeast;
       const block = { brokerId, first, last: first + blockSize - 1n };
       if (block.last > lastProducerId) {
         throw new Error(`all producer ids have been used: ${producerIdBlockPath} is exhausted`);

@@ -10,6 +10,7 @@ import { ControllerStore } from './controller-store.ts';
 import { ControllerMovedError } from './fenced-writes.ts';
 import { NotificationStore } from './notification-store.ts';
 import { ProducerIdStore } from './producer-id-store.ts';
+import { RestoreStore } from './restore-store.ts';
 import { TopicStore } from './topic-store.ts';
 import type { ZkConnection } from './zk-connection.ts';
 
@@ -23,6 +24,7 @@ export interface ZkStores {
   election: ControllerStore;
   notifications: NotificationStore;
   producerIds: ProducerIdStore;
+  restores: RestoreStore;
   topics: TopicStore;
   isControllerMoved(error: unknown): boolean;
 }
@@ -37,6 +39,7 @@ export function createZkStores(zk: ZkConnection, env: { clock: Clock; timers: Ti
     election: new ControllerStore(zk, env),
     notifications: new NotificationStore(zk),
     producerIds: new ProducerIdStore(zk),
+    restores: new RestoreStore(zk),
     topics: new TopicStore(zk),
     isControllerMoved: (error) => error instanceof ControllerMovedError,
   };

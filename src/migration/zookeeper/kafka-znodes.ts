@@ -10,6 +10,7 @@ import { clusterIdPath } from '../../kafka/zk/znodes/cluster-id.ts';
 import { configChangesPath } from '../../kafka/zk/znodes/config-change.ts';
 import { consumersPath } from '../../kafka/zk/znodes/consumer-offset.ts';
 import { configEntityTypes, configPath, configTypePath } from '../../kafka/zk/znodes/entity-config.ts';
+import { metadataRestorePath } from '../../kafka/zk/znodes/metadata-restore.ts';
 import { secureRootPaths } from '../../kafka/zk/znodes/node-acls.ts';
 import { topicsPath } from '../../kafka/zk/znodes/topic.ts';
 import type { Znodes } from './source.ts';
@@ -26,7 +27,7 @@ export const METADATA_ROOTS: readonly string[] = [
   ...secureRootPaths.filter(
     (path) => parentOf(path) === '/' && !SHARED_PARENTS.includes(path) && !UNCHANGED.includes(path),
   ),
-  ...[deleteTopicsPath, reassignPartitionsPath, preferredReplicaElectionPath],
+  ...[deleteTopicsPath, reassignPartitionsPath, preferredReplicaElectionPath, metadataRestorePath],
   ...[brokerIdsPath, topicsPath, clusterIdPath, configChangesPath, `${configPath}/client-metrics`],
   ...configEntityTypes.map(configTypePath),
 ];

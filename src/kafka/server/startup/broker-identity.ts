@@ -7,6 +7,7 @@ import { checkMetaProperties, readMetaProperties, writeMetaProperties } from '..
 import { randomUuid } from '../../metadata/uuid.ts';
 import type { ZkStores } from '../../zk/stores.ts';
 import type { ZkConnection } from '../../zk/zk-connection.ts';
+import { assignedBrokers } from './assignments.ts';
 
 const SEQUENCE_PATH = '/brokers/seqid';
 
@@ -32,7 +33,17 @@ export async function establishIdentity(
   forEachLogDir(logs, 'read meta.properties', (logDir) => {
     known = checkMetaProperties(env.disk, [logDir], { clusterId, brokerId: known });
   });
-  const brokerId = known ?? (await generateBrokerId(config, zk));
+  if (known !== undefined) return { clusterId, brokerId: known };
+  const brokerId = await generateBrokerId(config, zk);
+  // A replaced broker may still be registered, so this cannot be told from adding a broker.
+  const others = await assignedBrokers(stores.topics);
+  if (others.length > 0) {
+    env.log.warn(
+      `this broker has no broker.id and new log directories, so it joins as the new broker ${brokerId}. The existing partitions ` +
+        `stay on broker ${others.join(', ')}. To replace a broker instead, start with its log directories, or with empty ones, ` +
+        'its broker.id and broker.id.generation.enable=false. In a container, keep log.dirs on a volume',
+    );
+  }
   return { clusterId, brokerId };
 }
 

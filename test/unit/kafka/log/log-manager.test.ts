@@ -311,7 +311,10 @@ describe('meta.properties', () => {
     assert.equal(check({ clusterId, brokerId: undefined }), 4);
     assert.equal(check({ clusterId, brokerId: 4 }), 4);
     assert.throws(() => check({ clusterId, brokerId: 5 }), MetaPropertiesError);
-    assert.throws(() => check({ clusterId: 'another', brokerId: 4 }), /belongs to cluster NMjd/);
+    assert.throws(
+      () => check({ clusterId: 'another', brokerId: 4 }),
+      /belongs to cluster NMjd.*ZooKeeper's data was not kept/,
+    );
   });
 });
 
