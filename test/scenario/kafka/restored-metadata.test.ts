@@ -129,6 +129,16 @@ describe('brokers after a restore of ZooKeeper', () => {
       await cluster.assertContinuesFrom(5);
     }));
 
+  it('wait again if they are restarted during the wait', () =>
+    run(3, async (cluster) => {
+      await (await cluster.backUpAndLoseLeader())({ announce: true });
+      void cluster.startBroker(1);
+      await cluster.until('broker 1 waits', async () => cluster.logged(/waiting for other brokers/));
+      cluster.kill(1);
+      await cluster.startAll([1, 2, 3], 15_000);
+      await cluster.assertContinuesFrom(5);
+    }));
+
   it('repair a second restore of the same backup', () =>
     run(3, async (cluster) => {
       const restore = await cluster.backUpAndLoseLeader();
@@ -145,7 +155,10 @@ describe('brokers after a restore of ZooKeeper', () => {
       await cluster.startBroker(2);
       assert.ok(cluster.logged(/continuing after the restore without/));
       await cluster.assertContinuesFrom(5);
-      await cluster.startAll([1, 3]);
+      const beforeMs = cluster.sim.nowMs;
+      await cluster.stop(2);
+      for (const id of [2, 1, 3]) await cluster.startBroker(id);
+      assert.ok(cluster.sim.nowMs - beforeMs < 10_000, 'no broker waits again');
       await cluster.assertContinuesFrom(7);
     }));
 

@@ -10,15 +10,21 @@ export interface MetadataRestore {
   readonly id: string;
   /** The brokers that have not compared their logs yet. */
   readonly pending: readonly number[];
+  /** A broker has stopped waiting for the pending ones. */
+  readonly isWaitOver: boolean;
 }
 
-export function encodeMetadataRestore({ id, pending }: MetadataRestore): Buffer {
-  return encodeObject({ version: 1, id, pending });
+export function encodeMetadataRestore({ id, pending, isWaitOver }: MetadataRestore): Buffer {
+  return encodeObject({ version: 1, id, pending, wait_over: Number(isWaitOver) });
 }
 
 export function decodeMetadataRestore(data: Buffer | null): MetadataRestore {
   const json = ZnodeObject.parse(metadataRestorePath, data);
-  return { id: json.string('id'), pending: json.integers('pending') };
+  return {
+    id: json.string('id'),
+    pending: json.integers('pending'),
+    isWaitOver: json.integer('wait_over') === 1,
+  };
 }
 
 /**

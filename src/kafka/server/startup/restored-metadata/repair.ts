@@ -29,10 +29,22 @@ export async function repairRestoredMetadata(
   deps: RepairDependencies,
   sessionTimeoutMs: number,
 ): Promise<void> {
-  const { env, brokerId, stores } = deps;
   const restore = await findRestore(deps);
-  await skipUsedProducerIds(deps, restore !== null);
+  const isPending = restore?.pending.includes(deps.brokerId) === true;
+  await skipUsedProducerIds(deps, isPending);
   if (restore === null) return;
+  const hasLeaderless = isPending && (await compareLogs(deps, restore, sessionTimeoutMs));
+  // A broker that has no logs, or was restarted during the wait, must not start electing leaders either.
+  if (hasLeaderless || !restore.isWaitOver) await waitForOthers(deps);
+}
+
+/** Returns whether any of this broker's partitions has yet to elect a leader. */
+async function compareLogs(
+  deps: RepairDependencies,
+  restore: MetadataRestore,
+  sessionTimeoutMs: number,
+): Promise<boolean> {
+  const { env, brokerId, stores } = deps;
   env.log.warn(
     'ZooKeeper was restored from a backup: repairing leader epochs, ISRs and producer ids from the logs',
   );
@@ -43,13 +55,13 @@ export async function repairRestoredMetadata(
     return (await readPending(deps)).filter((id) => registered.includes(id));
   });
   const pending = (await readPending(deps)).filter((id) => !running.includes(id));
-  const hasLeaderless = await repairPartitions(deps, { id: restore.id, pending });
-  await removePending(deps, [brokerId, ...running]);
-  // Even a broker without logs must not become the controller yet, which would change the states.
-  if (hasLeaderless || (await stores.brokers.ids()).length === 0) await waitForOthers(deps);
+  const hasLeaderless = await repairPartitions(deps, { ...restore, pending });
+  const isLeft = (id: number): boolean => id !== brokerId && !running.includes(id);
+  await updateRestore(deps, (current) => ({ ...current, pending: current.pending.filter(isLeft) }));
+  return hasLeaderless;
 }
 
-/** Returns the restore after which this broker has to compare its logs, and records it if it is new. */
+/** Returns the restore that is being repaired, and records it if it is new. */
 async function findRestore(deps: RepairDependencies): Promise<MetadataRestore | null> {
   const { env, brokerId, stores } = deps;
   // Read before the marker: another broker's repair removes this evidence, but writes the marker first.
@@ -58,9 +70,9 @@ async function findRestore(deps: RepairDependencies): Promise<MetadataRestore | 
     const marker = await stores.restores.marker();
     if (marker?.restore?.pending.includes(brokerId)) return marker.restore;
     const isAnnounced = marker !== null && marker.restore === null;
-    if (!isNoticed && !isAnnounced) return null;
+    if (!isNoticed && !isAnnounced) return marker?.restore ?? null;
     const pending = [...new Set([brokerId, ...(await assignedBrokers(stores.topics))])];
-    await stores.restores.replaceMarker(marker, { id: randomUuid(env.random), pending });
+    await stores.restores.replaceMarker(marker, { id: randomUuid(env.random), pending, isWaitOver: false });
   }
 }
 
@@ -83,7 +95,6 @@ async function hasNewerLeaderEpoch({ brokerId, logs, stores }: RepairDependencie
   return found.includes(true);
 }
 
-/** Returns whether any of this broker's partitions has yet to elect a leader. */
 async function repairPartitions(deps: RepairDependencies, restore: MetadataRestore): Promise<boolean> {
   const assignments = await readAssignments(deps.stores.topics);
   const results = await mapConcurrently([...deps.logs.allLogs()], MAX_IN_FLIGHT_REQUESTS, async (log) => {
@@ -120,6 +131,7 @@ async function waitForOthers(deps: RepairDependencies): Promise<void> {
   });
   const absent = await waitForNone(env, OTHER_BROKERS_WAIT_MS, () => readPending(deps));
   if (absent.length === 0) return;
+  await updateRestore(deps, (current) => ({ ...current, isWaitOver: true }));
   env.log.warn('continuing after the restore without brokers that may have more records', {
     brokers: absent,
   });
@@ -136,12 +148,14 @@ async function readPending({ stores }: RepairDependencies): Promise<readonly num
   return (await stores.restores.marker())?.restore?.pending ?? [];
 }
 
-async function removePending({ stores }: RepairDependencies, ids: readonly number[]): Promise<void> {
+async function updateRestore(
+  { stores }: RepairDependencies,
+  change: (current: MetadataRestore) => MetadataRestore,
+): Promise<void> {
   for (;;) {
     const marker = await stores.restores.marker();
     if (marker === null || marker.restore === null) return;
-    const pending = marker.restore.pending.filter((id) => !ids.includes(id));
-    if (await stores.restores.replaceMarker(marker, { id: marker.restore.id, pending })) return;
+    if (await stores.restores.replaceMarker(marker, change(marker.restore))) return;
   }
 }
 
