@@ -41,6 +41,13 @@ const MAX_RESPONSE_BYTES = 1024 * 1024;
  * never get records.
  */
 const BUSY_TIMEOUT_MS = 500;
+/**
+ * How long a partition keeps its turn while the coordinator confirms its state. Counted from the start of the
+ * confirmation, so an unavailable coordinator delays the other partitions only once.
+ */
+const TURN_TIMEOUT_MS = 500;
+/** Applies once the fetch has acquired records, because their locks are running. */
+const TURN_TIMEOUT_WITH_RECORDS_MS = 100;
 
 /**
  * A pending ShareFetch request. Polls a partition of the share session whenever that partition changes, and
@@ -57,7 +64,7 @@ export class ShareFetch {
   private hasProblem = false;
   private isEnded = false;
   private hasChanges = false;
-  /** The partitions to poll next: they changed, or had too few bytes last time. */
+  /** The partitions to poll next: they changed, or were busy or had too few bytes last time. */
   private due: Set<Target>;
   private readonly busy = new Set<Target>();
   private resumeWait: (() => void) | undefined;
@@ -124,17 +131,30 @@ export class ShareFetch {
   }
 
   private async poll(isLate: boolean): Promise<void> {
-    const ready = [...this.due].filter((target) => this.isReady(target));
-    this.due = new Set(ready);
+    const inTurn = [...this.due].filter((target) => this.isReady(target) || this.busy.has(target));
+    const ready = inTurn.filter((target) => !this.busy.has(target));
+    this.due = new Set(inTurn);
     if (ready.length === 0) return;
     const { minBytes, maxRecords } = this.params;
     if (minBytes > 1 && !isLate && !this.hasProblem && (await this.bytesOf(ready)) < minBytes) return;
     const maxBytes = Math.min(this.params.maxBytes, MAX_RESPONSE_BYTES);
-    for (const target of ready) {
+    const startMs = this.env.clock.monotonicMs();
+    for (const target of inTurn) {
       if (this.records >= maxRecords || this.bytes >= maxBytes) return;
+      // Without this wait, a slow member gets records only from the partition that it has just acknowledged.
+      while (!this.isReady(target) && this.env.clock.monotonicMs() < this.turnEndMs(target, startMs))
+        await this.wait(this.turnEndMs(target, startMs));
       // Check again, because other fetches may have run meanwhile.
       if (this.isReady(target)) await this.takeFrom(target, maxBytes - this.bytes);
     }
+  }
+
+  private turnEndMs(target: Target, pollStartMs: number): number {
+    const sinceMs = this.busy.has(target) ? target.partition?.confirmingSinceMs : undefined;
+    if (sinceMs === undefined) return -Infinity;
+    return (
+      Math.min(sinceMs, pollStartMs) + (this.records > 0 ? TURN_TIMEOUT_WITH_RECORDS_MS : TURN_TIMEOUT_MS)
+    );
   }
 
   private isReady(target: Target): boolean {

@@ -90,6 +90,11 @@ export class SharePartition {
     return this.sync.isIdle;
   }
 
+  /** Since when the partition has been busy with the coordinator; undefined if it is not. */
+  get confirmingSinceMs(): number | undefined {
+    return this.sync.confirmingSinceMs;
+  }
+
   /** Suspends delivery until the coordinator confirms the state, which may have been changed elsewhere. */
   doubt(): void {
     this.sync.doubt();

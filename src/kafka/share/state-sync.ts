@@ -43,6 +43,8 @@ const RETRY_BACKOFF_MS = 500;
 export class StateSync {
   /** Undefined until loaded. */
   inFlight: InFlight | undefined;
+  /** When a fetch first asked for the pending confirmation. Retries do not change it. */
+  confirmingSinceMs: number | undefined;
   private readonly deps: StateSyncDependencies;
   private readonly stored: StoredState;
   private waiting: { readonly change: number; readonly answer: (problem: Problem) => void }[] = [];
@@ -81,6 +83,7 @@ export class StateSync {
   /** Starts loading the state, or comparing it with the coordinator's. */
   confirm(): void {
     this.isReadWanted = true;
+    this.confirmingSinceMs ??= this.deps.env.clock.monotonicMs();
     this.work();
   }
 
@@ -150,7 +153,10 @@ export class StateSync {
 
   private rest(): void {
     this.isWorking = false;
-    if (this.isTrusted) this.isReadWanted = false;
+    if (this.isTrusted) {
+      this.isReadWanted = false;
+      this.confirmingSinceMs = undefined;
+    }
     if (this.isReadWanted) this.work();
     this.flush();
     this.deps.onProgress();

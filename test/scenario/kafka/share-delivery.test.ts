@@ -216,6 +216,68 @@ story('the partitions of a session take turns', async (bed, ann) => {
   assert.equal(served.size, 2);
 });
 
+/** Six topics with a backlog. `next` accepts the last records, fetches, and returns the topics' indexes. */
+async function backlogs(bed: ShareBed, leader: number) {
+  const ids: string[] = [];
+  const coordinators: number[] = [];
+  for (const name of ['a', 'b', 'c', 'd', 'e', 'f']) {
+    await bed.cluster.createTopic(name, [[leader]]);
+    const each = await ShareBed.of(bed.cluster, name);
+    await each.initialize();
+    await each.produce(20);
+    ids.push(each.topicId);
+    coordinators.push(await each.coordinator());
+  }
+  const member = await bed.member('slow', leader);
+  const named = (topicId: string, ranges: readonly { firstOffset: number; lastOffset: number }[] = []) => {
+    const acknowledgementBatches = ranges.map((range) => ({ acknowledgeTypes: [1], ...range }));
+    return { topicId, partitions: [{ partitionIndex: 0, acknowledgementBatches }] };
+  };
+  let topics = ids.map((id) => named(id));
+  const next = async (maxRecords: number) => {
+    const { responses } = await member.ask({ maxRecords, shareAcquireMode: 1, topics });
+    topics = responses
+      .filter(({ partitions }) => partitions[0]?.acquiredRecords.length)
+      .map(({ topicId, partitions }) => named(topicId, partitions[0]?.acquiredRecords));
+    return topics.map(({ topicId }) => ids.indexOf(topicId));
+  };
+  return { next, coordinators };
+}
+
+story('a slow member gets partitions in turn, and all in one response if they fit', async (bed) => {
+  const { next } = await backlogs(bed, 1);
+  for (let turn = 0; turn < 6; turn++) {
+    assert.deepEqual(await next(1), [turn]);
+    await bed.cluster.sim.advance(1300);
+  }
+  assert.equal((await next(500)).length, 6);
+});
+
+test('an unavailable share coordinator delays the other partitions of a session only once', () => {
+  const settings = {
+    'share.coordinator.state.topic.num.partitions': '2',
+    'share.coordinator.state.topic.replication.factor': '1',
+    'share.coordinator.state.topic.min.isr': '1',
+  };
+  return ShareBed.tell({ brokers: 2, settings }, async (bed) => {
+    const { sim } = bed.cluster;
+    const { next, coordinators } = await backlogs(bed, 1);
+    assert.equal(new Set(coordinators).size, 2);
+    bed.cluster.kill(2);
+    let waitedMs = 0;
+    for (let turn = 0; turn < 12; turn++) {
+      const startMs = sim.nowMs;
+      assert.deepEqual(
+        (await next(1)).map((index) => coordinators[index]),
+        [1],
+      );
+      waitedMs += sim.nowMs - startMs;
+      await sim.advance(1300);
+    }
+    assert.ok(waitedMs < 900, `${waitedMs} ms`);
+  });
+});
+
 story(
   'a fetch whose connection has closed, or that a later one has overtaken, acquires nothing',
   async (bed, ann, bob) => {

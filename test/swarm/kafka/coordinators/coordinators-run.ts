@@ -14,6 +14,7 @@ import { AtomicVisibility, fencing, oneOwner } from './group-rules.ts';
 import { SEAT_COUNT, SEATS } from './member.ts';
 import type { Observation } from './observation.ts';
 import type { Program, Stage } from './program.ts';
+import { checkShareFairness } from './share-fairness.ts';
 import { LOCK_MS, SharePrograms } from './share-programs.ts';
 import { ShareTap } from './share-tap.ts';
 
@@ -163,6 +164,9 @@ class CoordinatorsRun implements SystemRun {
     await cluster.waitFor('the share group is done with every record', () => shares?.unfinished());
     this.history.judgeEnd();
     cluster.judgeEnd();
+    if (shares === undefined) return;
+    for (const program of this.programs) program.stop('killed');
+    await checkShareFairness(this.stage);
   }
 
   counts(): Record<string, number> {
