@@ -96,6 +96,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.consumergroup }} is behind in {{ $labels.topic }} and commits nothing."
+      - alert: KafkaGroupBeyondEnd
+        expr: streamkeeper_consumergroup_partitions_beyond_end > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.consumergroup }} has an offset beyond the end of {{ $labels.topic }} and can skip records. Move it with streamkeeper group reset."
   - name: streamkeeper-zookeeper
     rules:
       - alert: ZooKeeperNoLeader

@@ -103,6 +103,16 @@ story(
       'kafka_consumergroup_lag{consumergroup="g",partition="0",topic="t"}': 3,
       'kafka_consumergroup_lag{consumergroup="g",partition="1",topic="t"}': 8,
       'kafka_consumergroup_lag_sum{consumergroup="g",topic="t"}': 11,
+      'streamkeeper_consumergroup_partitions_beyond_end{consumergroup="g",topic="t"}': 0,
+    });
+    const atTen = partitions.map((one) => ({ ...one, committedOffset: 10 }));
+    await cluster.ask(nodeId, Pairs.OffsetCommit, 2, {
+      groupId: 'g',
+      topics: [{ name: 't', partitions: atTen }],
+    });
+    has(await scrape(cluster, nodeId), {
+      'kafka_consumergroup_lag_sum{consumergroup="g",topic="t"}': 0,
+      'streamkeeper_consumergroup_partitions_beyond_end{consumergroup="g",topic="t"}': 1,
     });
     const ofCluster = one.matching(/^kafka_(broker|topic|consumergroup)/);
     assert.deepEqual(

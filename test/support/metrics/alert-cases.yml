@@ -88,3 +88,12 @@ tests:
           - { labels: '{alertname="ConnectTaskFailed"}', value: 1 }
           - { labels: '{alertname="ConnectResourceFailing"}', value: 1 }
           - { labels: '{alertname="ConnectSkipsRecords"}', value: 1 }
+  - name: an offset beyond the end fires KafkaGroupBeyondEnd, unless it lasts for one scrape only
+    interval: 1m
+    input_series:
+      - { series: 'streamkeeper_consumergroup_partitions_beyond_end{consumergroup="ahead"}', values: '0 1 1 1' }
+      - { series: 'streamkeeper_consumergroup_partitions_beyond_end{consumergroup="brief"}', values: '0 1 0 1' }
+    promql_expr_test:
+      - expr: count by (alertname, consumergroup) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples: [{ labels: '{alertname="KafkaGroupBeyondEnd", consumergroup="ahead"}', value: 1 }]

@@ -27,6 +27,8 @@ interface Group {
 interface Progress {
   readonly labels: { readonly consumergroup: string; readonly topic: string };
   readonly partitions: { readonly partition: number; readonly offset: number; lag: number | undefined }[];
+  /** Partitions whose offset is beyond the high watermark. Their lag is 0, so that sums of lags stay right. */
+  beyondEnd: number;
 }
 
 /** The groups that a broker coordinates, as they were when a scrape began. */
@@ -68,7 +70,8 @@ function* readShard(
         if (image.leader !== deps.brokerId) snapshot.elsewhere.add(image);
         partitions.push({ partition, offset: Number(stored.offset), lag: undefined });
       }
-      if (partitions.length > 0) snapshot.progress.push({ labels: { consumergroup, topic }, partitions });
+      if (partitions.length > 0)
+        snapshot.progress.push({ labels: { consumergroup, topic }, partitions, beyondEnd: 0 });
       count += offsets.size;
     }
     yield count * STEP_US;
@@ -80,11 +83,13 @@ function* findLags(
   deps: PartitionEndsDependencies,
   ends: ReadonlyMap<string, number>,
 ): Steps<void> {
-  for (const { labels, partitions } of progress) {
+  for (const ofTopic of progress) {
+    const { labels, partitions } = ofTopic;
     for (const one of partitions) {
       const topicPartition = { topic: labels.topic, partition: one.partition };
       const end = ends.get(topicPartitionKey(topicPartition)) ?? localHighWatermark(deps, topicPartition);
       if (end !== undefined) one.lag = Math.max(0, end - one.offset);
+      if (end !== undefined && one.offset > end) ofTopic.beyondEnd++;
       yield STEP_US;
     }
   }
@@ -124,6 +129,15 @@ export function* groupMetrics({ groups, progress }: GroupSnapshot): Iterable<Met
     ofPartitions(progress, 'lag'),
   );
   yield gauge('kafka_consumergroup_lag_sum', 'The sum of the lags in a topic.', ofTopics(progress, 'lag'));
+  yield gauge(
+    'streamkeeper_consumergroup_partitions_beyond_end',
+    'Partitions of a topic whose committed offset is beyond the high watermark.',
+    each(
+      progress,
+      ({ labels }) => labels,
+      ({ beyondEnd }) => beyondEnd,
+    ),
+  );
 }
 
 function* ofPartitions(progress: readonly Progress[], which: 'offset' | 'lag'): Iterable<Sample> {
