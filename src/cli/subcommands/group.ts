@@ -1,3 +1,4 @@
+import { unlistedGroupsWarning } from '../../clients/kafka/admin/unlisted-groups.ts';
 import { type ConnectionFlags, connectAdmin } from './connection.ts';
 import { reportItems } from './items.ts';
 import { EXIT, type SubcommandContext, UsageError } from './subcommand.ts';
@@ -32,6 +33,8 @@ export async function listGroups(context: Context): Promise<number> {
   }
   await using admin = connectAdmin(context);
   const listed = [...(await admin.listGroups({ signal, states, types }))];
+  const warning = await unlistedGroupsWarning(admin, { signal });
+  if (warning !== undefined) output.warn(`${warning}. Run "streamkeeper doctor" for the cause`);
   const groups = listed
     .sort((a, b) => (a.groupId < b.groupId ? -1 : 1))
     .map(({ groupId, protocolType, state, type }) => ({

@@ -23,6 +23,21 @@ export function isBeyondEnd(offset: number | null, end: number | null): boolean 
   return offset !== null && end !== null && offset > end;
 }
 
+/** The committed offsets of consumer groups that are beyond the end, and the groups whose offsets could not be read. */
+export async function offsetsBeyondEnd(admin: Admin, groupIds: readonly string[]) {
+  const results = [...(await admin.listConsumerGroupOffsets(groupIds).settled())];
+  const committed = results.flatMap(([groupId, offsets]) =>
+    offsets instanceof KafkaError ? [] : Array.from(offsets.values(), (one) => ({ groupId, ...one })),
+  );
+  // Read the ends after the offsets, so that none is behind an offset that a consumer has reached.
+  const rows = await partitionRows(admin, committed, [], {});
+  const ends = new Map(rows.map((row) => [partitionKey(row), row.end]));
+  return {
+    beyond: committed.filter((one) => isBeyondEnd(one.offset, ends.get(partitionKey(one)) ?? null)),
+    unread: results.flatMap(([groupId, error]) => (error instanceof KafkaError ? { groupId, error } : [])),
+  };
+}
+
 /** The committed offset, lag and owner of each partition of a consumer group. */
 export async function consumerPartitions(admin: Admin, group: Readers, options: CallOptions) {
   const { groupId, members } = group;

@@ -1,8 +1,8 @@
 import type { Admin } from '../../../clients/kafka/admin/admin.ts';
 import type { GroupListing } from '../../../clients/kafka/admin/group-description.ts';
 import { isBeyondEnd } from '../../../clients/kafka/admin/group-positions.ts';
+import { unlistedGroupsWarning } from '../../../clients/kafka/admin/unlisted-groups.ts';
 import { KafkaError } from '../../../clients/kafka/common/kafka-error.ts';
-import { groupMetadataTopic } from '../../../wire/kafka/topic-name.ts';
 import type { Failure, Given, Taken } from '../../api/call.ts';
 import type { GroupRow, groupCalls, PositionRow } from '../../api/groups.ts';
 import { byText, holds, PAGE_ROWS, pageOf, sorted } from '../../api/lists.ts';
@@ -71,14 +71,9 @@ export async function listGroups(
   };
 }
 
-/** Reports offline offsets partitions. No broker lists their groups, and none returns an error. */
 async function withoutCoordinator(admin: Admin, signal: AbortSignal): Promise<Failure | null> {
-  const found = await admin.describeTopics([groupMetadataTopic], { signal }).settled();
-  const partitions = unlessFailed(found.get(groupMetadataTopic))?.partitions ?? [];
-  const offline = partitions.filter(({ leader }) => leader < 0).length;
-  if (offline === 0) return null;
-  const message = `${offline} of the ${partitions.length} partitions of ${groupMetadataTopic} have no leader: their groups are missing here`;
-  return { code: 'COORDINATOR_NOT_AVAILABLE', message };
+  const message = await unlistedGroupsWarning(admin, { signal });
+  return message === undefined ? null : { code: 'COORDINATOR_NOT_AVAILABLE', message };
 }
 
 export function rowOf(
