@@ -78,6 +78,11 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "A replica that was not in sync has become leader. Records may be lost."
+      - alert: KafkaElectionWithoutAllReplicas
+        expr: increase(streamkeeper_controller_elections_without_all_replicas_total[10m]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "A replica that may lack records has become leader while others were missing. The controller's log names the partitions."
       - alert: KafkaLogDirectoryOffline
         expr: kafka_log_logmanager_offlinelogdirectorycount > 0
         labels: { severity: critical }

@@ -5,7 +5,7 @@ import { findWaitingPartitions } from '../../clients/kafka/admin/waiting-partiti
 import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { type Finding, shortList } from './finding.ts';
 import { idleBrokers } from './idle-brokers.ts';
-import { lostLogFindings } from './lost-logs.ts';
+import { waitingFindings } from './waiting-partitions.ts';
 
 const REMEDIES: Readonly<Record<PartitionProblem, string>> = {
   offline:
@@ -53,7 +53,7 @@ export async function checkPartitions(admin: Admin, brokerIds: readonly number[]
     ...missingBrokers(topics, brokerIds),
     ...idleBrokers(topics, brokerIds),
     ...findings,
-    ...lostLogFindings(await findWaitingPartitions(admin, topics)),
+    ...waitingFindings(await findWaitingPartitions(admin, topics)),
     ...fragileTopics(topics, minIsr, brokerIds.length),
   ];
 }
@@ -67,11 +67,13 @@ export function missingBrokers(
   for (const { replicas } of topics.flatMap(({ partitions }) => partitions)) {
     for (const id of replicas) if (!brokerIds.includes(id)) counts.set(id, (counts.get(id) ?? 0) + 1);
   }
+  const isAnyOffline = topics.some(({ partitions }) => partitions.some(({ leader }) => leader < 0));
+  const first = isAnyOffline ? 'give the offline partitions a leader and then ' : '';
   return [...counts].map(([id, count]) => ({
     check: 'brokers',
     verdict: 'problem',
     message: `broker ${id} is offline and holds replicas of ${count} partitions`,
-    remedy: `start it, or if it will not come back, move its replicas with streamkeeper broker drain ${id}`,
+    remedy: `start it, or if it will not come back, ${first}move its replicas with streamkeeper broker drain ${id}`,
   }));
 }
 

@@ -38,9 +38,10 @@ export interface PartitionRow {
   readonly sizeBytes: number | null;
   readonly troubles: readonly MetadataTrouble[];
   readonly unreachable: readonly Unreachability[];
-  /** Set if it has no leader because its last in-sync replica, on broker `lostOn`, has no usable log. */
+  /** Set if it has no leader because its in-sync replica on broker `lostOn` is stopped or may have lost records. */
   readonly waiting?: {
     readonly lostOn: number;
+    readonly isIsrStopped: boolean;
     /** The replica with the most data. */
     readonly best: { readonly brokerId: number; readonly endOffset: number } | null;
     /** Replicas that have not reported their logs. */

@@ -1,9 +1,10 @@
 import type { Int64 } from '../../base/int64.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { ListOffsetsRequest, ListOffsetsResponse } from '../../wire/kafka/messages/02-list-offsets.ts';
-import { DEBUGGING_REPLICA_ID } from '../../wire/kafka/replica-ends.ts';
+import { asksForEpochs, DEBUGGING_REPLICA_ID, epochsField } from '../../wire/kafka/replica-ends.ts';
 import type { Draft, Infer } from '../../wire/kafka/schema/index.ts';
-import { byAccess } from '../authorizer/access.ts';
+import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
+import { byAccess, mayOnCluster } from '../authorizer/access.ts';
 import { LogError } from '../log/common/log-error.ts';
 import { ListOffsetsTimestamp } from '../log/common/log-types.ts';
 import type { UnifiedLog } from '../log/unified-log.ts';
@@ -30,8 +31,14 @@ const SPECIAL_SINCE = new Map<Int64, number>([
   [ListOffsetsTimestamp.EARLIEST_PENDING_UPLOAD, 11],
 ]);
 
+export interface ListOffsetsDependencies {
+  readonly replicas: Pick<ReplicaManager, 'lookup'>;
+  /** Knows the replicas that have no log because it is lost. */
+  readonly logReport?: { isMissing(partition: TopicPartition): boolean } | undefined;
+}
+
 /** ListOffsets: returns the log start, the log end, or the first record at or after a timestamp. */
-export function listOffsetsHandler({ replicas }: { replicas: Pick<ReplicaManager, 'lookup'> }): Handler {
+export function listOffsetsHandler({ replicas, logReport }: ListOffsetsDependencies): Handler {
   return handler({
     request: ListOffsetsRequest,
     response: ListOffsetsResponse,
@@ -40,12 +47,11 @@ export function listOffsetsHandler({ replicas }: { replicas: Pick<ReplicaManager
     kafka4From: 10,
     async handle(request, context) {
       const { apiVersion } = context;
-      const { allowed, denied } = byAccess(
-        context,
-        ['DESCRIBE', 'TOPIC'],
-        request.topics,
-        ({ name }) => name,
-      );
+      // A controller needs no ACLs on the topics to compare logs.
+      const isBroker = asksForEpochs(request) && mayOnCluster(context, 'CLUSTER_ACTION', 'allowed');
+      const { allowed, denied } = isBroker
+        ? { allowed: request.topics, denied: [] }
+        : byAccess(context, ['DESCRIBE', 'TOPIC'], request.topics, ({ name }) => name);
       const duplicates = duplicatesOf(request);
       const topics = await Promise.all(
         allowed.map(async ({ name, partitions }) => ({
@@ -78,7 +84,13 @@ export function listOffsetsHandler({ replicas }: { replicas: Pick<ReplicaManager
   ): Omit<PartitionResponse, 'partitionIndex'> | Promise<Omit<PartitionResponse, 'partitionIndex'>> {
     if (!isKnownTimestamp(version, query.timestamp)) return { errorCode: ErrorCode.UNSUPPORTED_VERSION };
     const partition = replicas.lookup({ topic, partition: query.partitionIndex });
-    if (isRefused(partition)) return { errorCode: partition.error };
+    if (isRefused(partition)) {
+      const isEmpty =
+        asksForEpochs(request) && logReport?.isMissing({ topic, partition: query.partitionIndex });
+      return isEmpty
+        ? { errorCode: ErrorCode.NONE, offset: 0, ...epochsField([], 0) }
+        : { errorCode: partition.error };
+    }
     const log = partition.logFor(query.currentLeaderEpoch, request.replicaId !== DEBUGGING_REPLICA_ID);
     if (isRefused(log)) return { errorCode: log.error };
     if (version === 0) return oldStyle(log, query, request.replicaId);
@@ -87,7 +99,8 @@ export function listOffsetsHandler({ replicas }: { replicas: Pick<ReplicaManager
     const hidden = isHidden ? { errorCode: endUnknown(version) } : undefined;
     if (query.timestamp === ListOffsetsTimestamp.LATEST) {
       if (hidden !== undefined) return hidden;
-      return { errorCode: ErrorCode.NONE, offset: end, ...epochOf(version, partition.leaderEpoch) };
+      const latest = { errorCode: ErrorCode.NONE, offset: end, ...epochOf(version, partition.leaderEpoch) };
+      return asksForEpochs(request) ? { ...latest, ...epochsField(log.leaderEpochs, end) } : latest;
     }
     return lookUp(log, query.timestamp, { end, version, hidden });
   }

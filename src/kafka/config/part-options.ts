@@ -31,3 +31,9 @@ export function socketOptions(config: BrokerConfig) {
     queuedMaxResponseBytes: config.streamkeeperQueuedMaxResponseBytes,
   };
 }
+
+/** How long a replica whose log is in doubt waits for the other replicas. Infinite if there is no limit. */
+export function recoveryWaitMs(config: BrokerConfig): number {
+  const waitMs = config.streamkeeperReplicaRecoveryWaitMs ?? 2 * config.zookeeperSessionTimeoutMs;
+  return waitMs < 0 ? Number.POSITIVE_INFINITY : waitMs;
+}

@@ -77,6 +77,18 @@ export interface Replica {
   brokerId: number;
 }
 
+/**
+ * Whether an ISR member still has all committed records. Brokers report `in-doubt` and `lost`. `restarted` means
+ * that the broker reports no loss, but has restarted while another member has not.
+ */
+export type LogCondition = 'complete' | 'restarted' | 'in-doubt' | 'lost';
+
+export interface Unverified {
+  readonly condition: Exclude<LogCondition, 'complete'>;
+  /** When this controller learned of it, on the monotonic clock. */
+  readonly sinceMs: number;
+}
+
 /** The controller's state for one epoch, shared by all its state machines. */
 export class ControllerContext {
   readonly epoch: number;
@@ -88,6 +100,8 @@ export class ControllerContext {
   /** Absent brokers that are not known to have failed: they shut down, or left before this term began. */
   readonly stopped = new Set<number>();
   readonly topics = new Map<string, TopicContext>();
+  /** The ISR members whose logs may be incomplete, by partition and broker id. */
+  readonly unverified = new Map<PartitionContext, Map<number, Unverified>>();
   readonly #topicsById = new Map<string, TopicContext>();
   /** For each broker, the partitions whose replica is on a failed log directory. */
   readonly #onFailedDirs = new Map<number, Set<PartitionContext>>();
@@ -116,7 +130,7 @@ export class ControllerContext {
     if (topic === undefined) return;
     this.topics.delete(name);
     if (topic.id !== null && this.#topicsById.get(topic.id) === topic) this.#topicsById.delete(topic.id);
-    for (const partitions of this.#onFailedDirs.values()) {
+    for (const partitions of [this.unverified, ...this.#onFailedDirs.values()]) {
       for (const partition of topic.partitions.values()) partitions.delete(partition);
     }
   }
@@ -154,6 +168,25 @@ export class ControllerContext {
   /** Whether a replica is on a live broker and a healthy disk. */
   isOnline(brokerId: number, partition: PartitionContext): boolean {
     return this.isLive(brokerId) && !this.isOnFailedDir(brokerId, partition);
+  }
+
+  /** Whether a replica can be elected without a comparison of logs, provided that it is in the ISR. */
+  mayLead(brokerId: number, partition: PartitionContext): boolean {
+    return this.isOnline(brokerId, partition) && !this.isUnverified(brokerId, partition);
+  }
+
+  isUnverified(brokerId: number, partition: PartitionContext): boolean {
+    return this.unverified.get(partition)?.has(brokerId) ?? false;
+  }
+
+  setUnverified({ partition, brokerId }: Replica, found: Unverified): void {
+    getOrPut(this.unverified, partition, () => new Map()).set(brokerId, found);
+  }
+
+  setVerified({ partition, brokerId }: Replica): void {
+    const members = this.unverified.get(partition);
+    members?.delete(brokerId);
+    if (members?.size === 0) this.unverified.delete(partition);
   }
 
   onlineReplicas(partition: PartitionContext): number[] {

@@ -4,6 +4,7 @@ import type { Clock } from '../../env/clock.ts';
 /** Controller metrics, accumulated over all of this broker's terms. */
 export class ControllerCounts {
   uncleanElections = 0;
+  electionsWithoutAllReplicas = 0;
   /** Time from a broker change notification until the resulting leader elections finish. */
   readonly electionMs = new Summary();
   readonly #clock: Clock;

@@ -22,8 +22,9 @@ import { type FeatureOutcome, type FeatureUpdate, updateFeatures } from './featu
 import { inSlices } from './in-slices.ts';
 import { alterIsrs } from './isr-alterations.ts';
 import { type ElectionOutcome, type ElectionType, LeaderElections } from './leader-elections.ts';
+import type { MachineDependencies } from './machine-dependencies.ts';
 import type { Machines } from './machines.ts';
-import { type MachineDependencies, PartitionStates, readStates } from './partition-states.ts';
+import { PartitionStates, readStates } from './partition-states.ts';
 import type { StoredTopic, VersionedTopic } from './ports.ts';
 import {
   type OngoingReassignment,
@@ -31,12 +32,12 @@ import {
   type ReassignmentRequest,
   Reassignments,
 } from './reassignments.ts';
+import { Recovery } from './recovery.ts';
 import { ReplicaStates } from './replica-states.ts';
 import { sendUpdateMetadata } from './send-update-metadata.ts';
 import type { TermDependencies } from './term-dependencies.ts';
 import { TermEvents } from './term-events.ts';
 import { TopicDeletion } from './topic-deletion.ts';
-import { UnseenRestarts } from './unseen-restarts.ts';
 import { WatchSlot } from './watch-slot.ts';
 
 export interface ProducerIdAllocation {
@@ -60,7 +61,7 @@ export class ControllerTerm {
   readonly #machines: Machines;
   readonly #reassignments: Reassignments;
   readonly #elections: LeaderElections;
-  readonly #restarts: UnseenRestarts;
+  readonly #recovery: Recovery;
   readonly #brokersWatch: WatchSlot;
   readonly #topicsWatch: WatchSlot;
   readonly #deletionsWatch: WatchSlot;
@@ -86,6 +87,8 @@ export class ControllerTerm {
       uncleanElectionDefault: deps.uncleanElectionDefault,
       leaderRecovery: deps.protocol.leaderRecovery,
       send: (batch) => this.#send(batch),
+      recoveryWaitMs: deps.recoveryWaitMs,
+      clock: deps.clock,
       timers: deps.timers,
       log: deps.log,
     };
@@ -100,7 +103,10 @@ export class ControllerTerm {
     };
     this.#reassignments = new Reassignments(this.#machines, deps.store.admin, () => this.brokersChanged());
     this.#elections = new LeaderElections(this.#machines, deps.store.admin);
-    this.#restarts = new UnseenRestarts(this.#machines, deps.store.election, deps.settledEpochs);
+    this.#recovery = new Recovery(this.#machines, deps, {
+      checkBrokers: () => this.brokersChanged(),
+      elected: (partitions) => this.#reassignments.isrsChanged(partitions),
+    });
     this.#brokersWatch = this.#slot('brokers changed', () => this.brokersChanged());
     this.#topicsWatch = this.#slot('topics changed', () => this.topicsChanged());
     this.#deletionsWatch = this.#slot('topic deletions changed', () => this.deletionsChanged());
@@ -138,11 +144,7 @@ export class ControllerTerm {
     // clients incomplete topics.
     const staying = [...this.context.partitions()].filter(({ topic }) => topic.deletion === 'none');
     await sendUpdateMetadata(this.#machines, this.context.brokers.keys(), staying);
-    await this.#restarts.setAside();
-    await this.#replicas.startup();
-    await this.#partitions.startup();
-    await this.#restarts.rejoin();
-    await this.#restarts.settle();
+    await this.#recovery.startMachines();
     await this.brokersChanged();
     await this.#reassignments.start(this.#reassignmentWatch.arm());
     await this.#deletion.proceed();
@@ -173,7 +175,11 @@ export class ControllerTerm {
     await this.#brokersStarted(bounced);
     await this.#brokersFailed(dead, 'session-ended');
     elected();
-    await this.#restarts.settle();
+    await this.#recovery.brokersHandled();
+  }
+
+  close(): void {
+    this.#recovery.close();
   }
 
   /** Gives new topics leaders and, if needed, an id. Forgets deleted topics. */
@@ -330,10 +336,15 @@ export class ControllerTerm {
       this.context.setOnFailedDir(brokerId, partition, true);
       offline.push({ partition, brokerId });
     });
-    if (offline.length > 0) await this.#replicasFailed(offline);
+    if (offline.length > 0) {
+      await this.#replicasFailed(offline);
+      this.#recovery.compareLogs();
+    }
+    await this.#recovery.leaderResponded(brokerId);
     if (back.size === 0) return;
     // The broker has now opened replicas that it had refused, and one may be the last ISR member.
     await this.#partitions.electForOffline();
+    this.#recovery.compareLogs();
     await this.#deletion.resume(back);
   }
 
@@ -348,12 +359,13 @@ export class ControllerTerm {
       this.#events.brokerRegistered(broker.id);
     }
     const ids = new Set(brokers.map((broker) => broker.id));
+    await this.#recovery.readReports(ids);
     await sendUpdateMetadata(this.#machines, before, []);
     // A broker with a new session has not yet been notified of topics whose deletion has started.
     const notified = [...context.partitions()].filter(({ topic }) => topic.deletion !== 'queued');
     await sendUpdateMetadata(this.#machines, ids, notified);
     const replicas = [...context.replicasOn(ids)];
-    await this.#replicas.move(replicas, 'online');
+    await this.#replicas.move([...replicas, ...this.#recovery.unconfirmedLeaders], 'online');
     await this.#partitions.electForOffline();
     // Deferred, because other brokers that stopped or restarted at the same time are still in ISRs.
     this.#parts.enqueue('resume reassignments', () => this.#reassignments.brokersStarted(ids));
@@ -524,10 +536,13 @@ export class ControllerTerm {
     await inSlices(this.#parts, partitions, (partition, index) => {
       const state = states[index];
       if (state === null || state === undefined) return;
-      const { writtenZxid, ...leadership } = state;
+      const { writtenZxid: _, ...leadership } = state;
       partition.leadership = leadership;
-      this.#restarts.examine(partition, writtenZxid);
     });
+    await this.#recovery.readReports(new Set(this.context.brokers.keys()));
+    await inSlices(this.#parts, partitions, (partition, index) =>
+      this.#recovery.findRestarts(partition, states[index]?.writtenZxid ?? 0),
+    );
   }
 
   /** Deletes notifications from before this term. The initial load covers them. */

@@ -30,6 +30,8 @@ export interface ControllerOptions {
   deleteTopicEnable: boolean;
   /** The current `unclean.leader.election.enable`. */
   uncleanElectionDefault: () => boolean;
+  /** The current `streamkeeper.replica.recovery.wait.ms`; infinite without a limit. */
+  recoveryWaitMs: () => number;
   protocol: ControllerProtocol;
   /** A topic's id in this broker's metadata cache. Undefined or the zero UUID if there is none. */
   knownTopicId: (topic: string) => string | undefined;
@@ -309,6 +311,7 @@ export class Controller {
       controllerId: brokerId,
       counts: this.counts,
       random: env.random,
+      clock: env.clock,
       timers: env.timers,
       log: this.#log,
       enqueue: (name, run) => {
@@ -342,6 +345,7 @@ export class Controller {
     const { epoch } = this.#term.context;
     this.#log.info('no longer controller', { epoch });
     events.record({ type: 'controller-resigned', cause, controllerEpoch: epoch, controller: brokerId });
+    this.#term.close();
     this.#term = null;
     this.#balance?.cancel();
     this.#options.channel.setBrokers([]);

@@ -1,9 +1,18 @@
 import type { LeaderAndIsr, PartitionLeadership } from '../metadata/model.ts';
+import type { PartitionContext } from './controller-context.ts';
+import type { BrokerReplicaEnd } from './ports.ts';
+
+export interface OfflineStrategy {
+  kind: 'offline';
+  allowUnclean: boolean;
+  /** The ends of the replicas' logs, if they have been asked already. */
+  ends?: ReadonlyMap<PartitionContext, readonly BrokerReplicaEnd[]>;
+}
 
 /** The reason for a leader election, which decides its rules. */
 export type ElectionStrategy =
   /** The leader is gone, or there was never one. */
-  | { kind: 'offline'; allowUnclean: boolean }
+  | OfflineStrategy
   /** A reassignment removed the leader's replica. */
   | { kind: 'reassign' }
   /** The first replica should lead. */
@@ -18,8 +27,10 @@ export interface ElectionInput {
   /** Replicas on live brokers (not shutting down) and healthy disks. */
   online: ReadonlySet<number>;
   shuttingDown: ReadonlySet<number>;
-  /** The replica to elect if no ISR member is online, at the risk of losing records. */
-  uncleanLeader?: number | undefined;
+  /** ISR members whose logs may be incomplete. They stay in the ISR, but are not elected. */
+  unverified?: { has(brokerId: number): boolean } | undefined;
+  /** The replica to elect if no other ISR member is online, at the risk of losing records. */
+  recoveredLeader?: number | undefined;
 }
 
 export interface ElectionResult {
@@ -32,7 +43,7 @@ export interface ElectionResult {
 /** Elects a leader by the rules of `kafka.controller.Election` (3.9). */
 export function electLeader(kind: ElectionStrategy['kind'], input: ElectionInput): ElectionResult {
   const { current, assignment, online, shuttingDown } = input;
-  const inSync = new Set(current.isr);
+  const inSync = new Set(current.isr.filter((replica) => input.unverified?.has(replica) !== true));
   const live = assignment.filter((replica) => online.has(replica));
   switch (kind) {
     case 'offline':
@@ -56,7 +67,7 @@ export function electLeader(kind: ElectionStrategy['kind'], input: ElectionInput
 }
 
 function electOffline(
-  { current, online, uncleanLeader }: ElectionInput,
+  { current, online, recoveredLeader }: ElectionInput,
   live: readonly number[],
   inSync: ReadonlySet<number>,
 ): LeaderAndIsr | null {
@@ -64,8 +75,9 @@ function electOffline(
   if (clean !== undefined) {
     return ledBy({ ...current, isr: current.isr.filter((replica) => online.has(replica)) }, clean);
   }
-  if (uncleanLeader === undefined) return null;
-  return ledBy({ ...current, isr: [uncleanLeader], leaderRecovering: true }, uncleanLeader);
+  if (recoveredLeader === undefined) return null;
+  const leaderRecovering = current.leaderRecovering || !current.isr.includes(recoveredLeader);
+  return ledBy({ ...current, isr: [recoveredLeader], leaderRecovering }, recoveredLeader);
 }
 
 function ledBy(current: LeaderAndIsr, leader: number | undefined): LeaderAndIsr | null {

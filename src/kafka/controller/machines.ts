@@ -1,4 +1,5 @@
-import type { MachineDependencies, PartitionStates } from './partition-states.ts';
+import type { MachineDependencies } from './machine-dependencies.ts';
+import type { PartitionStates } from './partition-states.ts';
 import type { ReplicaStates } from './replica-states.ts';
 import type { TopicDeletion } from './topic-deletion.ts';
 

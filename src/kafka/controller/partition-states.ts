@@ -1,43 +1,19 @@
 import { isDeepStrictEqual } from 'node:util';
 import { mapConcurrently } from '../../base/concurrency-limiter.ts';
-import { MalformedError } from '../../base/malformed-error.ts';
-import type { Log } from '../../env/log.ts';
-import type { Timers } from '../../env/timers.ts';
 import type { PartitionChangeCause } from '../../events/event.ts';
 import type { LeaderAndIsr } from '../metadata/model.ts';
 import { CommandBatch } from './command-batch.ts';
 import {
-  type ControllerContext,
   mayMovePartition,
   type PartitionContext,
   type PartitionPhase,
   partitionName,
 } from './controller-context.ts';
-import type { ControllerCounts } from './controller-counts.ts';
 import { inSlices } from './in-slices.ts';
 import { type ElectionStrategy, electLeader, firstLeadership, leadershipOf } from './leader-election.ts';
-import type { ConfigsPort, ReplicaEndsPort, StateWrite, TopicsPort } from './ports.ts';
-import type { TermEvents } from './term-events.ts';
-import { chooseUncleanLeaders } from './unclean-leaders.ts';
-
-/** Dependencies shared by the state machines of one controller term. */
-export interface MachineDependencies {
-  controllerId: number;
-  context: ControllerContext;
-  topics: TopicsPort;
-  configs: ConfigsPort;
-  replicaEnds: ReplicaEndsPort;
-  /** `unclean.leader.election.enable` of topics that do not set it. */
-  uncleanElectionDefault: () => boolean;
-  counts: ControllerCounts;
-  events: TermEvents;
-  /** Whether partition states mark an uncleanly elected leader as recovering (KIP-704). */
-  leaderRecovery: boolean;
-  /** Sends the commands of a finished step. */
-  send(batch: CommandBatch): void;
-  timers: Timers;
-  log: Log;
-}
+import type { MachineDependencies } from './machine-dependencies.ts';
+import type { StateWrite, TopicsPort } from './ports.ts';
+import { type RecoveredLeader, recoverLeaders } from './recovery-elections.ts';
 
 /** Matches the number of requests that a ZooKeeper connection keeps in flight. */
 const MAX_CONCURRENT_READS = 32;
@@ -57,6 +33,7 @@ interface Candidate {
   recipients: readonly number[];
   /** The leader was not in the ISR. */
   isUnclean?: boolean;
+  recovered?: RecoveredLeader | undefined;
   /** The state in ZooKeeper before the election. */
   current?: LeaderAndIsr;
   cause?: PartitionChangeCause | undefined;
@@ -117,6 +94,9 @@ export class PartitionStates {
     const failures = await this.tryOnline(partitions, strategy);
     const waiting: PartitionContext[] = [];
     for (const [partition, reason] of failures) {
+      // `Recovery` says why these wait.
+      if (this.#parts.context.unverified.has(partition) && reason === noLeaderReason(partition, strategy))
+        continue;
       if (this.#isDueToStop(partition, strategy, reason)) waiting.push(partition);
       else this.#logFailure(partition, reason);
     }
@@ -233,7 +213,7 @@ export class PartitionStates {
         if (result?.kind === 'written') {
           this.#lead(candidate, result.partitionEpoch, batch, false);
           elected.push(candidate.partition);
-          if (candidate.isUnclean === true) this.#parts.counts.uncleanElections += 1;
+          if (candidate.recovered !== undefined) this.#reportRecovered(candidate, candidate.recovered);
         } else if (result?.kind === 'conflict') conflicts.push(candidate.partition);
         else failures.set(candidate.partition, result?.reason ?? 'no result');
       });
@@ -255,7 +235,10 @@ export class PartitionStates {
   ): Promise<Candidate[]> {
     const { context, topics } = this.#parts;
     const states = await readStates(topics, partitions);
-    const uncleanLeaders = await this.#uncleanLeaders(partitions, states, strategy);
+    const recovered =
+      strategy.kind === 'offline'
+        ? await recoverLeaders(this.#parts, partitions, states, strategy)
+        : undefined;
     const candidates: Candidate[] = [];
     await inSlices(this.#parts, partitions, (partition, index) => {
       const current = states[index];
@@ -264,7 +247,7 @@ export class PartitionStates {
       } else if (current.controllerEpoch > context.epoch) {
         failures.set(partition, `its state was written by a controller of epoch ${current.controllerEpoch}`);
       } else {
-        const result = this.#electOne(partition, current, strategy, uncleanLeaders.get(partition));
+        const result = this.#electOne(partition, current, strategy, recovered?.get(partition));
         if (result === null) failures.set(partition, noLeaderReason(partition, strategy));
         else candidates.push(result);
       }
@@ -272,29 +255,11 @@ export class PartitionStates {
     return candidates;
   }
 
-  /** Chooses leaders for the partitions that have no online ISR member and may have an unclean election. */
-  async #uncleanLeaders(
-    partitions: readonly PartitionContext[],
-    states: readonly (LeaderAndIsr | null)[],
-    strategy: ElectionStrategy,
-  ): Promise<ReadonlyMap<PartitionContext, number | undefined>> {
-    if (strategy.kind !== 'offline') return new Map();
-    const { context, replicaEnds } = this.#parts;
-    const candidates = new Map<PartitionContext, readonly number[]>();
-    await inSlices(this.#parts, partitions, async (partition, index) => {
-      const online = context.onlineReplicas(partition);
-      if (online.length === 0 || states[index]?.isr.some((id) => online.includes(id)) !== false) return;
-      if (strategy.allowUnclean || (await this.#uncleanAllowed(partition.topic.name)))
-        candidates.set(partition, online);
-    });
-    return chooseUncleanLeaders(replicaEnds, candidates);
-  }
-
   #electOne(
     partition: PartitionContext,
     current: LeaderAndIsr,
     strategy: ElectionStrategy,
-    uncleanLeader: number | undefined,
+    recovered: RecoveredLeader | undefined,
   ): Candidate | null {
     const { context } = this.#parts;
     const { replicas, removingReplicas } = partition.assignment;
@@ -306,23 +271,38 @@ export class PartitionStates {
       assignment,
       online,
       shuttingDown: context.shuttingDown,
-      uncleanLeader,
+      unverified: context.unverified.get(partition),
+      recoveredLeader: recovered?.brokerId,
     });
     if (elected === null) return null;
     const isUnclean = !current.isr.includes(elected.leader);
     const leaderRecovering = elected.leaderRecovering && this.#parts.leaderRecovery;
     const cause = isUnclean ? 'unclean' : strategyCauses[strategy.kind];
-    return { partition, elected: { ...elected, leaderRecovering }, recipients, isUnclean, current, cause };
+    return {
+      partition,
+      elected: { ...elected, leaderRecovering },
+      recipients,
+      isUnclean,
+      recovered,
+      current,
+      cause,
+    };
   }
 
-  async #uncleanAllowed(topic: string): Promise<boolean> {
-    const config = await this.#parts.configs.get('topics', topic).catch((error: unknown) => {
-      if (!(error instanceof MalformedError)) throw error;
-    });
-    // A malformed config may have forbidden unclean election, and must not block other elections.
-    if (config === undefined) return false;
-    const set = config.get('unclean.leader.election.enable');
-    return set === undefined ? this.#parts.uncleanElectionDefault() : set.trim().toLowerCase() === 'true';
+  #reportRecovered({ partition, isUnclean }: Candidate, { brokerId, unreported }: RecoveredLeader): void {
+    const { context, counts, log } = this.#parts;
+    context.unverified.delete(partition);
+    if (isUnclean === true) counts.uncleanElections += 1;
+    const fields = { partition: partitionName(partition), leader: brokerId, wasInIsr: isUnclean !== true };
+    if (unreported.length === 0) {
+      log.info('elected the replica with the most data', fields);
+      return;
+    }
+    counts.electionsWithoutAllReplicas += 1;
+    log.warn(
+      'elected a leader without the logs of all replicas: records that only the missing ones have are lost',
+      { missingBrokers: unreported, ...fields },
+    );
   }
 
   #lead(candidate: Candidate, partitionEpoch: number, batch: CommandBatch, isNew: boolean): void {

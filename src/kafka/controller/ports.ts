@@ -69,6 +69,10 @@ export interface BrokersPort {
     brokerId: number,
     watch?: Watch,
   ): Promise<{ epoch: number; rack: string | null; endpoints: Broker['endpoints'] } | null>;
+  /** The broker's report of its incomplete logs, as `topic-partition`. Null if it has stored none. */
+  logs(
+    brokerId: number,
+  ): Promise<{ lost: readonly string[]; unverified: readonly string[]; hasUnlisted: boolean } | null>;
 }
 
 export interface TopicsPort {

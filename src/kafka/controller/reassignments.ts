@@ -186,7 +186,7 @@ export class Reassignments {
     if (!partition.assignment.replicas.some(goes)) return null;
     const isr = (await topics.partitionState(partition.topic.name, partition.partition))?.isr ?? [];
     const going = isr.filter(goes);
-    if (going.length === 0 || isr.some((id) => !goes(id) && context.isOnline(id, partition))) return null;
+    if (going.length === 0 || isr.some((id) => !goes(id) && context.mayLead(id, partition))) return null;
     return `Only the replicas on [${going.join(', ')}], which would be removed, are in sync: wait until another one has caught up, or keep one of them.`;
   }
 
@@ -374,7 +374,10 @@ export class Reassignments {
    */
   #nextLeader(partition: PartitionContext, { isr }: PartitionLeadership): number {
     const { context } = this.#machines;
-    return context.onlineReplicas(partition).find((id) => isr.includes(id)) ?? noLeader;
+    return (
+      context.onlineReplicas(partition).find((id) => isr.includes(id) && context.mayLead(id, partition)) ??
+      noLeader
+    );
   }
 
   async #isComplete(partition: PartitionContext, assignment: ReplicaAssignment): Promise<boolean> {
@@ -384,7 +387,9 @@ export class Reassignments {
     // If all targets are down, the old replicas may be the only recoverable copies.
     if (!targets.some((id) => context.isOnline(id, partition))) return false;
     const state = await topics.partitionState(partition.topic.name, partition.partition);
-    return state !== null && targets.every((id) => state.isr.includes(id));
+    return (
+      state !== null && targets.every((id) => state.isr.includes(id) && !context.isUnverified(id, partition))
+    );
   }
 
   /** Writes the assignment, preserving partitions that were added to the topic meanwhile. */

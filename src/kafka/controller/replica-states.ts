@@ -11,7 +11,8 @@ import {
 } from './controller-context.ts';
 import { inSlices } from './in-slices.ts';
 import { leadershipOf, withoutReplica } from './leader-election.ts';
-import { type MachineDependencies, readStates } from './partition-states.ts';
+import type { MachineDependencies } from './machine-dependencies.ts';
+import { readStates } from './partition-states.ts';
 
 /** The replica state machine (see `ReplicaPhase`). Notifies the affected brokers. */
 export class ReplicaStates {
@@ -23,9 +24,9 @@ export class ReplicaStates {
 
   /**
    * Initializes each replica's state from whether its broker is alive, and sends the live replicas their
-   * roles.
+   * roles. The `resigning` leaders first lose their leadership.
    */
-  async startup(): Promise<void> {
+  async startup(resigning: readonly Replica[]): Promise<void> {
     const { context } = this.#parts;
     const online: Replica[] = [];
     const offline: Replica[] = [];
@@ -36,6 +37,7 @@ export class ReplicaStates {
         (isOnline ? online : offline).push(replica);
       }
     });
+    await this.move(resigning, 'offline');
     await this.move(online, 'online');
     await this.move(offline, 'offline');
   }
@@ -55,6 +57,7 @@ export class ReplicaStates {
     if (phase === 'nonExistent') {
       partition.assignment = withoutBroker(partition, brokerId);
       partition.replicaPhases.delete(brokerId);
+      this.#parts.context.setVerified(replica);
       return;
     }
     if (phase === 'new' && partition.leadership?.leader === brokerId) {
@@ -67,10 +70,7 @@ export class ReplicaStates {
     partition.replicaPhases.set(brokerId, phase);
   }
 
-  /**
-   * Stops replicas and removes them from their ISRs. The last ISR member stays, and its partition has no
-   * leader.
-   */
+  /** Stops replicas, ends their leaderships and removes them from their ISRs, unless they must stay. */
   async #moveOffline(replicas: readonly Replica[], batch: CommandBatch): Promise<void> {
     const { context } = this.#parts;
     await inSlices(this.#parts, replicas, ({ brokerId, partition }) =>
@@ -110,6 +110,7 @@ export class ReplicaStates {
       } else if (!current.isr.includes(replica.brokerId)) this.#gone(replica, current, current, batch);
       else {
         const next = withoutReplica(current, replica.brokerId, noLeader);
+        if (this.#staysInIsr(replica, current.isr)) next.isr = current.isr;
         leaving.push({ replica, current, next: leadershipOf(next, context.epoch) });
       }
     });
@@ -131,6 +132,21 @@ export class ReplicaStates {
       } else this.#logFailure(replica, result?.reason ?? 'no result');
     });
     return retry;
+  }
+
+  /**
+   * Without a running member that is known to be complete, nothing is committed, so all members stay candidates.
+   * Apache's controller (3.9) keeps only the one that it handles last, which may never return.
+   */
+  #staysInIsr({ partition, brokerId }: Replica, isr: readonly number[]): boolean {
+    const { context } = this.#parts;
+    const { assignment, topic } = partition;
+    if (topic.deletion !== 'none' || !assignment.replicas.includes(brokerId)) return false;
+    const canServe = (id: number): boolean =>
+      context.brokers.has(id) &&
+      !context.isOnFailedDir(id, partition) &&
+      !context.isUnverified(id, partition);
+    return !isr.some((id) => id !== brokerId && canServe(id));
   }
 
   #gone(

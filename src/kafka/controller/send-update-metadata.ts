@@ -1,7 +1,7 @@
 import { CommandBatch } from './command-batch.ts';
 import type { PartitionContext } from './controller-context.ts';
 import { inSlices } from './in-slices.ts';
-import type { MachineDependencies } from './partition-states.ts';
+import type { MachineDependencies } from './machine-dependencies.ts';
 
 /** Sends brokers an UpdateMetadata with these partitions and the live brokers. */
 export async function sendUpdateMetadata(

@@ -1,3 +1,4 @@
+import type { Clock } from '../../env/clock.ts';
 import type { Log } from '../../env/log.ts';
 import type { Random } from '../../env/random.ts';
 import type { Timers } from '../../env/timers.ts';
@@ -26,10 +27,12 @@ export interface TermDependencies {
   channel: BrokerChannel;
   replicaEnds: ReplicaEndsPort;
   random: Random;
+  clock: Clock;
   timers: Timers;
   log: Log;
   deleteTopicEnable: boolean;
   uncleanElectionDefault: () => boolean;
+  recoveryWaitMs: () => number;
   protocol: ControllerProtocol;
   knownTopicId: (topic: string) => string | undefined;
   /** Queues an event. It is dropped if the term ends before it runs. */

@@ -7,7 +7,7 @@ import type {
   PartitionState,
 } from '../../events/event.ts';
 import type { LeaderAndIsr, ReplicaAssignment } from '../metadata/model.ts';
-import type { ControllerContext, PartitionContext, TopicContext } from './controller-context.ts';
+import type { ControllerContext, PartitionContext, Replica, TopicContext } from './controller-context.ts';
 
 /** Keeps each `topic-loaded` event small enough for one response. */
 const PARTITIONS_PER_EVENT = 500;
@@ -22,7 +22,7 @@ export class TermEvents {
   readonly #departures = new Map<number, PartitionChangeCause>();
   /** Why a partition lost its leader, if an in-sync replica was available then. A new controller elects that one in a second step. */
   readonly #pendingElections = new WeakMap<PartitionContext, Reason>();
-  #restartedUnseen: ReadonlySet<number> = new Set();
+  #restarted: ReadonlySet<number> = new Set();
 
   constructor(context: ControllerContext, recorder: EventRecorder) {
     this.#context = context;
@@ -68,9 +68,9 @@ export class TermEvents {
     this.#recorder.record({ type: 'broker-lost', cause, controllerEpoch, broker });
   }
 
-  /** Sets the brokers whose restart before this term is being handled. */
-  setRestartedUnseen(brokers: Iterable<number>): void {
-    this.#restartedUnseen = new Set(brokers);
+  /** Sets the replicas whose restart is being handled. */
+  setRestarted(replicas: readonly Replica[]): void {
+    this.#restarted = new Set(replicas.map(({ brokerId }) => brokerId));
   }
 
   topicCreated({ name: topic, partitions }: TopicContext): void {
@@ -151,7 +151,7 @@ export class TermEvents {
     if (!partition.assignment.replicas.includes(broker)) return 'reassignment';
     if (!context.brokers.has(broker)) return this.#departures.get(broker) ?? 'broker-lost';
     if (context.shuttingDown.has(broker)) return 'controlled-shutdown';
-    if (this.#restartedUnseen.has(broker)) return 'broker-restarted';
+    if (this.#restarted.has(broker)) return 'broker-restarted';
     if (context.isOnFailedDir(broker, partition)) return 'log-dir-failed';
     return partition.topic.deletion === 'none' ? 'unknown' : 'topic-deletion';
   }

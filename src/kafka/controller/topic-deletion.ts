@@ -2,7 +2,8 @@ import type { WaitingDeletion } from '../../wire/kafka/waiting-deletions.ts';
 import type { CommandResult } from '../metadata/controller-commands.ts';
 import { type Replica, type ReplicaPhase, replicaPhase, type TopicContext } from './controller-context.ts';
 import { inSlices } from './in-slices.ts';
-import type { MachineDependencies, PartitionStates } from './partition-states.ts';
+import type { MachineDependencies } from './machine-dependencies.ts';
+import type { PartitionStates } from './partition-states.ts';
 import type { ReplicaStates } from './replica-states.ts';
 import { sendUpdateMetadata } from './send-update-metadata.ts';
 

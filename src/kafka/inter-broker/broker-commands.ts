@@ -32,6 +32,10 @@ export interface BrokerCommandsDependencies {
   readonly brokerEpoch: () => number;
   /** Loads a topic's configuration before this broker creates a replica of it. */
   readonly loadTopic: (topic: string) => Promise<void>;
+  /** Takes part in each LeaderAndIsr, for replicas whose logs may be incomplete. */
+  readonly logReport?:
+    | { applying<T>(controllerEpoch: number, apply: () => Promise<T>): Promise<T> }
+    | undefined;
 }
 
 /**
@@ -49,12 +53,13 @@ export class BrokerCommands implements CommandTarget {
 
   leaderAndIsr(command: LeaderAndIsrCommand): Promise<CommandResult> {
     return this.enqueue(command, async () => {
-      const { replicas, loadTopic } = this.deps;
+      const { replicas, loadTopic, logReport } = this.deps;
       // A new replica's log needs its topic's configuration, for which there has been no notification yet.
       const missing = command.partitions.filter((partition) => isRefused(replicas.lookup(partition)));
       await Promise.all([...new Set(missing.map(({ topic }) => topic))].map(loadTopic));
       this.logCommand('LeaderAndIsr', command, command.partitions);
-      return replicas.applyLeaderAndIsr(command);
+      const apply = (): Promise<CommandResult> => replicas.applyLeaderAndIsr(command);
+      return logReport?.applying(command.controllerEpoch, apply) ?? apply();
     });
   }
 

@@ -177,7 +177,7 @@ export class LogDirectory {
     for (const named of [recoveryPoints, logStarts, highWatermarks, cleanedOffsets]) {
       for (const key of named.keys()) if (!keys.has(key)) this.leftovers.set(key, 0);
     }
-    const { brokerEpoch, lockIdentity = this.lockIdentity } = readLastStart(env.disk, this.path);
+    const { brokerEpoch, lockIdentity } = readLastStart(env.disk, this.path);
     this.findings.brokerEpoch = brokerEpoch;
     this.findings.mayLackUnflushed = !cleanShutdown && lockIdentity !== this.lockIdentity;
     for (const key of this.leftovers.keys()) this.findings.gone.add(key);
@@ -212,6 +212,13 @@ export class LogDirectory {
           const { shortened } = this.findings;
           if (log.logEndOffset < (recoveryPoints.get(key) ?? 0)) shortened.set(key, 'truncated');
           else if (log.logEndOffset < (highWatermarks.get(key) ?? 0)) shortened.set(key, 'unflushed');
+        }
+        if (cleanShutdown && log.replicatedStartOffset < log.logStartOffset) {
+          env.log.warn(
+            `The oldest segments of ${log.directory} are missing. Other replicas keep those records, but clients cannot ` +
+              'read them from this one. To fetch them again, stop this broker and delete that directory while another replica leads',
+            { from: log.replicatedStartOffset, to: log.logStartOffset },
+          );
         }
         log.updateHighWatermark(highWatermarks.get(key) ?? 0);
         const cleanedOffset = cleanedOffsets.get(key);

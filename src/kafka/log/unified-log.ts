@@ -17,7 +17,7 @@ import {
   type TimestampAndOffset,
 } from './common/log-types.ts';
 import { HotTail } from './local/hot-tail.ts';
-import type { LeaderEpochCache } from './local/leader-epoch-cache.ts';
+import type { EpochEntry, LeaderEpochCache } from './local/leader-epoch-cache.ts';
 import { LocalLog } from './local/local-log.ts';
 import {
   type AnalyzedAppend,
@@ -30,7 +30,6 @@ import {
   nothingAppended,
 } from './local/log-append.ts';
 import type { LogContext } from './local/log-context.ts';
-import type { LoadedLog } from './local/log-loader.ts';
 import { LogOffsets } from './local/log-offsets.ts';
 import { LogReader } from './local/log-reader.ts';
 import type { LogWrites } from './local/log-writes.ts';
@@ -42,25 +41,10 @@ import { checkProducers } from './producer/producer-check.ts';
 import type { ProducerStateManager } from './producer/producer-state-manager.ts';
 import { Verifications, type Verified } from './producer/verifications.ts';
 import type { LogSegment } from './segment/segment.ts';
+import type { UnifiedLogDependencies } from './unified-log-dependencies.ts';
 
 /** Maximum number of segments that a truncation deletes in one turn. Each costs four or five renames. */
 const MAX_TRUNCATED_SEGMENTS = 20;
-
-export interface UnifiedLogDependencies {
-  readonly context: LogContext;
-  readonly topicPartition: TopicPartition;
-  /** The log directory (one of `log.dirs`), and the log's own directory in it. */
-  readonly logDir: string;
-  readonly directory: string;
-  readonly config: LogConfig;
-  readonly log: Log;
-  readonly loaded: LoadedLog;
-  readonly producers: ProducerStateManager;
-  /** Undefined for magic 0 and 1, which carry no epochs. */
-  readonly epochs: LeaderEpochCache | undefined;
-  readonly topicId: TopicIdOfLog;
-  readonly openEpochs: (config: LogConfig, directory: string) => LeaderEpochCache | undefined;
-}
 
 /**
  * The log of one partition. Everything except flushes, cold reads and timestamp searches is synchronous.
@@ -146,6 +130,14 @@ export class UnifiedLog {
     return this.bounds.logStart;
   }
 
+  /**
+   * The log start that followers adopt. It is lower if segment files were removed from outside, because only
+   * retention and DeleteRecords move the start of the first leader epoch.
+   */
+  get replicatedStartOffset(): number {
+    return Math.min(this.logStartOffset, this.epochs?.earliest?.startOffset ?? this.logStartOffset);
+  }
+
   get logEndOffset(): number {
     return this.local.logEndOffset;
   }
@@ -188,6 +180,10 @@ export class UnifiedLog {
     return this.epochs?.latest?.epoch;
   }
 
+  get leaderEpochs(): readonly EpochEntry[] {
+    return this.epochs?.all ?? [];
+  }
+
   // --- offsets
 
   /** All four offsets with their positions. */
@@ -215,10 +211,10 @@ export class UnifiedLog {
         `log start offset ${newLogStartOffset} is beyond the high watermark ${this.highWatermark}`,
       );
     }
+    this.epochs?.truncateFromStart(newLogStartOffset);
     if (newLogStartOffset <= this.logStartOffset) return false;
     this.bounds.raiseLogStart(newLogStartOffset);
     this.log.info(`Log start offset of ${this.directory} is ${newLogStartOffset} now: ${reason}`);
-    this.epochs?.truncateFromStart(newLogStartOffset);
     return true;
   }
 

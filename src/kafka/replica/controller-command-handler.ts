@@ -43,8 +43,8 @@ export interface CommandHandlerDependencies {
   createPartition(topicPartition: TopicPartition, topicId: string): Partition;
   /** Asks the controller to resend the roles of this broker's replicas. */
   askController(): void;
-  /** Whether a replica must stay closed, because it has lost its log. */
-  refusesReplica(state: LeaderAndIsrPartition): boolean;
+  /** The result for a replica that must not take its role because it has lost its log. Otherwise undefined. */
+  withheld(state: LeaderAndIsrPartition): ErrorCode | undefined;
   /** Rechecks the delayed operations that wait on a partition. */
   wake(partition: Partition): void;
 }
@@ -148,7 +148,8 @@ export class ControllerCommandHandler {
       if (isKnown) return { code: this.learnTopicId(hosted, topicId) };
     }
     if (!state.replicas.includes(brokerId)) return { code: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION };
-    if (this.deps.refusesReplica(state)) return { code: ErrorCode.KAFKA_STORAGE_ERROR };
+    const withheld = this.deps.withheld(state);
+    if (withheld !== undefined) return { code: withheld };
     const partition = hosted ?? this.deps.createPartition(topicPartition, topicId);
     this.deps.pace.spend(logManager.get(topicPartition) === undefined ? BEGIN_US : ROLE_US);
     const earlier = logManager.forgetEarlier(topicPartition);

@@ -384,7 +384,7 @@ export class Fetch implements DelayedOperation {
       error: ErrorCode.NONE,
       highWatermark: log.highWatermark,
       lastStableOffset: log.lastStableOffset,
-      logStartOffset: log.logStartOffset,
+      logStartOffset: replicaId >= 0 ? log.replicatedStartOffset : log.logStartOffset,
       chunks: omitsRecords ? [] : read.chunks,
       slice: omitsRecords ? undefined : read.slice,
       bytes: omitsRecords ? 0 : read.bytes,

@@ -61,7 +61,7 @@ export interface ReplicaManagerOptions {
   /** Asks the controller to resend the roles of this broker's replicas. */
   readonly askController: () => void;
   /** Whether a replica must stay closed, because it has lost its log. Default: never. */
-  readonly refusesReplica?: (state: LeaderAndIsrPartition) => boolean;
+  readonly withheld?: (state: LeaderAndIsrPartition) => ErrorCode | undefined;
   readonly fetching: Omit<FetchersOptions, 'brokerId' | 'brokerEpoch'>;
   /** The throttle on data sent to followers. */
   readonly leaderQuota: ReplicaQuota;
@@ -183,7 +183,7 @@ export class ReplicaManager {
       createPartition: (topicPartition, topicId) =>
         new Partition(this.context, this.partitionListener, topicPartition, topicId),
       askController: options.askController,
-      refusesReplica: options.refusesReplica ?? (() => false),
+      withheld: options.withheld ?? (() => undefined),
       wake: (partition) => this.wake(partition),
     });
     this.stopListening = options.metadata.listen((image, before) => this.brokersChanged(image, before));

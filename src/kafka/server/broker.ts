@@ -292,7 +292,7 @@ class BrokerServer implements Broker {
     });
     this.replication = replication;
     const { replicas } = replication;
-    await replication.lostLogs?.find(newLogDirs);
+    await replication.logReport?.publish(newLogDirs);
     this.options.onReplicas?.(replicas);
     await this.serve({ identity, stores, zk, logs, replicas }, registrar, replication);
   }
@@ -307,7 +307,7 @@ class BrokerServer implements Broker {
       replicas: ReplicaManager;
     },
     registrar: BrokerRegistrar,
-    { replicaEnds, lostLogs }: Replication,
+    { replicaEnds, logReport }: Replication,
   ): Promise<void> {
     const { env, metadata, topicConfigs, groupConfigs, followedConfigs } = this;
     assert(followedConfigs !== undefined, 'the configuration must be read before the broker starts serving');
@@ -333,6 +333,7 @@ class BrokerServer implements Broker {
       log: env.log.child({ logger: 'state.change.logger' }),
       metadata,
       replicas,
+      logReport,
       registered: this.registered,
       brokerEpoch: () => this.brokerEpoch,
       async loadTopic(topic) {
@@ -374,6 +375,7 @@ class BrokerServer implements Broker {
       groupConfigs,
       controller,
       commands,
+      logReport,
       coordination,
       events: this.events,
       security: this.security,
@@ -411,7 +413,7 @@ class BrokerServer implements Broker {
     await firstMetadata(env, metadata, this, stores.election, this.authorization !== undefined);
     // With an inner ZooKeeper, this broker is the only controller, and its first events elect the leaders.
     if (this.options.ownZooKeeper?.net !== undefined) await controller.idle();
-    await lostLogs?.start(this.brokerEpoch, this.bootstrapServers);
+    await logReport?.start(this.brokerEpoch);
     const { brokerId } = this;
     const { groups } = coordination;
     this.status.serve({
@@ -525,7 +527,7 @@ class BrokerServer implements Broker {
     if (this.status.phase === 'serving') await this.leaveCluster();
     this.status.stop();
     this.controllerClient?.close();
-    this.replication?.lostLogs?.close();
+    this.replication?.logReport?.close();
     this.replication?.replicaEnds.close();
     this.configFollower?.stop();
     this.authorization?.stop();

@@ -3,6 +3,7 @@ import type { Env } from '../../env/env.ts';
 import { withLogger } from '../../env/log.ts';
 import type { EventRecorder } from '../../events/event.ts';
 import type { BrokerConfig } from '../config/broker-config.ts';
+import { recoveryWaitMs } from '../config/part-options.ts';
 import { CommandChannel } from '../controller/command-channel.ts';
 import { Controller, type ControllerOptions } from '../controller/controller.ts';
 import type { ReplicaEndsPort } from '../controller/ports.ts';
@@ -70,6 +71,7 @@ export class HostedController {
       replicaEnds: deps.replicaEnds,
       deleteTopicEnable: config().deleteTopicEnable,
       uncleanElectionDefault: () => config().uncleanLeaderElectionEnable,
+      recoveryWaitMs: () => recoveryWaitMs(config()),
       ...fixedSettings(config()),
       knownTopicId: (topic) => metadata.image.topic(topic)?.id,
       remembersRestarts: deps.remembersRestarts,

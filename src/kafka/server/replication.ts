@@ -2,6 +2,7 @@ import { ConfigError } from '../../base/config-keys/config-error.ts';
 import type { Env } from '../../env/env.ts';
 import type { EventRecorder } from '../../events/event.ts';
 import type { BrokerConfig } from '../config/broker-config.ts';
+import { recoveryWaitMs } from '../config/part-options.ts';
 import { replicationProtocol } from '../config/replication-protocol.ts';
 import type { ReplicationThrottles } from '../dynamic-config/replication-throttles.ts';
 import type { TopicConfigs } from '../dynamic-config/topic-configs.ts';
@@ -20,7 +21,7 @@ import {
 import type { ReplicaSelection } from '../replica/read-replica.ts';
 import { ReplicaManager } from '../replica/replica-manager.ts';
 import type { ZkStores } from '../zk/stores.ts';
-import { LostLogs } from './lost-logs/lost-logs.ts';
+import { LogReport } from './recovery/log-report.ts';
 
 /** Maximum decompressed size of a batch during validation. */
 const UNCOMPRESSED_LIMIT_BYTES = 256 * 1024 * 1024;
@@ -41,7 +42,7 @@ export interface ReplicationDependencies {
   readonly metadata: MetadataCache;
   readonly topicConfigs: TopicConfigs;
   readonly throttles: ReplicationThrottles;
-  readonly stores: Pick<ZkStores, 'brokers' | 'topics' | 'notifications'>;
+  readonly stores: Pick<ZkStores, 'brokers' | 'topics' | 'notifications' | 'election'>;
   readonly controller: AlterPartitionPort;
   /** Safety checks to disable; none by default. */
   readonly guards: Partial<ReplicationSafetyChecks> | undefined;
@@ -51,7 +52,7 @@ export interface Replication {
   readonly replicas: ReplicaManager;
   readonly replicaEnds: ReplicaEnds;
   /** Undefined if that safety check is disabled. */
-  readonly lostLogs: LostLogs | undefined;
+  readonly logReport: LogReport | undefined;
   close(): void;
 }
 
@@ -81,14 +82,12 @@ export function createReplication(deps: ReplicationDependencies): Replication {
       requestTimeoutMs: config.replicaSocketTimeoutMs,
     }),
   );
-  const lostLogs = guards.findsLostLogs
-    ? new LostLogs({
+  const logReport = guards.findsLostLogs
+    ? new LogReport({
         ...deps,
-        replicaEnds,
         askController,
         allowsUncleanElection: (topic) => topicConfigs.settingsOf(topic).uncleanLeaderElectionEnable,
-        minInsyncReplicas: (topic) => topicConfigs.settingsOf(topic).minInsyncReplicas,
-        uncleanWaitMs: config.zookeeperSessionTimeoutMs,
+        recoveryWaitMs: () => recoveryWaitMs(deps.config()),
       })
     : undefined;
   const replicas = new ReplicaManager(env, {
@@ -102,7 +101,7 @@ export function createReplication(deps: ReplicationDependencies): Replication {
     replicaLagTimeMaxMs: config.replicaLagTimeMaxMs,
     isrChanges,
     askController,
-    refusesReplica: (state) => lostLogs?.refuses(state) === true,
+    withheld: (state) => logReport?.withheld(state),
     guards,
     leaderQuota: throttles.leader,
     alterLogDirsQuota: throttles.alterLogDirs,
@@ -133,7 +132,7 @@ export function createReplication(deps: ReplicationDependencies): Replication {
   return {
     replicas,
     replicaEnds,
-    lostLogs,
+    logReport,
     close() {
       replicas.close();
       isrChanges.close();

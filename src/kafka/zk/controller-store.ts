@@ -17,6 +17,7 @@ import {
   decodeSettledEpochs,
   encodeSettledEpochs,
   type SettledEpochs,
+  type StoredSettledEpochs,
   settledEpochsPath,
 } from './znodes/settled-epochs.ts';
 
@@ -126,6 +127,12 @@ export class ControllerStore {
     }
   }
 
+  /** Whether the controller of this epoch is the latest one, and reads the brokers' reports of their logs. */
+  async readsLogReports(controllerEpoch: number): Promise<boolean> {
+    const found = await this.#settledEpochs();
+    return found?.controllerEpoch === controllerEpoch && found.readsLogReports;
+  }
+
   /** Deletes `/controller`, so that another election is held. */
   async resign(epochZkVersion: number): Promise<void> {
     try {
@@ -201,7 +208,7 @@ export class ControllerStore {
     }
   }
 
-  async #settledEpochs(): Promise<SettledEpochs | null> {
+  async #settledEpochs(): Promise<StoredSettledEpochs | null> {
     try {
       return decodeSettledEpochs((await this.#zk.run((session) => session.getData(settledEpochsPath))).data);
     } catch (error) {
@@ -209,7 +216,7 @@ export class ControllerStore {
       if (!(error instanceof MalformedError)) throw error;
       // A corrupt znode must not prevent the election.
       this.#env.log.warn('the record of broker restarts is malformed and will be rewritten', { error });
-      return { controllerEpoch: -1, brokerEpochs: null };
+      return { controllerEpoch: -1, brokerEpochs: null, readsLogReports: false };
     }
   }
 

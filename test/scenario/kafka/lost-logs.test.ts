@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { lostLogFindings } from '../../../src/cli/doctor/lost-logs.ts';
+import { waitingFindings } from '../../../src/cli/doctor/waiting-partitions.ts';
 import { Admin } from '../../../src/clients/kafka/admin/admin.ts';
 import { findWaitingPartitions } from '../../../src/clients/kafka/admin/waiting-partitions.ts';
 import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
+import { ZooKeeperClient } from '../../../src/clients/zookeeper/core/zookeeper-client.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
 import { LOG_LOSSES, type LogLoss, loseLog, removeTree } from '../../support/kafka/lose-log.ts';
 import { batchesOnDisk } from '../../swarm/kafka/cluster/convergence.ts';
@@ -75,11 +76,10 @@ describe('the last in-sync replica, after it has lost its log', () => {
         await cluster.stop(3);
         await start(cluster, 3);
         assert.equal((await stateOf(cluster))?.leader, -1);
-        const advice = /Broker 2 has the most data, up to offset 10.*unclean --topic ledger --partition 0$/;
-        assert.ok(logged(cluster, advice));
+        assert.ok(logged(cluster, /have lost their logs.*streamkeeper doctor/));
         await using admin = new Admin(cluster.sim.host('client').env, { bootstrapServers });
         const waiting = await findWaitingPartitions(admin, [...(await admin.listTopics()).values()]);
-        const [finding, ...more] = lostLogFindings(waiting);
+        const [finding, ...more] = waitingFindings(waiting);
         assert.match(finding?.message ?? '', /on broker 3.*broker 2 has the most data, up to offset 10$/);
         assert.match(
           finding?.remedy ?? '',
@@ -159,7 +159,7 @@ describe('the last in-sync replica, after it has lost its log', () => {
       await start(cluster, 3, 1, 2);
       await inSync(cluster, 3);
       assert.equal(recordsOf(cluster, 3), 10);
-      assert.ok(logged(cluster, /replaces this one in the ISR: its host stopped before the log was flushed/));
+      assert.ok(logged(cluster, /may have lost records: its host stopped before the log was flushed/));
     }));
 
   it('leads at once, with a warning, if it is the only replica', () =>
@@ -211,4 +211,144 @@ it('a replica with a replaced disk leaves an ISR that has other members, even if
     await start(cluster, 1, 2, 3);
     await inSync(cluster, 3);
     assert.equal(recordsOf(cluster, 1), 10);
+  }));
+
+const WAIT = 'streamkeeper.replica.recovery.wait.ms';
+
+/** The hosts lose power, but no file loses anything. */
+function cutPower(cluster: ClusterSimulation, ...ids: number[]) {
+  for (const id of ids) {
+    const restore = cluster.host(id).disk.remember('/kafka');
+    cluster.host(id).crash();
+    cluster.kill(id);
+    restore();
+  }
+}
+
+async function createLedger(cluster: ClusterSimulation) {
+  await cluster.createTopic('ledger', [[1, 2, 3]]);
+  await send(cluster, 10);
+}
+
+async function doctor(cluster: ClusterSimulation) {
+  await using admin = new Admin(cluster.sim.host('client').env, { bootstrapServers });
+  const [finding] = waitingFindings(
+    await findWaitingPartitions(admin, [...(await admin.listTopics()).values()]),
+  );
+  return `${finding?.message}; ${finding?.remedy}`;
+}
+
+describe('a partition with a replica that never returns', () => {
+  it('gets a leader after twice the session timeout, and the election is logged', () =>
+    new ClusterSimulation(1).run(3, async (cluster) => {
+      await createLedger(cluster);
+      cutPower(cluster, 1, 2, 3);
+      await start(cluster, 1, 2);
+      await cluster.sim.advance(4000);
+      assert.equal((await stateOf(cluster))?.leader, -1);
+      assert.ok(logged(cluster, /partitions wait for their other replicas/));
+      await cluster.sim.advance(1500);
+      assert.equal((await stateOf(cluster))?.leader, 1);
+      assert.ok(logged(cluster, /elected a leader without the logs of all replicas/));
+    }));
+
+  it('waits without a limit if the wait is -1, until the setting is changed', () =>
+    new ClusterSimulation(2, { [WAIT]: '-1' }).run(3, async (cluster) => {
+      await createLedger(cluster);
+      cutPower(cluster, 1, 2, 3);
+      await start(cluster, 1, 2);
+      await cluster.sim.advance(60_000);
+      assert.match(await doctor(cluster), /start broker 3.*to elect broker 1 .*--election-type unclean/);
+      await using admin = new Admin(cluster.sim.host('client').env, { bootstrapServers });
+      await admin.incrementalAlterConfigs([
+        { type: 'BROKER', name: '', changes: [{ name: WAIT, operation: 'SET', value: '0' }] },
+      ]);
+      await inSync(cluster, 2);
+    }));
+
+  it('recovers although the dead host is still registered when the others restart', () =>
+    new ClusterSimulation(3).run(2, async (cluster) => {
+      await cluster.startBroker(3, { 'zookeeper.session.timeout.ms': '10000' });
+      await createLedger(cluster);
+      cutPower(cluster, 1, 2, 3);
+      await start(cluster, 1, 2);
+      assert.equal((await stateOf(cluster))?.leader, 3);
+      await cluster.until('broker 1 leads', async () => (await stateOf(cluster))?.leader === 1);
+      assert.equal(recordsOf(cluster, 1), 10);
+    }));
+
+  it('recovers when the controller changes during the wait', () =>
+    new ClusterSimulation(4).run(3, async (cluster) => {
+      await createLedger(cluster);
+      cutPower(cluster, 1, 2, 3);
+      await start(cluster, 1, 2);
+      await cluster.stop(1);
+      await inSync(cluster, 1);
+      assert.equal(recordsOf(cluster, 2), 10);
+    }));
+
+  it('recovers after the log directory of its last in-sync replica was moved without the hidden files', () =>
+    new ClusterSimulation(5).run(3, async (cluster) => {
+      await createLedger(cluster);
+      for (const id of [1, 2, 3]) await cluster.stop(id);
+      const { disk } = cluster.host(3);
+      for (const name of disk.tree.list('/kafka'))
+        if (name.startsWith('.')) removeTree(disk, `/kafka/${name}`);
+      await start(cluster, 3, 2);
+      await inSync(cluster, 2);
+      assert.equal(recordsOf(cluster, 2), 10);
+    }));
+
+  it('recovers when the disk of its last in-sync replica is mounted again', () =>
+    new ClusterSimulation(6).run(3, async (cluster) => {
+      const remount = await loseLastReplica(cluster, 'a replaced disk');
+      await start(cluster, 1, 3);
+      await cluster.stop(3);
+      remount();
+      await start(cluster, 3);
+      await inSync(cluster, 2);
+      assert.equal(recordsOf(cluster, 1), 10);
+    }));
+
+  it('gets the best running replica and the election command from doctor, if that was the last ISR member', () =>
+    new ClusterSimulation(7).run(3, async (cluster) => {
+      await loseLastReplica(cluster, 'a replaced disk');
+      await start(cluster, 1, 2);
+      assert.match(await doctor(cluster), /none of its in-sync .*start broker 3.*elect broker 2 .*unclean/);
+    }));
+});
+
+it('a replica refuses to lead with a lost log under a controller that does not read its report', () =>
+  new ClusterSimulation(1).run(3, async (cluster) => {
+    await loseLastReplica(cluster, 'a replaced disk');
+    await start(cluster, 1, 2);
+    const options = { connectString: 'zk:2181', sessionTimeoutMs: 4000 };
+    const zk = await ZooKeeperClient.connect(cluster.sim.host('client').env, options);
+    cluster.interceptors.push(async (_request, _context, next) => {
+      await zk.setData('/controller_epoch/settled', '{"version":1,"controller_epoch":0}');
+      return next();
+    });
+    await start(cluster, 3);
+    assert.deepEqual((await stateOf(cluster))?.offline, [3]);
+    await using admin = new Admin(cluster.sim.host('client').env, { bootstrapServers });
+    await admin.electLeaders('UNCLEAN', { partitions: [LEDGER] });
+    await inSync(cluster, 3);
+    assert.equal(recordsOf(cluster, 3), 10);
+  }));
+
+it('a leader without its oldest segments does not make followers delete theirs, but DeleteRecords does', () =>
+  new ClusterSimulation(1, { 'log.retention.check.interval.ms': '1000' }).run(2, async (cluster) => {
+    await cluster.createTopic('ledger', [[1, 2]], { 'segment.bytes': '100' });
+    await send(cluster, 5);
+    for (const id of [2, 1]) await cluster.stop(id);
+    removeTree(cluster.host(1).disk, '/kafka/ledger-0/00000000000000000000.log');
+    await start(cluster, 1, 2);
+    await send(cluster, 1);
+    await cluster.sim.advance(35_000);
+    const firstOffset = () => batchesOnDisk(cluster.host(2), ['/kafka'], 'ledger-0')?.[0]?.baseOffset;
+    assert.equal(firstOffset(), 0);
+    assert.ok(logged(cluster, /The oldest segments of \/kafka\/ledger-0 are missing/));
+    await using admin = new Admin(cluster.sim.host('client').env, { bootstrapServers });
+    await admin.deleteRecords([{ ...LEDGER, beforeOffset: 1 }]);
+    await cluster.until('the follower deletes the segment', async () => firstOffset() === 1);
   }));

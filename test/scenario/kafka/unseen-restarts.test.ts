@@ -132,7 +132,7 @@ for (const data of ['', 'nonsense', '{"version":1,"controller_epoch":1,"broker_e
       assert.deepEqual(leadership(story), [2, 0, [2, 3, 4]]);
       assert.match(
         story.zooKeeper.data(settledPath) ?? '',
-        /^\{"version":1,"controller_epoch":2,"broker_epochs":\{/,
+        /^\{"version":2,"controller_epoch":2,"broker_epochs":\{/,
       );
     },
   );

@@ -101,7 +101,7 @@ test('the tree of a new cluster is that of Kafka 3.9, with one node more', async
     await sim.advance(1000);
     const nodes = await look();
     const epoch = nodes.find(({ path }) => path === settledEpochsPath);
-    assert.match(epoch?.data ?? '', /^\{"version":1,"controller_epoch":1,"broker_epochs":\{"1":\d+\}\}$/);
+    assert.match(epoch?.data ?? '', /^\{"version":2,"controller_epoch":1,"broker_epochs":\{"1":\d+\}\}$/);
     const others = nodes.filter((node) => node !== epoch);
     assert.deepEqual(lines(others), lines(recorded('1-empty-cluster')));
     await cluster.stop();

@@ -127,6 +127,7 @@ export class FakeCluster {
       autoBalance: options.autoBalance ?? null,
       // Its brokers have no logs.
       replicaEnds: { of: async (queries) => queries.map(() => []) },
+      recoveryWaitMs: () => 0,
       remembersRestarts: options.forgetsRestarts !== true,
       registerBroker: register,
     });

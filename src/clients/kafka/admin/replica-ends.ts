@@ -10,6 +10,8 @@ export interface ReplicaEndDescription extends Replica {
   readonly endOffset: number;
   /** The leader epoch of the record with the largest timestamp; -1 for an empty log or a broker before 3.0. */
   readonly leaderEpoch: number;
+  /** Up to 16 leader epochs of the log, ending with that of its last batch. Apache's brokers do not report them. */
+  readonly recentEpochs?: readonly { readonly epoch: number; readonly startOffset: number }[];
 }
 
 const LIST_OFFSETS = { request: ListOffsetsRequest, response: ListOffsetsResponse };

@@ -7,11 +7,13 @@ import type { Admin } from './admin.ts';
 import { replicaKey } from './log-dirs.ts';
 import type { TopicDescription } from './topic-description.ts';
 
-/** A partition without a leader, whose last in-sync replica is on a running broker but has no usable log. */
+/** A replicated partition without a leader, although a broker with one of its replicas is running. */
 export interface WaitingPartition extends TopicPartition {
-  /** The broker of that replica. */
+  /** The broker of an in-sync replica. If it is running, its log is unusable or may lack records. */
   readonly lostOn: number;
-  /** Of the other replicas, the one with the most data. Null if none has reported its log. */
+  /** No broker with an in-sync replica is running. */
+  readonly isIsrStopped: boolean;
+  /** The running replica with the most data. Null if none has reported its log. */
   readonly best: { readonly brokerId: number; readonly endOffset: number } | null;
   /** The other replicas that have not reported their logs, and may have more. */
   readonly unknown: readonly number[];
@@ -21,7 +23,7 @@ export interface WaitingPartition extends TopicPartition {
   readonly command: string;
 }
 
-/** Finds the partitions that wait for an operator. Sends no request if all have a leader. */
+/** Finds the partitions that an operator can give a leader. Sends no request if all have a leader. */
 export async function findWaitingPartitions(
   admin: Admin,
   topics: readonly Pick<TopicDescription, 'name' | 'partitions'>[],
@@ -34,17 +36,23 @@ export async function findWaitingPartitions(
   const { brokers } = await admin.describeCluster(options);
   const live = new Map(brokers.map((broker) => [broker.id, broker]));
   const waiting = leaderless.flatMap(({ topic, partition, replicas, isr }) => {
-    const broker = isr.length === 1 && replicas.length > 1 ? live.get(isr[0] ?? -1) : undefined;
-    if (broker === undefined) return [];
-    const others = replicas
-      .filter((id) => id !== broker.id)
-      .map((brokerId) => ({ topic, partition, brokerId }));
-    return [{ topic, partition, broker, others }];
+    const broker = live.get([...isr, ...replicas].find((id) => live.has(id)) ?? -1);
+    if (broker === undefined || replicas.length === 1) return [];
+    const lostOn = isr.includes(broker.id) ? broker.id : (isr[0] ?? -1);
+    return [
+      {
+        topic,
+        partition,
+        broker,
+        lostOn,
+        replicas: replicas.map((brokerId) => ({ topic, partition, brokerId })),
+      },
+    ];
   });
-  const reachable = waiting.flatMap(({ others }) => others.filter(({ brokerId }) => live.has(brokerId)));
+  const reachable = waiting.flatMap(({ replicas }) => replicas.filter(({ brokerId }) => live.has(brokerId)));
   const outcomes = await admin.describeReplicaEnds(reachable, options).settled();
-  return waiting.map(({ topic, partition, broker, others }) => {
-    const ends = others.flatMap((replica) => {
+  return waiting.map(({ topic, partition, broker, lostOn, replicas }) => {
+    const ends = replicas.flatMap((replica) => {
       const outcome = outcomes.get(replicaKey(replica));
       return outcome === undefined || outcome instanceof KafkaError ? [] : [outcome];
     });
@@ -52,11 +60,12 @@ export async function findWaitingPartitions(
     return {
       topic,
       partition,
-      lostOn: broker.id,
+      lostOn,
+      isIsrStopped: !live.has(lostOn),
       best: best === undefined ? null : { brokerId: best.brokerId, endOffset: best.endOffset },
-      unknown: others
+      unknown: replicas
         .map(({ brokerId }) => brokerId)
-        .filter((id) => !ends.some((end) => end.brokerId === id)),
+        .filter((id) => id !== lostOn && !ends.some((end) => end.brokerId === id)),
       preferredByApache: ends
         .slice(0, best === undefined ? 0 : ends.indexOf(best))
         .map(({ brokerId }) => brokerId),

@@ -26,6 +26,11 @@ export const ownDefs = {
     valid: atLeast(1024),
     doc: 'Memory limit for responses that clients have not read yet, across all connections.',
   }),
+  'streamkeeper.replica.recovery.wait.ms': int(null, {
+    valid: atLeast(-1),
+    update: 'cluster-wide',
+    doc: 'How long a partition waits for its missing replicas if the running in-sync replicas may have lost records in a power failure. -1 waits without a limit. The default is twice zookeeper.session.timeout.ms.',
+  }),
   'streamkeeper.slow.request.ms': int(5000, {
     valid: atLeast(-1),
     update: 'cluster-wide',

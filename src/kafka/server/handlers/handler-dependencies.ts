@@ -16,6 +16,7 @@ import type { ReplicaManager } from '../../replica/replica-manager.ts';
 import type { TokenManager } from '../../tokens/token-manager.ts';
 import type { ZkStores } from '../../zk/stores.ts';
 import type { Coordination } from '../coordinators/coordination.ts';
+import type { LogReport } from '../recovery/log-report.ts';
 import type { BrokerIdentity } from '../startup/broker-identity.ts';
 
 /** The broker components that handlers use. */
@@ -31,6 +32,7 @@ export interface HandlerDependencies extends AppliedConfigs {
   readonly loggers: LoggerLevels;
   readonly topicConfigs: TopicConfigs;
   readonly groupConfigs: GroupConfigs;
+  readonly logReport: Pick<LogReport, 'isMissing'> | undefined;
   readonly replicas: ReplicaManager;
   readonly controller: Controller;
   readonly commands: CommandTarget;

@@ -48,7 +48,7 @@ function dataHandlers(deps: HandlerDependencies): Handler[] {
   return [
     produceHandler({ replicas, metadata, gate }),
     fetchHandler({ env, replicas, metadata, sessions, settingsFor, maxBytes: config().fetchMaxBytes }),
-    listOffsetsHandler({ replicas }),
+    listOffsetsHandler({ replicas, logReport: deps.logReport }),
     deleteRecordsHandler({ replicas }),
     offsetForLeaderEpochHandler({ replicas }),
     alterReplicaLogDirsHandler({ moves: replicas.moves }),

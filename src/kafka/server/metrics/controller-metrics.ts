@@ -58,6 +58,11 @@ export function* controllerMetrics({ context, counts, queuedEvents }: Controller
     'Leaders that were elected from outside the ISR.',
     counts.uncleanElections,
   );
+  yield counter(
+    'streamkeeper_controller_elections_without_all_replicas_total',
+    'Leaders that may lack records and were elected before all replicas had reported their logs.',
+    counts.electionsWithoutAllReplicas,
+  );
   yield* histogram(
     'kafka_controller_controllerstats_leaderelectionrateandtimems',
     'Milliseconds that the controller takes to handle brokers joining or leaving.',

@@ -2,8 +2,8 @@ import { controllerEpochPath } from './controller.ts';
 import { encodeObject, ZnodeObject } from './json.ts';
 
 /**
- * `/controller_epoch/logs-ID`: what a broker's log directories must match at its next start. Apache Kafka has
- * no such znode and ignores it.
+ * `/controller_epoch/logs-ID`: what a broker's log directories must match at its next start, and its report of
+ * incomplete logs to the controller. Apache Kafka has no such znode and ignores it.
  */
 export function brokerLogsPath(brokerId: number): string {
   return `${controllerEpochPath}/logs-${brokerId}`;
@@ -14,14 +14,27 @@ export interface BrokerLogs {
   readonly brokerEpoch: number;
   /** The number of directories that it wrote the epoch to. */
   readonly logDirs: number;
-  /** Partitions, as `topic-partition`, whose logs are known to be lost and which wait for a leader. */
+  /** The in-sync replicas, as `topic-partition`, whose logs are known to be lost. */
   readonly lost: readonly string[];
-  /** Partitions that may have lost records in a power failure, and wait for a comparison with other replicas. */
+  /** The in-sync replicas whose logs are in doubt. */
   readonly unverified: readonly string[];
+  /** The lists did not fit, so all other replicas count as in doubt. */
+  readonly hasUnlisted: boolean;
+  /** The epoch of the directories that had the lost logs, by which they are recognized if they come back. */
+  readonly epochBeforeLoss: number | undefined;
 }
 
-export function encodeBrokerLogs({ brokerEpoch, logDirs, lost, unverified }: BrokerLogs): Buffer {
-  return encodeObject({ version: 1, broker_epoch: brokerEpoch, log_dirs: logDirs, lost, unverified });
+export function encodeBrokerLogs(logs: BrokerLogs): Buffer {
+  const { brokerEpoch, logDirs, lost, unverified, hasUnlisted, epochBeforeLoss } = logs;
+  return encodeObject({
+    version: 1,
+    broker_epoch: brokerEpoch,
+    log_dirs: logDirs,
+    lost,
+    unverified,
+    ...(hasUnlisted && { unlisted: 1 }),
+    ...(epochBeforeLoss !== undefined && { epoch_before_loss: epochBeforeLoss }),
+  });
 }
 
 export function decodeBrokerLogs(brokerId: number, data: Buffer | null): BrokerLogs {
@@ -31,5 +44,7 @@ export function decodeBrokerLogs(brokerId: number, data: Buffer | null): BrokerL
     logDirs: json.integer('log_dirs'),
     lost: json.strings('lost'),
     unverified: json.has('unverified') ? json.strings('unverified') : [],
+    hasUnlisted: json.has('unlisted'),
+    epochBeforeLoss: json.has('epoch_before_loss') ? json.integer('epoch_before_loss') : undefined,
   };
 }

@@ -161,7 +161,7 @@ describe('the leader of a partition', () => {
         assignment: [1, 2, 3],
         online: new Set(online),
         shuttingDown: new Set(rest.shuttingDown),
-        uncleanLeader: rest.unclean === true ? online.toSorted()[0] : undefined,
+        recoveredLeader: rest.unclean === true ? online.toSorted()[0] : undefined,
       };
       const { elected, recipients } = electLeader(kind, input);
       assert.deepEqual(recipients, told);

@@ -48,9 +48,15 @@ export const t = texts({
   'under-replicated': ['under-replicated', '副本不足'],
   lostLog: [
     (partition: string, broker: string) =>
-      `Partition ${partition} has no leader: its last in-sync replica, on broker ${broker}, has no usable log. If the disk can be repaired or mounted, restart that broker with it.`,
+      `Partition ${partition} has no leader: its in-sync replica on broker ${broker} may have lost records. After a power failure, the controller elects a leader within the recovery wait. If a failed disk can be repaired or mounted, restart that broker with it.`,
     (partition: string, broker: string) =>
-      `分区 ${partition} 没有 Leader：其最后一个同步副本（位于 Broker ${broker}）没有可用的日志。如果磁盘可以修复或挂载，请带着该磁盘重启这个 Broker。`,
+      `分区 ${partition} 没有 Leader：其位于 Broker ${broker} 的同步副本可能丢失了记录。断电后，控制器会在恢复等待时间内选出 Leader。如果故障磁盘可以修复或挂载，请带着该磁盘重启这个 Broker。`,
+  ],
+  isrStopped: [
+    (partition: string, broker: string) =>
+      `Partition ${partition} has no leader: none of its in-sync replicas is running. Start broker ${broker} if you can.`,
+    (partition: string, broker: string) =>
+      `分区 ${partition} 没有 Leader：其同步副本都未运行。如果可以，请启动 Broker ${broker}。`,
   ],
   mayHaveMore: [
     (brokers: string) => `Start the brokers that may have more data: ${brokers}.`,

@@ -2,14 +2,14 @@ import type { PartitionRow } from '../../../api/topics.ts';
 import { Text } from '../../ui/text.tsx';
 import { t } from './texts.ts';
 
-/** Tells the operator how to give a leader to a partition whose last in-sync replica has lost its log. */
+/** Tells the operator how to give a leader to a partition that has none. */
 export function Waiting({ row: { partition, waiting } }: { row: PartitionRow }) {
   if (waiting === undefined) return null;
-  const { lostOn, best, unknown, preferredByApache, command } = waiting;
+  const { lostOn, isIsrStopped, best, unknown, preferredByApache, command } = waiting;
   return (
     <p class="notice bad">
       <span>
-        {t.lostLog(String(partition), String(lostOn))}{' '}
+        {(isIsrStopped ? t.isrStopped : t.lostLog)(String(partition), String(lostOn))}{' '}
         {unknown.length > 0 && t.mayHaveMore(unknown.join(', '))}{' '}
         {best !== null && (
           <>

@@ -1,20 +1,21 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { lostLogFindings } from '../../../../src/cli/doctor/lost-logs.ts';
+import { waitingFindings } from '../../../../src/cli/doctor/waiting-partitions.ts';
 
-it('doctor suggests an election for all partitions only if all their replicas are running', () => {
+it('doctor advises starting the stopped brokers before an election for all partitions', () => {
   const summary = (unknownOfLast: number[]) =>
-    lostLogFindings(
+    waitingFindings(
       Array.from({ length: 9 }, (_, partition) => ({
         topic: 'orders',
         partition,
         lostOn: 1,
+        isIsrStopped: false,
         best: { brokerId: 2, endOffset: 10 },
         unknown: partition === 8 ? unknownOfLast : [],
         preferredByApache: [],
         command: 'kafka-leader-election.sh',
       })),
     ).at(-1)?.remedy;
-  assert.match(summary([]) ?? '', /--all-topic-partitions/);
-  assert.equal(summary([3]), 'start broker 3, which may have more data, and run doctor again');
+  assert.match(summary([]) ?? '', /^elect .*--all-topic-partitions/);
+  assert.match(summary([3]) ?? '', /^start broker 3, .*if that is not possible, .*--all-topic-partitions/);
 });

@@ -1,0 +1,103 @@
+import { mapConcurrently } from '../../../base/concurrency-limiter.ts';
+import { unlessMalformed } from '../../../base/malformed-error.ts';
+import { type TopicPartition, topicPartitionKey } from '../../../wire/kafka/topic-partition.ts';
+import type { LogManager } from '../../log/log-manager.ts';
+import type { LeaderAndIsr } from '../../metadata/model.ts';
+import type { TopicStore } from '../../zk/topic-store.ts';
+import { MAX_IN_FLIGHT_REQUESTS } from '../../zk/zk-connection.ts';
+import type { BrokerLogs } from '../../zk/znodes/broker-logs.ts';
+
+/**
+ * Why a replica may lack committed records. A log that is not lost is in doubt: at most its newest records are
+ * known to be gone, and no disk or backup can bring them back.
+ */
+export const CAUSES = {
+  missing: { isLost: true, text: 'its log is missing or unreadable' },
+  older: {
+    isLost: true,
+    text: 'its log directory is not the one that the broker last used, or is an older copy',
+  },
+  truncated: { isLost: true, text: 'its log lacks records that had been flushed' },
+  recorded: { isLost: true, text: 'an earlier start found its log incomplete' },
+  unflushed: { isLost: false, text: 'its log lost unflushed records in a power failure' },
+  rebooted: { isLost: false, text: 'its host stopped before the log was flushed' },
+  uncreated: { isLost: false, text: 'the broker stopped before it created the log' },
+  moved: {
+    isLost: false,
+    text: 'its log directory was moved or copied without the hidden file .broker-epoch',
+  },
+  returned: { isLost: false, text: 'its log directory was missing at an earlier start' },
+  unverified: { isLost: false, text: 'its log was in doubt at an earlier start' },
+} as const;
+
+type Cause = keyof typeof CAUSES;
+
+export interface IncompleteLog extends TopicPartition {
+  readonly cause: Cause;
+  /** The number of assigned replicas. */
+  readonly replicas: number;
+  /** The partition's state before this broker registered. */
+  readonly state: LeaderAndIsr;
+}
+
+export interface Evidence {
+  readonly brokerId: number;
+  readonly logs: LogManager;
+  /** Null if the broker has stored none. */
+  readonly stored: BrokerLogs | null;
+  /** The log directories that had no `meta.properties` at this start. */
+  readonly newLogDirs: ReadonlySet<string>;
+}
+
+/**
+ * Finds this broker's in-sync replicas whose loaded logs may be incomplete. Skips malformed znodes, which the
+ * controller reports and elects no leader from.
+ */
+export async function findIncompleteLogs(topics: TopicStore, evidence: Evidence): Promise<IncompleteLog[]> {
+  const causeOf = causes(evidence);
+  const assigned = await mapConcurrently(await topics.topics(), MAX_IN_FLIGHT_REQUESTS, async (topic) => {
+    const stored = await unlessMalformed(topics.assignment(topic));
+    return [...(stored?.partitions ?? [])].flatMap(([partition, { replicas }]) => {
+      const cause = replicas.includes(evidence.brokerId) ? causeOf({ topic, partition }) : undefined;
+      if (cause === undefined || (cause === 'rebooted' && replicas.length === 1)) return [];
+      return [{ topic, partition, cause, replicas: replicas.length }];
+    });
+  });
+  const inSync = await mapConcurrently(assigned.flat(), MAX_IN_FLIGHT_REQUESTS, async (log) => {
+    const state = await unlessMalformed(topics.partitionState(log.topic, log.partition));
+    return state?.isr.includes(evidence.brokerId) === true ? [{ state, ...log }] : [];
+  });
+  return inSync.flat();
+}
+
+function causes({ logs, stored, newLogDirs }: Evidence): (partition: TopicPartition) => Cause | undefined {
+  const loaded = logs.loadFindings();
+  const current = loaded.filter(
+    ({ logDir, brokerEpoch }) => !newLogDirs.has(logDir) && brokerEpoch >= (stored?.brokerEpoch ?? -1),
+  );
+  const hasAllLogDirs =
+    logs.offlineLogDirs.length === 0 && current.length >= Math.max(loaded.length, stored?.logDirs ?? 0);
+  const recorded = new Set(stored?.lost);
+  const unverified = new Set(stored?.unverified);
+  return (partition) => {
+    const key = topicPartitionKey(partition);
+    const log = logs.get(partition);
+    if (log === undefined) {
+      const hasExisted =
+        recorded.has(key) || logs.isUnreadable(partition) || loaded.some(({ gone }) => gone.has(key));
+      return hasAllLogDirs && !hasExisted ? 'uncreated' : 'missing';
+    }
+    const directory = loaded.find(({ logDir }) => logDir === log.logDir);
+    if (directory === undefined || newLogDirs.has(log.logDir)) return 'older';
+    const shortened = directory.shortened.get(key);
+    if (shortened === 'truncated') return shortened;
+    if (!current.includes(directory)) {
+      if (recorded.has(key)) return directory.brokerEpoch === stored?.epochBeforeLoss ? 'returned' : 'older';
+      return directory.brokerEpoch < 0 ? 'moved' : 'older';
+    }
+    if (recorded.has(key)) return 'recorded';
+    if (shortened !== undefined) return shortened;
+    if (directory.mayLackUnflushed && log.config.flushMessages > 1) return 'rebooted';
+    return unverified.has(key) || stored?.hasUnlisted === true ? 'unverified' : undefined;
+  };
+}

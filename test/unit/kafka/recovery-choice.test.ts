@@ -1,0 +1,65 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import {
+  chooseLeader,
+  type ReplicaReport,
+  type UncleanElection,
+} from '../../../src/kafka/controller/recovery-choice.ts';
+
+type Given = Partial<ReplicaReport>;
+
+/** `log` has the leader epoch of each record, as a digit. */
+function outside(log: string): Given {
+  const recentEpochs = [...new Set(log)].map((digit) => ({
+    epoch: Number(digit),
+    startOffset: log.indexOf(digit),
+  }));
+  return { end: { endOffset: log.length, leaderEpoch: 0, recentEpochs } };
+}
+const inDoubt = (log: string, hasWaited = false): Given => ({
+  ...outside(log),
+  condition: 'in-doubt',
+  hasWaited,
+});
+const lost = (log: string, hasWaited = false): Given => ({ ...outside(log), condition: 'lost', hasWaited });
+const onApache = (endOffset: number, leaderEpoch: number): Given => ({ end: { endOffset, leaderEpoch } });
+const absent: Given = { isOnline: false };
+
+const CASES: [rule: string, replicas: Given[], leader: number | undefined, unclean?: UncleanElection][] = [
+  ['elects a member that has only restarted at once', [inDoubt('00'), { condition: 'restarted' }, absent], 2],
+  ['waits for an absent replica', [inDoubt('0'), inDoubt('00'), absent], undefined],
+  ['waits for a running replica that has not reported', [inDoubt('0'), {}], undefined],
+  ['elects the longest log after the wait', [inDoubt('0', true), inDoubt('00'), absent], 2],
+  ['does not count the wait of a lost replica', [lost('', true), inDoubt('00'), absent], undefined],
+  [
+    'elects a member that cannot report after the wait',
+    [outside('0'), { condition: 'in-doubt', hasWaited: true }],
+    2,
+  ],
+  ['prefers the later epoch among members', [inDoubt('0000'), inDoubt('01')], 2],
+  ['prefers a member to an equal log outside the ISR', [outside('00'), inDoubt('00')], 2],
+  ["elects a log outside the ISR that continues the member's", [inDoubt('01'), outside('012')], 2],
+  ['skips a longer log of an earlier epoch', [outside('0000'), inDoubt('01')], 2],
+  ["skips a later epoch that would truncate the member's log", [outside('0222'), inDoubt('01')], 2],
+  ["elects Apache's longer log if it has the member's last epoch", [inDoubt('01'), onApache(4, 1)], 2],
+  ["skips Apache's longer log if its last epoch may be earlier", [onApache(4, 0), inDoubt('01')], 2],
+  ['never elects a lost log while a replica is absent', [lost('', true), outside(''), absent], undefined],
+  ['leaves the choice to an operator if the only member is lost', [lost('', true), outside('0')], undefined],
+  ['elects a lost log if no replica has more', [outside('0'), lost('0')], 2],
+  ['does not wait if unclean elections are allowed', [inDoubt('0'), absent], 1, 'allowed'],
+  ['waits before an unclean election of a lost log', [lost(''), absent], undefined, 'allowed'],
+  ['elects a lost log uncleanly after the wait', [lost('', true), absent], 1, 'allowed'],
+  ['elects a lost log on request', [lost(''), absent], 1, 'requested'],
+  ['ranks by the last epoch in an unclean election', [outside('0000'), outside('01')], 2, 'requested'],
+  ['prefers an unknown log to an empty one in an unclean election', [outside(''), {}], 2, 'requested'],
+];
+
+describe('the choice of a leader without a complete ISR member', () => {
+  const defaults = { isOnline: true, condition: undefined, end: undefined, hasWaited: false };
+  for (const [rule, replicas, leader, unclean = 'forbidden'] of CASES) {
+    it(rule, () => {
+      const reports = replicas.map((given, index) => ({ brokerId: index + 1, ...defaults, ...given }));
+      assert.equal(chooseLeader(reports, unclean), leader);
+    });
+  }
+});
