@@ -2,6 +2,8 @@
 export interface ThreadTask<Output> {
   /** The bundle that serves `run` in a worker thread. */
   readonly bundle: string;
+  /** Lowers the pool's own limit on its threads. */
+  readonly maxThreads?: number | undefined;
   run(input: Uint8Array): Output;
 }
 

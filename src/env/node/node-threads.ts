@@ -1,4 +1,4 @@
-import { availableParallelism } from 'node:os';
+import { availableParallelism, totalmem } from 'node:os';
 import type { ThreadPool, Threads } from '../threads.ts';
 import type { Timer } from '../timers.ts';
 import { unfakedTime } from './unfaked-time.ts';
@@ -8,6 +8,10 @@ import { WorkerThread } from './worker-thread.ts';
 const RESERVED_CORES = 2;
 /** One main thread cannot supply more threads with work. */
 const MAX_THREADS = 4;
+/** Memory that is left to the main thread. */
+const RESERVED_BYTES = 256 * 1024 * 1024;
+/** A busy thread takes about a quarter of this. */
+const BYTES_PER_THREAD = 128 * 1024 * 1024;
 /** Jobs wait in the thread, so that it does not depend on the main thread for the next one. */
 const MAX_JOBS_PER_THREAD = 4;
 const JOB_TIMEOUT_MS = 10_000;
@@ -21,11 +25,18 @@ interface PooledThread<Output> {
   wasUsed: boolean;
 }
 
-/** `maxThreads` applies to each pool. By default it depends on the cores that the process may use. */
+function defaultMaxThreads(): number {
+  // Without a container limit, this is 0, undefined or about 2^64, depending on the runtime.
+  const memoryBytes = Math.min(process.constrainedMemory?.() || Number.POSITIVE_INFINITY, totalmem());
+  const byMemory = Math.floor((memoryBytes - RESERVED_BYTES) / BYTES_PER_THREAD);
+  return Math.min(MAX_THREADS, availableParallelism() - RESERVED_CORES, byMemory);
+}
+
+/** `maxThreads` applies to each pool. By default it depends on the cores and memory that the process may use. */
 export function nodeThreads(maxThreads?: number, timers = unfakedTime.timers): Threads {
   return {
-    pool: ({ bundle }, onFailure) => {
-      const limit = maxThreads ?? Math.min(MAX_THREADS, availableParallelism() - RESERVED_CORES);
+    pool: ({ bundle, maxThreads: taskLimit = Number.POSITIVE_INFINITY }, onFailure) => {
+      const limit = Math.min(taskLimit, maxThreads ?? defaultMaxThreads());
       return new NodeThreadPool({ bundle, limit, timers, onFailure });
     },
   };

@@ -28,6 +28,7 @@ export function socketOptions(config: BrokerConfig) {
     backlog: config.socketListenBacklogSize,
     connectionsMaxIdleMs: config.connectionsMaxIdleMs,
     queuedMaxRequestBytes: config.queuedMaxRequestBytes,
+    queuedMaxProduceBytes: config.streamkeeperQueuedMaxProduceBytes,
     queuedMaxResponseBytes: config.streamkeeperQueuedMaxResponseBytes,
   };
 }

@@ -11,6 +11,7 @@ import { FrameSplitter } from '../../wire/kafka/frame.ts';
 import { readRequestHeader } from '../../wire/kafka/headers.ts';
 import { ProduceRequest } from '../../wire/kafka/messages/00-produce.ts';
 import { type ConnectionInfo, closeConnection, noResponse } from '../api/common/handler.ts';
+import { type ProduceBudget, ProduceUsage } from './produce-budget.ts';
 import type { RequestBudget } from './request-budget.ts';
 import { type RequestCounts, RequestTrace } from './request-counts.ts';
 import type { DispatchResult, RequestDispatcher } from './request-dispatcher.ts';
@@ -44,6 +45,7 @@ export interface ClientConnectionOptions {
   /** `socket.request.max.bytes` */
   readonly maxRequestBytes: number;
   readonly requests: RequestBudget;
+  readonly produces: ProduceBudget;
   readonly answers: ResponseMemoryPool;
   readonly refusals: RefusalLog;
   readonly counts?: RequestCounts | undefined;
@@ -80,6 +82,11 @@ export class ClientConnection implements Client, ConnectionHandler {
     this.reserve();
     this.applyBackpressure();
   };
+  private readonly produceUsage = new ProduceUsage(() => {
+    // The wait for memory was not the client's idle time.
+    this.lastActiveMs = this.options.env.clock.monotonicMs();
+    this.applyBackpressure();
+  });
   /** Requests waiting for their handlers, and responses queued behind them, in order. */
   private readonly inFlight: ResponseSlot[] = [];
   /** Whether all in-flight requests are Produce requests. */
@@ -145,11 +152,11 @@ export class ClientConnection implements Client, ConnectionHandler {
   }
 
   /**
-   * Milliseconds since the last activity; 0 while a request is in flight. A client that keeps deleted segment
-   * files open counts as idle from the start of the response, however slowly it reads.
+   * Milliseconds since the last activity; 0 while a request is in flight or waits for memory. A client that keeps
+   * deleted segment files open counts as idle from the start of the response, however slowly it reads.
    */
   idleMs(nowMs: number): number {
-    if (this.inFlight.length > 0) return 0;
+    if (this.inFlight.length > 0 || this.options.produces.isWaiting(this.produceUsage)) return 0;
     return nowMs - (this.hold.hasLeftOvers ? this.respondedMs : this.lastActiveMs);
   }
 
@@ -170,8 +177,10 @@ export class ClientConnection implements Client, ConnectionHandler {
   private receive(bytes: Buffer): void {
     if (this.closed) return;
     this.lastActiveMs = this.options.env.clock.monotonicMs();
+    let hasNewRequest = false;
     try {
       for (const request of this.splitter.push(bytes)) {
+        hasNewRequest = true;
         this.waiting.push(request);
         this.waitingBytes += request.length;
         if (this.reservedBytes === 0) this.options.requests.add(request.length);
@@ -182,7 +191,10 @@ export class ClientConnection implements Client, ConnectionHandler {
       return;
     }
     this.reserve();
-    this.work();
+    this.serveWaiting();
+    // Only now that the request counts as in flight, or its memory would be given to another connection.
+    if (hasNewRequest) this.options.produces.endReceiving(this.produceUsage);
+    this.applyBackpressure();
   }
 
   /** Reserves memory for the incoming request. Reading pauses if there is none. */
@@ -194,6 +206,11 @@ export class ClientConnection implements Client, ConnectionHandler {
   }
 
   private work(): void {
+    this.serveWaiting();
+    this.applyBackpressure();
+  }
+
+  private serveWaiting(): void {
     while (!this.blocked && !this.closed) {
       const [request] = this.waiting;
       if (request === undefined || !this.mayServe(request) || this.isMuted()) break;
@@ -203,7 +220,6 @@ export class ClientConnection implements Client, ConnectionHandler {
       this.info.isProduceQueued = next !== undefined && isProduce(next);
       this.serve(request);
     }
-    this.applyBackpressure();
   }
 
   private mayServe(request: Buffer): boolean {
@@ -226,7 +242,7 @@ export class ClientConnection implements Client, ConnectionHandler {
   }
 
   private serve(request: Buffer): void {
-    const { requests, dispatcher, env } = this.options;
+    const { requests, produces, dispatcher, env } = this.options;
     const trace = this.spareTraces.pop() ?? new RequestTrace();
     const freeSinceMs = Math.max(this.lastActiveMs, this.info.mutedUntilMs ?? 0);
     let result: ReturnType<RequestDispatcher['dispatch']>;
@@ -249,9 +265,12 @@ export class ClientConnection implements Client, ConnectionHandler {
     const slot: ResponseSlot = { result: undefined, trace };
     this.onlyProduces = isProduce(request);
     this.inFlight.push(slot);
+    const produceBytes = this.onlyProduces ? request.length : 0;
+    produces.add(this.produceUsage, produceBytes);
     result.then(
       (later) => {
         requests.release(request.length);
+        produces.release(this.produceUsage, produceBytes);
         slot.result = later;
         trace.readyMs = env.clock.monotonicMs();
         this.respondInOrder(trace.readyMs);
@@ -259,6 +278,7 @@ export class ClientConnection implements Client, ConnectionHandler {
       },
       (error: unknown) => {
         requests.release(request.length);
+        produces.release(this.produceUsage, produceBytes);
         this.fail(error);
       },
     );
@@ -344,11 +364,21 @@ export class ClientConnection implements Client, ConnectionHandler {
       this.lacksMemory ||
       this.muted !== undefined ||
       this.waiting.length >= MAX_WAITING_REQUESTS ||
-      this.waitingBytes >= MAX_WAITING_BYTES;
+      this.waitingBytes >= MAX_WAITING_BYTES ||
+      !this.hasProduceMemory();
     if (full === this.paused) return;
     this.paused = full;
     if (full) this.connection.pause();
     else this.connection.resume();
+  }
+
+  private hasProduceMemory(): boolean {
+    const { splitter, produceUsage } = this;
+    const { produces } = this.options;
+    const incomingBytes = splitter.firstInt16 === ApiKey.Produce ? splitter.announcedBytes : 0;
+    if (produces.mayRead(produceUsage, incomingBytes)) return true;
+    if (produces.isWaiting(produceUsage)) splitter.shrink();
+    return false;
   }
 
   private fail(error: unknown): void {
@@ -386,7 +416,8 @@ export class ClientConnection implements Client, ConnectionHandler {
     if (this.closed) return;
     this.closed = true;
     this.waiting.length = 0;
-    const { requests } = this.options;
+    const { requests, produces } = this.options;
+    produces.endReceiving(this.produceUsage);
     requests.forget(this.reserveAgain);
     requests.release(this.waitingBytes + this.reservedBytes);
     this.completeSending();

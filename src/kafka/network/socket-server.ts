@@ -8,6 +8,7 @@ import type { Endpoint } from '../config/listeners.ts';
 import { type ConnectionLimits, ConnectionQuotas } from '../quota/connection-quotas.ts';
 import type { AcceptGate } from './accept-gate.ts';
 import { type Client, ClientConnection, type ClientConnectionOptions } from './client-connection.ts';
+import { ProduceBudget } from './produce-budget.ts';
 import { RequestBudget } from './request-budget.ts';
 import type { RequestCounts } from './request-counts.ts';
 import type { RequestDispatcher } from './request-dispatcher.ts';
@@ -28,6 +29,8 @@ export interface SocketServerOptions {
   readonly connectionsMaxIdleMs: number;
   /** `queued.max.request.bytes`; unlimited if not positive. */
   readonly queuedMaxRequestBytes: number;
+  /** `streamkeeper.queued.max.produce.bytes`; unlimited if not positive. */
+  readonly queuedMaxProduceBytes: number;
   /** `streamkeeper.queued.max.response.bytes` */
   readonly queuedMaxResponseBytes: number;
   /** Enforces connection creation rates. Without it, connections are accepted immediately. */
@@ -62,6 +65,7 @@ export class SocketServer {
   private readonly dispatcher: RequestDispatcher;
   private readonly quotas: ConnectionQuotas;
   private readonly requests: RequestBudget;
+  private readonly produces: ProduceBudget;
   private readonly responses: ResponseMemoryPool;
   /** By the name of the listener. */
   private readonly listeners = new Map<string, OpenListener>();
@@ -84,6 +88,7 @@ export class SocketServer {
     this.quotas = new ConnectionQuotas(limits);
     this.dispatcher = dispatcher;
     this.requests = new RequestBudget(options.queuedMaxRequestBytes);
+    this.produces = new ProduceBudget(env.timers, options.queuedMaxProduceBytes);
     this.responses = new ResponseMemoryPool(options.queuedMaxResponseBytes);
     this.refusals = new RefusalLog(env);
   }
@@ -209,6 +214,7 @@ export class SocketServer {
       dispatcher: this.dispatcher,
       maxRequestBytes: this.options.requestMaxBytes,
       requests: this.requests,
+      produces: this.produces,
       answers: this.responses,
       refusals: this.refusals,
       counts: this.options.counts,

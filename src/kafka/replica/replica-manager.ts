@@ -53,6 +53,8 @@ export interface ReplicaManagerOptions {
   readonly settingsFor: (topic: string) => TopicSettings;
   /** Maximum in-memory size of one decompressed batch. */
   readonly uncompressedLimitBytes: number;
+  /** `streamkeeper.validation.max.threads` */
+  readonly maxValidationThreads?: number;
   /** The current `transaction.partition.verification.enable`. */
   readonly verifiesTransactions: () => boolean;
   /** `replica.lag.time.max.ms` */
@@ -136,7 +138,7 @@ export class ReplicaManager {
       // Separate time slices, so that appends do not queue behind controller commands.
       pace: new TimeSlicer(env.timers),
       firstStepPace: new TimeSlicer(env.timers),
-      threads: new ValidationThreads(env, options.settingsFor),
+      threads: new ValidationThreads(env, options.settingsFor, options.maxValidationThreads),
       partitions: this,
       settingsFor: options.settingsFor,
       uncompressedLimitBytes: options.uncompressedLimitBytes,

@@ -25,9 +25,13 @@ export class ValidationThreads {
   private readonly settingsFor: (topic: string) => TopicSettings;
   private unsent: Job | undefined;
 
-  constructor({ threads, log }: Pick<Env, 'threads' | 'log'>, settingsFor: (topic: string) => TopicSettings) {
+  constructor(
+    { threads, log }: Pick<Env, 'threads' | 'log'>,
+    settingsFor: (topic: string) => TopicSettings,
+    maxThreads?: number,
+  ) {
     this.settingsFor = settingsFor;
-    this.pool = threads?.pool({ bundle: 'validation-worker', run: summarizeBatches }, (error) =>
+    this.pool = threads?.pool({ bundle: 'validation-worker', maxThreads, run: summarizeBatches }, (error) =>
       log.warn(
         'A validation thread failed. Until a restart, the main thread validates all compressed batches',
         {

@@ -97,6 +97,7 @@ export function createReplication(deps: ReplicationDependencies): Replication {
     metadata,
     settingsFor: (topic) => topicConfigs.settingsOf(topic),
     uncompressedLimitBytes: UNCOMPRESSED_LIMIT_BYTES,
+    maxValidationThreads: config.streamkeeperValidationMaxThreads,
     verifiesTransactions: () => deps.config().transactionPartitionVerificationEnable,
     replicaLagTimeMaxMs: config.replicaLagTimeMaxMs,
     isrChanges,

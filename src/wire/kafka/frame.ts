@@ -71,6 +71,16 @@ export class FrameSplitter {
     return this.prefixBytes + this.bodyBytes;
   }
 
+  /** The start of the frame that is coming in, which is a request's API key; undefined until it has arrived. */
+  get firstInt16(): number | undefined {
+    return this.bodyBytes < 2 ? undefined : this.body.readInt16BE(0);
+  }
+
+  /** Frees the memory allocated for the part of the current frame that has not arrived. */
+  shrink(): void {
+    if (this.body.length > this.bodyBytes) this.body = Buffer.from(this.body.subarray(0, this.bodyBytes));
+  }
+
   private checkLength(length: number): number {
     if (length < 0 || length > this.maxFrameBytes) {
       throw new MalformedError(`invalid frame of ${length} bytes, the limit is ${this.maxFrameBytes}`);

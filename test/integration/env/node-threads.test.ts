@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
+import { syncBuiltinESMExports } from 'node:module';
+import os from 'node:os';
 import { it, type TestContext } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { nodeThreads } from '../../../src/env/node/node-threads.ts';
@@ -87,4 +89,28 @@ it('an idle thread does not keep the process alive', () => {
     options,
   );
   assert.deepEqual({ status, stdout, stderr }, { status: 0, stdout: '0\n', stderr: '' });
+});
+
+it('no thread starts in a container of 256 MiB, or if the task allows none', (t) => {
+  t.mock.method(os, 'availableParallelism', () => 16);
+  const memory = t.mock.method(process, 'constrainedMemory');
+  syncBuiltinESMExports();
+  t.after(() => {
+    t.mock.restoreAll();
+    syncBuiltinESMExports();
+  });
+  const startsThread = (limitMib: number, maxThreads: number) => {
+    memory.mock.mockImplementation(() => limitMib * 2 ** 20);
+    // The idle check starts with the first thread.
+    const every = t.mock.fn(() => ({ cancel: () => undefined }));
+    const task = { bundle: 'validation-worker', maxThreads, run: summarizeBatches };
+    const pool = nodeThreads(undefined, { ...nodeTimers, every }).pool(task, assert.ifError);
+    pool.accepts(true);
+    pool.close();
+    return every.mock.callCount() > 0;
+  };
+  assert.deepEqual(
+    [startsThread(256, 4), startsThread(384, 4), startsThread(0, 4), startsThread(0, 0)],
+    [false, true, true, false],
+  );
 });

@@ -81,12 +81,14 @@ const REGISTRY_CLIENT = [
   'typeof Schema.new(1) takes: -StoredSchema',
 ];
 
-/** Programs get the configuration from `loadBrokerConfig`, which fills this in. */
-const API_VERSIONS = 'BrokerConfig needs: +streamkeeperApiVersions';
+/** Programs get the configuration from `loadBrokerConfig`, which fills these in. */
+const KEYS_SINCE_4 =
+  '+streamkeeperQueuedMaxProduceBytes +streamkeeperReplicaRecoveryWaitMs +streamkeeperValidationMaxThreads';
+const CONFIG_SINCE_3 = `BrokerConfig needs: +streamkeeperApiVersions ${KEYS_SINCE_4}`;
 
 /** Differences from release 2 that break no program. */
 const COMPATIBLE_WITH_2 = [
-  API_VERSIONS,
+  CONFIG_SINCE_3,
   ...STORAGE_FLAGS,
   ...REGISTRY_CLIENT,
   REGISTRY_PORT,
@@ -141,7 +143,7 @@ const STREAMS_SERDES = [
 
 /** Differences from release 3 that break no program. */
 const COMPATIBLE_WITH_3 = [
-  API_VERSIONS,
+  CONFIG_SINCE_3,
   ...STORAGE_FLAGS,
   // The function still receives a StreamRecord, which now also has a signal.
   ...['filter', 'flatMap', 'flatMapValues', 'forEach', 'map', 'mapValues'].map(
@@ -160,7 +162,7 @@ const COMPATIBLE_WITH_3 = [
 ];
 
 /** Differences from release 4 that break no program. */
-const COMPATIBLE_WITH_4: readonly string[] = [];
+const COMPATIBLE_WITH_4: readonly string[] = [`BrokerConfig needs: ${KEYS_SINCE_4}`];
 
 /** Facts carry the name of the declaration. The `export` facts keep the old name, which must still be exported. */
 const RENAMED = new Map([

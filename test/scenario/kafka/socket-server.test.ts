@@ -52,6 +52,7 @@ class Server {
       backlog: BACKLOG,
       connectionsMaxIdleMs: IDLE_MS,
       queuedMaxRequestBytes: 100_000,
+      queuedMaxProduceBytes: 100_000,
       queuedMaxResponseBytes: 100_000,
     };
     const dispatcher = new RequestDispatcher(env, new HandlerTable([heartbeat]));

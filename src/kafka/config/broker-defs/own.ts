@@ -1,5 +1,5 @@
 import { int, long, string } from '../../../base/config-keys/config-def.ts';
-import { atLeast, oneOf } from '../../../base/config-keys/validators.ts';
+import { atLeast, between, oneOf } from '../../../base/config-keys/validators.ts';
 import { metricsAddress } from './metrics-listener.ts';
 
 /**
@@ -22,6 +22,10 @@ export const ownDefs = {
     valid: { text: 'HOST:PORT', check: (_, { text }) => void (text && metricsAddress(text)) },
     doc: 'Address that serves /metrics, /health and /ready over HTTP; empty disables them.',
   }),
+  'streamkeeper.queued.max.produce.bytes': long(33_554_432, {
+    valid: atLeast(-1),
+    doc: 'Memory limit for Produce requests in flight, across all connections. Above it, producers are slowed down. -1 or 0 disables the limit.',
+  }),
   'streamkeeper.queued.max.response.bytes': long(33_554_432, {
     valid: atLeast(1024),
     doc: 'Memory limit for responses that clients have not read yet, across all connections.',
@@ -39,5 +43,9 @@ export const ownDefs = {
   'streamkeeper.transactions.v2': string('off', {
     valid: oneOf('off', 'served', 'on'),
     doc: 'Transaction protocol 2: served accepts it from clients that request it; on makes producers use it. No broker may be off while another is on. The default is on if streamkeeper.api.versions is 4.3.',
+  }),
+  'streamkeeper.validation.max.threads': int(4, {
+    valid: between(0, 4),
+    doc: 'Maximum number of threads that validate compressed batches. The broker uses fewer if it has few cores or little memory.',
   }),
 };

@@ -1,8 +1,10 @@
 import { strict as assert } from 'node:assert';
 import { describe, test } from 'node:test';
 import { RefusalLog } from '../../../../src/base/refusal-log.ts';
+import { Simulation } from '../../../../src/env/sim/simulation.ts';
 import { closeConnection, noResponse } from '../../../../src/kafka/api/common/handler.ts';
 import { ClientConnection } from '../../../../src/kafka/network/client-connection.ts';
+import { ProduceBudget } from '../../../../src/kafka/network/produce-budget.ts';
 import { RequestBudget } from '../../../../src/kafka/network/request-budget.ts';
 import type { DispatchResult } from '../../../../src/kafka/network/request-dispatcher.ts';
 import { ResponseMemoryPool } from '../../../../src/kafka/network/response-memory-pool.ts';
@@ -23,7 +25,7 @@ const produce = (name: string) => request(ApiKey.Produce, name);
 const metadata = (name: string) => request(ApiKey.Metadata, name);
 
 /** A server whose responses the test triggers. */
-function serve(requests = new RequestBudget(-1)) {
+function serve(requests = new RequestBudget(-1), produces?: ProduceBudget) {
   const connection = new FakeConnection();
   const begun: string[] = [];
   const answers = new Map<string, (result: DispatchResult) => void>();
@@ -43,14 +45,15 @@ function serve(requests = new RequestBudget(-1)) {
     },
     dispatcher: {
       dispatch(bytes) {
-        const name = String(bytes.subarray(2));
+        const name = String(bytes.subarray(2)).trimEnd();
         begun.push(name);
         if (name.startsWith('now')) return [Buffer.from(name)];
         return new Promise((resolve) => answers.set(name, resolve));
       },
     },
-    maxRequestBytes: 1000,
+    maxRequestBytes: produces === undefined ? 1000 : 10_000_000,
     requests,
+    produces: produces ?? new ProduceBudget(env.timers, -1),
     answers: new ResponseMemoryPool(1_000_000),
     refusals: new RefusalLog(env),
     onClose: () => undefined,
@@ -174,5 +177,94 @@ describe('requests that exceed the available memory', () => {
     other.connection.receive(Buffer.from([0x7f, 0, 0, 0]));
     assert.equal(other.connection.isDestroyed, true);
     assert.equal(requests.usedBytes, 0);
+  });
+});
+
+describe('the memory limit for Produce requests', () => {
+  function limitedTo(limitBytes: number) {
+    const sim = new Simulation({ seed: 1 });
+    const budget = new ProduceBudget(sim.host('broker').env.timers, limitBytes);
+    /** Opens a connection that has sent the start of a request named `a`. */
+    const begin = (bytes: number, kind = produce) => {
+      const served = serve(undefined, budget);
+      const whole = Buffer.concat(frame([kind('a'.padEnd(bytes))]));
+      served.connection.receive(whole.subarray(0, 100));
+      return { finish: () => served.connection.receive(whole.subarray(100)), whole, ...served };
+    };
+    return { sim, begin };
+  }
+  const paused = (...all: { connection: FakeConnection }[]) =>
+    all.map(({ connection }) => connection.isPaused);
+
+  test('admits requests larger than itself one at a time, and connections take turns', async () => {
+    const { begin } = limitedTo(100_000);
+    const [first, second, third] = [begin(200_000), begin(200_000), begin(200_000)];
+    assert.deepEqual(paused(first, second, third), [false, true, true]);
+    first.connection.receive(Buffer.concat([first.whole.subarray(100), first.whole.subarray(0, 100)]));
+    assert.deepEqual(paused(first, second, third), [true, true, true]);
+    assert.equal(second.client.idleMs(1e9), 0);
+    await first.answer('a');
+    assert.deepEqual(paused(first, second, third), [true, false, true]);
+    second.finish();
+    assert.deepEqual(second.begun, ['a']);
+    await second.answer('a');
+    assert.deepEqual(paused(first, third), [true, false]);
+    third.client.destroy();
+    assert.deepEqual(paused(first), [false]);
+  });
+
+  test('does not delay fetches, heartbeats, controller requests or small Produce requests', () => {
+    const { begin } = limitedTo(100_000);
+    begin(200_000).finish();
+    const others = [ApiKey.Fetch, ApiKey.Heartbeat, ApiKey.LeaderAndIsr].map((key) =>
+      begin(500_000, (name) => request(key, name)),
+    );
+    assert.deepEqual(paused(...others, begin(16_384), begin(200_000)), [false, false, false, false, true]);
+  });
+
+  test('stops pipelining early, so a producer whose partition is stuck does not block others', async () => {
+    const { begin } = limitedTo(600_000);
+    const stuck = begin(200_000);
+    stuck.finish();
+    assert.deepEqual(paused(stuck), [false]);
+    stuck.connection.send(produce('b'.padEnd(200_000)));
+    assert.deepEqual(paused(stuck, begin(200_000)), [true, false]);
+    await stuck.answer('a');
+    await stuck.answer('b');
+    assert.deepEqual(paused(stuck), [false]);
+  });
+
+  test('is held for one second by each sender that stalls, whose request still passes', async () => {
+    const { sim, begin } = limitedTo(100_000);
+    await sim.run(async () => {
+      const [first, second, third] = [begin(200_000), begin(200_000), begin(200_000)];
+      await sim.advance(1100);
+      assert.deepEqual(paused(first, second, third), [false, false, true]);
+      await sim.advance(1100);
+      assert.deepEqual(paused(first, second, third), [false, false, false]);
+      first.finish();
+      assert.deepEqual(first.begun, ['a']);
+      third.client.destroy();
+      assert.deepEqual(paused(begin(200_000)), [true], 'the complete request counts again');
+    });
+  });
+
+  test('is not held by a producer that waits for its quota', () => {
+    const { begin } = limitedTo(100_000);
+    const throttled = begin(200_000);
+    throttled.client.info.mutedUntilMs = 1e9;
+    throttled.finish();
+    assert.deepEqual(paused(throttled, begin(200_000)), [true, false]);
+    throttled.client.destroy();
+  });
+
+  test('counts the request of a closed connection until it completes', async () => {
+    const { begin } = limitedTo(100_000);
+    const [gone, next] = [begin(200_000), begin(200_000)];
+    gone.finish();
+    gone.client.destroy();
+    assert.deepEqual(paused(next), [true]);
+    await gone.answer('a');
+    assert.deepEqual(paused(next), [false]);
   });
 });
