@@ -127,9 +127,15 @@ export class ControllerStore {
     }
   }
 
-  /** Whether the controller of this epoch is the latest one, and reads the brokers' reports of their logs. */
-  async readsLogReports(controllerEpoch: number): Promise<boolean> {
+  /**
+   * Whether the controller of this epoch reads the brokers' reports of their logs. Undefined if that is unknown,
+   * because a later controller has overwritten the znode.
+   */
+  async readsLogReports(controllerEpoch: number): Promise<boolean | undefined> {
+    // A command can arrive before this session's server has applied the election. A multi makes it catch up.
+    await this.#zk.run((session) => session.multi([{ op: 'check', path: controllerEpochPath, version: -1 }]));
     const found = await this.#settledEpochs();
+    if (found !== null && found.controllerEpoch > controllerEpoch) return undefined;
     return found?.controllerEpoch === controllerEpoch && found.readsLogReports;
   }
 

@@ -46,7 +46,10 @@ export class LogReport {
   private readonly writes = new CoalescedTask(() => this.write());
   private stored: BrokerLogs | null = null;
   private directories: Pick<BrokerLogs, 'brokerEpoch' | 'logDirs'> = { brokerEpoch: -1, logDirs: 0 };
-  private controller = { epoch: -1, readsReports: false };
+  private controller: { epoch: number; readsReports: boolean | undefined } = {
+    epoch: -1,
+    readsReports: false,
+  };
   /** The number of replicas at the last write. After the start, replicas are only removed. */
   private writtenCount = 0;
   private stopListening: (() => void) | undefined;
@@ -102,8 +105,8 @@ export class LogReport {
     const { readsReports } = this.controller;
     const isRecreated = state.isNew && state.partitionEpoch === 0;
     const leads = state.leader === this.deps.brokerId;
-    const isChosen = leads && readsReports && state.leaderEpoch > log.state.leaderEpoch;
-    const isIgnored = !readsReports && state.leader >= 0 && !isLost(log);
+    const isChosen = leads && readsReports === true && state.leaderEpoch > log.state.leaderEpoch;
+    const isIgnored = readsReports === false && state.leader >= 0 && !isLost(log);
     if (isRecreated || isChosen || isIgnored || this.hasLeftIsr(log, state)) {
       this.incomplete.delete(key);
       return undefined;
