@@ -6,6 +6,7 @@ import type { LeaderAndIsr } from '../../metadata/model.ts';
 import type { TopicStore } from '../../zk/topic-store.ts';
 import { MAX_IN_FLIGHT_REQUESTS } from '../../zk/zk-connection.ts';
 import type { BrokerLogs } from '../../zk/znodes/broker-logs.ts';
+import { readAssignments } from '../startup/assignments.ts';
 
 /**
  * Why a replica may lack committed records. A log that is not lost is in doubt: at most its newest records are
@@ -55,15 +56,14 @@ export interface Evidence {
  */
 export async function findIncompleteLogs(topics: TopicStore, evidence: Evidence): Promise<IncompleteLog[]> {
   const causeOf = causes(evidence);
-  const assigned = await mapConcurrently(await topics.topics(), MAX_IN_FLIGHT_REQUESTS, async (topic) => {
-    const stored = await unlessMalformed(topics.assignment(topic));
+  const assigned = [...(await readAssignments(topics))].flatMap(([topic, stored]) => {
     return [...(stored?.partitions ?? [])].flatMap(([partition, { replicas }]) => {
       const cause = replicas.includes(evidence.brokerId) ? causeOf({ topic, partition }) : undefined;
       if (cause === undefined || (cause === 'rebooted' && replicas.length === 1)) return [];
       return [{ topic, partition, cause, replicas: replicas.length }];
     });
   });
-  const inSync = await mapConcurrently(assigned.flat(), MAX_IN_FLIGHT_REQUESTS, async (log) => {
+  const inSync = await mapConcurrently(assigned, MAX_IN_FLIGHT_REQUESTS, async (log) => {
     const state = await unlessMalformed(topics.partitionState(log.topic, log.partition));
     return state?.isr.includes(evidence.brokerId) === true ? [{ state, ...log }] : [];
   });

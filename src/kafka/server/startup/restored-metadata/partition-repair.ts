@@ -1,13 +1,12 @@
 import { unlessMalformed } from '../../../../base/malformed-error.ts';
+import { isAhead } from '../../../../wire/kafka/replica-ends.ts';
 import type { UnifiedLog } from '../../../log/unified-log.ts';
 import { noLeader } from '../../../metadata/model.ts';
-import type { MetadataRestore, RestoredEnd } from '../../../zk/znodes/metadata-restore.ts';
+import type { MetadataRestore } from '../../../zk/znodes/metadata-restore.ts';
 import type { RepairDependencies } from './dependencies.ts';
 
 /** Covers the epochs that only absent replicas, transaction markers or running clients have. */
 const SKIPPED_EPOCHS = 100_000;
-
-type LogEnd = Pick<RestoredEnd, 'leaderEpoch' | 'endOffset'>;
 
 export type RepairOutcome =
   /** The partition has no leader yet, and its ISR takes this log into account. */
@@ -32,7 +31,7 @@ export async function repairPartition(
     if (state === null) return 'unknown';
     const best = await stores.restores.end(log.topicPartition, restoreId);
     const isNewerThanState = own.leaderEpoch > state.leaderEpoch;
-    const order = best === null ? 1 : compareEnds(own, best);
+    const order = best === null ? 1 : Number(isAhead(own, best)) - Number(isAhead(best, own));
     const hasLeader = state.leader >= 0 && (await stores.brokers.ids()).includes(state.leader);
     const isInIsr = state.isr.includes(brokerId);
     if (best === null && hasLeader) return isNewerThanState ? 'conflict' : 'follows';
@@ -56,10 +55,4 @@ export async function repairPartition(
     if (await stores.restores.repair(log.topicPartition, next, { ...end, restoreId, raisedEpoch }))
       return 'compared';
   }
-}
-
-/** A log that retention has emptied has no epoch, and is compared by its offset alone. */
-function compareEnds(left: LogEnd, right: LogEnd): number {
-  const byEpoch = left.leaderEpoch < 0 || right.leaderEpoch < 0 ? 0 : left.leaderEpoch - right.leaderEpoch;
-  return byEpoch || left.endOffset - right.endOffset;
 }
