@@ -23,6 +23,7 @@ import { clusterFaults } from './cluster-faults.ts';
 import { CommittedLogs } from './committed-logs.ts';
 import { batchesOnDisk, disagreement, requireEqualReplicas, unsettled } from './convergence.ts';
 import { Durability } from './durability.ts';
+import { LostHost } from './lost-host.ts';
 import type { ClusterObservation, Observation } from './observation.ts';
 import { CHURNED_PARTITIONS, CHURNED_TOPICS, Operator } from './operator.ts';
 import { PartitionNames } from './partition-names.ts';
@@ -95,6 +96,7 @@ class ClusterRun implements SystemRun {
   private readonly trouble: Trouble | undefined;
   private readonly troubles: SimRandom;
   private troubling: Promise<void> | undefined;
+  private lostHost: LostHost | undefined;
   private broken: unknown;
   private producing: Promise<void>[] = [];
   private work: Promise<void>[] = [];
@@ -204,6 +206,10 @@ class ClusterRun implements SystemRun {
     await this.replicasAreEqual();
     await checkReplay(sim, brokers.histories, tap);
     this.history.judgeEnd();
+    await this.makeStage().play((stage) => {
+      this.lostHost = new LostHost(this, stage, this.routeOf('outage'));
+      return this.lostHost.play((topic) => this.createTopic(topic));
+    });
   }
 
   counts(): Record<string, number> {
@@ -218,6 +224,7 @@ class ClusterRun implements SystemRun {
       states: countOf('state'),
       controllers: countOf('controller'),
       clusterEvents: this.brokers.histories.reduce((sum, history) => sum + history.read().cursor.sequence, 0),
+      recovered: this.lostHost?.checked ?? 0,
       lapses: this.durability.count,
       actions: this.operator.actions,
       lives: this.brokers.servers.reduce((sum, { life }) => sum + life, 0),

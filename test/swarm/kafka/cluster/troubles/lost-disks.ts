@@ -22,7 +22,7 @@ const lostDisk: Trouble = {
     stage.forbidLosses();
     const target = { topic: stage.pick(stage.shape.topics).name, partition: 0 };
     await stage.until(() => stage.committedEnd(target) > 0);
-    const order = shuffled([0, 1, 2], random);
+    const order = stage.shuffled([0, 1, 2]);
     // The broker that stops last is the last in-sync replica.
     const victim = random.chance(0.6) ? (order[2] ?? 0) : stage.pick(order);
     const { disk, logDir } = stage.placeOf(victim, target);
@@ -43,7 +43,7 @@ const lostDisk: Trouble = {
       if (!isAtOnce) await stage.pause(0, 2500);
     }
     loseLog(loss, { disk, logDir, name: topicPartitionKey(target), restore });
-    for (const broker of shuffled(stopped, random)) {
+    for (const broker of stage.shuffled(stopped)) {
       stage.bringUp(broker);
       await stage.pause(0, 3000);
     }
@@ -62,11 +62,6 @@ async function electWaiting(stage: Stage): Promise<void> {
     if ([...stage.tap.states.values()].every(({ leader }) => leader >= 0)) return;
     await stage.admin.electUnclean();
   }
-}
-
-function shuffled(items: readonly number[], random: SimRandom): number[] {
-  const left = [...items];
-  return items.flatMap(() => left.splice(random.below(left.length), 1));
 }
 
 /** For runs that have no other scenario. */

@@ -172,6 +172,11 @@ export class Stage {
     return picked;
   }
 
+  shuffled<T>(items: readonly T[]): T[] {
+    const left = [...items];
+    return items.flatMap(() => left.splice(this.random.below(left.length), 1));
+  }
+
   /** Two brokers do not reach each other until the function returned is called. */
   cut(left: number, right: number): () => void {
     return this.part(this.nameOf(left), [this.nameOf(right)]);
