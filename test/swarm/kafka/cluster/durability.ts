@@ -66,9 +66,6 @@ export class Durability {
     const before = this.isrs.get(partition);
     this.isrs.set(partition, { leader, leaderEpoch, isr });
     const tainted = this.tainted.get(partition);
-    // A last ISR member that lost records has handed over to a replica that may lack some too.
-    if (leader < 0 && isr.some((broker) => before?.isr.includes(broker) === false))
-      for (const broker of isr) tainted?.add(broker);
     const isElection = before !== undefined && leaderEpoch > before.leaderEpoch && leader >= 0;
     const isUnclean = isElection && !before.isr.includes(leader);
     if (isUnclean || (isElection && tainted?.has(leader))) this.lapses(partition, leader, leaderEpoch);

@@ -39,8 +39,6 @@ export type ClusterObservation =
       isr: readonly number[];
       controllerEpoch: number;
       currentControllerEpoch: number;
-      /** Written outside a multi. Controllers write only in one that checks their epoch. */
-      isByBroker?: boolean;
     }
   /** ZooKeeper: a broker was elected controller. */
   | { kind: 'controller'; broker: number; epoch: number }

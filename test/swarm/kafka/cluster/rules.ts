@@ -90,8 +90,7 @@ export function oneControllerPerEpoch(): ClusterInvariant {
 
 /**
  * A replaced controller writes nothing more: the stored state comes from the active controller. Leaders that
- * write their own ISR (before KIP-497) use the epoch of the controller that appointed them. A broker that has
- * lost its log takes itself out of the ISR, and elects no leader.
+ * write their own ISR (before KIP-497) use the epoch of the controller that appointed them.
  */
 export function zombieControllersAreFenced(leadersWriteIsr: boolean): ClusterInvariant {
   const epochs = new Map<string, number>();
@@ -102,8 +101,7 @@ export function zombieControllersAreFenced(leadersWriteIsr: boolean): ClusterInv
       const { partition, leaderEpoch, controllerEpoch, currentControllerEpoch } = observation;
       const isOfLeader = leadersWriteIsr && epochs.get(partition) === leaderEpoch;
       epochs.set(partition, leaderEpoch);
-      const leavesIsr = observation.isByBroker === true && observation.leader < 0;
-      if (controllerEpoch === currentControllerEpoch || isOfLeader || leavesIsr) return undefined;
+      if (controllerEpoch === currentControllerEpoch || isOfLeader) return undefined;
       return `the controller of epoch ${controllerEpoch} writes the state of ${partition} in epoch ${currentControllerEpoch}`;
     },
   };

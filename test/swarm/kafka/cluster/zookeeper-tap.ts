@@ -81,23 +81,23 @@ export class ZooKeeperTap {
       for (const txn of body.txns) if (isEpoch(txn)) this.applyOne(clientId, txn);
       for (const txn of body.txns) if (!isEpoch(txn)) this.applyOne(clientId, txn);
     } else if (body.type !== OpCode.createSession && body.type !== OpCode.reconfig) {
-      if (body.type !== OpCode.setACL) this.applyOne(clientId, body, true);
+      if (body.type !== OpCode.setACL) this.applyOne(clientId, body);
     }
   }
 
-  private applyOne(clientId: bigint, txn: SubTxn, isSingle = false): void {
+  private applyOne(clientId: bigint, txn: SubTxn): void {
     if (txn.type === OpCode.create || txn.type === OpCode.create2) {
       const path = txn.txn.path ?? '';
       if (txn.txn.ephemeral) this.ephemerals.set(path, clientId);
       this.written(path, txn.txn.data);
     } else if (txn.type === OpCode.setData) {
-      this.written(txn.txn.path ?? '', txn.txn.data, isSingle);
+      this.written(txn.txn.path ?? '', txn.txn.data);
     } else if (txn.type === OpCode.delete) {
       this.removed(txn.txn.path ?? '');
     }
   }
 
-  private written(path: string, data: Buffer | null, isSingle = false): void {
+  private written(path: string, data: Buffer | null): void {
     if (path === CONTROLLER_EPOCH) this.controllerEpoch = Number(data?.toString());
     else if (path === CONTROLLER) this.elected(data);
     const broker = BROKER.exec(path)?.[1];
@@ -107,7 +107,7 @@ export class ZooKeeperTap {
     if (topic !== undefined) this.topicWritten(topic, data);
     const [, ofTopic, partition] = STATE.exec(path) ?? [];
     if (ofTopic !== undefined)
-      this.stateWritten(ofTopic, Number(partition), decodePartitionState(path, data), isSingle);
+      this.stateWritten(ofTopic, Number(partition), decodePartitionState(path, data));
   }
 
   private elected(data: Buffer | null): void {
@@ -149,12 +149,7 @@ export class ZooKeeperTap {
     }
   }
 
-  private stateWritten(
-    topic: string,
-    index: number,
-    state: ReturnType<typeof decodePartitionState>,
-    isByBroker: boolean,
-  ): void {
+  private stateWritten(topic: string, index: number, state: ReturnType<typeof decodePartitionState>): void {
     const { leader, leaderEpoch, isr, controllerEpoch } = state;
     const partition = this.nameOf(topic, index);
     this.states.set(partition, { leader, leaderEpoch, isr });
@@ -167,7 +162,6 @@ export class ZooKeeperTap {
       isr,
       controllerEpoch,
       currentControllerEpoch,
-      isByBroker,
     });
   }
 
