@@ -1,4 +1,4 @@
-import type { ReplicaEnd } from '../../wire/kafka/replica-ends.ts';
+import type { EpochEstimates, ReplicaEnd } from '../../wire/kafka/replica-ends.ts';
 import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
 import type { CommandResult, ControllerCommand } from '../metadata/controller-commands.ts';
 import type { Broker, PartitionLeadership, ReplicaAssignment } from '../metadata/model.ts';
@@ -163,5 +163,9 @@ export interface BrokerReplicaEnd extends ReplicaEnd {
 
 export interface ReplicaEndsPort {
   /** For each query, the ends of the replicas that were reported in time, in the order of `brokerIds`. */
-  of(queries: readonly ReplicaQuery[], timeoutMs: number): Promise<BrokerReplicaEnd[][]>;
+  of(
+    queries: readonly ReplicaQuery[],
+    timeoutMs: number,
+    estimates: EpochEstimates,
+  ): Promise<BrokerReplicaEnd[][]>;
 }

@@ -1,4 +1,5 @@
 import { unlessMalformed } from '../../base/malformed-error.ts';
+import type { EpochEstimates } from '../../wire/kafka/replica-ends.ts';
 import type { LeaderAndIsr } from '../metadata/model.ts';
 import type { PartitionContext } from './controller-context.ts';
 import { inSlices } from './in-slices.ts';
@@ -20,6 +21,7 @@ export interface RecoveredLeader {
 export async function askForEnds(
   { context, replicaEnds }: MachineDependencies,
   partitions: readonly PartitionContext[],
+  estimates: EpochEstimates,
 ): Promise<Map<PartitionContext, readonly BrokerReplicaEnd[]>> {
   if (partitions.length === 0) return new Map();
   const queries = partitions.map((each) => ({
@@ -27,7 +29,7 @@ export async function askForEnds(
     partition: each.partition,
     brokerIds: context.onlineReplicas(each),
   }));
-  const ends = await replicaEnds.of(queries, REPORT_TIMEOUT_MS);
+  const ends = await replicaEnds.of(queries, REPORT_TIMEOUT_MS, estimates);
   return new Map(partitions.map((partition, index) => [partition, ends[index] ?? []]));
 }
 
@@ -59,7 +61,7 @@ export async function recoverLeaders(
       ({ partition, unclean }) => unclean !== 'forbidden' && context.onlineReplicas(partition).length > 1,
     )
     .map(({ partition }) => partition);
-  const ends = strategy.ends ?? (await askForEnds(deps, contested));
+  const ends = strategy.ends ?? (await askForEnds(deps, contested, 'all'));
   const leaders = new Map<PartitionContext, RecoveredLeader>();
   await inSlices(deps, cases, ({ partition, isr, unclean }) => {
     const reports = partition.assignment.replicas.map((brokerId): ReplicaReport => {

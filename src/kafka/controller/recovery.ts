@@ -154,7 +154,7 @@ export class Recovery {
     const asked = new Map(this.#waiting().map(({ partition }) => [partition, this.#situation(partition)]));
     if (this.#isAsking || asked.size === 0) return;
     this.#isAsking = true;
-    const asking = askForEnds(this.#machines, [...asked.keys()]);
+    const asking = askForEnds(this.#machines, [...asked.keys()], 'where-needed');
     const enqueue = (): void =>
       this.#term.enqueue('logs compared', async () => this.#elect(asked, await asking));
     asking.then(enqueue, enqueue);

@@ -142,6 +142,8 @@ export class ReplicaStates {
     const { context } = this.#parts;
     const { assignment, topic } = partition;
     if (topic.deletion !== 'none' || !assignment.replicas.includes(brokerId)) return false;
+    // A broker of version 0.4 refuses an incomplete replica until it is outside the ISR, or alone in it.
+    if (context.isUnverified(brokerId, partition) && context.isOnFailedDir(brokerId, partition)) return false;
     const canServe = (id: number): boolean =>
       context.brokers.has(id) &&
       !context.isOnFailedDir(id, partition) &&

@@ -3,7 +3,12 @@ import { groupBy } from '../../base/collections.ts';
 import { pause } from '../../base/pause.ts';
 import type { Env } from '../../env/env.ts';
 import { ListOffsetsRequest, ListOffsetsResponse } from '../../wire/kafka/messages/02-list-offsets.ts';
-import { listReplicaEnds, MAX_TIMESTAMP_VERSION, type ReplicaEnd } from '../../wire/kafka/replica-ends.ts';
+import {
+  type EpochEstimates,
+  listReplicaEnds,
+  MAX_TIMESTAMP_VERSION,
+  type ReplicaEnd,
+} from '../../wire/kafka/replica-ends.ts';
 import { type TopicPartition, topicPartitionKey } from '../../wire/kafka/topic-partition.ts';
 import type { BrokerReplicaEnd, ReplicaEndsPort, ReplicaQuery } from '../controller/ports.ts';
 import type { BrokerLink } from './broker-link.ts';
@@ -29,7 +34,11 @@ export class ReplicaEnds implements ReplicaEndsPort {
     this.links = links;
   }
 
-  async of(queries: readonly ReplicaQuery[], timeoutMs: number): Promise<BrokerReplicaEnd[][]> {
+  async of(
+    queries: readonly ReplicaQuery[],
+    timeoutMs: number,
+    estimates: EpochEstimates,
+  ): Promise<BrokerReplicaEnd[][]> {
     const replicas = queries.flatMap(({ topic, partition, brokerIds }) =>
       brokerIds.map((brokerId) => ({ topic, partition, brokerId })),
     );
@@ -37,7 +46,8 @@ export class ReplicaEnds implements ReplicaEndsPort {
       await Promise.all(
         Array.from(
           groupBy(replicas, ({ brokerId }) => brokerId),
-          async ([id, partitions]) => [id, await this.onBroker(id, partitions, timeoutMs)] as const,
+          async ([id, partitions]) =>
+            [id, await this.onBroker(id, partitions, timeoutMs, estimates)] as const,
         ),
       ),
     );
@@ -60,6 +70,7 @@ export class ReplicaEnds implements ReplicaEndsPort {
     brokerId: number,
     partitions: readonly TopicPartition[],
     timeoutMs: number,
+    estimates: EpochEstimates,
   ): Promise<ReadonlyMap<string, ReplicaEnd>> {
     const ends = new Map<string, ReplicaEnd>();
     if (this.isClosed) return ends;
@@ -71,7 +82,7 @@ export class ReplicaEnds implements ReplicaEndsPort {
     for (let isFirst = true; !abort.signal.aborted && missing().length > 0; isFirst = false) {
       try {
         if (!isFirst) await pause(timers, RETRY_MS, abort.signal);
-        await unlessAborted(addEnds(this.links.to(brokerId), missing(), ends), abort.signal);
+        await unlessAborted(addEnds(this.links.to(brokerId), missing(), ends, estimates), abort.signal);
       } catch (error) {
         log.debug('a broker has not reported the ends of its logs', { broker: brokerId, error });
       }
@@ -86,6 +97,7 @@ async function addEnds(
   link: BrokerLink,
   partitions: readonly TopicPartition[],
   ends: Map<string, ReplicaEnd>,
+  estimates: EpochEstimates,
 ): Promise<void> {
   const findsMaxTimestamp = await link.serves(ListOffsetsRequest, MAX_TIMESTAMP_VERSION);
   const version = findsMaxTimestamp ? MAX_TIMESTAMP_VERSION : OLDEST_VERSION;
@@ -94,6 +106,7 @@ async function addEnds(
       (request) => link.request(LIST_OFFSETS, version, request),
       partitions.slice(at, at + MAX_PARTITIONS_PER_REQUEST),
       findsMaxTimestamp,
+      estimates,
     );
     for (const [key, end] of found) ends.set(key, end);
   }

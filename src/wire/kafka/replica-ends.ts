@@ -71,6 +71,12 @@ function epochsIn(result: Tagged): Pick<ReplicaEnd, 'recentEpochs'> {
   return { recentEpochs };
 }
 
+/**
+ * Which brokers are asked for {@link ReplicaEnd.leaderEpoch}, at the cost of a disk read per partition. Ranking
+ * our replicas against Apache's needs it from all.
+ */
+export type EpochEstimates = 'all' | 'where-needed';
+
 /** Sends ListOffsets to one broker. */
 export type SendListOffsets = (
   request: Draft<typeof ListOffsetsRequest>,
@@ -84,10 +90,15 @@ export async function listReplicaEnds(
   send: SendListOffsets,
   partitions: readonly TopicPartition[],
   findsMaxTimestamp: boolean,
+  estimates: EpochEstimates = 'all',
 ): Promise<Map<string, ReplicaEnd>> {
   const tags = findsMaxTimestamp ? epochsField([], 0) : {};
   const ends = await listOffsets((request) => send({ ...request, ...tags }), partitions, LATEST);
-  const newest = findsMaxTimestamp ? await listOffsets(send, partitions, MAX_TIMESTAMP) : undefined;
+  const areExact = [...ends.values()].every((end) => tagOf(end) !== undefined);
+  const newest =
+    findsMaxTimestamp && (estimates === 'all' || !areExact)
+      ? await listOffsets(send, partitions, MAX_TIMESTAMP)
+      : undefined;
   return new Map(
     Array.from(ends, ([key, end]) => [
       key,

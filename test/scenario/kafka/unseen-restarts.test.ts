@@ -312,3 +312,19 @@ controllerScenario(
   },
   ['partition state change failed'],
 );
+
+controllerScenario(
+  'of the members that report a loss and refuse their replicas, one stays in the ISR',
+  async (story) => {
+    await withoutController(story);
+    for (const id of [2, 3, 4]) {
+      const { stores, failedPartitions } = story.cluster.broker(id);
+      const report = { lost: ['t-0'], unverified: [], hasUnlisted: false, epochBeforeLoss: undefined };
+      await stores.brokers.setLogs(id, { brokerEpoch: 1, logDirs: 1, ...report });
+      failedPartitions.add('t-0');
+    }
+    await electFour(story);
+    const [leader, , isr] = leadership(story);
+    assert.deepEqual([leader, (isr as number[]).length], [-1, 1]);
+  },
+);
