@@ -327,4 +327,8 @@ controllerScenario(
     const [leader, , isr] = leadership(story);
     assert.deepEqual([leader, (isr as number[]).length], [-1, 1]);
   },
+  [
+    'partitions have no leader, because the running in-sync replicas have lost their logs. ' +
+      'Start the missing brokers, restore the disk, or run the election command that streamkeeper doctor prints',
+  ],
 );
