@@ -62,7 +62,7 @@ export class BrokerStore {
     ownSessions: ReadonlySet<bigint> = new Set(),
   ): Promise<number | null> {
     const path = brokerIdPath(brokerId);
-    const giveUpMs = this.#env.clock.monotonicMs() + waitMs;
+    const isOverdue = this.expiryDeadline(waitMs);
     for (let waiting = false; ; ) {
       const owner = await this.#zk.run((session) => session.exists(path));
       if (owner === null) return null;
@@ -73,7 +73,7 @@ export class BrokerStore {
         continue;
       }
       const ownerText = hex(owner.ephemeralOwner);
-      if (this.#env.clock.monotonicMs() >= giveUpMs) {
+      if (isOverdue()) {
         throw new BrokerIdTakenError(
           `broker id ${brokerId} is registered by another session (${ownerText}): stop the other broker, ` +
             'or give this one another broker.id',
@@ -89,6 +89,24 @@ export class BrokerStore {
       }
       await new Promise<void>((resolve) => void this.#env.timers.after(registrationRetryMs, resolve));
     }
+  }
+
+  /**
+   * Starts a wait for another session to expire, and returns a function that tells whether `waitMs` has
+   * passed. A reconnection restarts the wait, because ZooKeeper renews all sessions after a restart or an
+   * election.
+   */
+  expiryDeadline(waitMs: number): () => boolean {
+    const { clock } = this.#env;
+    let { connects } = this.#zk.counts;
+    let startMs = clock.monotonicMs();
+    return () => {
+      if (connects !== this.#zk.counts.connects) {
+        connects = this.#zk.counts.connects;
+        startMs = clock.monotonicMs();
+      }
+      return clock.monotonicMs() - startMs >= waitMs;
+    };
   }
 
   /** Writes changed listeners to the existing registration. */

@@ -58,9 +58,9 @@ export class ClusterSimulation {
     for (let id = 1; id <= count; id++) await this.startBroker(id, settings);
   }
 
-  async startZooKeeper(): Promise<void> {
+  async startZooKeeper(tickTimeMs = 500): Promise<void> {
     const { env } = this.sim.host('zk');
-    await startZooKeeperServer(env, { dataDir: '/zookeeper', clientPort: 2181, tickTimeMs: 500 });
+    await startZooKeeperServer(env, { dataDir: '/zookeeper', clientPort: 2181, tickTimeMs });
   }
 
   host(id: number): SimHost {

@@ -19,16 +19,16 @@ const CONNECT_TIMEOUT_MS = 1000;
  */
 export async function checkAdvertisedAddresses(
   env: Env,
-  brokers: Pick<BrokerStore, 'ids' | 'broker'>,
+  brokers: Pick<BrokerStore, 'ids' | 'broker' | 'expiryDeadline'>,
   registration: Pick<BrokerRegistration, 'brokerId' | 'endpoints'>,
   waitMs: number,
 ): Promise<void> {
-  const giveUpMs = env.clock.monotonicMs() + waitMs;
+  const isOverdue = brokers.expiryDeadline(waitMs);
   for (let isFirst = true; ; isFirst = false) {
     const taken = await findTaken(brokers, registration);
     if (taken === undefined) return;
     const { host, port, brokerId } = taken;
-    if (env.clock.monotonicMs() >= giveUpMs || (await isServed(env, taken))) {
+    if (isOverdue() || (await isServed(env, taken))) {
       throw new AddressTakenError(
         `Configured end points ${host}:${port} in advertised listeners are already registered by broker ${brokerId}: ` +
           'give this broker advertised.listeners of its own, or stop the other one',

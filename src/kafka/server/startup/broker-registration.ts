@@ -8,10 +8,7 @@ import type { ZkStores } from '../../zk/stores.ts';
 import type { BrokerRegistration } from '../../zk/znodes/broker-id.ts';
 import { checkAdvertisedAddresses } from './advertised-addresses.ts';
 
-/**
- * How long beyond the session timeout to wait for the registration of this broker's previous process to
- * expire.
- */
+/** The time allowed for ZooKeeper to delete the registration of an expired session. */
 const REGISTRATION_GRACE_MS = 2_000;
 
 export interface RegistrarDependencies {
@@ -92,7 +89,10 @@ export class BrokerRegistrar {
 
   /** How long the registration of a killed broker may remain. */
   private registrationTimeoutMs(): number {
-    return this.deps.config().zookeeperSessionTimeoutMs + REGISTRATION_GRACE_MS;
+    const { zookeeperSessionTimeoutMs } = this.deps.config();
+    // ZooKeeper rounds an expiry up to its next tick, and by default a session lasts at least two ticks.
+    const longestTickMs = Math.ceil(zookeeperSessionTimeoutMs / 2);
+    return zookeeperSessionTimeoutMs + longestTickMs + REGISTRATION_GRACE_MS;
   }
 
   /** Looks up the host name to advertise for listeners without a host. */
