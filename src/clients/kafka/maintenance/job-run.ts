@@ -46,6 +46,23 @@ export function bytesToCopy(move: Move, stored: StoredReplicas): number {
   return addedBy(move).reduce((sum, id) => sum + Math.max(0, sizeBytes - stored.sizeBytes(move, id)), 0);
 }
 
+/**
+ * A reassignment cannot complete while one of its targets is offline. A planned move that removes only such
+ * targets therefore replaces it, instead of following it. Returns the moves to wait for, and those to start.
+ */
+function replaceStalledMoves(layout: Layout, plan: Plan): { ongoing: Move[]; moves: Move[] } {
+  const ongoing = new Map(layout.ongoing.map((move) => [partitionKey(move), move]));
+  const moves = plan.moves.map((move) => {
+    const earlier = ongoing.get(partitionKey(move));
+    if (earlier === undefined) return move;
+    const removed = earlier.to.filter((id) => !move.to.includes(id));
+    if (removed.length === 0 || removed.some((id) => layout.racks.has(id))) return move;
+    ongoing.delete(partitionKey(move));
+    return { ...move, from: earlier.from };
+  });
+  return { ongoing: [...ongoing.values()], moves };
+}
+
 /** Executes the plan of a job. All its state is in the cluster, so another run can continue after a crash. */
 export class JobRun {
   private readonly env: Env;
@@ -66,7 +83,8 @@ export class JobRun {
   async execute(job: Job, layout: Layout, plan: Plan): Promise<void> {
     const { throttleBytesPerSecond, onWarning } = this.options;
     const throttle = await this.claimThrottle(job, layout, plan);
-    for (const move of layout.ongoing) {
+    const { ongoing, moves } = replaceStalledMoves(layout, plan);
+    for (const move of ongoing) {
       this.inFlight.set(partitionKey(move), move);
       if (throttle?.isInherited(move)) this.own.add(move);
     }
@@ -74,8 +92,8 @@ export class JobRun {
       onWarning('this run has no throttle, so the moves of the earlier run continue at full speed');
     try {
       if (throttleBytesPerSecond === undefined) await throttle?.remove();
-      else await throttle?.set([...this.own, ...plan.moves], throttleBytesPerSecond, layout.racks);
-      await this.move(plan.moves);
+      else await throttle?.set([...this.own, ...moves], throttleBytesPerSecond, layout.racks);
+      await this.move(moves);
     } catch (error) {
       // Cancel first, or the moves would continue at full speed.
       await this.cancel()

@@ -204,6 +204,19 @@ describe('a job that moves replicas', () => {
       assert.deepEqual(await world.throttles(), []);
     }));
 
+  it('drains an offline broker that reassignments in progress are waiting for', () =>
+    World.run(async (world) => {
+      await world.cluster.stop(2);
+      await world.cluster.sim.advance(1000);
+      await world.admin.alterPartitionReassignments(
+        [0, 1].map((partition) => ({ topic: 'orders', partition, replicas: [3, 2] })),
+      );
+      await world.execute(DRAIN, {
+        onProgress: ({ offlineBrokers }) => assert.deepEqual(offlineBrokers, []),
+      });
+      assert.deepEqual(await world.replicas(), ['13', '13', '13']);
+    }));
+
   it('frees the name of a deleted topic by draining its offline broker, whose old records never return', () =>
     World.run(async (world) => {
       const { admin, cluster } = world;
