@@ -64,16 +64,24 @@ export function missingBrokers(
   brokerIds: readonly number[],
 ): Finding[] {
   const counts = new Map<number, number>();
+  const withoutTarget = new Set<number>();
   for (const { replicas } of topics.flatMap(({ partitions }) => partitions)) {
-    for (const id of replicas) if (!brokerIds.includes(id)) counts.set(id, (counts.get(id) ?? 0) + 1);
+    for (const id of replicas.filter((replica) => !brokerIds.includes(replica))) {
+      counts.set(id, (counts.get(id) ?? 0) + 1);
+      if (replicas.length > brokerIds.length) withoutTarget.add(id);
+    }
   }
   const isAnyOffline = topics.some(({ partitions }) => partitions.some(({ leader }) => leader < 0));
   const first = isAnyOffline ? 'give the offline partitions a leader and then ' : '';
+  const replace = (id: number): string =>
+    withoutTarget.has(id)
+      ? `start an empty broker with broker.id=${id}, or add a broker and run streamkeeper broker drain ${id}`
+      : `move its replicas with streamkeeper broker drain ${id}`;
   return [...counts].map(([id, count]) => ({
     check: 'brokers',
     verdict: 'problem',
     message: `broker ${id} is offline and holds replicas of ${count} partitions`,
-    remedy: `start it, or if it will not come back, ${first}move its replicas with streamkeeper broker drain ${id}`,
+    remedy: `start it, or if it will not come back, ${first}${replace(id)}`,
   }));
 }
 

@@ -83,7 +83,7 @@ describe('the last in-sync replica, after it has lost its log', () => {
         assert.match(finding?.message ?? '', /on broker 3.*broker 2 has the most data, up to offset 10$/);
         assert.match(
           finding?.remedy ?? '',
-          /Apache's, stop broker 1 .*unclean --topic ledger --partition 0$/,
+          /Apache's, stop broker 1 .*--bootstrap-server broker-2:9092 .*unclean --topic ledger --partition 0$/,
         );
         assert.deepEqual(more, []);
         await admin.electLeaders('UNCLEAN', { partitions: [LEDGER] });

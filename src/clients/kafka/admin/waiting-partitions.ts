@@ -57,6 +57,8 @@ export async function findWaitingPartitions(
       return outcome === undefined || outcome instanceof KafkaError ? [] : [outcome];
     });
     const best = furthestReplica(ends);
+    // The operator may have to stop the other brokers before the election.
+    const bootstrap = live.get(best?.brokerId ?? -1) ?? broker;
     return {
       topic,
       partition,
@@ -69,7 +71,7 @@ export async function findWaitingPartitions(
       preferredByApache: ends
         .slice(0, best === undefined ? 0 : ends.indexOf(best))
         .map(({ brokerId }) => brokerId),
-      command: uncleanElectionCommand(addressOf(broker), { topic, partition }),
+      command: uncleanElectionCommand(addressOf(bootstrap), { topic, partition }),
     };
   });
 }

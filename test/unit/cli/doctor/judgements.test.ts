@@ -138,6 +138,8 @@ describe('partitions', () => {
       ['broker 3 is offline and holds replicas of 1 partitions'],
     );
     assert.deepEqual(missingBrokers(topics, [1, 2, 3]), []);
+    assert.match(missingBrokers(topics, [1, 2])[0]?.remedy ?? '', /broker.id=3, or add a broker and run/);
+    assert.match(missingBrokers(topics, [1, 2, 4])[0]?.remedy ?? '', /come back, move its replicas/);
   });
 });
 
