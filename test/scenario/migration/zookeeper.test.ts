@@ -155,6 +155,12 @@ describe('reading ZooKeeper for a migration', () => {
     withState(async (cluster) => {
       const zk = cluster.sim.host('zk');
       await cluster.startZooKeeper();
+      // The broker has no logs, which is another blocker while it is in the ISR of a replicated partition.
+      const client = await ZooKeeperClient.connect(cluster.host.env, { connectString: 'zk:2181' });
+      const path = '/brokers/topics/numbers/partitions/0/state';
+      const state = JSON.parse(String((await client.getData(path)).data));
+      await client.setData(path, JSON.stringify({ ...state, isr: [8] }));
+      await client.close();
       await cluster.startBroker();
       assert.match(
         blockers((await readZooKeeper(zk.env, ENSEMBLE)).findings).join(),
