@@ -16,6 +16,7 @@ export interface Manifest {
 /** What runs. The manual and the type declarations are left out. */
 const PACKED = [
   'LICENSE',
+  'NOTICE',
   'bin',
   'config',
   'dist/THIRD-PARTY-LICENSES.txt',
@@ -34,7 +35,8 @@ function findInstalled(name: string, from: string, checkout: string): string | u
   return from === checkout ? undefined : findInstalled(name, dirname(from), checkout);
 }
 
-function dependencyFolders(checkout: string): string[] {
+/** The folders of the packages that the code may load on this platform. */
+export function dependencyFolders(checkout: string): string[] {
   const folders = new Set([checkout]);
   for (const folder of folders) {
     const { dependencies, optionalDependencies = {} } = readManifest(folder);
