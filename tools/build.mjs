@@ -1,13 +1,21 @@
 // Builds the parts of dist that are missing or older than the sources.
 //
-//   node tools/build.mjs [--types] [--verbose]     --types adds the declarations, --verbose names every step
+//   node tools/build.mjs [OPTION...]
+//
+//   --types      adds the declarations
+//   --no-check   compiles without a type check
+//   --verbose    names every step
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { isBuilt, recordBuild, sourceState } from './build-state.mjs';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
+const CHECK = process.argv.includes('--no-check') ? ['--noCheck'] : [];
 const STEPS = {
-  code: { compile: ['node_modules/typescript/bin/tsc', '-p', 'tsconfig.json'], bundle: ['tools/bundle.mjs'] },
+  code: {
+    compile: ['node_modules/typescript/bin/tsc', '-p', 'tsconfig.json', ...CHECK],
+    bundle: ['tools/bundle.mjs'],
+  },
   types: { types: ['tools/types.mjs'] },
 };
 

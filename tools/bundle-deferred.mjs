@@ -2,7 +2,14 @@
 // `import()` is not an option.
 import { createRequire } from 'node:module';
 
-const DEFERRED = ['pino', 'node:child_process', 'node:dns/promises', 'node:readline', 'node:worker_threads'];
+const DEFERRED = [
+  'pino',
+  're2js',
+  'node:child_process',
+  'node:dns/promises',
+  'node:readline',
+  'node:worker_threads',
+];
 const PREFIX = '\0deferred:';
 
 /** Whether this import is replaced by a module that loads the real one when an export is first read. */

@@ -2,7 +2,6 @@ import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { build } from 'rolldown';
 import { minifySync } from 'rolldown/utils';
 import { forgetBuild } from './build-state.mjs';
-import { compact } from './bundle-compact.mjs';
 import { deferredImports, isDeferred } from './bundle-deferred.mjs';
 import { writeKafkajsAlias } from './bundle-kafkajs-alias.mjs';
 import { writeLicenses } from './bundle-licenses.mjs';
@@ -24,8 +23,11 @@ const commands = readdirSync('bin')
   .concat('image');
 const libraries = ['embedded', 'zookeeper', 'kafka', 'clients', 'testkit', 'streams', 'connect'];
 
-/** These packages are optional, find files beside themselves, are large and seldom needed, or have no license file to bundle. */
-const EXTERNAL = /^(?:node:|acorn$|@cfworker\/|pg\b|(?:@jitl\/)?quickjs-|protobufjs\b)/;
+// A library is installed or bundled, never both: only development dependencies are bundled.
+const { dependencies, peerDependencies } = JSON.parse(readFileSync('package.json', 'utf8'));
+const INSTALLED = Object.keys({ ...dependencies, ...peerDependencies });
+const isExternal = (source) =>
+  source.startsWith('node:') || INSTALLED.some((name) => `${source}/`.startsWith(`${name}/`));
 
 const EXPORT_GETTER =
   /^Object\.defineProperty\(exports, ["']([\w$]+)["'], \{\s*enumerable: true,\s*get: function ?\(\) \{\s*return ([\w$]+);\s*\}\s*\}\);$/gm;
@@ -83,14 +85,9 @@ const { output } = await build({
   experimental: { attachDebugInfo: 'none' },
   // The global is a getter, which the engine calls on every use.
   transform: { inject: { Buffer: ['node:buffer', 'Buffer'] } },
-  external: (source, importer) => !isDeferred(source, importer) && EXTERNAL.test(source),
+  external: (source, importer) => !isDeferred(source, importer) && isExternal(source),
   output: {
     dir: 'dist/bundle',
-    // The package has a separate size limit for Connect.
-    chunkFileNames: ({ moduleIds }) =>
-      moduleIds.some((id) => /src[\\/]connect[\\/]/.test(id))
-        ? 'connect-[name]-[hash].js'
-        : '[name]-[hash].js',
     format: 'cjs',
     strict: true,
     intro: ({ name, isEntry }) => (isEntry && !commands.includes(name) ? BUNDLER_GLOBALS_FOR_REQUIRE : ''),
@@ -108,8 +105,7 @@ const { output } = await build({
   },
 });
 // Chunks that consist of other packages are minified. Ours keep their names and lines, for stack traces.
-for (const chunk of output)
-  writeFileSync(`dist/bundle/${chunk.fileName}`, isLibrary(chunk) ? minify(chunk) : compact(chunk.code));
+for (const chunk of output.filter(isLibrary)) writeFileSync(`dist/bundle/${chunk.fileName}`, minify(chunk));
 await build({
   input: 'dist/src/env/node/code-cache.js',
   platform: 'node',

@@ -18,7 +18,9 @@ function fail(...lines) {
 }
 
 function build() {
-  const { status } = spawnSync(process.execPath, [join(ROOT, 'tools/build.mjs'), '--types'], {
+  // npm only packs its clone of a git dependency, and the type check is most of the build's time and memory.
+  const check = cloneOfGitAddress === undefined ? [] : ['--no-check'];
+  const { status } = spawnSync(process.execPath, [join(ROOT, 'tools/build.mjs'), '--types', ...check], {
     stdio: 'inherit',
   });
   if (status !== 0) process.exit(status ?? 1);

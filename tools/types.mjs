@@ -17,7 +17,7 @@ if (TYPES === join(ROOT, 'dist/types')) forgetBuild('types');
 rmSync(EMITTED, { recursive: true, force: true });
 rmSync(TYPES, { recursive: true, force: true });
 const compiler = join(ROOT, 'node_modules/typescript/bin/tsc');
-// The build has already checked the types, which takes twice as long as emitting them.
+// Checking the types is left to the compile step. It takes twice as long as emitting them.
 const args = [compiler, '-p', 'tsconfig.types.json', '--noCheck', '--outDir', EMITTED];
 const { status } = spawnSync(process.execPath, args, { cwd: ROOT, stdio: 'inherit' });
 if (status !== 0) process.exit(1);
@@ -41,11 +41,7 @@ for (let file = waiting.pop(); file !== undefined; file = waiting.pop()) {
   });
   const target = join(TYPES, relative(EMITTED, file));
   mkdirSync(dirname(target), { recursive: true });
-  // Tabs take a quarter of the space.
-  writeFileSync(
-    target,
-    text.replace(/^(?: {4})+/gm, (spaces) => '\t'.repeat(spaces.length / 4)),
-  );
+  writeFileSync(target, text);
 }
 // Like the code, the declarations are CommonJS, and those of the ES modules export them again.
 writeFileSync(join(TYPES, 'package.json'), '{ "type": "commonjs" }\n');

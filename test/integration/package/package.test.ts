@@ -6,8 +6,10 @@ import {
   copyFileSync,
   existsSync,
   mkdirSync,
+  readdirSync,
   readFileSync,
   realpathSync,
+  statSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
@@ -17,6 +19,7 @@ import { createInterface } from 'node:readline';
 import { after, before, describe, it } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { gunzipSync } from 'node:zlib';
+import { dependencyFolders } from '../../../tools/image/package-layer.ts';
 import { Workspace } from '../../../tools/workspace.ts';
 import { ensureBuilt } from '../../support/built.ts';
 import { provideDeclarations } from '../../support/declarations.ts';
@@ -226,6 +229,7 @@ describe('the packed package', { timeout: 240_000 }, () => {
       [...kinds].sort(),
       [
         'LICENSE',
+        'NOTICE',
         'README.md',
         'dist/THIRD-PARTY-LICENSES.txt',
         'dist/alias/node_modules/kafkajs/index.js',
@@ -256,14 +260,28 @@ describe('the packed package', { timeout: 240_000 }, () => {
     }
     const schemas = names.filter((name) => /^dist\/types\/wire\/kafka\/(messages|stored)\//.test(name));
     assert.deepEqual(schemas, [], 'declarations of message schemas slow the compilers of users down');
-    const bytesOf = (part?: string) =>
-      [...code]
-        .filter(([name]) => /\/dist\/(?:bundle|types)\/(streams|connect|migrate)\b/.exec(name)?.[1] === part)
-        .reduce((sum, [, content]) => sum + content.length, 0);
-    assert.ok(bytesOf() < 6.6 * 2 ** 20, `${bytesOf()} bytes without streams, connect and migrate`);
-    assert.ok(bytesOf('streams') < 0.4 * 2 ** 20, `${bytesOf('streams')} bytes of streams`);
-    assert.ok(bytesOf('connect') < 0.8 * 2 ** 20, `${bytesOf('connect')} bytes of connect`);
-    assert.ok(bytesOf('migrate') < 0.2 * 2 ** 20, `${bytesOf('migrate')} bytes of migrate`);
+  });
+
+  it('takes less than 32 MiB with the packages that it runs', () => {
+    const dependencies = dependencyFolders(ROOT).flatMap((folder) =>
+      readdirSync(folder, { recursive: true, withFileTypes: true })
+        .filter((entry) => entry.isFile())
+        .map((entry) => statSync(join(entry.parentPath, entry.name)).size),
+    );
+    const own = [...files.values()].map((content) => content.length);
+    const bytes = [...own, ...dependencies].reduce((sum, size) => sum + size);
+    assert.ok(bytes < 32 * 2 ** 20, `${bytes} bytes`);
+  });
+
+  it('installs no library that it also bundles', () => {
+    const licenses = String(files.get('package/dist/THIRD-PARTY-LICENSES.txt'));
+    const bundled = licenses.match(/^\S+(?= \d\S+ \(.+\)$)/gm) ?? ['none'];
+    assert.ok(bundled.includes('commander'));
+    const installed = dependencyFolders(ROOT);
+    assert.deepEqual(
+      bundled.filter((name) => installed.includes(join(ROOT, 'node_modules', name))),
+      [],
+    );
   });
 
   it('has the manual, whose links resolve within the package', () => {

@@ -51,6 +51,14 @@ describe('the sources, when npm prepares them', () => {
     assert.deepEqual(prepare(), BUILT);
   });
 
+  it('are type-checked in a checkout, but not in the clone of a git dependency', () => {
+    mockBuildTools();
+    workspace.file('node_modules/typescript/bin/tsc', "console.log(process.argv.includes('--noCheck'));");
+    assert.match(prepare().stdout, /^false\n/);
+    workspace.file('node_modules/.package-lock.json', '{}');
+    assert.match(prepare({ _PACOTE_NO_PREPARE_: 'git+file:///here' }).stdout, /^true\n/);
+  });
+
   it('are built again only after an input has changed or an output is missing', () => {
     mockBuildTools();
     workspace.dir('src');

@@ -63,7 +63,7 @@ it('streamkeeper start uses the code cache, and loads and syncs only what it nee
     require(${JSON.stringify(launcher('streamkeeper'))});`,
   );
   assert.ok(fsyncs > 0 && fsyncs <= 20, `${fsyncs} fsyncs`);
-  assert.ok(bytes < 2.8 * 2 ** 20, `${bytes} bytes of code`);
+  assert.ok(bytes < 3.25 * 2 ** 20, `${bytes} bytes of code`);
 });
 
 for (const [entry, call] of [

@@ -18,7 +18,7 @@ export type { VersionRange };
 
 /** The API versions and features that a broker supports. */
 export interface BrokerApis {
-  /** The supported versions by API key. docs/internals/kafka-wire.md lists the API names. */
+  /** The supported versions by API key. */
   readonly versions: ReadonlyMap<number, VersionRange>;
   readonly features: FeatureMetadata;
 }

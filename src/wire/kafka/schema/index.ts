@@ -1,4 +1,4 @@
-/** The language in which Kafka's messages are declared, see docs/internals/kafka-wire.md. */
+/** The language in which Kafka's messages are declared. */
 export { ZERO_UUID } from './defaults.ts';
 export {
   array,
