@@ -20,7 +20,12 @@ for (const { command, mainClass, isNew, cases } of commandTexts) {
   const common = COMMON_CASES.filter((args) => isNew !== true || !args.includes('--version'));
   for (const args of [...common, ...cases]) {
     const { code, stdout, stderr } = await toolbox.javaTool(classPath, mainClass, args);
-    answers.push({ args, exitCode: code, stdout: comparableLines(stdout), stderr: comparableLines(stderr) });
+    answers.push({
+      args,
+      exitCode: code,
+      stdout: comparableLines(stdout, args),
+      stderr: comparableLines(stderr, args),
+    });
   }
   writeFileSync(join(folder, `${command}.json`), `${JSON.stringify(answers, null, 1)}\n`);
   console.log(`${command}: ${answers.length} command lines`);

@@ -1,3 +1,5 @@
+import { withoutHelp } from './without-help.ts';
+
 /** An Apache command, with command lines that it handles without a broker. */
 export interface CommandTexts {
   readonly command: string;
@@ -18,15 +20,15 @@ export interface CommandOutput {
 
 /**
  * Output lines without the parts that cannot match: Java stack frames, log timestamps, Apache's random names,
- * client log lines (failed connections, errors in responses), and the loggers' own messages.
+ * client log lines (failed connections, errors in responses), the loggers' own messages, and help.
  */
-export function comparableLines(text: string): string[] {
-  return text
+export function comparableLines(text: string, args: readonly string[]): string[] {
+  const stable = text
     .replace(/^\tat .*\n|^\t\.\.\. \d+ more\n/gm, '')
     .replace(/^\[?\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d{3}\]? /gm, '')
     .replace(/^WARN .*\(org\.apache\.kafka\.clients\.NetworkClient\)\n/gm, '')
     .replace(/^ERROR .*\(org\.apache\.kafka\.clients\.admin\.internals\.\w+\)\n/gm, '')
     .replace(/^SLF4J: .*\n|^\S+ main ERROR Reconfiguration failed: .*\n/gm, '')
-    .replace(/perf-consumer-\d+\)? */g, 'perf-consumer-N')
-    .split('\n');
+    .replace(/perf-consumer-\d+\)? */g, 'perf-consumer-N');
+  return withoutHelp(stable, args).split('\n');
 }

@@ -96,7 +96,9 @@ async function compare({ toolbox, say }: Context, bootstrapServers: string): Pro
     const theirs = await toolbox.javaTool(classPath, CLASSES[command], argsOf('tool-a'));
     const ours = await run(process.execPath, [launcher, ...argsOf('tool-b')], { mayFail: true });
     const [expected, actual] = [theirs, ours].map(({ code, stdout, stderr }) => {
-      const said = comparableLines(`${stdout}\n-- standard error\n${stderr}`).join('\n');
+      const said = [stdout, stderr]
+        .map((text) => comparableLines(text, line.split(' ')).join('\n'))
+        .join('\n-- standard error\n');
       const shown = `exit code ${code}\n${line.includes('{me}') ? said.replace(/tool-[ab]/g, '{me}') : said}`;
       // Each line of a list stands where the hash of its group puts it.
       return line.includes('--list') ? shown.split('\n').sort().join('\n') : shown;

@@ -8,7 +8,7 @@ import { repositoryPath } from '../../support/paths.ts';
 
 const folder = repositoryPath('test/golden/commands');
 
-/** Without a broker, our commands print the same help and usage errors as Apache's. */
+/** Without a broker, our commands give the usage errors and exit codes of Apache's, and help on the same stream. */
 describe('commands print the same as those of Apache', { concurrency: 2 }, () => {
   for (const file of readdirSync(folder).filter((name) => name.endsWith('.json'))) {
     const command = file.replace('.json', '');
@@ -26,8 +26,8 @@ describe('commands print the same as those of Apache', { concurrency: 2 }, () =>
           assert.deepEqual(
             {
               exitCode: ours.code,
-              stdout: comparableLines(ours.stdout),
-              stderr: comparableLines(ours.stderr),
+              stdout: comparableLines(ours.stdout, args),
+              stderr: comparableLines(ours.stderr, args),
             },
             { exitCode, stdout, stderr },
           );

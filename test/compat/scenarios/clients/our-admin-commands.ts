@@ -174,8 +174,8 @@ async function compare(context: Context, step: Step): Promise<void> {
   const ours = await runScript(launcher(`${command}.sh`), args, { input });
   const told = ({ code, stdout, stderr }: { code: number | null; stdout: string; stderr: string }) => ({
     code,
-    stdout: comparableLines(tidy(stdout)),
-    stderr: comparableLines(tidy(stderr)),
+    stdout: comparableLines(tidy(stdout), args),
+    stderr: comparableLines(tidy(stderr), args),
   });
   assert.deepEqual(told(ours), told(java), `${command} ${args.join(' ')}`);
 }

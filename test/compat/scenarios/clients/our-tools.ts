@@ -114,9 +114,10 @@ class Comparison {
     const isOwn = JSON.stringify([args, files ?? {}]).includes('{me}');
     const lines = (text: string) => {
       const neutral = text.replaceAll(join(this.workspace.path, side), '{dir}');
-      if (!isOwn) return comparableLines(neutral);
+      if (!isOwn) return comparableLines(neutral, args);
       return comparableLines(
         neutral.replaceAll(SIDES[side], '{me}').replace(/(\{me\}.*TopicId: )\S{22}/g, '$1ID'),
+        args,
       );
     };
     return {

@@ -112,16 +112,16 @@ async function compareCommands({ toolbox, say }: Context, way: readonly string[]
     '--remove --topic payments --resource-pattern-type match --force',
     '--list --principal User:a',
   ];
-  const told = ({ code, stdout }: { code: number | null; stdout: string }) => ({
+  const told = ({ code, stdout }: { code: number | null; stdout: string }, args: readonly string[]) => ({
     code,
-    stdout: comparableLines(stdout),
+    stdout: comparableLines(stdout, args),
   });
   for (const line of lines) {
     const args = [...way, ...line.split(' ')];
     say(`  kafka-acls ${args.join(' ')}`);
     const ours = await runScript(launcher('kafka-acls.sh'), args);
     const java = await toolbox.javaTool(await toolbox.apache(), 'kafka.admin.AclCommand', args);
-    assert.deepEqual(told(ours), told(java), line);
+    assert.deepEqual(told(ours, args), told(java, args), line);
     assert.equal(ours.code, 0, ours.stderr);
   }
   return lines.length;
