@@ -1,4 +1,3 @@
-import { produceJson } from './applications/measure-applications.ts';
 import { singles } from './brokers.ts';
 import { clusterBed, clusterProduce } from './clusters.ts';
 import { consumeCold } from './java-loads.ts';
@@ -11,7 +10,6 @@ import { type Figure, format, markdown, median, medianCell, type Samples, spread
 
 const PICTURE = 'curves/headline.svg';
 const cold: Figure = { name: 'consume 1 KB, kafka-consumer-perf-test in a cold JVM', unit: 'MB/s' };
-const manyPartitions = produceJson('produce JSON to 200 partitions', 200, 60_000);
 
 interface Row {
   readonly figure: Figure;
@@ -31,7 +29,6 @@ const ROWS: readonly Row[] = [
   { figure: cold, label: "consume 1 KB, Apache's tool, cold", reference: APACHE },
   { figure: produceLarge.figures[0], label: 'produce 1 KB, warm', reference: APACHE },
   { figure: produceSmall.figures[0], label: 'produce 100 B, warm', reference: APACHE },
-  { figure: manyPartitions.figures[0], label: 'produce keyed JSON, 200 partitions', reference: APACHE },
   { figure: consumeLarge.figures[0], label: 'consume 1 KB, warm', reference: APACHE },
   { figure: produceLarge.figures[1], label: 'broker CPU per GB produced', reference: FLOOR },
   { figure: clusterProduce.figures[0], label: 'produce 1 KB, 3 brokers, RF 3, warm', reference: APACHE },
@@ -41,7 +38,6 @@ const README_ROWS: readonly (readonly [string, Figure])[] = [
   ['Start to ready, after the first start', ready],
   ['Idle memory', idleMemory],
   ['Produce 1 KB records, warm Java client', produceLarge.figures[0]],
-  ['Produce keyed JSON to 200 partitions, warm Java client', manyPartitions.figures[0]],
   ['Consume 1 KB records, warm Java client', consumeLarge.figures[0]],
   ["Consume 1 KB records, Apache's load tool in a new JVM", cold],
 ];
@@ -89,7 +85,7 @@ export const headline = compared({
   install: (toolbox) => Promise.all([toolbox.apache(), toolbox.node()]),
   steps: [
     ...nodeStarts,
-    ...singles.steps(consumeLarge, produceLarge, produceSmall, manyPartitions, consumeCold(cold, 500_000)),
+    ...singles.steps(consumeLarge, produceLarge, produceSmall, consumeCold(cold, 500_000)),
     ...serverStarts,
     ...clusterBed.steps(clusterProduce),
   ],

@@ -35,8 +35,8 @@ const usage = `usage: npm run bench -- [--curves] [--stalls] [--rounds N] [--qui
               servers:single, servers:clusters, servers:shares, servers:metrics; and image, which needs root and
               runs only if it is selected
   --baseline  another built checkout, whose servers take the same turns as Apache's; its figures are only printed
-  --write     writes each completely measured table to docs/reference/benchmarks.md, with its plots, and the
-              headline figures to README.md; not with --quick`;
+  --write     writes each completely measured table to docs/reference/benchmarks.md or docs/internals/measurements.md,
+              with its plots, and the headline figures to README.md; not with --quick`;
 
 const MACHINE = `${cpus().length} cores, ${Math.round(totalmem() / 2 ** 30)} GiB, ${type()}, Node ${process.version}`;
 
@@ -74,6 +74,12 @@ function roundsOf(text: string | undefined): number | undefined {
   return Number(text);
 }
 
+function pageOf(section: Section): string {
+  return [headline, applications].includes(section)
+    ? 'docs/reference/benchmarks.md'
+    : 'docs/internals/measurements.md';
+}
+
 async function measure(section: Section, job: Job, isWritten: boolean): Promise<void> {
   const { text, pictures = {}, readme, baseline } = await section.measure(job);
   const caption =
@@ -82,7 +88,7 @@ async function measure(section: Section, job: Job, isWritten: boolean): Promise<
       : `${section.peers} vs. Streamkeeper on ${MACHINE}, Java ${await job.toolbox.javaVersion()}.`;
   console.log(`\n${[caption, text, baseline ?? []].flat().join('\n\n')}\n`);
   if (!isWritten) return;
-  const page = join(job.toolbox.root, 'docs/reference/benchmarks.md');
+  const page = join(job.toolbox.root, pageOf(section));
   for (const [path, picture] of Object.entries(pictures)) {
     const file = join(dirname(page), path);
     mkdirSync(dirname(file), { recursive: true });
@@ -152,7 +158,9 @@ async function main(): Promise<number> {
     for (const section of sections) await section.install?.(toolbox);
   } catch (error) {
     if (!(error instanceof Missing)) throw error;
-    console.log(`The benchmark needs ${error.message}: see docs/reference/benchmarks.md#run-the-benchmarks.`);
+    console.log(
+      `The benchmark needs ${error.message}: see docs/internals/measurements.md#run-the-benchmarks.`,
+    );
     return 2;
   }
   // With it, every Node process parses those certificates at startup. The downloads above may need it.

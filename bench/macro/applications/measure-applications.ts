@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { type Throughput, throughputFigures } from '../java-loads.ts';
 import { javaCommand, Tool } from '../program.ts';
-import { compared } from '../section.ts';
+import { compared, type Section } from '../section.ts';
+import { medianCell } from '../table.ts';
 import { createTopic, deleteTopic } from '../topics.ts';
 import { sized, THOROUGH } from '../turns.ts';
 import { cpuMeter } from '../usage.ts';
@@ -12,7 +13,7 @@ const producer = new Tool(async (job) =>
   javaCommand(job, 'applications/ApplicationTurns', await job.toolbox.apache()),
 );
 
-export function produceJson(
+function produceJson(
   name: string,
   partitions: number,
   records: number,
@@ -38,7 +39,9 @@ export function produceJson(
   };
 }
 
-export const applications = compared({
+const manyPartitions = produceJson('keyed JSON, 200 partitions, default settings', 200, 60_000);
+
+const table = compared({
   marker: 'applications',
   ...withBothApaches,
   steps: brokersBed(1).steps(
@@ -50,7 +53,7 @@ export const applications = compared({
         [`compression.type=${codec}`, 'linger.ms=5'],
       ),
     ),
-    produceJson('keyed JSON, 200 partitions, default settings', 200, 60_000),
+    manyPartitions,
     produceJson('keyed JSON, 200 partitions, 1 KB batches', 200, 30_000, ['batch.size=1024']),
     produceJson('keyed JSON, 200 partitions, 1 KB batches with zstd', 200, 10_000, [
       'batch.size=1024',
@@ -58,3 +61,17 @@ export const applications = compared({
     ]),
   ),
 });
+
+export const applications: Section = {
+  ...table,
+  async measure(job) {
+    const report = await table.measure(job);
+    const rates = withBothApaches.columns.sides.map(
+      (side) => `${side} ${medianCell(job.samples.of(manyPartitions.figures[0], side))} MB/s`,
+    );
+    return {
+      ...report,
+      readme: `Producing keyed JSON to 200 partitions, in a separate run: ${rates.join(', ')}.`,
+    };
+  },
+};

@@ -25,7 +25,6 @@ const WITH_SERVERS_OF_THEIR_OWN = [
   'docs/operations/kraft-configuration.md',
   'docs/operations/maintenance.md',
   'docs/operations/moving-to-apache-kafka.md',
-  'docs/reference/start.md',
   'docs/operations/security.md',
   'docs/testing/simulation.md',
   'docs/testing/virtual-time.md',

@@ -21,8 +21,12 @@ describe('links of the documentation', () => {
     });
   }
 
-  it('the index lists every page', () => {
-    const listed = new Set(relativeLinks(read('docs/README.md')).map(({ file }) => `docs/${file}`));
+  it('the indexes list every page', () => {
+    const listed = new Set(
+      ['docs', 'docs/internals'].flatMap((folder) =>
+        relativeLinks(read(`${folder}/README.md`)).map(({ file }) => `${folder}/${file}`),
+      ),
+    );
     const missing = pagePaths().filter((page) => !page.endsWith('README.md') && !listed.has(page));
     assert.deepEqual(missing, []);
   });

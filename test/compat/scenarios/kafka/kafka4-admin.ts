@@ -8,7 +8,7 @@ import type { Toolbox } from '../../../../tools/peers/toolbox.ts';
 import { Workspace } from '../../../../tools/workspace.ts';
 import type { Scenario } from '../../scenario.ts';
 
-const PAGE = 'docs/reference/compatibility.md';
+const PAGE = 'docs/internals/compatibility-tests.md';
 const HEADING = '## Differences from Apache Kafka 4.3';
 const SOURCES = ['AdminCalls', 'Results'].map((name) => `test/compat/admin-comparison/${name}.java`);
 
