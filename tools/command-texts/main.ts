@@ -2,9 +2,10 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Toolbox } from '../peers/toolbox.ts';
 import { COMMON_CASES, commandTexts } from './cases.ts';
-import { type CommandOutput, comparableLines } from './texts.ts';
+import { type CommandOutput, expectedLines } from './texts.ts';
 
 // Records in test/golden/commands what Apache's commands print for `--help`, mistyped and missing flags.
+// Help becomes a placeholder, and the messages in reworded.ts are stored in our words.
 //
 //   node dist/tools/command-texts/main.js [WORD...]     commands whose name has one of the words in it
 
@@ -23,8 +24,8 @@ for (const { command, mainClass, isNew, cases } of commandTexts) {
     answers.push({
       args,
       exitCode: code,
-      stdout: comparableLines(stdout, args),
-      stderr: comparableLines(stderr, args),
+      stdout: expectedLines(stdout, args),
+      stderr: expectedLines(stderr, args),
     });
   }
   writeFileSync(join(folder, `${command}.json`), `${JSON.stringify(answers, null, 1)}\n`);

@@ -1,3 +1,4 @@
+import { reworded } from './reworded.ts';
 import { withoutHelp } from './without-help.ts';
 
 /** An Apache command, with command lines that it handles without a broker. */
@@ -31,4 +32,9 @@ export function comparableLines(text: string, args: readonly string[]): string[]
     .replace(/^SLF4J: .*\n|^\S+ main ERROR Reconfiguration failed: .*\n/gm, '')
     .replace(/perf-consumer-\d+\)? */g, 'perf-consumer-N');
   return withoutHelp(stable, args).split('\n');
+}
+
+/** The {@link comparableLines} that our command must print, given the output of Apache's. */
+export function expectedLines(apacheText: string, args: readonly string[]): string[] {
+  return comparableLines(apacheText, args).map(reworded);
 }

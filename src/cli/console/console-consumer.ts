@@ -121,14 +121,11 @@ function consumerProperties(env: Env, options: ConsoleConsumerOptions, usage: Us
 
 function checkGroups(options: ConsoleConsumerOptions, groups: readonly string[], usage: Usage): void {
   if (groups.length > 1) {
-    const where = "(directly using '--group', via '--consumer-property', or via '--consumer.config')";
     const detected = groups.map((group) => `'${group}'`).join(', ');
-    throw usage(
-      `The group ids provided in different places ${where} do not match. Detected group ids: ${detected}`,
-    );
+    throw usage(`--group and the group.id settings name different groups. Keep one of ${detected}`);
   }
   if (groups.length > 0 && options.has('partition')) {
-    throw usage('Options group and partition cannot be specified together.');
+    throw usage('--partition reads without a group: remove it or the group id.');
   }
 }
 
@@ -138,7 +135,7 @@ function setOffsetReset(properties: Map<string, string>, fromBeginning: boolean)
     properties.set('auto.offset.reset', fromBeginning ? 'earliest' : 'latest');
   } else if (fromBeginning && given !== 'earliest') {
     const conflict = `--from-beginning and 'auto.offset.reset=${given}'`;
-    const stderr = `Can't simultaneously specify ${conflict}, please remove one option\n`;
+    const stderr = `${conflict} conflict: remove one of them\n`;
     throw new ToolExit(1, { stderr });
   }
 }
@@ -150,7 +147,5 @@ function startOf(options: ConsoleConsumerOptions, usage: Usage): Start {
   if (word === 'earliest' || word === 'latest') return word;
   const offset = Number(text);
   if (/^\+?\d+$/.test(text) && Number.isSafeInteger(offset)) return offset;
-  throw usage(
-    `The provided offset value '${text}' is incorrect. Valid values are 'earliest', 'latest', or a non-negative long.`,
-  );
+  throw usage(`Invalid --offset ${text}: write earliest, latest or a number from 0.`);
 }

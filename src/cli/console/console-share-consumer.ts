@@ -87,11 +87,8 @@ function consumerProperties(
   const named = [options.text('group'), fromFile.get('group.id'), fromArgs.get('group.id')];
   const groups = [...new Set(named.filter((group) => group !== undefined))];
   if (groups.length > 1) {
-    const where = "(directly using '--group', via '--consumer-property', or via '--consumer-config')";
     const detected = groups.map((group) => `'${group}'`).join(', ');
-    throw usage(
-      `The group ids provided in different places ${where} do not match. Detected group ids: ${detected}`,
-    );
+    throw usage(`--group and the group.id settings name different groups. Keep one of ${detected}`);
   }
   const properties = new Map([...fromFile, ...fromArgs]);
   properties.set('bootstrap.servers', options.required('bootstrap-server'));

@@ -92,7 +92,7 @@ export class LineMessageReader {
       const name = pair.slice(0, at);
       if (name === this.nullMarker) {
         throw kafkaException(
-          `Header keys should not be equal to the null marker '${name}' as they can't be null`,
+          `The header key ${name} equals null.marker: rename the header or choose another marker`,
         );
       }
       return [name, this.orNull(pair.slice(at + separator.length))];

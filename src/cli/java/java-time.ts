@@ -19,7 +19,7 @@ export function parseDateTimeMs(text: string): number {
   if (second === undefined) {
     throw new JavaError(
       'java.text.ParseException',
-      "Error parsing timestamp. It does not contain a 'T' according to ISO8601 format",
+      'The timestamp has no time of day: write YYYY-MM-DDTHH:mm:ss.SSS',
     );
   }
   const zoned = /[+\-Z]/.test(second) ? text : `${text}Z`;

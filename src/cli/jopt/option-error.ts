@@ -35,14 +35,14 @@ export class OptionError extends JavaError {
   static multiple(option: string): OptionError {
     return new OptionError(
       'MultipleArgumentsForOptionException',
-      `Found multiple arguments for option ${option}, but you asked for only one`,
+      `--${option} takes one value: remove the others`,
     );
   }
 
   static unavailable(options: readonly string[]): OptionError {
     return new OptionError(
       'UnavailableOptionException',
-      `Option(s) [${options.join(', ')}] are unavailable given other options on the command line`,
+      `The chosen action does not use [${options.join(', ')}]: see --help for its options`,
     );
   }
 

@@ -63,14 +63,12 @@ export class AclArguments {
   toAdd(): ResourceEntries {
     const patternType = this.patternType();
     if (patternType === 'ANY' || patternType === 'MATCH') {
-      const value = `A '--resource-pattern-type' value of '${patternType}'`;
-      throw this.usage(`${value} is not valid when adding acls.`);
+      const value = `The pattern type ${patternType}`;
+      throw this.usage(`${value} is a filter: add ACLs with --resource-pattern-type literal or prefixed.`);
     }
     const entries = this.entries();
     if (entries.some(([, acls]) => acls.length === 0)) {
-      throw this.usage(
-        'You must specify one of: --allow-principal, --deny-principal when trying to add ACLs.',
-      );
+      throw this.usage('The ACL has no principal: add --allow-principal or --deny-principal.');
     }
     return entries;
   }
@@ -115,9 +113,7 @@ export class AclArguments {
       ...named('user-principal', 'USER'),
     ];
     if (filters.length === 0 && !isOptional) {
-      throw this.usage(
-        'You must provide at least one resource: --topic <topic> or --cluster or --group <group> or --delegation-token <Delegation Token ID>',
-      );
+      throw this.usage('The ACL has no resource: name one, for example with --topic, --group or --cluster.');
     }
     return unique(filters);
   }

@@ -124,6 +124,6 @@ async function confirmed(terminal: Terminal, question: string): Promise<boolean>
   if (answer !== undefined) return answer.toLowerCase() === 'y';
   throw new JavaError(
     'java.lang.NullPointerException',
-    'Cannot invoke "String.equalsIgnoreCase(String)" because the return value of "scala.io.StdIn$.readLine()" is null',
+    'The input ended without an answer: add --force to skip the question',
   );
 }

@@ -37,9 +37,7 @@ function parsePairs(text: string): [string, string][] {
     const pair = part.split(new RegExp(`\\s*=\\s*${outside}`));
     const [key, value] = pair;
     if (pair.length !== 2 || key === undefined || value === undefined) {
-      throw illegalArgument(
-        'requirement failed: Invalid entity config: all configs to be added must be in the format "key=val".',
-      );
+      throw illegalArgument('requirement failed: Invalid entity config: write each setting as KEY=VALUE.');
     }
     return [key.trim(), value.replaceAll(/\[?\]?/g, '').trim()];
   });
@@ -56,7 +54,7 @@ export function parseChanges(options: ConfigsOptions): Changes {
   const format = added.get('message.format.version');
   if (format !== undefined) {
     console.log(
-      `WARNING: The configuration message.format.version=${format} is specified. This configuration will be ignored if the version is newer than the inter.broker.protocol.version specified in the broker or if the inter.broker.protocol.version is 3.0 or newer. This configuration is deprecated and it will be removed in Apache Kafka 4.0.`,
+      `WARNING: message.format.version=${format} is deprecated, and has no effect with a broker protocol of 3.0 or later, or one older than this format. Remove the setting.`,
     );
   }
   for (const key of added.keys()) {
@@ -121,7 +119,7 @@ async function alterBroker(admin: Admin, name: string, { added, deleted }: Chang
   const secret = [...values].filter(([, value]) => value === null).map(([key]) => key);
   if (secret.length > 0) {
     throw invalid(
-      `All sensitive broker config entries must be specified for --alter, missing entries: Set(${secret.join(', ')})`,
+      `The broker hides secret values, so this change would erase them. Repeat these in --add-config: ${secret.join(', ')}`,
     );
   }
   const configs = Object.fromEntries([...values].map(([key, value]) => [key, value ?? '']));
@@ -161,21 +159,17 @@ function checkUserConfigs({ types, names }: ConfigEntities, { added, deleted }: 
   const badDeleted = deleted.filter((name) => !isAllowed(name));
   const refuse = (what: string, list: string) =>
     illegalArgument(
-      `Only ${kinds} configs can be ${what} for '${word}' using --bootstrap-server. Unexpected config names: ${list}`,
+      `The entity type ${word} has only ${kinds} settings. Correct these names, which cannot be ${what}: ${list}`,
     );
   if (badAdded.length > 0) throw refuse('added', setOf(badAdded));
   if (badDeleted.length > 0) throw refuse('deleted', bufferOf(badDeleted));
   const all = [...added.keys(), ...deleted];
   if (!all.some(isScram)) return;
   if (names.includes('')) {
-    throw illegalArgument(
-      'The use of --entity-default or --user-defaults is not allowed with User SCRAM Credentials using --bootstrap-server.',
-    );
+    throw illegalArgument('The default user has no SCRAM credentials: name a user with --entity-name.');
   }
   if (all.some(isQuota)) {
-    throw illegalArgument(
-      "Cannot alter both quota and SCRAM credential configs simultaneously for 'users' using --bootstrap-server.",
-    );
+    throw illegalArgument('Quotas and SCRAM credentials are changed separately: run one command for each.');
   }
 }
 
@@ -183,7 +177,7 @@ async function alterIps(admin: Admin, entities: ConfigEntities, changes: Changes
   const unknown = [...changes.added.keys(), ...changes.deleted].filter((name) => !IP_QUOTAS.includes(name));
   if (unknown.length > 0) {
     throw illegalArgument(
-      `Only connection quota configs can be added for 'ips' using --bootstrap-server. Unexpected config names: ${unknown.join(',')}`,
+      `The entity type ips has only connection quota settings. Correct these names, which cannot be added: ${unknown.join(',')}`,
     );
   }
   await alterQuotas(admin, entities, changes);

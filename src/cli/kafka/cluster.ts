@@ -8,7 +8,7 @@ export async function printClusterId(from: BootstrapFrom): Promise<void> {
   await withAdmin(from, async (admin) => {
     const { clusterId } = await firstFuture('listNodes', () => admin.describeCluster());
     const reported = clusterId === null ? undefined : `Cluster ID: ${clusterId}`;
-    console.log(reported ?? 'No cluster ID found. The Kafka version is probably too old.');
+    console.log(reported ?? 'No cluster ID found. Brokers report one from Kafka 0.10.1 on.');
   });
 }
 

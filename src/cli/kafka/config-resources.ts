@@ -72,7 +72,7 @@ export function quotaTypeOf(type: string): string {
 
 /** Builds the quota filter for the entities. Each matches one name, the default, or all names. */
 export function quotaFilter({ types, names }: ConfigEntities): QuotaFilterComponent[] {
-  if (names.length > types.length) throw illegalArgument('More entity names specified than entity types');
+  if (names.length > types.length) throw illegalArgument('Each --entity-name needs its own --entity-type');
   return types.map((type, index) => {
     const name = names[index];
     const entityType = quotaTypeOf(type);

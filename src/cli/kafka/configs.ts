@@ -29,7 +29,7 @@ function byBrokers(
     { bootstrapServers, commandConfig: options.text('command-config') },
     async (admin: Admin) => {
       if (options.has('alter') && entities.types.length !== entities.names.length) {
-        throw illegalArgument('An entity name must be specified for every entity type');
+        throw illegalArgument('Each --entity-type needs its own --entity-name or --entity-default');
       }
       if (options.has('alter')) await alterConfigs(admin, changes(), entities);
       else await describeConfigs(admin, options, entities);
@@ -42,11 +42,11 @@ function byBrokers(
  * brokers. Configs of stopped brokers are not supported.
  */
 async function byZooKeeper(options: ConfigsOptions, entities: ConfigEntities): Promise<void> {
-  console.log('Warning: --zookeeper is deprecated and will be removed in a future version of Kafka.');
-  console.log('Use --bootstrap-server instead to specify a broker to connect to.');
+  console.log('Warning: --zookeeper is deprecated.');
+  console.log('When a broker is running, connect with --bootstrap-server.');
   if (entities.types.includes('brokers')) {
     throw illegalArgument(
-      `--bootstrap-server option must be specified to ${options.has('alter') ? 'update' : 'describe'} brokers. Broker configuration operations using ZooKeeper are only supported if the affected broker(s) are not running.`,
+      `--zookeeper cannot ${options.has('alter') ? 'update' : 'describe'} broker settings: start the broker and use --bootstrap-server.`,
     );
   }
   const env = createNodeEnv({ logLevel: 'silent' });

@@ -142,13 +142,13 @@ function deletionProblem(groupId: string, { code }: KafkaError): string {
     case 'GROUP_AUTHORIZATION_FAILED':
       return `Access to '${groupId}' is not authorized.`;
     case 'NON_EMPTY_GROUP':
-      return `Deleting offsets of a consumer group '${groupId}' is forbidden if the group is not empty.`;
+      return `Group '${groupId}' has members: stop them before you delete its offsets.`;
     case 'GROUP_SUBSCRIBED_TO_TOPIC':
     case 'TOPIC_AUTHORIZATION_FAILED':
     case 'UNKNOWN_TOPIC_OR_PARTITION':
-      return 'Encounter some partition level error, see the follow-up details:';
+      return 'Some offsets were not deleted. The table gives the reasons:';
     default:
-      return `Encounter some unknown error: ${code}`;
+      return `The offsets were not deleted: ${code}`;
   }
 }
 

@@ -82,7 +82,7 @@ export async function updateFeatures(from: BootstrapFrom, values: ArgValues): Pr
   const isDryRun = values.has('dry-run');
   await withAdmin(from, async (admin) => {
     const updates = updatesOf(subcommand, values);
-    if (updates.length === 0) throw terse(`You must specify at least one feature to ${subcommand}`);
+    if (updates.length === 0) throw terse(`No feature is named: add --feature to ${subcommand}`);
     const outcomes = await admin.updateFeatures(updates, { validateOnly: isDryRun }).settled();
     let failures = 0;
     for (const { feature, maxVersionLevel } of updates.toSorted((a, b) => (a.feature < b.feature ? -1 : 1))) {

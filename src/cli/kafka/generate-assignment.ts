@@ -66,7 +66,7 @@ async function brokerRacksOf(
   const rackless = places.filter(({ rack }) => rack === null).length;
   if (isRackAware && rackless !== 0 && rackless !== places.length) {
     throw operationFailed(
-      'Not all brokers have rack information. Add --disable-rack-aware in command line to make replica assignment without rack information.',
+      'Not all brokers have rack information. Set broker.rack on each, or ignore racks with --disable-rack-aware.',
     );
   }
   return places;

@@ -20,7 +20,7 @@ function offsetSpecOf(text: string): OffsetSpec {
   if (text === 'latest-tiered' || text === '-5') return 'latestTiered';
   if (/^[+-]?\d+$/.test(text)) return { timestampMs: BigInt(text.replace('+', '')) };
   throw terse(
-    `Malformed time argument ${text}. Please use -1 or latest / -2 or earliest / -3 or max-timestamp / -4 or earliest-local / -5 or latest-tiered, or a specified long format timestamp`,
+    `Invalid --time ${text}: write milliseconds since 1970, latest, earliest, max-timestamp, earliest-local or latest-tiered`,
   );
 }
 
@@ -44,9 +44,7 @@ function simpleFilter(topic: string | undefined, partitions: string | undefined)
   const pattern = topicPattern(topic ?? '.*');
   const ids = partitions === undefined || partitions === '' ? [] : partitions.split(',');
   if (ids.some((id) => !/^[+-]?\d+$/.test(id))) {
-    throw terse(
-      `--partitions expects a comma separated list of numeric partition ids, but received: ${partitions}`,
-    );
+    throw terse(`Write --partitions as numbers with commas, such as 0,2. Invalid value: ${partitions}`);
   }
   const wanted = new Set(ids.map(Number));
   return ({ topic: name, partition }) => pattern.test(name) && (wanted.size === 0 || wanted.has(partition));
@@ -62,7 +60,7 @@ function filterOf(options: GetOffsetsOptions): Filter {
 /** Prints `topic:partition:offset` for each selected partition, sorted. */
 export async function printOffsets(options: GetOffsetsOptions, bootstrapServers: string): Promise<void> {
   if (options.has('topic-partitions') && (options.has('topic') || options.has('partitions'))) {
-    throw terse('--topic-partitions cannot be used with --topic or --partitions');
+    throw terse('--topic-partitions replaces --topic and --partitions: use one form');
   }
   const at = offsetSpecOf(options.required('time'));
   const filter = filterOf(options);

@@ -27,12 +27,10 @@ export async function findHanging(
   const brokerId = values.number('broker-id');
   const topic = values.text('topic');
   if (topic === undefined && brokerId === undefined) {
-    throw refuse(
-      'The `find-hanging` command requires either --topic or --broker-id to limit the scope of the search',
-    );
+    throw refuse('Tell find-hanging where to look: add --topic or --broker-id');
   }
   if (values.has('partition') && topic === undefined) {
-    throw refuse('The --partition argument requires --topic to be provided');
+    throw refuse('--partition needs --topic');
   }
   const search = { admin, refuse, clock, brokerId };
   const maxTimeoutMs = Number(values.required('max-transaction-timeout')) * MINUTE_MS;

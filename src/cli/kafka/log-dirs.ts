@@ -48,7 +48,7 @@ export async function describeLogDirs(options: LogDirsOptions): Promise<void> {
       const missing = wanted.filter((id) => !present.includes(id));
       if (missing.length > 0) {
         throw terse(
-          `ERROR: The given brokers do not exist from --broker-list: ${missing.join(',')}. Current existent brokers: ${present.join(',')}`,
+          `ERROR: --broker-list names unknown brokers: ${missing.join(',')}. Choose from ${present.join(',')}`,
         );
       }
       const requested = wanted.length === 0 ? present : wanted;

@@ -88,7 +88,7 @@ async function execute(admin: Admin, env: Env, options: ReassignOptions, text: s
   const ongoing = await firstFuture('listPartitionReassignments', () => admin.listPartitionReassignments());
   if (!options.has('additional') && ongoing.size > 0) {
     throw terse(
-      'Cannot execute because there is an existing partition assignment.  Use --additional to override this and create a new partition assignment in addition to the existing one. The --additional flag can also be used to change the throttle by resubmitting the current reassignment.',
+      'Cannot execute because there is an existing partition assignment. Wait for it, or pass --additional to start more moves or change the throttle.',
     );
   }
   await checkBrokers(admin, partitions);
@@ -100,7 +100,7 @@ async function execute(admin: Admin, env: Env, options: ReassignOptions, text: s
   const logDirThrottle = options.number('replica-alter-log-dirs-throttle') ?? -1;
   if (throttle >= 0 || logDirThrottle >= 0) {
     console.log(
-      'Warning: You must run --verify periodically, until the reassignment completes, to ensure the throttle is removed.',
+      'Warning: The throttle stays until --verify finds the reassignment complete. Repeat --verify until then.',
     );
     if (throttle >= 0) await throttleMoves(admin, movesOf(ongoing, partitions, current), throttle);
     if (logDirThrottle >= 0) {

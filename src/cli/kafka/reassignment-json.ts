@@ -54,7 +54,7 @@ export function parseReassignment(text: string): ReassignmentFile {
       : replicas.map(() => ANY_LOG_DIR);
     if (replicas.length !== logDirs.length) {
       throw commandFailed(
-        `Size of replicas list [${replicas.join(', ')}] is different from size of log dirs list [${logDirs.join(', ')}] for partition ${partitionKey(partition)}`,
+        `The replicas [${replicas.join(', ')}] and log_dirs [${logDirs.join(', ')}] differ in length: give one directory or "any" per replica of ${partitionKey(partition)}`,
       );
     }
     partitions.push({ ...partition, replicas });

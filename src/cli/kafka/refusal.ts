@@ -10,7 +10,7 @@ export type Refuse = (message: string) => ToolExit;
 export function refusal(refuse: Refuse, what: string, error: unknown): unknown {
   const known = asJavaError(error);
   if (!(known instanceof JavaError)) return error;
-  return refuse(`${what}: ${known.message}. Enable debug logging for additional detail.`);
+  return refuse(`${what}: ${known.message}.`);
 }
 
 /** Runs a call. On error, exits with a message that starts with `what`. */

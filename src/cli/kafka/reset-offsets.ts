@@ -104,7 +104,7 @@ async function partitionsToReset(
   if (options.has('all-topics')) return committedOffsets(command, groupId);
   if (!options.has('topic')) {
     if (options.has('from-file')) return [];
-    throw usageExit(specs, 'One of the reset scopes should be defined: --all-topics, --topic.');
+    throw usageExit(specs, '--reset-offsets needs --topic or --all-topics.');
   }
   return namedPartitions(command, options.all('topic'));
 }
@@ -149,7 +149,7 @@ async function newOffsets(
   if (options.has('to-current')) return current(command, groupId, partitions);
   const scenarios =
     '[[to-offset], [to-current], [to-datetime], [from-file], [by-duration], [to-earliest], [to-latest], [shift-by]]';
-  throw usageExit(specs, `Option '[reset-offsets]' requires one of the following scenarios: ${scenarios}`);
+  throw usageExit(specs, `--reset-offsets needs a target. Add one of ${scenarios}`);
 }
 
 async function shifted(
@@ -163,7 +163,7 @@ async function shifted(
     const offset = offsets.get(partitionKey({ topic, partition }));
     if (offset === undefined) {
       throw illegalArgument(
-        `Cannot shift offset for partition ${topic}-${partition} since there is no current committed offset`,
+        `${topic}-${partition} has no committed offset for --shift-by: set one with --to-offset`,
       );
     }
     return { topic, partition, offset: offset + shiftBy };
@@ -199,7 +199,7 @@ async function withinRange(
     const offset = entry.offset > end ? end : Math.max(entry.offset, start);
     if (offset !== entry.offset) {
       const why = entry.offset > end ? 'higher than latest' : 'lower than earliest';
-      const text = `New offset (${entry.offset}) is ${why} offset for topic partition ${key}. Value will be set to ${offset}`;
+      const text = `${key}: the target ${entry.offset} is ${why} offset, so the reset uses ${offset}`;
       logLine('WARN', text, LOGGER);
     }
     return { topic, partition, offset };

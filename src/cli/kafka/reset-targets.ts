@@ -51,7 +51,7 @@ export async function offsetsSince(
   const missing = found.filter(({ offset }) => offset === -1);
   for (const { topic, partition } of missing) {
     console.log(
-      `\nWarn: Partition ${partition} from topic ${topic} is empty. Falling back to latest known offset.`,
+      `\nWarn: ${topic}-${partition} has no record at or after that time, so the reset uses its end offset.`,
     );
   }
   const ends = await offsetsAt(command, missing, 'latest');

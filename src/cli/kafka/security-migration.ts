@@ -10,7 +10,7 @@ import { illegalArgument } from '../java/java-error.ts';
 import type { SecurityMigrationOptions } from '../options/zookeeper-security-migration.ts';
 import type { ToolExit } from '../tool/tool.ts';
 
-const NO_IDENTITY = `ERROR: No JAAS configuration file has been specified and no TLS client certificate has been specified. Please make sure that you set the system property ${JAAS_FILE_PROPERTY} or provide a ZooKeeper client TLS configuration via --zk-tls-config-file <filename> identifying at least zookeeper.ssl.client.enable, zookeeper.clientCnxnSocket, and zookeeper.ssl.keystore.location`;
+const NO_IDENTITY = `ERROR: The command has no ZooKeeper credentials. Name a JAAS file with -D${JAAS_FILE_PROPERTY} in KAFKA_OPTS, or a file with TLS and keystore settings with --zk-tls-config-file`;
 
 /** Runs `zookeeper-security-migration`. Resolves to the exit code. */
 export async function migrateSecurity(
@@ -24,7 +24,7 @@ export async function migrateSecurity(
   if (!security.isIdentified) {
     const file = properties.get(JAAS_FILE_PROPERTY);
     if (file === undefined) console.error(NO_IDENTITY);
-    else console.log(`ERROR: Security isn't enabled, most likely the file isn't set properly: ${file}`);
+    else console.log(`ERROR: The JAAS file gives no ZooKeeper login. Check the Client section of ${file}`);
     throw illegalArgument('Incorrect configuration');
   }
   const wanted = options.text('zookeeper.acl');
@@ -41,10 +41,10 @@ export async function migrateSecurity(
     // wrong.
     const missing = await missingRoots(client);
     if (missing.length > 0) {
-      console.log(`Warning: The following secure root paths do not exist in ZooKeeper: ${missing.join(',')}`);
-      console.log('That might be due to an incorrect chroot is specified when executing the command.');
+      console.log(`Warning: These znodes of a Kafka cluster are missing: ${missing.join(',')}`);
+      console.log('Check the chroot in --zookeeper.connect.');
       if (options.has('enable.path.check')) {
-        console.log('Exit the command.');
+        console.log('No ACL was changed, because of --enable.path.check.');
         return 1;
       }
     }

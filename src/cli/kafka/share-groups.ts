@@ -102,7 +102,7 @@ async function deleteOffsets({ options, admin, timeoutMs }: ShareGroupCommand): 
     printError(
       OF_THE_GROUP.includes(first.code)
         ? error.message
-        : `Encounter some unknown error: ${error.toJavaString()}`,
+        : `The offsets were not deleted: ${error.toJavaString()}`,
     );
   }
   const rows = topics.map((topic) => {

@@ -58,9 +58,7 @@ export async function formatStorage(env: Env, values: ArgValues): Promise<number
   const found = inspectDirectories(env, node);
   const [formatted] = found.formatted;
   if (formatted !== undefined && !values.has('ignore-formatted')) {
-    throw new CliError(
-      `Log directory ${formatted} is already formatted. Use --ignore-formatted to ignore this directory and format the others.`,
-    );
+    throw new CliError(`Log directory ${formatted} is already formatted. Add --ignore-formatted to skip it.`);
   }
   if (formatted !== undefined && credentials.length > 0)
     warnings.push('--add-scram has no effect on a formatted node: change credentials with kafka-configs.sh');

@@ -60,9 +60,7 @@ export function alterStoredUser(
 ): Promise<void> {
   const [name] = names;
   if (name === undefined || names.length > 1) {
-    throw illegalArgument(
-      '--entity-name or --entity-default must be specified with each --entity-type for --alter',
-    );
+    throw illegalArgument('Each --entity-type needs its own --entity-name or --entity-default');
   }
   const entity = entityOf(name);
   const added = addedCredentials(changes).map(({ mechanism, password, iterations }): [string, string] => {

@@ -83,9 +83,7 @@ function parseReplicaAssignment(text: string): number[][] {
 function parseTopicConfigs(given: readonly string[]): Record<string, string> {
   const pairs = given.map((config) => config.split(/\s*=\s*/).filter((part, at) => at < 2 || part !== ''));
   if (pairs.some((pair) => pair.length !== 2 || pair[1] === '')) {
-    throw illegalArgument(
-      'requirement failed: Invalid topic config: all configs to be added must be in the format "key=val".',
-    );
+    throw illegalArgument('requirement failed: Invalid topic config: write each setting as KEY=VALUE.');
   }
   const configs = Object.fromEntries(pairs.map(([key = '', value = '']) => [key.trim(), value.trim()]));
   for (const name of Object.keys(configs)) {
@@ -102,7 +100,7 @@ function parseTopicConfigs(given: readonly string[]): Record<string, string> {
   const format = configs['message.format.version'];
   if (format !== undefined) {
     console.log(
-      `WARNING: The configuration message.format.version=${format} is specified. This configuration will be ignored if the version is newer than the inter.broker.protocol.version specified in the broker or if the inter.broker.protocol.version is 3.0 or newer. This configuration is deprecated and it will be removed in Apache Kafka 4.0.`,
+      `WARNING: message.format.version=${format} is deprecated, and has no effect with a broker protocol of 3.0 or later, or one older than this format. Remove the setting.`,
     );
   }
   return configs;
@@ -117,14 +115,14 @@ async function createTopic(admin: Admin, options: TopicsOptions): Promise<void> 
   const configs = parseTopicConfigs(options.all('config'));
   if (/[._]/.test(name)) {
     console.log(
-      "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore ('_') could collide. To avoid issues it is best to use either, but not both.",
+      'WARNING: Topic names that differ only in periods and underscores collide. Use just one of these characters in your names.',
     );
   }
   if (replicationFactor !== undefined && (replicationFactor < 1 || replicationFactor > MAX_SHORT)) {
-    throw illegalArgument(`The replication factor must be between 1 and ${MAX_SHORT} inclusive`);
+    throw illegalArgument(`--replication-factor is out of range: write a number from 1 to ${MAX_SHORT}`);
   }
   if (partitions !== undefined && partitions < 1) {
-    throw illegalArgument('The partitions must be greater than 0');
+    throw illegalArgument('--partitions is too low: write 1 or more');
   }
   try {
     const topic = {
@@ -201,6 +199,6 @@ async function deleteTopics(admin: Admin, options: TopicsOptions): Promise<void>
   if (!options.has('zookeeper')) return;
   for (const topic of topics) {
     console.log(`Topic ${topic} is marked for deletion.`);
-    console.log('Note: This will have no impact if delete.topic.enable is not set to true.');
+    console.log('Note: Brokers delete topics only with delete.topic.enable=true.');
   }
 }

@@ -156,7 +156,7 @@ async function producerToAbort(admin: Admin, values: ArgValues, refuse: Refuse):
   const producerId = values.text('producer-id');
   if (producerId === undefined) {
     throw refuse(
-      'The transaction to abort must be identified either with --start-offset (for brokers on 3.0 or above) or with --producer-id, --producer-epoch, and --coordinator-epoch (for older brokers)',
+      'No transaction is named: add --start-offset. Brokers before 3.0 need --producer-id, --producer-epoch and --coordinator-epoch instead',
     );
   }
   const [producerEpoch, coordinatorEpoch] = [
@@ -184,5 +184,7 @@ async function producerAt(
     ({ currentTransactionStartOffset }) => currentTransactionStartOffset === startOffset,
   );
   if (found !== undefined) return found;
-  throw refuse(`Could not find any open transactions starting at offset ${startOffset} on partition ${key}`);
+  throw refuse(
+    `No open transaction begins at offset ${startOffset}: look up the offset with describe-producers for ${key}`,
+  );
 }

@@ -75,7 +75,7 @@ function moveText({ move, current, future }: MoveState): string {
   const partition = `Partition ${partitionKey(move)}`;
   const { brokerId, path } = move;
   if (current === undefined) {
-    return `${partition} is not found in any live log dir on broker ${brokerId}. There is likely an offline log directory on the broker.`;
+    return `${partition} is not found in any live log dir on broker ${brokerId}. Look for a failed directory with kafka-log-dirs.sh.`;
   }
   if (future !== undefined) {
     return future === path

@@ -110,7 +110,7 @@ async function chosenTopics(
   }
   const chosen = [...metadata.topics.values()].filter(({ name }) => pattern.test(name));
   if (chosen.length === 0) {
-    const reason = 'if specified, is either filtering out all topics or there is no topic.';
+    const reason = 'matches no topic: compare it with kafka-topics.sh --list.';
     logLine('ERROR', `No topics found. [topics-include] ${reason}`, LOGGER);
     throw new ToolExit(1);
   }
@@ -148,7 +148,7 @@ async function initialOffsets(
     const [first] = hashOrder(partitions, partitionHash);
     const name = first === undefined ? '' : partitionKey(first);
     throw illegalArgument(
-      `The target time for partition ${name} is ${time}. The target time cannot be negative.`,
+      `Invalid --time ${time} for ${name}: write a timestamp, -1 (latest) or -2 (earliest).`,
     );
   }
   const points = new Map<number, OffsetSpec>([

@@ -2,7 +2,7 @@ import { type AclsOptions, kafkaAclsOptions as specs } from '../options/kafka-ac
 import { forbidBeside, parseToolArgs, requireOptions, runTool, uncaught, usageExit } from '../tool/tool.ts';
 
 const DEPRECATION =
-  'Warning: support for ACL configuration directly through the authorizer is deprecated and will be removed in a future release. Please use --bootstrap-server instead to set ACLs through the admin client.';
+  'Warning: direct access to the ACLs in ZooKeeper is deprecated. Connect with --bootstrap-server.';
 
 /** Rejects conflicting options. Throws ToolExit with the usage. */
 function check(options: AclsOptions): void {
@@ -11,35 +11,35 @@ function check(options: AclsOptions): void {
     if (when) throw usageExit(specs, message);
   };
   const isByBroker = has('bootstrap-server');
-  refuse(isByBroker && has('authorizer'), 'Only one of --bootstrap-server or --authorizer must be specified');
+  refuse(
+    isByBroker && has('authorizer'),
+    '--bootstrap-server conflicts with --authorizer: remove one of them',
+  );
   if (!isByBroker) {
     requireOptions(specs, options, ['authorizer-properties']);
     console.error(DEPRECATION);
   }
   refuse(
     has('command-config') && !isByBroker,
-    'The --command-config option can only be used with --bootstrap-server option',
+    '--command-config configures a broker connection: add --bootstrap-server',
   );
   refuse(
     has('authorizer-properties') && isByBroker,
-    'The --authorizer-properties option can only be used with --authorizer option',
+    '--authorizer-properties conflicts with --bootstrap-server: remove one of them',
   );
   const actions = (['add', 'remove', 'list'] as const).filter(has);
-  refuse(actions.length !== 1, 'Command must include exactly one action: --list, --add, --remove. ');
+  refuse(actions.length !== 1, 'Choose one action: --list, --add, --remove. ');
   const grants = ['allow-host', 'allow-principal', 'deny-host', 'deny-principal'] as const;
   forbidBeside(specs, options, 'list', ['producer', 'consumer', ...grants]);
   forbidBeside(specs, options, 'producer', ['operation', 'deny-principal', 'deny-host']);
   forbidBeside(specs, options, 'consumer', ['operation', 'deny-principal', 'deny-host']);
-  refuse(has('principal') && !has('list'), 'The --principal option is only available if --list is set');
-  refuse(has('producer') && !has('topic'), 'With --producer you must specify a --topic');
-  refuse(
-    has('idempotent') && !has('producer'),
-    'The --idempotent option is only available if --producer is set',
-  );
+  refuse(has('principal') && !has('list'), '--principal needs --list');
+  refuse(has('producer') && !has('topic'), '--producer needs --topic');
+  refuse(has('idempotent') && !has('producer'), '--idempotent needs --producer');
   const isOfProducer = !has('producer') && (has('cluster') || has('transactional-id'));
   refuse(
     has('consumer') && (!has('topic') || !has('group') || isOfProducer),
-    'With --consumer you must specify a --topic and a --group and no --cluster or --transactional-id option should be specified.',
+    '--consumer needs --topic and --group. For --cluster or --transactional-id, add --producer.',
   );
 }
 

@@ -52,21 +52,17 @@ function checkTypes(options: ConfigsOptions, { types }: ConfigEntities): void {
   // The `groups` type from 4.x is accepted, but the message is that of 3.9.
   const unknown = types.find((type) => !allowed.includes(type) && !(byBroker && type === 'groups'));
   if (unknown !== undefined) {
-    throw illegalArgument(
-      `Invalid entity type ${unknown}, the entity type must be one of ${allowed.join(', ')} with a ${how} argument`,
-    );
+    throw illegalArgument(`Invalid entity type ${unknown}: with ${how}, choose from ${allowed.join(', ')}`);
   }
-  if (types.length === 0) throw illegalArgument('At least one entity type must be specified');
+  if (types.length === 0) throw illegalArgument('The entity type is missing: add --entity-type');
   const isPair = types.length === 2 && types.includes('users') && types.includes('clients');
   if (types.length > 1 && !isPair) {
-    throw illegalArgument("Only 'users' and 'clients' entity types may be specified together");
+    throw illegalArgument('Too many entity types: give one, or the pair users and clients');
   }
   const plain = ['entity-name', 'entity-type', 'entity-default'] as const;
   const special = [...FLAGS, ...DEFAULT_FLAGS].some(([flag]) => options.has(flag));
   if (special && plain.some((flag) => options.has(flag))) {
-    throw illegalArgument(
-      '--entity-{type,name,default} should not be used in conjunction with specific entity flags',
-    );
+    throw illegalArgument('Options such as --topic and --user replace the --entity options: use one form');
   }
 }
 
@@ -74,20 +70,18 @@ function checkConnection(options: ConfigsOptions): void {
   const ways = ['bootstrap-server', 'bootstrap-controller', 'zookeeper'] as const;
   const count = ways.filter((way) => options.has(way)).length;
   if (count === 0) {
-    throw illegalArgument(
-      'One of the required --bootstrap-server, --boostrap-controller, or --zookeeper arguments must be specified',
-    );
+    throw illegalArgument('The cluster address is missing: add --bootstrap-server');
   }
   if (count > 1) {
-    throw illegalArgument(
-      'Only one of --bootstrap-server, --boostrap-controller, and --zookeeper can be specified',
-    );
+    throw illegalArgument('--bootstrap-server, --bootstrap-controller and --zookeeper conflict: keep one');
   }
   if (options.has('all') && options.has('zookeeper')) {
-    throw illegalArgument('--bootstrap-server must be specified for --all');
+    throw illegalArgument('--all asks a broker: replace --zookeeper with --bootstrap-server');
   }
   if (options.has('zk-tls-config-file') && !options.has('zookeeper')) {
-    throw illegalArgument('Only the --zookeeper option can be used with the --zk-tls-config-file option.');
+    throw illegalArgument(
+      '--zk-tls-config-file needs --zookeeper. For TLS to a broker, use --command-config.',
+    );
   }
 }
 
@@ -97,22 +91,18 @@ async function checkNames(options: ConfigsOptions, { types, names }: ConfigEntit
   if (types.includes('brokers') || types.includes('broker-loggers')) {
     const bad = given.find((id) => !/^[+-]?\d+$/.test(id));
     if (bad !== undefined) {
-      throw illegalArgument(
-        `The entity name for ${type} must be a valid integer broker id, but it is: ${bad}`,
-      );
+      throw illegalArgument(`Name ${type} by numeric broker id. Not a number: ${bad}`);
     }
   }
   if (types.includes('ips')) {
     const { isKnownHost } = await import('../../env/node/host-names.ts');
     for (const ip of given) {
       if (await isKnownHost(ip)) continue;
-      throw illegalArgument(
-        `The entity name for ${type} must be a valid IP or resolvable host, but it is: ${ip}`,
-      );
+      throw illegalArgument(`Name ${type} by IP address or host name. Unknown host: ${ip}`);
     }
   }
   if (options.has('describe') && types.includes('broker-loggers') && given.length === 0) {
-    throw illegalArgument(`an entity name must be specified with --describe of ${types.join(',')}`);
+    throw illegalArgument(`Add --entity-name to describe ${types.join(',')}`);
   }
 }
 
@@ -121,20 +111,16 @@ function checkAlter(options: ConfigsOptions, { types, names }: ConfigEntities): 
   const hasName = names.some((name) => name !== '');
   if (types.some((type) => ['users', 'clients', 'brokers', 'ips'].includes(type))) {
     if (names.length === 0) {
-      throw illegalArgument(
-        'an entity-name or default entity must be specified with --alter of users, clients, brokers or ips',
-      );
+      throw illegalArgument('--alter needs --entity-name or --entity-default');
     }
   } else if (!hasName) {
-    throw illegalArgument(`an entity name must be specified with --alter of ${types.join(',')}`);
+    throw illegalArgument(`Add --entity-name to alter ${types.join(',')}`);
   }
   if (options.has('add-config') && options.has('add-config-file')) {
-    throw illegalArgument('Only one of --add-config or --add-config-file must be specified');
+    throw illegalArgument('--add-config conflicts with --add-config-file: remove one of them');
   }
   if (!(['add-config', 'add-config-file', 'delete-config'] as const).some((flag) => options.has(flag))) {
-    throw illegalArgument(
-      'At least one of --add-config, --add-config-file, or --delete-config must be specified with --alter',
-    );
+    throw illegalArgument('Nothing to alter: use --add-config, --add-config-file or --delete-config');
   }
 }
 
@@ -154,7 +140,7 @@ function failureText(error: JavaError): string {
 export const finished = runTool(async (args) => {
   const options: ConfigsOptions = parseToolArgs(specs, PURPOSE, args);
   if ((['alter', 'describe'] as const).filter((action) => options.has(action)).length !== 1) {
-    throw usageExit(specs, 'Command must include exactly one action: --describe, --alter');
+    throw usageExit(specs, 'Choose one action: --describe, --alter');
   }
   forbidBeside(specs, options, 'describe', ['alter', 'add-config', 'delete-config']);
   const entities = entitiesOf(options);

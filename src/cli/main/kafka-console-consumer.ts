@@ -10,18 +10,16 @@ const PURPOSE = 'This tool helps to read data from Kafka topics and outputs it t
 function check(options: ConsoleConsumerOptions): void {
   const hasPattern = options.has('include') || options.has('whitelist');
   if (options.has('topic') === hasPattern) {
-    const going = options.has('whitelist')
-      ? '--whitelist is DEPRECATED use --include instead; ignored if --include specified.'
-      : '';
-    throw usageExit(specs, `Exactly one of --include/--topic is required. ${going}`);
+    const going = options.has('whitelist') ? '--whitelist is the deprecated name of --include.' : '';
+    throw usageExit(specs, `Choose the topics with either --topic or --include. ${going}`);
   }
   if (options.number('partition') !== undefined) {
-    if (!options.has('topic')) throw usageExit(specs, 'The topic is required when partition is specified.');
+    if (!options.has('topic')) throw usageExit(specs, '--partition needs --topic.');
     if (options.has('from-beginning') && options.has('offset')) {
-      throw usageExit(specs, 'Options from-beginning and offset cannot be specified together.');
+      throw usageExit(specs, '--from-beginning conflicts with --offset: remove one of them.');
     }
   } else if (options.has('offset')) {
-    throw usageExit(specs, 'The partition is required when offset is specified.');
+    throw usageExit(specs, '--offset needs --partition.');
   }
   requireOptions(specs, options, ['bootstrap-server']);
 }

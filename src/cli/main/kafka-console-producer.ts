@@ -14,7 +14,7 @@ export const finished = runTool(async (args) => {
   requireOptions(specs, options, ['topic']);
   const servers = options.text('bootstrap-server') ?? options.required('broker-list');
   if (!hasPorts(servers)) {
-    throw usageExit(specs, 'Please provide valid host:port like host1:9091,host2:9092\n ');
+    throw usageExit(specs, 'An address has no port: write HOST:PORT, with commas between addresses\n ');
   }
   const { runConsoleProducer } = await import('../console/console-producer.ts');
   return runConsoleProducer(options, servers);

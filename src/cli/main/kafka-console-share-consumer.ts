@@ -12,7 +12,7 @@ function check(options: ConsoleShareConsumerOptions): void {
   if (!options.has('topic')) throw usageExit(specs, '--topic is a required argument');
   requireOptions(specs, options, ['bootstrap-server']);
   if (options.has('reject') && options.has('release')) {
-    throw usageExit(specs, 'At most one of --reject and --release may be specified.');
+    throw usageExit(specs, '--reject conflicts with --release: remove one of them.');
   }
   for (const [old, now] of [
     ['consumer-property', 'command-property'],
@@ -21,11 +21,9 @@ function check(options: ConsoleShareConsumerOptions): void {
   ] as const) {
     if (!options.has(old)) continue;
     if (options.has(now)) {
-      throw usageExit(specs, `Options --${old} and --${now} cannot be specified together.`);
+      throw usageExit(specs, `--${old} is the deprecated name of --${now}: remove it.`);
     }
-    console.log(
-      `Option --${old} is deprecated and will be removed in a future version. Use --${now} instead.`,
-    );
+    console.log(`Option --${old} is deprecated. Use --${now} instead.`);
   }
 }
 

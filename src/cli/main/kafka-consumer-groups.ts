@@ -30,7 +30,7 @@ const without = (names: readonly Name[], ...left: readonly Name[]) =>
 function checkDescribe(options: ConsumerGroupsOptions): void {
   if (!options.has('describe')) return;
   if (!options.has('group') && !options.has('all-groups')) {
-    throw usageExit(specs, `Option [describe] takes one of these options: ${listed(LEVELS)}`);
+    throw usageExit(specs, `--describe needs one of ${listed(SCOPES)}`);
   }
   checkDescribeView(specs, options);
 }
@@ -38,31 +38,28 @@ function checkDescribe(options: ConsumerGroupsOptions): void {
 function checkDelete(options: ConsumerGroupsOptions): void {
   const hasGroups = options.has('group') || options.has('all-groups');
   if (options.has('delete')) {
-    if (!hasGroups) throw usageExit(specs, `Option [delete] takes one of these options: ${listed(SCOPES)}`);
+    if (!hasGroups) throw usageExit(specs, `--delete needs one of ${listed(SCOPES)}`);
     if (options.has('topic')) {
-      throw usageExit(
-        specs,
-        'The consumer does not support topic-specific offset deletion from a consumer group.',
-      );
+      throw usageExit(specs, '--delete removes a whole group: for one --topic, use --delete-offsets.');
     }
   }
   if (options.has('delete-offsets') && (!options.has('group') || !options.has('topic'))) {
-    throw usageExit(specs, `Option [delete-offsets] takes the following options: ${listed(SCOPES)}`);
+    throw usageExit(specs, '--delete-offsets needs [group], [topic]');
   }
 }
 
 function checkReset(options: ConsumerGroupsOptions): void {
   if (!options.has('reset-offsets')) return;
   if (options.has('dry-run') && options.has('execute')) {
-    throw usageExit(specs, 'Option [reset-offsets] only accepts one of [execute] and [dry-run]');
+    throw usageExit(specs, '--execute conflicts with --dry-run: remove one of them');
   }
   if (!options.has('dry-run') && !options.has('execute')) {
     console.error(
-      'WARN: No action will be performed as the --execute option is missing.In a future major release, the default behavior of this command will be to prompt the user before executing the reset rather than doing a dry run. You should add the --dry-run option explicitly if you are scripting this command and want to keep the current default behavior without prompting.',
+      'WARN: This is a dry run. Add --execute to change the offsets, or --dry-run to hide this warning.',
     );
   }
   if (!options.has('group') && !options.has('all-groups')) {
-    throw usageExit(specs, `Option [reset-offsets] takes one of these options: ${listed(SCOPES)}`);
+    throw usageExit(specs, `--reset-offsets needs one of ${listed(SCOPES)}`);
   }
   const looked = [
     'to-offset',
@@ -91,7 +88,7 @@ export const finished = runTool(async (args) => {
   if (actions.filter((action) => options.has(action)).length !== 1) {
     throw usageExit(
       specs,
-      'Command must include exactly one action: --list, --describe, --delete, --reset-offsets, --delete-offsets',
+      'Choose one action: --list, --describe, --delete, --reset-offsets, --delete-offsets',
     );
   }
   const { runConsumerGroups } = await import('../kafka/consumer-groups.ts');

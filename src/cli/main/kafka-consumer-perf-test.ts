@@ -5,9 +5,7 @@ import { messageAndTrace, parseOrExitWithUsage, requireOptions, runTool } from '
 export const finished = runTool(async (args) => {
   const options = parseOrExitWithUsage(specs, 'This tool is used to verify the consumer performance.', args);
   if (options.has('threads') || options.has('num-fetch-threads')) {
-    console.log(
-      'WARNING: option [threads] and [num-fetch-threads] have been deprecated and will be ignored by the test',
-    );
+    console.log('WARNING: --threads and --num-fetch-threads have no effect: remove them');
   }
   requireOptions(specs, options, ['topic', 'messages']);
   const { measureConsumer } = await import('../perf/consumer-performance.ts');

@@ -17,10 +17,7 @@ const PURPOSE = 'This tool helps to create, renew, expire, or describe delegatio
 function check(options: DelegationTokensOptions): void {
   const actions = (['create', 'renew', 'expire', 'describe'] as const).filter((name) => options.has(name));
   if (actions.length !== 1) {
-    throw usageExit(
-      specs,
-      'Command must include exactly one action: --create, --renew, --expire or --describe',
-    );
+    throw usageExit(specs, 'Choose one action: --create, --renew, --expire or --describe');
   }
   requireOptions(specs, options, ['bootstrap-server', 'command-config']);
   if (options.has('create')) requireOptions(specs, options, ['max-life-time-period']);

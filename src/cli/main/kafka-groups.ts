@@ -7,10 +7,10 @@ const TYPES = ['classic', 'consumer', 'share', 'streams'];
 /** `kafka-groups.sh`: lists groups of all kinds. */
 export const finished = runTool(async (args) => {
   const options = parseOrExitWithUsage(specs, 'This tool helps to list groups of all types.', args);
-  if (!options.has('list')) throw usageExit(specs, 'Command must include exactly one action: --list.');
+  if (!options.has('list')) throw usageExit(specs, 'Choose one action: --list.');
   const type = options.text('group-type');
   if (type !== undefined && !TYPES.includes(type.toLowerCase())) {
-    throw illegalArgument('--group-type must be a valid group type.');
+    throw illegalArgument('Unknown --group-type: write classic, consumer, share or streams.');
   }
   forbidBeside(specs, options, 'consumer', ['group-type', 'protocol', 'share', 'streams']);
   forbidBeside(specs, options, 'share', ['group-type', 'protocol', 'streams']);

@@ -16,13 +16,13 @@ function check(options: LeaderElectionOptions): void {
   if (missing.length > 0) throw failed(`Missing required option(s): ${missing.join(', ')}`);
   const choices = ['topic', 'all-topic-partitions', 'path-to-json-file'] as const;
   if (choices.filter((name) => options.has(name)).length !== 1) {
-    throw failed(`One and only one of the following options is required: ${choices.join(', ')}`);
+    throw failed(`Choose the partitions with exactly one of these options: ${choices.join(', ')}`);
   }
   if (options.has('topic') && !options.has('partition')) {
     throw failed('Missing required option(s): partition');
   }
   if (!options.has('topic') && options.has('partition')) {
-    throw failed('Option partition is only allowed if topic is used');
+    throw failed('--partition needs --topic');
   }
 }
 

@@ -8,7 +8,7 @@ export const finished = runTool(async (args) => {
   if (args.length === 0) throw new ToolExit(0, { stdout: helpOf(tool) });
   const values = parseArgs(tool, args);
   if (!values.has('producer-props') && !values.has('producer.config')) {
-    throw argError(tool, 'Either --producer-props or --producer.config must be specified.');
+    throw argError(tool, 'The producer has no settings. Add --producer-props or --producer.config.');
   }
   const { measureProducer } = await import('../perf/producer-performance.ts');
   return measureProducer(values);

@@ -27,7 +27,7 @@ function check(options: ReassignOptions): void {
   const [action, ...more] = ACTIONS.filter((name) => options.has(name));
   if (action === undefined || more.length > 0) {
     const all = ACTIONS.map((name) => `--${name}`).join(', ');
-    throw usageExit(specs, `Command must include exactly one action: ${all}`);
+    throw usageExit(specs, `Choose one action: ${all}`);
   }
   if (!options.has('bootstrap-server')) throw usageExit(specs, 'Please specify --bootstrap-server');
   requireOptions(specs, options, REQUIRED[action]);
@@ -40,7 +40,7 @@ function check(options: ReassignOptions): void {
   ];
   for (const name of Object.keys(specs) as Name[]) {
     if (!options.has(name) || allowed.includes(name)) continue;
-    throw usageExit(specs, `Option "[${name}]" can't be used with action "[${action}]"`);
+    throw usageExit(specs, `--${name} does not apply to --${action}: remove it`);
   }
 }
 

@@ -11,7 +11,7 @@ const LOGGER = 'org.apache.kafka.tools.ReplicaVerificationTool';
 
 /** `kafka-replica-verification.sh`: compares the replicas of partitions until it is stopped. */
 export const finished = runTool(async (args) => {
-  logLine('WARN', 'This tool is deprecated and may be removed in a future major release.', LOGGER);
+  logLine('WARN', 'Apache Kafka has deprecated this command.', LOGGER);
   const options: ReplicaVerificationOptions = parseToolArgs(specs, PURPOSE, args);
   requireOptions(specs, options, ['broker-list']);
   forbidBeside(specs, options, 'topics-include', ['topic-white-list']);

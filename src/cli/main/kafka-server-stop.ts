@@ -26,9 +26,7 @@ function parse(args: readonly string[]): Filter {
     filter = name === 'node-id' ? { ...filter, nodeId: value } : { ...filter, role: value };
   }
   if (filter.nodeId !== undefined && filter.role !== undefined) {
-    console.log(
-      'When both node-id and process-role are provided, the value for node-id will take precedence',
-    );
+    console.log('--process-role is ignored beside --node-id: give only one of them.');
   }
   return filter;
 }

@@ -17,7 +17,10 @@ export const finished = runTool(async (args) => {
   );
   requireOptions(specs, options, ['topic', 'bootstrap-server']);
   if (options.has('messages') === options.has('num-records')) {
-    throw usageExit(specs, 'Exactly one of the following arguments is required: [messages], [num-records]');
+    throw usageExit(
+      specs,
+      'Give the record count once, with --num-records or its deprecated name --messages',
+    );
   }
   forbidBeside(specs, options, 'consumer.config', ['command-config']);
   if (options.has('messages')) console.log('Warning: --messages is deprecated. Use --num-records instead.');

@@ -10,7 +10,7 @@ type Name = keyof typeof specs;
 
 function requireOneOf(options: ShareGroupsOptions, action: Name, names: readonly Name[]): void {
   if (names.some((name) => options.has(name))) return;
-  throw usageExit(specs, `Option [${action}] takes one of these options: ${listed(names)}`);
+  throw usageExit(specs, `--${action} needs one of ${listed(names)}`);
 }
 
 function checkDescribe(options: ShareGroupsOptions): void {
@@ -20,22 +20,23 @@ function checkDescribe(options: ShareGroupsOptions): void {
 
 function checkDelete(options: ShareGroupsOptions): void {
   if (!options.has('group') && !options.has('all-groups')) {
-    throw usageExit(specs, 'Option [delete] takes the options [group] or [all-groups]');
+    throw usageExit(specs, '--delete needs [group] or [all-groups]');
   }
   if (options.has('group') && options.has('all-groups')) {
-    throw usageExit(specs, 'Option [delete] takes either [group] or [all-groups], not both.');
+    throw usageExit(specs, '--group conflicts with --all-groups: remove one of them.');
   }
-  if (options.has('topic')) throw usageExit(specs, 'Option [delete] does not take the option: [topic]');
+  if (options.has('topic'))
+    throw usageExit(specs, '--delete removes a whole group: for one --topic, use --delete-offsets.');
 }
 
 function checkReset(options: ShareGroupsOptions): void {
   if (options.has('dry-run') && options.has('execute')) {
-    throw usageExit(specs, 'Option [reset-offsets] only accepts one of [execute] and [dry-run]');
+    throw usageExit(specs, '--execute conflicts with --dry-run: remove one of them');
   }
   if (!options.has('dry-run') && !options.has('execute')) {
-    throw usageExit(specs, 'Option [reset-offsets] takes the option: [execute] or [dry-run]');
+    throw usageExit(specs, '--reset-offsets needs [execute] or [dry-run]');
   }
-  if (!options.has('group')) throw usageExit(specs, 'Option [reset-offsets] takes the option: [group]');
+  if (!options.has('group')) throw usageExit(specs, '--reset-offsets needs [group]');
   requireOneOf(options, 'reset-offsets', ['all-topics', 'topic']);
   requireOneOf(options, 'reset-offsets', SCENARIOS);
   for (const used of SCENARIOS) {
@@ -53,13 +54,13 @@ export const finished = runTool(async (args) => {
   if (options.has('describe')) checkDescribe(options);
   if (options.has('delete')) checkDelete(options);
   if (options.has('delete-offsets') && !(options.has('group') && options.has('topic'))) {
-    throw usageExit(specs, 'Option [delete-offsets] takes the following options: [group], [topic]');
+    throw usageExit(specs, '--delete-offsets needs [group], [topic]');
   }
   if (options.has('reset-offsets')) checkReset(options);
   forbidBeside(specs, options, 'group', ['all-groups', 'list']);
   forbidBeside(specs, options, 'topic', ['list', 'describe']);
   if (ACTIONS.filter((action) => options.has(action)).length !== 1) {
-    throw usageExit(specs, `Command must include exactly one action: --${ACTIONS.join(', --')}.`);
+    throw usageExit(specs, `Choose one action: --${ACTIONS.join(', --')}.`);
   }
   const { runShareGroups } = await import('../kafka/share-groups.ts');
   await runShareGroups(specs, options);

@@ -29,17 +29,15 @@ function checkRequired(options: TopicsOptions): void {
   }
   if (options.has('describe') && options.has('if-exists')) {
     if (!options.has('topic') && !options.has('topic-id')) {
-      throw usageExit(specs, '--topic or --topic-id is required to describe a topic');
+      throw usageExit(specs, '--describe with --if-exists needs --topic or --topic-id');
     }
     if (options.has('topic') && options.has('topic-id')) {
-      console.log(
-        'Only topic id will be used when both --topic and --topic-id are specified and topicId is not Uuid.ZERO_UUID',
-      );
+      console.log('--topic is ignored beside a nonzero --topic-id: give only one of them');
     }
   }
   if (!options.has('list') && !options.has('describe')) requireOptions(specs, options, ['topic']);
   if (!options.has('alter')) return;
-  const remark = ' (the kafka-configs CLI supports altering topic configs with a --bootstrap-server option)';
+  const remark = '. Change the settings of a topic with kafka-configs.sh';
   forbidBesideAll(specs, options, ['bootstrap-server', 'config'], { names: ['alter'], remark });
   if (!options.has('zookeeper')) requireOptions(specs, options, ['partitions']);
 }
@@ -69,10 +67,7 @@ export const finished = runTool(async (args) => {
   const purpose = `This tool helps to ${PURPOSE.slice(0, 1).toLowerCase()}${PURPOSE.slice(1)}`;
   const options: TopicsOptions = parseToolArgs(specs, purpose, args);
   if (ACTIONS.filter((action) => options.has(action)).length !== 1) {
-    throw usageExit(
-      specs,
-      'Command must include exactly one action: --list, --describe, --create, --alter or --delete',
-    );
+    throw usageExit(specs, 'Choose one action: --list, --describe, --create, --alter or --delete');
   }
   checkRequired(options);
   checkCombinations(options);

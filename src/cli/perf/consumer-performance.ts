@@ -96,7 +96,7 @@ async function consumeAll(
   }
   if (total.records < wanted) {
     console.log(
-      `WARNING: Exiting before consuming the expected number of messages: timeout (${timeoutMs} ms) exceeded. You can use the --timeout option to increase the timeout.`,
+      `WARNING: Exiting before consuming all messages: none arrived for ${timeoutMs} ms. Produce more, or raise --timeout.`,
     );
   }
   return total;
@@ -116,7 +116,7 @@ class Reports {
     this.isWanted = options.has('show-detailed-stats');
     this.formatDate = dateFormatter(options.required('date-format'), 'local');
     this.intervalMs = Number(options.bigint('reporting-interval') ?? 0n);
-    if (this.intervalMs <= 0) throw illegalArgument('Reporting interval must be greater than 0.');
+    if (this.intervalMs <= 0) throw illegalArgument('--reporting-interval is too low: write 1 or more.');
     this.rebalances = rebalances;
     this.lastMs = nowMs;
   }

@@ -23,7 +23,7 @@ export async function measureLatency(args: readonly string[]): Promise<number> {
   const count = javaInteger(countText);
   const sizeBytes = javaInteger(sizeText);
   if (acks !== '1' && acks !== 'all') {
-    throw illegalArgument('Latency testing requires synchronous acknowledgement. Please use 1 or all');
+    throw illegalArgument('The test waits for each acknowledgement: set acks to 1 or all');
   }
   const env = withNetworkWarnings(createNodeEnv({ logLevel: 'silent' }), 'EndToEndLatency');
   const commandConfig = file.trim() === '' ? undefined : file;
@@ -72,9 +72,7 @@ async function assignAll(
 ): Promise<void> {
   await using admin = new Admin(env, await adminOptionsFor(env, from));
   if (!(await admin.listTopics({ includeInternal: true })).has(topic)) {
-    console.log(
-      `Topic "${topic}" does not exist. Will create topic with 1 partition(s) and replication factor = 1`,
-    );
+    console.log(`Topic "${topic}" does not exist. Creating it with one partition and one replica`);
     await admin.createTopics([{ name: topic, partitions: 1, replicationFactor: 1 }]);
   }
   const described = (await admin.describeTopics([topic])).get(topic);
@@ -115,7 +113,9 @@ function checkReceived(message: Buffer, records: readonly { readonly value: Buff
     throw failure(`The message read [${first.value}] did not match the message sent [${message}]`);
   }
   if (records.length > 1) {
-    throw failure(`Only one result was expected during this test. We found [${records.length}]`);
+    throw failure(
+      `Received ${records.length} records after sending one: use a topic without other producers`,
+    );
   }
 }
 

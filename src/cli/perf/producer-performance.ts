@@ -119,7 +119,7 @@ function readPayloads(env: Env, path: string, delimiter: string): string[] {
   console.log(`Reading payloads from: ${resolve(path)}`);
   const stat = env.disk.stat(path);
   if (stat === undefined || stat.size === 0) {
-    throw illegalArgument('File does not exist or empty file provided.');
+    throw illegalArgument('--payload-file is missing or empty: name a file with at least one payload.');
   }
   const text = textOfFile(env.disk.readFile(path));
   const list = text.split(delimiter === '\\n' ? /\r?\n/ : delimiter);

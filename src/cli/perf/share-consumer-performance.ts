@@ -60,7 +60,7 @@ export async function measureShareConsumers(options: ShareConsumerPerfOptions): 
   }
   if (total.records < limits.numRecords) {
     console.log(
-      `WARNING: Exiting before consuming the expected number of records: timeout (${limits.timeoutMs} ms) exceeded. You can use the --timeout option to increase the timeout.`,
+      `WARNING: Exiting before consuming all records: none arrived for ${limits.timeoutMs} ms. Produce more, or raise --timeout.`,
     );
   }
   for (const { consumer } of readers) await consumer.commit();
@@ -112,7 +112,7 @@ class Reports {
     this.format = format;
     this.isWanted = options.has('show-detailed-stats');
     this.intervalMs = Number(options.bigint('reporting-interval') ?? 0n);
-    if (this.intervalMs <= 0) throw illegalArgument('Reporting interval must be greater than 0.');
+    if (this.intervalMs <= 0) throw illegalArgument('--reporting-interval is too low: write 1 or more.');
   }
 
   of(number: number, { amount }: Reader): (nowMs: number) => void {

@@ -10,9 +10,9 @@ export const listed = (names: readonly string[]): string => names.map((name) => 
 /** Exits with the usage if `--describe` is given several views, or a value for `--state`. */
 export function checkDescribeView(specs: OptionSpecs, options: OptionSet<(typeof VIEWS)[number]>): void {
   if (VIEWS.filter((view) => options.has(view)).length > 1) {
-    throw usageExit(specs, `Option [describe] takes at most one of these options: ${listed(VIEWS)}`);
+    throw usageExit(specs, `--describe shows one view: choose from ${listed(VIEWS)}`);
   }
   if (options.text('state') !== undefined) {
-    throw usageExit(specs, 'Option [describe] does not take a value for [state]');
+    throw usageExit(specs, 'A value for --state filters --list: remove the value with --describe');
   }
 }

@@ -8,8 +8,8 @@ export function hasPorts(addresses: string): boolean {
 
 /** Exits with the usage if an address has no port (`ToolsUtils.validateBootstrapServer`). */
 export function requireHostPorts(specs: OptionSpecs, addresses: string): void {
-  if (addresses.trim() === '') throw usageExit(specs, 'Error while validating the bootstrap address\n');
+  if (addresses.trim() === '') throw usageExit(specs, 'The broker address is empty: write HOST:PORT\n');
   if (!hasPorts(addresses)) {
-    throw usageExit(specs, 'Please provide valid host:port like host1:9091,host2:9092\n');
+    throw usageExit(specs, 'An address has no port: write HOST:PORT, with commas between addresses\n');
   }
 }

@@ -79,7 +79,7 @@ export function forbidBesideAll<Name extends string>(
   for (const name of forbidden.names) {
     if (options.has(name)) {
       const combination = `[${used.map(inMessage).join(', ')}]`;
-      const message = `Option combination "${combination}" can't be used with option "${inMessage(name)}"`;
+      const message = `Remove --${name} or one of ${combination}: they conflict`;
       throw usageExit(specs, message + (forbidden.remark ?? ''));
     }
   }
@@ -111,7 +111,7 @@ export function forbidBeside<Name extends string>(
   if (!options.has(used)) return;
   for (const name of forbidden) {
     if (options.has(name)) {
-      const message = `Option "${inMessage(used)}" can't be used with option "${inMessage(name)}"`;
+      const message = `--${used} conflicts with --${name}: remove one of them`;
       throw usageExit(specs, message);
     }
   }

@@ -9,7 +9,7 @@ import {
   createShareConsumer,
 } from '../../../src/clients/kafka/index.ts';
 import { start } from '../../../src/embedded/start.ts';
-import { comparableLines } from '../../../tools/command-texts/texts.ts';
+import { comparableLines, expectedLines } from '../../../tools/command-texts/texts.ts';
 import { ApacheKraft } from '../../../tools/peers/apache-kraft.ts';
 import { run } from '../../../tools/peers/process.ts';
 import { Workspace } from '../../../tools/workspace.ts';
@@ -95,9 +95,10 @@ async function compare({ toolbox, say }: Context, bootstrapServers: string): Pro
     const launcher = join(toolbox.root, `bin/${command}.sh`);
     const theirs = await toolbox.javaTool(classPath, CLASSES[command], argsOf('tool-a'));
     const ours = await run(process.execPath, [launcher, ...argsOf('tool-b')], { mayFail: true });
-    const [expected, actual] = [theirs, ours].map(({ code, stdout, stderr }) => {
+    const [expected, actual] = [theirs, ours].map(({ code, stdout, stderr }, index) => {
+      const linesOf = index === 0 ? expectedLines : comparableLines;
       const said = [stdout, stderr]
-        .map((text) => comparableLines(text, line.split(' ')).join('\n'))
+        .map((text) => linesOf(text, line.split(' ')).join('\n'))
         .join('\n-- standard error\n');
       const shown = `exit code ${code}\n${line.includes('{me}') ? said.replace(/tool-[ab]/g, '{me}') : said}`;
       // Each line of a list stands where the hash of its group puts it.

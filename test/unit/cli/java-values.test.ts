@@ -33,7 +33,7 @@ describe('values as Java has them', () => {
     const noon = Date.UTC(2026, 10, 28, 12, 0, 0, 5);
     assert.equal(parseDateTimeMs('2026-11-28T12:00:00.005'), noon);
     assert.equal(parseDateTimeMs('2026-11-28T14:00:00.005+02:00'), noon);
-    assert.throws(() => parseDateTimeMs('2026-11-28'), /does not contain a 'T'/);
+    assert.throws(() => parseDateTimeMs('2026-11-28'), /has no time of day/);
     assert.throws(
       () => parseDateTimeMs('2026-13-28T12:00:00.000'),
       /Unparseable date: "2026-13-28T12:00:00.000Z"/,

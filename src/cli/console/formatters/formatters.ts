@@ -58,7 +58,7 @@ export function createFormatter(
 ): MessageFormatter {
   const deprecated = Object.hasOwn(DEPRECATED, className) ? DEPRECATED[className] : undefined;
   if (deprecated !== undefined) {
-    const going = `${className} is deprecated and will be removed in the next major release.`;
+    const going = `${className} is a deprecated name.`;
     warn(`WARNING: ${going} Please use ${deprecated} instead`);
   }
   if (className === OLD_OFFSETS) return new OldOffsetsFormatter();

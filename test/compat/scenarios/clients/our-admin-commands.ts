@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { Admin } from '../../../../src/clients/kafka/admin/admin.ts';
 import { Producer } from '../../../../src/clients/kafka/producer/producer.ts';
 import { createNodeEnv } from '../../../../src/env/node/create-node-env.ts';
-import { comparableLines } from '../../../../tools/command-texts/texts.ts';
+import { comparableLines, expectedLines } from '../../../../tools/command-texts/texts.ts';
 import { startApache } from '../../../../tools/peers/targets.ts';
 import { Workspace } from '../../../../tools/workspace.ts';
 import { launcher, runScript } from '../../../support/command.ts';
@@ -172,12 +172,15 @@ async function compare(context: Context, step: Step): Promise<void> {
   const { command, mainClass, args, input = '', tidy = (text) => text } = step;
   const java = await context.toolbox.javaTool(await context.toolbox.apache(), mainClass, args, { input });
   const ours = await runScript(launcher(`${command}.sh`), args, { input });
-  const told = ({ code, stdout, stderr }: { code: number | null; stdout: string; stderr: string }) => ({
+  const told = (
+    { code, stdout, stderr }: { code: number | null; stdout: string; stderr: string },
+    linesOf: typeof comparableLines,
+  ) => ({
     code,
-    stdout: comparableLines(tidy(stdout), args),
-    stderr: comparableLines(tidy(stderr), args),
+    stdout: linesOf(tidy(stdout), args),
+    stderr: linesOf(tidy(stderr), args),
   });
-  assert.deepEqual(told(ours), told(java), `${command} ${args.join(' ')}`);
+  assert.deepEqual(told(ours, comparableLines), told(java, expectedLines), `${command} ${args.join(' ')}`);
 }
 
 /** Our commands beside Apache's on one cluster. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { commandTexts } from '../../../../tools/command-texts/cases.ts';
-import { comparableLines } from '../../../../tools/command-texts/texts.ts';
+import { comparableLines, expectedLines } from '../../../../tools/command-texts/texts.ts';
 import { type Outcome, run } from '../../../../tools/peers/process.ts';
 import { versions } from '../../../../tools/peers/toolbox.ts';
 import { Workspace } from '../../../../tools/workspace.ts';
@@ -57,7 +57,7 @@ class Comparison {
       }
       assert.deepEqual(differing, [], 'commands whose output differs from Apache');
       const argued = chosen.filter(({ differs }) => differs !== undefined).length;
-      return `${chosen.length} command lines, ${chosen.length - argued} of them to the letter`;
+      return `${chosen.length} command lines, ${chosen.length - argued} of them with the expected output`;
     } finally {
       await leave();
       this.workspace.remove();
@@ -112,10 +112,11 @@ class Comparison {
     const { args, files, unbroken, without } = toolCase;
     // What is listed beside what the case is about, is the same for both.
     const isOwn = JSON.stringify([args, files ?? {}]).includes('{me}');
+    const linesOf = side === 'apache' ? expectedLines : comparableLines;
     const lines = (text: string) => {
       const neutral = text.replaceAll(join(this.workspace.path, side), '{dir}');
-      if (!isOwn) return comparableLines(neutral, args);
-      return comparableLines(
+      if (!isOwn) return linesOf(neutral, args);
+      return linesOf(
         neutral.replaceAll(SIDES[side], '{me}').replace(/(\{me\}.*TopicId: )\S{22}/g, '$1ID'),
         args,
       );

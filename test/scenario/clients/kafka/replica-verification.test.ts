@@ -198,10 +198,7 @@ describe('kafka-replica-verification', () => {
       const late = (await at('9999999999999')).failure;
       assert.match(String(late), /partition ledger-0 has no record at or after 9999999999999/);
       const negative = (await at('-7')).failure;
-      assert.match(
-        String(negative),
-        /target time for partition ledger-0 is -7\. The target time cannot be negative/,
-      );
+      assert.match(String(negative), /Invalid --time -7 for ledger-0: write a timestamp/);
     });
   });
 

@@ -211,6 +211,6 @@ describe('formatters of internal topics', () => {
       text,
       '[g,t,1]::OffsetAndMetadata(offset=5, leaderEpoch=Optional[2], metadata=, commitTimestamp=9, expireTimestamp=None)\n',
     );
-    assert.match(warnings[0] ?? '', /^WARNING: kafka\.coordinator\.group.* is deprecated/);
+    assert.match(warnings[0] ?? '', /^WARNING: kafka\.coordinator\.group.* is a deprecated name/);
   });
 });

@@ -112,7 +112,7 @@ describe('lines of the console producer', () => {
     );
     assert.equal(
       refusal(() => reader({ 'parse.headers': 'true', 'null.marker': 'N' }).read('N:1\tv')),
-      "Header keys should not be equal to the null marker 'N' as they can't be null",
+      'The header key N equals null.marker: rename the header or choose another marker',
     );
   });
 

@@ -75,6 +75,9 @@ describe('a command line as joptsimple reads it', () => {
       refusal('--topic'),
       /OptionMissingRequiredArgumentException: Option topic requires an argument/,
     );
-    assert.match(refusal('--topic=a', '--topic=b'), /MultipleArgumentsForOptionException: Found multiple/);
+    assert.match(
+      refusal('--topic=a', '--topic=b'),
+      /MultipleArgumentsForOptionException: --topic takes one value/,
+    );
   });
 });

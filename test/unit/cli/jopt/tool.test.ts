@@ -53,7 +53,7 @@ describe('a tool', () => {
     assert.match(missing.stderr, /^Missing required argument "\[topic\]"\nOption /);
     const both = parseOptions(specs, ['--list', '--topic=a']);
     const beside = exitOf(() => forbidBeside(specs, both, 'list', ['topic']));
-    assert.match(beside.stderr, /^Option "\[list\]" can't be used with option "\[topic\]"\nOption /);
+    assert.match(beside.stderr, /^--list conflicts with --topic: remove one of them\nOption /);
   });
 
   it('reports errors as the Java tools do', () => {
