@@ -9,9 +9,14 @@ import { parseJavaInt } from '../zk-shell/command.ts';
 const USAGE = [
   'Usage:',
   'PurgeTxnLog dataLogDir [snapDir] -n count',
-  '\tdataLogDir -- path to the txn log directory',
-  '\tsnapDir -- path to the snapshot directory',
-  '\tcount -- the number of old snaps/logs you want to keep, value should be greater than or equal to 3',
+  '',
+  'Deletes old snapshots and the transaction logs that only they need. The server may be running.',
+  '  dataLogDir    Where the transaction logs are. Omit both directories if there is a zoo.cfg.',
+  '  snapDir       Where the snapshots are. Default: dataLogDir.',
+  '  -n count      How many of the newest snapshots stay. At least 3.',
+  '  --config DIR  The directory of zoo.cfg, as the first argument. Default: $ZOOCFGDIR or conf.',
+  '',
+  'Example: zkCleanup.sh /var/lib/zookeeper -n 5',
 ].join('\n');
 const MIN_COUNT = 3;
 
@@ -42,8 +47,8 @@ export const finished = runCommand(async () => {
   const given = [...configuredDirectories(configDir), ...args];
   if (given.length < 3 || given.length > 4 || given.at(-2) !== '-n') refuse('');
   const count = parseJavaInt(given.at(-1));
-  if (count === undefined) refuse(`'${given.at(-1)}' can not be parsed to integer.`);
-  if (count < MIN_COUNT) refuse('count should be greater than or equal to 3');
+  if (count === undefined) refuse(`-n ${given.at(-1)}: specify a whole number of snapshots`);
+  if (count < MIN_COUNT) refuse(`-n ${count}: keep at least ${MIN_COUNT} snapshots`);
   const directories = given.slice(0, -2);
   for (const directory of directories) {
     if (env.disk.stat(join(directory, 'version-2'))?.kind !== 'directory') {

@@ -12,6 +12,20 @@ import { zooKeeperProperties } from '../common/zookeeper-access.ts';
 import { unreachableText } from '../doctor/addresses.ts';
 import { Shell } from '../zk-shell/shell.ts';
 
+const USAGE = [
+  'Usage: zkCli.sh [options] [command]',
+  '',
+  'Runs one ZooKeeper shell command, or opens the shell. Its help command lists the others.',
+  '  -server HOST:PORT           The servers, separated by commas. Default: localhost:2181.',
+  '  -timeout MS                 The session timeout. Default: 30000.',
+  '  -r                          Accept a read-only server.',
+  '  -waitforconnection          Connect before reading commands.',
+  '  -client-configuration FILE  Client properties, such as those for TLS.',
+  '  --json                      Print one JSON value per command.',
+  '',
+  'Example: zkCli.sh -server localhost:2181 ls /',
+].join('\n');
+
 interface Invocation {
   server: string;
   timeoutMs: number;
@@ -140,7 +154,12 @@ function historyFile(): string | undefined {
 
 /** `zkCli.sh`: the ZooKeeper shell, run interactively or for a single command. */
 export const finished = runCommand(async () => {
-  const invocation = parse(process.argv.slice(2));
+  const args = process.argv.slice(2);
+  if (args.length === 1 && args[0] === '--help') {
+    console.log(USAGE);
+    return 0;
+  }
+  const invocation = parse(args);
   const nodeEnv = createNodeEnv({ logLevel: 'error' });
   // Report the first connection failure, because a command then fails with an error that has no address or
   // cause.

@@ -18,9 +18,22 @@ import { waitUntil } from '../common/wait-until.ts';
 import { killCommand, type LocalServer, stopServer } from '../process/local-servers.ts';
 import { serveZooKeeper, ZOOKEEPER_EXIT_CODES } from '../process/zookeeper-foreground.ts';
 
-const usage =
+const usage = [
   'Usage: zkServer.sh [--config <conf-dir>] [-Dproperty=value]* [--json] ' +
-  '{start|start-foreground|stop|version|restart|status|print-cmd} [zoo.cfg]';
+    '{start|start-foreground|stop|version|restart|status|print-cmd} [zoo.cfg]',
+  '',
+  'Manages the ZooKeeper server that a zoo.cfg describes.',
+  '  start             Start the server in the background.',
+  '  start-foreground  Run the server in this process.',
+  '  stop              Stop the server.',
+  '  restart           Stop the server, then start it.',
+  '  status            Show whether the server is serving, and its mode. --json prints an object.',
+  '  version           Show the compatible ZooKeeper version.',
+  '  print-cmd         Show the command line that start would run.',
+  '  --config          The directory of zoo.cfg. Default: $ZOOCFGDIR or conf.',
+  '',
+  'Example: zkServer.sh --config /etc/zookeeper start',
+].join('\n');
 /**
  * As in Apache's script, a server that is still running after this time counts as started. Ensembles take
  * longer to serve.

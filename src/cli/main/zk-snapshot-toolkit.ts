@@ -9,8 +9,12 @@ import { runCommand } from '../common/failure.ts';
 
 const USAGE = [
   'USAGE: SnapshotFormatter [-d|-json] snapshot_file',
-  '       -d dump the data for each znode',
-  '       -json dump znode info in json format',
+  '',
+  'Prints the znodes and sessions in a snapshot.',
+  '  -d     Include znode data, as base64.',
+  '  -json  Print the tree with its sizes, for the disk usage viewer ncdu.',
+  '',
+  'Example: zkSnapShotToolkit.sh -d /var/lib/zookeeper/version-2/snapshot.1a',
 ].join('\n');
 /** ExitCode.INVALID_INVOCATION */
 const INVALID_INVOCATION = 2;
@@ -29,11 +33,11 @@ export const finished = runCommand(async () => {
   if (path === undefined || more.length > 0 || path.startsWith('-')) return refuse(USAGE);
   const kind = disk.stat(path)?.kind;
   if (kind === undefined) return refuse(`File '${resolve(path)}' does not exist.`);
-  if (kind !== 'file') return refuse(`'${resolve(path)}' is a directory. it must be a file.`);
+  if (kind !== 'file') return refuse(`'${resolve(path)}' is a directory. Specify a snapshot file.`);
   const withData = flags.includes('-d');
   const asJson = flags.some((flag) => flag.endsWith('json'));
   if (withData && asJson) {
-    return refuse('Cannot specify both data dump (-d) and json mode (-json) in same call');
+    return refuse('The JSON output has no znode data. Use either -d or -json.');
   }
   const snapshot = await loadSnapshot(disk, path);
   if (asJson) process.stdout.write(snapshotJson(snapshot, clock.nowMs()));

@@ -12,23 +12,35 @@ import { CliError, runCommand } from '../common/failure.ts';
 import { CommandLineError, parseCommandLine } from '../zk-shell/command-line.ts';
 
 const OPTIONS = [
-  { name: 'c', long: 'chop', description: 'Chop mode. Chop txn file to a zxid.' },
+  {
+    name: 'c',
+    long: 'chop',
+    description: 'Write a copy of the log that ends at the transaction given by -z.',
+  },
   {
     name: 'd',
     long: 'dump',
-    description:
-      'Dump mode. Dump all entries of the log file with printing the content of a nodepath (default)',
+    description: 'Print each transaction with its data. This is the default.',
   },
-  { name: 'h', long: 'help', description: 'Print help message' },
-  { name: 'j', long: 'json', description: 'Dump one JSON object per line.' },
-  { name: 'r', long: 'recover', description: 'Recovery mode. Re-calculate CRC for broken entries.' },
+  { name: 'h', long: 'help', description: 'Show this help.' },
+  { name: 'j', long: 'json', description: 'Print one JSON object per line.' },
+  {
+    name: 'r',
+    long: 'recover',
+    description: 'Write FILE.fixed with new checksums. Damaged data stays damaged.',
+  },
   {
     name: 'v',
     long: 'verbose',
-    description: 'Be verbose in recovery mode: print all entries, not just fixed ones.',
+    description: 'With -r, also print the intact transactions.',
   },
-  { name: 'y', long: 'yes', description: 'Non-interactive mode: repair all CRC errors without asking' },
-  { name: 'z', long: 'zxid', takesValue: true, description: 'Used with chop. Zxid to which to chop.' },
+  { name: 'y', long: 'yes', description: 'With -r, answer yes to every question.' },
+  {
+    name: 'z',
+    long: 'zxid',
+    takesValue: true,
+    description: 'With -c, the last transaction to keep, such as 0x1a.',
+  },
 ];
 
 function help(): string {
@@ -38,7 +50,14 @@ function help(): string {
   }));
   const width = Math.max(...rows.map(({ left }) => left.length)) + 3;
   const lines = rows.map(({ left, description }) => left.padEnd(width) + description);
-  return ['usage: TxnLogToolkit [-dhrvc] <txn_log_file_name> (-z <zxid>)', ...lines].join('\n');
+  return [
+    'usage: TxnLogToolkit [-dhrvc] <txn_log_file_name> (-z <zxid>)',
+    '',
+    'Prints a transaction log, or writes a repaired or truncated copy of it.',
+    ...lines,
+    '',
+    'Example: zkTxnLogToolkit.sh /var/lib/zookeeper/version-2/log.1',
+  ].join('\n');
 }
 
 /** Converts long option names to the short ones that the parser knows. */

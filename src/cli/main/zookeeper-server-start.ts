@@ -6,7 +6,13 @@ import { isOptionalFlag, javaProperties } from '../common/java-flags.ts';
 import { startDaemon } from '../process/daemon.ts';
 import { serveZooKeeper, ZOOKEEPER_EXIT_CODES } from '../process/zookeeper-foreground.ts';
 
-const usage = 'USAGE: zookeeper-server-start.sh [-daemon] zookeeper.properties';
+const usage = [
+  'USAGE: zookeeper-server-start.sh [-daemon] zookeeper.properties',
+  '',
+  'Starts a ZooKeeper server. With -daemon, it runs in the background.',
+  '',
+  'Example: zookeeper-server-start.sh config/zookeeper.properties',
+].join('\n');
 
 /**
  * `zookeeper-server-start.sh`: starts a ZooKeeper server from a zookeeper.properties, like Kafka's script.

@@ -1,6 +1,12 @@
 import { CliError, runCommand } from '../common/failure.ts';
 
-const usage = 'USAGE: zookeeper-shell.sh zookeeper_host:port[/path] [-zk-tls-config-file file] [args...]';
+const usage = [
+  'USAGE: zookeeper-shell.sh zookeeper_host:port[/path] [-zk-tls-config-file file] [args...]',
+  '',
+  'Runs one ZooKeeper shell command, or opens the shell. Its help command lists the others.',
+  '',
+  'Example: zookeeper-shell.sh localhost:2181 ls /brokers/ids',
+].join('\n');
 
 /** Kafka's `zookeeper-shell.sh`: the ZooKeeper shell, with the address as the first argument. */
 export const finished = runCommand(async () => {

@@ -116,10 +116,10 @@ const setquota: Command = {
   syntax: '-n|-b|-N|-B val path',
   rules: {
     options: [
-      valued('n', 'num soft quota'),
-      valued('b', 'bytes soft quota'),
-      valued('N', 'num hard quota'),
-      valued('B', 'bytes hard quota'),
+      valued('n', 'znodes before a warning'),
+      valued('b', 'bytes before a warning'),
+      valued('N', 'maximum znodes'),
+      valued('B', 'maximum bytes'),
     ],
     exclusive: true,
     required: true,
@@ -156,15 +156,11 @@ function limitsOf(line: CommandLine, report: (problem: string) => void): QuotaLi
         ? Number(text)
         : undefined;
     if (value === undefined) {
-      report('NumberFormatException happens when parsing the option value');
+      report('NumberFormatException: a quota is a whole number');
       return undefined;
     }
     if (value < (isCount ? 1 : 0)) {
-      report(
-        isCount
-          ? 'the num quota must be greater than zero'
-          : 'the bytes quota must be greater than or equal to zero',
-      );
+      report(isCount ? 'Specify a quota of at least 1 znode' : 'Specify a quota of 0 bytes or more');
       return undefined;
     }
     limits[limit] = value;
@@ -179,10 +175,10 @@ function warnIfExceeded(
   const { limits, usage } = quota;
   const exceeds = (limit: number, used: number) => limit > -1 && limit < used;
   if (exceeds(limits.count, usage.count) || exceeds(limits.countHardLimit, usage.count)) {
-    report(`[Warning]: the count quota you create is less than the existing count:${usage.count}`);
+    report(`[Warning]: the subtree already exceeds its znode quota, with count:${usage.count}`);
   }
   if (exceeds(limits.bytes, usage.bytes) || exceeds(limits.byteHardLimit, usage.bytes)) {
-    report(`[Warning]: the bytes quota you create is less than the existing bytes:${usage.bytes}`);
+    report(`[Warning]: the subtree already exceeds its size quota, with bytes:${usage.bytes}`);
   }
 }
 
@@ -213,10 +209,10 @@ const delquota: Command = {
   syntax: '[-n|-b|-N|-B] path',
   rules: {
     options: [
-      flag('n', 'num soft quota'),
-      flag('b', 'bytes soft quota'),
-      flag('N', 'num hard quota'),
-      flag('B', 'bytes hard quota'),
+      flag('n', 'znodes before a warning'),
+      flag('b', 'bytes before a warning'),
+      flag('N', 'maximum znodes'),
+      flag('B', 'maximum bytes'),
     ],
     exclusive: true,
   },

@@ -52,16 +52,15 @@ function createMode(line: CommandLine): { mode: CreateModeName; ttlMs: number | 
   const [isEphemeral, isSequential] = [line.has('e'), line.has('s')];
   const [isContainer, hasTtl] = [line.has('c'), line.has('t')];
   if (isContainer && (isEphemeral || isSequential)) {
-    throw new ShellError(
-      '-c cannot be combined with -s or -e. Containers cannot be ephemeral or sequential.',
-    );
+    throw new ShellError('A container (-c) is a separate kind of znode. Remove -s and -e, or remove -c.');
   }
   const ttlMs = hasTtl ? Number(/^[+-]?\d+$/.test(line.value('t') ?? '') ? line.value('t') : NaN) : undefined;
-  if (Number.isNaN(ttlMs)) throw new ShellError('-t argument must be a long value');
-  if (hasTtl && isEphemeral) throw new ShellError('TTLs cannot be used with Ephemeral znodes');
-  if (hasTtl && isContainer) throw new ShellError('TTLs cannot be used with Container znodes');
+  if (Number.isNaN(ttlMs)) throw new ShellError('-t takes a whole number of milliseconds');
+  if (hasTtl && isEphemeral)
+    throw new ShellError('An ephemeral znode ends with its session. Remove -t or -e.');
+  if (hasTtl && isContainer) throw new ShellError('A container ends after its last child. Remove -t or -c.');
   if (ttlMs !== undefined && (ttlMs <= 0 || ttlMs > MAX_TTL_MS)) {
-    throw new ShellError(`ttl must be positive and cannot be larger than: ${MAX_TTL_MS}`);
+    throw new ShellError(`-t takes milliseconds from 1 to ${MAX_TTL_MS}`);
   }
   if (isContainer) return { mode: 'container', ttlMs };
   if (isEphemeral) return { mode: isSequential ? 'ephemeralSequential' : 'ephemeral', ttlMs };
@@ -78,9 +77,7 @@ const remove: Command = {
   minWords: 2,
   async run({ zk, output }, line) {
     if (line.words.length > 2) {
-      output.err(
-        "'delete path [version]' has been deprecated. Please use 'delete [-v version] path' instead.",
-      );
+      output.err('A version after the path is deprecated. Write: delete -v VERSION PATH');
     }
     const version = versionOf(line);
     await zk.delete(checkedPath(wordAt(line, 1)), version);
@@ -95,7 +92,7 @@ const removeAll: Command = {
   minWords: 2,
   async run({ zk, output }, line) {
     const batchSize = line.has('b') ? parseJavaInt(line.value('b')) : 1000;
-    if (batchSize === undefined) throw new ShellError('-b argument must be an int value');
+    if (batchSize === undefined) throw new ShellError('-b takes a whole number of znodes per batch');
     const path = checkedPath(wordAt(line, 1));
     const succeeded = await deleteSubtree(zk, path, batchSize);
     if (!succeeded) output.err('Failed to delete some node(s) in the subtree!');
@@ -108,15 +105,15 @@ const get: Command = {
   syntax: '[-s] [-w] [-b] [-x] path',
   rules: {
     options: [
-      flag('s', 'Print znode stats additionally'),
-      flag('w', 'Watch for changes on the znode'),
-      flag('b', 'Output data in base64 format'),
-      flag('x', 'Output data in hexdump format'),
+      flag('s', 'Also show the stat'),
+      flag('w', 'Report the next change or deletion'),
+      flag('b', 'Show the data as base64'),
+      flag('x', 'Show the data as a hex dump'),
     ],
   },
   minWords: 2,
   listsOptions: true,
-  oldWatchWord: "'get path [watch]' has been deprecated. Please use 'get [-s] [-w] path' instead.",
+  oldWatchWord: 'A watch argument after the path is deprecated. Write: get -w PATH',
   async run({ zk, output, watch }, line) {
     const path = checkedPath(wordAt(line, 1));
     const { data, stat } = await zk.getData(path, line.has('w') ? watch : undefined);
@@ -132,9 +129,9 @@ const set: Command = {
   syntax: 'path data [-s] [-v version] [-b]',
   rules: {
     options: [
-      flag('s', 'Print znode stats additionally'),
-      valued('v', 'Set with an expected version'),
-      flag('b', 'Supply data in base64 format'),
+      flag('s', 'Also show the stat'),
+      valued('v', 'Write only if the znode has this version'),
+      flag('b', 'Decode the data argument from base64'),
     ],
   },
   minWords: 3,
@@ -157,7 +154,7 @@ const ls: Command = {
   syntax: '[-s] [-w] [-R] path',
   rules: { options: [flag('?', 'help'), flag('s', 'stat'), flag('w', 'watch'), flag('R', 'recurse')] },
   minWords: 1,
-  oldWatchWord: "'ls path [watch]' has been deprecated. Please use 'ls [-w] path' instead.",
+  oldWatchWord: 'A watch argument after the path is deprecated. Write: ls -w PATH',
   async run(context, line) {
     const { zk, output, watch } = context;
     if (line.has('?')) output.out(usageOfLs);
@@ -176,10 +173,10 @@ const ls: Command = {
 };
 
 const usageOfLs = `usage: ls [options] path
- -?   help
- -R   recurse
- -s   stat
- -w   watch`;
+ -?   Show this help
+ -R   List all descendants
+ -s   Also show the stat
+ -w   Report the next change of the children`;
 
 async function listRecursively({ zk, output, watch }: CommandContext, path: string, isWatched: boolean) {
   const paths: string[] = [];
@@ -202,7 +199,7 @@ const stat: Command = {
   syntax: '[-w] path',
   rules: { options: [flag('w', 'watch')] },
   minWords: 2,
-  oldWatchWord: "'stat path [watch]' has been deprecated. Please use 'stat [-w] path' instead.",
+  oldWatchWord: 'A watch argument after the path is deprecated. Write: stat -w PATH',
   async run({ zk, output, watch }, line) {
     const path = checkedPath(wordAt(line, 1));
     const found = await zk.exists(path, line.has('w') ? watch : undefined);

@@ -23,8 +23,7 @@ const MODES = { PERSISTENT: 'persistent', PERSISTENT_RECURSIVE: 'persistentRecur
 
 const addWatch: Command = {
   name: 'addWatch',
-  syntax:
-    '[-m mode] path # optional mode is one of [PERSISTENT, PERSISTENT_RECURSIVE] - default is PERSISTENT_RECURSIVE',
+  syntax: '[-m mode] path # mode: PERSISTENT, or PERSISTENT_RECURSIVE (default) to include descendants',
   rules: { options: [valued('m', '')] },
   minWords: 2,
   maxWords: 2,
@@ -49,12 +48,12 @@ const removewatches: Command = {
   syntax: 'path [-c|-d|-a] [-l]',
   rules: {
     options: [
-      flag('c', 'child watcher type'),
-      flag('d', 'data watcher type'),
-      flag('p', 'persistent watcher type'),
-      flag('r', 'persistent recursive watcher type'),
-      flag('a', 'any watcher type'),
-      flag('l', 'remove locally when there is no server connection'),
+      flag('c', 'watches on children'),
+      flag('d', 'watches on data'),
+      flag('p', 'persistent watches'),
+      flag('r', 'recursive watches'),
+      flag('a', 'all watches'),
+      flag('l', 'also works while disconnected'),
     ],
   },
   minWords: 2,
@@ -100,11 +99,11 @@ const reconfig: Command = {
   rules: {
     options: [
       flag('s', 'stats'),
-      valued('v', 'required current config version'),
-      valued('file', 'path of config file to parse for membership'),
-      valued('members', 'comma-separated list of config strings for non-incremental reconfig'),
-      valued('add', 'comma-separated list of config strings for new servers'),
-      valued('remove', 'comma-separated list of server IDs to remove'),
+      valued('v', 'change only this version of the configuration'),
+      valued('file', 'a file with all server.N lines'),
+      valued('members', 'all servers, separated by commas'),
+      valued('add', 'the servers that join'),
+      valued('remove', 'the IDs of the servers that leave'),
     ],
   },
   minWords: 1,
@@ -124,16 +123,13 @@ function changeOf(line: CommandLine, read: (path: string) => string) {
   if (!hasFile && !hasMembers && !isIncremental) throw new ShellError(usageOf(reconfig));
   const versionText = line.value('v');
   if (versionText !== undefined && !/^[+-]?[0-9a-f]{1,16}$/i.test(versionText)) {
-    throw new ShellError('-v must be followed by a long (configuration version)');
+    throw new ShellError('-v takes the hexadecimal version that the config command shows');
   }
   if ((hasFile || hasMembers) && isIncremental) {
-    throw new ShellError(
-      "Can't use -file or -members together with -add or -remove (mixing incremental and non-incremental " +
-        'modes is not allowed)',
-    );
+    throw new ShellError('Either list all servers (-file, -members) or list the changes (-add, -remove).');
   }
   if (hasFile && hasMembers) {
-    throw new ShellError("Can't use -file and -members together (conflicting non-incremental modes)");
+    throw new ShellError('-file and -members each list all servers. Use one of them.');
   }
   const joining = line.value('add')?.toLowerCase();
   const leaving = line.value('remove')?.toLowerCase();

@@ -14,7 +14,7 @@ export class ShellError extends Error {
   }
 }
 
-/** CliWrapperException's messages for common errors. */
+/** Messages for common errors. They begin as in Apache's shell, because scripts match them. */
 const MESSAGES: Readonly<Record<string, (path: string) => string>> = {
   NONODE: (path) => `Node does not exist: ${path}`,
   NOCHILDRENFOREPHEMERALS: (path) => `Ephemerals cannot have children: ${path}`,
@@ -25,11 +25,9 @@ const MESSAGES: Readonly<Record<string, (path: string) => string>> = {
   NOAUTH: (path) => `Insufficient permission : ${path}`,
   BADARGUMENTS: (path) => `Arguments are not valid : ${path}`,
   BADVERSION: (path) => `version No is not valid : ${path}`,
-  RECONFIGINPROGRESS: () =>
-    'Another reconfiguration is in progress -- concurrent reconfigs not supported (yet)',
+  RECONFIGINPROGRESS: () => 'Another reconfiguration is in progress. Try again when it has finished.',
   NEWCONFIGNOQUORUM: () =>
-    'No quorum of new config is connected and up-to-date with the leader of last commmitted config - try ' +
-    'invoking reconfiguration after new servers are connected and synced',
+    'No quorum of new config is connected. Start the new servers, wait until they follow the leader, and try again.',
   QUOTAEXCEEDED: (path) => `Quota has exceeded : ${path}`,
 };
 

@@ -70,7 +70,7 @@ export function interBrokerLogin(
   const { setting, listenerName: listener } = source;
   if (!mechanisms.has(mechanism)) {
     throw new ConfigError(
-      `${INTER_BROKER} must be included in ${ENABLED} when SASL is used for inter-broker communication: it is ${mechanism}, set it to ${[...mechanisms.keys()].join(' or ')}`,
+      `${INTER_BROKER} must be included in ${ENABLED}, because brokers log in to each other with it: it is ${mechanism}, set it to ${[...mechanisms.keys()].join(' or ')}`,
       INTER_BROKER,
     );
   }

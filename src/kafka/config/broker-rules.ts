@@ -30,9 +30,8 @@ function checkMode(config: BrokerValues): void {
     !config.zookeeperMetadataMigrationEnable, 'process.roles', 'KRaft is not supported here: remove process.roles and zookeeper.metadata.migration.enable and set zookeeper.connect, or start a one-node configuration with kafka-server-start.sh');
   require(config.controllerListenerNames === null ||
     config.controllerListenerNames ===
-      '', 'controller.listener.names', `controller.listener.names must be empty when not running in KRaft mode: ${config.controllerListenerNames}`);
-  require(config.nodeId ===
-    config.brokerId, 'node.id', 'You must set `node.id` to the same value as `broker.id`.');
+      '', 'controller.listener.names', `controller.listener.names is only for KRaft: remove ${config.controllerListenerNames}`);
+  require(config.nodeId === config.brokerId, 'node.id', 'node.id and broker.id differ: remove one of them');
   require(config.zookeeperConnect !==
     null, 'zookeeper.connect', 'Missing required configuration `zookeeper.connect` which has no default value.');
   require(config.zookeeperConnect !==
@@ -43,7 +42,7 @@ function checkMode(config: BrokerValues): void {
   }
   require(config.brokerId >= -1 &&
     config.brokerId <=
-      config.reservedBrokerMaxId, 'broker.id', 'broker.id must be greater than or equal to -1 and not greater than reserved.broker.max.id');
+      config.reservedBrokerMaxId, 'broker.id', 'IDs above reserved.broker.max.id are generated: choose one from 0 to that limit, raise the limit, or use -1 for a generated ID');
 }
 
 function checkLogs(
@@ -56,13 +55,12 @@ function checkLogs(
   require(topicNumber('segment.jitter.ms') >=
     0, 'log.roll.jitter.ms', 'log.roll.jitter.ms must be greater than or equal to 0');
   require(topicNumber('retention.ms') !==
-    0, 'log.retention.ms', 'log.retention.ms must be unlimited (-1) or, greater than or equal to 1');
-  require(logDirectories.length >
-    0, 'log.dirs', 'At least one log directory must be defined via log.dirs or log.dir.');
+    0, 'log.retention.ms', 'log.retention.ms must not be 0, which would keep no records: set a positive time, or -1 for no limit');
+  require(logDirectories.length > 0, 'log.dirs', 'the broker has nowhere to store partitions: set log.dirs');
   require(config.logCleanerThreads === 0 ||
     config.logCleanerDedupeBufferSize / config.logCleanerThreads >
       1024 *
-        1024, 'log.cleaner.dedupe.buffer.size', 'log.cleaner.dedupe.buffer.size must be at least 1MB per cleaner thread.');
+        1024, 'log.cleaner.dedupe.buffer.size', 'each cleaner thread needs more than 1 MiB: raise log.cleaner.dedupe.buffer.size or lower log.cleaner.threads');
   const [minLag, maxLag] = [topicNumber('min.compaction.lag.ms'), topicNumber('max.compaction.lag.ms')];
   require(minLag <= maxLag, 'log.cleaner.min.compaction.lag.ms', compactionLagConflict(minLag, maxLag));
   const ibp = config.interBrokerProtocolVersion;
@@ -73,7 +71,7 @@ function checkLogs(
     ), 'log.message.format.version', `log.message.format.version ${format} can only be used when inter.broker.protocol.version is as new or newer`);
   require(config.offsetsTopicCompressionCodec !== ZSTD ||
     highestMagic(ibp) >=
-      2, 'offsets.topic.compression.codec', 'offsets.topic.compression.codec zstd can only be used when inter.broker.protocol.version is set to version 2.1 or higher');
+      2, 'offsets.topic.compression.codec', 'offsets.topic.compression.codec zstd needs inter.broker.protocol.version 2.1 or higher');
 }
 
 export function compactionLagConflict(minLag: number, maxLag: number): string {
@@ -82,9 +80,9 @@ export function compactionLagConflict(minLag: number, maxLag: number): string {
 
 function checkReplication(config: BrokerValues): void {
   require(config.replicaFetchWaitMaxMs <=
-    config.replicaSocketTimeoutMs, 'replica.socket.timeout.ms', 'replica.socket.timeout.ms should always be at least replica.fetch.wait.max.ms to prevent unnecessary socket timeouts');
+    config.replicaSocketTimeoutMs, 'replica.socket.timeout.ms', 'an idle follower would time out on each fetch: raise replica.socket.timeout.ms to replica.fetch.wait.max.ms or more');
   require(config.replicaFetchWaitMaxMs <=
-    config.replicaLagTimeMaxMs, 'replica.fetch.wait.max.ms', 'replica.fetch.wait.max.ms should always be less than or equal to replica.lag.time.max.ms to prevent frequent changes in ISR');
+    config.replicaLagTimeMaxMs, 'replica.fetch.wait.max.ms', 'an idle follower would drop out of the ISR: lower replica.fetch.wait.max.ms to replica.lag.time.max.ms or less');
 }
 
 function checkConnections(config: BrokerValues): void {
@@ -93,11 +91,10 @@ function checkConnections(config: BrokerValues): void {
       config.socketRequestMaxBytes, 'queued.max.request.bytes', 'queued.max.request.bytes must be larger or equal to socket.request.max.bytes');
   require(config.maxConnectionsPerIp > 0 ||
     config.maxConnectionsPerIpOverrides !==
-      '', 'max.connections.per.ip', 'max.connections.per.ip can be set to zero only if max.connections.per.ip.overrides property is set.');
+      '', 'max.connections.per.ip', 'max.connections.per.ip of 0 refuses every client: raise it, or list the allowed addresses in max.connections.per.ip.overrides');
   const delay = config.connectionFailedAuthenticationDelayMs;
   const idle = config.connectionsMaxIdleMs;
   require(idle < 0 ||
     delay <
-      idle, 'connection.failed.authentication.delay.ms', `connection.failed.authentication.delay.ms=${delay} should always be less than connections.max.idle.ms=${idle} ` +
-    'to prevent failed authentication responses from timing out');
+      idle, 'connection.failed.authentication.delay.ms', `a connection would close before its client learns of a failed login: lower connection.failed.authentication.delay.ms=${delay} below connections.max.idle.ms=${idle}`);
 }

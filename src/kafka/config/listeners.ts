@@ -50,7 +50,7 @@ export function resolveListeners(settings: ListenerSettings): Listeners {
   if (!advertised.some(({ listenerName }) => listenerName === interBrokerListener)) {
     throw new ConfigError(
       'inter.broker.listener.name must be a listener name defined in advertised.listeners. ' +
-        `The valid options based on currently configured listeners are ${names(advertised)}`,
+        `Choose from ${names(advertised)}`,
       'inter.broker.listener.name',
     );
   }
@@ -71,15 +71,13 @@ function checkControlPlane(
   if (given === null) return;
   if (!advertised.some(({ listenerName }) => listenerName === controlPlaneListener)) {
     throw new ConfigError(
-      `${key} must be a listener name defined in advertised.listeners. ` +
-        `The valid options based on currently configured listeners are ${names(advertised)}`,
+      `${key} must be a listener name defined in advertised.listeners. ` + `Choose from ${names(advertised)}`,
       key,
     );
   }
   if (controlPlaneListener === interBrokerListener) {
     throw new ConfigError(
-      `${key}, when defined, should have a different value from the inter broker listener name. ` +
-        `Currently they both have the value ${controlPlaneListener}`,
+      `${key} needs a listener of its own, but ${controlPlaneListener} is also the inter-broker listener`,
       key,
     );
   }
@@ -180,14 +178,13 @@ function checkAdvertised(advertised: readonly Endpoint[], endpoints: readonly En
   const known = new Set(endpoints.map(({ listenerName }) => listenerName));
   if (!advertised.every(({ listenerName }) => known.has(listenerName))) {
     throw new ConfigError(
-      `advertised.listeners listener names must be equal to or a subset of the ones defined in listeners. ` +
-        `Found ${names(advertised)}. The valid options based on the current configuration are ${names(endpoints)}`,
+      `advertised.listeners has ${names(advertised)}, but listeners has only ${names(endpoints)}. Add the missing listener, or stop advertising it.`,
       key,
     );
   }
   if (advertised.some(({ host }) => host === '0.0.0.0')) {
     throw new ConfigError(
-      'advertised.listeners cannot use the nonroutable meta-address 0.0.0.0. Use a routable IP address.',
+      'advertised.listeners cannot use the nonroutable meta-address 0.0.0.0. Advertise a name or address that clients can reach.',
       key,
     );
   }

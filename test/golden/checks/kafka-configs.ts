@@ -83,8 +83,8 @@ function checkKey(fact: ConfigFact, definition: ConfigDef | undefined): void {
   assert(definition !== undefined, 'unknown key');
   assert.equal(definition.type, fact.type, 'type');
   checkDefault(defaultsOf43[fact.name] ?? fact.default, definition);
-  // One validator's text is a sentence of Apache's; the others are notations.
-  if (fact.valid?.startsWith('The default value') !== true) {
+  // The recording has `<text>` where Apache describes a validator in prose instead of a notation.
+  if (fact.valid !== '<text>') {
     assert.equal(definition.valid?.text, fact.valid, 'valid');
   }
   assert.equal(definition.importance ?? 'MEDIUM', fact.importance, 'importance');

@@ -362,7 +362,7 @@ describe('the launchers', { timeout: 120_000 }, () => {
       for (const args of [[], ['begin', zooCfg]]) {
         const { code, stderr } = await zk(...args);
         assert.equal(code, 1);
-        assert.match(lastLine(stderr), /^Usage: zkServer\.sh /);
+        assert.match(stderr, /^Usage: zkServer\.sh /m);
       }
     });
 

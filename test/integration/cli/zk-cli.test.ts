@@ -4,7 +4,7 @@ import { MemoryDisk } from '../../../src/env/memory/memory-disk.ts';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
 import { type RunningZooKeeperServer, startZooKeeperServer } from '../../../src/zookeeper/server/start.ts';
 import { launcher, runScript } from '../../support/command.ts';
-import { comparableOutput, inputOf, shellCases } from '../../support/zookeeper/shell-cases.ts';
+import { assertRecordedOutput, inputOf, shellCases } from '../../support/zookeeper/shell-cases.ts';
 
 describe('zkCli.sh', { timeout: 120_000 }, () => {
   const zkCli = launcher('zkCli.sh');
@@ -24,8 +24,8 @@ describe('zkCli.sh', { timeout: 120_000 }, () => {
   for (const shellCase of shellCases) {
     it(`prints what Apache's prints: ${shellCase.name}`, async () => {
       const { stdout, stderr, code } = await run(shellCase.args ?? [], inputOf(shellCase));
-      assert.deepEqual(comparableOutput(stdout), comparableOutput(shellCase.stdout));
-      assert.deepEqual(comparableOutput(stderr), comparableOutput(shellCase.stderr));
+      assertRecordedOutput(stdout, shellCase.stdout);
+      assertRecordedOutput(stderr, shellCase.stderr);
       assert.equal(code, shellCase.code);
     });
   }
@@ -52,8 +52,15 @@ describe('zkCli.sh', { timeout: 120_000 }, () => {
     const { stderr, code } = await run([], 'help\nhelp get\n');
     assert.equal(code, 0);
     assert.match(stderr, /^ZooKeeper -server host:port .*\n\taddWatch /);
-    assert.match(stderr, /\nget \[-s\] \[-w\] \[-b\] \[-x\] path\n -b {3}Output data in base64 format\n/);
+    assert.match(stderr, /\nget \[-s\] \[-w\] \[-b\] \[-x\] path\n -b {3}Show the data as base64\n/);
   });
+
+  for (const name of ['zkCli', 'zkServer', 'zkCleanup', 'zkTxnLogToolkit', 'zkSnapShotToolkit']) {
+    it(`${name}.sh --help shows an example`, async () => {
+      const { stdout, stderr } = await runScript(launcher(`${name}.sh`), ['--help']);
+      assert.match(stdout + stderr, new RegExp(`^Example: ${name}.sh `, 'm'));
+    });
+  }
 
   it('says that a refused identity ended the session', async () => {
     const { stdout } = await run([], 'addauth nonsense x\nls /\n');

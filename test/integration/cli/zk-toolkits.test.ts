@@ -143,13 +143,7 @@ describe('the tools for data directories', { timeout: 120_000 }, () => {
     ],
     ['no snapshot', snapShotToolkit, [], 2, /^USAGE: SnapshotFormatter /],
     ['a snapshot that is not there', snapShotToolkit, [missing], 2, /^File '.*missing' does not exist\./],
-    [
-      'too few snapshots to keep',
-      cleanup,
-      [scratch.path, '-n', '2'],
-      1,
-      /^count should be greater than or equal to 3/,
-    ],
+    ['too few snapshots to keep', cleanup, [scratch.path, '-n', '2'], 1, /^-n 2: keep at least 3 snapshots/],
     ['no directory', cleanup, ['-n', '3'], 1, /^Usage:\nPurgeTxnLog /],
     ['a directory that is not there', cleanup, [missing, '-n', '3'], 1, /^Path '.*missing' does not exist/],
   ] as const) {

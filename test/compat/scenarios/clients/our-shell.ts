@@ -1,10 +1,9 @@
-import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { run } from '../../../../tools/peers/process.ts';
 import { freePorts, startApacheZooKeeper } from '../../../../tools/peers/targets.ts';
 import { versions } from '../../../../tools/peers/toolbox.ts';
 import { Workspace } from '../../../../tools/workspace.ts';
-import { comparableOutput, inputOf, shellCases } from '../../../support/zookeeper/shell-cases.ts';
+import { assertRecordedOutput, inputOf, shellCases } from '../../../support/zookeeper/shell-cases.ts';
 import type { Scenario } from '../../scenario.ts';
 
 /** Our shell on Apache's server: what it prints is what Apache's own shell printed there. */
@@ -33,8 +32,8 @@ export const ourShellScenario: Scenario = {
           input: inputOf(shellCase),
           mayFail: true,
         });
-        assert.deepEqual(comparableOutput(stdout), comparableOutput(shellCase.stdout), shellCase.name);
-        assert.deepEqual(comparableOutput(stderr), comparableOutput(shellCase.stderr), shellCase.name);
+        assertRecordedOutput(stdout, shellCase.stdout, shellCase.name);
+        assertRecordedOutput(stderr, shellCase.stderr, shellCase.name);
         lines += shellCase.lines?.length ?? 1;
       }
       return `${lines} commands`;

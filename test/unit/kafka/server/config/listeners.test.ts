@@ -67,7 +67,11 @@ describe('listeners', () => {
     ['a port twice', { listeners: 'PLAINTEXT://:9092,SSL://:9092' }, /different port/],
     ['a protocol that is none', { listenerSecurityProtocolMap: 'PLAINTEXT:PLAIN' }, /is not NAME:PROTOCOL/],
     ['a name mapped twice', { listenerSecurityProtocolMap: 'A:SSL,a:SSL' }, /mapped twice/],
-    ['an advertised name that does not listen', { advertisedListeners: 'SSL://h:1' }, /equal to or a subset/],
+    [
+      'an advertised name that does not listen',
+      { advertisedListeners: 'SSL://h:1' },
+      /has SSL, but listeners has only PLAINTEXT/,
+    ],
     ['a name advertised twice', { advertisedListeners: 'PLAINTEXT://a:1,PLAINTEXT://b:1' }, /different name/],
     [
       'a control plane that is not there',
@@ -77,7 +81,7 @@ describe('listeners', () => {
     [
       'a control plane for everybody',
       { controlPlaneListenerName: 'plaintext' },
-      /should have a different value/,
+      /needs a listener of its own/,
     ],
     ['an address nobody can reach', { advertisedListeners: 'PLAINTEXT://0.0.0.0:1' }, /0\.0\.0\.0/],
     [
