@@ -1,3 +1,5 @@
+import type { CommandName } from '../tool/introductions.ts';
+
 /** A flag of a command that Apache's tools parse with argparse4j. */
 export interface ArgSpec {
   /**
@@ -25,31 +27,24 @@ export interface ArgSpec {
 /** A group of mutually exclusive flags. */
 export interface ArgGroup {
   readonly required?: true;
-  /** With a title or description, the group gets its own section in the help text. */
-  readonly title?: string;
-  readonly description?: string;
-  /** The flags are not mutually exclusive. The group only affects the help text. */
-  readonly isOpen?: true;
 }
 
 export interface ArgParserSpec {
-  readonly description?: string;
   /** In help text order. `-h` is prepended. */
   readonly args: readonly ArgSpec[];
   readonly groups?: Readonly<Record<string, ArgGroup>>;
-  /** Whether the help text shows defaults. */
-  readonly showsDefaults?: true;
 }
 
 /** The subcommands of a command, such as `describe`. */
 export interface ArgCommands {
-  readonly title?: string;
   /** The placeholder for the subcommand in the usage. Default: the list of subcommands. */
   readonly metavar?: string;
   readonly verbs: Readonly<Record<string, ArgParserSpec & { readonly help: string }>>;
 }
 
 export interface ArgToolSpec extends ArgParserSpec {
+  /** Selects the summary and examples in the help. */
+  readonly command: CommandName;
   /** The command name shown in the usage and in errors. */
   readonly prog: string;
   readonly commands?: ArgCommands;
@@ -59,7 +54,7 @@ export interface ArgToolSpec extends ArgParserSpec {
   readonly helpExitCode?: number;
 }
 
-const HELP: ArgSpec = { flags: ['-h', '--help'], help: 'show this help message and exit', takes: 'help' };
+const HELP: ArgSpec = { flags: ['-h', '--help'], help: 'Show this help.', takes: 'help' };
 
 /** Returns all flags of a parser, starting with `-h`. */
 export function argsOf(spec: ArgParserSpec): readonly ArgSpec[] {

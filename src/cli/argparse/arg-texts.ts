@@ -1,4 +1,5 @@
-import { breakableParts } from '../common/line-breaks.ts';
+import { helpRow } from '../common/help-layout.ts';
+import { introduction } from '../tool/introductions.ts';
 import {
   type ArgParserSpec,
   type ArgSpec,
@@ -8,46 +9,7 @@ import {
   metavarOf,
 } from './arg-spec.ts';
 
-/** argparse4j's width when the terminal width is unknown. */
 const WIDTH = 75;
-const HELP_COLUMN = 25;
-
-/** Wraps and justifies text, like argparse4j's TextHelper. */
-export function justify(text: string, column = 0): string {
-  const indent = ' '.repeat(column);
-  const lines: string[] = [];
-  let line = '';
-  for (const part of breakableParts(text)) {
-    if (column + line.length + part.length > WIDTH) {
-      lines.push(spread(line, WIDTH - column));
-      line = '';
-    }
-    line += part;
-    if (part.endsWith('\n')) {
-      lines.push(line.slice(0, -1));
-      line = '';
-    }
-  }
-  return [...lines, line].join(`\n${indent}`);
-}
-
-/** Pads a line to `width`. Leftover spaces go to the middle gaps. */
-function spread(line: string, width: number): string {
-  const words = line.replace(/^ +| +$/g, '').split(/ +/);
-  const gaps = words.length - 1;
-  const missing = width - line.replace(/^ +| +$/g, '').length;
-  if (gaps === 0) return words.join(' ');
-  const each = Math.floor(missing / gaps);
-  const left = missing % gaps;
-  const first = Math.floor((gaps - left + 1) / 2);
-  const inner = line.replace(/^ +| +$/g, '');
-  let gap = 0;
-  return inner.replace(/ +/g, (blanks) => {
-    const more = each + (first <= gap && gap < first + left ? 1 : 0);
-    gap += 1;
-    return blanks + ' '.repeat(more);
-  });
-}
 
 function valueText(arg: ArgSpec): string {
   if (!hasValue(arg)) return '';
@@ -65,12 +27,11 @@ const short = (arg: ArgSpec) => (arg.required === true ? bare(arg) : `[${bare(ar
  */
 function usageParts(spec: ArgParserSpec, onlyRequired: boolean): string[] {
   const shown = argsOf(spec).filter(({ hidden }) => hidden !== true);
-  const isAlone = (group: string | undefined) => group === undefined || spec.groups?.[group]?.isOpen === true;
-  const alone = shown.filter(({ group, required }) => isAlone(group) && (!onlyRequired || required));
+  const alone = shown.filter(({ group, required }) => group === undefined && (!onlyRequired || required));
   const parts = alone.map(short);
   for (const [name, group] of Object.entries(spec.groups ?? {})) {
     const members = shown.filter((arg) => arg.group === name);
-    if (group.isOpen === true || (onlyRequired && group.required !== true)) continue;
+    if (onlyRequired && group.required !== true) continue;
     const [open, close] = group.required === true ? ['(', ')'] : ['[', ']'];
     if (members.length === 1) parts.push(...members.map(group.required === true ? bare : short));
     else {
@@ -110,51 +71,16 @@ export function usageText(tool: ArgToolSpec, subcommand?: string): string {
   return `${text}\n`;
 }
 
-function entry(title: string, help: string): string {
-  if (help === '') return `  ${title}\n`;
-  const lead =
-    title.length > HELP_COLUMN - 4
-      ? `  ${title}\n${' '.repeat(HELP_COLUMN)}`
-      : `  ${title}`.padEnd(HELP_COLUMN);
-  return `${lead}${justify(help, HELP_COLUMN)}\n`;
-}
-
-function argEntry(arg: ArgSpec, showsDefaults: boolean): string {
-  const title = arg.flags.map((flag) => `${flag}${valueText(arg)}`).join(', ');
-  const fallback = arg.takes === 'flag' ? 'false' : arg.defaultValue;
-  const shown = showsDefaults && fallback !== undefined ? ` (default: ${fallback})` : '';
-  return entry(title, arg.help + shown);
-}
-
 /** Returns the help text of a command or subcommand, with a trailing newline. */
 export function helpOf(tool: ArgToolSpec, subcommand?: string): string {
-  const spec: ArgParserSpec =
-    (subcommand === undefined ? undefined : tool.commands?.verbs[subcommand]) ?? tool;
-  const shown = argsOf(spec).filter(({ hidden }) => hidden !== true);
-  const { commands } = tool;
-  const groups = Object.entries(spec.groups ?? {}).filter(([, group]) => hasOwnPart(group));
-  const own = new Set(groups.map(([name]) => name));
-  const entries = (args: readonly ArgSpec[]) =>
-    args.map((arg) => argEntry(arg, spec.showsDefaults === true)).join('');
-  const subcommands = () => {
-    const of = Object.entries(commands?.verbs ?? {}).map(([name, { help }]) => entry(`  ${name}`, help));
-    return `  ${subcommandList(tool)}\n${of.join('')}`;
-  };
-  const hasSubcommands = commands !== undefined && spec === tool;
-  let text = usageText(tool, subcommand);
-  if (spec.description !== undefined) text += `\n${justify(spec.description)}\n`;
-  if (hasSubcommands && commands.title === undefined) text += `\npositional arguments:\n${subcommands()}`;
-  text += `\noptional arguments:\n${entries(shown.filter(({ group }) => group === undefined || !own.has(group)))}`;
-  if (hasSubcommands && commands.title !== undefined) text += `\n${commands.title}:\n${subcommands()}`;
-  for (const [name, { title, description }] of groups) {
-    text += '\n';
-    if (title !== undefined) text += `${title}:\n`;
-    if (description !== undefined) text += `  ${justify(description, 2)}\n\n`;
-    text += entries(shown.filter(({ group }) => group === name));
+  const verbs = Object.entries(tool.commands?.verbs ?? {}).map(([name, spec]) => ({ name, ...spec }));
+  const verb = verbs.find(({ name }) => name === subcommand);
+  const sections = [usageText(tool, subcommand), introduction(tool.command, verb)];
+  if (verb === undefined && verbs.length > 0) {
+    sections.push(`Commands:\n${verbs.map(({ name, help }) => helpRow(`  ${name}`, help)).join('')}`);
   }
-  return text;
-}
-
-function hasOwnPart({ title, description }: { title?: string; description?: string }): boolean {
-  return title !== undefined || description !== undefined;
+  const rows = argsOf(verb ?? tool)
+    .filter(({ hidden }) => hidden !== true)
+    .map((arg) => helpRow(`  ${arg.flags.join(', ')}${valueText(arg)}`, arg.help, arg.defaultValue));
+  return [...sections, `Options:\n${rows.join('')}`].join('\n');
 }

@@ -1,7 +1,7 @@
 import { editDistance } from '../../base/closest-word.ts';
 import { ToolExit } from '../tool/tool.ts';
 import { type ArgParserSpec, type ArgSpec, type ArgToolSpec, argsOf, destOf, hasValue } from './arg-spec.ts';
-import { helpOf, justify, usageText } from './arg-texts.ts';
+import { helpOf, usageText } from './arg-texts.ts';
 
 /** Words at this edit cost or above are not suggested. */
 const LIMIT = 7;
@@ -172,7 +172,7 @@ class ArgReader {
   }
 
   private checkGroup(spec: ArgSpec): void {
-    if (spec.group === undefined || this.parser.groups?.[spec.group]?.isOpen === true) return;
+    if (spec.group === undefined) return;
     const other = [...this.seen].find((seen) => seen.group === spec.group && seen !== spec);
     if (other === undefined) return;
     const [mine, theirs] = [spec.flags.join('/'), other.flags.join('/')];
@@ -230,7 +230,7 @@ export function argError(
   message: string,
   { verb, meant = [] }: { readonly verb?: string | undefined; readonly meant?: readonly string[] } = {},
 ): ToolExit {
-  const error = justify(`${tool.prog}: error: ${message}\n`);
+  const error = `${tool.prog}: error: ${message}\n`;
   const hint = meant.length === 0 ? '' : `\nDid you mean:\n${meant.map((word) => `\t${word}\n`).join('')}`;
   return new ToolExit(1, { stderr: `${usageText(tool, verb)}${error}${hint}` });
 }

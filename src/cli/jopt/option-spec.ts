@@ -37,6 +37,6 @@ export function takesValue(spec: OptionSpec): boolean {
 
 /** Options that nearly all commands have. */
 export const commonOptions = {
-  help: { description: 'Print usage information.' },
-  version: { description: 'Display Kafka version.' },
+  help: { description: 'Show this help.' },
+  version: { description: 'Print the compatible Kafka version.' },
 } as const satisfies OptionSpecs;

@@ -1,4 +1,5 @@
 import { type AclsOptions, kafkaAclsOptions as specs } from '../options/kafka-acls.ts';
+import { introduction } from '../tool/introductions.ts';
 import { forbidBeside, parseToolArgs, requireOptions, runTool, uncaught, usageExit } from '../tool/tool.ts';
 
 const DEPRECATION =
@@ -45,7 +46,7 @@ function check(options: AclsOptions): void {
 
 /** `kafka-acls.sh`: adds, removes and lists ACLs. */
 export const finished = runTool(async (args) => {
-  const options: AclsOptions = parseToolArgs(specs, 'This tool helps to manage acls on kafka.', args);
+  const options: AclsOptions = parseToolArgs(specs, introduction('kafka-acls'), args);
   check(options);
   const { runAcls } = await import('../kafka/acls.ts');
   await runAcls(options, (message) => usageExit(specs, message));

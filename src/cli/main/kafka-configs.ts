@@ -3,10 +3,10 @@ import { illegalArgument, type JavaError } from '../java/java-error.ts';
 import { OptionError } from '../jopt/option-error.ts';
 import type { ConfigEntities } from '../kafka/config-resources.ts';
 import { type ConfigsOptions, kafkaConfigsOptions as specs } from '../options/kafka-configs.ts';
+import { introduction } from '../tool/introductions.ts';
 import { forbidBeside, messageOnly, parseToolArgs, runTool, usageExit } from '../tool/tool.ts';
 
-const PURPOSE =
-  'This tool helps to manipulate and describe entity config for a topic, client, user, broker, ip or client-metrics';
+const PURPOSE = introduction('kafka-configs');
 
 const FLAGS = [
   ['topic', 'topics'],

@@ -2,9 +2,10 @@ import {
   type ConsoleConsumerOptions,
   kafkaConsoleConsumerOptions as specs,
 } from '../options/kafka-console-consumer.ts';
+import { introduction } from '../tool/introductions.ts';
 import { parseOrExitWithUsage, requireOptions, runTool, uncaught, usageExit } from '../tool/tool.ts';
 
-const PURPOSE = 'This tool helps to read data from Kafka topics and outputs it to standard output.';
+const PURPOSE = introduction('kafka-console-consumer');
 
 /** `ConsoleConsumerOptions.checkRequiredArgs`. */
 function check(options: ConsoleConsumerOptions): void {

@@ -1,9 +1,10 @@
 import { OptionError } from '../jopt/option-error.ts';
 import { kafkaConsoleProducerOptions as specs } from '../options/kafka-console-producer.ts';
 import { hasPorts } from '../tool/host-ports.ts';
+import { introduction } from '../tool/introductions.ts';
 import { type FailureText, parseOrExitWithUsage, requireOptions, runTool, usageExit } from '../tool/tool.ts';
 
-const PURPOSE = 'This tool helps to read data from standard input and publish it to Kafka.';
+const PURPOSE = introduction('kafka-console-producer');
 
 /** Option errors are printed without the exception class, and all other errors with it. */
 const failure: FailureText = (error) => (error instanceof OptionError ? error.message : error.toTrace());

@@ -2,10 +2,10 @@ import {
   type ConsoleShareConsumerOptions,
   kafkaConsoleShareConsumerOptions as specs,
 } from '../options/kafka-console-share-consumer.ts';
+import { introduction } from '../tool/introductions.ts';
 import { parseOrExitWithUsage, requireOptions, runTool, uncaught, usageExit } from '../tool/tool.ts';
 
-const PURPOSE =
-  'This tool helps to read data from Kafka topics using share groups and outputs it to standard output.';
+const PURPOSE = introduction('kafka-console-share-consumer');
 
 /** `ConsoleShareConsumerOptions` of 4.3. */
 function check(options: ConsoleShareConsumerOptions): void {

@@ -3,12 +3,12 @@ import {
   kafkaConsumerGroupsOptions as specs,
 } from '../options/kafka-consumer-groups.ts';
 import { checkDescribeView, listed } from '../tool/group-options.ts';
+import { introduction } from '../tool/introductions.ts';
 import { forbidBeside, parseToolArgs, requireOptions, runTool, uncaught, usageExit } from '../tool/tool.ts';
 
 type Name = keyof typeof specs;
 
-const PURPOSE =
-  'This tool helps to list all consumer groups, describe a consumer group, delete consumer group info, or reset consumer group offsets.';
+const PURPOSE = introduction('kafka-consumer-groups');
 
 // In Java's set order, which determines the order in messages and in conflict checks.
 const LEVELS = ['reset-offsets', 'describe', 'delete', 'list'] as const;

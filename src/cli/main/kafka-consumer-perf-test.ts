@@ -1,9 +1,10 @@
 import { kafkaConsumerPerfTestOptions as specs } from '../options/kafka-consumer-perf-test.ts';
+import { introduction } from '../tool/introductions.ts';
 import { messageAndTrace, parseOrExitWithUsage, requireOptions, runTool } from '../tool/tool.ts';
 
 /** `kafka-consumer-perf-test.sh`: measures consumer throughput. */
 export const finished = runTool(async (args) => {
-  const options = parseOrExitWithUsage(specs, 'This tool is used to verify the consumer performance.', args);
+  const options = parseOrExitWithUsage(specs, introduction('kafka-consumer-perf-test'), args);
   if (options.has('threads') || options.has('num-fetch-threads')) {
     console.log('WARNING: --threads and --num-fetch-threads have no effect: remove them');
   }

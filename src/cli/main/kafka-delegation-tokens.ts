@@ -2,6 +2,7 @@ import {
   type DelegationTokensOptions,
   kafkaDelegationTokensOptions as specs,
 } from '../options/kafka-delegation-tokens.ts';
+import { introduction } from '../tool/introductions.ts';
 import {
   forbidBeside,
   messageAndTrace,
@@ -11,7 +12,7 @@ import {
   usageExit,
 } from '../tool/tool.ts';
 
-const PURPOSE = 'This tool helps to create, renew, expire, or describe delegation tokens.';
+const PURPOSE = introduction('kafka-delegation-tokens');
 
 /** Rejects missing and conflicting options. Throws ToolExit with the usage. */
 function check(options: DelegationTokensOptions): void {

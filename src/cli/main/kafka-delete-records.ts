@@ -2,9 +2,10 @@ import {
   type DeleteRecordsOptions,
   kafkaDeleteRecordsOptions as specs,
 } from '../options/kafka-delete-records.ts';
+import { introduction } from '../tool/introductions.ts';
 import { messageAndTrace, parseToolArgs, requireOptions, runTool } from '../tool/tool.ts';
 
-const PURPOSE = 'This tool helps to delete records of the given partitions down to the specified offset.';
+const PURPOSE = introduction('kafka-delete-records');
 
 /** `kafka-delete-records.sh`: deletes records before the offsets listed in a JSON file. */
 export const finished = runTool(async (args) => {

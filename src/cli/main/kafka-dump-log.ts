@@ -1,9 +1,9 @@
 import { endWhenUnread } from '../../env/node/standard-output.ts';
 import { type DumpLogOptions, kafkaDumpLogOptions as specs } from '../options/kafka-dump-log.ts';
+import { introduction } from '../tool/introductions.ts';
 import { parseToolArgs, requireOptions, runTool, uncaught } from '../tool/tool.ts';
 
-const PURPOSE =
-  'This tool helps to parse a log file and dump its contents to the console, useful for debugging a seemingly corrupt log segment.';
+const PURPOSE = introduction('kafka-dump-log');
 
 /** `kafka-dump-log.sh`: prints log segments, indexes and snapshots without modifying them. */
 export const finished = runTool(async (args) => {

@@ -2,9 +2,10 @@ import { TERSE_EXCEPTION } from '../java/java-error.ts';
 import { OptionError } from '../jopt/option-error.ts';
 import { type GetOffsetsOptions, kafkaGetOffsetsOptions as specs } from '../options/kafka-get-offsets.ts';
 import { requireHostPorts } from '../tool/host-ports.ts';
+import { introduction } from '../tool/introductions.ts';
 import { parseToolArgs, requireOptions, runTool, usageExit } from '../tool/tool.ts';
 
-const PURPOSE = 'An interactive shell for getting topic-partition offsets.';
+const PURPOSE = introduction('kafka-get-offsets');
 
 /**
  * `kafka-get-offsets.sh` (`kafka.tools.GetOffsetShell`): prints the earliest or latest offsets, or those at a

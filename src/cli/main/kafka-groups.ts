@@ -1,12 +1,13 @@
 import { illegalArgument } from '../java/java-error.ts';
 import { kafkaGroupsOptions as specs } from '../options/kafka-groups.ts';
+import { introduction } from '../tool/introductions.ts';
 import { forbidBeside, messageAndTrace, parseOrExitWithUsage, runTool, usageExit } from '../tool/tool.ts';
 
 const TYPES = ['classic', 'consumer', 'share', 'streams'];
 
 /** `kafka-groups.sh`: lists groups of all kinds. */
 export const finished = runTool(async (args) => {
-  const options = parseOrExitWithUsage(specs, 'This tool helps to list groups of all types.', args);
+  const options = parseOrExitWithUsage(specs, introduction('kafka-groups'), args);
   if (!options.has('list')) throw usageExit(specs, 'Choose one action: --list.');
   const type = options.text('group-type');
   if (type !== undefined && !TYPES.includes(type.toLowerCase())) {

@@ -3,10 +3,10 @@ import {
   type LeaderElectionOptions,
   kafkaLeaderElectionOptions as specs,
 } from '../options/kafka-leader-election.ts';
+import { introduction } from '../tool/introductions.ts';
 import { messageAndTrace, parseToolArgs, runTool } from '../tool/tool.ts';
 
-const PURPOSE =
-  'This tool attempts to elect a new leader for a set of topic partitions. The type of elections supported are preferred replicas and unclean replicas.';
+const PURPOSE = introduction('kafka-leader-election');
 
 const failed = (message: string) =>
   new JavaError('org.apache.kafka.server.common.AdminCommandFailedException', message);

@@ -1,8 +1,9 @@
 import { TERSE_EXCEPTION } from '../java/java-error.ts';
 import { type LogDirsOptions, kafkaLogDirsOptions as specs } from '../options/kafka-log-dirs.ts';
+import { introduction } from '../tool/introductions.ts';
 import { messageAndTrace, messageOnly, parseToolArgs, requireOptions, runTool } from '../tool/tool.ts';
 
-const PURPOSE = 'This tool helps to query log directory usage on the specified brokers.';
+const PURPOSE = introduction('kafka-log-dirs');
 
 /** `kafka-log-dirs.sh`: prints the brokers' log directory usage as JSON. */
 export const finished = runTool(

@@ -2,6 +2,7 @@ import {
   type ReassignOptions,
   kafkaReassignPartitionsOptions as specs,
 } from '../options/kafka-reassign-partitions.ts';
+import { introduction } from '../tool/introductions.ts';
 import { parseToolArgs, requireOptions, runTool, uncaught, usageExit } from '../tool/tool.ts';
 
 type Name = keyof typeof specs;
@@ -46,11 +47,7 @@ function check(options: ReassignOptions): void {
 
 /** `kafka-reassign-partitions.sh`: moves partitions between brokers and log directories. */
 export const finished = runTool(async (args) => {
-  const options: ReassignOptions = parseToolArgs(
-    specs,
-    'This tool helps to move topic partitions between replicas.',
-    args,
-  );
+  const options: ReassignOptions = parseToolArgs(specs, introduction('kafka-reassign-partitions'), args);
   check(options);
   const { reassignPartitions } = await import('../kafka/reassign-partitions.ts');
   await reassignPartitions(options);

@@ -4,9 +4,10 @@ import {
   kafkaReplicaVerificationOptions as specs,
 } from '../options/kafka-replica-verification.ts';
 import { requireHostPorts } from '../tool/host-ports.ts';
+import { introduction } from '../tool/introductions.ts';
 import { forbidBeside, messageAndTrace, parseToolArgs, requireOptions, runTool } from '../tool/tool.ts';
 
-const PURPOSE = 'Validate that all replicas for a set of topics have the same data.';
+const PURPOSE = introduction('kafka-replica-verification');
 const LOGGER = 'org.apache.kafka.tools.ReplicaVerificationTool';
 
 /** `kafka-replica-verification.sh`: compares the replicas of partitions until it is stopped. */

@@ -1,4 +1,5 @@
 import { kafkaShareConsumerPerfTestOptions as specs } from '../options/kafka-share-consumer-perf-test.ts';
+import { introduction } from '../tool/introductions.ts';
 import {
   forbidBeside,
   messageAndTrace,
@@ -10,11 +11,7 @@ import {
 
 /** `kafka-share-consumer-perf-test.sh`: measures share consumer throughput. */
 export const finished = runTool(async (args) => {
-  const options = parseOrExitWithUsage(
-    specs,
-    'This tool is used to verify the share consumer performance.',
-    args,
-  );
+  const options = parseOrExitWithUsage(specs, introduction('kafka-share-consumer-perf-test'), args);
   requireOptions(specs, options, ['topic', 'bootstrap-server']);
   if (options.has('messages') === options.has('num-records')) {
     throw usageExit(

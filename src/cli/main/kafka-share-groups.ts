@@ -1,8 +1,9 @@
 import { type ShareGroupsOptions, kafkaShareGroupsOptions as specs } from '../options/kafka-share-groups.ts';
 import { checkDescribeView, listed } from '../tool/group-options.ts';
+import { introduction } from '../tool/introductions.ts';
 import { forbidBeside, parseToolArgs, requireOptions, runTool, uncaught, usageExit } from '../tool/tool.ts';
 
-const PURPOSE = 'This tool helps to list, describe, reset and delete share groups.';
+const PURPOSE = introduction('kafka-share-groups');
 const ACTIONS = ['list', 'describe', 'delete', 'reset-offsets', 'delete-offsets'] as const;
 const SCENARIOS = ['to-datetime', 'to-earliest', 'to-latest'] as const;
 

@@ -1,5 +1,6 @@
 import { illegalArgument } from '../java/java-error.ts';
 import { kafkaTopicsOptions as specs, type TopicsOptions } from '../options/kafka-topics.ts';
+import { introduction } from '../tool/introductions.ts';
 import {
   forbidBeside,
   forbidBesideAll,
@@ -12,7 +13,7 @@ import {
 
 type Name = keyof typeof specs;
 
-const PURPOSE = 'Create, delete, describe, or change a topic.';
+const PURPOSE = introduction('kafka-topics');
 /** In the order in which conflicts are checked. */
 const ACTIONS = ['alter', 'create', 'describe', 'list', 'delete'] as const;
 const REPORTS = [
@@ -63,9 +64,7 @@ function checkCombinations(options: TopicsOptions): void {
 
 /** `kafka-topics.sh`: creates, lists, describes, alters and deletes topics. */
 export const finished = runTool(async (args) => {
-  if (args.length === 0) throw usageExit(specs, PURPOSE);
-  const purpose = `This tool helps to ${PURPOSE.slice(0, 1).toLowerCase()}${PURPOSE.slice(1)}`;
-  const options: TopicsOptions = parseToolArgs(specs, purpose, args);
+  const options: TopicsOptions = parseToolArgs(specs, PURPOSE, args);
   if (ACTIONS.filter((action) => options.has(action)).length !== 1) {
     throw usageExit(specs, 'Choose one action: --list, --describe, --create, --alter or --delete');
   }

@@ -2,10 +2,10 @@ import {
   type SecurityMigrationOptions,
   securityMigrationOptions as specs,
 } from '../options/zookeeper-security-migration.ts';
+import { introduction } from '../tool/introductions.ts';
 import { parseToolArgs, runTool, usageExit } from '../tool/tool.ts';
 
-const PURPOSE =
-  'ZooKeeper Migration Tool Help. This tool updates the ACLs of znodes as part of the process of setting up ZooKeeper authentication.';
+const PURPOSE = introduction('zookeeper-security-migration');
 
 /** `zookeeper-security-migration.sh`: restricts a cluster's znodes to its brokers, or opens them again. */
 export const finished = runTool(

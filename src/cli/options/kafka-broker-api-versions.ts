@@ -1,14 +1,11 @@
 import { commonOptions, type OptionSpecs } from '../jopt/option-spec.ts';
 
-/** The options of Apache's kafka-broker-api-versions.sh 3.9.2, with the same help text. */
+/** The options of Apache's kafka-broker-api-versions.sh 3.9.2. */
 export const kafkaBrokerApiVersionsOptions = {
   'command-config': {
-    description: 'A property file containing configs to be passed to Admin Client.',
-    argument: 'command config property file',
+    description: 'Properties file with client settings, such as TLS and SASL.',
+    argument: 'file',
   },
-  'bootstrap-server': {
-    description: 'REQUIRED: The server to connect to.',
-    argument: 'server(s) to use for bootstrapping',
-  },
+  'bootstrap-server': { description: 'Brokers to connect to.', argument: 'host:port,...' },
   ...commonOptions,
 } as const satisfies OptionSpecs;

@@ -1,42 +1,27 @@
 import type { ArgSpec, ArgToolSpec } from '../argparse/arg-spec.ts';
 
 const connection: readonly ArgSpec[] = [
-  {
-    flags: ['--bootstrap-server', '-b'],
-    help: 'A list of host/port pairs to use for establishing the connection to the Kafka cluster.',
-    group: 'connection',
-  },
+  { flags: ['--bootstrap-server', '-b'], help: 'Brokers to connect to.', group: 'connection' },
   {
     flags: ['--bootstrap-controller', '-C'],
-    help: 'A list of host/port pairs to use for establishing the connection to the KRaft controllers.',
+    help: 'Not supported. Use --bootstrap-server.',
     group: 'connection',
   },
-  {
-    flags: ['--config', '-c'],
-    help: 'A property file containing configurations for the Admin client.',
-  },
+  { flags: ['--config', '-c'], help: 'Properties file with client settings, such as TLS and SASL.' },
 ];
 const groups = { connection: { required: true } } as const;
 
-/** The subcommands of Apache's kafka-cluster.sh 3.9.2, with the same help text. */
+/** The subcommands of Apache's kafka-cluster.sh 3.9.2. */
 export const kafkaClusterOptions: ArgToolSpec = {
+  command: 'kafka-cluster',
   prog: 'kafka-cluster',
-  description: 'The Kafka cluster tool.',
   args: [],
   commands: {
     verbs: {
-      'cluster-id': { help: 'Get information about the ID of a cluster.', args: connection, groups },
+      'cluster-id': { help: 'Print the cluster id.', args: connection, groups },
       unregister: {
-        help: 'Unregister a broker.',
-        args: [
-          ...connection,
-          {
-            flags: ['--id', '-i'],
-            help: 'The ID of the broker to unregister.',
-            type: 'Integer',
-            required: true,
-          },
-        ],
+        help: "Remove a broker's registration from an Apache Kafka KRaft cluster.",
+        args: [...connection, { flags: ['--id', '-i'], help: 'Broker id.', type: 'Integer', required: true }],
         groups,
       },
     },

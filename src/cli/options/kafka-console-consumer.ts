@@ -1,89 +1,50 @@
 import type { OptionSet } from '../jopt/option-set.ts';
 import { commonOptions, type OptionSpecs } from '../jopt/option-spec.ts';
 
-/** The options of Apache's kafka-console-consumer.sh 3.9.2, with the same help text. */
+/** The options of Apache's kafka-console-consumer.sh 3.9.2. */
 export const kafkaConsoleConsumerOptions = {
-  topic: { description: 'The topic to consume on.', argument: 'topic' },
-  whitelist: {
-    description:
-      'DEPRECATED, use --include instead; ignored if --include specified. Regular expression specifying list of topics to include for consumption.',
-    argument: 'Java regex (String)',
-  },
-  include: {
-    description: 'Regular expression specifying list of topics to include for consumption.',
-    argument: 'Java regex (String)',
-  },
-  partition: {
-    description:
-      "The partition to consume from. Consumption starts from the end of the partition unless '--offset' is specified.",
-    argument: 'partition',
-    type: 'Integer',
-  },
+  topic: { description: 'Topic name.', argument: 'topic' },
+  whitelist: { description: 'Older name of --include.', argument: 'regex' },
+  include: { description: 'Read every matching topic, instead of --topic.', argument: 'regex' },
+  partition: { description: 'Read only this partition of --topic.', argument: 'partition', type: 'Integer' },
   offset: {
-    description:
-      "The offset to consume from (a non-negative number), or 'earliest' which means from beginning, or 'latest' which means from end",
-    argument: 'consume offset',
+    description: 'Where to start in --partition: a number, earliest or latest.',
+    argument: 'offset',
     defaults: ['latest'],
   },
   'consumer-property': {
-    description: 'A mechanism to pass user-defined properties in the form key=value to the consumer.',
-    argument: 'consumer_prop',
+    description: 'A client setting, which overrides the file. Repeatable.',
+    argument: 'name=value',
   },
   'consumer.config': {
-    description:
-      'Consumer config properties file. Note that [consumer-property] takes precedence over this config.',
-    argument: 'config file',
+    description: 'Properties file with client settings, such as TLS and SASL.',
+    argument: 'file',
   },
   formatter: {
-    description: 'The name of a class to use for formatting kafka messages for display.',
+    description: 'Class name of a built-in formatter. Custom Java classes cannot be loaded.',
     argument: 'class',
     defaults: ['org.apache.kafka.tools.consumer.DefaultMessageFormatter'],
   },
   property: {
     description:
-      "The properties to initialize the message formatter. Default properties include: \n print.timestamp=true|false\n print.key=true|false\n print.offset=true|false\n print.partition=true|false\n print.headers=true|false\n print.value=true|false\n key.separator=<key.separator>\n line.separator=<line.separator>\n headers.separator=<line.separator>\n null.literal=<null.literal>\n key.deserializer=<key.deserializer>\n value.deserializer=<value.deserializer>\n header.deserializer=<header.deserializer>\n\nUsers can also pass in customized properties for their formatter; more specifically, users can pass in properties keyed with 'key.deserializer.', 'value.deserializer.' and 'headers.deserializer.' prefixes to configure their deserializers.",
-    argument: 'prop',
+      'A formatter setting. Repeatable. Set print.key, print.value, print.headers, print.timestamp, print.partition or print.offset to true or false. Change the layout with key.separator, line.separator, headers.separator and null.literal. Decode with key.deserializer, value.deserializer and headers.deserializer.',
+    argument: 'name=value',
   },
-  'formatter-config': {
-    description:
-      'Config properties file to initialize the message formatter. Note that [property] takes precedence over this config.',
-    argument: 'config file',
-  },
-  'from-beginning': {
-    description:
-      'If the consumer does not already have an established offset to consume from, start with the earliest message present in the log rather than the latest message.',
-  },
-  'max-messages': {
-    description:
-      'The maximum number of messages to consume before exiting. If not set, consumption is continual.',
-    argument: 'num_messages',
-    type: 'Integer',
-  },
-  'timeout-ms': {
-    description: 'If specified, exit if no message is available for consumption for the specified interval.',
-    argument: 'timeout_ms',
-    type: 'Long',
-  },
-  'skip-message-on-error': {
-    description: 'If there is an error when processing a message, skip it instead of halt.',
-  },
-  'bootstrap-server': {
-    description: 'REQUIRED: The server(s) to connect to.',
-    argument: 'server to connect to',
-  },
-  'key-deserializer': { description: '', argument: 'deserializer for key' },
-  'value-deserializer': { description: '', argument: 'deserializer for values' },
-  'enable-systest-events': {
-    description:
-      'Log lifecycle events of the consumer in addition to logging consumed messages. (This is specific for system tests.)',
-  },
+  'formatter-config': { description: 'Properties file with formatter settings.', argument: 'file' },
+  'from-beginning': { description: 'Start at the oldest record, unless the group has committed offsets.' },
+  'max-messages': { description: 'Exit after this many records.', argument: 'count', type: 'Integer' },
+  'timeout-ms': { description: 'Exit after this long without a record.', argument: 'ms', type: 'Long' },
+  'skip-message-on-error': { description: 'Continue after a record that cannot be formatted.' },
+  'bootstrap-server': { description: 'Brokers to connect to.', argument: 'host:port,...' },
+  'key-deserializer': { description: 'Built-in deserializer that decodes keys.', argument: 'class' },
+  'value-deserializer': { description: 'Built-in deserializer that decodes values.', argument: 'class' },
+  'enable-systest-events': { description: 'Print shutdown_complete on exit, for test scripts.' },
   'isolation-level': {
-    description:
-      'Set to read_committed in order to filter out transactional messages which are not committed. Set to read_uncommitted to read all messages.',
-    argument: '',
+    description: 'read_committed hides open and aborted transactions; read_uncommitted shows them.',
+    argument: 'level',
     defaults: ['read_uncommitted'],
   },
-  group: { description: 'The consumer group id of the consumer.', argument: 'consumer group id' },
+  group: { description: 'Group id.', argument: 'id' },
   ...commonOptions,
 } as const satisfies OptionSpecs;
 

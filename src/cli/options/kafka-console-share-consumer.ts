@@ -1,81 +1,41 @@
 import type { OptionSet } from '../jopt/option-set.ts';
 import { commonOptions, type OptionSpecs } from '../jopt/option-spec.ts';
 
-/** The options of Apache's kafka-console-share-consumer.sh 4.3.0, with the same help text. */
+/** The options of Apache's kafka-console-share-consumer.sh 4.3.0. */
 export const kafkaConsoleShareConsumerOptions = {
-  topic: { description: 'The topic to consume from.', argument: 'topic' },
-  'consumer-property': {
-    description:
-      '(DEPRECATED) Consumer config properties in the form key=value. This option will be removed in a future version. Use --command-property instead.',
-    argument: 'consumer_prop',
-  },
+  topic: { description: 'Topic name.', argument: 'topic' },
+  'consumer-property': { description: 'Older name of --command-property.', argument: 'name=value' },
   'command-property': {
-    description: 'Consumer config properties in the form key=value.',
-    argument: 'consumer_prop',
+    description: 'A client setting, which overrides the file. Repeatable.',
+    argument: 'name=value',
   },
-  'consumer-config': {
-    description:
-      '(DEPRECATED) Consumer config properties file. Note that [command-property] takes precedence over this config. This option will be removed in a future version. Use --command-config instead.',
-    argument: 'config file',
-  },
+  'consumer-config': { description: 'Older name of --command-config.', argument: 'file' },
   'command-config': {
-    description:
-      'Consumer config properties file. Note that [command-property] takes precedence over this config.',
-    argument: 'config file',
+    description: 'Properties file with client settings, such as TLS and SASL.',
+    argument: 'file',
   },
   formatter: {
-    description: 'The name of a class to use for formatting Kafka messages for display.',
+    description: 'Class name of a built-in formatter. Custom Java classes cannot be loaded.',
     argument: 'class',
     defaults: ['org.apache.kafka.tools.consumer.DefaultMessageFormatter'],
   },
-  property: {
-    description:
-      "(DEPRECATED) The properties to initialize the message formatter. Default properties include: \n print.timestamp=true|false\n print.key=true|false\n print.offset=true|false\n print.delivery=true|false\n print.epoch=true|false\n print.partition=true|false\n print.headers=true|false\n print.value=true|false\n key.separator=<key.separator>\n line.separator=<line.separator>\n headers.separator=<headers.separator>\n null.literal=<null.literal>\n key.deserializer=<key.deserializer>\n value.deserializer=<value.deserializer>\n header.deserializer=<header.deserializer>\n\nUsers can also pass in customized properties for their formatter; more specifically, users can pass in properties keyed with 'key.deserializer.', 'value.deserializer.' and 'headers.deserializer.' prefixes to configure their deserializers. \nThis option will be removed in a future version. Use --formatter-property instead.",
-    argument: 'prop',
-  },
+  property: { description: 'Older name of --formatter-property.', argument: 'name=value' },
   'formatter-property': {
     description:
-      "The properties to initialize the message formatter. Default properties include: \n print.timestamp=true|false\n print.key=true|false\n print.offset=true|false\n print.delivery=true|false\n print.epoch=true|false\n print.partition=true|false\n print.headers=true|false\n print.value=true|false\n key.separator=<key.separator>\n line.separator=<line.separator>\n headers.separator=<headers.separator>\n null.literal=<null.literal>\n key.deserializer=<key.deserializer>\n value.deserializer=<value.deserializer>\n header.deserializer=<header.deserializer>\n\nUsers can also pass in customized properties for their formatter; more specifically, users can pass in properties keyed with 'key.deserializer.', 'value.deserializer.' and 'headers.deserializer.' prefixes to configure their deserializers.",
-    argument: 'prop',
+      'A formatter setting. Repeatable. Set print.key, print.value, print.headers, print.timestamp, print.partition or print.offset to true or false. Change the layout with key.separator, line.separator, headers.separator and null.literal. Decode with key.deserializer, value.deserializer and headers.deserializer.',
+    argument: 'name=value',
   },
-  'formatter-config': {
-    description:
-      'Config properties file to initialize the message formatter. Note that [formatter-property] takes precedence over this config.',
-    argument: 'config file',
-  },
-  'max-messages': {
-    description:
-      'The maximum number of messages to consume before exiting. If not set, consumption is continual.',
-    argument: 'num_messages',
-    type: 'Integer',
-  },
-  'timeout-ms': {
-    description: 'If specified, exit if no message is available for consumption for the specified interval.',
-    argument: 'timeout_ms',
-    type: 'Integer',
-  },
-  reject: { description: 'If specified, messages are rejected as they are consumed.' },
-  release: { description: 'If specified, messages are released as they are consumed.' },
-  'reject-message-on-error': {
-    description: 'If there is an error when processing a message, reject it instead of halting.',
-  },
-  'bootstrap-server': {
-    description: 'REQUIRED: The server(s) to connect to.',
-    argument: 'server to connect to',
-  },
-  'key-deserializer': {
-    description: 'The name of the class to use for deserializing keys.',
-    argument: 'deserializer for keys',
-  },
-  'value-deserializer': {
-    description: 'The name of the class to use for deserializing values.',
-    argument: 'deserializer for values',
-  },
-  group: { description: 'The share group id of the consumer.', argument: 'share group id' },
-  'enable-systest-events': {
-    description:
-      'Log lifecycle events of the share consumer in addition to logging consumed messages. (This is specific for system tests.)',
-  },
+  'formatter-config': { description: 'Properties file with formatter settings.', argument: 'file' },
+  'max-messages': { description: 'Exit after this many records.', argument: 'count', type: 'Integer' },
+  'timeout-ms': { description: 'Exit after this long without a record.', argument: 'ms', type: 'Integer' },
+  reject: { description: 'Reject each record, so that the group does not get it again.' },
+  release: { description: 'Release each record for another delivery.' },
+  'reject-message-on-error': { description: 'Reject a record that cannot be formatted, and continue.' },
+  'bootstrap-server': { description: 'Brokers to connect to.', argument: 'host:port,...' },
+  'key-deserializer': { description: 'Built-in deserializer that decodes keys.', argument: 'class' },
+  'value-deserializer': { description: 'Built-in deserializer that decodes values.', argument: 'class' },
+  group: { description: 'Group id.', argument: 'id' },
+  'enable-systest-events': { description: 'Print shutdown_complete on exit, for test scripts.' },
   ...commonOptions,
 } as const satisfies OptionSpecs;
 

@@ -1,94 +1,64 @@
 import type { OptionSet } from '../jopt/option-set.ts';
 import { commonOptions, type OptionSpecs } from '../jopt/option-spec.ts';
 
-/** The options of Apache's kafka-consumer-groups.sh 3.9.2, with the same help text. */
+/** The options of Apache's kafka-consumer-groups.sh 3.9.2. */
 export const kafkaConsumerGroupsOptions = {
-  'bootstrap-server': {
-    description: 'REQUIRED: The server(s) to connect to.',
-    argument: 'server to connect to',
-  },
-  group: { description: 'The consumer group we wish to act on.', argument: 'consumer group' },
+  'bootstrap-server': { description: 'Brokers to connect to.', argument: 'host:port,...' },
+  group: { description: 'Group id.', argument: 'id' },
   topic: {
-    description:
-      'The topic whose consumer group information should be deleted or topic whose should be included in the reset offset process. In `reset-offsets` case, partitions can be specified using this format: `topic1:0,1,2`, where 0,1,2 are the partition to be included in the process. Reset-offsets also supports multiple topic inputs.',
+    description: 'Topic whose offsets to reset or delete. Select partitions as in orders:0,1.',
     argument: 'topic',
   },
-  'all-topics': { description: 'Consider all topics assigned to a group in the `reset-offsets` process.' },
-  list: { description: 'List all consumer groups.' },
-  describe: {
-    description:
-      'Describe consumer group and list offset lag (number of messages not yet processed) related to given group.',
-  },
-  'all-groups': { description: 'Apply to all consumer groups.' },
-  delete: {
-    description:
-      'Pass in groups to delete topic partition offsets and ownership information over the entire consumer group. For instance --group g1 --group g2',
-  },
+  'all-topics': { description: 'Reset every topic of the group.' },
+  list: { description: 'Print the groups.' },
+  describe: { description: "Show a group's offsets, members or state." },
+  'all-groups': { description: 'Select every group.' },
+  delete: { description: 'Delete groups that have no members, with their offsets.' },
   timeout: {
-    description:
-      'The timeout that can be set for some use cases. For example, it can be used when describing the group to specify the maximum amount of time in milliseconds to wait before the group stabilizes (when the group is just created, or is going through some changes).',
-    argument: 'timeout (ms)',
+    description: 'Time limit for requests to the brokers.',
+    argument: 'ms',
     type: 'Long',
     defaults: ['5000'],
   },
   'command-config': {
-    description: 'Property file containing configs to be passed to Admin Client and Consumer.',
-    argument: 'command config property file',
+    description: 'Properties file with client settings, such as TLS and SASL.',
+    argument: 'file',
   },
   'reset-offsets': {
     description:
-      "Reset offsets of consumer group. Supports one consumer group at the time, and instances should be inactive\nHas 2 execution options: --dry-run (the default) to plan which offsets to reset, and --execute to update the offsets. Additionally, the --export option is used to export the results to a CSV format.\nYou must choose one of the following reset specifications: --to-datetime, --by-duration, --to-earliest, --to-latest, --shift-by, --from-file, --to-current, --to-offset.\nTo define the scope use --all-topics or --topic. One scope must be specified unless you use '--from-file'.",
+      'Move the offsets of a group that has no members. Needs a target, such as --to-earliest. Changes nothing without --execute.',
   },
-  'delete-offsets': {
-    description:
-      'Delete offsets of consumer group. Supports one consumer group at the time, and multiple topics.',
+  'delete-offsets': { description: 'Remove the offsets that --group has for --topic.' },
+  'dry-run': { description: 'Preview the reset.' },
+  execute: { description: 'Apply the reset.' },
+  export: { description: 'Print the reset as CSV, for --from-file.' },
+  'to-offset': { description: 'Reset to this offset.', argument: 'offset', type: 'Long' },
+  'from-file': {
+    description: 'Reset to the offsets in a CSV file, as printed by --export.',
+    argument: 'file',
   },
-  'dry-run': {
-    description:
-      'Only show results without executing changes on Consumer Groups. Supported operations: reset-offsets.',
-  },
-  execute: { description: 'Execute operation. Supported operations: reset-offsets.' },
-  export: { description: 'Export operation execution to a CSV file. Supported operations: reset-offsets.' },
-  'to-offset': { description: 'Reset offsets to a specific offset.', argument: 'offset', type: 'Long' },
-  'from-file': { description: 'Reset offsets to values defined in CSV file.', argument: 'path to CSV file' },
-  'to-datetime': {
-    description: "Reset offsets to offset from datetime. Format: 'YYYY-MM-DDTHH:mm:SS.sss'",
-    argument: 'datetime',
-  },
-  'by-duration': {
-    description: "Reset offsets to offset by duration from current timestamp. Format: 'PnDTnHnMnS'",
-    argument: 'duration',
-  },
-  'to-earliest': { description: 'Reset offsets to earliest offset.' },
-  'to-latest': { description: 'Reset offsets to latest offset.' },
-  'to-current': { description: 'Reset offsets to current offset.' },
+  'to-datetime': { description: 'Reset to a time, such as 2025-01-31T12:00:00.000Z.', argument: 'datetime' },
+  'by-duration': { description: 'Reset to this long ago, such as PT1H30M.', argument: 'duration' },
+  'to-earliest': { description: 'Reset to the start of each partition.' },
+  'to-latest': { description: 'Reset to the end of each partition.' },
+  'to-current': { description: 'Keep the committed offsets as the target.' },
   'shift-by': {
-    description: "Reset offsets shifting current offset by 'n', where 'n' can be positive or negative.",
-    argument: 'number-of-offsets',
+    description: 'Move forward by this many offsets, or back if negative.',
+    argument: 'count',
     type: 'Long',
   },
-  members: {
-    description:
-      "Describe members of the group. This option may be used with '--describe' and '--bootstrap-server' options only.\nExample: --bootstrap-server localhost:9092 --describe --group group1 --members",
-  },
-  verbose: {
-    description:
-      "Provide additional information, if any, when describing the group. This option may be used with '--offsets'/'--members'/'--state' and '--bootstrap-server' options only.\nExample: --bootstrap-server localhost:9092 --describe --group group1 --members --verbose",
-  },
-  offsets: {
-    description:
-      "Describe the group and list all topic partitions in the group along with their offset lag. This is the default sub-action of and may be used with '--describe' and '--bootstrap-server' options only.\nExample: --bootstrap-server localhost:9092 --describe --group group1 --offsets",
-  },
+  members: { description: 'With --describe: show one row per member.' },
+  verbose: { description: "With --describe: add detail, such as each member's partitions." },
+  offsets: { description: 'With --describe: show offsets and lag (the default view).' },
   state: {
     description:
-      "When specified with '--describe', includes the state of the group.\nExample: --bootstrap-server localhost:9092 --describe --group group1 --state\nWhen specified with '--list', it displays the state of all groups. It can also be used to list groups with specific states.\nExample: --bootstrap-server localhost:9092 --list --state stable,empty\nThis option may be used with '--describe', '--list' and '--bootstrap-server' options only.",
-    argument: '',
+      "With --describe: show the group's state. With --list: show states, or filter by them, as in stable,empty.",
+    argument: 'states',
     optionalValue: true,
   },
   type: {
-    description:
-      "When specified with '--list', it displays the types of all the groups. It can also be used to list groups with specific types.\nExample: --bootstrap-server localhost:9092 --list --type classic,consumer\nThis option may be used with the '--list' option only.",
-    argument: '',
+    description: 'With --list: show group types, or filter by them (classic, consumer).',
+    argument: 'types',
     optionalValue: true,
   },
   ...commonOptions,

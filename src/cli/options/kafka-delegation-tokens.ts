@@ -1,52 +1,46 @@
 import type { OptionSet } from '../jopt/option-set.ts';
 import { commonOptions, type OptionSpecs } from '../jopt/option-spec.ts';
 
-/** The options of Apache's kafka-delegation-tokens.sh 3.9.2, with the same help text. */
+/** The options of Apache's kafka-delegation-tokens.sh 3.9.2. */
 export const kafkaDelegationTokensOptions = {
-  'bootstrap-server': { description: 'REQUIRED: server(s) to use for bootstrapping.', argument: '' },
+  'bootstrap-server': { description: 'Brokers to connect to.', argument: 'host:port,...' },
   'command-config': {
-    description:
-      'REQUIRED: A property file containing configs to be passed to Admin Client. Token management operations are allowed in secure mode only. This config file is used to pass security related configs.',
-    argument: '',
+    description: 'Properties file with client settings, such as TLS and SASL.',
+    argument: 'file',
   },
-  create: {
-    description: 'Create a new delegation token. Use --renewer-principal option to pass renewer principals.',
-  },
-  renew: { description: 'Renew delegation token. Use --renew-time-period option to set renew time period.' },
-  expire: { description: 'Expire delegation token. Use --expiry-time-period option to expire the token.' },
-  describe: {
-    description:
-      'Describe delegation tokens for the given principals. Use --owner-principal to pass owner/renewer principals. If --owner-principal option is not supplied, all the user-owned tokens and tokens where the user has Describe permissions will be returned.',
-  },
+  create: { description: 'Issue a token. Needs --max-life-time-period.' },
+  renew: { description: 'Extend a token. Needs --hmac and --renew-time-period.' },
+  expire: { description: 'Set when a token ends. Needs --hmac and --expiry-time-period.' },
+  describe: { description: 'Show the tokens that you may see.' },
   'owner-principal': {
-    description: 'owner is a Kafka principal. They should be in principalType:name format.',
-    argument: '',
+    description: 'Owner of the tokens to create or show, such as User:alice.',
+    argument: 'principal',
     optionalValue: true,
   },
   'renewer-principal': {
-    description: 'renewer is a Kafka principal. They should be in principalType:name format.',
-    argument: '',
+    description: 'Who else may renew the token. Repeatable.',
+    argument: 'principal',
     optionalValue: true,
   },
   'max-life-time-period': {
-    description:
-      'Max life period for the token in milliseconds. If the value is -1, then token max life time will default to the server side config value of (delegation.token.max.lifetime.ms).',
+    description: "Lifetime including renewals, or -1 for the broker's limit.",
+    argument: 'ms',
     type: 'Long',
     optionalValue: true,
   },
   'renew-time-period': {
-    description:
-      'Renew time period in milliseconds. If the value is -1, then the renew time period will default to the server side config value of (delegation.token.expiry.time.ms).',
+    description: "Validity from now, or -1 for the broker's default.",
+    argument: 'ms',
     type: 'Long',
     optionalValue: true,
   },
   'expiry-time-period': {
-    description:
-      'Expiry time period in milliseconds. If the value is -1, then the token will get invalidated immediately.',
+    description: 'Validity from now, or -1 to end the token now.',
+    argument: 'ms',
     type: 'Long',
     optionalValue: true,
   },
-  hmac: { description: 'HMAC of the delegation token', argument: '', optionalValue: true },
+  hmac: { description: "The token's HMAC, as printed by --create.", argument: 'base64', optionalValue: true },
   ...commonOptions,
 } as const satisfies OptionSpecs;
 

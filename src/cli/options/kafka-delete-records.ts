@@ -1,20 +1,17 @@
 import type { OptionSet } from '../jopt/option-set.ts';
 import { commonOptions, type OptionSpecs } from '../jopt/option-spec.ts';
 
-/** The options of Apache's kafka-delete-records.sh 3.9.2, with the same help text. */
+/** The options of Apache's kafka-delete-records.sh 3.9.2. */
 export const kafkaDeleteRecordsOptions = {
-  'bootstrap-server': {
-    description: 'REQUIRED: The server to connect to.',
-    argument: 'server(s) to use for bootstrapping',
-  },
+  'bootstrap-server': { description: 'Brokers to connect to.', argument: 'host:port,...' },
   'offset-json-file': {
     description:
-      'REQUIRED: The JSON file with offset per partition. The format to use is:\n{"partitions":\n  [{"topic": "foo", "partition": 1, "offset": 1}],\n "version":1\n}',
-    argument: 'Offset json file path',
+      'The first offsets to keep. Required. Format: {"version":1, "partitions":[{"topic":"orders", "partition":0, "offset":42}]}',
+    argument: 'file',
   },
   'command-config': {
-    description: 'A property file containing configs to be passed to Admin Client.',
-    argument: 'command config property file path',
+    description: 'Properties file with client settings, such as TLS and SASL.',
+    argument: 'file',
   },
   ...commonOptions,
 } as const satisfies OptionSpecs;

@@ -1,69 +1,43 @@
 import type { OptionSet } from '../jopt/option-set.ts';
 import { commonOptions, type OptionSpecs } from '../jopt/option-spec.ts';
 
-/** The options of Apache's kafka-dump-log.sh 3.9.2, with the same help text. */
+/** The options of Apache's kafka-dump-log.sh 3.9.2. */
 export const kafkaDumpLogOptions = {
-  'print-data-log': {
-    description:
-      'If set, printing the messages content when dumping data logs. Automatically set if any decoder option is specified.',
-  },
-  'verify-index-only': { description: 'If set, just verify the index log without printing its content.' },
-  'index-sanity-check': {
-    description:
-      'If set, just checks the index sanity without printing its content. This is the same check that is executed on broker startup to determine if an index needs rebuilding or not.',
-  },
-  files: {
-    description: 'REQUIRED: The comma separated list of data and index log files to be dumped.',
-    argument: 'file1, file2, ...',
-  },
+  'print-data-log': { description: 'Print each record with its key and value.' },
+  'verify-index-only': { description: 'Check indexes against the log and omit their entries.' },
+  'index-sanity-check': { description: 'Check only the structure of indexes.' },
+  files: { description: 'Files to read. Required.', argument: 'file,...' },
   'max-message-size': {
-    description: 'Size of largest message.',
-    argument: 'size',
+    description: 'Bytes of the log to read when checking an index entry.',
+    argument: 'bytes',
     type: 'Integer',
     defaults: ['5242880'],
   },
   'max-bytes': {
-    description: 'Limit the amount of total batches read in bytes avoiding reading the whole .log file(s).',
-    argument: 'size',
+    description: 'Read at most this much of each segment.',
+    argument: 'bytes',
     type: 'Integer',
     defaults: ['2147483647'],
   },
-  'deep-iteration': {
-    description:
-      'If set, uses deep instead of shallow iteration. Automatically set if print-data-log is enabled.',
-  },
+  'deep-iteration': { description: 'Print a line per record as well as per batch.' },
   'value-decoder-class': {
-    description:
-      'If set, used to deserialize the messages. This class should implement org.apache.kafka.tools.api.Decoder trait. Custom jar should be available in kafka/libs directory.',
-    argument: '',
+    description: 'Built-in string, integer or long decoder for values.',
+    argument: 'class',
     optionalValue: true,
     defaults: ['org.apache.kafka.tools.api.StringDecoder'],
   },
   'key-decoder-class': {
-    description:
-      'If set, used to deserialize the keys. This class should implement org.apache.kafka.tools.api.Decoder trait. Custom jar should be available in kafka/libs directory.',
-    argument: '',
+    description: 'Built-in string, integer or long decoder for keys.',
+    argument: 'class',
     optionalValue: true,
     defaults: ['org.apache.kafka.tools.api.StringDecoder'],
   },
-  'offsets-decoder': {
-    description: 'If set, log data will be parsed as offset data from the __consumer_offsets topic.',
-  },
-  'transaction-log-decoder': {
-    description:
-      'If set, log data will be parsed as transaction metadata from the __transaction_state topic.',
-  },
-  'cluster-metadata-decoder': { description: 'If set, log data will be parsed as cluster metadata records.' },
-  'remote-log-metadata-decoder': {
-    description:
-      'If set, log data will be parsed as TopicBasedRemoteLogMetadataManager (RLMM) metadata records. Instead, the value-decoder-class option can be used if a custom RLMM implementation is configured.',
-  },
-  'share-group-state-decoder': {
-    description:
-      'If set, log data will be parsed as share group state data from the __share_group_state topic.',
-    hidden: true,
-  },
-  'skip-record-metadata': { description: 'Whether to skip printing metadata for each record.' },
+  'offsets-decoder': { description: 'Decode records of __consumer_offsets.' },
+  'transaction-log-decoder': { description: 'Decode records of __transaction_state.' },
+  'cluster-metadata-decoder': { description: 'Decode records of a KRaft metadata log.' },
+  'remote-log-metadata-decoder': { description: 'Not supported: there is no tiered storage.' },
+  'share-group-state-decoder': { description: 'Decode records of __share_group_state.', hidden: true },
+  'skip-record-metadata': { description: "Omit each record's offset, timestamp and sizes." },
   ...commonOptions,
 } as const satisfies OptionSpecs;
 

@@ -1,67 +1,46 @@
 import type { ArgSpec, ArgToolSpec } from '../argparse/arg-spec.ts';
 
-const unsafe = (help: string): ArgSpec => ({ flags: ['--unsafe'], help, takes: 'flag' });
-const dryRun = (help: string): ArgSpec => ({ flags: ['--dry-run'], help, takes: 'flag' });
+const unsafe: ArgSpec = { flags: ['--unsafe'], help: 'Allow a change that loses metadata.', takes: 'flag' };
+const dryRun: ArgSpec = { flags: ['--dry-run'], help: 'Only check the change.', takes: 'flag' };
 const feature = (help: string): ArgSpec => ({ flags: ['--feature'], help, takes: 'each' });
 
-/** The subcommands of Apache's kafka-features.sh 3.9.2, with the same help text. */
+/** The subcommands of Apache's kafka-features.sh 3.9.2. */
 export const kafkaFeaturesOptions: ArgToolSpec = {
+  command: 'kafka-features',
   prog: 'kafka-features',
-  description: 'This tool manages feature flags in Kafka.',
   groups: { connection: { required: true } },
   args: [
-    {
-      flags: ['--bootstrap-server'],
-      help: 'A comma-separated list of host:port pairs to use for establishing the connection to the Kafka cluster.',
-      group: 'connection',
-    },
+    { flags: ['--bootstrap-server'], help: 'Brokers to connect to.', group: 'connection' },
     {
       flags: ['--bootstrap-controller'],
-      help: 'A comma-separated list of host:port pairs to use for establishing the connection to the KRaft quorum.',
+      help: 'Not supported. Use --bootstrap-server.',
       group: 'connection',
     },
-    {
-      flags: ['--command-config'],
-      help: 'Property file containing configs to be passed to Admin Client.',
-    },
+    { flags: ['--command-config'], help: 'Properties file with client settings, such as TLS and SASL.' },
   ],
   commands: {
     verbs: {
-      describe: { help: 'Describes the current active feature flags.', args: [] },
+      describe: { help: 'Show supported and finalized levels.', args: [] },
       upgrade: {
-        help: 'Upgrade one or more feature flags.',
+        help: 'Raise feature levels.',
         args: [
-          {
-            flags: ['--metadata'],
-            help: 'The level to which we should upgrade the metadata. For example, 3.3-IV3.',
-          },
-          feature(
-            'A feature upgrade we should perform, in feature=level format. For example: `metadata.version=5`.',
-          ),
-          dryRun('Validate this upgrade, but do not perform it.'),
+          { flags: ['--metadata'], help: 'Target metadata.version, such as 3.9-IV0.' },
+          feature('Target, as NAME=LEVEL. Repeatable.'),
+          dryRun,
         ],
       },
       downgrade: {
-        help: 'Upgrade one or more feature flags.',
+        help: 'Lower feature levels.',
         args: [
-          {
-            flags: ['--metadata'],
-            help: 'The level to which we should downgrade the metadata. For example, 3.3-IV0.',
-          },
-          feature(
-            'A feature downgrade we should perform, in feature=level format. For example: `metadata.version=5`.',
-          ),
-          unsafe('Perform this downgrade even if it may irreversibly destroy metadata.'),
-          dryRun('Validate this downgrade, but do not perform it.'),
+          { flags: ['--metadata'], help: 'Target metadata.version, such as 3.9-IV0.' },
+          feature('Target, as NAME=LEVEL. Repeatable.'),
+          unsafe,
+          dryRun,
         ],
       },
       disable: {
-        help: 'Disable one or more feature flags. This is the same as downgrading the version to zero.',
-        args: [
-          feature('A feature flag to disable.'),
-          unsafe('Disable this feature flag even if it may irreversibly destroy metadata.'),
-          dryRun('Perform a dry-run of this disable operation.'),
-        ],
+        help: 'Set features to level 0.',
+        args: [feature('Feature name. Repeatable.'), unsafe, dryRun],
       },
     },
   },

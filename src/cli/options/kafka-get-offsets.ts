@@ -1,47 +1,32 @@
 import type { OptionSet } from '../jopt/option-set.ts';
 import { commonOptions, type OptionSpecs } from '../jopt/option-spec.ts';
 
-/** The options of Apache's kafka-get-offsets.sh 3.9.2, with the same help text. */
+/** The options of Apache's kafka-get-offsets.sh 3.9.2. */
 export const kafkaGetOffsetsOptions = {
-  'broker-list': {
-    description:
-      'DEPRECATED, use --bootstrap-server instead; ignored if --bootstrap-server is specified. The server(s) to connect to in the form HOST1:PORT1,HOST2:PORT2.',
-    argument: 'HOST1:PORT1,...,HOST3:PORT3',
-  },
+  'broker-list': { description: 'Older name of --bootstrap-server.', argument: 'host:port,...' },
   'bootstrap-server': {
-    description: 'REQUIRED. The server(s) to connect to in the form HOST1:PORT1,HOST2:PORT2.',
+    description: 'Brokers to connect to.',
+    argument: 'host:port,...',
     requiredUnless: 'broker-list',
-    argument: 'HOST1:PORT1,...,HOST3:PORT3',
   },
   'topic-partitions': {
     description:
-      "Comma separated list of topic-partition patterns to get the offsets for, with the format of '([^:,]*)(?::(?:([0-9]*)|(?:([0-9]*)-([0-9]*))))?'. The first group is an optional regex for the topic name, if omitted, it matches any topic name. The section after ':' describes a 'partition' pattern, which can be: a number, a range in the format of 'NUMBER-NUMBER' (lower inclusive, upper exclusive), an inclusive lower bound in the format of 'NUMBER-', an exclusive upper bound in the format of '-NUMBER' or may be omitted to accept all partitions.",
-    argument: 'topic1:1,topic2:0-3,topic3,topic4:5-,topic5:-3',
+      'Topic patterns, each with an optional partition or range, as in orders:0,logs.*:2-5. A range excludes its end, and either bound may be omitted.',
+    argument: 'pattern,...',
   },
-  topic: {
-    description:
-      'The topic to get the offsets for. It also accepts a regular expression. If not present, all authorized topics are queried. Cannot be used if --topic-partitions is present.',
-    argument: 'topic',
-  },
-  partitions: {
-    description:
-      'Comma separated list of partition ids to get the offsets for. If not present, all partitions of the authorized topics are queried. Cannot be used if --topic-partitions is present.',
-    argument: 'partition ids',
-  },
+  topic: { description: 'Show only matching topics.', argument: 'regex' },
+  partitions: { description: 'Show only these partitions.', argument: 'number,...' },
   time: {
     description:
-      'timestamp of the offsets before that. [Note: No offset is returned, if the timestamp greater than recently committed record timestamp is given.]',
-    argument:
-      '<timestamp> / -1 or latest / -2 or earliest / -3 or max-timestamp / -4 or earliest-local / -5 or latest-tiered',
+      'Milliseconds since 1970, or one of latest (-1), earliest (-2), max-timestamp (-3), earliest-local (-4) and latest-tiered (-5).',
+    argument: 'time',
     defaults: ['latest'],
   },
   'command-config': {
-    description: 'Property file containing configs to be passed to Admin Client.',
-    argument: 'config file',
+    description: 'Properties file with client settings, such as TLS and SASL.',
+    argument: 'file',
   },
-  'exclude-internal-topics': {
-    description: 'By default, internal topics are included. If specified, internal topics are excluded.',
-  },
+  'exclude-internal-topics': { description: 'Omit topics such as __consumer_offsets.' },
   ...commonOptions,
 } as const satisfies OptionSpecs;
 

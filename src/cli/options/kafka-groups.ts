@@ -1,30 +1,19 @@
 import type { OptionSet } from '../jopt/option-set.ts';
 import { commonOptions, type OptionSpecs } from '../jopt/option-spec.ts';
 
-/** The options of Apache's kafka-groups.sh 4.3.0, with the same help text. */
+/** The options of Apache's kafka-groups.sh 4.3.0. */
 export const kafkaGroupsOptions = {
-  'bootstrap-server': {
-    description: 'REQUIRED: The Kafka server to connect to.',
-    argument: 'server to connect to',
-    required: true,
-  },
+  'bootstrap-server': { description: 'Brokers to connect to.', argument: 'host:port,...', required: true },
   'command-config': {
-    description: 'Property file containing configs to be passed to Admin Client.',
-    argument: 'command config property file',
+    description: 'Properties file with client settings, such as TLS and SASL.',
+    argument: 'file',
   },
-  list: { description: 'List the groups.' },
-  'group-type': {
-    description:
-      "Filter the groups based on group type. Valid types are: 'classic', 'consumer', 'share' and 'streams'.",
-    argument: 'type',
-  },
-  protocol: { description: 'Filter the groups based on protocol type.', argument: 'protocol' },
-  consumer: {
-    description:
-      "Filter the groups to show all kinds of consumer groups, including classic and simple consumer groups. This matches group type 'consumer', and group type 'classic' where the protocol type is 'consumer' or empty.",
-  },
-  share: { description: 'Filter the groups to show share groups.' },
-  streams: { description: 'Filter the groups to show streams groups.' },
+  list: { description: 'Print the groups.' },
+  'group-type': { description: 'Show only one type: classic, consumer, share or streams.', argument: 'type' },
+  protocol: { description: 'Show only groups with this protocol, such as connect.', argument: 'protocol' },
+  consumer: { description: 'Show only consumer groups, including classic ones.' },
+  share: { description: 'Show only share groups.' },
+  streams: { description: 'Show only streams groups.' },
   ...commonOptions,
 } as const satisfies OptionSpecs;
 

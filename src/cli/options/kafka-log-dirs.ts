@@ -1,29 +1,16 @@
 import type { OptionSet } from '../jopt/option-set.ts';
 import { commonOptions, type OptionSpecs } from '../jopt/option-spec.ts';
 
-/** The options of Apache's kafka-log-dirs.sh 3.9.2, with the same help text. */
+/** The options of Apache's kafka-log-dirs.sh 3.9.2. */
 export const kafkaLogDirsOptions = {
-  'bootstrap-server': {
-    description: 'REQUIRED: the server(s) to use for bootstrapping',
-    argument: 'The server(s) to use for bootstrapping',
-  },
+  'bootstrap-server': { description: 'Brokers to connect to.', argument: 'host:port,...' },
   'command-config': {
-    description: 'Property file containing configs to be passed to Admin Client.',
-    argument: 'Admin client property file',
+    description: 'Properties file with client settings, such as TLS and SASL.',
+    argument: 'file',
   },
-  describe: { description: 'Describe the specified log directories on the specified brokers.' },
-  'topic-list': {
-    description:
-      'The list of topics to be queried in the form "topic1,topic2,topic3". All topics will be queried if no topic list is specified',
-    argument: 'Topic list',
-    defaults: [''],
-  },
-  'broker-list': {
-    description:
-      'The list of brokers to be queried in the form "0,1,2". All brokers in the cluster will be queried if no broker list is specified',
-    argument: 'Broker list',
-    defaults: [''],
-  },
+  describe: { description: 'Print the report. Required.' },
+  'topic-list': { description: 'Show only these topics.', argument: 'topic,...', defaults: [''] },
+  'broker-list': { description: 'Ask only these brokers.', argument: 'id,...', defaults: [''] },
   ...commonOptions,
 } as const satisfies OptionSpecs;
 

@@ -1,68 +1,49 @@
 import type { OptionSet } from '../jopt/option-set.ts';
 import { commonOptions, type OptionSpecs } from '../jopt/option-spec.ts';
 
-/** The options of Apache's kafka-reassign-partitions.sh 3.9.2, with the same help text. */
+/** The options of Apache's kafka-reassign-partitions.sh 3.9.2. */
 export const kafkaReassignPartitionsOptions = {
-  verify: {
-    description:
-      'Verify if the reassignment completed as specified by the --reassignment-json-file option. If there is a throttle engaged for the replicas specified, and the rebalance has completed, the throttle will be removed',
-  },
-  generate: {
-    description:
-      'Generate a candidate partition reassignment configuration. Note that this only generates a candidate assignment, it does not execute it.',
-  },
-  execute: { description: 'Kick off the reassignment as specified by the --reassignment-json-file option.' },
-  cancel: { description: 'Cancel an active reassignment.' },
-  list: { description: 'List all active partition reassignments.' },
-  'bootstrap-server': {
-    description: 'REQUIRED: the server(s) to use for bootstrapping.',
-    argument: 'Server(s) to use for bootstrapping',
-  },
+  verify: { description: "Show a plan's progress, and remove throttles once it is complete." },
+  generate: { description: 'Print a plan without starting it.' },
+  execute: { description: 'Start a plan.' },
+  cancel: { description: "Stop a plan's unfinished moves." },
+  list: { description: 'Show the moves in progress.' },
+  'bootstrap-server': { description: 'Brokers to connect to.', argument: 'host:port,...' },
   'command-config': {
-    description: 'Property file containing configs to be passed to Admin Client.',
-    argument: 'Admin client property file',
+    description: 'Properties file with client settings, such as TLS and SASL.',
+    argument: 'file',
   },
   'reassignment-json-file': {
     description:
-      'The JSON file with the partition reassignment configurationThe format to use is - \n{"partitions":\n\t[{"topic": "foo",\n\t  "partition": 1,\n\t  "replicas": [1,2,3],\n\t  "log_dirs": ["dir1","dir2","dir3"] }],\n"version":1\n}\nNote that "log_dirs" is optional. When it is specified, its length must equal the length of the replicas list. The value in this list can be either "any" or the absolution path of the log directory on the broker. If absolute log directory path is specified, the replica will be moved to the specified log directory on the broker.',
-    argument: 'manual assignment json file path',
+      'The plan: {"version":1, "partitions":[{"topic":"orders", "partition":0, "replicas":[2,3]}]}. A partition may have "log_dirs", with an absolute path or "any" per replica.',
+    argument: 'file',
   },
   'topics-to-move-json-file': {
-    description:
-      'Generate a reassignment configuration to move the partitions of the specified topics to the list of brokers specified by the --broker-list option. The format to use is - \n{"topics":\n\t[{"topic": "foo"},{"topic": "foo1"}],\n"version":1\n}',
-    argument: 'topics to reassign json file path',
+    description: 'Topics for --generate: {"version":1, "topics":[{"topic":"orders"}]}',
+    argument: 'file',
   },
-  'broker-list': {
-    description:
-      'The list of brokers to which the partitions need to be reassigned in the form "0,1,2". This is required if --topics-to-move-json-file is used to generate reassignment configuration',
-    argument: 'brokerlist',
-  },
-  'disable-rack-aware': { description: 'Disable rack aware replica assignment' },
+  'broker-list': { description: 'Target brokers for --generate.', argument: 'id,...' },
+  'disable-rack-aware': { description: 'Ignore racks in --generate.' },
   throttle: {
-    description:
-      'The movement of partitions between brokers will be throttled to this value (bytes/sec). This option can be included with --execute when a reassignment is started, and it can be altered by resubmitting the current reassignment along with the --additional flag. The throttle rate should be at least 1 KB/s.',
-    argument: 'throttle',
+    description: 'Bytes per second between brokers. -1 sets no limit.',
+    argument: 'rate',
     type: 'Long',
     defaults: ['-1'],
   },
   'replica-alter-log-dirs-throttle': {
-    description:
-      'The movement of replicas between log directories on the same broker will be throttled to this value (bytes/sec). This option can be included with --execute when a reassignment is started, and it can be altered by resubmitting the current reassignment along with the --additional flag. The throttle rate should be at least 1 KB/s.',
-    argument: 'replicaAlterLogDirsThrottle',
+    description: 'Bytes per second between log directories. -1 sets no limit.',
+    argument: 'rate',
     type: 'Long',
     defaults: ['-1'],
   },
   timeout: {
-    description: 'The maximum time in ms to wait for log directory replica assignment to begin.',
-    argument: 'timeout',
+    description: 'Time to wait for moves between log directories to start.',
+    argument: 'ms',
     type: 'Long',
     defaults: ['10000'],
   },
-  additional: {
-    description:
-      'Execute this reassignment in addition to any other ongoing ones. This option can also be used to change the throttle of an ongoing reassignment.',
-  },
-  'preserve-throttles': { description: 'Do not modify broker or topic throttles.' },
+  additional: { description: 'Allow --execute while moves are in progress, as when changing a throttle.' },
+  'preserve-throttles': { description: 'Keep throttles after --verify or --cancel.' },
   ...commonOptions,
 } as const satisfies OptionSpecs;
 

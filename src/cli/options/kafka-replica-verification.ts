@@ -1,43 +1,31 @@
 import type { OptionSet } from '../jopt/option-set.ts';
 import { commonOptions, type OptionSpecs } from '../jopt/option-spec.ts';
 
-/** The options of Apache's kafka-replica-verification.sh 3.9.2, with the same help text. */
+/** The options of Apache's kafka-replica-verification.sh 3.9.2. */
 export const kafkaReplicaVerificationOptions = {
-  'broker-list': {
-    description: 'REQUIRED: The list of hostname and port of the server to connect to.',
-    argument: 'hostname:port,...,hostname:port',
-  },
+  'broker-list': { description: 'Brokers to connect to. Required.', argument: 'host:port,...' },
   'fetch-size': {
-    description: 'The fetch size of each request.',
+    description: 'Size limit for fetches.',
     argument: 'bytes',
     type: 'Integer',
     defaults: ['1048576'],
   },
   'max-wait-ms': {
-    description: 'The max amount of time each fetch request waits.',
+    description: 'Time that a fetch waits for new records.',
     argument: 'ms',
     type: 'Integer',
     defaults: ['1000'],
   },
-  'topic-white-list': {
-    description:
-      'DEPRECATED use --topics-include instead; ignored if --topics-include specified. List of topics to verify replica consistency.',
-    argument: 'Java regex (String)',
-    defaults: ['.*'],
-  },
-  'topics-include': {
-    description: 'List of topics to verify replica consistency.',
-    argument: 'Java regex (String)',
-    defaults: ['.*'],
-  },
+  'topic-white-list': { description: 'Older name of --topics-include.', argument: 'regex', defaults: ['.*'] },
+  'topics-include': { description: 'Compare only matching topics.', argument: 'regex', defaults: ['.*'] },
   time: {
-    description: 'Timestamp for getting the initial offsets.',
-    argument: 'timestamp/-1(latest)/-2(earliest)',
+    description: 'Where to start: milliseconds since 1970, -1 for the end or -2 for the beginning.',
+    argument: 'time',
     type: 'Long',
     defaults: ['-1'],
   },
   'report-interval-ms': {
-    description: 'The reporting interval.',
+    description: 'Time between lag reports.',
     argument: 'ms',
     type: 'Long',
     defaults: ['30000'],

@@ -8,15 +8,15 @@ const config: ArgSpec = {
 
 /** The subcommands of Apache's kafka-storage.sh 3.9.2, with the flags of 4.3. */
 export const kafkaStorageOptions: ArgToolSpec = {
+  command: 'kafka-storage',
   prog: 'kafka-storage',
-  description: 'The Kafka storage tool.',
   helpExitCode: 0,
   args: [],
   commands: {
     verbs: {
-      info: { help: 'Get information about the Kafka log directories on this node.', args: [config] },
+      info: { help: 'Show which log directories are formatted.', args: [config] },
       format: {
-        help: 'Format the Kafka log directories on this node.',
+        help: 'Initialize log directories with a cluster id.',
         groups: { quorum: {} },
         args: [
           config,
@@ -56,7 +56,7 @@ export const kafkaStorageOptions: ArgToolSpec = {
           },
         ],
       },
-      'random-uuid': { help: 'Print a random UUID.', args: [] },
+      'random-uuid': { help: 'Generate a cluster id.', args: [] },
     },
   },
 };

@@ -1,71 +1,69 @@
 import type { ArgToolSpec } from '../argparse/arg-spec.ts';
 
-/** The options of Apache's kafka-verifiable-producer.sh 3.9.2, with the same help text. */
+/** The options of Apache's kafka-verifiable-producer.sh 3.9.2. */
 export const kafkaVerifiableProducerOptions: ArgToolSpec = {
+  command: 'kafka-verifiable-producer',
   prog: 'verifiable-producer',
-  description:
-    'This tool produces increasing integers to the specified topic and prints JSON metadata to stdout on each "send" request, making externally visible which messages have been acked and which have not.',
-  showsDefaults: true,
   groups: {
-    connectionGroup: {
-      required: true,
-      title: 'Connection Group',
-      description: 'Group of arguments for connection to brokers',
-    },
+    connectionGroup: { required: true },
   },
   args: [
-    { flags: ['--topic'], help: 'Produce messages to this topic.', metavar: 'TOPIC', required: true },
+    { flags: ['--topic'], help: 'Topic name.', metavar: 'TOPIC', required: true },
     {
       flags: ['--bootstrap-server'],
-      help: 'REQUIRED: The server(s) to connect to. Comma-separated list of Kafka brokers in the form HOST1:PORT1,HOST2:PORT2,...',
+      help: 'Brokers to connect to.',
       metavar: 'HOST1:PORT1[,HOST2:PORT2[...]]',
       group: 'connectionGroup',
     },
     {
       flags: ['--broker-list'],
-      help: 'DEPRECATED, use --bootstrap-server instead; ignored if --bootstrap-server is specified.  Comma-separated list of Kafka brokers in the form HOST1:PORT1,HOST2:PORT2,...',
+      help: 'Older name of --bootstrap-server.',
       metavar: 'HOST1:PORT1[,HOST2:PORT2[...]]',
       group: 'connectionGroup',
     },
     {
       flags: ['--max-messages'],
-      help: 'Produce this many messages. If -1, produce messages until the process is killed externally.',
+      help: 'Exit after this many records, or never with -1.',
       metavar: 'MAX-MESSAGES',
       type: 'Integer',
       defaultValue: '-1',
     },
     {
       flags: ['--throughput'],
-      help: 'If set >= 0, throttle maximum message throughput to *approximately* THROUGHPUT messages/sec.',
+      help: 'Target records per second, or -1 for no limit.',
       metavar: 'THROUGHPUT',
       type: 'Integer',
       defaultValue: '-1',
     },
     {
       flags: ['--acks'],
-      help: 'Acks required on each produced message. See Kafka docs on acks for details.',
+      help: 'Wait for no replica (0), the leader (1) or all in-sync replicas (-1).',
       metavar: 'ACKS',
       type: 'Integer',
       defaultValue: '-1',
       choices: ['0', '1', '-1'],
     },
-    { flags: ['--producer.config'], help: 'Producer config properties file.', metavar: 'CONFIG_FILE' },
+    {
+      flags: ['--producer.config'],
+      help: 'Properties file with client settings, such as TLS and SASL.',
+      metavar: 'CONFIG_FILE',
+    },
     {
       flags: ['--message-create-time'],
-      help: 'Send messages with creation time starting at the arguments value, in milliseconds since epoch',
+      help: 'First timestamp in milliseconds since 1970, or -1 for now.',
       metavar: 'CREATETIME',
       type: 'Long',
       defaultValue: '-1',
     },
     {
       flags: ['--value-prefix'],
-      help: 'If specified, each produced value will have this prefix with a dot separator',
+      help: 'Integer to put before each value: 7 gives 7.0, 7.1 and so on.',
       metavar: 'VALUE-PREFIX',
       type: 'Integer',
     },
     {
       flags: ['--repeating-keys'],
-      help: 'If specified, each produced record will have a key starting at 0 increment by 1 up to the number specified (exclusive), then the key is set to 0 again',
+      help: 'Cycle through this many keys, starting at 0.',
       metavar: 'REPEATING-KEYS',
       type: 'Integer',
     },

@@ -1,37 +1,33 @@
 import type { OptionSet } from '../jopt/option-set.ts';
 import { commonOptions, type OptionSpecs } from '../jopt/option-spec.ts';
 
-/** The options of Apache's zookeeper-security-migration.sh 3.9.2, with the same help text. */
+/** The options of Apache's zookeeper-security-migration.sh 3.9.2. */
 export const securityMigrationOptions = {
   'zookeeper.acl': {
-    description:
-      "Indicates whether to make the Kafka znodes in ZooKeeper secure or unsecure. The options are 'secure' and 'unsecure'",
-    argument: '',
+    description: 'secure restricts the znodes; unsecure opens them. Required.',
+    argument: 'mode',
   },
   'zookeeper.connect': {
-    description:
-      'Sets the ZooKeeper connect string (ensemble). This parameter takes a comma-separated list of host:port pairs.',
-    argument: '',
+    description: "The brokers' zookeeper.connect, including any chroot.",
+    argument: 'host:port,...',
     defaults: ['localhost:2181'],
   },
   'zookeeper.session.timeout': {
-    description: 'Sets the ZooKeeper session timeout.',
+    description: 'Session timeout to request.',
+    argument: 'ms',
     type: 'Integer',
     defaults: ['30000'],
   },
   'zookeeper.connection.timeout': {
-    description: 'Sets the ZooKeeper connection timeout.',
+    description: 'Time to wait for a connection.',
+    argument: 'ms',
     type: 'Integer',
     defaults: ['30000'],
   },
-  'enable.path.check': {
-    description:
-      'Checks if all the root paths exist in ZooKeeper before migration. If not, exit the command.',
-  },
+  'enable.path.check': { description: 'Fail instead of asking if the path holds no Kafka cluster.' },
   'zk-tls-config-file': {
-    description:
-      'Identifies the file where ZooKeeper client TLS connectivity properties are defined.  Any properties other than zookeeper.ssl.keystore.location, zookeeper.clientCnxnSocket, zookeeper.ssl.truststore.location, zookeeper.ssl.truststore.password, zookeeper.ssl.truststore.type, zookeeper.ssl.client.enable, zookeeper.ssl.cipher.suites, zookeeper.ssl.protocol, zookeeper.ssl.keystore.password, zookeeper.ssl.ocsp.enable, zookeeper.ssl.endpoint.identification.algorithm, zookeeper.ssl.crl.enable, zookeeper.ssl.keystore.type, zookeeper.ssl.enabled.protocols are ignored.',
-    argument: 'ZooKeeper TLS configuration',
+    description: 'Properties file with the zookeeper.ssl.* settings.',
+    argument: 'file',
   },
   ...commonOptions,
 } as const satisfies OptionSpecs;

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { createAdmin } from '../../../src/clients/kafka/index.ts';
+import { optionFacts } from '../../../tools/command-texts/option-facts.ts';
+import { comparableLines, expectedLines } from '../../../tools/command-texts/texts.ts';
 import { run } from '../../../tools/peers/process.ts';
 import { type GroupBroker, onBothBrokers } from '../group-broker.ts';
 import type { Context, Scenario } from '../scenario.ts';
@@ -46,9 +48,10 @@ async function takeTurns(context: Context, { bootstrap }: GroupBroker): Promise<
     const mine = await ours('kafka-console-share-consumer', wrong);
     const theirs = await context.toolbox.javaTool(classPath, APACHE, wrong);
     assert.equal(mine.code, theirs.code);
-    assert.equal(mine.stderr, withoutLog(theirs.stderr));
+    assert.deepEqual(comparableLines(mine.stderr, wrong), expectedLines(withoutLog(theirs.stderr), wrong));
+    assert.deepEqual(optionFacts(mine.stderr), optionFacts(theirs.stderr));
   }
-  return '40 records in turns of 10, each once; the same help and refusals';
+  return '40 records in turns of 10, each once; the same options and refusals';
 }
 
 export const shareConsoleScenarios: readonly Scenario[] = onBothBrokers(

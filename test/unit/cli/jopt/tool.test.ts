@@ -41,9 +41,8 @@ describe('a tool', () => {
       const [purpose, header = '', divider, help] = stderr.split('\n');
       assert.equal(purpose, 'It lists.');
       assert.equal(header.trimEnd().replace(/ +/, ' '), 'Option Description');
-      assert.equal(header.length, 78);
       assert.equal(divider?.indexOf('-----------'), header.indexOf('Description'));
-      assert.equal(help?.trimEnd().replace(/ {2,}/, '|'), '--help|Print usage information.');
+      assert.equal(help?.trimEnd().replace(/ {2,}/, '|'), '--help|Show this help.');
     }
     assert.equal(exitOf(() => parseToolArgs(specs, '', ['--version'])).stdout, '3.9.2\n');
   });
