@@ -43,7 +43,7 @@ export type AdminOptions = ClusterOptions;
 
 /**
  * Manages topics, configurations, groups, ACLs and other cluster resources. Corresponds to
- * `org.apache.kafka.clients.admin.Admin`; docs/clients/admin.md lists the methods and their APIs.
+ * `org.apache.kafka.clients.admin.Admin`.
  *
  * Methods on several items return {@link ItemResults}: await it for all values or the first error, or call
  * `settled()` for each item's outcome. Errors are {@link KafkaError}s: a {@link BrokerError} comes from a
