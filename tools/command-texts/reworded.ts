@@ -168,7 +168,7 @@ const REWORDED: readonly (readonly [apache: string, ours: string])[] = [
   ['Only topic id will…ZERO_UUID', '--topic is ignored beside a nonzero --topic-id: give only one of them'],
   [
     'Due to limitations in…both.',
-    'Topic names that differ only in periods and underscores collide. Use just one of these characters in your names.',
+    'Due to limitations in metric names, topics that differ only in periods and underscores collide. Use just one of these characters in your names.',
   ],
   [
     'The replication factor must be between 1 and % inclusive',

@@ -115,7 +115,7 @@ async function createTopic(admin: Admin, options: TopicsOptions): Promise<void> 
   const configs = parseTopicConfigs(options.all('config'));
   if (/[._]/.test(name)) {
     console.log(
-      'WARNING: Topic names that differ only in periods and underscores collide. Use just one of these characters in your names.',
+      'WARNING: Due to limitations in metric names, topics that differ only in periods and underscores collide. Use just one of these characters in your names.',
     );
   }
   if (replicationFactor !== undefined && (replicationFactor < 1 || replicationFactor > MAX_SHORT)) {

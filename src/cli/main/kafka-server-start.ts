@@ -4,7 +4,13 @@ import { KAFKA_VERSION } from '../common/kafka-version.ts';
 import { collectOverride } from '../common/overrides.ts';
 import { startDaemon } from '../process/daemon.ts';
 
-const usage = 'USAGE: kafka-server-start.sh [-daemon] server.properties [--override property=value]*';
+const usage = [
+  'USAGE: kafka-server-start.sh [-daemon] server.properties [--override property=value]*',
+  '',
+  'Starts a broker. With -daemon, it runs in the background.',
+  '',
+  'Example: kafka-server-start.sh config/server.properties --override num.partitions=3',
+].join('\n');
 
 function parse(args: readonly string[]): {
   daemon: boolean;

@@ -11,7 +11,13 @@ import { providedSettings } from '../common/provided-settings.ts';
 import { type LocalServer, localServers, stopServer } from '../process/local-servers.ts';
 import { scriptOf } from '../process/script-of.ts';
 
-const usage = 'usage: kafka-server-stop.sh [--node-id=ID] [--process-role=ROLE]';
+const usage = [
+  'usage: kafka-server-stop.sh [--node-id=ID] [--process-role=ROLE]',
+  '',
+  'Stops the brokers that kafka-server-start.sh started on this machine, or only the matching ones.',
+  '',
+  'Example: kafka-server-stop.sh --node-id=0',
+].join('\n');
 
 interface Filter {
   readonly nodeId: string | undefined;

@@ -44,7 +44,7 @@ export const kafkaShareGroupsOptions = {
     availableIf: ['describe', 'list'],
   },
   verbose: {
-    description: "With --describe: add detail, such as each member's partitions.",
+    description: 'With --describe: also show epochs.',
     availableIf: ['describe'],
   },
   ...commonOptions,

@@ -26,7 +26,7 @@ export const kafkaTopicsOptions = {
     argument: 'name=value',
   },
   'delete-config': {
-    description: 'Remove an override. Needs --zookeeper; otherwise use kafka-configs.',
+    description: 'With --alter: remove an override. Needs --zookeeper; otherwise use kafka-configs.',
     argument: 'name',
   },
   partitions: {

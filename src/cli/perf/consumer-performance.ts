@@ -96,7 +96,7 @@ async function consumeAll(
   }
   if (total.records < wanted) {
     console.log(
-      `WARNING: Exiting before consuming all messages: none arrived for ${timeoutMs} ms. Produce more, or raise --timeout.`,
+      `WARNING: Exiting before consuming the expected number of messages: none arrived for ${timeoutMs} ms. Produce more, or raise --timeout.`,
     );
   }
   return total;

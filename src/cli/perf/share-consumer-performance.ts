@@ -60,7 +60,7 @@ export async function measureShareConsumers(options: ShareConsumerPerfOptions): 
   }
   if (total.records < limits.numRecords) {
     console.log(
-      `WARNING: Exiting before consuming all records: none arrived for ${limits.timeoutMs} ms. Produce more, or raise --timeout.`,
+      `WARNING: Exiting before consuming the expected number of records: none arrived for ${limits.timeoutMs} ms. Produce more, or raise --timeout.`,
     );
   }
   for (const { consumer } of readers) await consumer.commit();

@@ -457,6 +457,7 @@ describe('the launchers', { timeout: 120_000 }, () => {
         const { code, stderr } = await broker(...(what === 'no file' ? [] : [serverProperties]), ...args);
         assert.equal(code, 1);
         assert.match(stderr, /^USAGE: kafka-server-start\.sh \[-daemon\] server\.properties/);
+        assert.match(stderr, /^Example: kafka-server-start\.sh /m);
       });
     }
   });

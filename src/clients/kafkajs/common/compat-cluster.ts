@@ -349,7 +349,7 @@ export class CompatCluster implements KafkaJSCluster {
           log.error(error.message, { ...facts });
           throw new Bail(error);
         }
-        log.error(`Failed to connect to seed broker, so the next one is tried: ${error.message}`, {
+        log.error(`Failed to connect to seed broker, trying another broker from the list: ${error.message}`, {
           ...facts,
         });
         throw error;
