@@ -12,7 +12,7 @@ const INTRODUCTIONS = {
     examples: [BROKER],
   },
   'kafka-cluster': {
-    summary: 'Shows the cluster id and unregisters brokers.',
+    summary: 'Shows the cluster id, and unregisters brokers on Apache Kafka in KRaft mode.',
     examples: [`cluster-id ${BROKER}`, `unregister ${BROKER} --id 3`],
   },
   'kafka-configs': {
@@ -34,7 +34,7 @@ const INTRODUCTIONS = {
     ],
   },
   'kafka-console-share-consumer': {
-    summary: 'Prints records as a member of a share group.',
+    summary: 'Prints records as a member of a share group. By default, a new group skips existing records.',
     examples: [`${BROKER} --topic orders --group workers`],
   },
   'kafka-consumer-groups': {
@@ -92,7 +92,7 @@ const INTRODUCTIONS = {
   'kafka-reassign-partitions': {
     summary: 'Moves replicas between brokers and log directories.',
     examples: [
-      `${BROKER} --generate --topics-to-move-json-file topics.json --broker-list 1,2,3`,
+      `${BROKER} --generate --topics-to-move-json-file topics.json --broker-list 0,1,2`,
       `${BROKER} --execute --reassignment-json-file plan.json`,
       `${BROKER} --verify --reassignment-json-file plan.json`,
     ],
@@ -102,7 +102,8 @@ const INTRODUCTIONS = {
     examples: ['--broker-list localhost:9092 --topics-include orders'],
   },
   'kafka-share-consumer-perf-test': {
-    summary: 'Measures share consumer throughput.',
+    summary:
+      'Measures share consumer throughput. By default, a new group skips existing records, so produce while it runs.',
     examples: [`${BROKER} --topic orders --num-records 100000`],
   },
   'kafka-share-groups': {
