@@ -62,7 +62,7 @@ const INTRODUCTIONS = {
   },
   'kafka-features': {
     summary:
-      "Shows feature levels, and changes them on Apache Kafka. Streamkeeper's levels follow from its broker settings.",
+      "Shows feature levels, and changes them on Apache Kafka. Streamkeeper's levels follow from its broker settings, and are listed only with streamkeeper.api.versions=4.3.",
     examples: [
       `${BROKER} describe`,
       `${BROKER} upgrade --feature group.version=1 --dry-run`,
