@@ -118,7 +118,7 @@ function idempotenceConflict(
   if (retries === 0) {
     return {
       error: 'Must set retries to non-zero when using the idempotent producer.',
-      note: { level: 'info', text: 'Idempotence will be disabled because retries is set to 0.' },
+      note: { level: 'info', text: 'The producer is not idempotent with retries=0.' },
     };
   }
   if (acks !== 'all' && acks !== '-1') {
@@ -127,7 +127,7 @@ function idempotenceConflict(
         'Must set acks to all in order to use the idempotent producer. Otherwise we cannot guarantee idempotence.',
       note: {
         level: 'info',
-        text: `Idempotence will be disabled because acks is set to ${acks}, not set to 'all'.`,
+        text: `The producer is not idempotent with acks=${acks}, so a retry can duplicate records. Idempotence needs acks=all.`,
       },
     };
   }
@@ -136,7 +136,7 @@ function idempotenceConflict(
       error: 'Must set max.in.flight.requests.per.connection to at most 5 to use the idempotent producer.',
       note: {
         level: 'warn',
-        text: `Idempotence will be disabled because max.in.flight.requests.per.connection is set to ${inFlight}, which is greater than 5. Please note that in v4.0.0 and onward, this will become an error.`,
+        text: `The producer is not idempotent with max.in.flight.requests.per.connection=${inFlight}, so a retry can duplicate or reorder records. Set it to 5 or less.`,
       },
     };
   }
