@@ -1,12 +1,15 @@
 // Builds, lints and runs the tests, with a summary at the end.
 //
-//   node tools/test.mjs               everything except the tests of --package
+//   node tools/test.mjs               the quick tests (see test-tiers.mjs), with the first seeds of each sweep
 //   node tools/test.mjs WORD...       the test files whose path has one of the words in it
 //   node tools/test.mjs --package     the tests of the packed package, and the examples in the manual
-//   node tools/test.mjs --seeds       the files with seed sweeps (test/support/seeds.ts), with all their seeds
+//   node tools/test.mjs --seeds       the slow tests, and the quick files with sweeps (test/support/seeds.ts), with all seeds
+//   node tools/test.mjs --list        prints the quick files as JSON
+//
+// With STREAMKEEPER_FULL_RUN=1, the quick tests run all their seeds, so --seeds leaves them out, and all files are linted.
 //
 // Plain JavaScript: it runs before there is anything compiled.
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
@@ -15,7 +18,9 @@ import { run } from 'node:test';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { setTestEnvironment } from './test-environment.mjs';
 import { showProgress } from './test-progress.mjs';
+import { tierOf } from './test-tiers.mjs';
 
+const IS_FULL_RUN = process.env.STREAMKEEPER_FULL_RUN === '1';
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
 /**
  * The groups, with the number of processes per core that their files are divided among: loading and optimizing
@@ -35,15 +40,14 @@ const OWN_PROCESS_SIGNS = [
   // Garbage from other files would distort a heap measurement.
   /\/memory-left\.js/,
 ];
-const SWEEP_SIGN = /\/support\/seeds\.js/;
-/** They pack and install the package, or start servers and commands for each page of the manual. */
-const PACKAGE_TESTS = /^test\/integration\/(?:package\/|docs\/|cli\/three-hosts\.)/;
+const SWEEP_SIGN = /\/support\/seeds\.ts/;
 /** Its tests wait for real timers and for other processes half of the time. */
 const WAITING_GROUP = 'integration';
 /** The slowest files start first, or the run would end up waiting for them. */
 const FIRST = /docs.(pages|tutorials)\.test\.js$/;
 /** How many of the slowest files are listed at the end, to help keep the suite short. */
 const SLOWEST = 8;
+const CPU_REPORT = 'dist/test-cpu.txt';
 
 /** Resolves to whether the script succeeded. */
 async function step(name, script, ...args) {
@@ -61,10 +65,23 @@ async function build(withDeclarations) {
   return step('build', 'tools/build.mjs', '--verbose', '--types');
 }
 
+/** The files that differ from the branch `main`, or everything if git cannot tell or the rules have changed. */
+function pathsToLint() {
+  const lists = [
+    ['diff', '-z', '--name-only', '--diff-filter=d', '--merge-base', 'main'],
+    ['ls-files', '-z', '--others', '--exclude-standard'],
+  ].map((args) => spawnSync('git', args, { cwd: ROOT, encoding: 'utf8' }));
+  if (IS_FULL_RUN || lists.some(({ status }) => status !== 0)) return ['.'];
+  const changed = lists.flatMap(({ stdout }) => stdout.split('\0').slice(0, -1));
+  return changed.includes('biome.json') ? ['.'] : changed;
+}
+
 async function lint() {
+  const paths = pathsToLint();
   const results = await Promise.all([
     step('page', COMPILER, '-p', 'src/console/page'),
-    step('biome', 'node_modules/@biomejs/biome/bin/biome', 'check', '.'),
+    paths.length === 0 ||
+      step('biome', 'node_modules/@biomejs/biome/bin/biome', 'check', '--no-errors-on-unmatched', ...paths),
   ]);
   return results.every(Boolean);
 }
@@ -77,8 +94,13 @@ function seconds(ms) {
 function selection(args) {
   const words = args.filter((arg) => !arg.startsWith('-')).map((word) => word.replace(/\.[jt]s$/, ''));
   const hasWord = (path) => words.length === 0 || words.some((word) => path.includes(word));
-  if (args.includes('--package')) return (path) => PACKAGE_TESTS.test(path) && hasWord(path);
-  return words.length === 0 ? (path) => !PACKAGE_TESTS.test(path) : hasWord;
+  const hasSeedsLeft = (path) => !IS_FULL_RUN && shows(join(ROOT, path), SWEEP_SIGN);
+  const isInCommand = (path) =>
+    tierOf(path) === 'package'
+      ? args.includes('--package')
+      : args.includes('--seeds') && (tierOf(path) === 'slow' || hasSeedsLeft(path));
+  if (words.length < args.length) return (path) => isInCommand(path) && hasWord(path);
+  return words.length === 0 ? (path) => tierOf(path) === 'quick' : hasWord;
 }
 
 /** Compiled test files of a group, listed by source file so that stale output in dist does not run. */
@@ -90,6 +112,10 @@ function testFiles(group, isSelected) {
     .filter((path) => path.endsWith('.test.ts') && isSelected(path))
     .map((path) => join(ROOT, 'dist', path.replace(/\.ts$/, '.js')))
     .sort();
+}
+
+function sourceOf(file) {
+  return relative(join(ROOT, 'dist'), file).replaceAll(sep, '/').replace(/\.js$/, '.ts');
 }
 
 function shows(file, ...signs) {
@@ -114,12 +140,14 @@ function deal(files, count) {
 function together(group, batches) {
   const folder = join(ROOT, 'dist/test/together');
   mkdirSync(folder, { recursive: true });
+  const measure = (name) => `import ${JSON.stringify(import.meta.resolve(`./test-cpu.mjs?${name}`))};`;
   return batches.map((batch, index) => {
     const path = join(folder, `${group}-${index}.js`);
     const lines = [
       `import ${JSON.stringify(import.meta.resolve('./test-engine.mjs'))};`,
       `import { stopTracking } from ${JSON.stringify(import.meta.resolve('./test-tracking.mjs'))};`,
-      ...batch.map((file) => `import ${JSON.stringify(pathToFileURL(file))};`),
+      measure('loading'),
+      ...batch.flatMap((file) => [`import ${JSON.stringify(pathToFileURL(file))};`, measure(sourceOf(file))]),
       'stopTracking();',
     ];
     writeFileSync(path, lines.join('\n'));
@@ -130,15 +158,18 @@ function together(group, batches) {
 /** Runs a file in its own process, and adds the outcome to `result`. */
 async function runFile(path, result, progress) {
   const stream = run({ files: [path], timeout: PROCESS_TIMEOUT_MS });
-  const measure = ({ file, nesting, details }) => {
-    if (nesting === 0) result.tookMs.set(file, (result.tookMs.get(file) ?? 0) + details.duration_ms);
-  };
-  stream.on('test:pass', measure);
-  stream.on('test:fail', measure);
+  let countedMs = 0;
+  stream.on('test:diagnostic', ({ message }) => {
+    const [, totalMs, name] = /^CPU time (\d+) (.+)/.exec(message) ?? [];
+    if (name === undefined) return;
+    if (name === 'loading') result.loadingMs += Number(totalMs);
+    else result.cpuMs.set(name, Number(totalMs) - countedMs);
+    countedMs = Number(totalMs);
+  });
   stream.on('test:pass', (event) => {
     if (event.details.type === 'suite') return;
     // A file without tests counts as a test of its own name.
-    if (event.name === event.file) return;
+    if (event.name === event.file || event.name === 'CPU time') return;
     if (event.skip !== undefined) result.skipped += 1;
     else result.passed += 1;
   });
@@ -178,7 +209,7 @@ async function runGroups(groups, fileCount) {
   };
   const startedMs = performance.now();
   const progress = showProgress(() => {
-    const files = groups.reduce((sum, { tookMs }) => sum + tookMs.size, 0);
+    const files = groups.reduce((sum, { cpuMs }) => sum + cpuMs.size, 0);
     const { passed, failures } = totalOf(groups);
     const elapsed = seconds(performance.now() - startedMs);
     return `${'running'.padEnd(12)} file ${Math.min(files, fileCount)} of ${fileCount}, ${passed} tests ok, ${failures.length} bad  after ${elapsed}`;
@@ -205,7 +236,8 @@ function totalOf(groups) {
     passed: groups.reduce((sum, { passed }) => sum + passed, 0),
     skipped: groups.reduce((sum, { skipped }) => sum + skipped, 0),
     failures: groups.flatMap(({ failures }) => failures),
-    tookMs: groups.flatMap(({ tookMs }) => [...tookMs]),
+    loadingMs: groups.reduce((sum, { loadingMs }) => sum + loadingMs, 0),
+    cpuMs: groups.flatMap(({ cpuMs }) => [...cpuMs]),
   };
 }
 
@@ -213,6 +245,17 @@ function describe(failure) {
   const cause = failure.error?.cause ?? failure.error;
   const text = cause instanceof Error ? (cause.stack ?? cause.message) : String(cause);
   return `\n✖ ${failure.name}\n  ${relative(ROOT, failure.file)}\n${text.replace(/^/gm, '    ')}`;
+}
+
+function reportCpu({ cpuMs, loadingMs }) {
+  const sorted = cpuMs.toSorted(([, a], [, b]) => b - a);
+  const lines = sorted.map(([file, ms]) => `${seconds(ms).padStart(8)}  ${file}\n`);
+  writeFileSync(join(ROOT, CPU_REPORT), lines.join(''));
+  const testsMs = sorted.reduce((sum, [, ms]) => sum + ms, 0);
+  console.log(
+    `CPU time: ${seconds(testsMs)} in tests, ${seconds(loadingMs)} for loading. By file: ${CPU_REPORT}`,
+  );
+  process.stdout.write(lines.slice(0, SLOWEST).join(''));
 }
 
 async function main(args) {
@@ -223,30 +266,25 @@ async function main(args) {
     );
     process.exit(2);
   }
-  const isSweep = args.includes('--seeds');
   const isSelected = selection(args);
-  process.env.STREAMKEEPER_SEEDS = isSweep ? 'all' : 'first';
+  process.env.STREAMKEEPER_SEEDS = IS_FULL_RUN || args.includes('--seeds') ? 'all' : 'first';
   setTestEnvironment();
   const needsDeclarations =
-    testFiles('integration', (path) => isSelected(path) && PACKAGE_TESTS.test(path)).length > 0;
+    testFiles('integration', (path) => isSelected(path) && tierOf(path) === 'package').length > 0;
   const prepared = await Promise.all([build(needsDeclarations), args.length > 0 || lint()]);
   if (!prepared.every(Boolean)) process.exit(1);
 
   const startedMs = performance.now();
   let fileCount = 0;
   const groups = Object.entries(PROCESSES_PER_CORE).map(([name, perCore]) => {
-    const wanted = testFiles(name, isSelected).filter((file) => !isSweep || shows(file, SWEEP_SIGN));
+    const wanted = testFiles(name, isSelected);
     fileCount += wanted.length;
     const files = together(name, deal(wanted, Math.ceil(perCore * CORES)));
-    return { name, files, done: 0, passed: 0, skipped: 0, failures: [], tookMs: new Map() };
+    return { name, files, done: 0, passed: 0, skipped: 0, failures: [], loadingMs: 0, cpuMs: new Map() };
   });
   await runGroups(groups, fileCount);
   const total = totalOf(groups);
-  const slowest = total.tookMs.sort(([, a], [, b]) => b - a).slice(0, SLOWEST);
-  if (fileCount > SLOWEST) {
-    const named = slowest.map(([file, ms]) => `${relative(join(ROOT, 'dist/test'), file)} ${seconds(ms)}`);
-    console.log(`longest: ${named.join(', ')}`);
-  }
+  if (fileCount > SLOWEST) reportCpu(total);
   for (const failure of total.failures) console.error(describe(failure));
   const { passed, skipped, failures } = total;
   const took = seconds(performance.now() - startedMs);
@@ -255,4 +293,11 @@ async function main(args) {
   process.exitCode = failures.length === 0 && passed > 0 ? 0 : 1;
 }
 
-await main(process.argv.slice(2));
+function printFiles() {
+  const files = Object.keys(PROCESSES_PER_CORE).flatMap((group) => testFiles(group, selection([])));
+  const entry = (file) => ({ file: sourceOf(file), needsOwnProcess: shows(file, ...OWN_PROCESS_SIGNS) });
+  console.log(JSON.stringify(files.map(entry)));
+}
+
+if (process.argv[2] === '--list') printFiles();
+else await main(process.argv.slice(2));

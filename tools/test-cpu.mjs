@@ -1,0 +1,19 @@
+// Reports the CPU time of a test file. Import it after the file, as `test-cpu.mjs?PATH`: its test then runs when
+// the file's tests have ended.
+import { existsSync, readFileSync } from 'node:fs';
+import { test } from 'node:test';
+
+const MS_PER_TICK = 10;
+
+/** Only Linux gives the time of the child processes that have ended. */
+function childrenMs() {
+  if (!existsSync('/proc/self/stat')) return 0;
+  const [user, system] = readFileSync('/proc/self/stat', 'utf8').split(') ').at(-1).split(' ').slice(13);
+  return (Number(user) + Number(system)) * MS_PER_TICK;
+}
+
+test('CPU time', (t) => {
+  const { user, system } = process.cpuUsage();
+  const totalMs = Math.round((user + system) / 1000 + childrenMs());
+  t.diagnostic(`CPU time ${totalMs} ${new URL(import.meta.url).search.slice(1)}`);
+});
