@@ -1,0 +1,28 @@
+import { readdirSync, statSync } from 'node:fs';
+import { repositoryPath } from '../support/paths.ts';
+
+/** The cores whose conditions are mutated, as folders and files below `src`. */
+export const AREAS: Readonly<Record<string, readonly string[]>> = {
+  replication: ['kafka/replica', 'kafka/server/recovery'],
+  log: ['kafka/log'],
+  controller: ['kafka/controller'],
+  groups: [
+    'kafka/coordinator/group',
+    'kafka/coordinator/runtime.ts',
+    'kafka/coordinator/coordinator-partition.ts',
+    'kafka/coordinator/loader.ts',
+  ],
+  transactions: ['kafka/coordinator/transaction'],
+  shares: ['kafka/coordinator/share', 'kafka/share'],
+  zab: ['zookeeper/zab', 'zookeeper/election'],
+  sessions: ['zookeeper/session', 'zookeeper/server/roles'],
+  authorizer: ['kafka/authorizer'],
+  producer: ['clients/kafka/producer'],
+  consumer: ['clients/kafka/consumer'],
+};
+
+/** The source files at or below a path, relative to the repository. */
+export function sourceFiles(path: string): string[] {
+  if (statSync(repositoryPath(path)).isFile()) return path.endsWith('.ts') ? [path] : [];
+  return readdirSync(repositoryPath(path)).flatMap((name) => sourceFiles(`${path}/${name}`));
+}

@@ -1,0 +1,48 @@
+import { cpSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { transformSync } from 'rolldown/utils';
+import { Workspace } from '../../tools/workspace.ts';
+import { ROOT } from '../support/paths.ts';
+
+/** A copy of the compiled repository in which modules can be replaced. The checkout is never changed. */
+export class BuildCopy {
+  private readonly workspace = new Workspace('mutation');
+  private readonly originals = new Map<string, Buffer>();
+  readonly root: string = this.workspace.path;
+
+  constructor() {
+    for (const name of readdirSync(ROOT)) {
+      if (name !== 'dist') symlinkSync(join(ROOT, name), join(this.root, name));
+    }
+    const filter = (path: string): boolean => !path.endsWith('.map');
+    cpSync(join(ROOT, 'dist'), join(this.root, 'dist'), { recursive: true, filter });
+  }
+
+  /** The compiled module of a source file, such as `src/base/bytes.ts`. */
+  compiled(file: string): string {
+    return join(this.root, 'dist', file.replace(/\.ts$/, '.js'));
+  }
+
+  /** Compiles `source` in place of the file's own, without a type check. */
+  replace(file: string, source: string): void {
+    const { code, errors } = transformSync(file, source, {
+      target: 'node20',
+      sourceType: 'module',
+      typescript: { onlyRemoveTypeImports: true, rewriteImportExtensions: true },
+      tsconfig: false,
+    });
+    if (errors.length > 0) throw new SyntaxError(`${file}: ${errors[0]?.message}`);
+    const path = this.compiled(file);
+    if (!this.originals.has(path)) this.originals.set(path, readFileSync(path));
+    writeFileSync(path, code);
+  }
+
+  restore(): void {
+    for (const [path, content] of this.originals) writeFileSync(path, content);
+    this.originals.clear();
+  }
+
+  remove(): void {
+    this.workspace.remove();
+  }
+}
