@@ -14,6 +14,7 @@ const ENTRIES = {
     'scenario/migration/layouts',
     'scenario/zookeeper/ensemble/bad-input',
     'swarm/tests/client-programs',
+    'swarm/tests/named-mutations',
     'swarm/tests/regressions',
     'swarm/tests/sensitivity',
     'swarm/tests/swarm',

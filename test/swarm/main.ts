@@ -1,11 +1,13 @@
 /** `npm run sim`: simulated systems under faults, seed by seed. */
 
+import { Workspace } from '../../tools/workspace.ts';
+import { type Build, withBuild } from './build.ts';
+import { searchMutations } from './mutation-search.ts';
 import { commandFor, DEFAULT_SEEDS, type Options, readOptions, UsageError, usage } from './options.ts';
-import { NO_CRASH, runSeed, type SeedReport } from './run-seed.ts';
-import { searchSafetyChecks } from './safety-check-search.ts';
-import { LostError, runSeeds, type SeedTask } from './seed-pool.ts';
+import { NO_CRASH, type SeedReport } from './run-seed.ts';
+import type { SeedTask } from './run-task.ts';
+import { LostError, runSeeds } from './seed-pool.ts';
 import { shrink } from './shrink.ts';
-import { makeSystems } from './systems.ts';
 
 const LAST_EVENTS = 40;
 const PROGRESS_EVERY_MS = 10_000;
@@ -20,12 +22,10 @@ function describe(report: SeedReport): string {
 }
 
 /** Reruns a failed seed with tracing, which the first run omits for speed, and prints its last events. */
-async function explain(task: SeedTask, report: SeedReport): Promise<void> {
-  const { seed, steps, without } = task;
-  const system = makeSystems(without).find(({ name }) => name === task.system);
+async function explain(build: Build, task: SeedTask, report: SeedReport): Promise<void> {
   const { failure } = report;
-  if (failure === undefined || system === undefined) return;
-  const again = await runSeed(system, { seed, steps, keepTrace: true });
+  if (failure === undefined) return;
+  const again = await build.run({ ...task, keepTrace: true });
   console.log(`    ${report.description}`);
   console.log(`    last events:\n${again.trace.slice(-LAST_EVENTS).join('\n').replace(/^/gm, '      ')}`);
   console.log(`    ${(again.failure ?? failure).stack.replace(/\n/g, '\n    ')}`);
@@ -37,12 +37,16 @@ async function explain(task: SeedTask, report: SeedReport): Promise<void> {
 }
 
 /** Prints the steps of a failed script, after shrinking it if `shouldShrink`. Returns the task that repeats them. */
-async function explainScript(task: SeedTask, failed: SeedReport, shouldShrink: boolean): Promise<SeedTask> {
-  const system = makeSystems(task.without).find(({ name }) => name === task.system);
+async function explainScript(
+  build: Build,
+  task: SeedTask,
+  failed: SeedReport,
+  shouldShrink: boolean,
+): Promise<SeedTask> {
   let report = failed;
-  if (shouldShrink && system !== undefined) {
+  if (shouldShrink) {
     console.log(`    shrinking ${failed.script?.calls.length} steps`);
-    report = await shrink(failed, (calls) => runSeed(system, { ...task, calls }));
+    report = await shrink(failed, (calls) => build.run({ ...task, calls }));
   }
   const { description, script, failure } = report;
   if (shouldShrink || task.calls !== undefined) {
@@ -58,11 +62,13 @@ class Tally {
   private readonly failed: SeedTask[] = [];
   private done = 0;
   private readonly total: number;
+  private readonly build: Build;
   private readonly options: Options;
   private readonly startedMs = performance.now();
   private progressMs = this.startedMs;
 
-  constructor(options: Options, total: number) {
+  constructor(build: Build, options: Options, total: number) {
+    this.build = build;
     this.options = options;
     this.total = total;
   }
@@ -78,16 +84,16 @@ class Tally {
       if (verbose) console.log(outcome.trace.join('\n'));
       if (verbose || seeds <= DEFAULT_SEEDS || outcome.failure !== undefined) console.log(describe(outcome));
       if (verbose) console.log(`    ${outcome.description}`);
-      if (outcome.script === undefined) await explain(task, outcome);
+      if (outcome.script === undefined) await explain(this.build, task, outcome);
       else if (outcome.failure !== undefined) {
         const shouldShrink = this.failed.length === 0 && task.calls === undefined && !verbose;
         this.failed.push(task);
-        repeat = await explainScript(task, outcome, shouldShrink);
+        repeat = await explainScript(this.build, task, outcome, shouldShrink);
       }
     }
     if (outcome instanceof LostError || outcome.failure !== undefined) {
       if (!this.failed.includes(task)) this.failed.push(task);
-      console.log(`    repeat with: ${commandFor(repeat)}`);
+      console.log(`    repeat with: ${commandFor(repeat, this.options.without)}`);
     }
     this.tellProgress(task.system);
     return !this.options.bail || this.failed.length === 0;
@@ -98,7 +104,9 @@ class Tally {
     const seconds = ((performance.now() - this.startedMs) / 1000).toFixed(1);
     const failures = this.failed.length;
     if (failures > 1)
-      console.log(`\nfailed:\n${this.failed.map((task) => `  ${commandFor(task)}`).join('\n')}`);
+      console.log(
+        `\nfailed:\n${this.failed.map((task) => `  ${commandFor(task, this.options.without)}`).join('\n')}`,
+      );
     console.log(`\n${this.done - failures} passed, ${failures} failed in ${seconds} s`);
     return failures === 0 ? 0 : 1;
   }
@@ -115,33 +123,43 @@ class Tally {
   }
 }
 
-async function runAll(options: Options): Promise<number> {
-  const { chosen, firstSeed, seeds, stepsOf, verbose, jobs, without, calls } = options;
+async function runAll(build: Build, options: Options): Promise<number> {
+  const { chosen, firstSeed, seeds, stepsOf, verbose, jobs, calls } = options;
   const tasks = chosen.flatMap((each) =>
     Array.from({ length: seeds }, (_, index) => ({
       system: each.name,
       seed: firstSeed + index,
       steps: stepsOf(each),
-      without,
       calls,
     })),
   );
-  const tally = new Tally(options, tasks.length);
-  const [system] = chosen;
+  const tally = new Tally(build, options, tasks.length);
   const [task] = tasks;
-  if (verbose && system !== undefined && task !== undefined) {
-    await tally.take(task, await runSeed(system, { ...task, keepTrace: true }));
+  if (verbose && task !== undefined) {
+    await tally.take(task, await build.run({ ...task, keepTrace: true }));
   } else {
-    await runSeeds(tasks, jobs, (...done) => tally.take(...done));
+    await runSeeds(build, tasks, jobs, (...done) => tally.take(...done));
   }
   return tally.end();
 }
 
+/** Removes the mutated copy of the build when the run is interrupted. */
+function cleanUpOnSignals(): void {
+  for (const signal of ['SIGINT', 'SIGTERM']) {
+    process.once(signal, () => {
+      Workspace.removeAll();
+      process.kill(process.pid, signal);
+    });
+  }
+}
+
 try {
   const options = readOptions(process.argv.slice(2));
+  if ((options?.search ?? options?.without ?? []).length > 0) cleanUpOnSignals();
   if (options === undefined) console.log(usage);
-  else if (options.guards === undefined) process.exitCode = await runAll(options);
-  else process.exitCode = (await searchSafetyChecks(options, options.guards)) === 0 ? 0 : 1;
+  else if (options.search === undefined)
+    process.exitCode = await withBuild(options.without, (build) => runAll(build, options));
+  else process.exitCode = (await searchMutations(options, options.search)) === 0 ? 0 : 1;
 } catch (error) {
   if (!(error instanceof UsageError) && !(error instanceof TypeError && 'code' in error)) throw error;
   console.error(`${(error as Error).message}\n\n${usage}`);

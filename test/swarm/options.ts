@@ -1,27 +1,29 @@
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
-import type { SeedTask } from './seed-pool.ts';
+import { isCheckedBy, NAMED_MUTATIONS } from '../mutation/named/index.ts';
+import type { SeedTask } from './run-task.ts';
 import type { SimulatedSystem } from './system.ts';
-import { makeSystems, safetyCheckNames } from './systems.ts';
+import { systems } from './systems.ts';
 
 export const DEFAULT_SEEDS = 20;
-const DEFAULT_SEEDS_OF_GUARDS = 2000;
+const DEFAULT_SEEDS_OF_SEARCH = 2000;
 const DEFAULT_STEPS = 10_000;
 
-const names = makeSystems().map(({ name }) => name);
+const rules = NAMED_MUTATIONS.map(({ name }) => name);
+const names = systems.map(({ name }) => name);
 export const usage = `usage: npm run sim -- [--system ${[...new Set(names.map((name) => name.split('-')[0]))].join('|')}|servers|all] [--seed N] [--seeds K] [--steps M]
-                      [--without CHECK]... [--guards] [--calls N,...] [--bail] [--jobs J] [--verbose]
+                      [--without RULE]... [--search] [--calls N,...] [--bail] [--jobs J] [--verbose]
   --system   the system to simulate (${names.join(', ')}; a prefix such as kafka selects all its systems);
              servers leaves out the systems that check a client library; default all
   --seed     the first seed; without --seeds, the only one
-  --seeds    number of seeds, starting at --seed (or 1); default ${DEFAULT_SEEDS}, with --guards ${DEFAULT_SEEDS_OF_GUARDS}
+  --seeds    number of seeds, starting at --seed (or 1); default ${DEFAULT_SEEDS}, with --search ${DEFAULT_SEEDS_OF_SEARCH}
   --steps    number of events with load and faults; then the faults stop and the system must recover; default ${DEFAULT_STEPS}
-             (${makeSystems()
+             (${systems
                .flatMap(({ name, steps }) => (steps === undefined ? [] : `${name}: ${steps}`))
                .join(', ')})
-  --without  disables safety checks in the servers (comma-separated), to show what they prevent:
-             ${safetyCheckNames.join(', ')}
-  --guards   disables each safety check in turn, and reports the first seed that detects it
+  --without  removes safety rules from the servers by their named mutations (comma-separated):
+             ${rules.join(', ')}
+  --search   removes each rule in turn, or each rule of --without, and reports the first seed that detects it
   --calls    runs only these steps of the script of one seed of a clients system
   --bail     stops after the first seed that fails
   --jobs     number of threads; default one per CPU
@@ -37,8 +39,8 @@ export interface Options {
   readonly seeds: number;
   readonly stepsOf: (system: SimulatedSystem) => number;
   readonly without: readonly string[];
-  /** The safety checks to disable one by one. */
-  readonly guards: readonly string[] | undefined;
+  /** The rules to remove one by one. */
+  readonly search: readonly string[] | undefined;
   readonly calls: readonly number[] | undefined;
   readonly bail: boolean;
   readonly verbose: boolean;
@@ -61,18 +63,18 @@ const CLIENT_SYSTEM = /^(?:clients|recipes|streams|kafka-handlers|kafka-transfor
 
 /** The systems that `--system` selects. */
 export function choose(system: string, without: readonly string[]): readonly SimulatedSystem[] {
-  const all = makeSystems(without);
+  const all = systems.filter(
+    ({ name }) => without.length === 0 || without.some((rule) => isCheckedBy(name, rule)),
+  );
   if (system === 'servers') return all.filter(({ name }) => !CLIENT_SYSTEM.test(name));
   return all.filter(({ name }) => system === 'all' || name === system || name.startsWith(`${system}-`));
 }
 
-function readGuards(given: readonly string[]): string[] {
+function readRules(given: readonly string[]): string[] {
   const without = given.flatMap((text) => text.split(',')).filter((name) => name !== '');
   for (const name of without) {
-    if (!safetyCheckNames.includes(name)) {
-      throw new UsageError(
-        `--without ${name}: unknown safety check; choose from ${safetyCheckNames.join(', ')}`,
-      );
+    if (!rules.includes(name)) {
+      throw new UsageError(`--without ${name}: unknown rule; choose from ${rules.join(', ')}`);
     }
   }
   return without;
@@ -88,7 +90,7 @@ export function readOptions(args: readonly string[]): Options | undefined {
       seeds: { type: 'string' },
       steps: { type: 'string' },
       without: { type: 'string', multiple: true, default: [] },
-      guards: { type: 'boolean', default: false },
+      search: { type: 'boolean', default: false },
       calls: { type: 'string' },
       bail: { type: 'boolean', default: false },
       jobs: { type: 'string' },
@@ -97,8 +99,8 @@ export function readOptions(args: readonly string[]): Options | undefined {
     },
   });
   if (values.help) return undefined;
-  const { system, verbose, guards } = values;
-  const without = readGuards(values.without);
+  const { system, verbose, search } = values;
+  const without = readRules(values.without);
   if (choose(system, []).length === 0) {
     throw new UsageError(
       `--system ${system}: unknown system; choose from ${names.join(', ')}, servers and all`,
@@ -108,10 +110,10 @@ export function readOptions(args: readonly string[]): Options | undefined {
   if (chosen.length === 0) {
     throw new UsageError(`--system ${system} does not use ${without.join(', ')}: omit --system`);
   }
-  if (guards && (verbose || without.length > 0)) {
-    throw new UsageError('--guards cannot be combined with --without or --verbose');
+  if (search && verbose) {
+    throw new UsageError('--search cannot be combined with --verbose');
   }
-  const many = guards ? DEFAULT_SEEDS_OF_GUARDS : DEFAULT_SEEDS;
+  const many = search ? DEFAULT_SEEDS_OF_SEARCH : DEFAULT_SEEDS;
   const seeds = integer('seeds', values.seeds, values.seed === undefined ? many : 1, 1);
   if (verbose && (seeds > 1 || chosen.length > 1)) {
     throw new UsageError('--verbose is for one seed of one system: add --seed N and --system NAME');
@@ -127,7 +129,9 @@ export function readOptions(args: readonly string[]): Options | undefined {
     seeds,
     stepsOf: (each) => steps ?? each.steps ?? DEFAULT_STEPS,
     without,
-    guards: guards ? safetyCheckNames.filter((name) => choose(system, [name]).length > 0) : undefined,
+    search: search
+      ? (without.length > 0 ? without : rules).filter((name) => choose(system, [name]).length > 0)
+      : undefined,
     jobs: integer('jobs', values.jobs, availableParallelism(), 1),
     calls,
     bail: values.bail,
@@ -136,8 +140,8 @@ export function readOptions(args: readonly string[]): Options | undefined {
 }
 
 /** The command that repeats a run. */
-export function commandFor({ system, seed, steps, without, calls }: SeedTask): string {
-  const guards = without.length === 0 ? '' : ` --without ${without.join(',')}`;
+export function commandFor({ system, seed, steps, calls }: SeedTask, without: readonly string[]): string {
+  const removed = without.length === 0 ? '' : ` --without ${without.join(',')}`;
   const kept = calls === undefined ? '' : ` --calls=${calls.join(',')}`;
-  return `npm run sim -- --system ${system} --seed ${seed} --steps ${steps}${guards}${kept}`;
+  return `npm run sim -- --system ${system} --seed ${seed} --steps ${steps}${removed}${kept}`;
 }

@@ -1,18 +1,10 @@
 import { Worker } from 'node:worker_threads';
+import type { Build } from './build.ts';
 import type { SeedReport } from './run-seed.ts';
+import type { SeedTask } from './run-task.ts';
 
 /** Most objects of a run are short-lived, so a large young generation avoids copying them. */
 const RESOURCE_LIMITS = { maxYoungGenerationSizeMb: 256 };
-
-export interface SeedTask {
-  readonly system: string;
-  readonly seed: number;
-  readonly steps: number;
-  /** Names of the disabled safety checks. */
-  readonly without: readonly string[];
-  /** The steps of the script that are kept; default: all. */
-  readonly calls?: readonly number[] | undefined;
-}
 
 /**
  * An unhandled error in a simulated program ended the thread instead of the run, as it would have crashed a
@@ -31,6 +23,7 @@ export class LostError extends Error {
  * continue.
  */
 export async function runSeeds(
+  build: Build,
   tasks: readonly SeedTask[],
   jobs: number,
   take: (task: SeedTask, outcome: SeedReport | LostError) => Promise<boolean>,
@@ -39,7 +32,7 @@ export async function runSeeds(
   const thread = async (): Promise<void> => {
     let worker: Worker | undefined;
     for (let task = tasks[next++]; task !== undefined; task = tasks[next++]) {
-      worker ??= new Worker(new URL('./worker.js', import.meta.url), { resourceLimits: RESOURCE_LIMITS });
+      worker ??= new Worker(build.worker, { resourceLimits: RESOURCE_LIMITS });
       const outcome = await runOn(worker, task);
       if (outcome instanceof LostError) worker = undefined;
       if (!(await take(task, outcome))) next = tasks.length;

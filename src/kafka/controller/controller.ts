@@ -37,8 +37,6 @@ export interface ControllerOptions {
   knownTopicId: (topic: string) => string | undefined;
   /** `auto.leader.rebalance.enable` and related settings. Null if disabled. */
   autoBalance: { intervalMs: number; percentage: number } | null;
-  /** Whether a new term uses the restart records of earlier controllers. Only tests disable this. */
-  remembersRestarts: boolean;
   /** Registers this broker again after its session was lost. */
   registerBroker: () => Promise<void>;
 }
@@ -302,12 +300,11 @@ export class Controller {
   }
 
   async #reign(won: Election): Promise<void> {
-    const { env, brokerId, remembersRestarts } = this.#options;
+    const { env, brokerId } = this.#options;
     this.#log.info('elected controller', { epoch: won.epoch });
     const term = new ControllerTerm({
       ...this.#options,
       ...won,
-      settledEpochs: remembersRestarts ? won.settledEpochs : null,
       controllerId: brokerId,
       counts: this.counts,
       random: env.random,

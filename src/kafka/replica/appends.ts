@@ -11,7 +11,6 @@ import type { BatchSummary } from './batch-summaries.ts';
 import type { PartitionAppend, PartitionAppended, PartitionSource, WorkMeter } from './delayed-produce.ts';
 import { failedAppend, failureOf } from './failed-append.ts';
 import { isRefused, type Partition } from './partition/partition.ts';
-import type { ReplicationSafetyChecks } from './partition/safety-checks.ts';
 import { findRepeated, isOvertaken } from './repeated-batch.ts';
 import type { TopicSettings } from './topic-settings.ts';
 import { type ValidatedRecords, validateRecords } from './validate-records.ts';
@@ -20,7 +19,6 @@ import { ValidationTurns } from './validation-turns.ts';
 
 export interface AppendsOptions {
   readonly clock: Clock;
-  readonly guards: ReplicationSafetyChecks;
   /** Time slicing for the later validation steps of large batches. */
   readonly pace: TimeSlicer;
   /**
@@ -103,7 +101,6 @@ export class Appends {
    */
   private unlessRepeated(partition: Partition, records: Buffer, result: PartitionAppended): Appended {
     if (result.error !== ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER) return result;
-    if (!this.options.guards.findsRepeatedBatches) return result;
     const log = partition.logFor(-1, true);
     const sent = batchAt(records, 0);
     if (isRefused(log) || sent === undefined || !isOvertaken(log, sent)) return result;

@@ -39,7 +39,6 @@ export interface CommandHandlerDependencies {
   readonly pace: TimeSlicer;
   readonly moves: LogDirMoves;
   readonly listeners: ReadonlySet<ReplicaListener>;
-  readonly setsStrayLogsAside: boolean;
   createPartition(topicPartition: TopicPartition, topicId: string): Partition;
   /** Asks the controller to resend the roles of this broker's replicas. */
   askController(): void;
@@ -239,11 +238,11 @@ export class ControllerCommandHandler {
     state: LeaderAndIsrPartition,
     isForThisBrokerEpoch: boolean,
   ): Promise<ErrorCode> | undefined {
-    const { logManager, brokerId, partitions, setsStrayLogsAside } = this.deps;
+    const { logManager, brokerId, partitions } = this.deps;
     const log = logManager.get(state);
     const hosted = partitions.get(topicPartitionKey(state));
     const at = { brokerId, isHosted: hosted !== undefined, isForThisBrokerEpoch };
-    const isInTheWay = setsStrayLogsAside && log !== undefined && isStrayLog(log, state, at);
+    const isInTheWay = log !== undefined && isStrayLog(log, state, at);
     return isInTheWay ? this.setAside(log.topicPartition, hosted) : undefined;
   }
 

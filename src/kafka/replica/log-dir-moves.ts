@@ -11,7 +11,6 @@ import type { ReplicaQuota } from '../quota/replication-quota.ts';
 import { truncationFor } from './fetcher/truncation.ts';
 import { appendReplicated } from './partition/follower-append.ts';
 import { isRefused, type Partition, type Refused } from './partition/partition.ts';
-import type { ReplicationSafetyChecks } from './partition/safety-checks.ts';
 
 export interface LogDirMovesOptions {
   readonly logManager: LogManager;
@@ -20,7 +19,6 @@ export interface LogDirMovesOptions {
   /** `replica.fetch.backoff.ms` */
   readonly backoffMs: number;
   readonly quota: ReplicaQuota;
-  readonly guards: ReplicationSafetyChecks;
   lookup(topicPartition: TopicPartition): Partition | Refused;
 }
 
@@ -276,7 +274,7 @@ export class LogDirMoves {
    * on the copy.
    */
   private isLessDurable(future: UnifiedLog, log: UnifiedLog): boolean {
-    return this.options.guards.countsWhatIsFlushed && future.recoveryPoint < log.recoveryPoint;
+    return future.recoveryPoint < log.recoveryPoint;
   }
 
   private guard(move: Move, action: () => void): boolean {

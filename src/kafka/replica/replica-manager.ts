@@ -38,7 +38,6 @@ import type { IsrChanges } from './partition/isr-changes.ts';
 import { isRefused, Partition, type PartitionListener, type Refused } from './partition/partition.ts';
 import type { PartitionContext } from './partition/partition-context.ts';
 import { ReplicaCounts } from './partition/replica-counts.ts';
-import { REPLICATION_SAFETY_CHECKS, type ReplicationSafetyChecks } from './partition/safety-checks.ts';
 import { Purgatory } from './purgatory.ts';
 import { type ReplicaSelection, selectReadReplica } from './read-replica.ts';
 import type { TopicSettings } from './topic-settings.ts';
@@ -70,8 +69,6 @@ export interface ReplicaManagerOptions {
   /** The throttle on moves between log directories. */
   readonly alterLogDirsQuota: ReplicaQuota;
   readonly replicaSelection: ReplicaSelection;
-  /** For tests only: disables safety checks. */
-  readonly guards?: ReplicationSafetyChecks;
 }
 
 export interface AppendParams {
@@ -126,7 +123,7 @@ export class ReplicaManager {
   private isClosed = false;
 
   constructor(env: Env, options: ReplicaManagerOptions) {
-    const { brokerId, brokerEpoch, fetching, guards = REPLICATION_SAFETY_CHECKS } = options;
+    const { brokerId, brokerEpoch, fetching } = options;
     this.env = env;
     this.clock = env.clock;
     this.pace = new TimeSlicer(env.timers);
@@ -134,7 +131,6 @@ export class ReplicaManager {
     this.options = options;
     this.appends = new Appends({
       clock: env.clock,
-      guards,
       // Separate time slices, so that appends do not queue behind controller commands.
       pace: new TimeSlicer(env.timers),
       firstStepPace: new TimeSlicer(env.timers),
@@ -154,22 +150,17 @@ export class ReplicaManager {
     this.fetches = new Purgatory(env.timers);
     this.followerFetches = new Purgatory(env.timers);
     this.deletes = new Purgatory(env.timers);
-    this.context = this.createContext(guards);
-    const protocol = guards.truncatesByEpoch
-      ? fetching.protocol
-      : { ...fetching.protocol, truncatesOnFetch: false, knowsLeaderEpochs: false };
+    this.context = this.createContext();
     this.fetchers = new Fetchers(withLogger(env, 'kafka.server.ReplicaFetcherThread'), {
       ...fetching,
       brokerId,
       brokerEpoch,
-      protocol,
     });
     this.moves = new LogDirMoves(env, {
       logManager: options.logManager,
       maxBytes: fetching.maxBytes,
       backoffMs: fetching.backoffMs,
       quota: options.alterLogDirsQuota,
-      guards,
       lookup: (topicPartition) => this.lookup(topicPartition),
     });
     this.commandHandler = new ControllerCommandHandler({
@@ -181,7 +172,6 @@ export class ReplicaManager {
       pace: this.pace,
       moves: this.moves,
       listeners: this.listeners,
-      setsStrayLogsAside: guards.setsStrayLogsAside,
       createPartition: (topicPartition, topicId) =>
         new Partition(this.context, this.partitionListener, topicPartition, topicId),
       askController: options.askController,
@@ -196,14 +186,13 @@ export class ReplicaManager {
     });
   }
 
-  private createContext(guards: ReplicationSafetyChecks): PartitionContext {
+  private createContext(): PartitionContext {
     const { options } = this;
     return {
       brokerId: options.brokerId,
       clock: this.env.clock,
       timers: this.env.timers,
       log: this.env.log,
-      guards,
       isrChanges: options.isrChanges,
       counts: this.counts,
       replicaLagTimeMaxMs: options.replicaLagTimeMaxMs,

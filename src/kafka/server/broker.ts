@@ -14,7 +14,6 @@ import { connectionLimits } from '../config/connection-limits.ts';
 import { hasGroupConfigs } from '../config/group-rules.ts';
 import { logOptions, socketOptions } from '../config/part-options.ts';
 import { rejectUnsupportedSecuritySettings } from '../config/unsupported-security-settings.ts';
-import { COORDINATOR_SAFETY_CHECKS } from '../coordinator/safety-checks.ts';
 import { DynamicConfig } from '../dynamic-config/dynamic-config.ts';
 import { EntityConfigs } from '../dynamic-config/entity-configs.ts';
 import { FollowedConfigs } from '../dynamic-config/followed-configs.ts';
@@ -41,12 +40,12 @@ import type { ZkConnection } from '../zk/zk-connection.ts';
 import type { ConfigChange } from '../zk/znodes/config-change.ts';
 import { BrokerQuotas } from './broker-quotas.ts';
 import { type Coordination, createCoordination } from './coordinators/coordination.ts';
+import { type DeprecatedBrokerOptions, warnOfDeprecatedOptions } from './deprecated-options.ts';
 import { createHandlers } from './handlers/handlers.ts';
 import { HostedController } from './hosted-controller.ts';
 import { Loggers } from './loggers.ts';
 import { BrokerStatus } from './metrics/broker-status.ts';
 import { createReplication, type Replication } from './replication.ts';
-import { type DisabledChecks, disabledChecksOf, type SafetyCheckOptions } from './safety-check-options.ts';
 import { ShutdownHandover } from './shutdown-handover.ts';
 import { type Authorization, startAuthorization } from './startup/authorization.ts';
 import { type BrokerIdentity, claimDirectories, establishIdentity } from './startup/broker-identity.ts';
@@ -63,7 +62,7 @@ const NO_OVERRIDES: ReadonlyMap<string, string> = new Map();
 
 const UNCLEAN_ELECTION = 'unclean.leader.election.enable';
 
-export interface BrokerOptions extends SafetyCheckOptions {
+export interface BrokerOptions extends DeprecatedBrokerOptions {
   /** Opens ZooKeeper sessions, instead of connecting to `zookeeper.connect`. */
   readonly zookeeper?: OpenSession;
   /** Java's `-Dname=value` properties. `java.security.auth.login.config` names the JAAS file. */
@@ -145,7 +144,6 @@ class BrokerServer implements Broker {
   private readonly env: Env;
   private readonly loggers: Loggers;
   private readonly options: BrokerOptions;
-  private readonly disabledChecks: DisabledChecks;
   readonly metadata = new MetadataCache();
   private readonly dynamicConfig: DynamicConfig;
   private readonly topicConfigs: TopicConfigs;
@@ -181,7 +179,7 @@ class BrokerServer implements Broker {
     this.env = { ...env, log: this.loggers.log };
     this.dynamicConfig = new DynamicConfig(config, this.env.log);
     this.options = options;
-    this.disabledChecks = disabledChecksOf(options, this.env.log);
+    warnOfDeprecatedOptions(options, this.env.log);
     const isScraped = options.onObserved !== undefined || config.streamkeeperMetricsListener !== '';
     this.status = new BrokerStatus(this.env, { isScraped, process: options.process });
     this.status.requests.slowMs = config.streamkeeperSlowRequestMs;
@@ -288,11 +286,10 @@ class BrokerServer implements Broker {
       throttles,
       stores,
       controller: { alterPartition: (command) => this.askController(command) },
-      guards: this.disabledChecks,
     });
     this.replication = replication;
     const { replicas } = replication;
-    await replication.logReport?.publish(newLogDirs);
+    await replication.logReport.publish(newLogDirs);
     this.options.onReplicas?.(replicas);
     await this.serve({ identity, stores, zk, logs, replicas }, registrar, replication);
   }
@@ -324,8 +321,6 @@ class BrokerServer implements Broker {
       replicas,
       stores,
       events: this.events,
-      shareGuards: this.disabledChecks,
-      guards: { ...COORDINATOR_SAFETY_CHECKS, ...this.disabledChecks },
     });
     this.coordination = coordination;
     const commands = new BrokerCommands({
@@ -352,7 +347,6 @@ class BrokerServer implements Broker {
       registrar,
       replicaEnds,
       dialOf: (listenerName) => this.security.dialOf(listenerName),
-      remembersRestarts: this.disabledChecks.remembersRestarts ?? true,
     });
     this.hosted = hosted;
     const { controller } = hosted;
@@ -383,7 +377,6 @@ class BrokerServer implements Broker {
       configsApplied: async () => this.configFollower?.caughtUp(),
       acls: this.authorization?.acls,
       tokens: this.tokens?.manager,
-      guards: this.disabledChecks,
     });
     const quotas = new BrokerQuotas(env, this.dynamicConfig, this.entities);
     const table = new HandlerTable(handlers, () => features.features);
@@ -413,7 +406,7 @@ class BrokerServer implements Broker {
     await firstMetadata(env, metadata, this, stores.election, this.authorization !== undefined);
     // With an inner ZooKeeper, this broker is the only controller, and its first events elect the leaders.
     if (this.options.ownZooKeeper?.net !== undefined) await controller.idle();
-    await logReport?.start(this.brokerEpoch);
+    await logReport.start(this.brokerEpoch);
     const { brokerId } = this;
     const { groups } = coordination;
     this.status.serve({
@@ -527,7 +520,7 @@ class BrokerServer implements Broker {
     if (this.status.phase === 'serving') await this.leaveCluster();
     this.status.stop();
     this.controllerClient?.close();
-    this.replication?.logReport?.close();
+    this.replication?.logReport.close();
     this.replication?.replicaEnds.close();
     this.configFollower?.stop();
     this.authorization?.stop();

@@ -31,7 +31,6 @@ export interface HostedControllerDependencies {
   readonly registrar: BrokerRegistrar;
   readonly replicaEnds: ReplicaEndsPort;
   readonly dialOf: (listenerName: string) => Dial;
-  readonly remembersRestarts: boolean;
 }
 
 /** A broker's candidate for the controller role, with its connections to the brokers. */
@@ -74,7 +73,6 @@ export class HostedController {
       recoveryWaitMs: () => recoveryWaitMs(config()),
       ...fixedSettings(config()),
       knownTopicId: (topic) => metadata.image.topic(topic)?.id,
-      remembersRestarts: deps.remembersRestarts,
       registerBroker: () => registrar.register(),
     });
   }

@@ -14,10 +14,6 @@ import { ZooKeeperIsrChanges } from '../inter-broker/zookeeper-isr-changes.ts';
 import type { LogManager } from '../log/log-manager.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import { type AlterPartitionPort, AlterPartitionQueue } from '../replica/partition/isr-changes.ts';
-import {
-  REPLICATION_SAFETY_CHECKS,
-  type ReplicationSafetyChecks,
-} from '../replica/partition/safety-checks.ts';
 import type { ReplicaSelection } from '../replica/read-replica.ts';
 import { ReplicaManager } from '../replica/replica-manager.ts';
 import type { ZkStores } from '../zk/stores.ts';
@@ -44,15 +40,12 @@ export interface ReplicationDependencies {
   readonly throttles: ReplicationThrottles;
   readonly stores: Pick<ZkStores, 'brokers' | 'topics' | 'notifications' | 'election'>;
   readonly controller: AlterPartitionPort;
-  /** Safety checks to disable; none by default. */
-  readonly guards: Partial<ReplicationSafetyChecks> | undefined;
 }
 
 export interface Replication {
   readonly replicas: ReplicaManager;
   readonly replicaEnds: ReplicaEnds;
-  /** Undefined if that safety check is disabled. */
-  readonly logReport: LogReport | undefined;
+  readonly logReport: LogReport;
   close(): void;
 }
 
@@ -63,7 +56,6 @@ export function createReplication(deps: ReplicationDependencies): Replication {
   const isrChanges = interBrokerVersions(config.interBrokerProtocolVersion).isAlterPartitionSupported
     ? new AlterPartitionQueue(env, { brokerId, brokerEpoch }, deps.controller)
     : new ZooKeeperIsrChanges(env, stores.topics, stores.notifications);
-  const guards = { ...REPLICATION_SAFETY_CHECKS, ...deps.guards };
   // A log directory failure event makes the controller resend all partition states and learn which replicas
   // are online.
   const askController = (): void => {
@@ -82,14 +74,12 @@ export function createReplication(deps: ReplicationDependencies): Replication {
       requestTimeoutMs: config.replicaSocketTimeoutMs,
     }),
   );
-  const logReport = guards.findsLostLogs
-    ? new LogReport({
-        ...deps,
-        askController,
-        allowsUncleanElection: (topic) => topicConfigs.settingsOf(topic).uncleanLeaderElectionEnable,
-        recoveryWaitMs: () => recoveryWaitMs(deps.config()),
-      })
-    : undefined;
+  const logReport = new LogReport({
+    ...deps,
+    askController,
+    allowsUncleanElection: (topic) => topicConfigs.settingsOf(topic).uncleanLeaderElectionEnable,
+    recoveryWaitMs: () => recoveryWaitMs(deps.config()),
+  });
   const replicas = new ReplicaManager(env, {
     brokerId,
     brokerEpoch,
@@ -102,8 +92,7 @@ export function createReplication(deps: ReplicationDependencies): Replication {
     replicaLagTimeMaxMs: config.replicaLagTimeMaxMs,
     isrChanges,
     askController,
-    withheld: (state) => logReport?.withheld(state),
-    guards,
+    withheld: (state) => logReport.withheld(state),
     leaderQuota: throttles.leader,
     alterLogDirsQuota: throttles.alterLogDirs,
     replicaSelection: selectionOf(config),

@@ -9,7 +9,6 @@ import {
   problem,
 } from './acknowledgements.ts';
 import { type AcquiredRange, type AcquireRequest, Acquisition, type BatchBounds } from './acquisition.ts';
-import type { ShareSafetyChecks } from './safety-checks.ts';
 import { type Span, Spans } from './spans.ts';
 
 export type DeliverySettings = Pick<
@@ -45,14 +44,12 @@ export interface Unwritten {
  */
 export class InFlight {
   private readonly spans: Spans;
-  private readonly guards: ShareSafetyChecks;
   private lastChange = 0;
   private writtenChange = 0;
 
   /** The batches ascend and do not overlap. */
-  constructor(startOffset: number, batches: readonly StateBatch[], guards: ShareSafetyChecks) {
+  constructor(startOffset: number, batches: readonly StateBatch[]) {
     this.spans = new Spans(startOffset);
-    this.guards = guards;
     for (const { firstOffset, lastOffset, deliveryState, deliveryCount } of batches) {
       this.spans.extendTo(firstOffset - 1);
       this.spans.extendTo(lastOffset);
@@ -112,10 +109,7 @@ export class InFlight {
       while (at < batches.length && batches[at]?.isAborted === isAborted) at++;
       const stretch = batches.slice(begin, at);
       const next = (stretch.at(-1)?.last ?? from) + 1;
-      const first =
-        isAborted === true && this.guards.passesOverAborted
-          ? next
-          : Math.max(from, stretch[0]?.first ?? from);
+      const first = isAborted === true ? next : Math.max(from, stretch[0]?.first ?? from);
       this.skip(from, first - 1);
       if (first < next) acquisition.take(first, stretch);
       from = next;
@@ -191,10 +185,8 @@ export class InFlight {
     this.writtenChange = change;
   }
 
-  private readonly isAvailable = ({ state, change, deliveryCount }: Span): boolean => {
-    if (state === DeliveryState.available) return change <= this.writtenChange;
-    return !this.guards.locksAcquiredRecords && state === DeliveryState.acquired && deliveryCount === 1;
-  };
+  private readonly isAvailable = ({ state, change }: Span): boolean =>
+    state === DeliveryState.available && change <= this.writtenChange;
 
   private refusalOf(
     memberId: string,
@@ -242,7 +234,7 @@ export class InFlight {
   }
 
   private release(span: Span, { shareDeliveryCountLimit }: DeliverySettings): void {
-    const isSpent = span.deliveryCount >= shareDeliveryCountLimit && this.guards.limitsDeliveries;
+    const isSpent = span.deliveryCount >= shareDeliveryCountLimit;
     this.set(span, isSpent ? DeliveryState.archived : DeliveryState.available);
   }
 
@@ -254,9 +246,6 @@ export class InFlight {
 
   private advance(): void {
     const { spans } = this;
-    if (!this.guards.keepsUnfinishedRecords) {
-      spans.startAt(spans.all.findLast(({ state }) => state === DeliveryState.acknowledged)?.first ?? 0);
-    }
     spans.startAt(spans.all.find(({ state }) => !isDone(state))?.first ?? spans.end);
   }
 }

@@ -10,7 +10,6 @@ import { type AcknowledgementBatch, type Problem, problem } from './acknowledgem
 import type { AcquiredRange, AcquireRequest } from './acquisition.ts';
 import type { Moment } from './in-flight.ts';
 import { bytesBetween } from './read-batches.ts';
-import type { ShareSafetyChecks } from './safety-checks.ts';
 import { bytesFrom, firstOffsetOf, type ReadLimits, ShareReader } from './share-reader.ts';
 import { StateSync } from './state-sync.ts';
 
@@ -18,7 +17,6 @@ import { StateSync } from './state-sync.ts';
 export interface ShareContext {
   readonly env: Pick<Env, 'clock' | 'timers' | 'log'>;
   readonly keeper: StateKeeper;
-  readonly guards: ShareSafetyChecks;
   readonly settingsOf: (groupId: string) => GroupSettings;
 }
 
@@ -65,7 +63,7 @@ export class SharePartition {
   private expiry: { readonly timer: Timer; readonly deadlineMs: number } | undefined;
 
   constructor(context: ShareContext, key: ShareKey, replica: Partition, owner: ShareOwner) {
-    const { env, keeper, guards } = context;
+    const { env, keeper } = context;
     this.context = context;
     this.key = key;
     this.replica = replica;
@@ -74,7 +72,6 @@ export class SharePartition {
       env,
       key,
       keeper,
-      guards,
       leaderEpoch: () => replica.leaderEpoch,
       logEndOffset: () => this.log.logEndOffset,
       firstOffset: () => firstOffsetOf(this.log, this.settings.shareAutoOffsetReset, env.clock.nowMs()),

@@ -10,7 +10,6 @@ import {
 } from '../coordinator/share/state-requests.ts';
 import { NO_PROBLEM, type Problem, problem } from './acknowledgements.ts';
 import { InFlight } from './in-flight.ts';
-import type { ShareSafetyChecks } from './safety-checks.ts';
 import { problemOfRead } from './share-reader.ts';
 import { StoredState } from './stored-state.ts';
 
@@ -18,7 +17,6 @@ export interface StateSyncDependencies {
   readonly env: Pick<Env, 'clock' | 'timers' | 'log'>;
   readonly key: ShareKey;
   readonly keeper: StateKeeper;
-  readonly guards: ShareSafetyChecks;
   readonly leaderEpoch: () => number;
   readonly logEndOffset: () => number;
   /** The offset at which the group starts if it has never read the partition. */
@@ -97,7 +95,6 @@ export class StateSync {
     const { inFlight } = this;
     if (inFlight === undefined || inFlight.isDurable) return NO_PROBLEM;
     this.work();
-    if (!this.deps.guards.answersWhenDurable) return NO_PROBLEM;
     return new Promise((answer) => this.waiting.push({ change: inFlight.change, answer }));
   }
 
@@ -184,7 +181,7 @@ export class StateSync {
       if (answer.errorCode === ErrorCode.NONE) return void parts.onLost();
     }
     if (answer.errorCode !== ErrorCode.NONE) return answer;
-    this.inFlight = new InFlight(stored.startOffset, stored.batches, parts.guards);
+    this.inFlight = new InFlight(stored.startOffset, stored.batches);
     this.clearedDoubts = doubts;
     return answer;
   }

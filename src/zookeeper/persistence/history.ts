@@ -9,8 +9,6 @@ export interface HistoryOptions {
   maxRecordBytes: number;
   /** A longer history is not read. */
   maxBytes: number;
-  /** See the safety check `historyFromSnapshotOn`. */
-  isFromSnapshotOn: boolean;
 }
 
 /**
@@ -25,14 +23,14 @@ export async function loggedHistory(
   zxid: number,
   last: number,
 ): Promise<LoggedTxn[]> {
-  const { snapDirectory, logDirectory, maxRecordBytes, maxBytes, isFromSnapshotOn } = options;
+  const { snapDirectory, logDirectory, maxRecordBytes, maxBytes } = options;
   const first = logsFrom(listLogs(env.disk, logDirectory), zxid)[0];
   if (first === undefined || first.zxid > zxid) return [];
   // One zxid may have two snapshots with different compression.
   const snapshots = [...new Set(listSnapshots(env.disk, snapDirectory).map((snapshot) => snapshot.zxid))];
   const oldest = snapshots.at(-1);
-  if (isFromSnapshotOn && (oldest === undefined || oldest > zxid)) return [];
-  const toMeet = isFromSnapshotOn ? snapshots.filter((each) => each > zxid && each <= last) : [];
+  if (oldest === undefined || oldest > zxid) return [];
+  const toMeet = snapshots.filter((each) => each > zxid && each <= last);
   let txns: LoggedTxn[] = [];
   let bytes = 0;
   for await (const chunk of scanTxns(env, logDirectory, first.zxid, maxRecordBytes)) {

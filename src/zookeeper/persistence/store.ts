@@ -58,13 +58,6 @@ export interface StoreOptions {
   maxStoredBytes: number;
   /** TREE_PACE by default. */
   pace?: TreePace | undefined;
-  /** Safety checks that protect acknowledged writes. All are enabled by default. */
-  guards?: StoreSafetyChecks | undefined;
-}
-
-export interface StoreSafetyChecks {
-  readonly snapshotsTellTheirEnd: boolean;
-  readonly historyFromSnapshotOn: boolean;
 }
 
 /** ZooKeeper 3.9's defaults; sizes in bytes. */
@@ -217,9 +210,7 @@ export class Store {
    */
   readHistory(zxid: number, last: number, maxBytes: number): Promise<LoggedTxn[]> {
     const { snapDirectory, logDirectory, options } = this;
-    const { maxStoredBytes: maxRecordBytes, guards } = options;
-    const isFromSnapshotOn = guards?.historyFromSnapshotOn ?? true;
-    const history = { snapDirectory, logDirectory, maxRecordBytes, maxBytes, isFromSnapshotOn };
+    const history = { snapDirectory, logDirectory, maxRecordBytes: options.maxStoredBytes, maxBytes };
     return loggedHistory(this.env, history, zxid, last);
   }
 
@@ -321,8 +312,7 @@ export class Store {
     const { env, options } = this;
     const later = snapshots.filter((snapshot) => snapshot.zxid > zxid);
     const latest = snapshots[later.length];
-    const checksEnd = options.guards?.snapshotsTellTheirEnd ?? true;
-    if (latest === undefined || !checksEnd || !(await looksComplete(env.disk, latest))) return later;
+    if (latest === undefined || !(await looksComplete(env.disk, latest))) return later;
     const end = (await snapshotEnd(env.disk, latest, options.maxStoredBytes)) ?? Number.POSITIVE_INFINITY;
     return end > zxid ? [...later, latest] : later;
   }

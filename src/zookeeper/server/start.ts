@@ -10,7 +10,6 @@ import { storedLimitBytes } from '../../wire/jute/limits.ts';
 import { TREE_PACE, type TreePace } from '../persistence/snapshot-writer.ts';
 import { Store } from '../persistence/store.ts';
 import { DataTree, type TxnObserver } from '../tree/data-tree.ts';
-import { ZAB_SAFETY_CHECKS, type ZabSafetyChecks } from '../zab/safety-checks.ts';
 import type { MemberView } from './admin/admin-commands.ts';
 import { FourLetterWords } from './admin/four-letter-words.ts';
 import { openOperatorPorts } from './admin/operator-ports.ts';
@@ -62,10 +61,21 @@ export interface ZooKeeperServerHooks {
   process?: ProcessFacts;
   /** @internal The history to record events in. Default: a new one. */
   events?: EventHistory | undefined;
-  /** @internal For tests: disables each safety check that is set to `false`. */
-  unsafeDisabledChecks?: Partial<ZabSafetyChecks>;
-  /** @deprecated Disabling a safety check can lose acknowledged writes. Remove this option. */
-  guards?: Partial<ZabSafetyChecks>;
+  /** @deprecated Has no effect: safety checks cannot be disabled. Remove this option. */
+  guards?: Partial<
+    Record<
+      | 'historyBeforeEpoch'
+      | 'historyBeforeAck'
+      | 'proposalsOutliveNewLeader'
+      | 'newLeaderAckFirst'
+      | 'noHoles'
+      | 'countsWhatLearnersKeep'
+      | 'replayDeletesSubtrees'
+      | 'snapshotsTellTheirEnd'
+      | 'historyFromSnapshotOn',
+      boolean
+    >
+  >;
   /**
    * How fast the tree is serialized, to disk and to learners. Small, delayed chunks let a simulation change a
    * small tree mid-snapshot, as real load does with a large one.
@@ -84,11 +94,7 @@ export async function startZooKeeperServer(
   hooks: ZooKeeperServerHooks = {},
 ): Promise<RunningZooKeeperServer> {
   if (hooks.guards !== undefined) {
-    env.log.error('this deprecated option disables safety checks and can lose data; remove it', {
-      option: 'guards',
-    });
-    const { guards, ...others } = hooks;
-    return startZooKeeperServer(env, options, { ...others, unsafeDisabledChecks: guards });
+    env.log.warn('this deprecated option has no effect; remove it', { option: 'guards' });
   }
   const config = completeConfig(options);
   const security = await loadSecurity(env, config);
@@ -125,7 +131,6 @@ function emptyTree(env: Env, config: ZooKeeperServerConfig, hooks: ZooKeeperServ
     observer: hooks.observer,
     extendedTypes: config.extendedTypesEnabled,
     digest: config.digestEnabled,
-    deletesSubtrees: hooks.unsafeDisabledChecks?.replayDeletesSubtrees ?? true,
     random: env.random,
   });
 }
@@ -144,7 +149,6 @@ function openStore(env: Env, config: ZooKeeperServerConfig, hooks: ZooKeeperServ
     autoCreateDatabase: config.autoCreateDatabase,
     maxStoredBytes: storedLimitBytes(config.maxBufferBytes, config.maxBufferExtraBytes),
     pace: { ...TREE_PACE, ...hooks.treePace },
-    guards: { ...ZAB_SAFETY_CHECKS, ...hooks.unsafeDisabledChecks },
   });
 }
 
@@ -267,7 +271,7 @@ async function standalone({
 
 async function member(dependencies: ServerDependencies, ensemble: EnsembleConfig): Promise<Started> {
   const { env, config, store, security, hooks, events, failed } = dependencies;
-  const { observer, unsafeDisabledChecks: guards } = hooks;
+  const { observer } = hooks;
   // Keep disk writes off the main thread: the other members continue if this disk stalls, and so must this
   // server's clients.
   for (const directory of [config.dataDir, config.dataLogDir]) env.disk.distrust?.(`${directory}/version-2`);
@@ -279,7 +283,6 @@ async function member(dependencies: ServerDependencies, ensemble: EnsembleConfig
     security,
     events,
     observer,
-    guards,
     failed,
   });
   const { core } = peer;

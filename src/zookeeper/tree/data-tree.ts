@@ -50,8 +50,6 @@ export interface DataTreeOptions {
   extendedTypes?: boolean;
   /** zookeeper.digest.enabled: whether to keep the tree digest. */
   digest?: boolean;
-  /** See the safety check `replayDeletesSubtrees`. Default true. */
-  deletesSubtrees?: boolean;
   /**
    * Source of the key for hashing names. Without it, clients could choose colliding names to slow lookups.
    */
@@ -89,7 +87,6 @@ export class DataTree {
   private readonly quotas = new QuotaPaths();
   private readonly treeDigest = new TreeDigest();
   private readonly keepsDigest: boolean;
-  private readonly deletesSubtrees: boolean;
   readonly extendedTypes: boolean;
   readonly observer: TxnObserver | undefined;
   private listener: TreeListener | undefined;
@@ -102,7 +99,6 @@ export class DataTree {
     this.observer = options.observer;
     this.extendedTypes = options.extendedTypes ?? false;
     this.keepsDigest = options.digest ?? true;
-    this.deletesSubtrees = options.deletesSubtrees ?? true;
     this.addSystemNodes();
   }
 
@@ -258,7 +254,8 @@ export class DataTree {
     }
     const node = this.nodes.get(path);
     if (node === undefined) return ErrorCode.NONODE;
-    if (this.deletesSubtrees && node.childCount > 0) this.deleteBelow(path);
+    // During replay, the node may have children that a fuzzy snapshot took from a later state.
+    if (node.childCount > 0) this.deleteBelow(path);
     this.treeDigest.remove(node.digest);
     this.nodes.delete(path);
     const acl = this.aclOf(node);

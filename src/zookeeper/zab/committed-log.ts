@@ -1,6 +1,5 @@
 import { unpinned } from '../../base/own-bytes.ts';
 import { follows } from '../../wire/zookeeper/zxid.ts';
-import { ZAB_SAFETY_CHECKS, type ZabSafetyChecks } from './safety-checks.ts';
 
 /** An encoded transaction, as stored in the log and sent in proposals. */
 export interface HistoryTxn {
@@ -17,18 +16,16 @@ const DEFAULT_LIMIT = 500;
  */
 export class CommittedLog {
   private readonly limit: number;
-  private readonly guards: ZabSafetyChecks;
   private txns: HistoryTxn[] = [];
   private holds = 0;
 
-  constructor(limit = DEFAULT_LIMIT, guards: ZabSafetyChecks = ZAB_SAFETY_CHECKS) {
-    this.guards = guards;
+  constructor(limit = DEFAULT_LIMIT) {
     this.limit = limit;
   }
 
   add(txn: HistoryTxn): void {
     const last = this.txns.at(-1);
-    if (last !== undefined && this.guards.noHoles && !follows(last.zxid, txn.zxid)) this.txns = [];
+    if (last !== undefined && !follows(last.zxid, txn.zxid)) this.txns = [];
     this.txns.push({ zxid: txn.zxid, payload: unpinned(txn.payload) });
     // Trim in batches, because a shift per transaction would move the whole array.
     if (this.holds === 0 && this.txns.length >= this.limit * 2) this.txns = this.txns.slice(-this.limit);

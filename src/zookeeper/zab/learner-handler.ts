@@ -17,7 +17,6 @@ import {
   readRevalidate,
   revalidatedPacket,
 } from './packets.ts';
-import { ZAB_SAFETY_CHECKS } from './safety-checks.ts';
 import { type History, planSync } from './synchronisation.ts';
 import type { ZabMetrics } from './zab-metrics.ts';
 
@@ -302,13 +301,10 @@ export class LearnerHandler {
       if (plan.txns.length > 0) link.sendStream(committedPackets(plan.txns), taken);
       sentZxid = Math.max(plan.zxid, plan.txns.at(-1)?.zxid ?? 0);
     }
-    const { countsWhatLearnersKeep, proposalsOutliveNewLeader } = master.history.guards ?? ZAB_SAFETY_CHECKS;
-    if (countsWhatLearnersKeep) master.takeBackAcks(this.id, sentZxid);
-    const newLeader = newLeaderPacket(makeZxid(epoch, 0), master.newestConfig);
+    master.takeBackAcks(this.id, sentZxid);
     // 3.9 sends NEWLEADER last, but followers of 3.5.10 to 3.8 then drop the uncommitted proposals.
-    if (proposalsOutliveNewLeader) link.send(newLeader);
+    link.send(newLeaderPacket(makeZxid(epoch, 0), master.newestConfig));
     this.sendOutstanding(sentZxid);
-    if (!proposalsOutliveNewLeader) link.send(newLeader);
     this.state = 'syncing';
   }
 

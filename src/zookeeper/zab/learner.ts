@@ -22,7 +22,6 @@ import {
   requestPacket,
   revalidatePacket,
 } from './packets.ts';
-import { ZAB_SAFETY_CHECKS, type ZabSafetyChecks } from './safety-checks.ts';
 import type { ZabMetrics } from './zab-metrics.ts';
 
 /** The state of the following or observing server. It changes, so it is read on every use. */
@@ -78,8 +77,6 @@ export interface LearnerPorts {
 export interface LearnerOptions {
   peer: LearnerPeer;
   ports: LearnerPorts;
-  /** Defaults to all safety checks enabled. */
-  guards?: ZabSafetyChecks;
   log: Log;
   metrics: ZabMetrics;
   /** Observers receive only committed transactions, while followers also acknowledge proposals. */
@@ -112,7 +109,6 @@ export class Learner {
   private readonly peer: LearnerPeer;
   private readonly ports: LearnerPorts;
   private readonly options: LearnerOptions;
-  private readonly guards: ZabSafetyChecks;
   private state: 'new' | 'discovery' | 'choosing' | 'syncing' | 'synced' | 'serving' = 'new';
   private busy = false;
   private epoch = 0;
@@ -127,7 +123,6 @@ export class Learner {
 
   constructor(options: LearnerOptions) {
     this.options = options;
-    this.guards = options.guards ?? ZAB_SAFETY_CHECKS;
     this.peer = options.peer;
     this.ports = options.ports;
   }
@@ -308,7 +303,7 @@ export class Learner {
   private isNext({ entry }: EncodedTxn): boolean {
     const { zxid } = entry.header;
     if (zxid <= this.lastQueuedZxid) return false;
-    if (this.guards.noHoles && !follows(this.lastQueuedZxid, zxid)) {
+    if (!follows(this.lastQueuedZxid, zxid)) {
       throw new ProtocolError(
         `zxid 0x${zxid.toString(16)} does not follow 0x${this.lastQueuedZxid.toString(16)}: transactions are missing`,
       );
@@ -372,38 +367,29 @@ export class Learner {
       this.leaderConfig = readConfig(data, 'NEWLEADER');
       this.ports.proposeConfig(this.leaderConfig);
     }
-    const { guards } = this;
-    const { isObserver } = this.options;
-    const makeDurable: Step = (next) => this.ports.whenDurable(next);
-    const enter: Step = (next) => this.ports.enterEpoch(this.epoch, next);
-    const acknowledge: Step = (next) => {
-      this.ports.send(plainPacket(PacketType.ACK, zxid));
-      next();
-    };
-    const steps = [
-      ...(guards.historyBeforeEpoch ? [] : [enter]),
-      ...(guards.historyBeforeAck ? [] : [acknowledge]),
-      makeDurable,
-      ...(guards.historyBeforeEpoch ? [enter] : []),
-      ...(guards.historyBeforeAck ? [acknowledge] : []),
-    ];
+    // The history is durable before the epoch is stored (ZOOKEEPER-3911, 4643), and both before the ACK
+    // (ZOOKEEPER-3023, 4646, 4785).
     this.work((done) =>
-      inOrder(steps, () => {
-        this.state = 'synced';
-        if (!isObserver) for (const txn of this.pending) this.ports.append(txn);
-        if (!guards.proposalsOutliveNewLeader) this.pending = [];
-        done();
-      }),
+      this.ports.whenDurable(() =>
+        this.ports.enterEpoch(this.epoch, () => {
+          this.ports.send(plainPacket(PacketType.ACK, zxid));
+          this.state = 'synced';
+          // Uncommitted proposals stay pending until their COMMIT (ZOOKEEPER-4394).
+          if (!this.options.isObserver) for (const txn of this.pending) this.ports.append(txn);
+          done();
+        }),
+      ),
     );
   }
 
   /** Acknowledges durable transactions, except those covered by the ACK of NEWLEADER. */
   logged(txns: readonly EncodedTxn[]): void {
-    if ((!this.isSynced && this.guards.newLeaderAckFirst) || this.options.isObserver) return;
+    // The leader expects the ACK of NEWLEADER first (ZOOKEEPER-4685).
+    if (!this.isSynced || this.options.isObserver) return;
     for (const { entry } of txns) {
       const { zxid } = entry.header;
       // Transactions that were committed before NEWLEADER are covered by its ACK.
-      if (epochOf(zxid) !== this.epoch && this.guards.newLeaderAckFirst) continue;
+      if (epochOf(zxid) !== this.epoch) continue;
       const { metrics } = this.options;
       metrics.age(metrics.ackCreationMs, entry.header);
       this.ports.send(plainPacket(PacketType.ACK, zxid));
@@ -440,14 +426,6 @@ export class Learner {
   revalidate(sessionId: bigint, timeoutMs: number): void {
     this.ports.send(revalidatePacket(sessionId, timeoutMs));
   }
-}
-
-/** An asynchronous step that calls `next` when it is done. */
-type Step = (next: () => void) => void;
-
-function inOrder([first, ...rest]: readonly Step[], done: () => void): void {
-  if (first === undefined) done();
-  else first(() => inOrder(rest, done));
 }
 
 /**

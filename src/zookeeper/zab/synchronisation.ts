@@ -1,7 +1,6 @@
 import { follows } from '../../wire/zookeeper/zxid.ts';
 import { counterOf, epochOf } from '../pipeline/zxid.ts';
 import type { HistoryTxn } from './committed-log.ts';
-import type { ZabSafetyChecks } from './safety-checks.ts';
 
 /** The leader's transaction history. */
 export interface History {
@@ -9,8 +8,6 @@ export interface History {
   readonly lastProcessedZxid: number;
   /** The most recent committed transactions, without gaps, oldest first. */
   committed(): readonly HistoryTxn[];
-  /** Defaults to all safety checks enabled. */
-  readonly guards?: ZabSafetyChecks;
 }
 
 /**
@@ -47,9 +44,8 @@ export function planSync(
   if (peerLastZxid > maxZxid && !isFirstOfEpoch(peerLastZxid)) {
     return { type: 'TRUNC', zxid: maxZxid, txns: [] };
   }
-  const mayHaveHoles = history.guards?.noHoles === false;
   if (peerLastZxid >= minZxid && peerLastZxid <= maxZxid) {
-    return fromTxns(committed, { peerLastZxid, maxZxid, mayHaveHoles });
+    return fromTxns(committed, { peerLastZxid, maxZxid });
   }
   if (peerLastZxid > maxZxid) return SNAP;
   if (logged === undefined) return undefined;
@@ -60,18 +56,18 @@ export function planSync(
   const last = txns.at(-1);
   if (first === undefined || last === undefined || first.zxid > peerLastZxid) return SNAP;
   if (last.zxid !== lastProcessedZxid && !isFirstOfEpoch(lastProcessedZxid)) return SNAP;
-  return fromTxns(txns, { peerLastZxid, maxZxid, mayHaveHoles });
+  return fromTxns(txns, { peerLastZxid, maxZxid });
 }
 
 function fromTxns(
   txns: readonly HistoryTxn[],
-  { peerLastZxid, maxZxid, mayHaveHoles }: { peerLastZxid: number; maxZxid: number; mayHaveHoles: boolean },
+  { peerLastZxid, maxZxid }: { peerLastZxid: number; maxZxid: number },
 ): SyncPlan {
   const later = txns.findIndex((txn) => txn.zxid > peerLastZxid);
   const at = later === -1 ? txns.length : later;
   const before = txns[at - 1];
   const missing = txns.slice(at);
-  if (!mayHaveHoles && hasHole(before === undefined ? missing : [before, ...missing])) return SNAP;
+  if (hasHole(before === undefined ? missing : [before, ...missing])) return SNAP;
   if (before?.zxid === peerLastZxid || isFirstOfEpoch(peerLastZxid)) {
     return { type: 'DIFF', zxid: maxZxid, txns: missing };
   }

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { ReplicationSafetyChecks } from '../../../src/kafka/replica/partition/safety-checks.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import type { Draft } from '../../../src/wire/kafka/schema/index.ts';
 import { ClusterSimulation } from '../../support/kafka/cluster-simulation.ts';
@@ -8,11 +7,8 @@ import { LeaderAndIsr, StopReplica, UpdateMetadata } from '../../support/kafka/p
 import { ConnectionLostError } from '../../support/kafka/raw-kafka-client.ts';
 
 /** Two brokers, of which 1 was the controller of epoch 1 and 2 is that of epoch 2; topic `t` is led by 2. */
-async function afterFailover(
-  tell: (cluster: ClusterSimulation) => Promise<void>,
-  guards: Partial<ReplicationSafetyChecks> = {},
-): Promise<void> {
-  const cluster = new ClusterSimulation(3, {}, guards);
+async function afterFailover(tell: (cluster: ClusterSimulation) => Promise<void>): Promise<void> {
+  const cluster = new ClusterSimulation(3);
   await cluster.run(2, async () => {
     await cluster.createTopic('t', [[2]]);
     cluster.kill(1);
@@ -114,15 +110,6 @@ describe('a stale command', () => {
       await assert.rejects(deleteReplicaLate(cluster), ConnectionLostError);
       assert.ok(hasLog(cluster));
     }));
-
-  it('would delete the replica without the connection check', () =>
-    afterFailover(
-      async (cluster) => {
-        await deleteReplicaLate(cluster);
-        assert.ok(!hasLog(cluster));
-      },
-      { refusesLateCommands: false },
-    ));
 
   it('is sent again by a controller that does still use the connection', async () => {
     const cluster = new ClusterSimulation(4);

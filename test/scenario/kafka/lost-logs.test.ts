@@ -73,6 +73,7 @@ describe('the last in-sync replica, after it has lost its log', () => {
       new ClusterSimulation(1).run(3, async (cluster) => {
         await loseLastReplica(cluster, loss);
         await start(cluster, 3, 1, 2);
+        assert.equal(recordsOf(cluster, 2), 10, 'broker 2 has lost records');
         await cluster.stop(3);
         await start(cluster, 3);
         assert.equal((await stateOf(cluster))?.leader, -1);
@@ -94,13 +95,6 @@ describe('the last in-sync replica, after it has lost its log', () => {
         );
       }));
   }
-
-  it('empties the other replicas without the safety check', () =>
-    new ClusterSimulation(1, {}, { findsLostLogs: false }).run(3, async (cluster) => {
-      await loseLastReplica(cluster, 'a replaced disk');
-      await start(cluster, 3, 1, 2);
-      assert.equal(recordsOf(cluster, 2), 0);
-    }));
 
   it('leads again when its disk is back', () =>
     new ClusterSimulation(2).run(3, async (cluster) => {

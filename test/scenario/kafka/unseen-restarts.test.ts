@@ -16,10 +16,10 @@ const settledPath = '/controller_epoch/settled';
  * Broker 1 is the controller and dies. Broker 2 leads partition 0 of `t`, with 3 and 4 in sync. No new
  * controller is elected yet.
  */
-async function withoutController({ cluster, settle }: ControllerStory, forgetsRestarts = false) {
+async function withoutController({ cluster, settle }: ControllerStory) {
   const one = await cluster.start(1);
   await settle();
-  for (const id of [2, 3, 4]) await cluster.start(id, { staysOut: true, forgetsRestarts });
+  for (const id of [2, 3, 4]) await cluster.start(id, { staysOut: true });
   await settle();
   await one.stores.topics.create('t', { topicId: someTopicId, partitions: assignment([2, 3, 4]) });
   await settle();
@@ -27,9 +27,9 @@ async function withoutController({ cluster, settle }: ControllerStory, forgetsRe
 }
 
 /** A new incarnation, which starts without the machine's unflushed data. */
-async function restart({ cluster }: ControllerStory, id: number, forgetsRestarts = false): Promise<void> {
+async function restart({ cluster }: ControllerStory, id: number): Promise<void> {
   await cluster.kill(id);
-  await cluster.start(id, { staysOut: true, forgetsRestarts });
+  await cluster.start(id, { staysOut: true });
 }
 
 /**
@@ -53,16 +53,13 @@ function leadership({ zooKeeper }: ControllerStory): unknown[] {
   return [leader, leaderEpoch, isr];
 }
 
-for (const forgets of [false, true]) {
-  const end = forgets ? 'stays in sync when nobody remembers who has been dealt with' : 'leaves the ISR';
-  controllerScenario(`a broker whose restart hides behind a later write ${end}`, async (story) => {
-    await withoutController(story, forgets);
-    await restart(story, 3, forgets);
-    await writeState(story, [2, 3, 4]);
-    await electFour(story);
-    assert.deepEqual(leadership(story), forgets ? [2, 0, [2, 3, 4]] : [2, 1, [2, 4]]);
-  });
-}
+controllerScenario('a broker whose restart hides behind a later write leaves the ISR', async (story) => {
+  await withoutController(story);
+  await restart(story, 3);
+  await writeState(story, [2, 3, 4]);
+  await electFour(story);
+  assert.deepEqual(leadership(story), [2, 1, [2, 4]]);
+});
 
 controllerScenario('a leader whose restart hides behind a later write leads no more', async (story) => {
   await withoutController(story);

@@ -3,7 +3,6 @@ import type { SimHost } from '../../../src/env/sim/sim-host.ts';
 import { type RunOptions, Simulation } from '../../../src/env/sim/simulation.ts';
 import { loadBrokerConfig } from '../../../src/kafka/config/broker-config.ts';
 import type { RequestInterceptor } from '../../../src/kafka/network/request-dispatcher.ts';
-import type { ReplicationSafetyChecks } from '../../../src/kafka/replica/partition/safety-checks.ts';
 import { type Broker, type BrokerOptions, startBroker } from '../../../src/kafka/server/broker.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import type { MetadataResponse } from '../../../src/wire/kafka/messages/03-metadata.ts';
@@ -29,18 +28,11 @@ export class ClusterSimulation {
   /** Request interceptors for brokers that start from now on. */
   readonly interceptors: RequestInterceptor[] = [];
   private readonly settings: Readonly<Record<string, string>>;
-  private readonly guards: Partial<ReplicationSafetyChecks>;
   private readonly hosts = new Map<number, SimHost>();
 
-  /** `guards` names the safety checks to disable in its brokers. */
-  constructor(
-    seed: number,
-    settings: Readonly<Record<string, string>> = {},
-    guards: Partial<ReplicationSafetyChecks> = {},
-  ) {
+  constructor(seed: number, settings: Readonly<Record<string, string>> = {}) {
     this.sim = new Simulation({ seed });
     this.settings = settings;
-    this.guards = guards;
   }
 
   /** Starts ZooKeeper and `brokers` brokers, runs `test` in virtual time, and stops them even if it fails. */
@@ -88,7 +80,7 @@ export class ClusterSimulation {
       ...settings,
     };
     const given = Object.entries(properties).map(([key, value]) => ({ key, value, where: 'the test' }));
-    const options = { unsafeDisabledChecks: this.guards, interceptors: this.interceptors, ...more };
+    const options = { interceptors: this.interceptors, ...more };
     const broker = await startBroker(host.env, loadBrokerConfig(given).config, options);
     this.brokers.set(id, broker);
     return broker;

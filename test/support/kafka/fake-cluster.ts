@@ -71,8 +71,6 @@ export interface FakeBrokerOptions {
   /** Only registers. The test enters it into the election with `controller.start()`. */
   staysOut?: boolean;
   autoBalance?: { intervalMs: number; percentage: number };
-  /** As controller, it ignores the broker restarts that earlier controllers recorded. */
-  forgetsRestarts?: boolean;
 }
 
 /** Several brokers' controllers on one ZooKeeper, in virtual time. */
@@ -128,7 +126,6 @@ export class FakeCluster {
       // Its brokers have no logs.
       replicaEnds: { of: async (queries) => queries.map(() => []) },
       recoveryWaitMs: () => 0,
-      remembersRestarts: options.forgetsRestarts !== true,
       registerBroker: register,
     });
     broker.controller = controller;

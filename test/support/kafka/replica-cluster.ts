@@ -24,10 +24,6 @@ import { FetchSessions } from '../../../src/kafka/replica/fetch-session.ts';
 import type { LeaderPort } from '../../../src/kafka/replica/fetcher/leader-port.ts';
 import { AlterPartitionQueue } from '../../../src/kafka/replica/partition/isr-changes.ts';
 import { isRefused, type Partition } from '../../../src/kafka/replica/partition/partition.ts';
-import {
-  REPLICATION_SAFETY_CHECKS,
-  type ReplicationSafetyChecks,
-} from '../../../src/kafka/replica/partition/safety-checks.ts';
 import { ReplicaManager } from '../../../src/kafka/replica/replica-manager.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { buildBatch } from '../../../src/wire/kafka/records/builder.ts';
@@ -46,7 +42,6 @@ const TOPIC_ID = 'Bjv0gMjFRrS1EkfKZmOutg';
 const STEP_MS = 10;
 
 export interface ClusterOptions {
-  readonly guards?: Partial<ReplicationSafetyChecks>;
   /** `inter.broker.protocol.version` */
   readonly protocol?: string;
   readonly minInsyncReplicas?: number;
@@ -137,7 +132,6 @@ export class ReplicaNode {
       },
       replicaLagTimeMaxMs: options.replicaLagTimeMaxMs ?? 10_000,
       isrChanges: new AlterPartitionQueue(env, { brokerId: this.id, brokerEpoch }, controller),
-      guards: { ...REPLICATION_SAFETY_CHECKS, ...options.guards },
       leaderQuota: options.leaderQuota ?? defaults.leaderQuota,
       fetching: {
         ...defaults.fetching,

@@ -13,7 +13,6 @@ import type { TreePace } from '../../../src/zookeeper/persistence/snapshot-write
 import { loadServerConfig } from '../../../src/zookeeper/server/config/config-file.ts';
 import type { EnsembleConfig } from '../../../src/zookeeper/server/config/ensemble-config.ts';
 import type { DataTree, TxnObserver } from '../../../src/zookeeper/tree/data-tree.ts';
-import type { ZabSafetyChecks } from '../../../src/zookeeper/zab/safety-checks.ts';
 import { RawZkClient } from './raw-zk-client.ts';
 
 export interface ZkEnsembleOptions {
@@ -31,8 +30,6 @@ export interface ZkEnsembleOptions {
   hasFiles?: boolean;
   /** Called with every transaction that a server applies. */
   observer?: (id: number) => TxnObserver;
-  /** The protocol safety checks to disable. */
-  guards?: Partial<ZabSafetyChecks>;
   /** How servers serialize their tree, to disk and to learners. */
   treePace?: TreePace;
 }
@@ -144,7 +141,6 @@ export class ZkEnsemble {
           },
           {
             ...(this.options.observer === undefined ? {} : { observer: this.options.observer(id) }),
-            ...(this.options.guards === undefined ? {} : { unsafeDisabledChecks: this.options.guards }),
             ...(this.options.treePace === undefined ? {} : { treePace: this.options.treePace }),
           },
         );

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { commandFor, readOptions } from '../options.ts';
 
 describe('the command line of the simulation', () => {
-  it('disables safety checks in the systems that use them, by a list or by repeated options', () => {
+  it('removes safety rules in the systems that use them, by a list or by repeated options', () => {
     const options = readOptions(['--without', 'noHoles,truncatesByEpoch', '--without', 'historyBeforeAck']);
 
     assert.deepEqual(options?.without, ['noHoles', 'truncatesByEpoch', 'historyBeforeAck']);
@@ -21,26 +21,30 @@ describe('the command line of the simulation', () => {
     for (const name of ['recipes', 'kafka-handlers', 'clients-run']) assert.ok(!names.includes(name), name);
   });
 
-  it('rejects an unknown safety check, and lists the known ones', () => {
+  it('rejects an unknown rule, and lists the known ones', () => {
     assert.throws(
       () => readOptions(['--without', 'luck']),
-      /unknown safety check; choose from historyBeforeEpoch, .*truncatesByEpoch/,
+      /unknown rule; choose from historyBeforeEpoch, .*truncatesByEpoch/,
     );
     assert.throws(() => readOptions(['--system', 'kafka', '--without', 'noHoles']), /does not use noHoles/);
   });
 
-  it('tries only the safety checks that the systems use', () => {
-    const guards = readOptions(['--guards', '--system', 'kafka'])?.guards ?? [];
+  it('tries only the rules that the systems use', () => {
+    const rules = readOptions(['--search', '--system', 'kafka'])?.search ?? [];
 
-    assert.ok(guards.includes('truncatesByEpoch'));
-    assert.ok(!guards.includes('noHoles'));
+    assert.ok(rules.includes('truncatesByEpoch'));
+    assert.ok(!rules.includes('noHoles'));
   });
 
-  it('repeats a run with its disabled safety checks', () => {
-    const task = { system: 'kafka-cluster', seed: 3, steps: 1500, without: ['truncatesByEpoch'] };
+  it('searches only for the rules of --without', () => {
+    assert.deepEqual(readOptions(['--search', '--without', 'noHoles'])?.search, ['noHoles']);
+  });
+
+  it('repeats a run with its removed rules', () => {
+    const task = { system: 'kafka-cluster', seed: 3, steps: 1500 };
 
     assert.match(
-      commandFor(task),
+      commandFor(task, ['truncatesByEpoch']),
       / --system kafka-cluster --seed 3 --steps 1500 --without truncatesByEpoch$/,
     );
   });

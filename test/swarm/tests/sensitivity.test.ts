@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { RUNS_ALL_SEEDS, sweep } from '../../support/seeds.ts';
+import { RUNS_ALL_SEEDS } from '../../support/seeds.ts';
 import { kafkaCluster } from '../kafka/cluster/cluster-run.ts';
 import { handlers } from '../kafka/handlers/handlers-run.ts';
 import { movers } from '../kafka/movers/movers-run.ts';
@@ -8,8 +8,7 @@ import { security } from '../kafka/security/security-run.ts';
 import { singleBroker } from '../kafka/single-broker.ts';
 import { runSeed } from '../run-seed.ts';
 import type { SimulatedSystem } from '../system.ts';
-import { makeSystems } from '../systems.ts';
-import { standaloneZooKeeper, zooKeeperEnsemble } from '../zookeeper/zookeeper-run.ts';
+import { standaloneZooKeeper } from '../zookeeper/zookeeper-run.ts';
 
 const SEEDS = 40;
 const STEPS = 2500;
@@ -22,37 +21,6 @@ async function firstBroken(system: SimulatedSystem): Promise<string | undefined>
   }
   return undefined;
 }
-
-/**
- * Which seed hits the case changes whenever the servers' messages or timing do, so the test searches for one.
- */
-const RULE_SEEDS = 100;
-const RULE_STEPS = 1500;
-
-/** The first seed, starting at `from`, that detects an ensemble with the safety check disabled. */
-async function firstDetection(without: string, from: number): Promise<number | undefined> {
-  for (let seed = from; seed < from + RULE_SEEDS; seed++) {
-    const { failure } = await runSeed(zooKeeperEnsemble({ [without]: false }), { seed, steps: RULE_STEPS });
-    if (failure !== undefined) return seed;
-  }
-  return undefined;
-}
-
-describe('the simulation of ensembles', () => {
-  // Each search starts at the last known result; this affects only its duration.
-  for (const [without, from] of [
-    ['noHoles', 12],
-    ['proposalsOutliveNewLeader', 61],
-    ['snapshotsTellTheirEnd', 633],
-  ] as const) {
-    it(`fails when the safety check ${without} is disabled, and only then`, async () => {
-      const seed = await firstDetection(without, from);
-      assert.ok(seed !== undefined, `none of ${RULE_SEEDS} seeds found out`);
-      const kept = await runSeed(zooKeeperEnsemble(), { seed, steps: RULE_STEPS });
-      assert.equal(kept.failure, undefined, kept.failure?.text);
-    });
-  }
-});
 
 /** Several replicas cover up what one loses: it takes more seeds until a leader is elected that lacks a record. */
 const CLUSTER_SEEDS = 80;
@@ -139,40 +107,5 @@ describe('the simulation of handlers', () => {
         mistake,
       );
     }
-  });
-});
-
-describe('the simulation of groups, transactions and share groups', () => {
-  // Safety checks whose absence shows early in many seeds; `npm run sim -- --guards` tries all.
-  for (const [guard, rule, from] of sweep([
-    ['waitsForRelease', 'one owner per partition and epoch', 3],
-    ['marksAborts', 'atomic visibility', 3],
-    ['locksAcquiredRecords', 'no record is acquired by two', 8],
-  ] as const)) {
-    it(`reports "${rule}" when ${guard} is disabled`, async () => {
-      const [system] = makeSystems([guard]);
-      assert.ok(system !== undefined);
-      for (let seed = from; seed < from + SEEDS; seed++) {
-        const { failure } = await runSeed(system, { seed, steps: STEPS });
-        if (failure?.invariant === rule) return;
-      }
-      assert.fail('no seed found out');
-    });
-  }
-});
-
-describe('the simulation of a batch that many later ones overtake', () => {
-  it('detects leaders that do not check their log for it', async () => {
-    const system = kafkaCluster({ guards: { findsRepeatedBatches: false } });
-    // These seeds draw that fault scenario, which does not complete in every run.
-    for (const seed of [5, 25, 53, 188]) {
-      const { failure } = await runSeed(system, { seed, steps: RULE_STEPS });
-      if (failure === undefined) continue;
-      assert.equal(failure.invariant, 'producer state is kept');
-      const kept = await runSeed(kafkaCluster(), { seed, steps: RULE_STEPS });
-      assert.equal(kept.failure, undefined, kept.failure?.text);
-      return;
-    }
-    assert.fail('no seed found out');
   });
 });

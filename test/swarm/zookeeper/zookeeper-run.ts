@@ -10,7 +10,6 @@ import {
 import type { TreePace } from '../../../src/zookeeper/persistence/snapshot-writer.ts';
 import type { ZooKeeperServerHooks } from '../../../src/zookeeper/server/start.ts';
 import type { TxnObserver } from '../../../src/zookeeper/tree/data-tree.ts';
-import type { ZabSafetyChecks } from '../../../src/zookeeper/zab/safety-checks.ts';
 import {
   brokenConnections,
   brokenDisks,
@@ -63,27 +62,23 @@ import { type Trouble, troubles } from './troubles.ts';
 const DATA_DIR = '/data';
 const SETTLE_WITHIN_MS = 120_000;
 
-/** A standalone ZooKeeper server and several clients; `guards` disables safety checks. */
-export function standaloneZooKeeper(
-  config: Partial<ZooKeeperServerOptions> = {},
-  guards: Partial<ZabSafetyChecks> = {},
-): SimulatedSystem {
-  return { name: 'zookeeper-standalone', build: (sim) => new ZooKeeperRun(sim, STANDALONE, config, guards) };
+/** A standalone ZooKeeper server and several clients. */
+export function standaloneZooKeeper(config: Partial<ZooKeeperServerOptions> = {}): SimulatedSystem {
+  return { name: 'zookeeper-standalone', build: (sim) => new ZooKeeperRun(sim, STANDALONE, config) };
 }
 
-/** Ensembles of three or five, some with observers, and several clients; `guards` disables safety checks. */
-export function zooKeeperEnsemble(guards: Partial<ZabSafetyChecks> = {}): SimulatedSystem {
-  const build = (sim: Simulation): SystemRun =>
-    new ZooKeeperRun(sim, drawTopology(sim.random.fork()), {}, guards);
+/** Ensembles of three or five, some with observers, and several clients. */
+export function zooKeeperEnsemble(): SimulatedSystem {
+  const build = (sim: Simulation): SystemRun => new ZooKeeperRun(sim, drawTopology(sim.random.fork()), {});
   return { name: 'zookeeper-ensemble', build };
 }
 
 /** Ensembles whose members leave, join and change their roles; half of them with read-only mode. */
-export function changingZooKeeper(guards: Partial<ZabSafetyChecks> = {}): SimulatedSystem {
+export function changingZooKeeper(): SimulatedSystem {
   const build = (sim: Simulation): SystemRun => {
     const random = sim.random.fork();
     const topology = { ...drawTopology(random), isChanging: true, readOnlyMode: random.chance(0.5) };
-    return new ZooKeeperRun(sim, topology, {}, guards);
+    return new ZooKeeperRun(sim, topology, {});
   };
   return { name: 'zookeeper-reconfig', build };
 }
@@ -110,7 +105,7 @@ class ZooKeeperRun implements SystemRun {
   readonly faults: SystemRun['faults'];
   private readonly sim: Simulation;
   private readonly topology: Topology;
-  private readonly hooks: Pick<ZooKeeperServerHooks, 'unsafeDisabledChecks' | 'treePace'>;
+  private readonly hooks: Pick<ZooKeeperServerHooks, 'treePace'>;
   private readonly history: History<ZkObservation>;
   private readonly committed = new CommittedHistory();
   private readonly applied = new AppliedTxns();
@@ -126,16 +121,11 @@ class ZooKeeperRun implements SystemRun {
   private readonly trouble: Trouble | undefined;
   private readonly stage: Stage;
 
-  constructor(
-    sim: Simulation,
-    topology: Topology,
-    config: Partial<ZooKeeperServerOptions>,
-    guards: Partial<ZabSafetyChecks> = {},
-  ) {
+  constructor(sim: Simulation, topology: Topology, config: Partial<ZooKeeperServerOptions>) {
     this.sim = sim;
     this.topology = topology;
     const random = sim.random.fork();
-    this.hooks = { unsafeDisabledChecks: guards, treePace: drawPace(random.branch('tree pace')) };
+    this.hooks = { treePace: drawPace(random.branch('tree pace')) };
     this.history = new History<ZkObservation>(rulesFor(this.committed, topology));
     this.protocol = new ProtocolWatch(sim.logLines, this.history);
     const troubled = sim.random.branch('trouble');

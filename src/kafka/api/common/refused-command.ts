@@ -23,12 +23,10 @@ interface Received {
  */
 export class CommandOrder {
   readonly #log: Log;
-  readonly #isEnforced: boolean;
   #last: Received = { controllerEpoch: -1, brokerEpoch: -1, connectionId: -1, correlationId: -1 };
 
-  constructor(log: Log, isEnforced: boolean) {
+  constructor(log: Log) {
     this.#log = log;
-    this.#isEnforced = isEnforced;
   }
 
   /**
@@ -39,7 +37,7 @@ export class CommandOrder {
     const { correlationId, connection } = request;
     const received = { controllerEpoch, brokerEpoch, connectionId: connection.id, correlationId };
     // Requests from a previous controller are rejected later by the epoch check.
-    if (!this.#isEnforced || controllerEpoch < this.#last.controllerEpoch) return false;
+    if (controllerEpoch < this.#last.controllerEpoch) return false;
     if (!isBefore(received, this.#last)) {
       this.#last = received;
       return false;

@@ -9,7 +9,6 @@ import { randomUuid } from '../../metadata/uuid.ts';
 import { coordinatorPartition } from '../coordinator-partition.ts';
 import type { CoordinatorLog } from '../ports.ts';
 import { CoordinatorRuntime } from '../runtime.ts';
-import { COORDINATOR_SAFETY_CHECKS, type CoordinatorSafetyChecks } from '../safety-checks.ts';
 import type { InTransaction, TransactionEnd } from '../shard.ts';
 import type { ShareStates } from '../share/share-states.ts';
 import { memberIds } from './classic/member-ids.ts';
@@ -62,7 +61,6 @@ export interface GroupCoordinatorOptions {
   readonly deletionsIn?: (partition: number) => ReadonlyMap<string, number>;
   /** Receives rebalances and deletions of groups. */
   readonly events?: EventRecorder;
-  readonly guards?: CoordinatorSafetyChecks;
 }
 
 /**
@@ -82,12 +80,12 @@ export class GroupCoordinator {
   constructor(options: GroupCoordinatorOptions) {
     const { env, pace, config, partitionLog, offsetsTopicPartitions, compression } = options;
     const log = env.log.child({ part: 'group-coordinator', logger: 'kafka.coordinator.group' });
-    const { image, settingsOf, events = { record: () => {} }, guards = COORDINATOR_SAFETY_CHECKS } = options;
+    const { image, settingsOf, events = { record: () => {} } } = options;
     const { clock, random } = env;
     const patterns = new Patterns(clock, pace);
     const targets = new Targets({ clock, image, patterns, assignors: config.assignors });
     const ids = { newMemberId: memberIds(random), newUuid: () => randomUuid(random) };
-    const shard = { config, clock, log, events, image, settingsOf, patterns, targets, guards, ...ids };
+    const shard = { config, clock, log, events, image, settingsOf, patterns, targets, ...ids };
     this.epochs = new ModernGroupCoordinator({
       ...shard,
       states: options.shareStates,

@@ -5,7 +5,6 @@ import type { EventRecorder } from '../../../events/event.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { ClusterImage } from '../../metadata/cluster-image.ts';
 import type { GroupSettings } from '../../metadata/group-settings.ts';
-import type { CoordinatorSafetyChecks } from '../safety-checks.ts';
 import type { CoordinatorShard, RecordPosition, ShardContext } from '../shard.ts';
 import type { TimerTable } from '../timer-table.ts';
 import { Membership } from './classic/membership.ts';
@@ -74,7 +73,6 @@ export interface GroupShardOptions {
   readonly settingsOf: (groupId: string) => GroupSettings;
   readonly patterns: Patterns;
   readonly targets: Targets;
-  readonly guards: CoordinatorSafetyChecks;
 }
 
 /**

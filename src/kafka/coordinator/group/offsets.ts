@@ -2,7 +2,6 @@ import { addInt64, type Int64 } from '../../../base/int64.ts';
 import type { Clock } from '../../../env/clock.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { ClusterImage } from '../../metadata/cluster-image.ts';
-import type { CoordinatorSafetyChecks } from '../safety-checks.ts';
 import type { InTransaction } from '../shard.ts';
 import type { Membership } from './classic/membership.ts';
 import type { Rebalancer } from './classic/rebalancer.ts';
@@ -50,7 +49,6 @@ interface OffsetsDependencies {
   readonly rebalancer: Rebalancer;
   readonly removal: Pick<OffsetRemoval, 'isForgotten'>;
   readonly image: () => ClusterImage;
-  readonly guards: CoordinatorSafetyChecks;
 }
 
 /**
@@ -221,11 +219,7 @@ export class Offsets {
     requireStable: boolean,
   ): FetchedOffset {
     if (group === undefined) return { partition, error: ErrorCode.NONE, ...NOT_COMMITTED };
-    if (
-      requireStable &&
-      this.deps.guards.waitsForPendingOffsets &&
-      this.deps.groups.isUnstable(group, topic, partition)
-    ) {
+    if (requireStable && this.deps.groups.isUnstable(group, topic, partition)) {
       return { partition, error: ErrorCode.UNSTABLE_OFFSET_COMMIT, ...NOT_COMMITTED };
     }
     const { offset, leaderEpoch, metadata } = this.committed(group, topic, partition) ?? NOT_COMMITTED;

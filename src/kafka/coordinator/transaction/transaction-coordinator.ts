@@ -5,7 +5,6 @@ import { TRANSACTION_STATES } from '../../../wire/kafka/transaction-states.ts';
 import { coordinatorPartition } from '../coordinator-partition.ts';
 import type { CoordinatorLog } from '../ports.ts';
 import { CoordinatorRuntime } from '../runtime.ts';
-import { COORDINATOR_SAFETY_CHECKS, type CoordinatorSafetyChecks } from '../safety-checks.ts';
 import type { PartitionsByTopic, Transaction, TransactionRecord, TransactionState } from './transaction.ts';
 import { transactionCodec } from './transaction-codec.ts';
 import {
@@ -50,7 +49,6 @@ export interface TransactionCoordinatorOptions {
   readonly statePartitions: () => number;
   readonly producerIds: { next(): Promise<bigint> };
   readonly markers: TransactionMarkers;
-  readonly guards?: CoordinatorSafetyChecks;
 }
 
 export interface DescribedTransaction {
@@ -88,11 +86,11 @@ export class TransactionCoordinator {
   private isRunning = true;
 
   constructor(options: TransactionCoordinatorOptions) {
-    const { env, pace, config, partitionLog, guards = COORDINATOR_SAFETY_CHECKS } = options;
+    const { env, pace, config, partitionLog } = options;
     const log = env.log.child({ part: 'transaction-coordinator', logger: 'kafka.coordinator.transaction' });
     const { expirationMs, expiryIntervalMs } = config;
     const report = (ended: EndedTransaction): void => void this.report(ended);
-    const shard = { clock: env.clock, log, expirationMs, expiryIntervalMs, onEnded: report, guards };
+    const shard = { clock: env.clock, log, expirationMs, expiryIntervalMs, onEnded: report };
     this.options = options;
     this.runtime = new CoordinatorRuntime({
       clock: env.clock,

@@ -3,7 +3,6 @@ import type { Clock } from '../../../env/clock.ts';
 import type { Log } from '../../../env/log.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { NO_PRODUCER_EPOCH } from '../../../wire/kafka/records/batch.ts';
-import type { CoordinatorSafetyChecks } from '../safety-checks.ts';
 import type { CoordinatorResult, CoordinatorShard, ShardContext } from '../shard.ts';
 import type { TimerTable } from '../timer-table.ts';
 import { transactionWriteError } from './append-errors.ts';
@@ -61,7 +60,6 @@ export interface EndedTransaction extends ProducerIdentity {
 export interface TransactionShardOptions {
   readonly clock: Clock;
   readonly log: Log;
-  readonly guards: CoordinatorSafetyChecks;
   /** `transactional.id.expiration.ms` */
   readonly expirationMs: number;
   /** `transaction.remove.expired.transaction.cleanup.interval.ms` */
@@ -160,8 +158,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     this.setExpiry();
     // Do this in the turn in which the partition becomes active, because a loading shard would miss the
     // markers' completion.
-    for (const transactionalId of decided)
-      this.endIfDecided(transactionalId, this.options.guards.keepsDecisions);
+    for (const transactionalId of decided) this.endIfDecided(transactionalId);
   }
 
   unloaded(): void {
@@ -186,10 +183,6 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     if (known !== undefined && expected !== undefined && !isSuccessor(known, expected))
       return refuse(ErrorCode.PRODUCER_FENCED);
     if (known !== undefined && isEnding(known)) return refuse(ErrorCode.CONCURRENT_TRANSACTIONS);
-    if (known?.state === 'Ongoing' && !this.options.guards.fencesProducers) {
-      respond({ error: ErrorCode.NONE, ...producerAfter(known) });
-      return undefined;
-    }
     if (known?.state === 'Ongoing') {
       // `TransactionCoordinator` (4.3) aborts here too, so the epoch bump of a fenced producer fences its successor.
       if (expected !== undefined && expected.producerEpoch !== known.producerEpoch)
@@ -327,13 +320,13 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
 
   // --- completing transactions
 
-  private endIfDecided(transactionalId: string, mayCommit = true): void {
+  private endIfDecided(transactionalId: string): void {
     const transaction = this.transactions.get(transactionalId);
     if (!this.isActive || transaction === undefined || !isEnding(transaction)) return;
     if (this.endings.has(transactionalId)) return;
     this.endings.set(transactionalId, 'telling');
     const { producerId, producerEpoch, partitions, protocol, state } = transaction;
-    const committed = state === 'PrepareCommit' ? mayCommit : !this.options.guards.marksAborts;
+    const committed = state === 'PrepareCommit';
     const statePartition = this.partition;
     const producer = { transactionalId, producerId, producerEpoch };
     this.options.onEnded({ ...producer, statePartition, committed, protocol, partitions });

@@ -164,7 +164,7 @@ export class Leadership {
    */
   private hasLostRecords(id: number, { logEnd }: FollowerState): boolean {
     const { kind, isr } = this.current;
-    if (!this.deps.context.guards.noticesLostRecords || kind !== 'committed') return false;
+    if (kind !== 'committed') return false;
     return isr.has(id) && logEnd.messageOffset < this.log.highWatermark;
   }
 
@@ -174,8 +174,7 @@ export class Leadership {
 
   /** Whether the fetch has an older broker epoch than the leader knows for that broker (KIP-903). */
   private hasStaleBrokerEpoch(replicaId: number, follower: FollowerState, brokerEpoch: number): boolean {
-    const { guards } = this.deps.context;
-    if (!guards.comparesBrokerEpochs || brokerEpoch === UNKNOWN_BROKER_EPOCH) return false;
+    if (brokerEpoch === UNKNOWN_BROKER_EPOCH) return false;
     const registered = this.deps.context.liveBrokerEpoch(replicaId) ?? UNKNOWN_BROKER_EPOCH;
     return brokerEpoch < registered || brokerEpoch < (follower.brokerEpoch ?? UNKNOWN_BROKER_EPOCH);
   }
@@ -187,21 +186,14 @@ export class Leadership {
   committableEnd(): LogOffsetMetadata | undefined {
     if (this.isUnderMinIsr) return undefined;
     const { log } = this;
-    const { context } = this.deps;
     const { logEnd } = log;
-    let min = storedEnd(log, context.guards);
-    const { maximal } = context.guards.waitsForMaximalIsr ? this.current : { maximal: this.proposedIsr() };
+    let min = storedEnd(log);
+    const { maximal } = this.current;
     for (const [id, follower] of this.followers) {
       if (follower.logEnd.messageOffset >= min.messageOffset) continue;
       if (maximal.has(id) || this.isAboutToJoin(id, follower, logEnd.messageOffset)) min = follower.logEnd;
     }
     return min.messageOffset < 0 ? undefined : min;
-  }
-
-  /** Treats a proposed ISR as already accepted: the bug that KIP-497 fixed. */
-  private proposedIsr(): ReadonlySet<number> {
-    const { change, isr } = this.current;
-    return change === undefined ? isr : new Set(change.isr.map(({ brokerId }) => brokerId));
   }
 
   /**
@@ -219,19 +211,17 @@ export class Leadership {
   private maybeExpand(id: number, follower: FollowerState): void {
     if (this.current.kind !== 'committed' || this.current.isr.has(id)) return;
     const { log } = this;
-    const { context } = this.deps;
     const { messageOffset } = follower.logEnd;
-    const needed = context.guards.joinsFromEpochStart ? this.epochStart : 0;
-    if (messageOffset < log.highWatermark || messageOffset < needed || !this.isEligible(id, follower)) return;
+    if (messageOffset < log.highWatermark || messageOffset < this.epochStart) return;
+    if (!this.isEligible(id, follower)) return;
     this.change([...this.current.isr, id]);
   }
 
   /** Whether the broker is registered, with the same broker epoch as in its last fetch. */
   private isEligible(id: number, follower: FollowerState): boolean {
-    const { guards } = this.deps.context;
     const registered = this.deps.context.liveBrokerEpoch(id);
     if (registered === undefined) return false;
-    if (!guards.comparesBrokerEpochs || registered === UNKNOWN_BROKER_EPOCH) return true;
+    if (registered === UNKNOWN_BROKER_EPOCH) return true;
     const { brokerEpoch } = follower;
     return brokerEpoch === undefined || brokerEpoch === UNKNOWN_BROKER_EPOCH || brokerEpoch === registered;
   }
@@ -277,7 +267,6 @@ export class Leadership {
   /** The broker epoch in which the replica was in sync. Unknown for a follower that has not fetched yet. */
   private epochOf(brokerId: number): number {
     const { context } = this.deps;
-    if (!context.guards.comparesBrokerEpochs) return UNKNOWN_BROKER_EPOCH;
     if (brokerId === context.brokerId) return context.brokerEpoch();
     return this.followers.get(brokerId)?.brokerEpoch ?? UNKNOWN_BROKER_EPOCH;
   }

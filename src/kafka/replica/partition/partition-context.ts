@@ -5,7 +5,6 @@ import type { TopicPartition } from '../../../wire/kafka/topic-partition.ts';
 import type { PartitionImage } from '../../metadata/cluster-image.ts';
 import type { IsrChanges } from './isr-changes.ts';
 import type { ReplicaCounts } from './replica-counts.ts';
-import type { ReplicationSafetyChecks } from './safety-checks.ts';
 
 /** Services and settings shared by all partitions of a broker. */
 export interface PartitionContext {
@@ -13,7 +12,6 @@ export interface PartitionContext {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly log: Log;
-  readonly guards: ReplicationSafetyChecks;
   readonly isrChanges: IsrChanges;
   readonly counts: ReplicaCounts;
   /** `replica.lag.time.max.ms` */

@@ -66,8 +66,6 @@ export class Partition {
   private leading: Leadership | undefined;
   private stopped = false;
   private readonly flushes: Flushes;
-  /** On a follower: offsets below this count as flushed. */
-  private trustedEnd = 0;
   private truncationCheckpoint: Promise<void> | undefined;
 
   constructor(
@@ -152,7 +150,6 @@ export class Partition {
     this.stopped = false;
     this.state = state;
     this.leading = undefined;
-    if (!this.context.guards.countsWhatIsFlushed) this.trustedEnd = log.logEndOffset;
   }
 
   /** Stops the replica and keeps its log. */
@@ -216,9 +213,7 @@ export class Partition {
    */
   logFor(currentLeaderEpoch: number, leaderOnly: boolean): UnifiedLog | Refused {
     if (this.isOffline) return { error: ErrorCode.KAFKA_STORAGE_ERROR };
-    const error = this.context.guards.fencesFetchers
-      ? this.checkLeaderEpoch(currentLeaderEpoch)
-      : ErrorCode.NONE;
+    const error = this.checkLeaderEpoch(currentLeaderEpoch);
     if (error !== ErrorCode.NONE) return { error };
     if (this.log === undefined || (leaderOnly && !this.isLeader)) {
       return { error: ErrorCode.NOT_LEADER_OR_FOLLOWER };
@@ -254,9 +249,8 @@ export class Partition {
     const { log } = this;
     if (log === undefined) return undefined;
     if (this.truncationCheckpoint !== undefined) return this.truncationCheckpoint.then(() => true);
-    const flushed = log.logEndOffset <= this.trustedEnd ? undefined : this.flushes.due(log);
-    if (flushed !== undefined || log.writes.isSettled || !this.context.guards.countsWhatIsWritten)
-      return flushed;
+    const flushed = this.flushes.due(log);
+    if (flushed !== undefined || log.writes.isSettled) return flushed;
     return this.written(log);
   }
 
@@ -274,7 +268,7 @@ export class Partition {
     const log = this.logFor(NO_EPOCH, true);
     if (isRefused(log)) return { done: true, error: log.error };
     this.flushes.due(log);
-    const { messageOffset } = storedEnd(log, this.context.guards);
+    const { messageOffset } = storedEnd(log);
     return { done: messageOffset >= requiredOffset, error: ErrorCode.NONE };
   }
 

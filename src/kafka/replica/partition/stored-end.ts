@@ -1,12 +1,11 @@
 import { type LogOffsetMetadata, offsetOnly } from '../../log/common/log-types.ts';
 import type { UnifiedLog } from '../../log/unified-log.ts';
-import type { ReplicationSafetyChecks } from './safety-checks.ts';
 
 /**
  * The offset up to which a replica's own records count for responses and the high watermark: they must be in
  * the page cache, and flushed if `flush.messages` requires it. Apache's append returns only after both.
  */
-export function storedEnd(log: UnifiedLog, guards: ReplicationSafetyChecks): LogOffsetMetadata {
+export function storedEnd(log: UnifiedLog): LogOffsetMetadata {
   if (log.isFlushDue) return offsetOnly(log.recoveryPoint);
-  return guards.countsWhatIsWritten ? log.writes.end : log.logEnd;
+  return log.writes.end;
 }

@@ -6,9 +6,7 @@ import {
 } from '../../../wire/kafka/topic-name.ts';
 import { shareStatePartitions } from '../../config/share-state-topic.ts';
 import type { GroupCoordinator } from '../../coordinator/group/group-coordinator.ts';
-import type { CoordinatorSafetyChecks } from '../../coordinator/safety-checks.ts';
 import type { GroupConfigs } from '../../dynamic-config/group-configs.ts';
-import type { ShareSafetyChecks } from '../../share/safety-checks.ts';
 import type { ZkStores } from '../../zk/stores.ts';
 import type { BrokerDependencies } from './common/broker-dependencies.ts';
 import { CoordinatorTopic } from './common/coordinator-topic.ts';
@@ -30,8 +28,6 @@ export interface CoordinationDependencies extends BrokerDependencies {
   readonly groupConfigs: GroupConfigs;
   readonly stores: ZkStores;
   readonly events: EventRecorder;
-  readonly guards: CoordinatorSafetyChecks;
-  readonly shareGuards: Partial<ShareSafetyChecks> | undefined;
 }
 
 export async function createCoordination(deps: CoordinationDependencies): Promise<Coordination> {

@@ -12,14 +12,12 @@ import type { Handler } from '../../api/common/handler.ts';
 import { CommandOrder } from '../../api/common/refused-command.ts';
 import { featureLevels } from '../../config/feature-levels.ts';
 import { interBrokerVersions } from '../../inter-broker/inter-broker-versions.ts';
-import { REPLICATION_SAFETY_CHECKS } from '../../replica/partition/safety-checks.ts';
 import type { HandlerDependencies } from './handler-dependencies.ts';
 
 /** Creates the handlers for requests from and to the controller. */
 export function clusterHandlers(deps: HandlerDependencies): Handler[] {
   const { env, config, commands, controller, metadata } = deps;
-  const { refusesLateCommands } = { ...REPLICATION_SAFETY_CHECKS, ...deps.guards };
-  const order = new CommandOrder(env.log, refusesLateCommands);
+  const order = new CommandOrder(env.log);
   return [
     leaderAndIsrHandler({ commands, order }),
     stopReplicaHandler({ commands, order }),

@@ -11,7 +11,6 @@ import type { TopicConfigs } from '../../dynamic-config/topic-configs.ts';
 import type { LogManager } from '../../log/log-manager.ts';
 import type { CommandTarget } from '../../metadata/controller-commands.ts';
 import type { MetadataCache } from '../../metadata/metadata-cache.ts';
-import type { ReplicationSafetyChecks } from '../../replica/partition/safety-checks.ts';
 import type { ReplicaManager } from '../../replica/replica-manager.ts';
 import type { TokenManager } from '../../tokens/token-manager.ts';
 import type { ZkStores } from '../../zk/stores.ts';
@@ -32,7 +31,7 @@ export interface HandlerDependencies extends AppliedConfigs {
   readonly loggers: LoggerLevels;
   readonly topicConfigs: TopicConfigs;
   readonly groupConfigs: GroupConfigs;
-  readonly logReport: Pick<LogReport, 'isMissing'> | undefined;
+  readonly logReport: Pick<LogReport, 'isMissing'>;
   readonly replicas: ReplicaManager;
   readonly controller: Controller;
   readonly commands: CommandTarget;
@@ -42,6 +41,4 @@ export interface HandlerDependencies extends AppliedConfigs {
   readonly acls: AclAdmin | undefined;
   /** Undefined without a key for delegation tokens. */
   readonly tokens: TokenManager | undefined;
-  /** Replication safety checks to disable; none by default. */
-  readonly guards: Partial<ReplicationSafetyChecks> | undefined;
 }

@@ -59,7 +59,6 @@ export class LearnerTerm implements PeerTerm {
     const { tickTimeMs } = core.config;
     this.groupCommit = memberGroupCommit(host, (group) => this.learner.logged(group));
     this.learner = new Learner({
-      guards: database.guards,
       isObserver,
       log: env.log,
       metrics: core.stats.zab,
@@ -196,7 +195,7 @@ export class LearnerTerm implements PeerTerm {
     this.host.core.commit(txn.entry);
     // Include transactions from before serving starts, or the committed log would have a gap.
     const { database } = this.host;
-    if (database.guards.noHoles || this.learner.isServing) database.remember(txn);
+    database.remember(txn);
     if (this.learner.isServing && !this.isStopped) database.checkDigest(txn);
   }
 

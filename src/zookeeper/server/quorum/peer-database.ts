@@ -11,7 +11,6 @@ import type { Store } from '../../persistence/store.ts';
 import { DataTree, type TxnObserver } from '../../tree/data-tree.ts';
 import { CONFIG_PATH } from '../../tree/path.ts';
 import { CommittedLog, type HistoryTxn } from '../../zab/committed-log.ts';
-import type { ZabSafetyChecks } from '../../zab/safety-checks.ts';
 import type { History } from '../../zab/synchronisation.ts';
 import type { ZooKeeperServerConfig } from '../config/config.ts';
 import { StoreStorage } from '../core/store-storage.ts';
@@ -28,7 +27,6 @@ export interface PeerDatabaseOptions {
   config: ZooKeeperServerConfig;
   store: Store;
   observer?: TxnObserver | undefined;
-  guards: ZabSafetyChecks;
   /** The content of /zookeeper/config. */
   configNode(): { text: string; version: number };
 }
@@ -52,13 +50,12 @@ export class PeerDatabase implements History {
   private constructor(options: PeerDatabaseOptions) {
     const { env, config, store, observer } = options;
     this.options = options;
-    this.committedLog = new CommittedLog(undefined, options.guards);
+    this.committedLog = new CommittedLog();
     this.store = store;
     this.tree = new DataTree({
       observer,
       extendedTypes: config.extendedTypesEnabled,
       digest: config.digestEnabled,
-      deletesSubtrees: options.guards.replayDeletesSubtrees,
       random: env.random,
     });
     const { tree, sessionTimeouts } = this;
@@ -87,10 +84,6 @@ export class PeerDatabase implements History {
 
   get lastProcessedZxid(): number {
     return this.tree.lastProcessedZxid;
-  }
-
-  get guards(): ZabSafetyChecks {
-    return this.options.guards;
   }
 
   committed(): readonly HistoryTxn[] {

@@ -21,7 +21,6 @@ import type { Vote, VoteCause } from '../../election/vote.ts';
 import type { Store } from '../../persistence/store.ts';
 import { makeZxid } from '../../pipeline/zxid.ts';
 import type { TxnObserver } from '../../tree/data-tree.ts';
-import { ZAB_SAFETY_CHECKS, type ZabSafetyChecks } from '../../zab/safety-checks.ts';
 import type { ZooKeeperServerConfig } from '../config/config.ts';
 import { type EnsembleConfig, roleOf } from '../config/ensemble-config.ts';
 import { ServerCore } from '../core/server-core.ts';
@@ -43,8 +42,6 @@ export interface QuorumPeerOptions {
   security: ServerSecurity;
   events: EventHistory;
   observer?: TxnObserver | undefined;
-  /** For tests only: safety checks to disable. */
-  guards?: Partial<ZabSafetyChecks> | undefined;
   /** Called when the server has stopped permanently because it cannot write its data. */
   failed(error: unknown): void;
 }
@@ -146,7 +143,6 @@ export class QuorumPeer implements ElectionPeer, TermHost {
   /** Recovers the data. Throws PersistenceError. */
   static async load(options: QuorumPeerOptions): Promise<QuorumPeer> {
     const { env, config, store, ensemble, observer } = options;
-    const guards = { ...ZAB_SAFETY_CHECKS, ...options.guards };
     const membership = new Membership({
       env,
       ensemble,
@@ -156,7 +152,7 @@ export class QuorumPeer implements ElectionPeer, TermHost {
     });
     await membership.settled();
     const configNode = () => ({ text: membership.committed.toText(), version: membership.committed.version });
-    const database = await PeerDatabase.load({ env, config, store, configNode, observer, guards });
+    const database = await PeerDatabase.load({ env, config, store, configNode, observer });
     return new QuorumPeer(options, database, membership);
   }
 

@@ -1,44 +1,31 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { ReplicationSafetyChecks } from '../../../../src/kafka/replica/partition/safety-checks.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import { type ClusterOptions, PARTITION, ReplicaCluster } from '../../../support/kafka/replica-cluster.ts';
 
 /**
- * Known data loss scenarios in Kafka's replication. Each runs twice: with the safety check that prevents it,
- * and without, which loses an acknowledged record. The current leader acknowledges; the last leader's log is
- * the result.
+ * Known data loss scenarios in Kafka's replication. A named mutation of the rule that prevents the loss makes
+ * each fail. The current leader acknowledges; the last leader's log is the result.
  */
 interface Story {
   readonly acknowledged: string[];
   readonly left: string[];
 }
 
-function hole(
+function scenario(
   name: string,
   parts: {
-    readonly guard: keyof ReplicationSafetyChecks;
     readonly brokers: number;
     readonly options?: ClusterOptions;
     readonly tell: (cluster: ReplicaCluster) => Promise<Story>;
   },
 ): void {
-  const play = async (guarded: boolean): Promise<string[]> => {
-    const guards = guarded ? {} : { [parts.guard]: false };
-    const cluster = await ReplicaCluster.start(parts.brokers, { ...parts.options, guards });
+  it(`no acknowledged record is lost with ${name}`, async () => {
+    const cluster = await ReplicaCluster.start(parts.brokers, parts.options);
     const { acknowledged, left } = await parts.tell(cluster);
     await cluster.close();
-    return acknowledged.filter((record) => !left.includes(record));
-  };
-
-  describe(name, () => {
-    it('loses nothing', async () => {
-      assert.deepEqual(await play(true), []);
-    });
-
-    it(`loses a record without ${parts.guard}`, async () => {
-      assert.equal((await play(false)).length > 0, true);
-    });
+    const lost = acknowledged.filter((record) => !left.includes(record));
+    assert.deepEqual(lost, [], `acknowledged records are lost: ${lost}`);
   });
 }
 
@@ -54,8 +41,7 @@ function writer(cluster: ReplicaCluster) {
   };
 }
 
-hole('a follower that restarts before it knows that its last record is committed, and then has to lead', {
-  guard: 'truncatesByEpoch',
+scenario('a follower that restarts before it knows that its last record is committed, and then has to lead', {
   brokers: 2,
   async tell(cluster) {
     const { append, acknowledged, isAcknowledged } = writer(cluster);
@@ -77,8 +63,7 @@ hole('a follower that restarts before it knows that its last record is committed
   },
 });
 
-hole('a fetch that arrives long after the epoch it was made in', {
-  guard: 'fencesFetchers',
+scenario('a fetch that arrives long after the epoch it was made in', {
   brokers: 3,
   // Since 2.7 a fetch also carries its last epoch (KIP-595), which would expose the stale fetch anyway.
   options: { protocol: '2.6' },
@@ -113,8 +98,7 @@ hole('a fetch that arrives long after the epoch it was made in', {
   },
 });
 
-hole('a follower that loses power and is back before anybody has seen it fall', {
-  guard: 'noticesLostRecords',
+scenario('a follower that loses power and is back before anybody has seen it fall', {
   brokers: 3,
   async tell(cluster) {
     const { append, acknowledged, isAcknowledged } = writer(cluster);
@@ -135,8 +119,7 @@ hole('a follower that loses power and is back before anybody has seen it fall', 
   },
 });
 
-hole('a broker that begins a new life with an empty disk while its old one is being put into the ISR', {
-  guard: 'comparesBrokerEpochs',
+scenario('a broker that begins a new life with an empty disk while its old one is being put into the ISR', {
   brokers: 2,
   async tell(cluster) {
     const { append, acknowledged, isAcknowledged } = writer(cluster);
@@ -171,8 +154,7 @@ hole('a broker that begins a new life with an empty disk while its old one is be
   },
 });
 
-hole('a shrinking of the ISR that is asked for when another leader has been elected', {
-  guard: 'waitsForMaximalIsr',
+scenario('a shrinking of the ISR that is asked for when another leader has been elected', {
   brokers: 2,
   options: { replicaLagTimeMaxMs: 1000 },
   async tell(cluster) {
@@ -192,8 +174,7 @@ hole('a shrinking of the ISR that is asked for when another leader has been elec
   },
 });
 
-hole('a follower that joins the ISR of a leader which does not know yet what is committed', {
-  guard: 'joinsFromEpochStart',
+scenario('a follower that joins the ISR of a leader which does not know yet what is committed', {
   brokers: 3,
   async tell(cluster) {
     const { append, acknowledged, isAcknowledged } = writer(cluster);
@@ -220,8 +201,7 @@ hole('a follower that joins the ISR of a leader which does not know yet what is 
   },
 });
 
-hole('a follower whose disk is slow when a leader epoch begins, with every record flushed', {
-  guard: 'countsWhatIsFlushed',
+scenario('a follower whose disk is slow when a leader epoch begins, with every record flushed', {
   brokers: 2,
   options: { log: { flushMessages: 1 } },
   async tell(cluster) {
@@ -246,8 +226,7 @@ hole('a follower whose disk is slow when a leader epoch begins, with every recor
   },
 });
 
-hole('a replica that moves to a log directory with a slow disk, with every record flushed', {
-  guard: 'countsWhatIsFlushed',
+scenario('a replica that moves to a log directory with a slow disk, with every record flushed', {
   brokers: 1,
   options: { logDirs: ['/a', '/b'], log: { flushMessages: 1 } },
   async tell(cluster) {
@@ -276,8 +255,7 @@ hole('a replica that moves to a log directory with a slow disk, with every recor
   },
 });
 
-hole('brokers that are killed while their disks take nothing', {
-  guard: 'countsWhatIsWritten',
+scenario('brokers that are killed while their disks take nothing', {
   brokers: 2,
   async tell(cluster) {
     const { append, acknowledged } = writer(cluster);

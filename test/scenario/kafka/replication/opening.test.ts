@@ -115,16 +115,6 @@ describe('a log that a deleted topic has left behind', () => {
       await cluster.close();
     });
   }
-
-  it('would keep the new one from being led, were it not set aside', async () => {
-    const cluster = await ReplicaCluster.start(1, { guards: { setsStrayLogsAside: false } });
-    const node = cluster.node(1);
-    await tell(cluster, node, {});
-    await cluster.stopNode(1);
-    await cluster.startNode(1);
-    assert.equal(await tell(cluster, node, { topicId: NEW_ID }), ErrorCode.INCONSISTENT_TOPIC_ID);
-    await cluster.close();
-  });
 });
 
 describe('a replica that cannot be opened for lack of file descriptors', () => {

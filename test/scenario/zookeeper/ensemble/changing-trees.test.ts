@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { OpCode } from '../../../../src/wire/zookeeper/op-codes.ts';
-import type { ZabSafetyChecks } from '../../../../src/zookeeper/zab/safety-checks.ts';
-import { RUNS_ALL_SEEDS, sweep } from '../../../support/seeds.ts';
+import { sweep } from '../../../support/seeds.ts';
 import { mustCall, type Session, write, ZkEnsemble } from '../../../support/zookeeper/zk-ensemble.ts';
 import { setData } from '../../../support/zookeeper/zk-simulation.ts';
 
@@ -17,14 +16,12 @@ const COUNT = 20;
 /** The writes to the second half of them are never committed. */
 const COMMITTED = 12;
 
-type Guards = Partial<ZabSafetyChecks>;
-
 /**
  * A node and its child are recreated while server 1 receives the tree. Returns the node's children on server
  * 1.
  */
-async function childrenAtLearner(guards: Guards): Promise<string[]> {
-  const zk = new ZkEnsemble({ treePace, guards });
+async function childrenAtLearner(): Promise<string[]> {
+  const zk = new ZkEnsemble({ treePace });
   let children: string[] = [];
   await zk.sim.run(async () => {
     await zk.startAll();
@@ -109,8 +106,8 @@ async function afterFallingBack(seed: number): Promise<number> {
  * snapshot becomes due. Both crash before 5 has a quorum. 4 leads the others, and 1 returns. Returns the
  * nodes that differ.
  */
-async function afterAnotherLeader(guards: Guards, seed: number): Promise<number> {
-  const zk = new ZkEnsemble({ seed, participants: 5, treePace, guards, server: { snapCount: 40 } });
+async function afterAnotherLeader(seed: number): Promise<number> {
+  const zk = new ZkEnsemble({ seed, participants: 5, treePace, server: { snapCount: 40 } });
   let different = 0;
   await zk.sim.run(async () => {
     await zk.startAll();
@@ -157,11 +154,7 @@ async function most(tell: (seed: number) => Promise<number>): Promise<number> {
 
 describe('a node that is recreated, with a child, while a learner gets the tree', () => {
   it('has its child there', async () => {
-    assert.deepEqual(await childrenAtLearner({}), ['child']);
-  });
-
-  it('would have none if the learner kept the children of what is deleted', async () => {
-    assert.deepEqual(await childrenAtLearner({ replayDeletesSubtrees: false }), []);
+    assert.deepEqual(await childrenAtLearner(), ['child']);
   });
 });
 
@@ -171,8 +164,6 @@ describe('a snapshot that includes transactions that are later truncated', { tim
   });
 
   it('leaves none of them at a learner whose leader never got a quorum', async () => {
-    assert.equal(await most((seed) => afterAnotherLeader({}, seed)), 0);
-    const careless = { snapshotsTellTheirEnd: false };
-    if (RUNS_ALL_SEEDS) assert.ok((await most((seed) => afterAnotherLeader(careless, seed))) > 0);
+    assert.equal(await most(afterAnotherLeader), 0, 'nodes differ between the servers');
   });
 });

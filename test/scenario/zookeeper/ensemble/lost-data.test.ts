@@ -1,18 +1,15 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { OpCode } from '../../../../src/wire/zookeeper/op-codes.ts';
-import type { ZabSafetyChecks } from '../../../../src/zookeeper/zab/safety-checks.ts';
 import { write, ZkEnsemble } from '../../../support/zookeeper/zk-ensemble.ts';
 import { create } from '../../../support/zookeeper/zk-simulation.ts';
 
 /**
- * Cases in which Apache's server has lost acknowledged writes or its followers. Each scenario runs twice:
- * without the safety check, which reproduces the failure, and with it. The data lost in a power failure is
- * random, so those scenarios run for several seeds.
+ * Cases in which Apache's server has lost acknowledged writes or its followers. A named mutation of the rule
+ * that prevents it makes each fail. The data lost in a power failure is random, so those scenarios run for
+ * several seeds.
  */
 const SEEDS = Array.from({ length: 16 }, (_, index) => index + 1);
-
-type Guards = Partial<ZabSafetyChecks>;
 
 function setSyncTime(zk: ZkEnsemble, id: number, ms: number): void {
   const { faults } = zk.host(id).disk;
@@ -32,12 +29,8 @@ function epochFile(zk: ZkEnsemble, id: number): number {
  * Servers 2 and 3 acknowledge writes while 1 is down. Server 3 crashes, 2 synchronizes 1, and 1 loses power
  * midway. Then 1 and 3 must continue without 2. Returns the acknowledged writes that are lost.
  */
-async function lostAfter(
-  guards: Guards,
-  seed: number,
-  moment: (zk: ZkEnsemble) => boolean,
-): Promise<string[]> {
-  const zk = new ZkEnsemble({ seed, guards });
+async function lostAfter(seed: number, moment: (zk: ZkEnsemble) => boolean): Promise<string[]> {
+  const zk = new ZkEnsemble({ seed });
   const acknowledged: string[] = [];
   let lost: string[] = [];
   await zk.sim.run(async () => {
@@ -71,8 +64,8 @@ async function lostAfter(
  * reconnects and is made to truncate it. Returns what the others have after the write is acknowledged and 3
  * has crashed.
  */
-async function lostWithLeader(guards: Guards): Promise<string[]> {
-  const zk = new ZkEnsemble({ guards });
+async function lostWithLeader(): Promise<string[]> {
+  const zk = new ZkEnsemble();
   let lost: string[] = [];
   await zk.sim.run(async () => {
     await zk.startAll();
@@ -101,20 +94,19 @@ async function lostWithLeader(guards: Guards): Promise<string[]> {
   return lost;
 }
 
-async function seedsThatLose(tell: (seed: number) => Promise<string[]>): Promise<number> {
-  let losing = 0;
-  for (const seed of SEEDS) if ((await tell(seed)).length > 0) losing++;
-  return losing;
+async function assertNoLoss(moment: (zk: ZkEnsemble) => boolean): Promise<void> {
+  for (const seed of SEEDS) {
+    const lost = await lostAfter(seed, moment);
+    assert.deepEqual(lost, [], `seed ${seed} loses ${lost}`);
+  }
 }
 
 /**
  * Server 1 returns while leader 3 has proposals in flight that 2 is slow to log. Returns why leader-learner
  * connections broke, whether server 1 eventually serves, and what it has missed.
  */
-async function joinUnderLoad(
-  guards: Guards,
-): Promise<{ breaks: string[]; serves: boolean; missing: string[] }> {
-  const zk = new ZkEnsemble({ seed: 1, guards });
+async function joinUnderLoad(): Promise<{ breaks: string[]; serves: boolean; missing: string[] }> {
+  const zk = new ZkEnsemble({ seed: 1 });
   let serves = false;
   let breaks: string[] = [];
   let missed: string[] = [];
@@ -152,8 +144,8 @@ async function joinUnderLoad(
  * Server 1 must catch up with the new leader 2, which cannot serve until then. Returns why connections
  * between them broke.
  */
-async function catchUpWithNewLeader(guards: Guards): Promise<string[]> {
-  const zk = new ZkEnsemble({ seed: 1, guards });
+async function catchUpWithNewLeader(): Promise<string[]> {
+  const zk = new ZkEnsemble({ seed: 1 });
   let breaks: string[] = [];
   await zk.sim.run(async () => {
     await zk.startAll();
@@ -185,8 +177,8 @@ function breaksSince(zk: ZkEnsemble, since: number): string[] {
  * Server 5 misses some writes, catches up and receives more. It then has to lead server 1, which is as far
  * behind as 5 was. Returns what server 1 is missing.
  */
-async function lostByLearner(guards: Guards): Promise<string[]> {
-  const zk = new ZkEnsemble({ seed: 1, participants: 5, guards });
+async function lostByLearner(): Promise<string[]> {
+  const zk = new ZkEnsemble({ seed: 1, participants: 5 });
   const paths: string[] = [];
   let lost: string[] = [];
   await zk.sim.run(async () => {
@@ -222,60 +214,29 @@ describe('acknowledged writes', { timeout: 240_000 }, () => {
   const inEpochFile = (zk: ZkEnsemble): boolean => epochFile(zk, 1) === 2;
   const newLeaderServes = (zk: ZkEnsemble): boolean => zk.server(2).mode === 'leader';
 
-  it('are lost when a learner writes the epoch down before the history (ZOOKEEPER-3911, 4643)', async () => {
-    const losing = await seedsThatLose((seed) => lostAfter({ historyBeforeEpoch: false }, seed, inEpochFile));
-    assert.ok(losing > 0);
+  it('are kept because a learner stores the history before the epoch (ZOOKEEPER-3911, 4643)', () =>
+    assertNoLoss(inEpochFile));
+
+  it('are kept because a learner stores the history before its ACK of NEWLEADER (ZOOKEEPER-3023, 4646, 4785)', () =>
+    assertNoLoss(newLeaderServes));
+
+  it('are kept because a leader discards the ACKs of writes that a learner has truncated', async () => {
+    assert.deepEqual(await lostWithLeader(), []);
   });
 
-  it('are kept when the history goes first', async () => {
-    assert.equal(await seedsThatLose((seed) => lostAfter({}, seed, inEpochFile)), 0);
-  });
-
-  it('are lost when NEWLEADER is acknowledged before the history is on disk (ZOOKEEPER-3023, 4646, 4785)', async () => {
-    const guards = { historyBeforeEpoch: false, historyBeforeAck: false };
-    assert.ok((await seedsThatLose((seed) => lostAfter(guards, seed, newLeaderServes))) > 0);
-  });
-
-  it('are kept when it is acknowledged behind the history', async () => {
-    assert.equal(await seedsThatLose((seed) => lostAfter({}, seed, newLeaderServes)), 0);
-  });
-
-  it('are lost when a leader counts acknowledgements of writes that a learner has since truncated', async () => {
-    assert.deepEqual(await lostWithLeader({ countsWhatLearnersKeep: false }), ['/acknowledged']);
-  });
-
-  it('are kept when the leader waits for that learner to log them again', async () => {
-    assert.deepEqual(await lostWithLeader({}), []);
-  });
-
-  it('are lost to a learner when its leader remembers a history with a hole (ZOOKEEPER-4925)', async () => {
-    assert.deepEqual(await lostByLearner({ noHoles: false }), ['/n5', '/n6', '/n7', '/n8', '/n9']);
-  });
-
-  it('reach it when no history has a hole', async () => {
-    assert.deepEqual(await lostByLearner({}), []);
+  it('reach a learner whose leader once had to catch up itself (ZOOKEEPER-4925)', async () => {
+    assert.deepEqual(await lostByLearner(), []);
   });
 });
 
 describe('a learner that comes back under load', () => {
-  it('misses writes when it forgets at NEWLEADER what is not committed (ZOOKEEPER-4394)', async () => {
-    assert.notDeepEqual((await joinUnderLoad({ proposalsOutliveNewLeader: false })).missing, []);
-  });
-
-  it('comes in at once when it remembers, and acknowledges in order', async () => {
-    assert.deepEqual(await joinUnderLoad({}), { breaks: [], serves: true, missing: [] });
+  it('keeps the proposals that are uncommitted at NEWLEADER (ZOOKEEPER-4394)', async () => {
+    assert.deepEqual(await joinUnderLoad(), { breaks: [], serves: true, missing: [] });
   });
 });
 
 describe('a learner of a new leader', () => {
-  it('is dropped when it acknowledges what it logs before NEWLEADER (ZOOKEEPER-4685)', async () => {
-    assert.match(
-      (await catchUpWithNewLeader({ newLeaderAckFirst: false })).join('\n'),
-      /it acknowledged 0x1/,
-    );
-  });
-
-  it('is accepted when it acknowledges NEWLEADER first', async () => {
-    assert.deepEqual(await catchUpWithNewLeader({}), []);
+  it('is accepted because it acknowledges NEWLEADER first (ZOOKEEPER-4685)', async () => {
+    assert.deepEqual(await catchUpWithNewLeader(), []);
   });
 });

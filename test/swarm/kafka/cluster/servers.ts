@@ -3,11 +3,8 @@ import type { Simulation } from '../../../../src/env/sim/simulation.ts';
 import { SupervisedServer } from '../../../../src/env/sim/supervised-server.ts';
 import { EventHistory } from '../../../../src/events/history.ts';
 import { loadBrokerConfig } from '../../../../src/kafka/config/broker-config.ts';
-import type { CoordinatorSafetyChecks } from '../../../../src/kafka/coordinator/safety-checks.ts';
 import type { RequestInterceptor } from '../../../../src/kafka/network/request-dispatcher.ts';
-import type { ReplicationSafetyChecks } from '../../../../src/kafka/replica/partition/safety-checks.ts';
 import { type Broker, startBroker } from '../../../../src/kafka/server/broker.ts';
-import type { ShareSafetyChecks } from '../../../../src/kafka/share/safety-checks.ts';
 import { ApiKey } from '../../../../src/wire/kafka/apis.ts';
 import type { LeaderAndIsrRequest } from '../../../../src/wire/kafka/messages/04-leader-and-isr.ts';
 import type { Infer } from '../../../../src/wire/kafka/schema/index.ts';
@@ -36,10 +33,6 @@ export interface RunningBroker {
 export interface BrokerChanges {
   /** These take precedence. */
   readonly settings?: Readonly<Record<string, string>>;
-  /** Replication safety checks to disable. */
-  readonly guards?: Partial<ReplicationSafetyChecks>;
-  readonly coordinatorGuards?: Partial<CoordinatorSafetyChecks>;
-  readonly shareGuards?: Partial<ShareSafetyChecks>;
   /** Intercepts every request to a broker incarnation. */
   readonly listener?: (broker: number, life: number) => RequestInterceptor;
   /** Runs before each start of a broker, and may write the files that its settings name. */
@@ -152,7 +145,7 @@ export class Brokers {
   private makeBroker(id: number): SupervisedServer<RunningBroker> {
     const { sim, names, tell, shape } = this.parts;
     const compacted = new Set(shape.topics.filter(({ keys }) => keys !== undefined).map(({ name }) => name));
-    const { guards = {}, coordinatorGuards = {}, shareGuards = {}, listener } = this.changes;
+    const { listener } = this.changes;
     return new SupervisedServer<RunningBroker>({
       sim,
       host: sim.host(`broker${id}`),
@@ -169,7 +162,6 @@ export class Brokers {
           events,
           ...(prepared && { systemProperties: prepared.systemProperties }),
           onFatal: (reason) => fail(reason),
-          unsafeDisabledChecks: { ...guards, ...coordinatorGuards, ...shareGuards },
           onReplicas: (replicas) => {
             const tap = new ReplicaTap({ life: { broker: id, life }, replicas, names, compacted, tell });
             this.taps.set(id, { life, tap });

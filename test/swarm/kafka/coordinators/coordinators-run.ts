@@ -4,7 +4,6 @@ import type { Simulation } from '../../../../src/env/sim/simulation.ts';
 import type { RequestInterceptor } from '../../../../src/kafka/network/request-dispatcher.ts';
 import { History } from '../../invariant.ts';
 import type { SimulatedSystem, SystemRun } from '../../system.ts';
-import type { BrokerChanges } from '../cluster/servers.ts';
 import type { ClusterShape } from '../cluster/shape.ts';
 import { ENTRIES, LEDGER } from '../movers/ledger.ts';
 import { drawShape, LedgerCluster } from '../movers/ledger-cluster.ts';
@@ -22,8 +21,8 @@ const ENTRIES_AT_ONCE = 6;
 const STEPS = 3000;
 
 /** A cluster with transactions, a group with members of both protocols, and a share group. */
-export function coordinators(changes: BrokerChanges = {}): SimulatedSystem {
-  return { name: 'kafka-coordinators', steps: STEPS, build: (sim) => new CoordinatorsRun(sim, changes) };
+export function coordinators(): SimulatedSystem {
+  return { name: 'kafka-coordinators', steps: STEPS, build: (sim) => new CoordinatorsRun(sim) };
 }
 
 /** Each run has some of the programs only, so that these get far. */
@@ -77,7 +76,7 @@ class CoordinatorsRun implements SystemRun {
   private readonly hasMovers: boolean;
   private readonly topicNames = new Map<string, string>();
 
-  constructor(sim: Simulation, changes: BrokerChanges) {
+  constructor(sim: Simulation) {
     const random = sim.random.fork();
     const { movers, sitters, workers } = drawCast(random);
     const drawn = drawShape(random);
@@ -95,9 +94,9 @@ class CoordinatorsRun implements SystemRun {
       zooKeepers: random.chance(0.2) ? 3 : 1,
       topics: movers + sitters > 0 ? [...read, seats] : read,
     };
-    const settings = { ...drawSettings(random), ...changes.settings };
+    const settings = drawSettings(random);
     const listener = (broker: number, life: number) => this.listenTo(broker, life);
-    const cluster = new LedgerCluster(sim, random, this.shape, { ...changes, settings, listener });
+    const cluster = new LedgerCluster(sim, random, this.shape, { settings, listener });
     this.cluster = cluster;
     this.stage = {
       sim,

@@ -42,7 +42,7 @@ const stories: Record<string, Command[]> = {
 
 for (const [name, commands] of Object.entries(stories)) {
   it(name, () => {
-    const order = new CommandOrder(memoryEnv().log, true);
+    const order = new CommandOrder(memoryEnv().log);
     const judged = commands.map(([id, correlationId, controllerEpoch, brokerEpoch]): Command => {
       const header = { controllerId: 1, controllerEpoch, brokerEpoch };
       const isLate = order.isLate(header, requestContext({ correlationId }, { id }));

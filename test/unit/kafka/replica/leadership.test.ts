@@ -3,7 +3,6 @@ import { it } from 'node:test';
 import { Leadership } from '../../../../src/kafka/replica/partition/leadership.ts';
 import type { PartitionContext } from '../../../../src/kafka/replica/partition/partition-context.ts';
 import { ReplicaCounts } from '../../../../src/kafka/replica/partition/replica-counts.ts';
-import { REPLICATION_SAFETY_CHECKS } from '../../../../src/kafka/replica/partition/safety-checks.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import { loadedManager, logEnv } from '../../../support/kafka/log-env.ts';
 import { A, ME, state, TOPIC_ID } from '../../../support/kafka/replica-bed.ts';
@@ -16,7 +15,6 @@ it('a leader asks again and again for an ISR that cannot be sent, and logs that 
     ...env,
     log: { ...env.log, info: (line) => lines.push(line) },
     brokerId: ME,
-    guards: REPLICATION_SAFETY_CHECKS,
     counts: new ReplicaCounts(),
     isrChanges: {
       submit(_, done) {

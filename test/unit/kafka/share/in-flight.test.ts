@@ -8,7 +8,6 @@ import {
 } from '../../../../src/kafka/coordinator/share/state-batches.ts';
 import { AcknowledgeType } from '../../../../src/kafka/share/acknowledgements.ts';
 import { InFlight } from '../../../../src/kafka/share/in-flight.ts';
-import { SHARE_SAFETY_CHECKS } from '../../../../src/kafka/share/safety-checks.ts';
 
 const settings = {
   shareRecordLockDurationMs: 100,
@@ -61,11 +60,7 @@ test('state batches in any order give, for every offset, the state with the most
 });
 
 test('what compaction has taken is skipped, also when it was delivered before', () => {
-  const inFlight = new InFlight(
-    0,
-    [{ firstOffset: 2, lastOffset: 3, deliveryState: 0, deliveryCount: 1 }],
-    SHARE_SAFETY_CHECKS,
-  );
+  const inFlight = new InFlight(0, [{ firstOffset: 2, lastOffset: 3, deliveryState: 0, deliveryCount: 1 }]);
   const log = [batch(3, 4), batch(7, 8), batch(5_000_000_000, 5_000_000_001)];
   const ranges = take(inFlight, log, wish('ann', 6));
   assert.deepEqual(ranges.map(Object.values), [
@@ -79,7 +74,7 @@ test('what compaction has taken is skipped, also when it was delivered before', 
 });
 
 test('a batch of very many records is not acquired whole', () => {
-  const [range] = take(new InFlight(0, [], SHARE_SAFETY_CHECKS), [batch(0, 999_999)]);
+  const [range] = take(new InFlight(0, []), [batch(0, 999_999)]);
   assert.ok(range !== undefined && range.lastOffset < 20_000);
 });
 
@@ -87,7 +82,7 @@ test('a batch of very many records is not acquired whole', () => {
  * Members fetch and acknowledge at random while locks expire and leaders change. Returns the first violated
  * rule.
  */
-function brokenRule(seed: number, guards = SHARE_SAFETY_CHECKS): string | undefined {
+function brokenRule(seed: number): string | undefined {
   const { random } = new Simulation({ seed });
   const log = offsets(0, 24).map((at) => batch(4 * at, 4 * at + random.below(4), random.below(6) === 0));
   const aborted = new Set(
@@ -97,7 +92,7 @@ function brokenRule(seed: number, guards = SHARE_SAFETY_CHECKS): string | undefi
   const locks = new Map<number, { memberId: string; untilMs: number; count: number }>();
   /** Accepted, or delivered for the last time; `closed` once that is durable. */
   const [finished, closed] = [new Set<number>(), new Set<number>()];
-  let inFlight = new InFlight(0, [], guards);
+  let inFlight = new InFlight(0, []);
   for (let nowMs = 0; stored.start <= (log.at(-1)?.last ?? 0); nowMs += 5) {
     if (nowMs > 100_000) return 'it does not end';
     const [now, memberId] = [{ nowMs, settings }, `member ${random.below(3)}`];
@@ -130,7 +125,7 @@ function brokenRule(seed: number, guards = SHARE_SAFETY_CHECKS): string | undefi
       for (const offset of done.flatMap(({ firstOffset, lastOffset }) => offsets(firstOffset, lastOffset)))
         closed.add(offset);
     } else if (random.below(15) === 0) {
-      inFlight = new InFlight(stored.start, stored.batches, guards);
+      inFlight = new InFlight(stored.start, stored.batches);
       locks.clear();
     }
   }
@@ -139,10 +134,8 @@ function brokenRule(seed: number, guards = SHARE_SAFETY_CHECKS): string | undefi
 }
 
 test('no record is acquired by two, delivered after its end or lost, whatever members and leaders do', () => {
-  for (let seed = 1; seed <= 40; seed++) assert.equal(brokenRule(seed), undefined, `seed ${seed}`);
-});
-
-test('each safety check enforces one of these rules', () => {
-  assert.equal(brokenRule(1, { ...SHARE_SAFETY_CHECKS, locksAcquiredRecords: false }), 'acquired by two');
-  assert.equal(brokenRule(1, { ...SHARE_SAFETY_CHECKS, keepsUnfinishedRecords: false }), 'lost');
+  for (let seed = 1; seed <= 40; seed++) {
+    const broken = brokenRule(seed);
+    assert.equal(broken, undefined, `seed ${seed}: ${broken}`);
+  }
 });

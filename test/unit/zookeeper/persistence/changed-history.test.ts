@@ -12,7 +12,6 @@ import { createTxn, DIRECTORY, StoredServer, serverWith } from '../../../support
 
 /** Chunks of one node each, so that what is written meanwhile is in the snapshot. */
 const pace = { chunkBytes: 1, pauseMs: 0 };
-const GUARDS = { snapshotsTellTheirEnd: true, historyFromSnapshotOn: true };
 const SECOND_EPOCH = 0x2_0000_0000;
 const THIRD_EPOCH = 0x3_0000_0000;
 
@@ -25,8 +24,8 @@ function nodesFrom(tree: DataTree, first: number, last: number): number[] {
  * Takes a snapshot while transactions 6 to 10 change five nodes, then truncates to 7. Returns the changed
  * nodes.
  */
-async function backToSeven(guards: typeof GUARDS, snapshotCompression: 'none' | 'gz'): Promise<string[]> {
-  const server = new StoredServer(memoryEnv(), { guards, snapshotCompression, pace });
+async function backToSeven(snapshotCompression: 'none' | 'gz'): Promise<string[]> {
+  const server = new StoredServer(memoryEnv(), { snapshotCompression, pace });
   await server.recover();
   await server.create(5);
   const written = server.snapshot();
@@ -45,9 +44,7 @@ async function backToSeven(guards: typeof GUARDS, snapshotCompression: 'none' | 
 describe('a server that truncates its history', () => {
   for (const compression of ['none', 'gz'] as const) {
     it(`keeps nothing of what a snapshot got while it was written, compression ${compression}`, async () => {
-      assert.deepEqual(await backToSeven(GUARDS, compression), ['/n1', '/n2']);
-      const careless = { ...GUARDS, snapshotsTellTheirEnd: false };
-      assert.deepEqual(await backToSeven(careless, compression), ['/n1', '/n2', '/n3', '/n4', '/n5']);
+      assert.deepEqual(await backToSeven(compression), ['/n1', '/n2']);
     });
   }
 
@@ -189,8 +186,8 @@ describe('a tree that differs from those of other servers', () => {
  * The state that Apache's server leaves: it had logged two transactions when it received a newer snapshot,
  * and then kept logging. Returns how a learner with the first two would be synchronized.
  */
-async function syncAcrossHole(guards: typeof GUARDS, counter: number, later = 3): Promise<string> {
-  const server = new StoredServer(memoryEnv(), { guards });
+async function syncAcrossHole(counter: number, later = 3): Promise<string> {
+  const server = new StoredServer(memoryEnv());
   await server.recover();
   await server.create(2);
   server.tree.lastProcessedZxid = SECOND_EPOCH + counter;
@@ -207,13 +204,9 @@ async function syncAcrossHole(guards: typeof GUARDS, counter: number, later = 3)
 
 describe('a log with a hole before a snapshot', () => {
   it('is no history for learners', async () => {
-    assert.equal(await syncAcrossHole(GUARDS, 0), 'SNAP');
-    assert.equal(await syncAcrossHole(GUARDS, 7), 'SNAP');
-    assert.equal(await syncAcrossHole(GUARDS, 7, 0), 'SNAP');
-  });
-
-  it('would be taken for one where it ends with an epoch', async () => {
-    assert.equal(await syncAcrossHole({ ...GUARDS, historyFromSnapshotOn: false }, 0), 'DIFF');
+    assert.equal(await syncAcrossHole(0), 'SNAP');
+    assert.equal(await syncAcrossHole(7), 'SNAP');
+    assert.equal(await syncAcrossHole(7, 0), 'SNAP');
   });
 });
 

@@ -3,7 +3,6 @@ import { describe, it } from 'node:test';
 import { STORE_DEFAULTS, Store } from '../../../../src/zookeeper/persistence/store.ts';
 import { completeConfig } from '../../../../src/zookeeper/server/config/config.ts';
 import { PeerDatabase } from '../../../../src/zookeeper/server/quorum/peer-database.ts';
-import { ZAB_SAFETY_CHECKS } from '../../../../src/zookeeper/zab/safety-checks.ts';
 import { BreakableDisk } from '../../../support/breakable-disk.ts';
 import { memoryEnv } from '../../../support/memory-env.ts';
 
@@ -17,7 +16,6 @@ describe('what a leader reads of its log for a learner', () => {
       env,
       config: completeConfig({ dataDir: '/data' }),
       store,
-      guards: ZAB_SAFETY_CHECKS,
       configNode: () => ({ text: '', version: 0 }),
     });
     breakable.break('/data');

@@ -123,7 +123,7 @@ function contentOf(tree: DataTree): unknown {
 }
 
 /** Serializes the tree node by node while it changes, deserializes it, and replays the log over it. */
-async function rebuilt(writes: Writes, deletesSubtrees: boolean): Promise<DataTree> {
+async function rebuilt(writes: Writes): Promise<DataTree> {
   writes.some(20);
   const zxid = writes.tree.lastProcessedZxid;
   const chunks: Buffer[] = [];
@@ -132,7 +132,7 @@ async function rebuilt(writes: Writes, deletesSubtrees: boolean): Promise<DataTr
     writes.some(12);
   }
   writes.some(3);
-  const copy = new DataTree({ extendedTypes: true, deletesSubtrees });
+  const copy = new DataTree({ extendedTypes: true });
   await readTreeStream(inTurn(chunks), copy, MAX_BYTES);
   copy.lastProcessedZxid = zxid;
   for (const payload of writes.log) {
@@ -147,11 +147,11 @@ async function* inTurn(chunks: readonly Buffer[]): AsyncGenerator<Buffer> {
 }
 
 /** How copies differ from their originals. */
-async function differences(deletesSubtrees: boolean): Promise<string[]> {
+async function differences(): Promise<string[]> {
   const different: string[] = [];
   for (let seed = 1; seed <= SEEDS; seed++) {
     const writes = new Writes(seed);
-    const copy = await rebuilt(writes, deletesSubtrees);
+    const copy = await rebuilt(writes);
     try {
       assert.deepEqual(contentOf(copy), contentOf(writes.tree));
     } catch (error) {
@@ -163,10 +163,6 @@ async function differences(deletesSubtrees: boolean): Promise<string[]> {
 
 describe('a tree that changes while it is written out', () => {
   it('is the same once the log has been replayed over what was written', async () => {
-    assert.deepEqual(await differences(true), []);
-  });
-
-  it('loses nodes when a replay leaves the children of what it deletes', async () => {
-    assert.notDeepEqual(await differences(false), []);
+    assert.deepEqual(await differences(), []);
   });
 });

@@ -5,7 +5,6 @@ import type { Log } from '../../../../env/log.ts';
 import { ErrorCode } from '../../../../wire/kafka/errors.ts';
 import type { ClusterImage } from '../../../metadata/cluster-image.ts';
 import type { GroupSettings } from '../../../metadata/group-settings.ts';
-import type { CoordinatorSafetyChecks } from '../../safety-checks.ts';
 import type { TimerTable } from '../../timer-table.ts';
 import { modernWriteError } from '../state/append-errors.ts';
 import type { GroupTable } from '../state/group-table.ts';
@@ -106,7 +105,6 @@ interface ModernMembersDependencies {
   readonly gate: WriteGate;
   readonly targets: Targets;
   readonly rebalances: RebalanceEvents;
-  readonly guards: CoordinatorSafetyChecks;
   readonly image: () => ClusterImage;
   readonly settingsOf: (groupId: string) => GroupSettings;
 }
@@ -173,7 +171,7 @@ export class ModernMembers {
     profile: MemberProfile,
     { owned, sight, clientReason }: HeartbeatDetails,
   ): void {
-    const { targets, gate, image, guards } = this.deps;
+    const { targets, gate, image } = this.deps;
     const { epoch } = draft.group;
     const known = draft.group.members.get(memberId);
     const hasSubscriptionChanged = updateProfile(draft, memberId, profile);
@@ -185,7 +183,7 @@ export class ModernMembers {
       else draft.trigger = { cause: 'partitions-changed' };
     }
     targets.assign(draft, gate.hasWaiting(draft.group.groupId));
-    reconcile(draft, { memberId, image: image(), owned, hasSubscriptionChanged, guards });
+    reconcile(draft, { memberId, image: image(), owned, hasSubscriptionChanged });
   }
 
   /** Writes what a heartbeat has changed, and responds to it. */

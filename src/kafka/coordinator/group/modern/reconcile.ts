@@ -1,5 +1,4 @@
 import type { ClusterImage } from '../../../metadata/cluster-image.ts';
-import type { CoordinatorSafetyChecks } from '../../safety-checks.ts';
 import type { ModernGroup } from '../state/modern-group.ts';
 import type { MemberProgress } from '../state/modern-records.ts';
 import {
@@ -20,7 +19,6 @@ export interface Reconciling {
   /** The partitions that the member reports owning. Null if unchanged. */
   readonly owned: Partitions | null;
   readonly hasSubscriptionChanged: boolean;
-  readonly guards: CoordinatorSafetyChecks;
 }
 
 /**
@@ -72,7 +70,7 @@ function next(group: ModernGroup, before: MemberProgress, step: Reconciling): Me
   }
   if (ownsAnyOf(revoking, owned)) return { ...before, state: 'unrevoked', assigned, revoking };
   const epoch = group.assignmentEpoch;
-  const isExclusive = group.kind === 'consumer' && step.guards.waitsForRelease;
+  const isExclusive = group.kind === 'consumer';
   let isWaiting = false;
   for (const [topicId, partitions] of target) {
     const missing = [...partitions].filter((partition) => !hasPartition(assigned, topicId, partition));

@@ -8,7 +8,6 @@ import { heartbeatKinds } from '../../../config/group-rules.ts';
 import { GroupCoordinator } from '../../../coordinator/group/group-coordinator.ts';
 import { assignorNames } from '../../../coordinator/group/modern/targets.ts';
 import type { GroupConfig } from '../../../coordinator/group/state/group-config.ts';
-import type { CoordinatorSafetyChecks } from '../../../coordinator/safety-checks.ts';
 import type { ShareStates } from '../../../coordinator/share/share-states.ts';
 import type { GroupConfigs } from '../../../dynamic-config/group-configs.ts';
 import type { MetadataCache } from '../../../metadata/metadata-cache.ts';
@@ -28,7 +27,6 @@ interface GroupsDependencies extends BrokerDependencies {
   readonly topics: TopicStore;
   readonly groupConfigs: GroupConfigs;
   readonly events: EventRecorder;
-  readonly guards: CoordinatorSafetyChecks;
 }
 
 function groupConfig(config: BrokerConfig): GroupConfig {
@@ -132,7 +130,6 @@ export function createGroupCoordinator(parts: GroupsDependencies): GroupCoordina
     shareStates: parts.shareStates,
     deletionsIn: (partition) => deletions.positionsIn(partition),
     events: parts.events,
-    guards: parts.guards,
   });
   bindCoordinator(coordinator, { env, topic: offsetsTopic, replicas, metadata });
   metadata.listen((image, before) => {

@@ -17,7 +17,6 @@ import { partitionEnds } from '../../../inter-broker/partition-ends.ts';
 import { LogError } from '../../../log/common/log-error.ts';
 import { isRefused } from '../../../replica/partition/partition.ts';
 import type { ReplicaManager } from '../../../replica/replica-manager.ts';
-import { SHARE_SAFETY_CHECKS, type ShareSafetyChecks } from '../../../share/safety-checks.ts';
 import { SharePartitions } from '../../../share/share-partitions.ts';
 import { ShareSessions } from '../../../share/share-sessions.ts';
 import type { ZkStores } from '../../../zk/stores.ts';
@@ -118,8 +117,6 @@ interface SharesDependencies extends BrokerDependencies {
   readonly groupConfigs: GroupConfigs;
   readonly stores: ZkStores;
   readonly stateTopic: CoordinatorTopic;
-  /** Safety checks to disable; none by default. */
-  readonly shareGuards?: Partial<ShareSafetyChecks> | undefined;
 }
 
 /** Time allowed for another broker's response, on top of its write timeout. */
@@ -152,7 +149,6 @@ export function createShares(deps: SharesDependencies): Shares {
   const partitions = new SharePartitions({
     env,
     keeper,
-    guards: { ...SHARE_SAFETY_CHECKS, ...deps.shareGuards },
     settingsOf,
     metadata,
     replicas,

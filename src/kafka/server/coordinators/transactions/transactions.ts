@@ -2,7 +2,6 @@ import { transactionStateTopic } from '../../../../wire/kafka/topic-name.ts';
 import { ProducerIdManager } from '../../../api/common/producer-id-manager.ts';
 import { TransactionGate } from '../../../api/common/transaction-gate.ts';
 import type { GroupCoordinator } from '../../../coordinator/group/group-coordinator.ts';
-import type { CoordinatorSafetyChecks } from '../../../coordinator/safety-checks.ts';
 import { TransactionCoordinator } from '../../../coordinator/transaction/transaction-coordinator.ts';
 import { connectTimeouts } from '../../../inter-broker/broker-link.ts';
 import { BrokerLinks } from '../../../inter-broker/broker-links.ts';
@@ -29,7 +28,6 @@ export interface TransactionsDependencies extends BrokerDependencies {
   readonly groups: GroupCoordinator;
   readonly stores: Pick<ZkStores, 'topics' | 'producerIds'>;
   readonly stateTopic: CoordinatorTopic;
-  readonly guards: CoordinatorSafetyChecks;
 }
 
 export function createTransactions(deps: TransactionsDependencies): Transactions {
@@ -79,7 +77,6 @@ export function createTransactions(deps: TransactionsDependencies): Transactions
     statePartitions: () => stateTopic.partitions,
     producerIds,
     markers,
-    guards: deps.guards,
   });
   bindCoordinator(coordinator, { env, topic: stateTopic, replicas, metadata });
   const verifier = new TransactionVerifier(env, {

@@ -1,0 +1,196 @@
+import type { FailingTest, NamedMutation } from './mutation.ts';
+
+const LEADERSHIP = 'src/kafka/replica/partition/leadership.ts';
+const PARTITION = 'src/kafka/replica/partition/partition.ts';
+
+function losesRecords(name: RegExp): FailingTest {
+  return {
+    file: 'test/scenario/kafka/replication/lost-records.test.ts',
+    name,
+    error: /acknowledged records are lost/,
+  };
+}
+
+export const REPLICATION_MUTATIONS: readonly NamedMutation[] = [
+  // A follower truncates where its epochs diverge from the leader's, not at its high watermark (KIP-101,
+  // KIP-279).
+  {
+    name: 'truncatesByEpoch',
+    edits: [
+      {
+        file: 'src/kafka/replica/replica-manager.ts',
+        from: '...fetching,',
+        to: '...fetching, protocol: { ...fetching.protocol, truncatesOnFetch: false, knowsLeaderEpochs: false },',
+      },
+    ],
+    tests: [losesRecords(/a follower that restarts/)],
+  },
+  // A leader rejects fetches for another leader epoch (KIP-320).
+  {
+    name: 'fencesFetchers',
+    edits: [
+      {
+        file: PARTITION,
+        from: 'const error = this.checkLeaderEpoch(currentLeaderEpoch);',
+        to: 'const error = ErrorCode.NONE;',
+      },
+    ],
+    tests: [losesRecords(/a fetch that arrives long after/)],
+  },
+  // A restarted follower joins the ISR only through fetches with its new broker epoch (KIP-903).
+  {
+    name: 'comparesBrokerEpochs',
+    edits: [
+      {
+        file: LEADERSHIP,
+        from: 'if (brokerEpoch === UNKNOWN_BROKER_EPOCH) return false;',
+        to: 'return false;',
+      },
+      { file: LEADERSHIP, from: 'if (registered === UNKNOWN_BROKER_EPOCH) return true;', to: 'return true;' },
+      {
+        file: LEADERSHIP,
+        from: 'private epochOf(brokerId: number): number {',
+        to: 'private epochOf(brokerId: number): number { return UNKNOWN_BROKER_EPOCH;',
+      },
+    ],
+    tests: [losesRecords(/with an empty disk/)],
+  },
+  // During an ISR change, a record is committed only when both the old and the new ISR have it (KIP-497).
+  {
+    name: 'waitsForMaximalIsr',
+    edits: [
+      {
+        file: LEADERSHIP,
+        from: 'const { maximal } = this.current;',
+        to: 'const maximal = new Set(this.current.change?.isr.map((each) => each.brokerId) ?? this.current.isr);',
+      },
+    ],
+    tests: [losesRecords(/a shrinking of the ISR/)],
+  },
+  // A replica joins the ISR only if it has all records up to the start of the leader's epoch.
+  {
+    name: 'joinsFromEpochStart',
+    edits: [{ file: LEADERSHIP, from: ' || messageOffset < this.epochStart', to: '' }],
+    tests: [losesRecords(/a follower that joins the ISR/)],
+  },
+  // A controller command is rejected if it arrives on an older connection than the previous command.
+  {
+    name: 'refusesLateCommands',
+    edits: [
+      {
+        file: 'src/kafka/api/common/refused-command.ts',
+        from: '!isBefore(received, this.#last)',
+        to: 'true',
+      },
+    ],
+    tests: [
+      {
+        file: 'test/scenario/kafka/cluster-fencing.test.ts',
+        name: /the controller has given up/,
+        error: /Missing expected rejection/,
+      },
+    ],
+  },
+  // Where flushes are required, a replica counts only flushed records, across epochs, threads and
+  // directories.
+  {
+    name: 'countsWhatIsFlushed',
+    edits: [
+      {
+        file: PARTITION,
+        from: "this.use(log);\n    this.role = 'follower';",
+        to: "this.use(log);\n    this.role = 'follower'; this.trustedEnd = log.logEndOffset;",
+      },
+      {
+        file: PARTITION,
+        from: 'const flushed = this.flushes.due(log);',
+        to: 'const flushed = log.logEndOffset <= this.trustedEnd ? undefined : this.flushes.due(log);',
+      },
+      {
+        file: 'src/kafka/replica/log-dir-moves.ts',
+        from: 'future.recoveryPoint < log.recoveryPoint',
+        to: 'false',
+      },
+    ],
+    tests: [losesRecords(/a follower whose disk is slow/), losesRecords(/moves to a log directory/)],
+  },
+  // A replica counts only records that are in the page cache and so survive a process crash.
+  {
+    name: 'countsWhatIsWritten',
+    edits: [
+      { file: PARTITION, from: 'flushed !== undefined || log.writes.isSettled', to: 'true' },
+      { file: 'src/kafka/replica/partition/stored-end.ts', from: 'log.writes.end', to: 'log.logEnd' },
+    ],
+    tests: [losesRecords(/brokers that are killed/)],
+  },
+  // A leader removes an ISR member that fetches below what it had acknowledged.
+  {
+    name: 'noticesLostRecords',
+    edits: [
+      { file: LEADERSHIP, from: 'isr.has(id) && logEnd.messageOffset < this.log.highWatermark', to: 'false' },
+    ],
+    tests: [losesRecords(/a follower that loses power/)],
+  },
+  // The log left by a deleted topic is set aside when the name is reused.
+  {
+    name: 'setsStrayLogsAside',
+    edits: [
+      {
+        file: 'src/kafka/replica/controller-command-handler.ts',
+        from: 'isStrayLog(log, state, at)',
+        to: 'false',
+      },
+    ],
+    tests: [
+      {
+        file: 'test/scenario/kafka/replication/opening.test.ts',
+        name: /makes room for the new one/,
+        error: /actual: 103/,
+      },
+    ],
+  },
+  // A new controller removes brokers from ISRs if the previous controller did not handle their restart.
+  {
+    name: 'remembersRestarts',
+    edits: [
+      { file: 'src/kafka/controller/controller.ts', from: '...won,', to: '...won, settledEpochs: null,' },
+    ],
+    tests: [
+      {
+        file: 'test/scenario/kafka/unseen-restarts.test.ts',
+        name: /a later write leaves the ISR/,
+        error: /\+ +3,/,
+      },
+    ],
+  },
+  // A leader searches its log for a retried batch that is older than the ones it remembers.
+  {
+    name: 'findsRepeatedBatches',
+    edits: [
+      {
+        file: 'src/kafka/replica/appends.ts',
+        from: 'result.error !== ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER',
+        to: 'true',
+      },
+    ],
+    simulation: { system: 'kafka-cluster', seed: 5, steps: 1500, invariant: 'producer state is kept' },
+  },
+  // A replica that starts without its complete log does not lead while another one has more (KIP-966).
+  {
+    name: 'findsLostLogs',
+    edits: [
+      {
+        file: 'src/kafka/server/replication.ts',
+        from: 'const logReport = new LogReport(',
+        to: 'const logReport = new Proxy({}, { get: () => () => undefined }); void (',
+      },
+    ],
+    tests: [
+      {
+        file: 'test/scenario/kafka/lost-logs.test.ts',
+        name: /does not lead after a replaced disk/,
+        error: /broker 2 has lost records/,
+      },
+    ],
+  },
+];
