@@ -1,5 +1,6 @@
 import { largeNodeScenario } from './console/large-node.ts';
 import type { Scenario } from './scenario.ts';
+import { apacheSuitesScenarios } from './scenarios/apache-suites.ts';
 import { apicurioScenario } from './scenarios/apicurio.ts';
 import { avroScenario } from './scenarios/avro.ts';
 import { brokerAloneScenario } from './scenarios/broker-alone.ts';
@@ -217,4 +218,5 @@ export const allScenarios: readonly Scenario[] = [
   ...installationScenarios,
   ...imageScenarios,
   ...platformScenarios,
+  ...apacheSuitesScenarios,
 ];

@@ -4,6 +4,8 @@
  */
 import { bun } from '../../tools/peers/runtimes.ts';
 import { Toolbox } from '../../tools/peers/toolbox.ts';
+import { allSuites } from './apache-suites/all-suites.ts';
+import { buildSuite } from './apache-suites/build.ts';
 
 const toolbox = new Toolbox();
 const installs: Record<string, () => Promise<unknown>> = {
@@ -15,6 +17,8 @@ const installs: Record<string, () => Promise<unknown>> = {
   'the client for Go': () => toolbox.goProgram(),
   pytest: () => toolbox.python('pytest'),
   JUnit: () => toolbox.junit(),
+  "Apache's test suites": () =>
+    Promise.all(allSuites.filter(({ quick }) => quick.length > 0).map((suite) => buildSuite(toolbox, suite))),
   Bun: () => bun(toolbox),
   kcat: () => toolbox.kcat(),
   Chromium: () => toolbox.chromium(),

@@ -59,6 +59,11 @@ export class PortBlock {
     throw new Error('all blocks of ports are taken: run fewer jobs');
   }
 
+  /** For a child process that picks the ports itself. */
+  get range(): { first: number; count: number } {
+    return { first: this.base + 1, count: PORTS.perBlock - 1 };
+  }
+
   take(count: number): Promise<number[]> {
     return Promise.all(Array.from({ length: count }, () => this.next()));
   }

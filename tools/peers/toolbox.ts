@@ -31,7 +31,7 @@ export const versions = {
 const root = join(import.meta.dirname, '../../..');
 
 /** For a JVM that lives too briefly to gain from the optimizing compiler. */
-const SHORT_LIVED = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
+export const SHORT_LIVED = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
 
 function pom(artifacts: readonly string[]): string {
   const dependencies = artifacts.map((artifact) => {
@@ -103,7 +103,8 @@ export class Toolbox {
     }
   }
 
-  private async jars(name: string, artifacts: readonly string[]): Promise<string> {
+  /** Class path of Maven artifacts, each `group:name:version[:type:classifier]`. `name` is the cache key. */
+  async jars(name: string, artifacts: readonly string[]): Promise<string> {
     await this.program('java', ['-version']);
     const dir = await this.once(name, async (target) => {
       await this.program('mvn', ['-version']);

@@ -1,0 +1,35 @@
+import type { Suite } from '../suite.ts';
+import { expectedFailures } from './expected-failures.ts';
+
+export const kafkaSuite: Suite = {
+  name: 'kafka',
+  title: 'Kafka 4.3.0',
+  minutes: 30,
+  artifacts: [
+    'org.apache.kafka:kafka_2.13:4.3.0',
+    'org.apache.kafka:kafka_2.13:4.3.0:jar:test',
+    'org.apache.kafka:kafka-clients:4.3.0',
+    'org.apache.kafka:kafka-clients:4.3.0:jar:test',
+    'org.apache.kafka:kafka-server:4.3.0:jar:test',
+    'org.apache.kafka:kafka-server-common:4.3.0:jar:test',
+    'org.apache.kafka:kafka-metadata:4.3.0:jar:test',
+    'org.apache.kafka:kafka-storage:4.3.0:jar:test',
+    'org.apache.kafka:kafka-group-coordinator:4.3.0:jar:test',
+    'org.apache.kafka:kafka-test-common-runtime:4.3.0',
+    'org.apache.kafka:kafka-test-common-util:4.3.0',
+    'org.apache.kafka:kafka-tools:4.3.0',
+    'org.apache.kafka:kafka-tools:4.3.0:jar:test',
+    'org.apache.kafka:kafka-streams:4.3.0',
+    'org.apache.kafka:kafka-streams:4.3.0:jar:test',
+    'org.apache.kafka:kafka-streams-test-utils:4.3.0',
+    'org.bouncycastle:bcpkix-jdk18on:1.80',
+    'org.junit.jupiter:junit-jupiter:5.13.1',
+    'org.junit.platform:junit-platform-launcher:1.13.1',
+    'org.mockito:mockito-junit-jupiter:5.20.0',
+    'org.hamcrest:hamcrest:3.0',
+  ],
+  sourceFolders: ['kafka'],
+  extensions: ['suites.SkipDuplicates'],
+  quick: ['kafka.server.OffsetCommitRequestTest', 'kafka.server.OffsetDeleteRequestTest'],
+  expectedFailures,
+};

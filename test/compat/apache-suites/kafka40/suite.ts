@@ -1,0 +1,41 @@
+import type { Suite } from '../suite.ts';
+import { expectedFailures } from './expected-failures.ts';
+
+export const kafka40Suite: Suite = {
+  name: 'kafka40',
+  title: 'Kafka 4.0.0',
+  minutes: 15,
+  artifacts: [
+    'org.apache.kafka:kafka_2.13:4.0.0',
+    'org.apache.kafka:kafka_2.13:4.0.0:jar:test',
+    'org.apache.kafka:kafka-clients:4.0.0',
+    'org.apache.kafka:kafka-clients:4.0.0:jar:test',
+    'org.apache.kafka:kafka-server:4.0.0:jar:test',
+    'org.apache.kafka:kafka-server-common:4.0.0:jar:test',
+    'org.apache.kafka:kafka-metadata:4.0.0:jar:test',
+    'org.apache.kafka:kafka-test-common-runtime:4.0.0',
+    'org.junit.jupiter:junit-jupiter:5.10.2',
+    'org.junit.platform:junit-platform-launcher:1.10.2',
+    'org.mockito:mockito-junit-jupiter:5.20.0',
+    'org.hamcrest:hamcrest:3.0',
+    'com.fasterxml.jackson.core:jackson-databind:2.19.0',
+    'com.fasterxml.jackson.core:jackson-core:2.19.0',
+    'com.fasterxml.jackson.core:jackson-annotations:2.19.0',
+  ],
+  sourceFolders: ['kafka'],
+  extensions: ['suites.SkipDuplicates'],
+  adapt: (text) =>
+    text
+      .replace(/^org.apache.kafka.storage.internals.log.UnifiedLog/m, 'kafka.log.UnifiedLog')
+      .replace(/^org.*StreamsRebalanceData/m, '')
+      .replace(
+        /^import .*Plugin;/m,
+        'import kafka.log.UnifiedLog; import kafka.server.metadata.KRaftMetadataCache;',
+      )
+      .replaceAll('authorizerPlugin', 'authorizer')
+      .replace(/Plugin.wrapInstance\((.*), null, "authorizer.class.name"\)/, '$1')
+      .replaceAll('config.logDirs()', 'CollectionConverters.asJava($&)')
+      .replace(/new MetadataDelta.Builder.*build\(\)/, 'new MetadataDelta(MetadataImage.EMPTY)'),
+  quick: [],
+  expectedFailures,
+};

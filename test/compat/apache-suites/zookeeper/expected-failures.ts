@@ -1,0 +1,3 @@
+import type { ExpectedFailure } from '../suite.ts';
+
+export const expectedFailures: readonly ExpectedFailure[] = [];

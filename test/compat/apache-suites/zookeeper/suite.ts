@@ -1,0 +1,25 @@
+import type { Suite } from '../suite.ts';
+import { expectedFailures } from './expected-failures.ts';
+
+export const zookeeperSuite: Suite = {
+  name: 'zookeeper',
+  title: 'ZooKeeper 3.9.5',
+  minutes: 10,
+  artifacts: [
+    'org.apache.zookeeper:zookeeper:3.9.5',
+    'org.apache.zookeeper:zookeeper:3.9.5:jar:tests',
+    'commons-cli:commons-cli:1.5.0',
+    'org.xerial.snappy:snappy-java:1.1.10.5',
+    'io.dropwizard.metrics:metrics-core:4.1.12.1',
+    'org.apache.commons:commons-collections4:4.4',
+    'com.fasterxml.jackson.core:jackson-databind:2.19.0',
+    'org.bouncycastle:bcpkix-jdk18on:1.80',
+    'org.junit.jupiter:junit-jupiter:5.13.1',
+    'org.junit.platform:junit-platform-launcher:1.13.1',
+    'org.mockito:mockito-junit-jupiter:5.20.0',
+    'org.hamcrest:hamcrest:3.0',
+  ],
+  sourceFolders: ['zookeeper'],
+  quick: ['org.apache.zookeeper.test.MultiOperationTest'],
+  expectedFailures,
+};
