@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Simulation } from '../../../../src/env/sim/simulation.ts';
-import { may, mayOnSome } from '../../../../src/kafka/authorizer/access.ts';
+import { byAccess, may, mayOnSome } from '../../../../src/kafka/authorizer/access.ts';
 import { AclAuthorizer } from '../../../../src/kafka/authorizer/acl-authorizer.ts';
 import { AclTable, PatternAcls } from '../../../../src/kafka/authorizer/acl-table.ts';
 import { ACL_AUTHORIZER } from '../../../../src/kafka/config/authorizer-config.ts';
 import { loadBrokerConfig } from '../../../../src/kafka/config/broker-config.ts';
 import type { AclEntry, PatternType } from '../../../../src/wire/kafka/acl.ts';
 
-function bed({ allowsWithoutAcls = false } = {}) {
+function bed({ allowsWithoutAcls = false, levels = ['debug', 'info'] } = {}) {
   const lines: string[] = [];
   const { env } = new Simulation({ seed: 1 }).host('broker');
   const write =
@@ -22,7 +22,7 @@ function bed({ allowsWithoutAcls = false } = {}) {
     warn: write('warn'),
     error: write('error'),
     child: () => env.log,
-    isEnabled: () => true,
+    isEnabled: (level: string) => levels.includes(level),
   };
   const table = new AclTable();
   const authorizer = new AclAuthorizer({ clock: env.clock, log }, table, {
@@ -31,6 +31,7 @@ function bed({ allowsWithoutAcls = false } = {}) {
   });
   return {
     lines,
+    table,
     set(resourceName: string, patternType: PatternType, ...entries: Partial<AclEntry>[]) {
       const usual = {
         principal: 'User:ann',
@@ -114,6 +115,100 @@ describe('the authorizer', () => {
       'info denied Read on Group User:cy 10.0.0.1 g Produce',
     ]);
   });
+});
+
+describe('a decision to write to the topic orders, or to some topic', () => {
+  const DENY = { permissionType: 'DENY' } as const;
+  const OTHER_USERS = Array.from({ length: 9 }, (_, index) => ({ principal: `User:${index}` }));
+  /** A name that ends with "…" is a prefix. */
+  const CASES: [string, Record<string, Partial<AclEntry>[]>, boolean, boolean][] = [
+    ['no ACL', {}, false, false],
+    ['an ACL of the topic', { orders: [{}] }, true, true],
+    ['an ACL of another topic', { other: [{}] }, false, true],
+    ['the whole name as a prefix', { 'orders…': [{}] }, true, true],
+    ['a longer prefix', { 'orders-eu…': [{}] }, false, true],
+    ['the wildcard', { '*': [{}] }, true, true],
+    ['the wildcard for another user', { '*': [{ principal: 'User:bob' }] }, false, false],
+    ['all users and operations', { orders: [{ principal: 'User:*', operation: 'ALL' }] }, true, true],
+    ['another operation', { orders: [{ operation: 'READ' }] }, false, false],
+    ['another host', { orders: [{ host: '10.0.0.2' }] }, false, false],
+    ['a denial beside it', { orders: [{}, DENY] }, false, false],
+    ['a denial of all operations', { orders: [{}, { ...DENY, operation: 'ALL' }] }, false, false],
+    ['a denial of another operation', { orders: [{}, { ...DENY, operation: 'READ' }] }, true, true],
+    ['a denied prefix', { orders: [{}], 'or…': [DENY] }, false, false],
+    ['a denied wildcard', { orders: [{}], '*': [DENY] }, false, false],
+    ['a denial below an allowed prefix', { orders: [DENY], 'or…': [{}] }, false, true],
+    ['the wildcard, and a denied prefix that is an asterisk', { '*': [{}], '*…': [DENY] }, true, true],
+  ];
+
+  for (const [name, acls, ...expected] of CASES) {
+    it(`is ${expected.join(' and ')} with ${name}, among few and many entries`, () => {
+      for (const others of [[], OTHER_USERS]) {
+        const { set, as } = bed();
+        for (const [key, entries] of Object.entries(acls))
+          set(key.replace('…', ''), key.endsWith('…') ? 'PREFIXED' : 'LITERAL', ...entries, ...others);
+        const decide = (user: string) => [
+          may(as(user), 'WRITE', 'TOPIC', 'orders'),
+          mayOnSome(as(user), 'WRITE', 'TOPIC'),
+        ];
+        assert.deepEqual(decide('ann'), expected);
+        assert.deepEqual(decide('root'), [true, true]);
+      }
+    });
+  }
+});
+
+describe('the authorizer, in special cases', () => {
+  it('implies Describe from an allowed Write, but nothing from a denied one', () => {
+    const { set, as } = bed();
+    set('allowed', 'LITERAL', {});
+    set('denied', 'LITERAL', { permissionType: 'DENY' });
+    assert.deepEqual(byAccess(as('ann'), ['DESCRIBE', 'TOPIC'], ['denied', 'allowed'], String), {
+      allowed: ['allowed'],
+      denied: ['denied'],
+    });
+  });
+
+  it('denies a resource whose znode is unreadable, despite the wildcard', () => {
+    const { set, as, table } = bed();
+    set('*', 'LITERAL', {});
+    table.set(
+      new PatternAcls({ resourceType: 'TOPIC', resourceName: 'orders', patternType: 'LITERAL' }, [], true),
+    );
+    assert.equal(may(as('ann'), 'WRITE', 'TOPIC', 'orders'), false);
+  });
+
+  it('allows some topic until the last ACL is removed', () => {
+    const { set, as } = bed();
+    set('a', 'LITERAL', {});
+    set('b', 'LITERAL', {});
+    set('a', 'LITERAL');
+    assert.equal(mayOnSome(as('ann'), 'WRITE', 'TOPIC'), true);
+    set('b', 'LITERAL');
+    assert.equal(mayOnSome(as('ann'), 'WRITE', 'TOPIC'), false);
+  });
+
+  it('treats a resource whose ACLs were removed as one without ACLs', () => {
+    const { set, as } = bed({ allowsWithoutAcls: true });
+    set('orders', 'LITERAL', {});
+    set('orders', 'LITERAL');
+    assert.equal(may(as('bob'), 'WRITE', 'TOPIC', 'orders'), true);
+  });
+
+  for (const [audit, levels, expected] of [
+    ['none', ['debug', 'info'], []],
+    ['allowed', ['debug', 'info'], ['allowed']],
+    ['both', ['info'], ['denied']],
+  ] as const) {
+    it(`logs [${expected}] for the audit mode ${audit} at level ${levels[0]}`, () => {
+      const { as, lines } = bed({ levels: [...levels] });
+      for (const user of ['root', 'ann']) may(as(user), 'WRITE', 'TOPIC', 'orders', audit);
+      assert.deepEqual(
+        lines.map((line) => line.split(' ')[1]),
+        expected,
+      );
+    });
+  }
 });
 
 describe('the settings of the authorizer', () => {
