@@ -17,13 +17,14 @@ export interface PassedFile {
 
 /** For a test that waits forever without using the CPU. */
 const SILENCE_LIMIT_MS = 180_000;
+const RUNS_BUNDLES = /^test\/(?:integration\/|scenario\/testkit\/planted-bugs)/;
 
-/** The files of `npm test`, except the integration tests, which mostly run the bundles. */
+/** The files of `npm test`, except those that run the bundles, which are not mutated. */
 export function listTestFiles(): TestFile[] {
   const json = execFileSync(process.execPath, [repositoryPath('tools/test.mjs'), '--list'], {
     encoding: 'utf8',
   });
-  return (JSON.parse(json) as TestFile[]).filter(({ file }) => !file.startsWith('test/integration/'));
+  return (JSON.parse(json) as TestFile[]).filter(({ file }) => !RUNS_BUNDLES.test(file));
 }
 
 async function runProcess(
