@@ -26,6 +26,8 @@ class Host {
     Thread reader = new Thread(() -> readResponses(node), "suites-host");
     reader.setDaemon(true);
     reader.start();
+    // The first request starts the thread for timeouts, which a test would otherwise report as leaked.
+    ask("stopAll", "");
   }
 
   private static void readResponses(Process node) {
