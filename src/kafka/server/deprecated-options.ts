@@ -1,42 +1,45 @@
 import type { Log } from '../../env/log.ts';
 
-type ReplicationCheck =
-  | 'truncatesByEpoch'
-  | 'fencesFetchers'
-  | 'comparesBrokerEpochs'
-  | 'waitsForMaximalIsr'
-  | 'joinsFromEpochStart'
-  | 'refusesLateCommands'
-  | 'countsWhatIsFlushed'
-  | 'countsWhatIsWritten'
-  | 'noticesLostRecords'
-  | 'setsStrayLogsAside'
-  | 'remembersRestarts'
-  | 'findsRepeatedBatches'
-  | 'findsLostLogs';
+interface ReplicationChecks {
+  readonly truncatesByEpoch: boolean;
+  readonly fencesFetchers: boolean;
+  readonly comparesBrokerEpochs: boolean;
+  readonly waitsForMaximalIsr: boolean;
+  readonly joinsFromEpochStart: boolean;
+  readonly refusesLateCommands: boolean;
+  readonly countsWhatIsFlushed: boolean;
+  readonly countsWhatIsWritten: boolean;
+  readonly noticesLostRecords: boolean;
+  readonly setsStrayLogsAside: boolean;
+  readonly remembersRestarts: boolean;
+  readonly findsRepeatedBatches: boolean;
+  readonly findsLostLogs: boolean;
+}
 
-type ShareCheck =
-  | 'locksAcquiredRecords'
-  | 'keepsUnfinishedRecords'
-  | 'answersWhenDurable'
-  | 'limitsDeliveries'
-  | 'passesOverAborted';
+interface ShareChecks {
+  readonly locksAcquiredRecords: boolean;
+  readonly keepsUnfinishedRecords: boolean;
+  readonly answersWhenDurable: boolean;
+  readonly limitsDeliveries: boolean;
+  readonly passesOverAborted: boolean;
+}
 
-type CoordinatorCheck =
-  | 'waitsForRelease'
-  | 'waitsForPendingOffsets'
-  | 'fencesProducers'
-  | 'keepsDecisions'
-  | 'marksAborts';
+interface CoordinatorChecks {
+  readonly waitsForRelease: boolean;
+  readonly waitsForPendingOffsets: boolean;
+  readonly fencesProducers: boolean;
+  readonly keepsDecisions: boolean;
+  readonly marksAborts: boolean;
+}
 
 /** Options of earlier releases, which are still accepted. */
 export interface DeprecatedBrokerOptions {
   /** @deprecated Has no effect: safety checks cannot be disabled. Remove this option. */
-  readonly replicationGuards?: Partial<Record<ReplicationCheck, boolean>>;
+  readonly replicationGuards?: Partial<ReplicationChecks>;
   /** @deprecated Has no effect: safety checks cannot be disabled. Remove this option. */
-  readonly shareGuards?: Partial<Record<ShareCheck, boolean>>;
+  readonly shareGuards?: Partial<ShareChecks>;
   /** @deprecated Has no effect: safety checks cannot be disabled. Remove this option. */
-  readonly coordinatorGuards?: Partial<Record<CoordinatorCheck, boolean>>;
+  readonly coordinatorGuards?: Partial<CoordinatorChecks>;
 }
 
 export function warnOfDeprecatedOptions(options: DeprecatedBrokerOptions, log: Log): void {

@@ -62,20 +62,17 @@ export interface ZooKeeperServerHooks {
   /** @internal The history to record events in. Default: a new one. */
   events?: EventHistory | undefined;
   /** @deprecated Has no effect: safety checks cannot be disabled. Remove this option. */
-  guards?: Partial<
-    Record<
-      | 'historyBeforeEpoch'
-      | 'historyBeforeAck'
-      | 'proposalsOutliveNewLeader'
-      | 'newLeaderAckFirst'
-      | 'noHoles'
-      | 'countsWhatLearnersKeep'
-      | 'replayDeletesSubtrees'
-      | 'snapshotsTellTheirEnd'
-      | 'historyFromSnapshotOn',
-      boolean
-    >
-  >;
+  guards?: {
+    readonly historyBeforeEpoch?: boolean;
+    readonly historyBeforeAck?: boolean;
+    readonly proposalsOutliveNewLeader?: boolean;
+    readonly newLeaderAckFirst?: boolean;
+    readonly noHoles?: boolean;
+    readonly countsWhatLearnersKeep?: boolean;
+    readonly replayDeletesSubtrees?: boolean;
+    readonly snapshotsTellTheirEnd?: boolean;
+    readonly historyFromSnapshotOn?: boolean;
+  };
   /**
    * How fast the tree is serialized, to disk and to learners. Small, delayed chunks let a simulation change a
    * small tree mid-snapshot, as real load does with a large one.
