@@ -36,6 +36,8 @@ export interface FetchDependencies {
   readonly settingsFor: (topic: string) => TopicSettings;
   /** `fetch.max.bytes` of the broker. */
   readonly maxBytes: number;
+  /** See `kafka4-rules.ts`. */
+  readonly servesZstdToOldClients?: boolean;
 }
 
 type Request = Infer<typeof FetchRequest>;
@@ -173,7 +175,10 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
   function resolveTarget(asked: SessionPartition, version: number): Target {
     const topic = version >= TOPIC_ID_VERSION ? metadata.image.topicById(asked.topicId)?.name : asked.topic;
     if (topic === undefined) return { asked, topic, refused: ErrorCode.UNKNOWN_TOPIC_ID };
-    const zstd = version < ZSTD_VERSION && dependencies.settingsFor(topic).compressionType === 'zstd';
+    const zstd =
+      version < ZSTD_VERSION &&
+      !dependencies.servesZstdToOldClients &&
+      dependencies.settingsFor(topic).compressionType === 'zstd';
     return { asked, topic, refused: zstd ? ErrorCode.UNSUPPORTED_COMPRESSION_TYPE : undefined };
   }
 

@@ -29,6 +29,8 @@ export interface MetadataHandlerDependencies {
   autoTopicCreation: Pick<AutoTopicCreation, 'create'>;
   /** Current value of `auto.create.topics.enable`. */
   autoCreateTopicsEnable: () => boolean;
+  /** See `kafka4-rules.ts`. */
+  hidesAutoCreation?: boolean;
 }
 
 /**
@@ -57,7 +59,11 @@ export function metadataHandler(deps: MetadataHandlerDependencies): Handler {
       return deps.autoTopicCreation
         .create(allowed, mutationPermit(context))
         .then((errors) =>
-          responseWith([...errors].map(([name, errorCode]) => withoutPartitions(name, errorCode))),
+          responseWith(
+            [...errors].map(([name, errorCode]) =>
+              deps.hidesAutoCreation ? unknownTopic(name) : withoutPartitions(name, errorCode),
+            ),
+          ),
         );
     },
   });

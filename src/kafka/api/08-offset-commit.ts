@@ -19,6 +19,8 @@ export interface OffsetCommitApi extends GroupApi {
   readonly zooKeeperOffsets: ZooKeeperOffsetWriter;
   /** `offset.metadata.max.bytes`, for version 0. */
   readonly offsetMetadataMaxBytes: number;
+  /** See `kafka4-rules.ts`. */
+  readonly reportsMissingGroups?: boolean;
   readonly log: Log;
 }
 
@@ -55,6 +57,7 @@ export function offsetCommitHandler(api: OffsetCommitApi): Handler {
                 retentionMs: request.retentionTimeMs,
                 offsets,
                 knowsEpochs: apiVersion >= EPOCHS_VERSION,
+                reportsMissingGroup: api.reportsMissingGroups === true && apiVersion >= EPOCHS_VERSION,
               });
       const image = api.image();
       const { known, unknown } =

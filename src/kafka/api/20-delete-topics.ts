@@ -20,6 +20,8 @@ export interface DeleteTopicsDependencies {
   isController: () => boolean;
   /** `delete.topic.enable`. */
   deleteTopicEnable: boolean;
+  /** See `kafka4-rules.ts`. */
+  revealsMissingTopics?: boolean;
 }
 
 /**
@@ -62,7 +64,7 @@ function refusal(deps: DeleteTopicsDependencies, apiVersion: number): ApiError |
 }
 
 function resolve(
-  { metadata }: DeleteTopicsDependencies,
+  { metadata, revealsMissingTopics }: DeleteTopicsDependencies,
   requester: Requester,
   { name, topicId }: { name: string | null; topicId: string },
 ): TopicResult {
@@ -82,8 +84,9 @@ function resolve(
     if (!may(requester, 'DELETE', 'TOPIC', topic.name)) return denied(topic.name);
     return { name: topic.name, topicId, ...apiError(ErrorCode.NONE) };
   }
-  if (!may(requester, 'DELETE', 'TOPIC', name ?? '')) return denied(name);
   const known = image.topic(name ?? '') !== undefined;
+  const operation = !known && revealsMissingTopics ? 'DESCRIBE' : 'DELETE';
+  if (!may(requester, operation, 'TOPIC', name ?? '')) return denied(name);
   return { name, topicId, ...apiError(known ? ErrorCode.NONE : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) };
 }
 

@@ -18,6 +18,8 @@ export interface CreatePartitionsDependencies {
   timers: Timers;
   isController: () => boolean;
   isTopicQueuedForDeletion: (topic: string) => boolean;
+  /** See `kafka4-rules.ts`. */
+  hidesDeletedTopics?: boolean;
 }
 
 /** CreatePartitions: responds when every partition has a leader or the request times out. */
@@ -64,6 +66,7 @@ function refusal(
   if (!may(requester, 'ALTER', 'TOPIC', name))
     return apiError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, 'The topic authorization is failed.');
   if (!deps.isTopicQueuedForDeletion(name)) return null;
+  if (deps.hidesDeletedTopics) return apiError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
   return apiError(ErrorCode.INVALID_TOPIC_EXCEPTION, 'The topic is queued for deletion.');
 }
 

@@ -42,7 +42,9 @@ export class HandlerTable {
     for (const apiKey of API_KEYS) {
       const handler = this.byKey.get(apiKey);
       if (handler === undefined) continue;
-      served.push({ apiKey, minVersion: handler.minVersion, maxVersion: handler.maxVersion });
+      // Kafka 4 advertises the Produce versions that it has removed, or librdkafka would not compress (KAFKA-18659).
+      const minVersion = apiKey === ApiKey.Produce ? 0 : handler.minVersion;
+      served.push({ apiKey, minVersion, maxVersion: handler.maxVersion });
     }
     return served;
   }

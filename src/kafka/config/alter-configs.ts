@@ -12,7 +12,8 @@ import { compactionLagConflict } from './broker-rules.ts';
 import { baseKey, isDynamic, isPerBroker, needsListenerPrefix } from './dynamic-keys.ts';
 import { checkGroupOverrides } from './group-config.ts';
 import { groupDefs } from './group-defs.ts';
-import { kafka4TopicProblem } from './kafka4-rules.ts';
+import { hasKafka4Rule, kafka4TopicProblem } from './kafka4-rules.ts';
+import { kafka4ValueErrors } from './kafka4-settings.ts';
 import { checkReconfiguration } from './reconfiguration.ts';
 import { checkedTopicConfig } from './topic-config.ts';
 import { topicDefs } from './topic-defs.ts';
@@ -215,6 +216,11 @@ function checkBrokerConfigs(
   }
   try {
     checkBrokerValues(configs);
+    if (hasKafka4Rule(config, 'rejectsSettings')) {
+      const stored = scope === 'broker' ? config.layers.dynamicBroker : config.layers.dynamicDefault;
+      const [error] = kafka4ValueErrors([...configs].filter(([name, value]) => stored.get(name) !== value));
+      if (error !== undefined) throw error;
+    }
     const perBroker = scope === 'default' ? names.filter(isPerBroker) : [];
     if (perBroker.length > 0) {
       const rule = 'Cannot update these configs at default cluster level, broker id must be specified';

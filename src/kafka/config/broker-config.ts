@@ -33,6 +33,8 @@ import {
 } from './dynamic-keys.ts';
 import { inClear } from './dynamic-passwords.ts';
 import { groupWarnings, servedAssignors } from './group-rules.ts';
+import { KAFKA_4_BROKER_DEFAULTS, KAFKA_VERSION_KEY } from './kafka4-rules.ts';
+import { checkKafka4Settings } from './kafka4-settings.ts';
 import { type Listeners, resolveListeners } from './listeners.ts';
 import { topicDefaults } from './topic-config.ts';
 
@@ -118,6 +120,7 @@ export function loadBrokerConfig(
       static: withIdSynonyms(values),
       dynamicDefault: NO_LAYER,
       dynamicBroker: NO_LAYER,
+      ...(values.has(KAFKA_VERSION_KEY) && { defaults: KAFKA_4_BROKER_DEFAULTS }),
       ...(defaults && { defaults }),
       ...(written.size > 0 && { provided: new Set(withIdSynonyms(written).keys()), redactInPlace }),
     });
@@ -128,6 +131,7 @@ export function loadBrokerConfig(
         ...resolved.warnings,
         ...warningsOf(config, places),
         ...groupWarnings(config, config.checked).map(redact),
+        ...checkKafka4Settings(config, values).map(redact),
       ],
     };
   } catch (error) {

@@ -9,7 +9,7 @@ import { sharesDefs } from './broker-defs/shares.ts';
 import { brokerSynonyms, isDynamic } from './dynamic-keys.ts';
 import { checkedGroupConfig } from './group-config.ts';
 import { groupDefs } from './group-defs.ts';
-import { hasKafka4Rules, KAFKA_4_TYPES, REMOVED_TOPIC_KEYS } from './kafka4-rules.ts';
+import { hasKafka4Rule, KAFKA_4_TYPES, REMOVED_TOPIC_KEYS } from './kafka4-rules.ts';
 import { checkedTopicConfig } from './topic-config.ts';
 import { topicDefs } from './topic-defs.ts';
 
@@ -57,7 +57,7 @@ export function describeTopic(
   options: DescribeOptions,
 ): ConfigEntry[] {
   const values = checkedTopicConfig(config, overrides);
-  const hidden = hasKafka4Rules(config) ? REMOVED_TOPIC_KEYS : [];
+  const hidden = hasKafka4Rule(config, 'describesKafka4Configs') ? REMOVED_TOPIC_KEYS : [];
   const defined = [...values.keys()].filter((name) => !hidden.includes(name));
   const names = [...new Set([...defined, ...overrides.keys()])];
   return wanted(names, options).map((name) => {
@@ -111,7 +111,9 @@ export function describeBroker(config: BrokerConfig, options: DescribeOptions): 
     ...layers.dynamicDefault.keys(),
     ...layers.dynamicBroker.keys(),
   ]);
-  const listed = hasKafka4Rules(config) ? { ...brokerDefs, ...sharesDefs } : brokerDefs;
+  const listed = hasKafka4Rule(config, 'describesKafka4Configs')
+    ? { ...brokerDefs, ...sharesDefs }
+    : brokerDefs;
   for (const [name, definition] of Object.entries<ConfigDef>(listed)) {
     if (!definition.internal) names.add(name);
   }
@@ -127,7 +129,7 @@ export function describeBroker(config: BrokerConfig, options: DescribeOptions): 
       !layers.dynamicDefault.has(name);
     const sensitive = isSensitive(definition) || isProvided;
     const value = sensitive ? null : (text ?? null);
-    const type = hasKafka4Rules(config) ? KAFKA_4_TYPES.get(name) : undefined;
+    const type = hasKafka4Rule(config, 'describesKafka4Configs') ? KAFKA_4_TYPES.get(name) : undefined;
     return {
       ...entry({ name, value, definition, synonyms, readOnly: !isDynamic(name) }, options),
       ...(type && { configType: typeNumbers[type] }),

@@ -44,10 +44,10 @@ export function hasGroupConfigs({ groupCoordinatorRebalanceProtocols: served }: 
 }
 
 /**
- * Warns about settings that Apache's `GroupCoordinatorConfig` and `ShareGroupConfig` reject. Earlier releases
- * started with them, so they are not errors.
+ * Describes the settings that Apache's `GroupCoordinatorConfig` and `ShareGroupConfig` reject. Earlier releases
+ * started with them, so they are errors only under `streamkeeper.kafka.version=4.3`.
  */
-export function groupWarnings(config: BrokerValues, checked: Checked): string[] {
+export function groupConflicts(config: BrokerValues, checked: Checked): string[] {
   const warnings = groupBounds.flatMap((bounded) => outOfBounds(bounded, checked) ?? []);
   if (!config.groupCoordinatorRebalanceProtocols.includes('classic'))
     warnings.push(
@@ -60,6 +60,11 @@ export function groupWarnings(config: BrokerValues, checked: Checked): string[] 
       `${session} should be greater than ${heartbeat}: members are removed between their heartbeats`,
     );
   }
+  return warnings;
+}
+
+export function groupWarnings(config: BrokerValues, checked: Checked): string[] {
+  const warnings = groupConflicts(config, checked);
   const named = checked.get('group.consumer.assignors')?.value;
   for (const name of Array.isArray(named) ? named : []) {
     if (isAssignor(name)) continue;

@@ -8,6 +8,7 @@ import { resolveConfigProviders } from '../../security/config-providers.ts';
 import { ACL_AUTHORIZER, KRAFT_AUTHORIZER } from './authorizer-config.ts';
 import { type GivenProperty, type LoadedBrokerConfig, loadBrokerConfig } from './broker-config.ts';
 import { LISTENER_LISTS, withoutControllerListeners } from './controller-listeners.ts';
+import { KAFKA_4_BROKER_DEFAULTS } from './kafka4-rules.ts';
 import { listOf } from './listeners.ts';
 
 /** Names the inner ZooKeeper in the broker's log. No socket has this address. */
@@ -21,11 +22,9 @@ export const INNER_ENCODER_SECRET = 'inner-zookeeper';
 
 /** The defaults that differ under a KRaft configuration. */
 export const KRAFT_DEFAULTS: ReadonlyMap<string, string> = new Map([
-  ['log.message.timestamp.after.max.ms', '3600000'],
-  ['num.recovery.threads.per.data.dir', '2'],
+  ...KAFKA_4_BROKER_DEFAULTS,
   ['broker.id.generation.enable', 'false'],
   ['password.encoder.secret', INNER_ENCODER_SECRET],
-  ['streamkeeper.api.versions', '4.3'],
   ['zookeeper.connect', `${INNER_ADDRESS.host}:${INNER_ADDRESS.port}`],
 ]);
 

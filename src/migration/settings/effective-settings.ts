@@ -9,6 +9,7 @@ import { ConfigError } from '../../base/config-keys/config-error.ts';
 import { definitionOf, dynamicProblem } from '../../kafka/config/broker-config.ts';
 import { allBrokerDefs } from '../../kafka/config/broker-defs/index.ts';
 import { brokerSynonyms, hasListenerPrefix } from '../../kafka/config/dynamic-keys.ts';
+import { KAFKA_4_BROKER_DEFAULTS, KAFKA_VERSION_KEY } from '../../kafka/config/kafka4-rules.ts';
 import { adjustTimestampLimits, topicDefaults } from '../../kafka/config/topic-config.ts';
 import { topicDefs } from '../../kafka/config/topic-defs.ts';
 import { groupMetadataTopic } from '../../wire/kafka/topic-name.ts';
@@ -94,6 +95,8 @@ export function effectiveSettings(
     new Map([...values].filter(([key]) => exists(key)).map(([key, { text }]) => [key, text]));
   const { all, own } = dynamicLayers(mode, state, id);
   const given = merged(file, all, own, mode === 'zookeeper' ? shareStateSettings(file, state) : new Map());
+  if (file.has(KAFKA_VERSION_KEY))
+    for (const [key, value] of KAFKA_4_BROKER_DEFAULTS) if (!given.has(key)) given.set(key, value);
   given.set('broker.id', String(id)).set('node.id', String(id));
   const broker = new Map<string, CheckedValue>();
   for (const key of new Set([...Object.keys(BROKER_DEFS), ...given.keys()])) {

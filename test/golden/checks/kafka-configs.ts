@@ -68,6 +68,12 @@ export const defaultsOf43: Readonly<Record<string, string>> = {
   'group.share.partition.max.record.locks': '2000',
 };
 
+/** Share group keys that accept the wider range of 4.3. */
+const rangesOf43: Readonly<Record<string, string>> = {
+  'group.share.max.size': '[1,...,1000]',
+  'group.share.record.lock.duration.ms': '[1000,...,3600000]',
+};
+
 function sameNames(defs: ConfigDefs, facts: readonly ConfigFact[]): GoldenCase {
   return {
     label: 'these keys and no others',
@@ -85,7 +91,7 @@ function checkKey(fact: ConfigFact, definition: ConfigDef | undefined): void {
   checkDefault(defaultsOf43[fact.name] ?? fact.default, definition);
   // The recording has `<text>` where Apache describes a validator in prose instead of a notation.
   if (fact.valid !== '<text>') {
-    assert.equal(definition.valid?.text, fact.valid, 'valid');
+    assert.equal(definition.valid?.text, rangesOf43[fact.name] ?? fact.valid, 'valid');
   }
   assert.equal(definition.importance ?? 'MEDIUM', fact.importance, 'importance');
   assert.equal(definition.internal ?? false, fact.internal ?? false, 'internal');

@@ -88,7 +88,14 @@ it('an embedded start takes numbers in its settings', async () => {
     zookeeper: { port: 0, config: { tickTime: tickTime ?? '' } },
     kafka: { port: 0, config: kafka },
   });
-  await servers.close();
+  try {
+    assert.match(await ask(servers.zookeeperConnect, 'conf'), /^tickTime=1000$/m);
+    const producer = createProducer({ bootstrapServers: servers.bootstrapServers });
+    const partitions = await producer.partitionsFor('new').finally(() => producer.close());
+    assert.equal(partitions.length, 3);
+  } finally {
+    await servers.close();
+  }
 });
 
 describe('an embedded start that fails', () => {

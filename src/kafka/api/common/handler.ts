@@ -105,3 +105,14 @@ export function handlersFor(apiVersions: string, handlers: readonly Handler[]): 
     return maxVersion < each.minVersion ? [] : [{ ...each, maxVersion }];
   });
 }
+
+/** Raises the oldest versions that handlers serve. `minVersions` is by API key. */
+export function withoutOldVersions(
+  handlers: readonly Handler[],
+  minVersions: ReadonlyMap<number | undefined, number>,
+): readonly Handler[] {
+  return handlers.map((each) => ({
+    ...each,
+    minVersion: minVersions.get(each.request.key) ?? each.minVersion,
+  }));
+}

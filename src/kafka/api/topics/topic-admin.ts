@@ -22,6 +22,7 @@ import {
   newTopicAssignmentError,
   planAssignment,
   type Replicas,
+  unusableBrokers,
 } from './topic-plan.ts';
 
 /** Selects the broker's default partition count or replication factor (KIP-464). */
@@ -55,6 +56,8 @@ export interface TopicAdminDependencies {
   configError: (configs: ReadonlyMap<string, string>) => string | null;
   /** Whether topics get ids (KIP-516). */
   hasTopicIds: () => boolean;
+  /** The stopped brokers that may get new replicas. */
+  stoppedBrokers?: () => readonly number[];
 }
 
 /**
@@ -178,6 +181,7 @@ export class TopicAdmin {
         ? planAssignment(
             {
               brokers,
+              stoppedBrokers: this.#parts.stoppedBrokers,
               partitions: count - old.size,
               replicationFactor: like.length,
               startIndex: Math.max(
@@ -188,7 +192,7 @@ export class TopicAdmin {
             },
             random,
           )
-        : givenPartitions(assignments, old.size, count, like.length, new Set(brokers.map((each) => each.id)));
+        : givenPartitions(assignments, old.size, count, like.length, this.#parts);
     if (isApiError(added)) return added;
     if (!validateOnly) {
       const refused = permit?.(count - old.size);
@@ -228,6 +232,7 @@ export class TopicAdmin {
     return planAssignment(
       {
         brokers: [...metadata.image.brokers.values()],
+        stoppedBrokers: this.#parts.stoppedBrokers,
         partitions: topic.numPartitions === brokerDefault ? numPartitions : topic.numPartitions,
         replicationFactor:
           topic.replicationFactor === brokerDefault ? replicationFactor : topic.replicationFactor,
@@ -292,9 +297,11 @@ function givenPartitions(
   first: number,
   count: number,
   replicationFactor: number,
-  brokerIds: ReadonlySet<number>,
+  { metadata: { image }, stoppedBrokers }: TopicAdminDependencies,
 ): { replicas: Replicas } | ApiError {
-  const unknown = new Set(assignments.flat().filter((id) => !brokerIds.has(id)));
+  const stopped = stoppedBrokers?.() ?? [];
+  const brokerIds = new Set([...image.brokers.keys(), ...stopped]);
+  const unknown = new Set(unusableBrokers(assignments, image, stopped));
   if (unknown.size > 0) {
     return invalidAssignment(`Unknown broker(s) in replica assignment: ${[...unknown].join(', ')}.`);
   }

@@ -1,6 +1,7 @@
 import type { Random } from '../../../env/random.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { assignReplicas, assignReplicasRackAware } from '../../controller/replica-assignment.ts';
+import type { ClusterImage } from '../../metadata/cluster-image.ts';
 import type { Broker } from '../../metadata/model.ts';
 import { MAX_ZNODE_BYTES } from '../../zk/port.ts';
 import { type ApiError, apiError } from '../common/api-error.ts';
@@ -10,6 +11,8 @@ export type Replicas = ReadonlyMap<number, readonly number[]>;
 
 export interface AssignmentSpec {
   brokers: readonly Broker[];
+  /** Get the replicas for which there are too few running brokers. */
+  stoppedBrokers?: (() => readonly number[]) | undefined;
   partitions: number;
   replicationFactor: number;
   /** Index of the broker that gets the first replica; random by default. */
@@ -33,7 +36,9 @@ export function planAssignment(spec: AssignmentSpec, random: Random): { replicas
   if (replicationFactor <= 0) {
     return apiError(ErrorCode.INVALID_REPLICATION_FACTOR, 'Replication factor must be larger than 0.');
   }
-  if (replicationFactor > brokers.length) {
+  const missing = Math.max(0, replicationFactor - brokers.length);
+  const stopped = missing > 0 && brokers.length > 0 ? (spec.stoppedBrokers?.() ?? []) : [];
+  if (missing > stopped.length) {
     return apiError(
       ErrorCode.INVALID_REPLICATION_FACTOR,
       `Replication factor: ${replicationFactor} larger than available brokers: ${brokers.length}.`,
@@ -47,7 +52,7 @@ export function planAssignment(spec: AssignmentSpec, random: Random): { replicas
   }
   const request = {
     partitions,
-    replicationFactor,
+    replicationFactor: replicationFactor - missing,
     startIndex: spec.startIndex ?? random.below(brokers.length),
     firstShift: spec.startIndex ?? random.below(brokers.length),
     startPartition: spec.startPartition ?? 0,
@@ -55,14 +60,42 @@ export function planAssignment(spec: AssignmentSpec, random: Random): { replicas
   const racks = new Map<number, string>();
   for (const { id, rack } of brokers) if (rack !== null) racks.set(id, rack);
   const ids = brokers.map((broker) => broker.id);
-  if (racks.size === 0) return { replicas: assignReplicas(ids, request) };
-  if (racks.size < brokers.length) {
+  if (racks.size > 0 && racks.size < brokers.length) {
     return apiError(
       ErrorCode.UNKNOWN_SERVER_ERROR,
       'Not all brokers have rack information for replica rack aware assignment.',
     );
   }
-  return { replicas: assignReplicasRackAware(racks, request) };
+  const replicas = racks.size === 0 ? assignReplicas(ids, request) : assignReplicasRackAware(racks, request);
+  if (missing === 0) return { replicas };
+  const followersOf = (partition: number) =>
+    stopped.filter((_, index) => (index + partition) % stopped.length < missing);
+  return {
+    replicas: new Map(
+      [...replicas].map(([partition, list]) => [partition, [...list, ...followersOf(partition)]]),
+    ),
+  };
+}
+
+/** ZooKeeper keeps no registration of a stopped broker, so only those that have a replica are known. */
+export function stoppedBrokers(image: ClusterImage): number[] {
+  const stopped = new Set<number>();
+  for (const { partitions } of image.topics())
+    for (const { replicas } of partitions.values())
+      for (const id of replicas) if (!image.brokers.has(id)) stopped.add(id);
+  return [...stopped];
+}
+
+/** The brokers of an assignment that are not running, except stopped ones in a partition with a running replica. */
+export function unusableBrokers(
+  assignment: Iterable<readonly number[]>,
+  image: ClusterImage,
+  stopped: readonly number[],
+): number[] {
+  return [...assignment].flatMap((replicas) => {
+    const absent = replicas.filter((id) => !image.brokers.has(id));
+    return absent.length === replicas.length ? absent : absent.filter((id) => !stopped.includes(id));
+  });
 }
 
 /** Validates a client's assignment for a new topic. Returns null if it is valid. */

@@ -10,6 +10,10 @@ export const ownDefs = {
     valid: oneOf('3.9', '4.3'),
     doc: "The Kafka release whose client API versions the broker advertises. Do not use 4.3 in a cluster with Apache's brokers.",
   }),
+  'streamkeeper.kafka.version': string(null, {
+    valid: oneOf('4.3'),
+    doc: "Follows the API versions, defaults, validation and error codes of this Kafka release. Do not use it in a cluster with Apache's brokers.",
+  }),
   'streamkeeper.login.max.connections': int(4096, {
     valid: atLeast(1),
     doc: 'Maximum number of unauthenticated connections to secured listeners. Above it, the slowest connection of the address with the most connections is closed.',

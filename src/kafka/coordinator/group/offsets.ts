@@ -74,7 +74,9 @@ export class Offsets {
       // Without a generation, the client only stores offsets here. With one, it belongs to a group that no
       // longer exists.
       if (request.generation >= 0 && this.deps.groups.findModernGroup(request.groupId) === undefined)
-        return refuse(ErrorCode.ILLEGAL_GENERATION);
+        return refuse(
+          request.reportsMissingGroup ? ErrorCode.GROUP_ID_NOT_FOUND : ErrorCode.ILLEGAL_GENERATION,
+        );
       group = this.deps.groups.obtain(request.groupId, this.deps.clock.nowMs());
     }
     const error = this.checkCommit(group, request, 'members');

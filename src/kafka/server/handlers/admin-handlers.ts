@@ -37,7 +37,7 @@ import {
   describeTopic,
 } from '../../config/describe-configs.ts';
 import { hasGroupConfigs } from '../../config/group-rules.ts';
-import { hasKafka4Rules } from '../../config/kafka4-rules.ts';
+import { hasKafka4Rule } from '../../config/kafka4-rules.ts';
 import { type BrokerAlterationDependencies, brokerAlterations } from './broker-alterations.ts';
 import type { HandlerDependencies } from './handler-dependencies.ts';
 
@@ -111,7 +111,7 @@ function userHandlers({
     net,
     alterations,
     log,
-    needsPositive: hasKafka4Rules(config()),
+    needsPositive: hasKafka4Rule(config(), 'rejectsZeroQuotas'),
   });
   const scram = new ScramAdmin({ configs, alterations, log });
   return [

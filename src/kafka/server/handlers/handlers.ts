@@ -11,14 +11,14 @@ import { alterReplicaLogDirsHandler } from '../../api/34-alter-replica-log-dirs.
 import { describeLogDirsHandler } from '../../api/35-describe-log-dirs.ts';
 import { createPartitionsHandler } from '../../api/37-create-partitions.ts';
 import { describeClusterHandler } from '../../api/60-describe-cluster.ts';
-import { type Handler, handlersFor } from '../../api/common/handler.ts';
+import { type Handler, handlersFor, withoutOldVersions } from '../../api/common/handler.ts';
 import { groupHandlers } from '../../api/group-handlers.ts';
 import { shareHandlers } from '../../api/share-handlers.ts';
 import { awaitDeletions } from '../../api/topics/await-deletions.ts';
 import { transactionHandlers } from '../../api/transaction-handlers.ts';
 import type { BrokerConfig } from '../../config/broker-config.ts';
 import { describeTopic } from '../../config/describe-configs.ts';
-import { hasKafka4Rules } from '../../config/kafka4-rules.ts';
+import { hasKafka4Rule, KAFKA_4_MIN_VERSIONS } from '../../config/kafka4-rules.ts';
 import { FetchSessions } from '../../replica/fetch-session.ts';
 import { createTopicCreation } from '../coordinators/common/topic-creation.ts';
 import { adminHandlers } from './admin-handlers.ts';
@@ -32,7 +32,11 @@ const FETCH_SESSION_EVICTION_MS = 120_000;
 /** Creates all of the broker's handlers. */
 export function createHandlers(deps: HandlerDependencies): readonly Handler[] {
   const all = [dataHandlers, topicHandlers, adminHandlers, clusterHandlers].flatMap((create) => create(deps));
-  return handlersFor(deps.config().streamkeeperApiVersions, all);
+  const config = deps.config();
+  const served = handlersFor(config.streamkeeperApiVersions, all);
+  return hasKafka4Rule(config, 'removesOldVersions')
+    ? withoutOldVersions(served, KAFKA_4_MIN_VERSIONS)
+    : served;
 }
 
 function dataHandlers(deps: HandlerDependencies): Handler[] {
@@ -47,7 +51,15 @@ function dataHandlers(deps: HandlerDependencies): Handler[] {
   const settingsFor = (topic: string) => topicConfigs.settingsOf(topic);
   return [
     produceHandler({ replicas, metadata, gate }),
-    fetchHandler({ env, replicas, metadata, sessions, settingsFor, maxBytes: config().fetchMaxBytes }),
+    fetchHandler({
+      env,
+      replicas,
+      metadata,
+      sessions,
+      settingsFor,
+      maxBytes: config().fetchMaxBytes,
+      servesZstdToOldClients: hasKafka4Rule(config(), 'servesZstdToOldClients'),
+    }),
     listOffsetsHandler({ replicas, logReport: deps.logReport }),
     deleteRecordsHandler({ replicas }),
     offsetForLeaderEpochHandler({ replicas }),
@@ -69,7 +81,13 @@ function topicHandlers(deps: HandlerDependencies): Handler[] {
   const isTopicQueuedForDeletion = (topic: string) => controller.isTopicQueuedForDeletion(topic);
   const { deleteTopicEnable } = config();
   return [
-    metadataHandler({ metadata, clusterId, autoTopicCreation, autoCreateTopicsEnable }),
+    metadataHandler({
+      metadata,
+      clusterId,
+      autoTopicCreation,
+      autoCreateTopicsEnable,
+      hidesAutoCreation: hasKafka4Rule(config(), 'hidesAutoCreation'),
+    }),
     createTopicsHandler({
       admin,
       metadata,
@@ -81,13 +99,27 @@ function topicHandlers(deps: HandlerDependencies): Handler[] {
           names,
           timeoutMs,
         ),
-      kafka4Error: hasKafka4Rules(config())
+      kafka4Error: hasKafka4Rule(config(), 'validatesNewTopics')
         ? (topic) => kafka4TopicError(config(), metadata.image, topic)
         : undefined,
       describeConfigs: (overrides) => createdConfigs(config(), overrides),
     }),
-    deleteTopicsHandler({ admin, metadata, timers, isController, deleteTopicEnable }),
-    createPartitionsHandler({ admin, metadata, timers, isController, isTopicQueuedForDeletion }),
+    deleteTopicsHandler({
+      admin,
+      metadata,
+      timers,
+      isController,
+      deleteTopicEnable,
+      revealsMissingTopics: hasKafka4Rule(config(), 'revealsMissingTopics'),
+    }),
+    createPartitionsHandler({
+      admin,
+      metadata,
+      timers,
+      isController,
+      isTopicQueuedForDeletion,
+      hidesDeletedTopics: hasKafka4Rule(config(), 'hidesDeletedTopics'),
+    }),
     describeClusterHandler({ metadata, clusterId, events: deps.events }),
     initProducerIdHandler({ producerIds, coordinator }),
     ...transactionHandlers({
@@ -104,6 +136,7 @@ function topicHandlers(deps: HandlerDependencies): Handler[] {
       image: () => metadata.image,
       zooKeeperOffsets: stores.consumerOffsets,
       offsetMetadataMaxBytes: config().offsetMetadataMaxBytes,
+      reportsMissingGroups: hasKafka4Rule(config(), 'reportsMissingGroups'),
       log,
       gate,
       transactionPartition: (id) => coordinator.partitionFor(id),

@@ -6,7 +6,7 @@ import { AclMirror } from '../../authorizer/acl-mirror.ts';
 import { authorizerSettings } from '../../config/authorizer-config.ts';
 import type { BrokerConfig } from '../../config/broker-config.ts';
 import { isProtocolAtLeast } from '../../config/broker-defs/protocol-version.ts';
-import { hasKafka4Rules } from '../../config/kafka4-rules.ts';
+import { hasKafka4Rule } from '../../config/kafka4-rules.ts';
 import { AclStore } from '../../zk/acl-store.ts';
 import type { ZkConnection } from '../../zk/zk-connection.ts';
 
@@ -32,7 +32,13 @@ export async function startAuthorization(
   const takesPrefixes = isProtocolAtLeast(config.interBrokerProtocolVersion, '2.0');
   return {
     authorizer: new AclAuthorizer(own, mirror.table, settings),
-    acls: new AclAdmin({ env: own, store, mirror, takesPrefixes, hasKafka4Rules: hasKafka4Rules(config) }),
+    acls: new AclAdmin({
+      env: own,
+      store,
+      mirror,
+      takesPrefixes,
+      hasKafka4Rules: hasKafka4Rule(config, 'validatesPrincipals'),
+    }),
     stop: () => mirror.stop(),
   };
 }

@@ -283,8 +283,11 @@ export class CommittedOffsets {
     );
     const errors = new Map<string, BrokerError>();
     for (const { name, partitions } of response.topics) {
-      for (const { partitionIndex, errorCode } of partitions) {
-        if (errorCode === ErrorCode.NONE) continue;
+      for (const { partitionIndex, errorCode: reported } of partitions) {
+        if (reported === ErrorCode.NONE) continue;
+        // If the member's group has been deleted, Kafka 4 reports the first error, and 3.9 the second.
+        const isGroupGone = reported === ErrorCode.GROUP_ID_NOT_FOUND && identity.generationId >= 0;
+        const errorCode = isGroupGone ? ErrorCode.ILLEGAL_GENERATION : reported;
         cluster.coordinatorMoved('group', groupId, errorCode);
         const what = `commit of group ${groupId} in ${name}-${partitionIndex}`;
         if (errorCode === ErrorCode.STALE_MEMBER_EPOCH) this.throwIfOutdated(errorCode, what);

@@ -59,22 +59,13 @@ export class ClassicMembers {
       sessionTimeoutMs,
       rebalanceTimeoutMs,
     } = request;
-    const refuse = (error: number) => respondNow(respond, joinError(request.memberId, error));
+    const refuse = (error: number) => respondNow(respond, joinError(UNKNOWN_MEMBER_ID, error));
     const [protocol] = protocols;
-    const subscription = protocol === undefined ? undefined : readSubscription(protocol.metadata, image());
-    if (protocol === undefined || subscription === undefined || !fitsIn(group, request))
+    if (protocol === undefined || !fitsIn(group, request))
       return refuse(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
     const isNew = request.memberId === UNKNOWN_MEMBER_ID;
     const memberId = isNew ? newMemberId(groupInstanceId ?? clientId) : request.memberId;
-    const { topicNames, rackId, owned } = subscription;
-    const texts = [
-      memberId,
-      clientId,
-      groupInstanceId,
-      rackId,
-      ...topicNames,
-      ...protocols.map(({ name }) => name),
-    ];
+    const texts = [memberId, clientId, groupInstanceId, ...protocols.map(({ name }) => name)];
     if (texts.some(isTooLong)) return refuse(ErrorCode.INVALID_REQUEST);
     const formerId =
       isNew && groupInstanceId !== null ? group.staticMemberId(groupInstanceId, '') : undefined;
@@ -88,6 +79,10 @@ export class ClassicMembers {
       members.expect(groupId, memberId, 'heartbeat', sessionTimeoutMs);
       return respondNow(respond, joinError(memberId, ErrorCode.MEMBER_ID_REQUIRED));
     }
+    const subscription = readSubscription(protocol.metadata, image());
+    if (subscription === undefined) return refuse(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
+    const { topicNames, rackId, owned } = subscription;
+    if ([rackId, ...topicNames].some(isTooLong)) return refuse(ErrorCode.INVALID_REQUEST);
     // Reject a removed member that still claims partitions: others may have consumed them since. Apache 4.3
     // admits it, and it continues from its old position.
     const isKnown =

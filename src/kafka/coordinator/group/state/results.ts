@@ -123,6 +123,8 @@ export interface OffsetCommit {
   readonly offsets: readonly OffsetToCommit[];
   /** OffsetCommit 9+: the client knows that its generation may be a member epoch (KIP-848). */
   readonly knowsEpochs?: boolean;
+  /** A missing group gets GROUP_ID_NOT_FOUND instead of ILLEGAL_GENERATION. */
+  readonly reportsMissingGroup?: boolean;
 }
 
 /** The member identity in an OffsetFetch request (version 9+). */

@@ -1,8 +1,10 @@
 import type { Env } from '../../../../env/env.ts';
 import { AutoTopicCreation, type InternalTopicSettings } from '../../../api/topics/auto-topic-creation.ts';
 import { TopicAdmin } from '../../../api/topics/topic-admin.ts';
+import { stoppedBrokers } from '../../../api/topics/topic-plan.ts';
 import { checkTopicConfigs } from '../../../config/alter-configs.ts';
 import type { BrokerConfig } from '../../../config/broker-config.ts';
+import { hasKafka4Rule } from '../../../config/kafka4-rules.ts';
 import { servesShareGroups, shareStateTopic } from '../../../config/share-state-topic.ts';
 import { interBrokerVersions } from '../../../inter-broker/inter-broker-versions.ts';
 import type { MetadataCache } from '../../../metadata/metadata-cache.ts';
@@ -35,6 +37,8 @@ export function createTopicCreation(parts: {
     }),
     configError: (configs) => checkTopicConfigs(config(), configs)?.message ?? null,
     hasTopicIds: () => interBrokerVersions(config().interBrokerProtocolVersion).topicIds,
+    stoppedBrokers: () =>
+      hasKafka4Rule(config(), 'assignsToStoppedBrokers') ? stoppedBrokers(metadata.image) : [],
   });
   const autoTopicCreation = new AutoTopicCreation({
     admin,
