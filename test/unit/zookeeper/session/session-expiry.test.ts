@@ -10,11 +10,16 @@ class Subject {
   readonly time = new VirtualTime();
   readonly tracker = new SessionTracker({ tickMs: TICK_MS, nowMs: 0, firstSessionId: 1n });
   readonly ended: bigint[] = [];
+  readonly expiry: SessionExpiry;
 
   constructor() {
     const { time, tracker } = this;
-    const expired = (ids: readonly bigint[]): void => void this.ended.push(...ids);
-    new SessionExpiry({ clock: time, timers: time, tracker, tickMs: TICK_MS, expired }).start();
+    const expired = (ids: readonly bigint[]): void => {
+      assert.notEqual(ids.length, 0);
+      this.ended.push(...ids);
+    };
+    this.expiry = new SessionExpiry({ clock: time, timers: time, tracker, tickMs: TICK_MS, expired });
+    this.expiry.start();
   }
 }
 
@@ -26,6 +31,31 @@ describe('The expiry of sessions', () => {
     assert.deepEqual(ended, []);
     time.advance(1000);
     assert.deepEqual(ended, [id]);
+  });
+
+  it('is delayed by exactly one tick if two checks are more than three quarters of a tick apart', () => {
+    for (const [gapMs, graceMs] of [
+      [750, 0],
+      [751, TICK_MS],
+    ] as const) {
+      const { time, tracker, ended } = new Subject();
+      const id = tracker.create(500, 0);
+      time.advance(500);
+      time.standStill(gapMs);
+      time.advance(0);
+      assert.deepEqual(ended, graceMs === 0 ? [id] : []);
+      time.advance(graceMs);
+      assert.deepEqual(ended, [id]);
+    }
+  });
+
+  it('can be stopped in the turn of a check', () => {
+    const { time, tracker, ended, expiry } = new Subject();
+    tracker.create(500, 0);
+    time.advance(500);
+    time.after(500, () => expiry.stop());
+    time.advance(500);
+    assert.deepEqual([ended, time.timersSet], [[], 0]);
   });
 
   it('waits for signs of life when the server has paused', () => {

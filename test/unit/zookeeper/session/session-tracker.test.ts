@@ -59,6 +59,29 @@ describe('SessionTracker', () => {
     assert.equal(sessions.check(id, 'two'), ErrorCode.OK);
   });
 
+  it('ignores changes to an unknown session, and a new owner for a closing one', () => {
+    const sessions = tracker();
+    sessions.setOwner(1n, 'one');
+    sessions.setClosing(1n);
+    sessions.remove(1n);
+    const id = sessions.create(3000, 10_000);
+    sessions.setOwner(id, 'one');
+    sessions.setClosing(id);
+    sessions.setOwner(id, 'two');
+    assert.deepEqual(
+      [...sessions.all()].map(({ owner }) => owner),
+      ['one'],
+    );
+  });
+
+  it('keeps the other sessions of a bucket, in order, when one is touched or removed', () => {
+    const sessions = tracker();
+    for (const id of [1n, 2n, 3n]) sessions.track(id, 3000, 10_000);
+    sessions.touch(1n, 3000, 10_500);
+    sessions.remove(2n);
+    assert.deepEqual(sessions.expire(14_000), [1n, 3n]);
+  });
+
   it('gives out no id that a recovered session has', () => {
     const sessions = tracker();
     sessions.track(7n, 1000, 10_000);

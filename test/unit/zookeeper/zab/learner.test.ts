@@ -1,35 +1,28 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ByteReader } from '../../../../src/base/byte-reader.ts';
-import { OpCode } from '../../../../src/wire/zookeeper/op-codes.ts';
 import { PacketType, QuorumPacket } from '../../../../src/wire/zookeeper/quorum.ts';
-import { type EncodedTxn, encodedTxn } from '../../../../src/wire/zookeeper/txn-entry.ts';
-import { makeZxid } from '../../../../src/zookeeper/pipeline/zxid.ts';
-import { Learner } from '../../../../src/zookeeper/zab/learner.ts';
+import type { EncodedTxn } from '../../../../src/wire/zookeeper/txn-entry.ts';
+import { makeZxid } from '../../../../src/wire/zookeeper/zxid.ts';
+import { isProtocolError, Learner, ReconfiguredError } from '../../../../src/zookeeper/zab/learner.ts';
 import {
+  commitAndActivatePacket,
+  informAndActivatePacket,
   informPacket,
   leaderInfoPacket,
   newLeaderPacket,
   packetName,
   plainPacket,
   proposalPacket,
+  readAckEpoch,
 } from '../../../../src/zookeeper/zab/packets.ts';
 import { ZabMetrics } from '../../../../src/zookeeper/zab/zab-metrics.ts';
 import { memoryEnv } from '../../../support/memory-env.ts';
+import { VirtualTime } from '../../../support/virtual-time.ts';
+import { configOf } from '../../../support/zookeeper/election-net.ts';
+import { show, txn } from '../../../support/zookeeper/zab-txns.ts';
 
 const EPOCH = 5;
-
-function txn(epoch: number, counter: number): EncodedTxn {
-  const zxid = makeZxid(epoch, counter);
-  return encodedTxn({
-    header: { clientId: 1n, cxid: counter, zxid, time: 1, type: OpCode.error },
-    body: { type: OpCode.error, txn: { err: 0 } },
-  });
-}
-
-function show(zxid: number): string {
-  return `${Math.floor(zxid / 2 ** 32)}.${zxid % 2 ** 32}`;
-}
 
 /** A learner whose disk the test can delay, with a record of its actions in order. */
 class Subject {
@@ -39,6 +32,9 @@ class Subject {
   current = 4;
   lastZxid = makeZxid(4, 2);
   needsTree = false;
+  /** Whether a new configuration changes its role or leader. */
+  mustLeave = false;
+  readonly metrics = new ZabMetrics(new VirtualTime());
   private durable: (() => void)[] = [];
   private replaced: (() => void)[] = [];
   private appended: EncodedTxn[] = [];
@@ -50,7 +46,7 @@ class Subject {
     this.learner = new Learner({
       isObserver: options.isObserver ?? false,
       log: memoryEnv().log,
-      metrics: new ZabMetrics(memoryEnv().clock),
+      metrics: this.metrics,
       initTimeoutMs: 10_000,
       syncTimeoutMs: 5000,
       peer: {
@@ -95,8 +91,11 @@ class Subject {
           this.durable.push(done);
         },
         commit: (own) => this.did.push(`apply ${zxidOf(own)}`),
-        proposeConfig: () => undefined,
-        activateConfig: () => false,
+        proposeConfig: ({ version }) => this.did.push(`propose config ${version}`),
+        activateConfig: ({ version }, leader) => {
+          this.did.push(`activate config ${version} with leader ${leader ?? 'unchanged'}`);
+          return this.mustLeave;
+        },
         serve: (epoch) => this.did.push(`serve in ${epoch}`),
         takeTouched: () => [[7n, 4000]],
         revalidated: (id, lives) => this.did.push(`session ${id} ${lives ? 'lives' : 'is gone'}`),
@@ -106,8 +105,9 @@ class Subject {
     this.learner.start();
   }
 
-  private sent({ type, zxid }: QuorumPacket): void {
-    this.did.push(`send ${packetName(type)} ${show(zxid)}`);
+  private sent({ type, zxid, data }: QuorumPacket): void {
+    const epoch = type === PacketType.ACKEPOCH ? ` with epoch ${readAckEpoch(data)}` : '';
+    this.did.push(`send ${packetName(type)} ${show(zxid)}${epoch}`);
   }
 
   /** Delivers packets, all of which must be accepted. */
@@ -166,7 +166,7 @@ describe('A follower', () => {
     const subject = new Subject();
     assert.deepEqual(subject.take(), ['send FOLLOWERINFO 4.0']);
     subject.receive(leaderInfo);
-    assert.deepEqual(subject.take(), ['accept epoch 5', 'send ACKEPOCH 4.2']);
+    assert.deepEqual(subject.take(), ['accept epoch 5', 'send ACKEPOCH 4.2 with epoch 4']);
     subject.receive(diff, newLeader).sync();
     assert.deepEqual(subject.take(), ['-- synced --', 'enter epoch 5', 'send ACK 5.0']);
     subject.receive(upToDate);
@@ -177,11 +177,11 @@ describe('A follower', () => {
     assert.deepEqual(subject.take(), ['-- synced --', 'send ACK 5.1', 'send ACK 5.2']);
   });
 
-  it('does not accept an epoch a second time, but may follow in it', () => {
+  it('does not vote for an epoch a second time, but may follow in it', () => {
     const subject = new Subject({ accepted: 5 });
     subject.take();
     subject.receive(leaderInfo);
-    assert.deepEqual(subject.take(), ['send ACKEPOCH 4.2']);
+    assert.deepEqual(subject.take(), ['send ACKEPOCH 4.2 with epoch -1']);
   });
 
   it('refuses a leader of an epoch below the accepted one', () => {
@@ -289,10 +289,63 @@ describe('A follower', () => {
     assert.equal(subject.take().at(-1), 'send PING 5.0');
   });
 
+  it('that needs a snapshot still votes with its real history', () => {
+    const subject = Object.assign(new Subject(), { needsTree: true }).receive(leaderInfo, diff);
+    assert.equal(subject.take().at(-1), 'send ACKEPOCH 4.2 with epoch 4');
+  });
+
+  it('that needs a snapshot reports no history in an accepted epoch, and accepts only SNAP', () => {
+    const start = () => Object.assign(new Subject({ accepted: 5 }), { needsTree: true }).receive(leaderInfo);
+    const subject = start().receive(plainPacket(PacketType.SNAP, makeZxid(5, 7)));
+    assert.deepEqual(subject.take().slice(1), ['send ACKEPOCH 0.0 with epoch -1', 'load tree 5.7']);
+    assert.throws(() => start().receive(diff), /where SNAP was expected/);
+  });
+
+  it('ignores a repeated commit of its last transaction', () => {
+    assert.deepEqual(following(diff, commit(4, 2), informPacket(txn(4, 2))).take(), []);
+  });
+
+  it('waits for the leader for initLimit until it is synced, and then for syncLimit', () => {
+    const subject = following(diff, newLeader);
+    assert.equal(subject.learner.readTimeoutMs, 10_000);
+    assert.equal(subject.sync().learner.readTimeoutMs, 5000);
+  });
+
+  it('counts only the proposals and commits that arrive while it serves', () => {
+    const subject = following(diff, propose(4, 3), commit(4, 3), newLeader).sync();
+    const { metrics } = subject.receive(upToDate, propose(5, 1), commit(5, 1));
+    assert.deepEqual(
+      [metrics.proposalsReceived, metrics.commitsReceived, metrics.followerSyncMs.count],
+      [1, 1, 1],
+    );
+  });
+
+  it('does not acknowledge a transaction of an earlier epoch after NEWLEADER', () => {
+    const subject = following(diff, propose(4, 3), newLeader).sync();
+    subject.take();
+    assert.deepEqual(subject.sync().take(), ['-- synced --']);
+  });
+
+  it('expects LEADERINFO first, and NEWLEADER once', () => {
+    assert.throws(() => new Subject().receive(diff), /where LEADERINFO was expected/);
+    assert.throws(() => following(diff, newLeader).sync().receive(newLeader), /second NEWLEADER/);
+  });
+
   const wrong: [what: string, packets: Buffer[], message: RegExp][] = [
     ['UPTODATE before NEWLEADER', [diff, upToDate], /UPTODATE before NEWLEADER/],
     ['NEWLEADER of another epoch', [diff, newLeaderPacket(makeZxid(6, 0), '')], /NEWLEADER .* in epoch 5/],
     ['a proposal where DIFF, TRUNC or SNAP should come', [propose(4, 3)], /DIFF, TRUNC or SNAP was expected/],
+    [
+      'an activation without a proposal',
+      [diff, commitAndActivatePacket(makeZxid(4, 3), 2)],
+      /did not propose/,
+    ],
+    [
+      'an activation of an ordinary write',
+      [diff, propose(4, 3), commitAndActivatePacket(makeZxid(4, 3), 2)],
+      /did not propose/,
+    ],
+    ['a malformed configuration', [diff, newLeaderPacket(makeZxid(5, 0), 'a=b')], /a=b is unknown/],
     ['an unknown packet', [diff, plainPacket(PacketType.OBSERVERINFO, 0)], /OBSERVERINFO where/],
     [
       'a transaction that cannot be read',
@@ -303,6 +356,7 @@ describe('A follower', () => {
   for (const [what, packets, message] of wrong) {
     it(`ends the connection at ${what}`, () => {
       assert.throws(() => following(...packets), message);
+      assert.throws(() => following(...packets), isProtocolError);
     });
   }
 });
@@ -315,5 +369,54 @@ describe('An observer', () => {
     subject.take();
     subject.receive(upToDate, informPacket(txn(5, 2))).sync();
     assert.deepEqual(subject.take(), ['send ACK 5.0', 'serve in 5', 'log 5.2', 'apply 5.2', '-- synced --']);
+  });
+
+  it('does not log an uncommitted proposal from its synchronization', () => {
+    const subject = new Subject({ isObserver: true }).receive(leaderInfo, diff, propose(5, 1), newLeader);
+    subject.take();
+    assert.deepEqual(subject.sync().take(), ['-- synced --', 'enter epoch 5', 'send ACK 5.0']);
+    assert.equal(subject.receive(upToDate).metrics.observerSyncMs.count, 1);
+  });
+});
+
+describe('A new configuration on a learner', () => {
+  const config = configOf([1, 2]).withVersion(7).toText();
+  const reconfig = txn(5, 1, config);
+  const zxid = makeZxid(5, 1);
+  const activated = 'activate config 7 with leader 2';
+  const cases: [name: string, announced: string, packets: Buffer[], actions: string[]][] = [
+    [
+      'UPTODATE',
+      config,
+      [upToDate],
+      ['activate config 7 with leader unchanged', 'send ACK 5.0', 'serve in 5'],
+    ],
+    [
+      'COMMITANDACTIVATE',
+      '',
+      [proposalPacket(reconfig, zxid), commitAndActivatePacket(zxid, 2)],
+      ['propose config 7', 'log 5.1', activated, 'apply 5.1'],
+    ],
+    ['INFORMANDACTIVATE', '', [informAndActivatePacket(reconfig, 2)], [activated, 'log 5.1', 'apply 5.1']],
+  ];
+  for (const [name, announced, packets, actions] of cases) {
+    it(`is activated by ${name}, and ends the connection only if the role or leader changes`, () => {
+      const synced = () => following(diff, newLeaderPacket(makeZxid(5, 0), announced)).sync();
+      const subject = synced();
+      subject.take();
+      assert.deepEqual(subject.receive(...packets).take(), actions);
+      assert.throws(
+        () => Object.assign(synced(), { mustLeave: true }).receive(...packets),
+        ReconfiguredError,
+      );
+    });
+  }
+
+  it('is not read from a NEWLEADER with at most one byte of data', () => {
+    for (const packet of [
+      plainPacket(PacketType.NEWLEADER, makeZxid(5, 0)),
+      newLeaderPacket(makeZxid(5, 0), 'x'),
+    ])
+      assert.deepEqual(following(diff, packet).take(), []);
   });
 });

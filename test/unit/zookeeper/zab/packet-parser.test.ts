@@ -121,3 +121,12 @@ describe('The tree behind SNAP', () => {
     assert.ok(streams.length > 0);
   });
 });
+
+describe('The size limit of a quorum packet', () => {
+  it('allows data of exactly that size', () => {
+    const packet = { type: 1, zxid: 1, data: Buffer.alloc(10), authinfo: null };
+    const parser = new PacketParser(10);
+    parser.push(QuorumPacket.encode(packet));
+    assert.deepEqual(parser.next(), packet);
+  });
+});

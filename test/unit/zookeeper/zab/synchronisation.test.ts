@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { makeZxid } from '../../../../src/zookeeper/pipeline/zxid.ts';
+import { makeZxid } from '../../../../src/wire/zookeeper/zxid.ts';
 import { CommittedLog, type HistoryTxn } from '../../../../src/zookeeper/zab/committed-log.ts';
+import { committedPackets } from '../../../../src/zookeeper/zab/packets.ts';
 import { type History, planSync } from '../../../../src/zookeeper/zab/synchronisation.ts';
 
 /** `'2.5'` is the fifth transaction of epoch 2. */
@@ -98,6 +99,18 @@ describe('The plan of a synchronisation', () => {
       'SNAP',
     ],
     ['everything for an empty learner, from the log', '0.0', { last: '1.2', committed: '1.1-2' }, 'SNAP'],
+    [
+      'no uncommitted transactions from the log on disk',
+      '1.2',
+      { last: '1.3', logged: '1.1-4' },
+      'DIFF 1.3: 1.3',
+    ],
+    [
+      'the log on disk at the start of an epoch',
+      '1.2',
+      { last: '2.0', committed: '1.4', logged: '1.1-4' },
+      'DIFF 1.4: 1.3 1.4',
+    ],
     ['nothing between empty servers', '0.0', { last: '0.0' }, 'DIFF 0.0:'],
     ['back where the committed log is empty', '1.5', { last: '1.3' }, 'TRUNC 1.3:'],
   ];
@@ -106,9 +119,30 @@ describe('The plan of a synchronisation', () => {
       assert.equal(plan(peer, parts), expected);
     });
   }
+
+  it('needs no disk read for either end of the committed log', () => {
+    const history = { lastProcessedZxid: zxid('2.0'), committed: () => txns('1.1-3') };
+    for (const peer of ['1.1', '1.3']) assert.equal(planSync(zxid(peer), history)?.type, 'DIFF');
+  });
+
+  it('streams its transactions in chunks that end at 128 KiB of proposals', () => {
+    const headerBytes = 20;
+    const half = { zxid: 1, payload: Buffer.alloc(64 * 1024 - headerBytes) };
+    const chunkCounts = [0, 1, 2, 3].map((count) => [...committedPackets(Array(count).fill(half))].length);
+    assert.deepEqual(chunkCounts, [0, 1, 1, 2]);
+  });
 });
 
 describe('The committed log', () => {
+  it('keeps all transactions while it is held', () => {
+    const log = new CommittedLog(3);
+    const release = log.hold();
+    for (const txn of txns('1.1-10')) log.add(txn);
+    assert.equal(log.list().length, 10);
+    release();
+    assert.equal(log.list().length, 3);
+  });
+
   it('keeps the latest transactions', () => {
     const log = new CommittedLog(3);
     for (const txn of txns('1.1-10')) log.add(txn);
