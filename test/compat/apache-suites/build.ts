@@ -12,14 +12,14 @@ function hashOf(value: unknown): string {
 }
 
 /** The harness's sources and resources for a suite, by their paths on the class path. */
-function filesOf({ sourceFolders, adapt, extensions = [] }: Suite): Map<string, string> {
+function filesOf({ sourceFolders, extensions = [] }: Suite): Map<string, string> {
   const files = new Map<string, string>();
   for (const folder of ['common', ...sourceFolders]) {
     for (const name of readdirSync(suitesPath(folder))) {
       if (name !== REPLACED_METHODS && !/\.(java|properties|xml)$/.test(name)) continue;
       const text = readFileSync(suitesPath(folder, name), 'utf8');
       const earlier = name === REPLACED_METHODS ? (files.get(name) ?? '') : '';
-      files.set(name, earlier + (adapt?.(text) ?? text));
+      files.set(name, earlier + text);
     }
   }
   return files.set(

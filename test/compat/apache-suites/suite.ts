@@ -28,8 +28,6 @@ export interface Suite {
   readonly artifacts: readonly string[];
   /** The folders with its Java sources and `replaced-methods.txt`. A source hides an earlier one of the same name. */
   readonly sourceFolders: readonly string[];
-  /** Rewrites each file of those folders, for another version of the jars. */
-  readonly adapt?: (text: string) => string;
   /** JUnit extensions among the sources, which apply to every test. */
   readonly extensions?: readonly string[];
   readonly javaFlags?: readonly string[];

@@ -7,11 +7,17 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { createInterface } from 'node:readline';
 import { kafkaOperations } from './kafka.ts';
+import { kafkaStateOperations } from './kafka-state.ts';
 import { allowOwnPortsOnly } from './own-ports-only.ts';
 import { type Operations, serverOperations } from './servers.ts';
 import { zooKeeperOperations } from './zookeeper.ts';
 
-const operations: Operations = { ...serverOperations, ...zooKeeperOperations, ...kafkaOperations };
+const operations: Operations = {
+  ...serverOperations,
+  ...zooKeeperOperations,
+  ...kafkaOperations,
+  ...kafkaStateOperations,
+};
 
 /** No test cuts the power, so syncing would only cost time. */
 function disableSyncs(): void {

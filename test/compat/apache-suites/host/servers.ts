@@ -2,6 +2,7 @@ import type { Env } from '../../../../src/env/env.ts';
 import type { LogLevel } from '../../../../src/env/log.ts';
 import { createNodeEnv } from '../../../../src/env/node/create-node-env.ts';
 import type { Broker } from '../../../../src/kafka/server/broker.ts';
+import type { Observed } from '../../../../src/metrics/routes.ts';
 import type { RunningZooKeeperServer } from '../../../../src/zookeeper/server/start.ts';
 
 /** Every request names a server. The JVM chooses the names. */
@@ -14,6 +15,7 @@ export type Operations = Readonly<Record<string, (request: never) => unknown>>;
 
 interface Server {
   readonly broker?: Broker;
+  readonly observed?: Observed | undefined;
   readonly zookeeper?: RunningZooKeeperServer;
   close(): Promise<void>;
 }

@@ -28,8 +28,8 @@ export const kafkaSuite: Suite = {
     'org.mockito:mockito-junit-jupiter:5.20.0',
     'org.hamcrest:hamcrest:3.0',
   ],
-  sourceFolders: ['kafka'],
-  extensions: ['suites.SkipDuplicates'],
+  sourceFolders: ['kafka/stand-ins', 'kafka'],
+  extensions: ['suites.SkipDuplicates', 'suites.Wording', 'suites.KeyPairs'],
   quick: ['kafka.server.OffsetCommitRequestTest', 'kafka.server.OffsetDeleteRequestTest'],
   expectedFailures,
 };

@@ -22,20 +22,8 @@ export const kafka40Suite: Suite = {
     'com.fasterxml.jackson.core:jackson-core:2.19.0',
     'com.fasterxml.jackson.core:jackson-annotations:2.19.0',
   ],
-  sourceFolders: ['kafka'],
-  extensions: ['suites.SkipDuplicates'],
-  adapt: (text) =>
-    text
-      .replace(/^org.apache.kafka.storage.internals.log.UnifiedLog/m, 'kafka.log.UnifiedLog')
-      .replace(/^org.*StreamsRebalanceData/m, '')
-      .replace(
-        /^import .*Plugin;/m,
-        'import kafka.log.UnifiedLog; import kafka.server.metadata.KRaftMetadataCache;',
-      )
-      .replaceAll('authorizerPlugin', 'authorizer')
-      .replace(/Plugin.wrapInstance\((.*), null, "authorizer.class.name"\)/, '$1')
-      .replaceAll('config.logDirs()', 'CollectionConverters.asJava($&)')
-      .replace(/new MetadataDelta.Builder.*build\(\)/, 'new MetadataDelta(MetadataImage.EMPTY)'),
+  sourceFolders: ['kafka/stand-ins', 'kafka40'],
+  extensions: ['suites.SkipDuplicates', 'suites.Wording'],
   quick: [],
   expectedFailures,
 };
