@@ -5,8 +5,9 @@ import { mutatedSources } from '../mutation/named/mutation.ts';
 
 describe('a named mutation', () => {
   for (const mutation of NAMED_MUTATIONS) {
-    it(`${mutation.name} applies exactly once`, () => {
+    it(`${mutation.name} applies exactly once, and names a test or a seed`, () => {
       assert.ok(mutatedSources([mutation]).size > 0);
+      assert.ok(mutation.tests?.[0] ?? mutation.simulation);
     });
   }
 

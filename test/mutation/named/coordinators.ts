@@ -2,6 +2,7 @@ import type { NamedMutation } from './mutation.ts';
 
 const TRANSACTION_SHARD = 'src/kafka/coordinator/transaction/transaction-shard.ts';
 const IN_FLIGHT = 'src/kafka/share/in-flight.ts';
+const TRANSACTION_TEST = 'test/unit/kafka/coordinator/transaction-coordinator.test.ts';
 const IN_FLIGHT_TEST = 'test/unit/kafka/share/in-flight.test.ts';
 
 export const COORDINATOR_MUTATIONS: readonly NamedMutation[] = [
@@ -32,6 +33,13 @@ export const COORDINATOR_MUTATIONS: readonly NamedMutation[] = [
         to: 'false',
       },
     ],
+    tests: [
+      {
+        file: 'test/scenario/kafka/group-offsets.test.ts',
+        name: /is unstable meanwhile/,
+        error: /- +'a-0': 'error 88'/,
+      },
+    ],
   },
   // A producer that takes over a transactional id aborts its open transaction and gets a newer epoch.
   {
@@ -43,6 +51,7 @@ export const COORDINATOR_MUTATIONS: readonly NamedMutation[] = [
         to: "if (known?.state === 'Ongoing') { return void respond({ error: ErrorCode.NONE, ...producerAfter(known) });",
       },
     ],
+    tests: [{ file: TRANSACTION_TEST, name: /cannot commit after another producer/, error: /is not fenced/ }],
   },
   // A new coordinator completes a transaction as its predecessor decided, instead of aborting it.
   {
@@ -60,6 +69,7 @@ export const COORDINATOR_MUTATIONS: readonly NamedMutation[] = [
       },
       { file: TRANSACTION_SHARD, from: 'const committed = ', to: 'const committed = mayCommit && ' },
     ],
+    tests: [{ file: TRANSACTION_TEST, name: /completes decided transactions/, error: /\+ +'ABORT'/ }],
   },
   // An aborted transaction gets an ABORT marker.
   {
@@ -120,6 +130,13 @@ export const COORDINATOR_MUTATIONS: readonly NamedMutation[] = [
         to: 'NO_PROBLEM',
       },
     ],
+    tests: [
+      {
+        file: 'test/scenario/kafka/share-state.test.ts',
+        name: /what could not be written/,
+        error: /actual: 'NONE'/,
+      },
+    ],
   },
   // A record that has failed `share.delivery.count.limit` times is not delivered again.
   {
@@ -131,10 +148,14 @@ export const COORDINATOR_MUTATIONS: readonly NamedMutation[] = [
         to: 'isSpent = false',
       },
     ],
+    tests: [{ file: IN_FLIGHT_TEST, name: /no record is acquired by two/, error: /delivered too often/ }],
   },
   // Records of aborted transactions are not delivered to read_committed groups.
   {
     name: 'passesOverAborted',
     edits: [{ file: IN_FLIGHT, from: 'isAborted === true ?', to: 'false ?' }],
+    tests: [
+      { file: IN_FLIGHT_TEST, name: /no record is acquired by two/, error: /delivered although aborted/ },
+    ],
   },
 ];

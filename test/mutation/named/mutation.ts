@@ -15,6 +15,8 @@ export interface FailingTest {
   readonly name: RegExp;
   /** Matches the failed assertion in the test's TAP report. */
   readonly error: RegExp;
+  /** Another rule to remove, because it also prevents the failure in this test. */
+  readonly alsoWithout?: string;
 }
 
 /** A run of the simulation that violates an invariant with the mutation, and none without it. */

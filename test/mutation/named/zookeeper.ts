@@ -31,11 +31,18 @@ export const ZOOKEEPER_MUTATIONS: readonly NamedMutation[] = [
       },
       {
         file: LEARNER,
-        from: '// The history is durable before',
-        to: 'this.ports.send(plainPacket(PacketType.ACK, zxid)); // The history is durable before',
+        from: 'this.ports.whenDurable(() =>',
+        to: 'void this.ports.send(plainPacket(PacketType.ACK, zxid)) ?? this.ports.whenDurable(() =>',
       },
     ],
-    tests: [{ file: LOST_DATA, name: /history before its ACK/, error: /loses \/acknowledged/ }],
+    tests: [
+      {
+        file: LOST_DATA,
+        name: /history before its ACK/,
+        alsoWithout: 'historyBeforeEpoch',
+        error: /loses \/acknowledged/,
+      },
+    ],
   },
   // Proposals that are uncommitted at NEWLEADER are kept until their COMMIT (ZOOKEEPER-4394).
   {
@@ -54,7 +61,7 @@ export const ZOOKEEPER_MUTATIONS: readonly NamedMutation[] = [
       },
     ],
     tests: [{ file: LOST_DATA, name: /uncommitted at NEWLEADER/, error: /\+ +'\/n\d+'/ }],
-    simulation: { system: 'zookeeper-ensemble', seed: 61, steps: 1500, invariant: '?' },
+    simulation: { system: 'zookeeper-ensemble', seed: 61, steps: 1500, invariant: 'equal digest per zxid' },
   },
   // Transactions logged before NEWLEADER are not acknowledged individually, because the leader expects the
   // NEWLEADER ACK first (ZOOKEEPER-4685).
@@ -121,7 +128,7 @@ export const ZOOKEEPER_MUTATIONS: readonly NamedMutation[] = [
       { file: CHANGED_HISTORY, name: /while it was written, compression none/, error: /\+ +'\/n5'/ },
       { file: CHANGING_TREES, name: /never got a quorum/, error: /nodes differ/ },
     ],
-    simulation: { system: 'zookeeper-ensemble', seed: 633, steps: 1500, invariant: '?' },
+    simulation: { system: 'zookeeper-ensemble', seed: 633, steps: 1500, invariant: 'equal digest per zxid' },
   },
   // Logs count as a continuous history only back to the server's oldest snapshot.
   {

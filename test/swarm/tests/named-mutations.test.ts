@@ -16,9 +16,9 @@ describe('a named mutation', () => {
   });
   after(() => copy.remove());
 
-  function runNode(mutation: NamedMutation, ...args: string[]) {
+  function runNode(mutations: readonly NamedMutation[], ...args: string[]) {
     copy.restore();
-    for (const [file, source] of mutatedSources([mutation])) copy.replace(file, source);
+    for (const [file, source] of mutatedSources(mutations)) copy.replace(file, source);
     const { stdout, stderr } = spawnSync(process.execPath, ['--import=./tools/test-engine.mjs', ...args], {
       cwd: copy.root,
       env: { ...process.env, STREAMKEEPER_SEEDS: 'all', NODE_TEST_CONTEXT: undefined },
@@ -32,14 +32,14 @@ describe('a named mutation', () => {
     const url = pathToFileURL(copy.compiled('test/swarm/run-task.ts'));
     const program = `import { runTask } from ${JSON.stringify(url)};
       console.log((await runTask(${JSON.stringify(task)})).failure?.invariant ?? 'nothing');`;
-    return runNode(mutation, '--input-type=module', '--eval', program).trim();
+    return runNode([mutation], '--input-type=module', '--eval', program).trim();
   }
 
   for (const mutation of NAMED_MUTATIONS) {
-    for (const { file, name, error } of mutation.tests ?? []) {
+    for (const { file, name, error, alsoWithout } of mutation.tests ?? []) {
       it(`${mutation.name} fails ${name} in ${file}`, () => {
         const output = runNode(
-          mutation,
+          NAMED_MUTATIONS.filter((each) => each === mutation || each.name === alsoWithout),
           '--test-reporter=tap',
           `--test-name-pattern=${name}`,
           copy.compiled(file),

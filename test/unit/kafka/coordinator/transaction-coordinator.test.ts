@@ -63,7 +63,14 @@ describe('the next transaction coordinator', () => {
     }
     time.dropTimers();
 
-    const next = coordinatorOn(log, time, { tell: () => Promise.resolve(true), shareUs: 1 });
+    const markers = new Set<string>();
+    const next = coordinatorOn(log, time, {
+      tell: async ({ committed }) => {
+        markers.add(committed ? 'COMMIT' : 'ABORT');
+        return true;
+      },
+      shareUs: 1,
+    });
     void next.elect(0, 1);
     for (let turns = 0; turns < 50; turns++) {
       await flush();
@@ -71,6 +78,24 @@ describe('the next transaction coordinator', () => {
     }
     const states = IDS.map((id): Transaction['state'] | undefined => next.describe(id).transaction?.state);
     assert.deepEqual(states, ['CompleteCommit', 'CompleteCommit', 'CompleteCommit']);
+    assert.deepEqual([...markers], ['COMMIT']);
+  });
+});
+
+describe('a producer with an open transaction', () => {
+  it('cannot commit after another producer has asked for its transactional id', async () => {
+    const coordinator = coordinatorOn(new MemoryPartitionLog(), new VirtualTime(), {
+      tell: async () => true,
+      shareUs: Number.POSITIVE_INFINITY,
+    });
+    await coordinator.elect(0, 0);
+    const init = { transactionalId: 'copier', timeoutMs: 60_000, expected: undefined };
+    const request = { transactionalId: 'copier', protocol: 1, ...(await coordinator.init(init)) } as const;
+    assert.equal(await coordinator.addPartitions(request, new Map([['ledger', new Set([0])]])), 0);
+    await coordinator.init(init);
+    await flush();
+    const { error } = await coordinator.end({ isCommit: true, ...request });
+    assert.equal(error, ErrorCode.PRODUCER_FENCED, 'the first producer is not fenced');
   });
 });
 

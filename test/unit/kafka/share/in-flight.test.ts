@@ -101,8 +101,9 @@ function brokenRule(seed: number): string | undefined {
     for (const { firstOffset, lastOffset, deliveryCount: count } of take(inFlight, log, asked, now)) {
       for (const offset of offsets(firstOffset, lastOffset)) {
         if ((locks.get(offset)?.untilMs ?? 0) > nowMs) return 'acquired by two';
-        if (closed.has(offset) || aborted.has(offset) || count > settings.shareDeliveryCountLimit)
-          return 'delivered too often';
+        if (closed.has(offset)) return 'delivered after its end';
+        if (aborted.has(offset)) return 'delivered although aborted';
+        if (count > settings.shareDeliveryCountLimit) return 'delivered too often';
         locks.set(offset, { memberId, untilMs: nowMs + settings.shareRecordLockDurationMs, count });
         if (count === settings.shareDeliveryCountLimit) finished.add(offset);
       }
