@@ -293,6 +293,14 @@ describe('A topic deletion', () => {
     await cluster.expect({ writes: ['t: 1,2,3'] });
   });
 
+  it('stops a replica on a failed directory, but does not delete it', async () => {
+    const cluster = await activeController({ 't-0': { replicas: [1, 2], isr: [1] } });
+    cluster.logDirEvent(2);
+    await cluster.settle();
+    cluster.requestDeletion();
+    await cluster.expect({ writes: [LEADER_STOPPED], stopReplica: ['t-0@1', 't-0@1 delete', 't-0@2'] });
+  });
+
   it('removes partitions that are added meanwhile', async () => {
     const cluster = await waitingDeletion();
     cluster.store.notify('topic t');

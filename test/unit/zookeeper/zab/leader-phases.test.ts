@@ -192,6 +192,16 @@ describe('A serving leader', () => {
     assert.equal(subject.leader.metrics.ackMs.of('3').count, 0);
   });
 
+  it('commits no further proposal if it steps down between two that are ready', () => {
+    const [subject, wire] = serving();
+    subject.leader.propose(txn(5, 1));
+    subject.leader.sync(() => subject.leader.end('stopped'));
+    subject.leader.propose(txn(5, 2));
+    for (const counter of [1, 2]) subject.leader.logged(makeZxid(5, counter));
+    wire.receive(pingReply, ack(2), ack(1));
+    assert.deepEqual(subject.take(), ['log 5.1', 'log 5.2', 'apply 5.1', 'ended: stopped']);
+  });
+
   it('refuses to skip a zxid', () => {
     assert.throws(() => serving()[0].leader.propose(txn(5, 2)), /does not follow/);
   });
