@@ -56,8 +56,8 @@ export function* offsetForTimestamp(
 }
 
 /**
- * Finds the first record at or after a timestamp and at or above `startOffset`. Skips segments that end below
- * `startOffset`. Apache's UnifiedLog 3.9 does not, and finds nothing until they are deleted.
+ * Finds the first record at or after a timestamp and at or above `startOffset`. Skips segments whose matches are
+ * all below `startOffset`. Apache's UnifiedLog 3.9 does not, and finds nothing until they are deleted.
  */
 function* searchByTimestamp(
   segments: readonly LogSegment[],
@@ -70,6 +70,17 @@ function* searchByTimestamp(
     return !isBelowStart && each.largestTimestampMs >= timestamp;
   });
   if (segment === undefined) return undefined;
+  const found = yield* searchSegment(segment, timestamp, startOffset);
+  if (found !== undefined || segment.baseOffset >= startOffset) return found;
+  const later = segments.filter(({ baseOffset }) => baseOffset > segment.baseOffset);
+  return yield* searchByTimestamp(later, timestamp, startOffset);
+}
+
+function* searchSegment(
+  segment: LogSegment,
+  timestamp: Int64,
+  startOffset: number,
+): FileComputation<TimestampAndOffset | undefined> {
   const indexed = yield* segment.timeIndex.file.paged(() => segment.timeIndex.lookup(timestamp).offset);
   let position = yield* segment.positionBefore(Math.max(indexed, startOffset));
   for (;;) {
