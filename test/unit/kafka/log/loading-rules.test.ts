@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { offsetFileName } from '../../../../src/kafka/log/common/file-names.ts';
 import type { LogConfig } from '../../../../src/kafka/log/common/log-config.ts';
+import { LoadProgress } from '../../../../src/kafka/log/load-progress.ts';
 import { checkMetaProperties } from '../../../../src/kafka/log/meta-properties.ts';
 import {
   BATCH_BYTES,
@@ -409,4 +410,13 @@ describe('meta.properties', () => {
       ['is refused with an unknown version', ['version=2'], 'MetaPropertiesError'],
     ],
   );
+});
+
+it('the progress of loading counts the segments from the recovery point on', () => {
+  const env = recordingEnv();
+  for (const offset of [0, 10, 20]) putFile(env.disk, `/data/t-0/${offsetFileName(offset, '.log')}`);
+  const progress = new LoadProgress(env, '/data');
+  for (const recoveryPoint of [10, undefined]) progress.expect('/data/t-0', recoveryPoint);
+  env.time.advance(60_000);
+  assert.match(env.logged.warn[0] ?? '', /0 of 2 logs, 0 of 2 segments/);
 });

@@ -12,16 +12,19 @@ import {
 import { OffsetMap } from '../../../../../src/kafka/log/cleaner/offset-map.ts';
 import { groupSegments } from '../../../../../src/kafka/log/cleaner/segment-groups.ts';
 import type { LogConfig } from '../../../../../src/kafka/log/common/log-config.ts';
+import { LogCleaner } from '../../../../../src/kafka/log/log-cleaner.ts';
 import { MAX_RELATIVE_OFFSET } from '../../../../../src/kafka/log/segment/offset-index.ts';
 import type { LogSegment } from '../../../../../src/kafka/log/segment/segment.ts';
 import type { RecordBatch } from '../../../../../src/wire/kafka/records/batch.ts';
 import { type BatchOptions, buildBatch } from '../../../../../src/wire/kafka/records/builder.ts';
 import { readBatch } from '../../../../../src/wire/kafka/records/records.ts';
 import { atOnce } from '../../../../support/at-once.ts';
-import type { KeyValue } from '../../../../support/kafka/compaction.ts';
+import { appendKeyed, compactedConfig, dataOf, type KeyValue } from '../../../../support/kafka/compaction.ts';
 import { buildLegacySet } from '../../../../support/kafka/legacy-set.ts';
 import { endMarker, testBatch } from '../../../../support/kafka/log-batches.ts';
 import { BATCH_BYTES, firstBatch, logBed } from '../../../../support/kafka/log-bed.ts';
+import { DEFAULT_CLEANER_CONFIG } from '../../../../support/kafka/log-defaults.ts';
+import { A } from '../../../../support/kafka/replica-bed.ts';
 import { fake, itEach } from '../../../../support/kafka/rule-tables.ts';
 import { VirtualTime } from '../../../../support/virtual-time.ts';
 
@@ -308,5 +311,40 @@ it("the cleaner's throttle carries delays under a millisecond over", () => {
   assert.deepEqual(
     [1, 1, 2].map((bytes) => throttle.delayMs(bytes)),
     [0, 1, 2],
+  );
+});
+
+describe('a cleaning whose offset map holds two keys', () => {
+  // Each inner list is a segment, each string a batch, and each letter the key of a record. "-" has no key.
+  itEach(
+    async ({ segments, cleaned = 0 }: { segments: string[][]; cleaned?: number }) => {
+      const { log, env } = await logBed([], compactedConfig(), {
+        cleaner: { ...DEFAULT_CLEANER_CONFIG, enabled: false },
+      });
+      for (const segment of segments) {
+        for (const keys of segment)
+          appendKeyed(log, { records: Array.from(keys, (key): KeyValue => [key === '-' ? null : key, '']) });
+        log.roll();
+      }
+      log.cleanable.cleanedOffset = cleaned;
+      const cleaner: LogCleaner = new LogCleaner(
+        env,
+        { ...DEFAULT_CLEANER_CONFIG, dedupeBufferBytes: 3 * 24 },
+        { logs: () => [log], cleanedOffsetChanged: async () => cleaner.pause(A) },
+      );
+      cleaner.start();
+      await env.pass();
+      return [log.cleanable.cleanedOffset, dataOf(log).map((line) => Number.parseInt(line, 10))];
+    },
+    [
+      ['covers several segments', { segments: [['a'], ['a'], ['a']] }, [3, [2]]],
+      [
+        'ends inside the batch that fills the map',
+        { segments: [['aabc', '-'], ['-']] },
+        [3, [1, 2, 3, 4, 5]],
+      ],
+      ['continues inside a batch', { segments: [['a', 'bcad']], cleaned: 3 }, [5, [1, 2, 3, 4]]],
+      ['needs no room for records without a key', { segments: [['-aa']] }, [3, [2]]],
+    ],
   );
 });
