@@ -3,12 +3,15 @@ import { describe, it } from 'node:test';
 import { DelayedFileDeleter } from '../../../../src/kafka/log/common/delayed-file-deleter.ts';
 import { DescriptorRetry } from '../../../../src/kafka/log/common/descriptor-retry.ts';
 import { readAt, runAsync } from '../../../../src/kafka/log/common/file-io.ts';
-import { FileSuffix, offsetOfFileName } from '../../../../src/kafka/log/common/file-names.ts';
+import { FileSuffix, offsetFileName, offsetOfFileName } from '../../../../src/kafka/log/common/file-names.ts';
 import { LogDirFailures } from '../../../../src/kafka/log/common/log-dir-failures.ts';
 import { NamedFile } from '../../../../src/kafka/log/common/named-file.ts';
+import { OffsetIndex } from '../../../../src/kafka/log/segment/offset-index.ts';
+import { LogSegment } from '../../../../src/kafka/log/segment/segment.ts';
 import type { UnifiedLog } from '../../../../src/kafka/log/unified-log.ts';
 import { testBatch } from '../../../support/kafka/log-batches.ts';
 import { BATCH_BYTES, ioError, logBed, putFile, recordingEnv } from '../../../support/kafka/log-bed.ts';
+import { DEFAULT_LOG_CONFIG } from '../../../support/kafka/log-defaults.ts';
 import { logEnv } from '../../../support/kafka/log-env.ts';
 import { itEach } from '../../../support/kafka/rule-tables.ts';
 
@@ -206,4 +209,65 @@ it('a failed log directory is reported once, and refuses all work', () => {
   for (const code of ['EIO', 'ENOSPC']) failures.fail('/a', 'write', ioError(code));
   assert.throws(() => failures.guard('/a', 'read', () => undefined), /earlier error: EIO/);
   assert.equal(reports, 1);
+});
+
+it('a new segment waits for the sync of the last of two truncations', async () => {
+  const { log, env } = await logBed([0, 0, 0]);
+  log.truncateTo(2);
+  log.cleanable.segments.active.syncRecords = () => new Promise(() => undefined);
+  log.truncateTo(1);
+  await env.pass();
+  assert.ok(log.roll().path('.log').endsWith(FileSuffix.pending));
+});
+
+it('an index rewrites the entries that a write from before a truncation has overwritten', async (test) => {
+  const { disk } = logEnv();
+  const index = new OffsetIndex(disk, '/index', 0, 1000);
+  const file = disk.open('/index', 'write');
+  disk.openAsync = async () => file;
+  const lateWrite = test.mock.fn(async (chunks: readonly Uint8Array[], position: number) =>
+    file.write(chunks, position),
+  );
+  lateWrite.mock.mockImplementationOnce(async (chunks, position) => {
+    index.truncateTo(0);
+    index.append(2, 20);
+    index.file.persist();
+    file.write(chunks, position);
+  });
+  file.writeAsync = lateWrite;
+  index.append(1, 10);
+  await index.file.sync();
+  assert.deepEqual(new OffsetIndex(disk, '/index', 0, 1000).entry(0), { offset: 2, position: 20 });
+});
+
+it('a segment syncs only the indexes that have entries after recovery', async () => {
+  const { active } = (await logBed([0])).log.cleanable.segments;
+  active.seal();
+  const synced: string[] = [];
+  for (const name of ['offsetIndex', 'timeIndex'] as const)
+    active[name].file.syncNow = () => void synced.push(name);
+  active.syncIndexesNow();
+  assert.deepEqual(synced, ['timeIndex']);
+});
+
+describe('a segment that cannot be opened', () => {
+  itEach(
+    ([suffix, code]: [string, string]) => {
+      const env = logEnv();
+      putFile(env.disk, `/t/${offsetFileName(0, '.log')}${suffix}`);
+      env.disk.open = () => {
+        throw ioError(code);
+      };
+      assert.throws(
+        () => new LogSegment(env, { directory: '/t', baseOffset: 0, suffix }, DEFAULT_LOG_CONFIG),
+        { code },
+      );
+      return env.disk.list('/t').length;
+    },
+    [
+      ['leaves no temporary files for lack of descriptors', ['.cleaned', 'EMFILE'], 0],
+      ['changes nothing on a failed disk', ['.cleaned', 'EIO'], 1],
+      ['never removes records', ['', 'EMFILE'], 1],
+    ],
+  );
 });

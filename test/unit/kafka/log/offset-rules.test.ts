@@ -4,7 +4,9 @@ import type { LogConfig } from '../../../../src/kafka/log/common/log-config.ts';
 import { ListOffsetsTimestamp } from '../../../../src/kafka/log/common/log-types.ts';
 import type { ReadRoom } from '../../../../src/kafka/log/common/read-memory-budget.ts';
 import { type EpochEntry, LeaderEpochCache } from '../../../../src/kafka/log/local/leader-epoch-cache.ts';
+import { deletableSegments } from '../../../../src/kafka/log/local/retention.ts';
 import { MAX_RELATIVE_OFFSET } from '../../../../src/kafka/log/segment/offset-index.ts';
+import type { LogSegment } from '../../../../src/kafka/log/segment/segment.ts';
 import { endMarker, testBatch } from '../../../support/kafka/log-batches.ts';
 import { BATCH_BYTES, logBed, replicatedBatch } from '../../../support/kafka/log-bed.ts';
 import { fake, itEach } from '../../../support/kafka/rule-tables.ts';
@@ -480,4 +482,18 @@ describe('a read returns the whole batches that fit, up to the high watermark an
       }
     });
   }
+});
+
+it('retention deletes at most 50 segments in one turn', () => {
+  const segments = Array.from({ length: 60 }, (_, baseOffset) =>
+    fake<LogSegment>({ baseOffset, sizeBytes: 1 }),
+  );
+  assert.equal(deletableSegments({ segments, highWatermark: 60, logEndOffset: 60 }, () => true).length, 50);
+});
+
+it('an offset lookup finds nothing if the batch is truncated after its header was read', async () => {
+  const { log } = await logBed([0]);
+  const found = log.offsetForTimestamp(0);
+  log.truncateTo(0);
+  assert.equal(await found, undefined);
 });

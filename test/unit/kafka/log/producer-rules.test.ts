@@ -338,3 +338,10 @@ it('a producer snapshot tells offset 0 from none, and has one version', () => {
   bytes.writeInt16BE(2);
   assert.throws(() => decodeProducerSnapshot(bytes), /version 2/);
 });
+
+it("a producer snapshot keeps a producer's earlier batches", () => {
+  const entry = new ProducerStateEntry(1n);
+  for (const at of [0, 1, 2])
+    entry.addBatch(0, { lastSequence: at, lastOffset: at, offsetDelta: 0, timestamp: 1 });
+  assert.deepEqual(decodeProducerSnapshot(encodeProducerSnapshot([entry])), [entry]);
+});

@@ -8,7 +8,7 @@ import { findRepeated } from '../../../../src/kafka/replica/repeated-batch.ts';
 import type { TopicSettings } from '../../../../src/kafka/replica/topic-settings.ts';
 import { ValidationThreads } from '../../../../src/kafka/replica/validation-threads.ts';
 import { ErrorCode, errorOf } from '../../../../src/wire/kafka/errors.ts';
-import { BatchField, LOG_OVERHEAD } from '../../../../src/wire/kafka/records/batch.ts';
+import { BatchField, LOG_OVERHEAD, type RecordBatch } from '../../../../src/wire/kafka/records/batch.ts';
 import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
 import { type TestBatch, testBatch } from '../../../support/kafka/log-batches.ts';
 import { firstBatch, logBed, replicatedBatch } from '../../../support/kafka/log-bed.ts';
@@ -178,5 +178,20 @@ describe('the validation threads', () => {
       ],
       ['get nothing that the pool declines', { accepts: false }, []],
     ],
+  );
+});
+
+it('a batch with the same checksum is a retry only with the same producer and sequence', async () => {
+  const { log, env } = await logBed();
+  log.appendAsLeader(sequence(0), 0);
+  const same = { crc: firstBatch(sequence(0)).crc, producerId: 1n, baseSequence: 0 };
+  const found = await Promise.all(
+    [{}, { producerId: 2n }, { baseSequence: 1 }].map((changes) =>
+      findRepeated(log, fake<RecordBatch>({ ...same, ...changes }), new TimeSlicer(env.timers)),
+    ),
+  );
+  assert.deepEqual(
+    found.map((batch) => batch?.baseOffset),
+    [0, undefined, undefined],
   );
 });

@@ -317,7 +317,15 @@ it("the cleaner's throttle carries delays under a millisecond over", () => {
 describe('a cleaning whose offset map holds two keys', () => {
   // Each inner list is a segment, each string a batch, and each letter the key of a record. "-" has no key.
   itEach(
-    async ({ segments, cleaned = 0 }: { segments: string[][]; cleaned?: number }) => {
+    async ({
+      segments,
+      cleaned = 0,
+      warnings = 0,
+    }: {
+      segments: string[][];
+      cleaned?: number;
+      warnings?: number;
+    }) => {
       const { log, env } = await logBed([], compactedConfig(), {
         cleaner: { ...DEFAULT_CLEANER_CONFIG, enabled: false },
       });
@@ -334,6 +342,7 @@ describe('a cleaning whose offset map holds two keys', () => {
       );
       cleaner.start();
       await env.pass();
+      assert.equal(env.logged.warn.length, warnings);
       return [log.cleanable.cleanedOffset, dataOf(log).map((line) => Number.parseInt(line, 10))];
     },
     [
@@ -344,7 +353,11 @@ describe('a cleaning whose offset map holds two keys', () => {
         [3, [1, 2, 3, 4, 5]],
       ],
       ['continues inside a batch', { segments: [['a', 'bcad']], cleaned: 3 }, [5, [1, 2, 3, 4]]],
-      ['needs no room for records without a key', { segments: [['-aa']] }, [3, [2]]],
+      [
+        'needs no room for records without a key, and warns of them',
+        { warnings: 1, segments: [['-aa']] },
+        [3, [2]],
+      ],
     ],
   );
 });
