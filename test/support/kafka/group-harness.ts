@@ -26,6 +26,7 @@ import type { SharePartitionId } from '../../../src/kafka/coordinator/share/shar
 import { ClusterImage } from '../../../src/kafka/metadata/cluster-image.ts';
 import type { GroupSettings } from '../../../src/kafka/metadata/group-settings.ts';
 import { leaderDuringDelete } from '../../../src/kafka/metadata/model.ts';
+import { errorOf } from '../../../src/wire/kafka/errors.ts';
 import { batchAt } from '../../../src/wire/kafka/records/batch.ts';
 import { VirtualTime } from '../virtual-time.ts';
 
@@ -38,6 +39,18 @@ export const quietLog: Log = {
   child: () => quietLog,
   isEnabled: () => false,
 };
+
+/** The name of an error code, or `pending` while there is no response. */
+export function errorName(error: number | undefined): string {
+  return error === undefined ? 'pending' : errorOf(error).name;
+}
+
+/** A log that adds its warnings and errors to `lines`. */
+export function warningsTo(lines: string[]): Log {
+  const add = (text: string): void => void lines.push(text);
+  const log: Log = { ...quietLog, warn: add, error: add, child: () => log };
+  return log;
+}
 
 /** The log of one partition in memory, with a high watermark that a test may hold back. */
 export class MemoryPartitionLog implements CoordinatorLog {
@@ -163,6 +176,9 @@ export class Surroundings {
   readonly asked: string[] = [];
   /** Their response. */
   stateError = 0;
+  settings: GroupSettings = GROUP_SETTINGS;
+  /** For each deleted topic, the log offset below which its commits are obsolete. */
+  readonly deletions: Map<string, number> = new Map();
 
   constructor() {
     this.setTopic('__consumer_offsets', 1);
@@ -191,7 +207,7 @@ export class Surroundings {
     this.cluster = this.cluster.with({ partitions, topicIds: new Map([[topic, id]]) });
   }
 
-  get options(): Pick<GroupCoordinatorOptions, 'image' | 'settingsOf' | 'shareStates'> {
+  get options(): Pick<GroupCoordinatorOptions, 'image' | 'settingsOf' | 'deletionsIn' | 'shareStates'> {
     const answer = async (what: string, partitions: readonly SharePartitionId[]) => {
       const names = partitions.map(
         ({ topicId, partition }) => `${this.cluster.topicById(topicId)?.name}-${partition}`,
@@ -202,7 +218,8 @@ export class Surroundings {
     };
     return {
       image: () => this.cluster,
-      settingsOf: () => GROUP_SETTINGS,
+      settingsOf: () => this.settings,
+      deletionsIn: () => this.deletions,
       shareStates: {
         initialize: (_, stateEpoch, partitions) => answer(`initialize in epoch ${stateEpoch}`, partitions),
         delete: (_, partitions) => answer('delete', partitions),
@@ -222,6 +239,7 @@ export class GroupHarness {
   readonly around = new Surroundings();
   /** The events of all coordinators. */
   readonly events: EventBody[] = [];
+  readonly warnings: string[] = [];
   config: GroupConfig;
   coordinator: GroupCoordinator;
   epoch = 0;
@@ -232,7 +250,12 @@ export class GroupHarness {
   constructor(config: Partial<GroupConfig> = {}, seed = 1, shareUs = Number.POSITIVE_INFINITY) {
     this.shareUs = shareUs;
     this.config = { ...DEFAULT_GROUP_CONFIG, offsetsTopicPartitions: 1, ...config };
-    this.env = { clock: this.time, timers: this.time, random: new SimRandom(seed), log: quietLog };
+    this.env = {
+      clock: this.time,
+      timers: this.time,
+      random: new SimRandom(seed),
+      log: warningsTo(this.warnings),
+    };
     this.coordinator = this.newCoordinator();
   }
 

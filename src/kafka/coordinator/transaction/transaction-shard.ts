@@ -110,7 +110,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
   /** Fencing epochs whose write failed. The producer is still fenced in memory. */
   private readonly fences = new Map<string, number>();
   /** Transactional ids whose markers are being written, or have been. */
-  private readonly endings = new Map<string, 'telling' | 'told'>();
+  private readonly endings = new Map<string, 'writing' | 'written'>();
   private isActive = false;
 
   constructor(options: TransactionShardOptions, { partition, timers }: ShardContext<TransactionTimer>) {
@@ -324,7 +324,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     const transaction = this.transactions.get(transactionalId);
     if (!this.isActive || transaction === undefined || !isEnding(transaction)) return;
     if (this.endings.has(transactionalId)) return;
-    this.endings.set(transactionalId, 'telling');
+    this.endings.set(transactionalId, 'writing');
     const { producerId, producerEpoch, partitions, protocol, state } = transaction;
     const committed = state === 'PrepareCommit';
     const statePartition = this.partition;
@@ -338,13 +338,14 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     if (transaction?.producerId !== producerId || transaction.producerEpoch !== producerEpoch)
       return undefined;
     if (!isEnding(transaction)) return undefined;
-    this.endings.set(transactionalId, 'told');
+    this.endings.set(transactionalId, 'written');
     return this.complete(transactionalId);
   }
 
   private complete(transactionalId: string): TransactionResult {
     const transaction = this.transactions.get(transactionalId);
-    if (transaction === undefined || !isEnding(transaction)) return undefined;
+    // A retry can outlive its transaction, and must not complete the next one before that has its markers.
+    if (transaction === undefined || this.endings.get(transactionalId) !== 'written') return undefined;
     if (this.changing.has(transactionalId)) {
       this.completeLater(transactionalId);
       return undefined;
