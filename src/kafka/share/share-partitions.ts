@@ -7,7 +7,7 @@ import { type AcknowledgementBatch, type Problem, problem } from './acknowledgem
 import { type ShareContext, type ShareOwner, SharePartition } from './share-partition.ts';
 
 export interface SharePartitionsDependencies extends ShareContext {
-  readonly metadata: MetadataCache;
+  readonly metadata: Pick<MetadataCache, 'image'>;
   readonly replicas: Pick<ReplicaManager, 'lookup' | 'listen'>;
   /** Whether a member of the group has a session with this broker. */
   readonly isInUse: (groupId: string) => boolean;
