@@ -472,6 +472,13 @@ describe('the transaction coordinator', () => {
     await coordinator.elect(0, 0);
     assert.deepEqual([sent(), forgotten], [['abort 3 from 5', 'abort 3 from 0'], [0]]);
   });
+
+  it('does not know a new transactional id that it could not write', async () => {
+    const { coordinator, log, init } = await loaded();
+    log.appendError = ErrorCode.NOT_ENOUGH_REPLICAS;
+    assert.equal(await init({ transactionalId: 'other' }), 'COORDINATOR_NOT_AVAILABLE');
+    assert.equal(errorName(coordinator.describe('other').error), 'TRANSACTIONAL_ID_NOT_FOUND');
+  });
 });
 
 describe('a record of __transaction_state', () => {

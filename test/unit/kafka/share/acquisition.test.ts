@@ -159,6 +159,12 @@ describe('acquiring records', () => {
   it('adds no new records of the same batch once it has maxRecords', () => {
     assert.equal(partition([stored(0, 1, 1)]).take({ maxRecords: 2 }), '0-1#2');
   });
+
+  it('counts redelivered records on both sides of an aborted batch', () => {
+    const log = LOG.map((batch) => ({ ...batch, isAborted: batch.first === 4 }));
+    const { take } = partition([stored(0, 3, 1), stored(8, 11, 1)]);
+    assert.equal(take({ maxRecords: 6, isStrict: true }, log), '0-3#2 8-9#2');
+  });
 });
 
 describe('an acknowledgement', () => {
