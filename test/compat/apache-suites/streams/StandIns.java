@@ -1,46 +1,45 @@
 package suites;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import java.nio.file.*;
+import java.io.IOException;
 import java.util.*;
 import kafka.cluster.EndPoint;
 import kafka.server.KafkaConfig;
 import kafka.zk.KafkaZkClient;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.test.TestUtils;
+import org.apache.zookeeper.client.ZKClientConfig;
+import scala.jdk.javaapi.CollectionConverters;
 
-/** The servers of Kafka Streams 3.9's EmbeddedKafkaCluster: Streamkeeper in ZooKeeper mode, with its default API versions. */
-public class StandIns {
-  static Object create(String owner, Object[] args) throws Exception {
+/** The servers of Kafka Streams' EmbeddedKafkaCluster: Streamkeeper in ZooKeeper mode, with its default API versions. */
+class StandIns {
+  static Object create(String owner, Object[] args) throws IOException {
     if (owner.equals("KafkaServer")) return new Broker((KafkaConfig) args[0]);
-    int port = Ports.next();
-    Path dir = Files.createTempDirectory("zookeeper");
-    Path file = Files.writeString(dir.resolve("zoo.cfg"), "dataDir=" + dir + "\nclientPort=" + port + "\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\nforceSync=no\npreAllocSize=64\n");
-    Host.ask("zookeeper", "" + port, "file", file.toString(), "properties", Map.of());
-    return new ZooKeeper(port);
+    String name = "zookeeper-" + UUID.randomUUID();
+    return new ZooKeeper(name, Host.startZooKeeper(name));
   }
 
   static Object convert(Class<?> type, Object value) { return value; }
 
-  /** waitUntilMetadataIsPropagated(servers, topic, partition, timeout) */
+  /** The only replaced method is waitUntilMetadataIsPropagated(servers, topic, partition, timeoutMs). */
   static Object replace(String method, Object self, Object[] args) throws Exception {
-    for (Object server : (List<?>) args[0])
-      TestUtils.waitForCondition(() -> {
-        for (JsonNode topic : Host.ask("image", "" + ((Broker) Bridge.standInOf(server)).port).get("topics"))
-          if (topic.get("name").asText().equals(args[1])) return topic.get("partitions").path((int) args[2]).path("leader").asInt(-1) >= 0;
-        return false;
-      }, (long) args[3], "no leader for " + args[1]);
+    String topic = (String) args[1];
+    for (Object server : (List<?>) args[0]) {
+      Broker broker = (Broker) Bridge.standInOf(server);
+      TestUtils.waitForCondition(() -> broker.knowsLeader(topic, (int) args[2]), (long) args[3], "no leader for " + topic);
+    }
     return null;
   }
 
-  record ZooKeeper(int port) {
-    void shutdown() { Host.ask("stop", "" + port); }
+  record ZooKeeper(String name, int port) {
+    void shutdown() { Host.ask("stop", name); }
   }
 
   static class Broker {
-    final KafkaConfig config;
-    final int port = Ports.next();
-    KafkaZkClient client;
+    private final KafkaConfig config;
+    private final int port = Ports.next();
+    private final String name = "broker-" + port;
+    private KafkaZkClient zkClient;
 
     Broker(KafkaConfig config) { this.config = config; }
 
@@ -49,20 +48,37 @@ public class StandIns {
       config.originals().forEach((key, value) -> settings.put(key, String.valueOf(value)));
       settings.put("listeners", "PLAINTEXT://localhost:" + port);
       Runner.servers = "zookeeper-mode";
-      Host.ask("zookeeperModeBroker", "" + port, "settings", settings);
+      Host.ask("zookeeperModeBroker", name, "settings", settings);
     }
+
     void shutdown() {
-      if (client != null) client.close();
-      Host.ask("stop", "" + port);
+      if (zkClient != null) zkClient.close();
+      Host.ask("stop", name);
     }
+
     void awaitShutdown() {}
-    Object config() { return config; }
+
+    KafkaConfig config() { return config; }
+
     Object advertisedListeners() {
       EndPoint given = config.listeners().head();
-      return scala.jdk.javaapi.CollectionConverters.asScala(List.of(new EndPoint("localhost", port, given.listenerName(), given.securityProtocol()))).toList();
+      EndPoint bound = new EndPoint("localhost", port, given.listenerName(), given.securityProtocol());
+      return CollectionConverters.asScala(List.of(bound)).toList();
     }
-    Object zkClient() {
-      return client != null ? client : (client = KafkaZkClient.createZkClient("suites", Time.SYSTEM, config, new org.apache.zookeeper.client.ZKClientConfig()));
+
+    KafkaZkClient zkClient() {
+      if (zkClient == null) zkClient = KafkaZkClient.createZkClient("suites", Time.SYSTEM, config, new ZKClientConfig());
+      return zkClient;
+    }
+
+    boolean knowsLeader(String topicName, int partition) {
+      for (JsonNode topic : Host.ask("image", name).get("topics")) {
+        if (!topic.get("name").asText().equals(topicName)) continue;
+        for (JsonNode state : topic.get("partitions")) {
+          if (state.get("partition").asInt() == partition) return state.get("leader").asInt() >= 0;
+        }
+      }
+      return false;
     }
   }
 }

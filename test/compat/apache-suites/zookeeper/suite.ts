@@ -1,5 +1,9 @@
+import { createHash } from 'node:crypto';
 import type { Suite } from '../suite.ts';
 import { expectedFailures } from './expected-failures.ts';
+
+/** ZooKeeper's build defines this superuser for its tests. */
+const SUPER_DIGEST = `super:${createHash('sha1').update('super:test').digest('base64')}`;
 
 export const zookeeperSuite: Suite = {
   name: 'zookeeper',
@@ -20,6 +24,10 @@ export const zookeeperSuite: Suite = {
     'org.hamcrest:hamcrest:3.0',
   ],
   sourceFolders: ['zookeeper'],
-  quick: ['org.apache.zookeeper.test.MultiOperationTest'],
+  extensions: ['suites.ResetLogins'],
+  javaFlags: [`-Dzookeeper.DigestAuthenticationProvider.superDigest=${SUPER_DIGEST}`],
+  quick: ['AsyncOpsTest', 'AuthTest', 'PersistentRecursiveWatcherTest', 'StatTest', 'WatcherFuncTest'].map(
+    (name) => `org.apache.zookeeper.test.${name}`,
+  ),
   expectedFailures,
 };
