@@ -16,7 +16,7 @@ function filesOf({ sourceFolders, extensions = [] }: Suite): Map<string, string>
   const files = new Map<string, string>();
   for (const folder of ['common', ...sourceFolders]) {
     for (const name of readdirSync(suitesPath(folder))) {
-      if (name !== REPLACED_METHODS && !/\.(java|properties|xml)$/.test(name)) continue;
+      if (name !== REPLACED_METHODS && !/\.(java|properties)$/.test(name)) continue;
       const text = readFileSync(suitesPath(folder, name), 'utf8');
       const earlier = name === REPLACED_METHODS ? (files.get(name) ?? '') : '';
       files.set(name, earlier + text);

@@ -10,7 +10,7 @@ const usage = `usage: node dist/test/compat/apache-suites/main.js SUITE [CLASS[#
   METHODS    a regular expression for whole method names
   --jvms     classes at a time; default ${DEFAULT_JVMS}
   --target   apache runs the tests on Apache's own servers
-SERVER_LOG and CLIENT_LOG set the log levels of Streamkeeper (default warn) and of the Java code (default off).`;
+SERVER_LOG sets the log level of the servers; default warn.`;
 
 function select(suite: Suite, argument: string): Selection[] {
   const [name = '', methods] = argument.split('#');

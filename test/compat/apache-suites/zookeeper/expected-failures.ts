@@ -49,6 +49,17 @@ export const expectedFailures: readonly ExpectedFailure[] = [
     message: /uses (ZooKeeperServer|setMaxClientCnxnsPerHost)/,
   },
   {
+    kind: 'internals',
+    reason: "They set a system property in the server's JVM after the server has started.",
+    tests: ['SaslAuthDesignatedClientTest.testReadAccessUser', 'SaslSuperUserTest.testOtherSuperIsSuper'],
+    message: /failed to get data|NoAuth/,
+  },
+  {
+    kind: 'internals',
+    reason: "It gives the server's JAAS configuration as a Java object, not as a file.",
+    tests: ['SaslAuthDesignatedServerTest.testAuth'],
+  },
+  {
     kind: 'setup',
     reason: 'It connects to ::1, and the harness allows only 127.0.0.1.',
     tests: ['ACLTest.testAuthWithIPV6Server'],
