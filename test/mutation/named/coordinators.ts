@@ -101,6 +101,12 @@ export const COORDINATOR_MUTATIONS: readonly NamedMutation[] = [
     tests: [
       { file: IN_FLIGHT_TEST, name: /no record is acquired by two/, error: /actual: 'acquired by two'/ },
     ],
+    simulation: {
+      system: 'kafka-coordinators',
+      seed: 16,
+      steps: 2500,
+      invariant: 'no record is acquired by two',
+    },
   },
   // The start offset advances only past finished records, not to the highest accepted one.
   {
