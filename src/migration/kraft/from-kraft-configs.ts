@@ -9,6 +9,7 @@ import { kraftDefs } from '../../kafka/config/broker-defs/kraft.ts';
 import { withoutControllerListeners } from '../../kafka/config/controller-listeners.ts';
 import { asStored, isDynamicPassword } from '../../kafka/config/dynamic-passwords.ts';
 import { groupDefs } from '../../kafka/config/group-defs.ts';
+import { KAFKA_VERSION_KEY } from '../../kafka/config/kafka4-rules.ts';
 import { servedProtocols } from '../../kafka/config/kraft-config.ts';
 import { topicDefs } from '../../kafka/config/topic-defs.ts';
 import { rejectUnsupportedSecuritySettings } from '../../kafka/config/unsupported-security-settings.ts';
@@ -139,7 +140,7 @@ function brokerProperties(id: number, old: Config, findings: Finding[]): Map<str
   const protocols = 'group.coordinator.rebalance.protocols';
   if (file.has(protocols)) file.set(protocols, servedProtocols(file.get(protocols)));
   const futureLimit = 'log.message.timestamp.after.max.ms';
-  if (!file.has(futureLimit))
+  if (!file.has(futureLimit) && !file.has(KAFKA_VERSION_KEY))
     findings.push(
       note(
         subject,

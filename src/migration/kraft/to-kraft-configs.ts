@@ -8,6 +8,7 @@ import { LISTENER_LISTS } from '../../kafka/config/controller-listeners.ts';
 import { isPerBroker } from '../../kafka/config/dynamic-keys.ts';
 import { isDynamicPassword } from '../../kafka/config/dynamic-passwords.ts';
 import { groupBounds, heartbeatKinds } from '../../kafka/config/group-rules.ts';
+import { KAFKA_VERSION_KEY } from '../../kafka/config/kafka4-rules.ts';
 import { listOf } from '../../kafka/config/listeners.ts';
 import { decodePassword } from '../../kafka/config/password-encoder.ts';
 import type { ClusterState, Config } from '../model/cluster-state.ts';
@@ -184,7 +185,7 @@ function keepBehavior(
   findings: Finding[],
 ): void {
   const futureLimit = 'log.message.timestamp.after.max.ms';
-  if (!properties.has(futureLimit)) {
+  if (!properties.has(futureLimit) && !old.has(KAFKA_VERSION_KEY)) {
     properties.set(futureLimit, MAX_LONG);
     findings.push(note(subject, `${futureLimit} stays unlimited; the default of Apache Kafka 4 is one hour`));
   }

@@ -105,6 +105,22 @@ test('settings that Apache Kafka 4 rejects are replaced or refused', () => {
   assert.match(convert({ listeners: 'PLAINTEXT://:9092' }).blockers, /address of this controller/);
 });
 
+test('streamkeeper.kafka.version keeps the limit on future timestamps in both directions', () => {
+  const limit = 'log.message.timestamp.after.max.ms';
+  const version = { 'streamkeeper.kafka.version': '4.3' };
+  assert.equal(convert({}).file.get(limit), '9223372036854775807');
+  const { file } = convert(version);
+  assert.equal(file.get(limit), undefined);
+
+  const reportsChange = (settings: Settings) => {
+    const nodes = new Map([[1, new Map([...file, ...mapOf(settings)])]]);
+    const { findings } = fromKraftConfigs(nodeRandom, sampleState(), nodes, 'zk:2181');
+    return findings.some(({ message }) => message === `${limit} becomes unlimited`);
+  };
+  assert.equal(reportsChange({}), true);
+  assert.equal(reportsChange(version), false);
+});
+
 test('unclean leader election is refused for replicated topics', () => {
   const unclean = { 'unclean.leader.election.enable': 'true' };
   assert.match(convert({}, withTopicConfig(unclean)).blockers, /^topic orders: unclean/);
