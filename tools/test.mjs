@@ -267,7 +267,8 @@ async function main(args) {
     process.exit(2);
   }
   const isSelected = selection(args);
-  process.env.STREAMKEEPER_SEEDS = IS_FULL_RUN || args.includes('--seeds') ? 'all' : 'first';
+  const runsAllSeeds = IS_FULL_RUN || args.includes('--seeds');
+  process.env.STREAMKEEPER_SEEDS = runsAllSeeds ? 'all' : 'first';
   setTestEnvironment();
   const needsDeclarations =
     testFiles('integration', (path) => isSelected(path) && tierOf(path) === 'package').length > 0;
@@ -279,7 +280,11 @@ async function main(args) {
   const groups = Object.entries(PROCESSES_PER_CORE).map(([name, perCore]) => {
     const wanted = testFiles(name, isSelected);
     fileCount += wanted.length;
-    const files = together(name, deal(wanted, Math.ceil(perCore * CORES)));
+    // With all seeds the files take about twice as long, and a process must stay within its timeout.
+    const files = together(
+      name,
+      deal(wanted, Math.ceil(perCore * CORES) * (runsAllSeeds && name !== WAITING_GROUP ? 2 : 1)),
+    );
     return { name, files, done: 0, passed: 0, skipped: 0, failures: [], loadingMs: 0, cpuMs: new Map() };
   });
   await runGroups(groups, fileCount);
