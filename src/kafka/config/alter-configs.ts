@@ -13,7 +13,7 @@ import { baseKey, isDynamic, isPerBroker, needsListenerPrefix } from './dynamic-
 import { checkGroupOverrides } from './group-config.ts';
 import { groupDefs } from './group-defs.ts';
 import { hasKafka4Rule, kafka4TopicProblem } from './kafka4-rules.ts';
-import { kafka4ValueErrors } from './kafka4-settings.ts';
+import { kafka4ValueErrors, removedKeyErrors } from './kafka4-settings.ts';
 import { checkReconfiguration } from './reconfiguration.ts';
 import { checkedTopicConfig } from './topic-config.ts';
 import { topicDefs } from './topic-defs.ts';
@@ -218,7 +218,8 @@ function checkBrokerConfigs(
     checkBrokerValues(configs);
     if (hasKafka4Rule(config, 'rejectsSettings')) {
       const stored = scope === 'broker' ? config.layers.dynamicBroker : config.layers.dynamicDefault;
-      const [error] = kafka4ValueErrors([...configs].filter(([name, value]) => stored.get(name) !== value));
+      const changed = new Map([...configs].filter(([name, value]) => stored.get(name) !== value));
+      const [error] = [...kafka4ValueErrors(changed), ...removedKeyErrors(changed)];
       if (error !== undefined) throw error;
     }
     const perBroker = scope === 'default' ? names.filter(isPerBroker) : [];

@@ -36,7 +36,7 @@ import { groupWarnings, servedAssignors } from './group-rules.ts';
 import { KAFKA_4_BROKER_DEFAULTS, KAFKA_VERSION_KEY } from './kafka4-rules.ts';
 import { checkKafka4Settings } from './kafka4-settings.ts';
 import { type Listeners, resolveListeners } from './listeners.ts';
-import { topicDefaults } from './topic-config.ts';
+import { keepStricterTimestampLimit, topicDefaults } from './topic-config.ts';
 
 /** The sources of raw config values. The first layer that has a key wins. */
 export interface ConfigLayers {
@@ -246,6 +246,7 @@ function build(layers: ConfigLayers): BrokerConfig {
   const values = configValues(allBrokerDefs, checked);
   const logDirectories = layers.logDirectories ?? logDirectoriesOf(values);
   const topics = topicDefaults(checked);
+  keepStricterTimestampLimit(topics, layers);
   checkBrokerConfig(values, logDirectories, topics);
   const resolvedListeners = resolveListeners({
     ...values,

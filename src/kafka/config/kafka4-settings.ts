@@ -119,6 +119,13 @@ const REMOVED_KEYS = [
   'log.message.timestamp.difference.max.ms',
 ];
 
+/** Returns an error for each key that Kafka 4 has removed. */
+export function removedKeyErrors(settings: ReadonlyMap<string, string>): ConfigError[] {
+  return REMOVED_KEYS.filter((key) => settings.has(key)).map(
+    (key) => new ConfigError(`${key}: must not be set, because Kafka 4 has removed it`, key),
+  );
+}
+
 /** Returns an error for each value that 4.3 rejects. */
 export function kafka4ValueErrors(settings: Iterable<readonly [string, string]>): ConfigError[] {
   return [...settings].flatMap(([key, value]) => {
@@ -151,9 +158,7 @@ export function checkKafka4Settings(
   errors.push(...groupConflicts(config, config.checked).map((message) => new ConfigError(message)));
   if (config.streamkeeperApiVersions !== '4.3')
     errors.push(new ConfigError('must be 4.3', 'streamkeeper.api.versions'));
-  for (const key of REMOVED_KEYS)
-    if (settings.has(key))
-      errors.push(new ConfigError('must not be set, because Kafka 4 has removed it', key));
+  errors.push(...removedKeyErrors(settings));
   const [first] = errors;
   if (first === undefined) return [];
   throw new ConfigError(

@@ -10,19 +10,27 @@ import {
 } from '../../base/config-keys/config-def.ts';
 import type { LogConfig } from '../log/common/log-config.ts';
 import { highestMagic, isProtocolAtLeast, resolveProtocolVersion } from './broker-defs/protocol-version.ts';
+import { KAFKA_VERSION_KEY } from './kafka4-rules.ts';
 import { topicDefs } from './topic-defs.ts';
 
 /** The configuration of one topic, every key of Kafka under its name in camel case. */
 export type TopicConfig = ConfigValues<typeof topicDefs>;
+
+type GivenLayers = Readonly<
+  Record<'static' | 'dynamicDefault' | 'dynamicBroker', ReadonlyMap<string, string>>
+>;
 
 /** The part of the broker configuration that topics depend on. */
 interface BrokerOfTopics {
   /** Values for keys that a topic does not override. */
   readonly topicDefaults: ReadonlyMap<string, CheckedValue>;
   readonly interBrokerProtocolVersion: string;
+  readonly layers: GivenLayers;
 }
 
 const defs: ConfigDefs = topicDefs;
+const AFTER_LIMIT = 'message.timestamp.after.max.ms';
+const DIFFERENCE_LIMIT = 'message.timestamp.difference.max.ms';
 
 /** Derives topic defaults from the broker's values. Keys without a broker counterpart get Kafka's default. */
 export function topicDefaults(broker: ReadonlyMap<string, CheckedValue>): Map<string, CheckedValue> {
@@ -62,10 +70,20 @@ function inMilliseconds(given: CheckedValue, unitMs: number | undefined): Checke
 
 /** The old limit applies while the new ones are at their default (KIP-937). */
 export function adjustTimestampLimits(values: Map<string, CheckedValue>): void {
-  const difference = values.get('message.timestamp.difference.max.ms');
-  for (const name of ['message.timestamp.before.max.ms', 'message.timestamp.after.max.ms']) {
+  const difference = values.get(DIFFERENCE_LIMIT);
+  for (const name of ['message.timestamp.before.max.ms', AFTER_LIMIT]) {
     if (difference !== undefined && values.get(name)?.text === MAX_LONG) values.set(name, difference);
   }
+}
+
+/** The one-hour default of `streamkeeper.kafka.version=4.3` must not loosen an old limit that is still stored. */
+export function keepStricterTimestampLimit(values: Map<string, CheckedValue>, layers: GivenLayers): void {
+  if (!layers.static.has(KAFKA_VERSION_KEY)) return;
+  const given = [layers.static, layers.dynamicDefault, layers.dynamicBroker];
+  if (given.some((layer) => layer.has(`log.${AFTER_LIMIT}`))) return;
+  const difference = values.get(DIFFERENCE_LIMIT);
+  if (difference !== undefined && Number(difference.value) < Number(values.get(AFTER_LIMIT)?.value))
+    values.set(AFTER_LIMIT, difference);
 }
 
 /** Values of all topic keys: overrides over the broker's defaults. Throws ConfigError for a bad override. */
@@ -88,6 +106,7 @@ export function checkedTopicConfig(
 export function topicConfig(broker: BrokerOfTopics, overrides: ReadonlyMap<string, string>): TopicConfig {
   const values = checkedTopicConfig(broker, overrides);
   adjustTimestampLimits(values);
+  if (!overrides.has(AFTER_LIMIT)) keepStricterTimestampLimit(values, broker.layers);
   const brokerFormat = broker.topicDefaults.get('message.format.version');
   if (brokerFormat !== undefined && isProtocolAtLeast(broker.interBrokerProtocolVersion, '3.0-IV1')) {
     values.set('message.format.version', brokerFormat);

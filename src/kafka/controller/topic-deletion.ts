@@ -1,6 +1,12 @@
 import type { WaitingDeletion } from '../../wire/kafka/waiting-deletions.ts';
 import type { CommandResult } from '../metadata/controller-commands.ts';
-import { type Replica, type ReplicaPhase, replicaPhase, type TopicContext } from './controller-context.ts';
+import {
+  mayMoveReplica,
+  type Replica,
+  type ReplicaPhase,
+  replicaPhase,
+  type TopicContext,
+} from './controller-context.ts';
 import { inSlices } from './in-slices.ts';
 import type { MachineDependencies } from './machine-dependencies.ts';
 import type { PartitionStates } from './partition-states.ts';
@@ -158,8 +164,9 @@ export class TopicDeletion {
       if (!context.isOnline(replica.brokerId, replica.partition)) dead.push(replica);
       else alive.push(replica);
     }
+    // A replica that was created on a stopped broker never went offline. It keeps its state until that broker starts.
     await this.#replicas.move(
-      dead.filter((replica) => replicaPhase(replica) !== 'deletionIneligible'),
+      dead.filter((replica) => mayMoveReplica(replicaPhase(replica), 'deletionIneligible')),
       'deletionIneligible',
     );
     await this.#replicas.move(alive, 'offline');

@@ -206,6 +206,31 @@ describe('streamkeeper.kafka.version=4.3', () => {
       });
     }));
 
+  it('deletes a topic that was created on a stopped broker without logging an error', () =>
+    withStoppedBroker(ALL_RULES, async (cluster) => {
+      const logged = (start: string) => cluster.sim.logLines.some(({ text }) => text.startsWith(start));
+      await create(cluster, 2);
+      await cluster.ask(1, api.DeleteTopics, 4, { topicNames: ['new'], timeoutMs });
+      await cluster.sim.advance(1000);
+      assert.equal(logged('deleted a topic'), false);
+      await cluster.startBroker(2);
+      await cluster.until('the topic is deleted', async () => logged('deleted a topic'));
+      assert.equal(logged('replica state change failed'), false);
+    }));
+
+  it('rate-limits the logging of failed auto-creations, except for internal topics', () =>
+    withStoppedBroker(
+      { ...ALL_RULES, 'default.replication.factor': '3', 'offsets.topic.replication.factor': '3' },
+      async (cluster) => {
+        const warnings = () =>
+          cluster.sim.logLines.filter(({ text }) => text.startsWith('cannot create a topic')).length;
+        for (let retry = 0; retry < 30; retry++) await autoCreate(cluster, 'new');
+        assert.equal(warnings(), 10);
+        await autoCreate(cluster, '__consumer_offsets');
+        assert.equal(warnings(), 11);
+      },
+    ));
+
   it('a consumer whose group was deleted gets the same commit error as from 3.9', () =>
     withStoppedBroker(ALL_RULES, async (cluster) => {
       await produce(cluster, 7, 0);

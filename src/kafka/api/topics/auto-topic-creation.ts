@@ -1,3 +1,4 @@
+import type { RefusalLog } from '../../../base/refusal-log.ts';
 import type { Log } from '../../../env/log.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import {
@@ -29,6 +30,8 @@ interface AutoTopicCreationDependencies {
   /** False until the controller has sent metadata; until then every topic appears to be missing. */
   knowsBrokers: () => boolean;
   log: Log;
+  /** Rate-limits the failures of topics that are not internal. */
+  refusals?: RefusalLog | undefined;
 }
 
 const REPLICATION_KEYS: ReadonlyMap<string, string> = new Map([
@@ -92,7 +95,9 @@ export class AutoTopicCreation {
       errorCode === ErrorCode.INVALID_REPLICATION_FACTOR
         ? { remedy: `start more brokers, or lower ${key}` }
         : {};
-    this.#parts.log.warn('cannot create a topic that a client asked for', {
+    const { log, refusals = log } = this.#parts;
+    // An internal topic's failure is logged only once, so the rate limit must not drop it.
+    (isInternalTopic(topic) ? log : refusals).warn('cannot create a topic that a client asked for', {
       topic,
       errorCode,
       reason,

@@ -1,3 +1,4 @@
+import { RefusalLog } from '../../../../base/refusal-log.ts';
 import type { Env } from '../../../../env/env.ts';
 import { AutoTopicCreation, type InternalTopicSettings } from '../../../api/topics/auto-topic-creation.ts';
 import { TopicAdmin } from '../../../api/topics/topic-admin.ts';
@@ -49,6 +50,8 @@ export function createTopicCreation(parts: {
       : undefined,
     knowsBrokers: () => metadata.image.brokers.size > 0,
     log,
+    // Clients that are not told of the failure keep retrying.
+    refusals: hasKafka4Rule(config(), 'hidesAutoCreation') ? new RefusalLog(env) : undefined,
   });
   return {
     admin,

@@ -9,6 +9,7 @@ import {
 import { describeTopic } from '../../../../../src/kafka/config/describe-configs.ts';
 import { hasKafka4Rule } from '../../../../../src/kafka/config/kafka4-rules.ts';
 import { loadKraftNode } from '../../../../../src/kafka/config/kraft-config.ts';
+import { topicConfig } from '../../../../../src/kafka/config/topic-config.ts';
 
 const given = (settings: Record<string, string>) =>
   Object.entries(settings).map(([key, value]) => ({ key, value, where: 'test' }));
@@ -110,6 +111,55 @@ describe('the broker settings of Kafka 4.3', () => {
     assert.equal(sets(load(VERSION).config, 'log.segment.bytes'), false);
     assert.equal(sets(load(VERSION).config, 'log.retention.ms'), true);
     assert.equal(sets(kraft, 'log.segment.bytes'), true);
+  });
+
+  const DIFFERENCE = 'message.timestamp.difference.max.ms';
+  const AFTER = 'message.timestamp.after.max.ms';
+
+  it('do not loosen a stored timestamp limit', () => {
+    const limit = (
+      base: BrokerConfig,
+      topic: Record<string, string>,
+      dynamic: Record<string, string> = {},
+    ) => {
+      const { config } = withDynamicConfig(base, new Map(Object.entries(dynamic)), new Map());
+      return topicConfig(config, new Map(Object.entries(topic))).messageTimestampAfterMaxMs;
+    };
+    const { config } = load(VERSION);
+    const strict = { [DIFFERENCE]: '600000' };
+    assert.equal(limit(config, strict), 600_000);
+    assert.equal(limit(config, {}, { [`log.${DIFFERENCE}`]: '600000' }), 600_000);
+    assert.equal(limit(config, { [DIFFERENCE]: '7200000' }), 3_600_000);
+    assert.equal(limit(config, { ...strict, [AFTER]: '3600000' }), 3_600_000);
+    assert.equal(limit(config, strict, { [`log.${AFTER}`]: '3600000' }), 3_600_000);
+    assert.equal(limit(kraft, strict), 3_600_000);
+  });
+
+  it('reject a removed dynamic key only if it is added or changed', () => {
+    const key = `log.${DIFFERENCE}`;
+    const none = new Map<string, string>();
+    const stored = new Map([[key, '1000']]);
+    for (const scope of ['default', 'broker'] as const) {
+      const alter = (
+        base: BrokerConfig,
+        current: typeof none,
+        name: string,
+        operation: number = AlterOperation.set,
+      ) => {
+        const { config } =
+          scope === 'default'
+            ? withDynamicConfig(base, current, none)
+            : withDynamicConfig(base, none, current);
+        const outcome = alterBroker(config, scope, current, [{ name, value: '2000', operation }]);
+        return 'message' in outcome ? outcome.message : 'accepted';
+      };
+      const { config } = load(VERSION);
+      for (const current of [none, stored])
+        assert.match(alter(config, current, key), /difference.max.ms: must not be set/);
+      assert.equal(alter(config, stored, 'log.retention.ms'), 'accepted');
+      assert.equal(alter(config, stored, key, AlterOperation.delete), 'accepted');
+      assert.equal(alter(kraft, none, key), 'accepted');
+    }
   });
 
   it('leave out the rules that break clients under a KRaft configuration alone', () => {
