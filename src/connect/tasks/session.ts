@@ -1,7 +1,7 @@
 import { unlessAborted } from '../../base/abort.ts';
 import { errorMessage } from '../../base/error-message.ts';
 import { backoffMs } from '../../clients/kafka/cluster/backoff.ts';
-import { KafkaError } from '../../clients/kafka/common/kafka-error.ts';
+import { GroupDeletedError, KafkaError } from '../../clients/kafka/common/kafka-error.ts';
 import { isRetriableSerdeError } from '../../clients/kafka/common/serde.ts';
 import type { Env } from '../../env/env.ts';
 import type { TaskContext } from '../core/connector.ts';
@@ -54,7 +54,7 @@ export function isRecoverable(error: unknown): boolean {
   if (!(error instanceof KafkaError)) return isRetriableSerdeError(error);
   if (error.code === 'TRANSACTION_ABORTABLE' && error.cause instanceof KafkaError)
     return isRecoverable(error.cause);
-  return error.retriable || RECOVERABLE.has(error.code);
+  return error.retriable || RECOVERABLE.has(error.code) || error instanceof GroupDeletedError;
 }
 
 export function retryDelayMs(env: Env, failures: number, maxMs = 10_000): number {

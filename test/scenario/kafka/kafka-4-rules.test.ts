@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Consumer } from '../../../src/clients/kafka/consumer/consumer.ts';
+import { isTransient } from '../../../src/clients/kafka/handlers/transform.ts';
 import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
+import { toKafkaJSError } from '../../../src/clients/kafkajs/common/error-types.ts';
+import { isRecoverable } from '../../../src/connect/tasks/session.ts';
 import { ApiKey } from '../../../src/wire/kafka/apis.ts';
 import { errorOf } from '../../../src/wire/kafka/errors.ts';
 import { buildBatch } from '../../../src/wire/kafka/records/builder.ts';
@@ -231,7 +234,7 @@ describe('streamkeeper.kafka.version=4.3', () => {
       },
     ));
 
-  it('a consumer whose group was deleted gets the same commit error as from 3.9', () =>
+  it('a consumer whose group was deleted gets a recoverable GROUP_ID_NOT_FOUND from a commit', () =>
     withStoppedBroker(ALL_RULES, async (cluster) => {
       await produce(cluster, 7, 0);
       const consumer = new Consumer(cluster.sim.host('client').env, {
@@ -247,7 +250,16 @@ describe('streamkeeper.kafka.version=4.3', () => {
         memberId: groups[0]?.members[0]?.memberId ?? '',
       });
       await cluster.ask(1, api.DeleteGroups, 0, { groupsNames: ['g'] });
-      await assert.rejects(consumer.commit(), { code: 'ILLEGAL_GENERATION' });
+      const committed = consumer.commit();
+      await assert.rejects(committed, { name: 'BrokerError', code: 'GROUP_ID_NOT_FOUND' });
+      await assert.rejects(committed, isTransient);
+      await assert.rejects(committed, isRecoverable);
+      await assert.rejects(
+        committed.catch((error) => Promise.reject(toKafkaJSError(error))),
+        { type: 'ILLEGAL_GENERATION' },
+      );
+      await consumer.poll({ timeoutMs: 10_000 });
+      await consumer.commit();
       await consumer.close();
     }));
 });

@@ -117,6 +117,12 @@ export class BrokerError extends KafkaError {
   }
 }
 
+/**
+ * GROUP_ID_NOT_FOUND for a member's commit, where Kafka 3.9 reports ILLEGAL_GENERATION. Unlike other errors with
+ * this code, it clears when the member rejoins.
+ */
+export class GroupDeletedError extends BrokerError {}
+
 /** Sets the topic and the partition that an error concerns. */
 export function withTopic<E extends KafkaError>(
   { topic, partition }: { readonly topic: string; readonly partition?: number },

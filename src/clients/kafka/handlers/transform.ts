@@ -1,5 +1,11 @@
 import { backoffMs } from '../cluster/backoff.ts';
-import { invalidArgument, isKafkaError, isRetriable, KafkaError } from '../common/kafka-error.ts';
+import {
+  GroupDeletedError,
+  invalidArgument,
+  isKafkaError,
+  isRetriable,
+  KafkaError,
+} from '../common/kafka-error.ts';
 import type { ConsumerGroup } from '../consumer/group/consumer-group.ts';
 import type { AssignedPartition } from '../consumer/state/assigned-partition.ts';
 import { type ReceivedRecord, received } from '../consumer/state/consumer-record.ts';
@@ -438,5 +444,8 @@ export function firstCause(error: unknown): unknown {
 
 export function isTransient(error: unknown): boolean {
   const cause = firstCause(error);
-  return cause instanceof KafkaError && (cause.retriable || TRANSIENT_ERRORS.has(cause.code));
+  return (
+    cause instanceof KafkaError &&
+    (cause.retriable || TRANSIENT_ERRORS.has(cause.code) || cause instanceof GroupDeletedError)
+  );
 }

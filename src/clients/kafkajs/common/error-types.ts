@@ -1,6 +1,6 @@
 import { isError } from '../../../base/realm.ts';
 import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
-import { BrokerError, isKafkaError, KafkaError } from '../../kafka/common/kafka-error.ts';
+import { BrokerError, GroupDeletedError, isKafkaError, KafkaError } from '../../kafka/common/kafka-error.ts';
 import { AuthenticationError } from '../../kafka/network/authentication-error.ts';
 import { NetworkError, NoBrokerError, OtherProtocolError } from '../../kafka/network/network-error.ts';
 import {
@@ -70,6 +70,7 @@ export function toKafkaJSError(error: unknown): Error {
   }
   if (isKafkaError(error, 'TRANSACTION_ABORTABLE') && isFencing(error.cause))
     return toKafkaJSError(error.cause);
+  if (error instanceof GroupDeletedError) return protocolError(ErrorCode.ILLEGAL_GENERATION);
   if (error instanceof BrokerError) return protocolError(error.errorCode);
   if (error instanceof AuthenticationError) return authenticationError(error);
   if (error instanceof NetworkError) return networkError(error);

@@ -8,7 +8,13 @@ import { byTopic } from '../../../../wire/kafka/topic-partition.ts';
 import type { Cluster, RetryOptions } from '../../cluster/cluster.ts';
 import type { TopicPartition } from '../../cluster/cluster-metadata.ts';
 import { checkTopicIds, type ReadOffset, warnOfRecreated } from '../../cluster/offset-topics.ts';
-import { BrokerError, isRetriable, KafkaError, throwIfError } from '../../common/kafka-error.ts';
+import {
+  BrokerError,
+  GroupDeletedError,
+  isRetriable,
+  KafkaError,
+  throwIfError,
+} from '../../common/kafka-error.ts';
 import type { CommittedPosition, GroupMetadata, OffsetToCommit } from '../state/consumer-offsets.ts';
 import { EARLIEST_TIMESTAMP } from '../state/list-offsets.ts';
 
@@ -283,14 +289,15 @@ export class CommittedOffsets {
     );
     const errors = new Map<string, BrokerError>();
     for (const { name, partitions } of response.topics) {
-      for (const { partitionIndex, errorCode: reported } of partitions) {
-        if (reported === ErrorCode.NONE) continue;
-        // If the member's group has been deleted, Kafka 4 reports the first error, and 3.9 the second.
-        const isGroupGone = reported === ErrorCode.GROUP_ID_NOT_FOUND && identity.generationId >= 0;
-        const errorCode = isGroupGone ? ErrorCode.ILLEGAL_GENERATION : reported;
+      for (const { partitionIndex, errorCode } of partitions) {
+        if (errorCode === ErrorCode.NONE) continue;
         cluster.coordinatorMoved('group', groupId, errorCode);
         const what = `commit of group ${groupId} in ${name}-${partitionIndex}`;
         if (errorCode === ErrorCode.STALE_MEMBER_EPOCH) this.throwIfOutdated(errorCode, what);
+        if (errorCode === ErrorCode.GROUP_ID_NOT_FOUND && identity.generationId >= 0) {
+          this.ports.refused(ErrorCode.ILLEGAL_GENERATION, identity);
+          throw new GroupDeletedError(errorCode, what);
+        }
         if (REFUSED.has(errorCode)) this.ports.refused(errorCode, identity);
         const error = new BrokerError(errorCode, what);
         if (!OF_PARTITION.has(errorCode)) throw error;
