@@ -20,7 +20,6 @@ import {
 import { errorName, GROUP, GroupHarness, Surroundings, type Watched } from './group-harness.ts';
 
 export const ORDERS: string = Surroundings.idOf('orders');
-export const AUDIT: string = Surroundings.idOf('audit');
 
 /** A coordinator whose cluster has the topics `orders`, with two partitions, and `audit`, with one. */
 export async function withTopics(config: Partial<GroupConfig> = {}): Promise<GroupHarness> {

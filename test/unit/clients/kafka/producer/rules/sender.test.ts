@@ -112,6 +112,19 @@ describe('the sender chooses the time of a request', () => {
     assert.deepEqual(bed.inFlight, ['b']);
   });
 
+  it('sets no infinite timer when its last batch expires in flight, before the overdue timer fires', async (t) => {
+    const bed = new ProducerBed();
+    await bed.send('a');
+    const lateMs = bed.env.clock.monotonicMs() + 200_000;
+    t.mock.method(bed.env.clock, 'monotonicMs', () => lateMs);
+    const after = t.mock.method(bed.env.timers, 'after');
+    bed.producer['sender']['run']();
+    assert.deepEqual(
+      after.mock.calls.filter(({ arguments: [delayMs] }) => delayMs === Infinity),
+      [],
+    );
+  });
+
   it('waits for the throttle time of the broker', async () => {
     const bed = new ProducerBed();
     await bed.send('a');
