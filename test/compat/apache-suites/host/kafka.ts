@@ -1,4 +1,6 @@
 /** Starts brokers for Kafka's tests. */
+import { generateKeyPair } from 'node:crypto';
+import { promisify } from 'node:util';
 import { type InitialCredential, startKraftNode } from '../../../../src/embedded/kraft/node.ts';
 import type { Env } from '../../../../src/env/env.ts';
 import {
@@ -99,6 +101,13 @@ export const kafkaOperations: Operations = {
     const start = zookeeper === '' ? startKraftNode : startInCluster;
     const started = await start(env, node, options, request);
     servers.set(name, { observed, ...started });
+  },
+  async rsaKeyPair(): Promise<object> {
+    const { publicKey, privateKey } = await promisify(generateKeyPair)('rsa', { modulusLength: 2048 });
+    return {
+      publicKey: publicKey.export({ type: 'spki', format: 'der' }).toString('base64'),
+      privateKey: privateKey.export({ type: 'pkcs8', format: 'der' }).toString('base64'),
+    };
   },
   async zookeeperModeBroker({ name, settings }: StartRequest): Promise<void> {
     const broker = await startBroker(envFor(name), loadBrokerConfig(propertiesOf(settings)).config);
