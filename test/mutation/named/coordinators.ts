@@ -52,6 +52,7 @@ export const COORDINATOR_MUTATIONS: readonly NamedMutation[] = [
       },
     ],
     tests: [{ file: TRANSACTION_TEST, name: /cannot commit after another producer/, error: /is not fenced/ }],
+    simulation: { system: 'kafka-coordinators', seed: 11, steps: 3000, invariant: 'no crash of the program' },
   },
   // A new coordinator completes a transaction as its predecessor decided, instead of aborting it.
   {
@@ -70,6 +71,7 @@ export const COORDINATOR_MUTATIONS: readonly NamedMutation[] = [
       { file: TRANSACTION_SHARD, from: 'const committed = ', to: 'const committed = mayCommit && ' },
     ],
     tests: [{ file: TRANSACTION_TEST, name: /completes decided transactions/, error: /\+ +'ABORT'/ }],
+    simulation: { system: 'kafka-coordinators', seed: 11, steps: 3000, invariant: 'atomic visibility' },
   },
   // An aborted transaction gets an ABORT marker.
   {
@@ -119,6 +121,7 @@ export const COORDINATOR_MUTATIONS: readonly NamedMutation[] = [
       },
     ],
     tests: [{ file: IN_FLIGHT_TEST, name: /no record is acquired by two/, error: /actual: 'lost'/ }],
+    simulation: { system: 'kafka-coordinators', seed: 8, steps: 3000, invariant: 'no record is lost' },
   },
   // An acknowledgement succeeds only once the share coordinator has stored it.
   {
@@ -137,6 +140,12 @@ export const COORDINATOR_MUTATIONS: readonly NamedMutation[] = [
         error: /actual: 'NONE'/,
       },
     ],
+    simulation: {
+      system: 'kafka-coordinators',
+      seed: 8,
+      steps: 3000,
+      invariant: 'deliveries are counted up to the limit',
+    },
   },
   // A record that has failed `share.delivery.count.limit` times is not delivered again.
   {
@@ -149,6 +158,12 @@ export const COORDINATOR_MUTATIONS: readonly NamedMutation[] = [
       },
     ],
     tests: [{ file: IN_FLIGHT_TEST, name: /no record is acquired by two/, error: /delivered too often/ }],
+    simulation: {
+      system: 'kafka-coordinators',
+      seed: 8,
+      steps: 3000,
+      invariant: 'deliveries are counted up to the limit',
+    },
   },
   // Records of aborted transactions are not delivered to read_committed groups.
   {
@@ -157,5 +172,11 @@ export const COORDINATOR_MUTATIONS: readonly NamedMutation[] = [
     tests: [
       { file: IN_FLIGHT_TEST, name: /no record is acquired by two/, error: /delivered although aborted/ },
     ],
+    simulation: {
+      system: 'kafka-coordinators',
+      seed: 12,
+      steps: 3000,
+      invariant: 'share groups get only committed records',
+    },
   },
 ];
