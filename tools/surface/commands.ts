@@ -82,7 +82,7 @@ function addHandParsed(facts: Facts, name: string, code: string): void {
     usage: found(usage.replace(/\\[nt]/g, ' '), /(\[[^\]]*\]|[^\s{|}]+)/g),
     flag: [...found(code, /'(--?[a-zA-Z][\w-]*)'/g), ...found(code, /\^(--[\w(|)-]+=)/g)],
     'flag with a value': found(code, /'(-[\w-]+)'\)\s*.*valueFor/g),
-    option: found(code, /(name: '\w',\s*long: '\w+'(, takesValue)?)/g).map((text) =>
+    option: found(code, /(name: '\w',\s*long: '\w+'(,\s*takesValue)?)/g).map((text) =>
       text.replace(/\s+/g, ' '),
     ),
     verb: found(code, /case '([\w-]+)':/g),

@@ -83,7 +83,7 @@ const REGISTRY_CLIENT = [
 
 /** Programs get the configuration from `loadBrokerConfig`, which fills these in. */
 const KEYS_SINCE_4 =
-  '+streamkeeperQueuedMaxProduceBytes +streamkeeperReplicaRecoveryWaitMs +streamkeeperValidationMaxThreads';
+  '+streamkeeperKafkaVersion +streamkeeperQueuedMaxProduceBytes +streamkeeperReplicaRecoveryWaitMs +streamkeeperValidationMaxThreads';
 const CONFIG_SINCE_3 = `BrokerConfig needs: +streamkeeperApiVersions ${KEYS_SINCE_4}`;
 
 /** Differences from release 2 that break no program. */
