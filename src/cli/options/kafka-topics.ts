@@ -8,7 +8,10 @@ const zookeeperOption = {
 
 /** The options of Apache's kafka-topics.sh 3.9.2. */
 export const kafkaTopicsOptions = {
-  'bootstrap-server': { description: 'Brokers to connect to.', argument: 'host:port,...' },
+  'bootstrap-server': {
+    description: 'Brokers to connect to. Required unless --zookeeper is given.',
+    argument: 'host:port,...',
+  },
   'command-config': {
     description: 'Properties file with client settings, such as TLS and SASL.',
     argument: 'file',
