@@ -4,6 +4,7 @@ import { RUNS_ALL_SEEDS, sweep } from '../../support/seeds.ts';
 import { clientSystem } from '../clients/clients-run.ts';
 import type { ClientProgram } from '../clients/program.ts';
 import { clientPrograms } from '../clients/programs/index.ts';
+import { transactionsProgram } from '../clients/programs/transactions.ts';
 import { runSeed, type SeedReport } from '../run-seed.ts';
 import { shrink } from '../shrink.ts';
 
@@ -32,6 +33,15 @@ describe('drawn client programs', () => {
       assert.equal((await run(program, shortest.seed)).digest, shortest.digest);
     });
   }
+
+  it('count a send that outlives a committed transaction toward the open one', async () => {
+    const { failure } = await runSeed(clientSystem(transactionsProgram), {
+      seed: 905009,
+      steps: 1500,
+      calls: [2, 7, 21, 31],
+    });
+    assert.equal(failure, undefined, failure?.text);
+  });
 
   it('are shrunk to the calls that a failure needs', async () => {
     const faulty: ClientProgram = {
