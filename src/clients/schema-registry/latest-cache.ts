@@ -16,6 +16,8 @@ interface Entry<T> {
   hasFailed: boolean;
   /** Set while uses wait for the refresh of an expired value. */
   wait?: Promise<void> | undefined;
+  /** The last refresh, which may be in flight. */
+  refresh?: Promise<void>;
 }
 
 type Limits = Pick<Settings, 'cacheSize' | 'latestTtlMs' | 'failureTtlMs'>;
@@ -44,21 +46,39 @@ export class LatestCache<T> {
     this.entries = new ResponseCache(env.clock, this.limits, ({ value }) => sizeOf(value));
   }
 
-  async get(subject: string): Promise<T> {
+  /**
+   * Calls `use` with the latest value. If it throws for an expired value, it is called again after the refresh,
+   * unless the registry is known to be unavailable.
+   */
+  async use<R>(subject: string, use: (value: T) => R): Promise<R> {
+    const entry = await this.get(subject);
+    try {
+      return use(entry.value);
+    } catch (error) {
+      if (entry.refresh === undefined || !this.shouldWait(entry)) throw error;
+      await entry.refresh;
+      return use((await this.get(subject)).value);
+    }
+  }
+
+  private shouldWait({ hasFailed, loadedMs }: Entry<T>): boolean {
+    return !hasFailed && this.env.clock.monotonicMs() - loadedMs >= this.limits.latestTtlMs;
+  }
+
+  private async get(subject: string): Promise<Entry<T>> {
     const { latestTtlMs } = this.limits;
     const first = async (): Promise<Entry<T>> => this.entryOf(await this.load(subject));
-    if (latestTtlMs === 0) return (await this.entries.get(subject, first, 0)).value;
+    if (latestTtlMs === 0) return this.entries.get(subject, first, 0);
     const entry = await this.entries.get(subject, first);
     const nowMs = this.env.clock.monotonicMs();
     if (nowMs >= entry.refreshMs) {
-      const refresh = this.refresh(subject, entry);
+      entry.refresh = this.refresh(subject, entry);
       // After a pause, the next record should have the current version if the registry is available.
-      if (!entry.hasFailed && nowMs - entry.loadedMs >= latestTtlMs)
-        entry.wait = this.waitFor(refresh, entry);
+      if (this.shouldWait(entry)) entry.wait = this.waitFor(entry.refresh, entry);
     }
-    if (entry.wait === undefined) return entry.value;
+    if (entry.wait === undefined) return entry;
     await entry.wait;
-    return (await this.entries.get(subject, first)).value;
+    return this.entries.get(subject, first);
   }
 
   forget(subject: string): void {

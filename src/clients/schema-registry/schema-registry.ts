@@ -180,23 +180,28 @@ export class SchemaRegistry {
   }
 
   async encode(choice: SchemaChoice, value: unknown, options?: EncodeOptions): Promise<Buffer> {
-    return (await this.schema(choice)).encode(value, options);
+    return this.withSchema(choice, (schema) => schema.encode(value, options));
   }
 
   /** Like {@link encode}, but takes JSON text in the form that {@link decodeJson} returns. */
   async encodeJson(choice: SchemaChoice, json: string, options?: EncodeOptions): Promise<Buffer> {
-    return (await this.schema(choice)).encodeJson(json, options);
+    return this.withSchema(choice, (schema) => schema.encodeJson(json, options));
   }
 
   /** Fetches a schema with its references, and caches it. One that is selected by its GUID can only decode. */
   async schema(choice: SchemaChoice | GuidChoice): Promise<Schema> {
+    return this.withSchema(choice, (schema) => schema);
+  }
+
+  /** @internal Calls `use` with the schema, and again after the refresh if it throws for an expired latest version. */
+  async withSchema<R>(choice: SchemaChoice | GuidChoice, use: (schema: Schema) => R): Promise<R> {
     if (!isObject(choice)) throw invalid('specify a schema as { id } or { subject, version }');
-    if (isByGuid(choice)) return this.schemaWithGuid(choice);
-    if ('id' in choice) return (await this.byId(choice.id, choice.subject ?? '')).schema;
+    if (isByGuid(choice)) return use(await this.schemaWithGuid(choice));
+    if ('id' in choice) return use((await this.byId(choice.id, choice.subject ?? '')).schema);
     const { subject, version = 'latest' } = choice;
     if (version !== 'latest')
-      return (await this.ofVersion(subject, await this.version(subject, version))).schema;
-    return (await this.latest.get(subject)).schema;
+      return use((await this.ofVersion(subject, await this.version(subject, version))).schema);
+    return this.latest.use(subject, ({ schema }) => use(schema));
   }
 
   subjects(options: ReadOptions = {}): Promise<string[]> {

@@ -151,8 +151,12 @@ class RegistrySerde<T> implements StorableSerde<T> {
     const { name: message, validate, logicalTypes } = this.options;
     const encode = (schema: Schema): Buffer =>
       this.placeId(schema, schema.encode(value, { message, validate, logicalTypes }), context);
+    const { registry, definition } = this;
+    // Not cached here: the client refreshes the latest version itself.
+    if (definition === undefined || this.options.useLatest === true)
+      return registry.withSchema({ subject }, (schema) => encode(this.ofOwnType(schema, 'INVALID_SCHEMA')));
     const known = this.bySubject.get(subject);
-    return known === undefined ? this.writersSchema(subject).then(encode) : encode(known);
+    return known === undefined ? this.writersSchema(subject, definition).then(encode) : encode(known);
   }
 
   deserializeAsync(bytes: Buffer, context?: DeserializeContext): T | Promise<T> {
@@ -316,12 +320,8 @@ class RegistrySerde<T> implements StorableSerde<T> {
     return this.naming;
   }
 
-  private async writersSchema(subject: string): Promise<Schema> {
-    const { registry, definition, options } = this;
-    // Not cached here: the client refreshes the latest version itself.
-    if (definition === undefined || options.useLatest === true) {
-      return this.ofOwnType(await registry.schema({ subject }), 'INVALID_SCHEMA');
-    }
+  private async writersSchema(subject: string, definition: SchemaDefinition): Promise<Schema> {
+    const { registry, options } = this;
     const found =
       options.autoRegister === false
         ? await registry.lookUp(subject, definition)

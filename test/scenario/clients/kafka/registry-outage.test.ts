@@ -70,3 +70,42 @@ for (const [name, begin] of Object.entries(OUTAGES)) {
       );
     }, 2 * OUTAGE_MS));
 }
+
+it('a value that an expired version refuses waits for a slow refresh, but not during a known outage', () =>
+  onStage(async (stage) => {
+    const { sim, env } = stage;
+    const mock = await MockSchemaRegistry.start(sim.host('registry').env, { host: 'registry' });
+    mock.add('t-value', { type: 'AVRO', schema });
+    // Delays each request.
+    const auth = { token: () => stage.later(400, 'token') };
+    const client = new SchemaRegistry(env, {
+      url: mock.url,
+      auth,
+      latestTtlMs: 1000,
+      failureTtlMs: 500,
+      retries: 0,
+    });
+    const choice = { subject: 't-value' };
+    await client.encode(choice, { id: 1 });
+    const fields = [...schema.fields, { name: 'note', type: 'string', default: '' }];
+    const next = mock.add('t-value', { type: 'AVRO', schema: { ...schema, fields } });
+    const value = await stage.later(3000, { id: 1, note: 'gift' });
+    const encoded = await Promise.all([
+      avroSerde(client).serializeAsync(value, { topic: 't', part: 'value', headers: [] }),
+      client.encode(choice, value),
+      client.encodeJson(choice, JSON.stringify(value)),
+    ]);
+    assert.deepEqual(
+      encoded.map((bytes) => schemaIdOf(bytes)),
+      [next, next, next],
+    );
+
+    mock.intercept = () => jsonResponse(500, { error_code: 50001 });
+    for (const waits of [true, false]) {
+      await stage.later(3000, undefined);
+      const startMs = sim.nowMs;
+      await assert.rejects(client.encode(choice, { id: 'text' }), { code: 'INVALID_VALUE' });
+      assert.equal(sim.nowMs - startMs > MAX_LATENCY_MS, waits);
+    }
+    client.close();
+  }));
