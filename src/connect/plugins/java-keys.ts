@@ -12,6 +12,7 @@ import type { Plugin } from '../core/plugin-finder.ts';
 
 const TRUE = /^true$/i;
 const FALSE = /^false$/i;
+const BOOLEAN = /^(?:true|false)$/i;
 const ADMIN = { ...securityDefs, ...adminDefs };
 const CONSUMER = { ...securityDefs, ...consumerDefs };
 const PRODUCER = { ...securityDefs, ...producerDefs };
@@ -148,18 +149,17 @@ const REGISTRY_CONVERTER = [
   ),
   ...onlyIf(
     ({ plugin }) => plugin === 'ProtobufConverter',
-    refused(
-      'optional.for.nullables wrapper.for.nullables int.for.enums generate.struct.for.nulls',
-      FIXED_MAPPING,
-      FALSE,
-    ),
+    // Nullable fields are always optional.
+    refused('optional.for.nullables', FIXED_MAPPING, BOOLEAN),
+    refused('wrapper.for.nullables int.for.enums generate.struct.for.nulls', FIXED_MAPPING, FALSE),
     refused('wrapper.for.raw.primitives', FIXED_MAPPING, TRUE),
   ),
   ...onlyIf(
     ({ isSink }) => isSink,
     ignored('scrub.invalid.names connect.meta.data object.additional.properties', 'a sink writes no schemas'),
   ),
-  refused('scrub.invalid.names', FIXED_MAPPING, FALSE),
+  // Characters that the format does not allow in names are always replaced.
+  refused('scrub.invalid.names', FIXED_MAPPING, BOOLEAN),
   refused('connect.meta.data', FIXED_MAPPING, TRUE),
   ...onlyIf(
     ({ plugin }) => plugin === 'JsonSchemaConverter',

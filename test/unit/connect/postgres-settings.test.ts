@@ -90,6 +90,25 @@ it('keys that change nothing get a warning, and keys that change data or securit
   );
 });
 
+it('the sink refuses a time zone or default schema only if it uses another one', () => {
+  const ofZone = (zone: string) => outcomes(postgresSink, { 'database.time_zone': zone });
+  for (const zone of ['GMT', 'Etc/UTC', 'Etc/GMT+0', 'Z', '+00:00']) assert.deepEqual(ofZone(zone), [], zone);
+  for (const zone of ['GMT+1', '+00:30', 'Europe/London'])
+    assert.deepEqual(ofZone(zone), ['refused database.time_zone'], zone);
+  for (const [query, schema, outcome] of [
+    ['', 'public', 'warning'],
+    ['', 'shop', 'refused'],
+    ['?currentSchema=shop', 'shop', 'warning'],
+    ['?currentSchema=shop', 'public', 'refused'],
+  ] as const) {
+    const settings = {
+      'connection.url': `jdbc:postgresql://h/d${query}`,
+      'hibernate.default_schema': schema,
+    };
+    assert.deepEqual(outcomes(postgresSink, settings), [`${outcome} hibernate.default_schema`]);
+  }
+});
+
 it('a column pattern that matches nothing is reported in the status', async () => {
   const errors: string[] = [];
   const client = { query: async () => ({ rows: [{ ...USERS, columns: ['id', 'secret'] }] }) };

@@ -124,6 +124,22 @@ describe('a setting that is not implemented', () => {
     }
   });
 
+  it('is accepted if it asks for what the converter does', async () => {
+    for (const [name, key] of [
+      ['AvroConverter', 'scrub.invalid.names'],
+      ['ProtobufConverter', 'optional.for.nullables'],
+    ] as const)
+      for (const value of ['true', 'false']) {
+        const { problems } = await pluginsOf().validate({
+          ...SOURCE,
+          'value.converter': name,
+          'value.converter.schema.registry.url': 'http://a',
+          [`value.converter.${key}`]: value,
+        });
+        assert.deepEqual(problems, []);
+      }
+  });
+
   it('in release 3 keeps its invalid stored value through an update', async () => {
     const config = { ...SINK, 'sensitive.headers': 'no colon' };
     assert.match((await pluginsOf().errorsOf(config, SINK)).join(), /NAME:VALUE/);

@@ -1,8 +1,11 @@
 /** The keys of Debezium's PostgreSQL connector and of the JDBC sinks, as far as the connectors do not declare them. */
-import { ignored, type KeyRule, read, refused } from '../../core/key-rules.ts';
+import { ignored, type KeyRule, type KeyUse, onlyIf, read, refused } from '../../core/key-rules.ts';
 
 const TRUE = /^true$/i;
 const FALSE = /^false$/i;
+/** Java's ids of the time zones whose offset is always zero. */
+const UTC =
+  /^(?:(?:Etc\/)?(?:UTC|UCT|GMT(?:[+-]?0)?|Greenwich|Universal|Zulu)|UT|Z|(?:UTC?|GMT)?[+-]00?(?::?00)?)$/i;
 const NO_RETRY_LIMIT = "retries have no limit, and the task's status shows their cause";
 const NO_JMX = 'there are no JMX metrics';
 
@@ -132,6 +135,12 @@ export const POSTGRES_SOURCE = [
   refused('xmin.fetch.interval.ms', 'source.xmin is always null. Set it to 0', /^0$/),
 ];
 
+/** Whether `hibernate.default_schema` names the URL's schema, or else PostgreSQL's default. */
+function namesCurrentSchema({ config }: KeyUse): boolean {
+  const current = /[?&]currentSchema=([^&]*)/i.exec(config['connection.url'] ?? '')?.[1] ?? 'public';
+  return config['hibernate.default_schema']?.trim() === current;
+}
+
 /** Debezium's, Aiven's and Confluent's keys. */
 export const POSTGRES_SINK = [
   ...driverKeys(
@@ -144,8 +153,15 @@ export const POSTGRES_SINK = [
     'set the TLS parameters in connection.url',
     'use connection.url, or configure the role',
   ),
+  ...onlyIf(
+    namesCurrentSchema,
+    ignored(
+      'hibernate.default_schema',
+      'tables are found through the search path, unless table.name.format has a schema',
+    ),
+  ),
   refused('hibernate.default_schema', 'put the schema in table.name.format'),
-  refused('database.time_zone hibernate.jdbc.time_zone', 'timestamps are written in UTC', /^(?:Etc\/)?UTC$/i),
+  refused('database.time_zone hibernate.jdbc.time_zone', 'timestamps are written in UTC', UTC),
   ignored(
     'hibernate.* connection.provider connection.pool.*',
     'each task has one connection, without Hibernate',
