@@ -1,6 +1,7 @@
 import { millisecondsOf } from './duration.ts';
 
 const YEAR_FIRST = /^(\d{4})[-/](\d\d?)[-/](\d\d?)(?:$|[T ])/i;
+const MONTH_FIRST = /^(\d\d?)[-/.](\d\d?)[-/.](\d{4})(?:$|,? )/;
 /** ISO 8601 allows a date without its day. */
 const YEAR_AND_MONTH = /^\d{4}-\d\d$/;
 const MONTH_NAME = /\b(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)/i;
@@ -36,10 +37,17 @@ function epochMs(digits: string): number {
 /** `Date.parse` alone finds a date in almost any text with a digit, and reads February 31 as March 3. */
 function dateMs(text: string): number {
   if (YEAR_AND_MONTH.test(text)) return Date.parse(text);
-  const [, year, month, day] = (YEAR_FIRST.exec(text) ?? []).map(Number);
+  const [year, month, day] = numericDate(text);
   const isDate =
     year === undefined || month === undefined
       ? MONTH_NAME.test(text) && /\b\d{4}\b/.test(text)
       : new Date(Date.UTC(year, month - 1, day)).getUTCDate() === day;
   return isDate ? Date.parse(text) : Number.NaN;
+}
+
+/** The year, month and day, or nothing. The month may come first if it cannot be mistaken for the day. */
+function numericDate(text: string): number[] {
+  const [, month = 0, day = 0, year] = (MONTH_FIRST.exec(text) ?? []).map(Number);
+  if (year !== undefined && month <= 12 && (day > 12 || day === month)) return [year, month, day];
+  return (YEAR_FIRST.exec(text) ?? []).slice(1).map(Number);
 }

@@ -49,3 +49,11 @@ test('a time whose meaning would be a guess is refused', () => {
   for (const text of [...numbers, '', '30m', '01/02/2026', '2026-02-31', 'Jan 31', 'offset 12', '1960-01-01'])
     assert.throws(() => timestampOf(text, '--to', 0), /^RangeError: --to is .* not a time/, text);
 });
+
+test('a date may start with its month if that cannot be the day', () => {
+  assert.equal(timestampOf('12/31/2025', 'time', 0), new Date(2025, 11, 31).getTime());
+  assert.equal(timestampOf('12/31/2025, 1:30 PM', 'time', 0), new Date(2025, 11, 31, 13, 30).getTime());
+  assert.equal(timestampOf('1-1-2026 10:00 UTC', 'time', 0), Date.UTC(2026, 0, 1, 10));
+  for (const text of ['12/11/2025', '02/31/2025', '13/13/2025', '31/12/2025', '00/13/2025'])
+    assert.throws(() => timestampOf(text, 'time', 0), /not a time/, text);
+});
