@@ -60,9 +60,9 @@ export class RecordLimits {
   /** Narrows a topic's limits if the error says that the broker refused a record. Returns whether it did. */
   async learnFrom(error: unknown): Promise<boolean> {
     const cause = firstCause(error);
-    if (!(cause instanceof KafkaError)) return false;
-    // The valid records of a refused batch fail too, and their errors name the partition only in the message.
-    const topic = /^([\w.-]+)-\d+: /.exec(cause.message)?.[1];
+    // An error without a partition comes from the producer's own limits.
+    if (!(cause instanceof KafkaError) || cause.partition === undefined) return false;
+    const { topic } = cause;
     // An application that skips no records never asks for a limit.
     if (topic === undefined || !this.largest.has(topic)) return false;
     if (cause.code === 'MESSAGE_TOO_LARGE') return this.learnSize(topic);

@@ -35,9 +35,9 @@ export class KafkaError extends Error {
    * effect.
    */
   readonly retriable: boolean;
-  /** The topic, if a consumer cannot read one topic or partition. */
+  /** The topic, if a consumer cannot read, or a producer cannot write, one topic or partition. */
   declare readonly topic?: string;
-  /** The partition of `topic`, unless the error concerns all of them. */
+  /** The partition of `topic`, unless the error concerns all of them or none has been chosen. */
   declare readonly partition?: number;
 
   constructor(

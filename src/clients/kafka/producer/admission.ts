@@ -9,6 +9,7 @@ import {
   isKafkaError,
   KafkaError,
   MetadataTimeoutError,
+  withTopic,
 } from '../common/kafka-error.ts';
 import type { Accumulator } from './accumulator.ts';
 import type { ProducerSettings } from './producer-options.ts';
@@ -169,9 +170,12 @@ export class Admission {
       accumulator.setTopic(info);
     } catch (error) {
       if (!isKafkaError(error, 'UNKNOWN_TOPIC_OR_PARTITION') && !isKafkaError(error, 'UNREACHABLE'))
-        throw error;
+        throw error instanceof BrokerError ? withTopic({ topic }, error) : error;
       const what = `no metadata of topic ${topic} within ${settings.maxBlockMs} ms`;
-      throw new KafkaError(error.code, `${what}: ${error.message}`, { cause: error, retriable: true });
+      throw withTopic(
+        { topic },
+        new KafkaError(error.code, `${what}: ${error.message}`, { cause: error, retriable: true }),
+      );
     } finally {
       this.lookups.delete(lookup);
     }
@@ -284,7 +288,7 @@ function noMetadata(
   const last = errorCode === undefined ? undefined : new BrokerError(errorCode, 'the last response');
   const cause = last?.message ?? 'no broker responds';
   const text = `no metadata of topic ${topic} within ${maxBlockMs} ms: ${cause}${cluster.likelyCause}`;
-  return new MetadataTimeoutError(text, last?.code);
+  return withTopic({ topic }, new MetadataTimeoutError(text, last?.code));
 }
 
 function bufferFull({ topic }: PreparedRecord, { maxBlockMs, bufferBytes }: ProducerSettings): KafkaError {
@@ -296,5 +300,20 @@ function bufferFull({ topic }: PreparedRecord, { maxBlockMs, bufferBytes }: Prod
 
 function noSuchPartition({ topic, partition }: PreparedRecord, count: number): KafkaError {
   const which = partition < 0 ? 'partitions at the moment' : `partition ${partition}`;
-  return new KafkaError('INVALID_ARGUMENT', `topic ${topic} has no ${which}: it has ${count}`);
+  return withTopic(
+    partition < 0 ? { topic } : { topic, partition },
+    new KafkaError('INVALID_ARGUMENT', `topic ${topic} has no ${which}: it has ${count}`),
+  );
+}
+
+export function tooLarge(
+  topic: string,
+  size: number,
+  option: 'maxRequestBytes' | 'bufferBytes',
+  limit: number,
+): KafkaError {
+  const keys =
+    option === 'maxRequestBytes' ? 'max.request.size, and max.message.bytes of the topic' : 'buffer.memory';
+  const text = `a record of ${size} bytes for topic ${topic} is larger than ${option} (${limit}): raise it (${keys})`;
+  return withTopic({ topic }, new KafkaError('MESSAGE_TOO_LARGE', text));
 }

@@ -5,7 +5,7 @@ import { type Infer, ZERO_UUID } from '../../../wire/kafka/schema/index.ts';
 import { retryBackoffOf } from '../cluster/backoff.ts';
 import type { OpenConnection } from '../cluster/broker-pool.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { BrokerError, isKafkaError, KafkaError } from '../common/kafka-error.ts';
+import { BrokerError, isKafkaError, KafkaError, withTopic } from '../common/kafka-error.ts';
 import { AuthenticationError } from '../network/authentication-error.ts';
 import type { ProducerSettings } from './producer-options.ts';
 import type { PartitionQueue } from './state/partition-queue.ts';
@@ -246,7 +246,8 @@ function outcomes(
 }
 
 function missing(batch: ProducerBatch): KafkaError {
-  return new KafkaError('MALFORMED', `the response has no result for ${batch.topic}-${batch.partition}`);
+  const message = `the response has no result for ${batch.topic}-${batch.partition}`;
+  return withTopic(batch, new KafkaError('MALFORMED', message));
 }
 
 function failed(error: unknown): ProduceOutcome {
@@ -287,12 +288,11 @@ function errorsOfRecords(batch: ProducerBatch, result: PartitionResponse): Reado
   for (let index = 0; index < batch.count; index++) {
     const own = recordErrors.find(({ batchIndex }) => batchIndex === index);
     const text = own?.batchIndexErrorMessage ?? errorMessage ?? errorOf(result.errorCode).text;
-    errors.set(
-      index,
+    const error =
       own === undefined
         ? new KafkaError(errorOf(result.errorCode).name, `${where}: another record of the batch is invalid`)
-        : new BrokerError(code, where, text),
-    );
+        : new BrokerError(code, where, text);
+    errors.set(index, withTopic(batch, error));
   }
   return errors;
 }

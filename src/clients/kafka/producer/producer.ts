@@ -21,7 +21,7 @@ import type { TransformHandler, TransformOptions, TransformSource } from '../han
 import { Handlers } from '../handlers/handlers.ts';
 import { Transform } from '../handlers/transform.ts';
 import { Accumulator } from './accumulator.ts';
-import { Admission } from './admission.ts';
+import { Admission, tooLarge } from './admission.ts';
 import { Interceptors } from './interceptors.ts';
 import { ProducerMetrics, type ProducerMetricsSnapshot } from './producer-metrics.ts';
 import {
@@ -578,18 +578,6 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
 const NO_TIMEOUT_MS = 0x7fff_ffff;
 /** Minimum interval of periodic metadata refreshes, however low `metadataMaxAgeMs` is. */
 const MIN_REFRESH_MS = 100;
-
-function tooLarge(
-  topic: string,
-  size: number,
-  option: 'maxRequestBytes' | 'bufferBytes',
-  limit: number,
-): KafkaError {
-  const keys =
-    option === 'maxRequestBytes' ? 'max.request.size, and max.message.bytes of the topic' : 'buffer.memory';
-  const text = `a record of ${size} bytes for topic ${topic} is larger than ${option} (${limit}): raise it (${keys})`;
-  return new KafkaError('MESSAGE_TOO_LARGE', text);
-}
 
 /** Throws a {@link KafkaError} of code INVALID_ARGUMENT for an invalid timestamp. */
 function timestampOf(given: number | bigint): Int64 {

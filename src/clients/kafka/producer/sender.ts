@@ -4,7 +4,7 @@ import type { Timer } from '../../../env/timers.ts';
 import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
 import { retryBackoffOf } from '../cluster/backoff.ts';
 import type { Cluster } from '../cluster/cluster.ts';
-import { BrokerError, KafkaError } from '../common/kafka-error.ts';
+import { BrokerError, KafkaError, withTopic } from '../common/kafka-error.ts';
 import { AuthenticationError } from '../network/authentication-error.ts';
 import type { Accumulator } from './accumulator.ts';
 import { BrokerChannel, type ProduceOutcome } from './broker-channel.ts';
@@ -337,11 +337,14 @@ export class Sender {
     const { failure, errorCode, errorMessage, recordErrors: errors } = outcome;
     const error =
       failure ??
-      new BrokerError(
-        errorCode,
-        `${batch.topic}-${batch.partition}`,
-        errorMessage,
-        state?.explain(errorCode),
+      withTopic(
+        batch,
+        new BrokerError(
+          errorCode,
+          `${batch.topic}-${batch.partition}`,
+          errorMessage,
+          state?.explain(errorCode),
+        ),
       );
     if (batch.fail((index) => errors.get(index) ?? error)) {
       metrics.failed(batch);
@@ -382,7 +385,7 @@ export class Sender {
       `${batch.count} records of ${batch.topic}-${batch.partition} were not acknowledged within ${settings.deliveryTimeoutMs} ms${cluster.likelyCause}`,
       { retriable: true },
     );
-    this.giveUp(queue, batch, error);
+    this.giveUp(queue, batch, withTopic(batch, error));
   }
 
   /** Fails all batches in a queue. */
@@ -427,7 +430,7 @@ export class Sender {
           for (const queue of this.leaderless()) {
             const errorCode = topicErrors.get(queue.topic);
             if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED)
-              this.giveUpAll(queue, new BrokerError(errorCode, `topic ${queue.topic}`));
+              this.giveUpAll(queue, withTopic(queue, new BrokerError(errorCode, `topic ${queue.topic}`)));
           }
         },
         (error: unknown) => {
