@@ -9,6 +9,13 @@ import type { ClientSecurity } from '../security/security-options.ts';
 export interface ClusterOptions extends ClientSecurity {
   /** Brokers to discover the cluster from: `host:port,host:port` or an array. (`bootstrap.servers`) */
   bootstrapServers: string | readonly string[];
+  /**
+   * Returns the current bootstrap servers, for example from service discovery. It is called whenever no known
+   * address is reachable. With it, `bootstrapServers` may be `[]`.
+   */
+  resolveBootstrapServers?:
+    | (() => string | readonly string[] | Promise<string | readonly string[]>)
+    | undefined;
   /** Identifies this client in the brokers' logs, metrics and quotas. (`client.id`) */
   clientId?: string;
   /** Maximum time to wait for a response. Default 30 s. (`request.timeout.ms`) */
@@ -56,6 +63,7 @@ export interface ClusterOptions extends ClientSecurity {
 
 export const CLUSTER_OPTIONS: OptionNames<ClusterOptions> = {
   bootstrapServers: true,
+  resolveBootstrapServers: true,
   clientId: true,
   requestTimeoutMs: true,
   connectTimeoutMs: true,
@@ -81,6 +89,7 @@ export interface Address {
 
 type NoSetting =
   | 'bootstrapServers'
+  | 'resolveBootstrapServers'
   | 'observer'
   | 'onConnectionProblem'
   | 'isImpatient'
@@ -110,7 +119,7 @@ export const DEFAULT_CLIENT_ID = 'streamkeeper';
 /** Throws a {@link KafkaError} of code INVALID_ARGUMENT. */
 export function clusterSettings(options: ClusterOptions): ClusterSettings {
   return {
-    bootstrap: parseBootstrapServers(options.bootstrapServers),
+    bootstrap: initialAddresses(options),
     observer: options.observer,
     clientId: options.clientId ?? DEFAULT_CLIENT_ID,
     requestTimeoutMs: atLeast('requestTimeoutMs', 1, options.requestTimeoutMs ?? 30_000),
@@ -134,8 +143,21 @@ export function atLeast(name: string, min: number, value: number): number {
   throw invalidArgument(`${name} is ${value}: specify a number of at least ${min}`);
 }
 
+function initialAddresses({ bootstrapServers, resolveBootstrapServers }: ClusterOptions): Address[] {
+  if (typeof bootstrapServers === 'function')
+    throw invalidArgument(
+      'bootstrapServers is a function: pass it as resolveBootstrapServers, with bootstrapServers: []',
+    );
+  if (resolveBootstrapServers === undefined) return parseBootstrapServers(bootstrapServers);
+  if (typeof resolveBootstrapServers !== 'function')
+    throw invalidArgument(
+      'resolveBootstrapServers is not a function: pass fixed addresses as bootstrapServers',
+    );
+  return (bootstrapServers ?? []).length === 0 ? [] : parseBootstrapServers(bootstrapServers);
+}
+
 /** Accepts `host:port`, `PLAINTEXT://host:port` and `[::1]:9092`, comma-separated or in an array. */
-function parseBootstrapServers(servers: string | readonly string[]): Address[] {
+export function parseBootstrapServers(servers: string | readonly string[]): Address[] {
   if (typeof servers !== 'string' && !Array.isArray(servers)) {
     throw invalidArgument(`bootstrapServers is ${String(servers)}: name at least one host:port`);
   }

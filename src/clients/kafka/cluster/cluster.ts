@@ -18,6 +18,7 @@ import type { ApiMessages } from '../network/broker-connection.ts';
 import { NetworkError } from '../network/network-error.ts';
 import { securitySource } from '../security/security-source.ts';
 import { retryBackoffOf } from './backoff.ts';
+import { BootstrapList } from './bootstrap-list.ts';
 import { BrokerPool, type Channel, type OpenConnection } from './broker-pool.ts';
 import { type BrokerNode, ClusterMetadata, type NewLeader, type TopicInfo } from './cluster-metadata.ts';
 import { type ClusterOptions, type ClusterSettings, clusterSettings } from './cluster-options.ts';
@@ -95,6 +96,7 @@ export class Cluster {
   readonly env: Env;
   readonly settings: ClusterSettings;
   private readonly pool: BrokerPool;
+  private readonly bootstrapList: BootstrapList | undefined;
   private readonly troubles: ConnectionTroubles;
   private readonly isImpatient: boolean;
   private known = ClusterMetadata.EMPTY;
@@ -118,6 +120,8 @@ export class Cluster {
   constructor(env: Env, options: ClusterOptions) {
     this.env = env;
     this.settings = clusterSettings(options);
+    const resolve = options.resolveBootstrapServers;
+    this.bootstrapList = resolve && new BootstrapList(env, this.settings, resolve);
     this.isImpatient = options.isImpatient === true;
     // Non-retriable errors reach the caller, so they are not logged.
     const warn = (error: NetworkError) => (error.retriable ? env.log.warn(error.message) : undefined);
@@ -452,6 +456,7 @@ export class Cluster {
   close(): void {
     this.closed = true;
     this.pool.close();
+    this.bootstrapList?.close();
     this.listeners.clear();
     for (const end of this.backoffs) end();
   }
@@ -502,11 +507,9 @@ export class Cluster {
   }
 
   private connectToAny(): Promise<OpenConnection> {
-    return firstReachable(
-      this.env.timers,
-      this.connectCandidates(),
-      this.isImpatient ? HEAD_START_MS : undefined,
-    );
+    const connect = (): Promise<OpenConnection> =>
+      firstReachable(this.env.timers, this.connectCandidates(), this.isImpatient ? HEAD_START_MS : undefined);
+    return this.bootstrapList?.connectWith(connect) ?? connect();
   }
 
   /** Yields connected brokers (least loaded first), then other known brokers, then the bootstrap servers. */
@@ -528,7 +531,8 @@ export class Cluster {
     while (others.length > 0)
       for (const node of others.splice(random.below(others.length), 1))
         yield way(false, () => pool.toBroker(node, 'data'));
-    const { bootstrap } = this.settings;
+    const bootstrap = this.bootstrapList?.addresses ?? this.settings.bootstrap;
+    if (bootstrap.length === 0) return;
     const start = random.below(bootstrap.length);
     for (const address of [...bootstrap.slice(start), ...bootstrap.slice(0, start)])
       yield way(true, () => pool.toBootstrap(address));

@@ -64,6 +64,7 @@ export function clusterOptions(options: CompatClusterOptions, brokers: readonly 
   const { config } = options;
   return {
     bootstrapServers: brokers,
+    resolveBootstrapServers: typeof config.brokers === 'function' ? () => brokersOf(config) : undefined,
     clientId: config.clientId ?? DEFAULT_CLIENT_ID,
     connectTimeoutMs: config.connectionTimeout ?? DEFAULT_CONNECTION_TIMEOUT_MS,
     requestTimeoutMs: requestTimeoutOf(config),
@@ -337,7 +338,13 @@ export class CompatCluster implements KafkaJSCluster {
     this.addresses = await brokersOf(this.options.config);
     return this.retrier(async (facts) => {
       if (facts.retryCount > 0) this.addresses = await brokersOf(this.options.config);
-      const cluster = new Cluster(this.env, clusterOptions(this.options, this.addresses));
+      const native = clusterOptions(this.options, this.addresses);
+      const resolve = native.resolveBootstrapServers;
+      const cluster = new Cluster(this.env, {
+        ...native,
+        // Each attempt to connect has just called the function.
+        resolveBootstrapServers: resolve && (() => (this.isConnected() ? resolve() : this.addresses)),
+      });
       cluster.track(this.targetTopics);
       try {
         await cluster.refresh();
