@@ -165,10 +165,10 @@ export class TestCluster implements AsyncDisposable {
   #closing: Promise<void> | undefined;
 
   /** @internal */
-  constructor(options: TestClusterOptions) {
+  constructor(options: TestClusterOptions, layout: Pick<Layout, 'defersInternalTopics'> = {}) {
     refuseUnknown('startCluster', options, CLUSTER_OPTIONS);
     this.#options = options;
-    this.#layout = layoutOf(options);
+    this.#layout = { ...layoutOf(options), ...layout };
     const { logLevel = 'error' } = options;
     checkChoice('logLevel', logLevel, LOG_LEVELS);
     // A clock jump would not wait for jobs on other threads.

@@ -1,7 +1,8 @@
 import { errorMessage } from '../base/error-message.ts';
+import { saveCodeCache } from '../env/node/code-cache.ts';
 import { brokerKeyOf, JAVA_VARIABLE } from '../image/broker-keys.ts';
 import { type InitialTopic, parseInitialTopics } from '../image/topics.ts';
-import { startCluster, type TestCluster } from './cluster.ts';
+import { TestCluster } from './cluster.ts';
 import { OWN_BROKER_KEYS } from './common/layout.ts';
 import { LOOPBACK } from './loopback/held-ports.ts';
 
@@ -182,9 +183,10 @@ export class KafkaContainer {
           { config: configs, ...(partitions !== undefined && { partitions }) },
         ]),
       );
-      return new StartedKafkaContainer(
-        await startCluster({ config: this.#config, topics, port, zookeeperPort }),
-      );
+      const options = { config: this.#config, topics, port, zookeeperPort };
+      const cluster = await new TestCluster(options, { defersInternalTopics: true }).open();
+      saveCodeCache();
+      return new StartedKafkaContainer(cluster);
     };
     if (list === '') return start([]);
     try {

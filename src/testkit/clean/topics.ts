@@ -93,10 +93,10 @@ export async function recreateTopic(inspector: Inspector, wanted: BaselineTopic)
   await rewriteRecords(inspector, wanted);
 }
 
-export async function rewriteRecords(inspector: Inspector, { records }: BaselineTopic): Promise<void> {
-  if (records.length === 0) return;
-  await inspector.producer.sendMany(
-    records.map(({ topic, partition, key, value, headers, timestamp }) => {
+export async function rewriteRecords(inspector: Inspector, wanted: BaselineTopic): Promise<void> {
+  if (wanted.records.length === 0) return;
+  await inspector.producerFor(wanted.topic.name).sendMany(
+    wanted.records.map(({ topic, partition, key, value, headers, timestamp }) => {
       return { topic, partition, key, value, headers, timestamp };
     }),
   );

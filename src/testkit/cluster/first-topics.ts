@@ -16,6 +16,7 @@ import type { Blueprint } from '../common/blueprint.ts';
  */
 export function firstTopics(blueprint: Blueprint, env: Pick<Env, 'log'>): NewTopic[] {
   const config = blueprint.brokerConfig(1, env);
+  if (blueprint.layout.defersInternalTopics) return [...blueprint.layout.topics];
   const internal = new Map([
     [groupMetadataTopic, offsetsTopic(config)],
     [transactionStateTopic, transactionsTopic(config)],

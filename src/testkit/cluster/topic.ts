@@ -135,13 +135,13 @@ export class TestTopic {
     const sent = await Promise.all(
       [records].flat().map((record) => serialized(this.name, newRecordOf(record), options)),
     );
-    const { producer, waiting } = this.#inspector();
+    const inspector = this.#inspector();
     // Auto-creation would hide a mistyped topic name, and a test that expects no effect from the records
     // would pass.
-    await waiting.until(`topic ${this.name} should be created before it is written to`, () =>
+    await inspector.waiting.until(`topic ${this.name} should be created before it is written to`, () =>
       this.exists ? undefined : this.#absence(),
     );
-    return producer.sendMany(sent);
+    return inspector.producerFor(this.name).sendMany(sent);
   }
 
   /** Returns all current records, sorted by partition and offset. */

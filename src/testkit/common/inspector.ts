@@ -29,7 +29,12 @@ export class Inspector {
   readonly waiting: Waiting;
   readonly clientOptions: ClusterOptions;
   private readonly ownAdmin: Admin;
-  private ownProducer: Producer | undefined;
+  private sharedProducer: Producer | undefined;
+  /** By topic name, the id at the last write, and the topic's own producer if it has been recreated. */
+  private readonly written = new Map<
+    string,
+    { readonly topicId: string | undefined; readonly producer?: Producer }
+  >();
 
   constructor(env: Env, nodes: Nodes, waiting: Waiting) {
     this.env = env;
@@ -45,10 +50,18 @@ export class Inspector {
     return this.ownAdmin;
   }
 
-  get producer(): Producer {
-    this.requireBroker();
-    this.ownProducer ??= new Producer(this.env, { lingerMs: 0, ...this.clientOptions });
-    return this.ownProducer;
+  /** A recreated topic gets a new producer, because the previous one has cached partitions that may be gone. */
+  producerFor(topic: string): Producer {
+    const create = (): Producer => new Producer(this.env, { lingerMs: 0, ...this.clientOptions });
+    const topicId = this.image.topic(topic)?.id;
+    const before = this.written.get(topic);
+    if (before === undefined) this.written.set(topic, { topicId });
+    else if (before.topicId !== topicId) {
+      void before.producer?.close({ timeoutMs: 0 });
+      this.written.set(topic, { topicId, producer: create() });
+    }
+    this.sharedProducer ??= create();
+    return this.written.get(topic)?.producer ?? this.sharedProducer;
   }
 
   /** Runs `work` in a new session, because a test may have ended the previous one. */
@@ -92,7 +105,8 @@ export class Inspector {
   }
 
   async close(): Promise<void> {
-    await Promise.all([this.ownAdmin.close(), this.ownProducer?.close({ timeoutMs: 0 })]);
+    const producers = [this.sharedProducer, ...[...this.written.values()].map(({ producer }) => producer)];
+    await Promise.all([this.ownAdmin.close(), ...producers.map((each) => each?.close({ timeoutMs: 0 }))]);
   }
 
   /**

@@ -35,6 +35,8 @@ export interface Layout {
   readonly brokerIds: readonly number[];
   readonly zookeeperIds: readonly number[];
   readonly topics: readonly NewTopic[];
+  /** Whether the brokers create the internal topics on first use. By default they exist from the start. */
+  readonly defersInternalTopics?: boolean;
   readonly config: Readonly<Record<string, string>>;
   readonly zookeeperConfig: Readonly<Record<string, string>>;
 }

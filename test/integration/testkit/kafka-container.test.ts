@@ -27,3 +27,17 @@ test('KafkaContainer starts with a warning if KAFKA_CREATE_TOPICS is invalid', a
   await assert.rejects(new KafkaContainer().withEnvironment(invalid).start(), /num\.partitions/);
   assert.equal(mock.callCount(), 2);
 });
+
+test('KafkaContainer creates internal topics on first use', async () => {
+  await using container = await new KafkaContainer().start();
+  const { cluster } = container;
+  const topics = async () => (await cluster.kafkajs().admin().listTopics()).sort();
+  await cluster.clean();
+  await cluster.reset();
+  await cluster.topic('orders').create();
+  assert.deepEqual(await topics(), ['orders']);
+  const producer = cluster.producer({ transactionalId: 'billing' });
+  await producer.initTransactions();
+  await cluster.kafkajs().admin().fetchOffsets({ groupId: 'billing' });
+  assert.deepEqual(await topics(), ['__consumer_offsets', '__transaction_state', 'orders']);
+});
