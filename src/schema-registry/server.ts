@@ -29,7 +29,6 @@ export interface SchemaRegistryServerOptions extends ServiceOptions {
   readonly listen?: Net['listen'] | undefined;
   /** Throws a `RegistryError` with the code 401 or 40301 to refuse a request. Runs before the body is read. */
   readonly authorize?: ((request: HttpRequest, access: 'read' | 'write') => void | Promise<void>) | undefined;
-  readonly onRequest?: (() => void) | undefined;
 }
 
 export interface RunningSchemaRegistry {
@@ -58,7 +57,6 @@ export async function startSchemaRegistry(
   let isClosed = false;
 
   const route = async (request: HttpRequest): Promise<HttpResponse> => {
-    options.onRequest?.();
     if (isFromWebPage(request, authorize === undefined && isLoopback(host)))
       throw new RegistryError(40301, 'Web pages may not call the schema registry: call it from a server');
     await authorize?.(request, accessOf(request));

@@ -25,7 +25,7 @@ import { saveCodeCache } from '../env/node/code-cache.ts';
 import { createNodeEnv } from '../env/node/create-node-env.ts';
 import { unfakedTime } from '../env/node/unfaked-time.ts';
 import type { ClusterEvent } from '../events/event.ts';
-import type { KeptIds, RunningSchemaRegistry } from '../schema-registry/server.ts';
+import { type KeptIds, type RunningSchemaRegistry, startSchemaRegistry } from '../schema-registry/server.ts';
 import type { Topic } from '../streams/core/topic.ts';
 import type { Topology } from '../streams/dsl/topology.ts';
 import { LiveTable, type TableOptions } from '../streams/restore/live-table.ts';
@@ -34,7 +34,6 @@ import { Streams } from '../streams/runtime/streams.ts';
 import { ClientWatch } from './clean/client-watch.ts';
 import { Outliving } from './clean/outliving.ts';
 import { ClusterConsole } from './cluster/cluster-console.ts';
-import { startClusterRegistry } from './cluster/cluster-registry.ts';
 import type { Interference } from './cluster/interference.ts';
 import { guardedAgainstKafkajs } from './cluster/kafkajs-aids.ts';
 import { TestTopic } from './cluster/topic.ts';
@@ -478,7 +477,7 @@ export class TestCluster implements AsyncDisposable {
         await this.#machines.takePorts(this.#layout, { broker, zookeeper });
         // The registry runs in real time, outside the generations. The kit's client id keeps its requests out
         // of faults and recorded traffic.
-        this.#schemaRegistry = await startClusterRegistry(this.#real, {
+        this.#schemaRegistry = await startSchemaRegistry(this.#real, {
           host: LOOPBACK,
           port: wholeNumber('schemaRegistryPort', schemaRegistryPort, 0, 65_535),
           kafka: () => ({ ...this.#clientOptions(), clientId: KIT_CLIENT_ID }),

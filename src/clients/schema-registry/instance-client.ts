@@ -13,7 +13,6 @@ import {
 import { HttpClient } from '../../http/http-client.ts';
 import { redactSecrets } from '../../security/secret-settings.ts';
 import { fitsHeader, type Instance, invalid, type Settings } from './options.ts';
-import { type ResponseEvent, responseChannel } from './response-channel.ts';
 
 const MEDIA_TYPE = 'application/vnd.schemaregistry.v1+json';
 
@@ -73,7 +72,6 @@ export class InstanceClient {
       ...this.#settings.headers,
     };
     const response = await this.send(method, path, headers, body);
-    responseChannel.publish({ url: this.url, closing: this.closing } satisfies ResponseEvent);
     const { status } = response;
     const json = jsonIn(response);
     if (status < 300) return json;

@@ -4,9 +4,9 @@ import { contextOf, hashOf, type RegistryState } from './registry-state.ts';
 
 /** What happens to the ids in use when a test replaces the registry's data. */
 export interface KeptIds {
-  /** The ids that are never given to another schema: all, those that a client has fetched a schema by, or none. */
-  readonly reserved: 'all' | 'fetched' | 'none';
-  /** Whether ids that are neither reserved nor fetched also resolve, until another schema gets them. */
+  /** The ids that are never given to another schema: all, or those that a client has fetched a schema by. */
+  readonly reserved: 'all' | 'fetched';
+  /** Whether the other ids also resolve, until another schema gets them. */
   readonly resolvesAll: boolean;
 }
 
@@ -55,7 +55,6 @@ export class IdHistory {
     }
     for (const stored of [...this.fetched.values(), ...(reserved === 'all' ? all : [])]) {
       this.resolving.set(keyOf(stored.id, stored.subject), stored);
-      if (reserved === 'none') continue;
       this.reserved.add(stored.id);
       this.idsByContent.set(contentKeyOf(stored, stored.subject), stored.id);
     }

@@ -3,10 +3,6 @@ import type { Admin } from '../../clients/kafka/admin/admin.ts';
 /** Changelogs, repartition topics, and the two topics of a foreign-key join, named or numbered. */
 const INTERNAL = /-(changelog|repartition|subscription-(registration|response)(-\d+)?-topic)$/i;
 
-export function hasInternalName(applicationId: string, topic: string): boolean {
-  return topic.startsWith(`${applicationId}-`) && INTERNAL.test(topic);
-}
-
 /**
  * For an application without a manifest: the topics that are named like its internal topics. It omits its inputs,
  * and the topics of another application whose id begins with this one, such as `shop-eu` beside `shop`.
@@ -17,7 +13,7 @@ export async function guessInternalTopics(
   topics: readonly string[],
 ): Promise<string[]> {
   const prefix = `${applicationId}-`;
-  const candidates = topics.filter((topic) => hasInternalName(applicationId, topic));
+  const candidates = topics.filter((topic) => topic.startsWith(prefix) && INTERNAL.test(topic));
   if (candidates.length === 0) return [];
   const others = (await admin.listGroups()).filter(({ groupId }) => groupId.startsWith(prefix));
   // The topic of a store or operator has a name between the application id and the suffix.

@@ -7,7 +7,6 @@ import type { Env } from '../../env/env.ts';
 import { StreamsError } from '../core/errors.ts';
 import { type TopologyModel, topicName } from '../core/model.ts';
 import { changelogTopic } from '../core/store.ts';
-import { hasInternalName } from './application-topics.ts';
 import { type Layout, layoutOf } from './layout.ts';
 import { externalTopics, type Manifest, manifestTopic, ownedTopics } from './manifest.ts';
 import { readManifest, withManifestTimeout, writeManifest } from './manifest-topic.ts';
@@ -138,22 +137,9 @@ export async function prepareTopics(
       ...dropped.map((topic) => ({ ...topic, unused: true })),
     ],
   };
-  // Pattern subscriptions can match the manifest's topic. An empty manifest is needed only if a start or a reset
-  // could otherwise mistake another topic for an internal one.
-  const isNeeded =
-    exists ||
-    owned.length > 0 ||
-    hasDynamicOutput(model) ||
-    [...existing.keys(), ...external].some((name) => hasInternalName(applicationId, name));
-  if (isNeeded && isReadable && JSON.stringify(manifest) !== JSON.stringify(stored))
+  if (isReadable && JSON.stringify(manifest) !== JSON.stringify(stored))
     await writeManifest(access, admin, manifest, { applicationId, replicationFactor, exists });
   return { topicIds, ...layout };
-}
-
-function hasDynamicOutput({ subtopologies }: TopologyModel): boolean {
-  return subtopologies.some(({ nodes }) =>
-    nodes.some((node) => node.kind === 'sink' && typeof node.topic === 'function'),
-  );
 }
 
 /** The settings of each internal topic, by its name. */

@@ -269,28 +269,6 @@ test("a fetched schema id keeps its schema after a restart, unless reset is 'res
   }
 });
 
-test('fetched schema ids are assigned again only if all registry clients are closed', async (t) => {
-  for (const [other, ids] of [
-    ['none', [1, 1, 1]],
-    ['open', [1, 2, 3]],
-    ['of another library', [1, 2, 3]],
-  ] as const) {
-    const { cluster, nextTest } = await suite(t);
-    if (other === 'open') await registryOf(cluster).subjects();
-    if (other === 'of another library') await (await fetch(`${cluster.schemaRegistryUrl}/subjects`)).json();
-    const assigned: number[] = [];
-    for (const name of ['Order', 'Payment', 'Refund']) {
-      await nextTest();
-      const registry = registryOf(cluster);
-      const id = await registry.register('events', avro(name));
-      await registry.encode({ id }, { [name]: 250 });
-      registry.close();
-      assigned.push(id);
-    }
-    assert.deepEqual(assigned, ids, other);
-  }
-});
-
 test('a consumer can commit after the last hook of useCluster, whose ports are free by then', async (t) => {
   const { cluster, nextTest, endOfFile } = await suite(t);
   await nextTest();

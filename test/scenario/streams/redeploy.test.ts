@@ -173,15 +173,6 @@ describe('a stateless application', () => {
     return warnings.join('\n');
   }
 
-  withBroker('creates a manifest only if a topic is named like an internal one', async ({ env, admin }) => {
-    await admin.createTopics([{ name: 'a' }, { name: 'app-eu' }]);
-    await runOnce(env, stateless);
-    assert.equal((await admin.listTopics()).has(MANIFEST), false);
-    await admin.createTopics([{ name: 'app-audit-changelog' }]);
-    await runOnce(env, stateless);
-    assert.ok((await admin.listTopics()).has(MANIFEST));
-  });
-
   for (const failure of ['store', 'read'])
     withBroker(
       `starts with a warning if it cannot ${failure} the manifest because a broker is offline`,

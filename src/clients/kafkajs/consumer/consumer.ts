@@ -46,14 +46,6 @@ export const CONSUMER_EVENTS: ConsumerEvents = {
 const LONG_STOP_MS = 5000;
 const NOT_RUNNING = 'Consumer group was not initialized, consumer#run must be called first';
 
-/** A restart that a CRASH event has announced. */
-interface Restart {
-  readonly run: RunSettings;
-  readonly afterMs: number;
-  /** On the monotonic clock. */
-  readonly dueMs: number;
-}
-
 /**
  * kafkajs's consumer.
  *
@@ -75,8 +67,6 @@ export class CompatConsumer implements Consumer {
   /** Calls of `subscribe` and `disconnect` in progress, which the next `run` waits for. */
   private readonly inProgress = new Set<Promise<void>>();
   private restartTimer: Timer | undefined;
-  /** Set if a CRASH listener has called `disconnect`. A `connect` before it is due restores it. */
-  private restart: Restart | undefined;
   /** Whether the user has called `run`, and neither `stop` nor `disconnect` since. */
   private isWanted = false;
   /** True from the application's `disconnect` until the next `connect` or `run`. */
@@ -104,27 +94,8 @@ export class CompatConsumer implements Consumer {
 
   async connect(): Promise<void> {
     this.isClosed = false;
-    const { restart } = this;
-    const calledMs = this.settings.env.clock.monotonicMs();
     await this.settings.cluster.connect();
     this.settings.instrumentation.emit(this.events.CONNECT);
-    if (restart === undefined || restart !== this.restart || this.isWanted || this.isClosed) return;
-    if (calledMs <= restart.dueMs) this.#restoreRestart(restart);
-    else {
-      this.restart = undefined;
-      this.log.warn('consumer#disconnect canceled the restart after a crash: call consumer#run to resume', {
-        groupId: this.settings.groupId,
-      });
-    }
-  }
-
-  /** Waits for a `subscribe` in progress, because the application's own `run` usually follows it. */
-  #restoreRestart(restart: Restart): void {
-    this.isWanted = true;
-    this.restartTimer = this.settings.env.timers.after(Math.max(1, restart.afterMs), () => {
-      if (this.inProgress.size > 0) this.#restoreRestart(restart);
-      else void this.#start(restart.run);
-    });
   }
 
   disconnect(): Promise<void> {
@@ -134,7 +105,6 @@ export class CompatConsumer implements Consumer {
   }
 
   stop(): Promise<void> {
-    this.restart = undefined;
     this.isWanted = false;
     return this.settings.calls.withoutDeadlock(this.#endOnce());
   }
@@ -284,7 +254,6 @@ export class CompatConsumer implements Consumer {
 
   async #start(run: RunSettings): Promise<void> {
     this.restartTimer?.cancel();
-    this.restart = undefined;
     this.log.info('Starting', { groupId: this.settings.groupId });
     this.previousStop = this.stopping;
     this.stopping = undefined;
@@ -324,13 +293,10 @@ export class CompatConsumer implements Consumer {
     this.log.error(`Crash: ${error.name}: ${error.message}`, { groupId, retryCount, stack: error.stack });
     await this.#shutDown();
     const restart = (await this.#mayRestart(error)) && this.isWanted;
-    const afterMs = retryTime ?? this.settings.retry.initialRetryTime ?? INITIAL_RETRY_TIME_MS;
-    if (restart && this.runner === undefined)
-      this.restart = { run, afterMs, dueMs: env.clock.monotonicMs() + Number(afterMs) };
     this.settings.instrumentation.emit(this.events.CRASH, { error, groupId, restart });
     // A listener may have called `run` or `stop`.
     if (!restart || !this.isWanted || this.runner !== undefined) return;
-    this.restart = undefined;
+    const afterMs = retryTime ?? this.settings.retry.initialRetryTime ?? INITIAL_RETRY_TIME_MS;
     this.log.error(`Restarting the consumer in ${afterMs}ms`, { retryCount, retryTime: afterMs, groupId });
     this.restartTimer?.cancel();
     this.restartTimer = env.timers.after(afterMs, () => void this.#start(run));

@@ -275,54 +275,6 @@ describe('a consumer of the facade', { timeout: 120_000 }, () => {
     assert.equal(starts, 2);
   });
 
-  for (const [calls, handled] of [
-    [
-      ['disconnect', 'connect'],
-      ['first', 'first'],
-    ],
-    [
-      ['disconnect', 'connect', 'subscribe'],
-      ['first', 'first'],
-    ],
-    [
-      ['disconnect', 'connect', 'subscribe', 'run'],
-      ['first', 'second'],
-    ],
-    [
-      ['disconnect', 'wait', 'connect', 'wait', 'subscribe', 'run'],
-      ['first', 'second'],
-    ],
-    [['disconnect'], ['first']],
-    [['disconnect', 'connect', 'disconnect'], ['first']],
-    [['stop', 'connect'], ['first']],
-  ] as const) {
-    const outcome = handled.length > 1 ? 'resumes' : 'stays stopped';
-    scenario(`${outcome} when a crash listener calls ${calls.join(', ')}`, 1, async (trial) => {
-      await trial.send();
-      const { consumer, run } = member(trial, { retry: { retries: 0 } });
-      const seen: string[] = [];
-      const steps = {
-        connect: () => consumer.connect(),
-        disconnect: () => consumer.disconnect(),
-        stop: () => consumer.stop(),
-        wait: () => world.sleep(trial.name, 2000),
-        subscribe: () => consumer.subscribe({ topic: trial.name, fromBeginning: true }),
-        run: () => run({ eachMessage: async () => void seen.push('second') }),
-      };
-      consumer.on('consumer.crash', async () => {
-        for (const call of calls) await steps[call]();
-      });
-      await steps.subscribe();
-      await run({
-        eachMessage: async () => {
-          if (seen.push('first') === 1) throw new Error('failed');
-        },
-      });
-      await world.sim.advance(10_000);
-      assert.deepEqual(seen, handled);
-    });
-  }
-
   scenario('stops within 5 s of its handler while the group waits for another member', 2, async (trial) => {
     await trial.send(toEach([0, 1], 'x'));
     const [stopping, slow, newcomer] = [member(trial), member(trial), member(trial)];
