@@ -1,5 +1,6 @@
 // Reports the CPU time of a test file. Import it after the file, as `test-cpu.mjs?PATH`: its test then runs when
-// the file's tests have ended.
+// the file's tests have ended. A file with its own process takes `?PATH#alone`, which adds no test: during a
+// top-level `await`, a test would finish first and make Node run the file's `after` hooks too early.
 import { existsSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 
@@ -12,8 +13,13 @@ function childrenMs() {
   return (Number(user) + Number(system)) * MS_PER_TICK;
 }
 
-test('CPU time', (t) => {
+const { search, hash } = new URL(import.meta.url);
+
+function report() {
   const { user, system } = process.cpuUsage();
   const totalMs = Math.round((user + system) / 1000 + childrenMs());
-  t.diagnostic(`CPU time ${totalMs} ${new URL(import.meta.url).search.slice(1)}`);
-});
+  process.stderr.write(`CPU time ${totalMs} ${search.slice(1)}\n`);
+}
+
+if (hash === '#alone') process.prependOnceListener('beforeExit', report);
+else test('CPU time', report);

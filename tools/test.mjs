@@ -143,11 +143,15 @@ function together(group, batches) {
   const measure = (name) => `import ${JSON.stringify(import.meta.resolve(`./test-cpu.mjs?${name}`))};`;
   return batches.map((batch, index) => {
     const path = join(folder, `${group}-${index}.js`);
+    const isAlone = batch.length === 1;
     const lines = [
       `import ${JSON.stringify(import.meta.resolve('./test-engine.mjs'))};`,
       `import { stopTracking } from ${JSON.stringify(import.meta.resolve('./test-tracking.mjs'))};`,
-      measure('loading'),
-      ...batch.flatMap((file) => [`import ${JSON.stringify(pathToFileURL(file))};`, measure(sourceOf(file))]),
+      isAlone ? '' : measure('loading'),
+      ...batch.flatMap((file) => [
+        `import ${JSON.stringify(pathToFileURL(file))};`,
+        measure(sourceOf(file) + (isAlone ? '#alone' : '')),
+      ]),
       'stopTracking();',
     ];
     writeFileSync(path, lines.join('\n'));
@@ -159,9 +163,12 @@ function together(group, batches) {
 async function runFile(path, result, progress) {
   const stream = run({ files: [path], timeout: PROCESS_TIMEOUT_MS });
   let countedMs = 0;
-  stream.on('test:diagnostic', ({ message }) => {
+  stream.on('test:stderr', ({ message }) => {
     const [, totalMs, name] = /^CPU time (\d+) (.+)/.exec(message) ?? [];
-    if (name === undefined) return;
+    if (name === undefined) {
+      process.stderr.write(message);
+      return;
+    }
     if (name === 'loading') result.loadingMs += Number(totalMs);
     else result.cpuMs.set(name, Number(totalMs) - countedMs);
     countedMs = Number(totalMs);
@@ -190,7 +197,6 @@ async function runFile(path, result, progress) {
       error: event.message,
     });
   });
-  stream.on('test:stderr', (event) => process.stderr.write(event.message));
   stream.resume();
   await new Promise((resolve) => stream.on('end', resolve));
 }
