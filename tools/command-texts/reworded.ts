@@ -20,6 +20,7 @@ const REWORDED: readonly (readonly [apache: string, ours: string])[] = [
     'Warning: direct access to the ACLs in ZooKeeper is deprecated. Connect with --bootstrap-server.',
   ],
   ['Only one of --% or --% must be specified', '--$1 conflicts with --$2: remove one of them'],
+  ['At most one of --% and --% may…specified', '--$1 conflicts with --$2: remove one of them'],
   [
     'The --command-config option can…server option',
     '--command-config configures a broker connection: add --bootstrap-server',
