@@ -50,7 +50,7 @@ export function createTopicCreation(parts: {
       : undefined,
     knowsBrokers: () => metadata.image.brokers.size > 0,
     log,
-    // Clients that are not told of the failure keep retrying.
+    // Clients that get a retriable error repeat the request.
     refusals: hasKafka4Rule(config(), 'hidesAutoCreation') ? new RefusalLog(env) : undefined,
   });
   return {
