@@ -1,0 +1,7 @@
+import { describe } from 'node:test';
+import { compareUnderFaults } from '../../support/kafkajs/faults/comparison.ts';
+import { PRODUCER_CASES } from '../../support/kafkajs/faults/producer-cases.ts';
+
+describe('the kafkajs facade behaves like kafkajs under faults', { concurrency: 4 }, () => {
+  compareUnderFaults(PRODUCER_CASES);
+});
