@@ -82,6 +82,7 @@ import { platformScenarios } from './scenarios/platforms.ts';
 import { programScenarios } from './scenarios/programs.ts';
 import { prometheusScenario } from './scenarios/prometheus.ts';
 import { registryClientsScenario } from './scenarios/registry-clients.ts';
+import { releaseTestsScenario } from './scenarios/release-tests.ts';
 import { schemaRegistryScenario } from './scenarios/schema-registry.ts';
 import { schemaRegistryKillsScenarios } from './scenarios/schema-registry-kills.ts';
 import { securedStartScenario } from './scenarios/secured-start.ts';
@@ -215,6 +216,7 @@ export const allScenarios: readonly Scenario[] = [
   mainJobScenario,
   ...documentationScenarios,
   ...earlierReleasesScenarios,
+  releaseTestsScenario,
   ...installationScenarios,
   ...imageScenarios,
   ...platformScenarios,

@@ -1,17 +1,26 @@
 import { run } from './process.ts';
 import { Missing, type Toolbox } from './toolbox.ts';
 
-const COMMITS = { 3: 'b18025f0', 4: 'eb2454e1' } as const;
+const COMMITS = { 1: '9ea0bd8', 2: 'b0d34682', 3: 'b18025f0', 4: 'eb2454e1' } as const;
 
-/** Builds a release from the repository's history, and returns its directory. */
-export function buildRelease(toolbox: Toolbox, release: keyof typeof COMMITS): Promise<string> {
+export type Release = keyof typeof COMMITS;
+
+export const RELEASES = Object.keys(COMMITS).map(Number) as readonly Release[];
+
+/** Writes the files of a release, from the repository's history, into `directory`. */
+export async function extractRelease(toolbox: Toolbox, release: Release, directory: string): Promise<void> {
   const commit = COMMITS[release];
-  return toolbox.once(`release-${commit}`, async (cwd) => {
-    const archive = `${cwd}/source.tar`;
-    await run('git', ['archive', '-o', archive, commit], { cwd: toolbox.root }).catch((cause: unknown) => {
-      throw new Missing(`commit ${commit}`, { cause });
-    });
-    await run('tar', ['xf', archive], { cwd });
+  const archive = `${directory}/source.tar`;
+  await run('git', ['archive', '-o', archive, commit], { cwd: toolbox.root }).catch((cause: unknown) => {
+    throw new Missing(`commit ${commit}`, { cause });
+  });
+  await run('tar', ['xf', archive], { cwd: directory });
+}
+
+/** Builds a release, and returns its directory. */
+export function buildRelease(toolbox: Toolbox, release: Release): Promise<string> {
+  return toolbox.once(`release-${COMMITS[release]}`, async (cwd) => {
+    await extractRelease(toolbox, release, cwd);
     await run('npm', ['ci'], { cwd, timeoutMs: 900_000 });
   });
 }

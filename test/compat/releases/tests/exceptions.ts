@@ -1,0 +1,3 @@
+import type { Exception } from './verdict.ts';
+
+export const EXCEPTIONS: readonly Exception[] = [];
