@@ -395,9 +395,9 @@ export class TestCluster implements AsyncDisposable {
   }
 
   /** @internal Like `reset` or `restore`, but the schema ids that clients may have cached stay right. */
-  restartForTest(snapshot: Snapshot | undefined, reserved: KeptIds['reserved']): Promise<void> {
+  restartForTest(snapshot: Snapshot | undefined, kept: Omit<KeptIds, 'resolvesAll'>): Promise<void> {
     return this.#inTurn(() => {
-      const ids = { reserved, resolvesAll: this.#watch.external.length > 0 };
+      const ids = { ...kept, resolvesAll: this.#watch.external.length > 0 };
       return this.outliving.restartUnder(() => this.#renew(snapshot ?? this.#pristine, ids));
     });
   }

@@ -294,3 +294,42 @@ test('a client does not suspect TLS while a broker that it has used is stopped',
   await cluster.broker(1).stop();
   await assert.rejects(admin.listTopics({ timeoutMs: 200 }), (error) => !/TLS/.test(inspect(error)));
 });
+
+test("a closed client's schema id stays valid, with one warning unless reset is set", async (t) => {
+  const { mock } = t.mock.method(process, 'emitWarning', () => {});
+  for (const options of [{}, { reset: 'auto' }] as const) {
+    const { cluster, nextTest } = await suite(t, options);
+    let first: Buffer | undefined;
+    for (const name of ['Order', 'Payment', 'Refund']) {
+      await nextTest();
+      const registry = registryOf(cluster);
+      const id = await registry.register('events', avro(name));
+      first ??= await registry.encode({ id }, { [name]: 250 });
+      assert.deepEqual(await registry.encode({ id: 1 }, { Order: 250 }), first);
+      registry.close();
+    }
+    assert.equal(mock.callCount(), 1);
+  }
+  assert.match(String(mock.calls[0]?.arguments[0]), /id 2 instead of 1.*reset: 'restart'/);
+});
+
+test('offsets continue for an earliest consumer without a group, with one warning', async (t) => {
+  const { mock } = t.mock.method(process, 'emitWarning', () => {});
+  const { cluster, nextTest } = await suite(t);
+  const { bootstrapServers } = cluster;
+  await using consumer = createConsumer({
+    bootstrapServers,
+    autoOffsetReset: 'earliest',
+    fetchMaxWaitMs: 20,
+  });
+  consumer.assign([{ topic: 'orders', partition: 0 }]);
+  await consumer.position({ topic: 'orders', partition: 0 });
+  for (const offset of [0, 1, 2]) {
+    const polled = consumer.poll();
+    await nextTest();
+    await cluster.topic('orders').produce('a');
+    assert.equal((await polled)[0]?.offset, offset);
+    assert.equal(mock.callCount(), Math.min(offset, 1));
+  }
+  assert.match(String(mock.calls[0]?.arguments[0]), /offsets do not start at 0.*reset: 'restart'/);
+});
