@@ -46,6 +46,10 @@ describe('a program that ran with the released clients', { timeout: 120_000 }, (
     ['', 0],
     ['READ_COMMITTED', 1],
     ['read-committed', 1],
+    ['read_commited', 1],
+    ['raed_committed', 1],
+    ['committed', 1],
+    ['read_uncomited', 0],
   ] as const) {
     story(`reads with isolationLevel ${JSON.stringify(word)}, and is warned`, async (trial) => {
       const { env, warnings, common, partition } = placeOf(trial);

@@ -1,3 +1,4 @@
+import { closestWord } from '../../../base/closest-word.ts';
 import { warnOnce } from '../../../base/unknown-options.ts';
 import type { Log } from '../../../env/log.ts';
 
@@ -11,6 +12,8 @@ interface WordOption<T extends string> {
   readonly words: readonly [T, ...T[]];
   /** The value used for an unknown string, if not the default. */
   readonly otherwise?: T;
+  /** Returns the value that a misspelled string stands for, given its letters in lower case. */
+  readonly correct?: (letters: string) => T | undefined;
   /** A value that is accepted only with exactly this spelling. */
   readonly exact?: T;
 }
@@ -18,18 +21,24 @@ interface WordOption<T extends string> {
 export const ISOLATION_LEVEL: WordOption<'read_uncommitted' | 'read_committed'> = {
   name: 'isolationLevel',
   words: ['read_uncommitted', 'read_committed'],
+  correct: (letters) =>
+    /^(?:read)?com/.test(letters) ||
+    closestWord(letters, ['readuncommitted', 'readcommitted']) === 'readcommitted'
+      ? 'read_committed'
+      : undefined,
 };
 
 /** Returns the matching value, ignoring case, dashes and underscores. */
 export function wordOf<const T extends string>(
   log: Pick<Log, 'warn'>,
-  { name, words, otherwise = words[0], exact }: WordOption<T>,
+  { name, words, otherwise = words[0], correct, exact }: WordOption<T>,
   given: T | undefined,
 ): T {
   const chosen = given ?? words[0];
   if (words.includes(chosen)) return chosen;
+  const letters = lettersOf(String(chosen));
   const meant =
-    words.find((word) => word !== exact && lettersOf(word) === lettersOf(String(chosen))) ?? otherwise;
+    words.find((word) => word !== exact && lettersOf(word) === letters) ?? correct?.(letters) ?? otherwise;
   warnOnce(log, `${name} is ${String(chosen)}, which is taken as ${meant}: specify ${words.join(' or ')}`);
   return meant;
 }

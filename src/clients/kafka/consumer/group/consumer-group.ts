@@ -1,3 +1,4 @@
+import { warnOnce } from '../../../../base/unknown-options.ts';
 import type { Timer } from '../../../../env/timers.ts';
 import type { TopicPartition } from '../../cluster/cluster-metadata.ts';
 import { toTopicPartition } from '../../cluster/cluster-metadata.ts';
@@ -168,20 +169,21 @@ export class ConsumerGroup implements MembershipHost {
     const isWanted = (one: AssignedPartition) =>
       one.hasPosition && !one.needsSeek && !(this.wasTransformed && mayBeStale(one));
     const wanted = offsets ?? [...this.subscription.partitions].filter(isWanted);
-    const owned = this.known(wanted);
-    const done = this.commitAll(
-      wanted.map((one) =>
-        'position' in one
-          ? {
-              topic: one.topic,
-              partition: one.partition,
-              offset: activeHandlers === undefined ? one.position : one.consumed,
-              leaderEpoch: activeHandlers === undefined ? one.positionEpoch : one.consumedEpoch,
-            }
-          : one,
-      ),
+    const chosen = wanted.map((one) =>
+      'position' in one
+        ? {
+            topic: one.topic,
+            partition: one.partition,
+            offset: activeHandlers === undefined ? one.position : one.consumed,
+            leaderEpoch: activeHandlers === undefined ? one.positionEpoch : one.consumedEpoch,
+          }
+        : one,
     );
-    await this.explicitCommits.track(
+    const owned = new Map(
+      chosen.flatMap((one) => this.known([one]).map((own) => [own, one.offset] as const)),
+    );
+    const done = this.commitAll(chosen);
+    await this.explicitCommits.trackOffsets(
       owned,
       done.then(() => this.startUnreadAt(offsets ?? [])),
     );
@@ -203,15 +205,7 @@ export class ConsumerGroup implements MembershipHost {
     }
     if (due.length === 0) return;
     try {
-      await this.commitAll(
-        due.map(({ topic, partition, consumed, consumedEpoch, committed, committedMetadata }) => ({
-          topic,
-          partition,
-          offset: consumed,
-          leaderEpoch: consumedEpoch,
-          ...(consumed === committed ? { metadata: committedMetadata } : {}),
-        })),
-      );
+      await this.commitAll(due.map((one) => this.offsetToAutoCommit(one)));
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error;
       if (!cluster.isClosed) cluster.env.log.warn(`offsets were not committed: ${error.message}`);
@@ -330,9 +324,24 @@ export class ConsumerGroup implements MembershipHost {
         one.hasPosition &&
         !one.needsSeek &&
         one.consumed >= 0 &&
-        (isAgain || one.consumed !== one.committed) &&
+        (isAgain || (one.consumed !== one.committed && !this.explicitCommits.isAhead(one))) &&
         !(isTransactional && mayBeStale(one)),
     );
+  }
+
+  private offsetToAutoCommit(one: AssignedPartition): TopicPartition & OffsetToCommit {
+    const { topic, partition, consumed, consumedEpoch, committed, committedMetadata: metadata } = one;
+    if (this.explicitCommits.isAhead(one)) return { topic, partition, offset: committed, metadata };
+    const processed = { topic, partition, offset: consumed, leaderEpoch: consumedEpoch };
+    if (consumed === committed) return { ...processed, metadata };
+    if (this.explicitCommits.wouldBeUndone(one)) {
+      warnOnce(
+        this.context.cluster.env.log,
+        'auto-commit replaces the offset of a commit() with that of the processed records: ' +
+          'also seek() to the offset, or set enableAutoCommit: false',
+      );
+    }
+    return processed;
   }
 
   private async commitAll(offsets: readonly (TopicPartition & OffsetToCommit)[]): Promise<void> {

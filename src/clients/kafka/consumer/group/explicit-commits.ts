@@ -1,12 +1,55 @@
 import type { AssignedPartition } from '../state/assigned-partition.ts';
 
-/** The application's unfinished commits, which an auto-commit of an older position must not overwrite. */
+/** A successful commit, with the partition's state when the application made it. */
+interface Stored extends Pick<AssignedPartition, 'consumed' | 'position' | 'seeks' | 'recreations'> {
+  readonly offset: number;
+}
+
+/** The application's commits, which an auto-commit of an older position must not overwrite. */
 export class ExplicitCommits {
   private readonly latest = new Map<AssignedPartition, Promise<void>>();
+  private readonly stored = new WeakMap<AssignedPartition, Stored>();
 
   /** The latest unfinished commit of the partition. */
   get(partition: AssignedPartition): Promise<void> | undefined {
     return this.latest.get(partition);
+  }
+
+  /**
+   * Whether the group's offset is a commit beyond the delivered records, and the application has neither sought nor
+   * processed further records since.
+   */
+  isAhead(one: AssignedPartition): boolean {
+    const stored = this.current(one);
+    if (stored === undefined || stored.offset <= stored.position) return false;
+    return one.consumed >= stored.consumed && one.consumed <= stored.position;
+  }
+
+  /** Whether an auto-commit would undo the application's commit, and not only add the records processed since. */
+  wouldBeUndone(one: AssignedPartition): boolean {
+    const stored = this.current(one);
+    return stored !== undefined && (one.consumed < stored.offset || stored.offset < stored.consumed);
+  }
+
+  private current(one: AssignedPartition): Stored | undefined {
+    const stored = this.stored.get(one);
+    const isCurrent =
+      stored?.offset === one.committed &&
+      stored.seeks === one.seeks &&
+      stored.recreations === one.recreations;
+    return isCurrent ? stored : undefined;
+  }
+
+  /** Like {@link track}, and remembers the offsets if the commit succeeds. */
+  trackOffsets(offsets: ReadonlyMap<AssignedPartition, number>, commit: Promise<void>): Promise<void> {
+    const states = [...offsets].map(([one, offset]): [AssignedPartition, Stored] => {
+      const { consumed, position, seeks, recreations } = one;
+      return [one, { offset, consumed, position, seeks, recreations }];
+    });
+    const remembered = commit.then(() => {
+      for (const [one, state] of states) this.stored.set(one, state);
+    });
+    return this.track([...offsets.keys()], remembered);
   }
 
   /** Settles like `commit`. */
