@@ -57,3 +57,13 @@ test('a date may start with its month if that cannot be the day', () => {
   for (const text of ['12/11/2025', '02/31/2025', '13/13/2025', '31/12/2025', '00/13/2025'])
     assert.throws(() => timestampOf(text, 'time', 0), /not a time/, text);
 });
+
+test('a date may be a year alone, or have dots, a zone or a year of two digits', () => {
+  for (const text of ['2026', '2026-01-01Z'])
+    assert.equal(timestampOf(text, 'time', 0), Date.UTC(2026, 0, 1));
+  assert.equal(timestampOf('2026/2', 'time', 0), new Date(2026, 1, 1).getTime());
+  for (const text of ['12/31/25', '2025.12.31', '31 Dec 25', '31-Dec-25', 'Dec 31, 25'])
+    assert.equal(timestampOf(text, 'time', 0), new Date(2025, 11, 31).getTime(), text);
+  for (const text of ['3600', '01/02/26', '25/12/31', '2026.02.31', 'Dec 31 10:00'])
+    assert.throws(() => timestampOf(text, 'time', 0), /not a time/, text);
+});
