@@ -26,7 +26,7 @@ type Encode = (value: unknown) => Buffer;
 type Decode = (bytes: Buffer, options?: DecodeOptions) => SchemaAndValue;
 type Header = { readonly key: string; readonly value: Buffer | null };
 /** Encodes a value, and puts the schema's id where the configuration says. */
-type Write = (value: unknown, headers: Header[] | undefined) => Buffer;
+type Write = (value: unknown, headers: Header[] | undefined) => Buffer | Promise<Buffer>;
 
 export interface RegistryFormat {
   readonly type: SchemaType;
@@ -153,28 +153,51 @@ class RegistryConverter implements Converter {
       if (name === undefined) throw new DataError(`${strategy} needs a schema with a name`);
       subject = strategy === 'RecordNameStrategy' ? name : `${topic}-${name}`;
     }
+    if (usesLatest) return this.latestWriter(subject, schema);
     const find = async (): Promise<Registered> => {
-      if (usesLatest) return registry.schema({ subject });
       if (config.autoRegisterSchemas)
         return registry.schema({ id: await registry.register(subject, definition), subject });
       return this.found.get(`${subject} ${definition.schema}`, () =>
         this.lookUp(subject, definition, schema),
       );
     };
-    const registered = await find().catch((error: unknown) => {
-      if (!(error instanceof SchemaRegistryError)) throw error;
-      // Wrong credentials or a wrong URL are no fault of the record, so it must not be skipped.
-      const isWrongPath = error.code === 'NOT_FOUND' && Math.floor((error.errorCode ?? 0) / 100) !== 404;
-      const code =
-        isWrongPath || ['UNAUTHORIZED', 'BAD_ANSWER'].includes(error.code) ? 'UNAVAILABLE' : error.code;
-      throw new SchemaRegistryError(
-        code,
-        `Subject ${subject}: ${error.message}`,
-        error.status,
-        error.errorCode,
-      );
-    });
-    const isOwnSchema = config.autoRegisterSchemas || (!usesLatest && !this.equivalents.has(registered));
+    const registered = await find().catch((error: unknown) => failLookup(subject, error));
+    const isOwnSchema = config.autoRegisterSchemas || !this.equivalents.has(registered);
+    return this.writerOf(subject, registered, schema, isOwnSchema);
+  }
+
+  /** Before it refuses a schema or a value, it lets the client finish refreshing an expired version. */
+  private async latestWriter(subject: string, schema: Schema): Promise<Write> {
+    let current: { readonly registered: Registered; readonly write: Write } | undefined;
+    const withLatest = <R>(use: (write: Write) => R): Promise<R> => {
+      let refusal: unknown;
+      return this.registry
+        .withSchema({ subject }, (registered) => {
+          try {
+            if (current?.registered !== registered)
+              current = { registered, write: this.writerOf(subject, registered, schema, false) };
+            return use(current.write);
+          } catch (error) {
+            refusal = error;
+            throw error;
+          }
+        })
+        .catch((error: unknown) => (error === refusal ? Promise.reject(error) : failLookup(subject, error)));
+    };
+    const first = await withLatest((write) => write);
+    const retry = async (...record: Parameters<Write>): Promise<Buffer> =>
+      await withLatest((write) => write(...record));
+    return (value, headers) => {
+      try {
+        return (current?.write ?? first)(value, headers);
+      } catch {
+        return retry(value, headers);
+      }
+    };
+  }
+
+  private writerOf(subject: string, registered: Registered, schema: Schema, isOwnSchema: boolean): Write {
+    const { config, format } = this;
     try {
       registered.checkWriteRules();
     } catch (error) {
@@ -255,6 +278,15 @@ class RegistryConverter implements Converter {
       `Schema ${registered.label} has type ${registered.type}, but the converter is for ${this.format.type}`,
     );
   }
+}
+
+function failLookup(subject: string, error: unknown): never {
+  if (!(error instanceof SchemaRegistryError)) throw error;
+  // Wrong credentials or a wrong URL are no fault of the record, so it must not be skipped.
+  const isWrongPath = error.code === 'NOT_FOUND' && Math.floor((error.errorCode ?? 0) / 100) !== 404;
+  const code =
+    isWrongPath || ['UNAUTHORIZED', 'BAD_ANSWER'].includes(error.code) ? 'UNAVAILABLE' : error.code;
+  throw new SchemaRegistryError(code, `Subject ${subject}: ${error.message}`, error.status, error.errorCode);
 }
 
 const SCALARS: Readonly<Record<string, Schema>> = {

@@ -9,6 +9,8 @@ export interface KeyUse {
   readonly isSink: boolean;
   /** The connector's whole configuration. */
   readonly config: Settings;
+  /** The start of the plugin's keys in `config`, such as `value.converter.`. */
+  readonly prefix?: string;
 }
 
 export interface KeyRule {

@@ -7,7 +7,7 @@ import { consumerDefs } from '../../clients/kafka/config/consumer-defs.ts';
 import { producerDefs } from '../../clients/kafka/config/producer-defs.ts';
 import { securityDefs } from '../../clients/kafka/config/security-defs.ts';
 import { POSTGRES_SINK, POSTGRES_SOURCE } from '../connectors/postgres/java-keys.ts';
-import { clientKeys, ignored, type KeyRule, onlyIf, read, refused } from '../core/key-rules.ts';
+import { clientKeys, ignored, type KeyRule, type KeyUse, onlyIf, read, refused } from '../core/key-rules.ts';
 import type { Plugin } from '../core/plugin-finder.ts';
 
 const TRUE = /^true$/i;
@@ -132,16 +132,46 @@ const HTTP_SINK = [
   ignored('https.ssl.*', "Node's TLS settings apply"),
 ];
 
+const isDisabled = ({ config, prefix = '' }: KeyUse, key: string): boolean =>
+  FALSE.test(config[prefix + key]?.trim() ?? '');
+
 const REGISTRY_CONVERTER = [
+  ...onlyIf(
+    ({ isSink }) => !isSink,
+    ignored(
+      'generalized.sum.type.support generate.index.for.unions int.for.enums generate.struct.for.nulls',
+      'a source decodes no records, and its schemas have no unions or enums',
+    ),
+    ignored(
+      'wrapper.for.raw.primitives',
+      'a struct needs no wrapper, and another value always gets one',
+      TRUE,
+    ),
+    ignored(
+      'rule.executors rule.executors.* rule.actions rule.actions.*',
+      'no executor is run, and a write that needs encryption is refused',
+    ),
+  ),
+  ...onlyIf(
+    (use) => use.isSink || isDisabled(use, 'replace.null.with.default'),
+    ignored('ignore.default.for.nullables', 'null is not replaced with a default', BOOLEAN),
+  ),
+  ...onlyIf(
+    (use) => isDisabled(use, 'auto.register.schemas'),
+    ignored('connect.meta.data object.additional.properties', 'no schemas are registered', TRUE),
+  ),
   refused('use.schema.id use.schema.guid use.latest.with.metadata', 'use use.latest.version', /^-1$/),
   refused('context.name.strategy', 'schemas are in the default context', /NullContextNameStrategy$/),
   refused('rule.executors rule.executors.* rule.actions rule.actions.*', 'rules are not executed'),
   refused('proxy.host', "set the worker's HTTPS_PROXY variable"),
   refused('bearer.auth.credentials.source', 'set bearer.auth.token', /^STATIC_TOKEN$/),
-  refused(
-    'generalized.sum.type.support flatten.singleton.unions ignore.default.for.nullables',
-    FIXED_MAPPING,
-    FALSE,
+  refused('generalized.sum.type.support', FIXED_MAPPING, FALSE),
+  refused('ignore.default.for.nullables', "set the converter's replace.null.with.default=false", FALSE),
+  // A union with one type is always read as that type.
+  refused('flatten.singleton.unions', FIXED_MAPPING, BOOLEAN),
+  ...onlyIf(
+    ({ plugin, isSink }) => plugin === 'ProtobufConverter' && isSink,
+    ignored('wrapper.for.nullables', 'wrapper types are always read as nullable values', BOOLEAN),
   ),
   ...onlyIf(
     ({ plugin }) => plugin !== 'AvroConverter',
@@ -204,7 +234,7 @@ const BY_PLUGIN: ReadonlyMap<string, readonly KeyRule[]> = new Map(
     ProtobufConverter: REGISTRY_CONVERTER,
     JsonSchemaConverter: REGISTRY_CONVERTER,
     ByteArrayConverter: [
-      refused('delegate.converter.type', 'use BinaryDataConverter'),
+      ignored('delegate.converter.type', 'a value other than bytes is an error. Use BinaryDataConverter'),
       ignored('delegate.converter.type.*', 'there is no delegate converter'),
     ],
     JsonConverter: [refused('schema.content', 'remove it')],

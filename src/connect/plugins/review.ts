@@ -76,7 +76,7 @@ export function keyFindings(groups: readonly KeyGroup[], config: Settings): Find
     const remedy = plugin.kind === 'sink' && key.startsWith('topic.') ? undefined : unlisted(key, groups);
     if (remedy !== undefined) return finding(`has no effect: ${remedy}`);
     const own = key.slice(prefix.length);
-    const rule = ruleFor(rules, own, { plugin: plugin.name, isSink, config });
+    const rule = ruleFor(rules, own, { plugin: plugin.name, isSink, config, prefix });
     if (rule?.outcome === 'read' || rule?.unless?.test(value.trim())) return [];
     if (rule?.outcome === 'ignored') return finding(`has no effect: ${rule.reason}`);
     if (rule !== undefined)

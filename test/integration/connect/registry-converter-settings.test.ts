@@ -200,3 +200,33 @@ test('a converter with use.latest.version keeps writing during an outage', async
   for (; aheadMs < 600_000; aheadMs += 30_000)
     assert.deepEqual(await converter.fromConnect('t', undefined, 'x'), bytes);
 });
+
+test('a converter waits for a slow refresh before an expired latest version refuses a value', async (t) => {
+  const registry = await registryOf(t);
+  const add = (...symbols: string[]) =>
+    registry.add('t-value', { type: 'AVRO', schema: JSON.stringify({ type: 'enum', name: 'E', symbols }) });
+  let aheadMs = 0;
+  const clock = Object.assign(Object.create(env.clock), {
+    monotonicMs: () => env.clock.monotonicMs() + aheadMs,
+  });
+  // The client's short wait for a refresh ends before any response can arrive.
+  const timers = Object.assign(Object.create(env.timers), {
+    after: (delayMs: number, action: () => void) => {
+      if (delayMs === 200) queueMicrotask(action);
+      return env.timers.after(delayMs, action);
+    },
+  });
+  const settings = {
+    [URL_KEY]: registry.url,
+    'auto.register.schemas': 'false',
+    'use.latest.version': 'true',
+  };
+  const converter = await open(t, settings, 'AvroConverter', { ...env, clock, timers });
+  const idOf = async (value: string) => (await converter.fromConnect('t', undefined, value))?.readInt32BE(1);
+  add('A');
+  assert.equal(await idOf('A'), 1);
+  add('A', 'B');
+  aheadMs = 600_000;
+  assert.equal(await idOf('B'), 2);
+  await assert.rejects(idOf('C'), { code: 'INVALID_VALUE' });
+});

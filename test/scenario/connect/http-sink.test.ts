@@ -121,6 +121,17 @@ describe('the HTTP sink', () => {
     });
   });
 
+  it('counts only statuses with max.retries.count.timeouts=false', async () => {
+    const respond = (_: Request, count: number) =>
+      count === 2 ? { status: 500 } : new Promise<Reply>(() => {});
+    const settings = { 'max.retries': '0', 'max.retries.count.timeouts': 'false' };
+    await withSink(settings, [['a', 'x']], respond, async ({ put, rejected }) => {
+      await assert.rejects(put(), { name: 'RetriableError' });
+      await put();
+      assert.match(rejected.join(), /status 500$/);
+    });
+  });
+
   it('rejects no record while it cannot connect', async () => {
     const settings = { 'max.retries': '0', 'http.api.url': 'http://api:81/' };
     await withSink(settings, [['a', 'x']], ok, async ({ put, rejected }) => {

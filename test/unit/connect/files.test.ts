@@ -142,6 +142,24 @@ describe('the file source', () => {
     await assert.rejects(source.poll(), /line 3 .* continued/);
   });
 
+  test('reads the last line of a file that was seen growing only if it cannot be partial', async (bed) => {
+    for (const [settings, last, expected] of [
+      [{ format: 'ndjson' }, '{"a":"b"}', [{ a: 'b' }]],
+      [{ format: 'ndjson' }, '{"a":{}', []],
+      [{ format: 'ndjson' }, '12', []],
+      [{ format: 'csv' }, '12', []],
+      [{ format: 'csv', 'last.line.wait.ms': '5000' }, '12', [{ a: '12' }]],
+    ] as const) {
+      bed.replace('"a"\n');
+      const source = await bed.source(settings);
+      await drain(source);
+      bed.append(last);
+      assert.deepEqual(await drain(source), []);
+      await bed.sim.advance(5000);
+      assert.deepEqual(await drain(source), expected, last);
+    }
+  });
+
   test('reads CSV as people save it', async (bed) => {
     const semicolons = 'id;name;note\r\n1;Zoë;"a, ""b""\nc"\r\n2;€;\r\n';
     const variants = [

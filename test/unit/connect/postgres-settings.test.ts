@@ -156,10 +156,33 @@ it('the sink refuses topics of which none gives a valid table name', () => {
   assert.deepEqual(problems({ topics: 'other.public.t', 'transforms.r.type': 'RegexRouter' }), []);
 });
 
-it("Debezium's ByteArrayConverter is accepted without a delegate", async () => {
+it("Debezium's ByteArrayConverter is accepted, with a warning for a delegate", async () => {
   const converter = await new PluginTable().converter('io.debezium.converters.ByteArrayConverter');
   assert.equal(converter.name, 'ByteArrayConverter');
   assert.deepEqual(outcomes(converter, { 'delegate.converter.type': 'a' }), [
-    'refused delegate.converter.type',
+    'warning delegate.converter.type',
+  ]);
+});
+
+it('a driver property is refused only if the connection does not do what it asks for', () => {
+  for (const [query, key, value, outcome] of [
+    ['sslmode=require', 'connection.sslmode', 'require', 'warning'],
+    ['ssl=true', 'connection.sslmode', 'require', 'warning'],
+    ['sslmode=require', 'connection.sslmode', 'verify-full', 'refused'],
+    ['sslmode=require', 'hibernate.connection.ssl', 'true', 'warning'],
+    ['sslmode=prefer', 'connection.ssl', 'true', 'refused'],
+    ['sslrootcert=%2Fca', 'connection.sslrootcert', '/ca', 'warning'],
+    ['sslrootcert=%2Fca', 'connection.sslrootcert', '/other', 'refused'],
+    ['', 'connection.currentSchema', 'public', 'warning'],
+    ['', 'connection.currentSchema', 'shop', 'refused'],
+    ['', 'connection.sslfactory', 'com.example.Pinned', 'refused'],
+  ] as const) {
+    const settings = { 'connection.url': `jdbc:postgresql://h/d?${query}`, [key]: value };
+    assert.deepEqual(outcomes(postgresSink, settings), [`${outcome} ${key}`], query);
+  }
+  const ssl = { 'driver.ssl': 'true', 'driver.sslfactory': 'org.postgresql.ssl.LibPQFactory' };
+  assert.deepEqual(outcomes(postgresSource, ssl), ['refused driver.ssl']);
+  assert.deepEqual(outcomes(postgresSource, { ...ssl, 'database.sslmode': 'require' }), [
+    'warning driver.ssl',
   ]);
 });

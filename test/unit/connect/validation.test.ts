@@ -101,6 +101,7 @@ describe('a setting that is not implemented', () => {
       'value.converter': name,
       'value.converter.schema.registry.url': 'http://a',
     });
+    const looksUp = { ...SOURCE, 'value.converter.auto.register.schemas': 'false' };
     const mirror = {
       name: 'c',
       'connector.class': 'MirrorCheckpoint',
@@ -116,7 +117,18 @@ describe('a setting that is not implemented', () => {
       [converter(SINK, 'AvroConverter'), 'value.converter.connect.meta.data', 'false', false],
       [converter(SOURCE, 'AvroConverter'), 'value.converter.connect.meta.data', 'false', true],
       [converter(SOURCE, 'AvroConverter'), 'value.converter.int.for.enums', 'true', false],
-      [converter(SOURCE, 'ProtobufConverter'), 'value.converter.int.for.enums', 'true', true],
+      [converter(SOURCE, 'ProtobufConverter'), 'value.converter.int.for.enums', 'true', false],
+      [converter(SINK, 'ProtobufConverter'), 'value.converter.int.for.enums', 'true', true],
+      [converter(SOURCE, 'AvroConverter'), 'value.converter.rule.executors', 'a', false],
+      [converter(SINK, 'AvroConverter'), 'value.converter.rule.executors', 'a', true],
+      [converter(SOURCE, 'AvroConverter'), 'value.converter.ignore.default.for.nullables', 'true', true],
+      [converter(looksUp, 'AvroConverter'), 'value.converter.connect.meta.data', 'false', false],
+      [
+        { ...SOURCE, 'key.converter': 'ByteArrayConverter' },
+        'key.converter.delegate.converter.type',
+        'a',
+        false,
+      ],
     ] as const) {
       const { problems, warnings = [] } = await pluginsOf().validate({ ...base, [key]: value });
       const keys = [problems, warnings].map((list) => list.map((one) => one.key));
@@ -127,6 +139,8 @@ describe('a setting that is not implemented', () => {
   it('is accepted if it asks for what the converter does', async () => {
     for (const [name, key] of [
       ['AvroConverter', 'scrub.invalid.names'],
+      ['AvroConverter', 'flatten.singleton.unions'],
+      ['AvroConverter', 'ignore.default.for.nullables'],
       ['ProtobufConverter', 'optional.for.nullables'],
     ] as const)
       for (const value of ['true', 'false']) {
@@ -134,6 +148,7 @@ describe('a setting that is not implemented', () => {
           ...SOURCE,
           'value.converter': name,
           'value.converter.schema.registry.url': 'http://a',
+          'value.converter.replace.null.with.default': 'false',
           [`value.converter.${key}`]: value,
         });
         assert.deepEqual(problems, []);

@@ -81,7 +81,8 @@ export class FileReader {
     this.observe(stat);
     const isComplete = this.lastLineWaitMs >= 0 && this.unchangedMs >= this.lastLineWaitMs;
     const isOverdue = this.unchangedMs >= REPORT_WAIT_MS;
-    const waitsIfPartial = this.config.lastLineWaitMs === null && this.unchangedMs < PARTIAL_WAIT_MS;
+    const waitsIfPartial =
+      this.config.lastLineWaitMs === null && (this.hasGrown || this.unchangedMs < PARTIAL_WAIT_MS);
     const state = `${path} ${stat.size} ${stat.modifiedMs} ${isComplete} ${isOverdue} ${waitsIfPartial}`;
     if (state === this.idleAt) return undefined;
     const records = await this.readLines(path, isComplete ? stat.size : -1, waitsIfPartial);
@@ -89,10 +90,10 @@ export class FileReader {
     if (!hasAdvanced) this.idleAt = state;
     const progress = this.context.progress.of(this.filename);
     progress.setLag(this.unreadBytes);
-    const isWaiting = this.hasPartialLine || (isOverdue && !isComplete);
+    const isWaiting = this.hasPartialLine ? isOverdue || !this.hasGrown : isOverdue && !isComplete;
     if (hasAdvanced || this.unreadBytes === 0 || !isWaiting) progress.succeeded();
     else {
-      const problem = `The last line of ${path} is not read, because it has no line break or an open quote. If the file is finished, complete the line or set last.line.wait.ms.`;
+      const problem = `The last line of ${path} is not read, because it has no line break or an open quote. If the file is finished, complete the line or set last.line.wait.ms=5000.`;
       this.warnOnce(problem);
       progress.failed(new DataError(problem));
     }
@@ -116,11 +117,13 @@ export class FileReader {
     this.context.progress.of(this.filename).skipped(1, text);
   }
 
-  /** By default, a pause never ends a line of a file that has been seen growing. */
+  /** By default, a pause never ends a line of a file that has been seen growing. Only JSON shows its own end. */
   private get lastLineWaitMs(): number {
     const { lastLineWaitMs, mode, format } = this.config;
     const mayBeFinished = mode === null ? format !== 'lines' : mode === 'import';
-    return lastLineWaitMs ?? (mayBeFinished && !this.hasGrown ? FINISHED_WAIT_MS : -1);
+    return (
+      lastLineWaitMs ?? (mayBeFinished && (!this.hasGrown || format === 'ndjson') ? FINISHED_WAIT_MS : -1)
+    );
   }
 
   private observe({ size, modifiedMs }: DiskStat): void {
@@ -170,7 +173,7 @@ export class FileReader {
         // More than one line if a quote is open.
         const rest = chunk.lines.slice(terminated.lines.length);
         this.hasPartialLine =
-          completeSize % BUFFER_BYTES === 0 || !rest.every((line) => this.isReadable(line));
+          completeSize % BUFFER_BYTES === 0 || !rest.every((line) => this.looksComplete(line));
         if (this.hasPartialLine) chunk = terminated;
       }
       await this.checkUnchanged(path, text, chunk, start);
@@ -183,7 +186,8 @@ export class FileReader {
     }
   }
 
-  private isReadable(line: Line): boolean {
+  private looksComplete(line: Line): boolean {
+    if (this.hasGrown && !/[}\]]$/.test(line.text)) return false;
     try {
       this.parse(line);
       return line.isValid;
@@ -301,7 +305,8 @@ export class FileReader {
     if (position === this.position) return records;
     const { size } = this.seen;
     // The size tells the next task whether the file has grown.
-    const mayBeFinished = position < size && this.config.lastLineWaitMs === null && this.lastLineWaitMs >= 0;
+    const mayBeFinished =
+      position < size && !this.hasGrown && this.config.lastLineWaitMs === null && this.lastLineWaitMs >= 0;
     const sourceOffset = { position, checksum: chunk.checksum(position), ...(mayBeFinished && { size }) };
     const last = records.at(-1);
     if (last?.sourceOffset.position === position) records[records.length - 1] = { ...last, sourceOffset };

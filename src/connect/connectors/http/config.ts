@@ -47,6 +47,7 @@ export const KEYS = {
     valid: atLeast(-1),
     doc: 'After this many retries for such a status or a timeout, a record counts as bad. -1: no limit.',
   }),
+  'max.retries.count.timeouts': bool(true, { doc: 'If false, timeouts are retried without limit.' }),
   'retry.backoff.ms': int(0, { valid: atLeast(0), doc: 'The minimum delay before a retry.' }),
   'http.connect.timeout.ms': int(30_000, {
     valid: between(1, 3_600_000),

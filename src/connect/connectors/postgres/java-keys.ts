@@ -9,10 +9,46 @@ const UTC =
 const NO_RETRY_LIMIT = "retries have no limit, and the task's status shows their cause";
 const NO_JMX = 'there are no JMX metrics';
 
+function urlParameter({ config }: KeyUse, name: string): string | undefined {
+  return new URLSearchParams(/\?.*/.exec(config['connection.url'] ?? '')?.[0]).get(name) ?? undefined;
+}
+
+/** The TLS mode that the connector uses. */
+function sslModeOf(use: KeyUse): string {
+  const implied = ['', 'true'].includes(urlParameter(use, 'ssl') ?? 'false') ? 'verify-full' : 'prefer';
+  const own = use.isSink ? (urlParameter(use, 'sslmode') ?? implied) : use.config['database.sslmode'];
+  return (use.config['driver.sslmode'] ?? own ?? 'prefer').trim();
+}
+
+/** Whether the key names the URL's schema, or else PostgreSQL's default. */
+function namesCurrentSchema(key: string): (use: KeyUse) => boolean {
+  return (use) => use.config[key]?.trim() === (urlParameter(use, 'currentSchema') ?? 'public');
+}
+
 /** The properties of the JDBC driver that affect security or data, after a prefix. */
 function driverKeys(prefix: string, tlsRemedy: string, remedy: string): KeyRule[] {
   const keys = (names: string): string => names.replace(/\S+/g, (name) => prefix + name);
   return [
+    ...['sslmode', 'sslrootcert', 'sslcert', 'sslkey', 'sslpassword'].flatMap((name) =>
+      onlyIf(
+        (use) => use.isSink && use.config[prefix + name]?.trim() === urlParameter(use, name),
+        ignored(keys(name), 'connection.url has the same value'),
+      ),
+    ),
+    ...onlyIf(
+      (use) => sslModeOf(use) === 'verify-full',
+      ignored(keys('sslmode'), 'the TLS mode is verify-full'),
+    ),
+    ...onlyIf(
+      (use) => /^(?:require|verify)/.test(sslModeOf(use)),
+      ignored(keys('ssl'), 'sslmode requires TLS'),
+    ),
+    ...onlyIf(
+      namesCurrentSchema(keys('currentSchema')),
+      ignored(keys('currentSchema'), 'the search path applies'),
+    ),
+    // The first is the driver's default, and the second adds no check.
+    refused(keys('sslfactory'), tlsRemedy, /^org\.postgresql\.ssl\.(?:LibPQ|NonValidating)Factory$/),
     refused(keys('sslmode'), tlsRemedy, /^(?:disable|allow|prefer)$/i),
     refused(keys('ssl'), tlsRemedy, FALSE),
     refused(keys('sslfactory* sslrootcert sslcert sslkey sslpassword* sslhostnameverifier'), tlsRemedy),
@@ -135,12 +171,6 @@ export const POSTGRES_SOURCE = [
   refused('xmin.fetch.interval.ms', 'source.xmin is always null. Set it to 0', /^0$/),
 ];
 
-/** Whether `hibernate.default_schema` names the URL's schema, or else PostgreSQL's default. */
-function namesCurrentSchema({ config }: KeyUse): boolean {
-  const current = /[?&]currentSchema=([^&]*)/i.exec(config['connection.url'] ?? '')?.[1] ?? 'public';
-  return config['hibernate.default_schema']?.trim() === current;
-}
-
 /** Debezium's, Aiven's and Confluent's keys. */
 export const POSTGRES_SINK = [
   ...driverKeys(
@@ -154,7 +184,7 @@ export const POSTGRES_SINK = [
     'use connection.url, or configure the role',
   ),
   ...onlyIf(
-    namesCurrentSchema,
+    namesCurrentSchema('hibernate.default_schema'),
     ignored(
       'hibernate.default_schema',
       'tables are found through the search path, unless table.name.format has a schema',
@@ -184,6 +214,12 @@ export const POSTGRES_SINK = [
   ),
   refused('timestamp.fields.list', 'convert the fields with TimestampConverter'),
   ignored('timestamp.precision.mode', 'it applies only to timestamp.fields.list'),
+  ...onlyIf(
+    ({ config }) =>
+      /JsonConverter$/.test(config['value.converter'] ?? '') &&
+      TRUE.test(config['value.converter.replace.null.with.default'] ?? ''),
+    ignored('replace.null.with.default', 'value.converter.replace.null.with.default applies'),
+  ),
   refused('replace.null.with.default', 'set value.converter.replace.null.with.default', FALSE),
   refused(
     'trim.sensitive.log trim.sensitive.log.enabled',
