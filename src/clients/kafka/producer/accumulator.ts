@@ -218,7 +218,31 @@ export class Accumulator {
     const target = big.isSplit
       ? Math.max(BATCH_OVERHEAD + big.maxRecordBytes, Math.ceil(big.uncompressedBytes / 2))
       : this.settings.batchBytes;
-    const parts = big.split(target, (bytes) => this.create(queue, bytes, big.createdMs, big.format));
+    this.replace(
+      queue,
+      big,
+      big.split(target, (bytes) => this.create(queue, bytes, big.createdMs, big.format)),
+    );
+  }
+
+  /** Replaces a batch with an invalid record by two, so that only that record's group fails in the end. */
+  splitGroups(queue: PartitionQueue, big: ProducerBatch): void {
+    this.replace(
+      queue,
+      big,
+      big.splitGroups((bytes) => this.create(queue, bytes, big.createdMs, big.format)),
+    );
+  }
+
+  /** Closes the queue's last batch to further records, and frees its unused memory. */
+  sealLast({ last }: PartitionQueue): void {
+    if (last === undefined || last.isSealed) return;
+    last.trim();
+    last.seal();
+    this.account(last);
+  }
+
+  private replace(queue: PartitionQueue, big: ProducerBatch, parts: readonly ProducerBatch[]): void {
     this.release(big, false);
     if (parts[0]?.hasSequence === true) queue.sequences.replace(big, parts);
     for (const part of parts.toReversed()) {
@@ -306,7 +330,8 @@ export class Accumulator {
     if (batch.isSealed || batch.hasSequence) return false;
     if ((record.compression ?? this.format.compression) !== batch.format.compression) return false;
     const { batchBytes, bufferBytes } = this.settings;
-    if (topic.ratioOf(batch).estimate(batch.uncompressedBytes + record.maxBytes) > batchBytes) return false;
+    const bytes = Math.max(record.maxBytes, record.groupBytes);
+    if (topic.ratioOf(batch).estimate(batch.uncompressedBytes + bytes) > batchBytes) return false;
     const growth = batch.growthFor(record);
     return growth === 0 || this.usedBytes + growth <= bufferBytes;
   }

@@ -66,6 +66,7 @@ export class BrokerChannel {
   /** Consecutive connection attempts that found the broker missing from the metadata. */
   private absences = 0;
   private refusal: AuthenticationError | undefined;
+  private connectFailure: KafkaError | undefined;
   /** The number of throttle periods in progress (KIP-219). */
   private throttles = 0;
 
@@ -87,6 +88,13 @@ export class BrokerChannel {
     const { refusal } = this;
     this.refusal = undefined;
     return refusal;
+  }
+
+  /** Returns and clears the error of the last connection attempt. */
+  takeConnectFailure(): KafkaError | undefined {
+    const { connectFailure } = this;
+    this.connectFailure = undefined;
+    return connectFailure;
   }
 
   /** Sends the batches in one request and reports their outcomes in order. Requires `isReady()`. */
@@ -128,6 +136,7 @@ export class BrokerChannel {
       else if (isKafkaError(error, 'BROKER_NOT_AVAILABLE'))
         await cluster.backOff(retryBackoffOf(cluster, ++this.absences));
       else await refresh();
+      if (error instanceof KafkaError && error.retriable) this.connectFailure = error;
     }
   }
 

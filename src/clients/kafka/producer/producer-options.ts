@@ -89,6 +89,8 @@ export interface ProducerPace {
   readonly timeouts: { readonly ackMs: number; readonly responseMs: number };
   /** The backoff before a batch is retried. `failures` counts from 1. */
   retryPauseMs(failures: number): number;
+  /** The retries of a batch or transaction call while its broker cannot be reached. Default: until it times out. */
+  readonly outageRetries?: number | undefined;
 }
 
 export const PRODUCER_OPTIONS: OptionNames<ProducerOptions> = {

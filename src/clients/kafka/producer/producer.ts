@@ -59,6 +59,8 @@ export interface SendOptions {
   readonly signal?: AbortSignal;
   /** @internal The codec of these records instead of the producer's. For the kafkajs facade, where each call chooses one. */
   readonly compression?: CompressionName;
+  /** @internal The `groupBytes` of each record's {@link RecordPlace}. For the kafkajs facade. */
+  readonly groupBytes?: readonly number[];
 }
 
 export interface CloseOptions {
@@ -437,14 +439,14 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     given: ProducerRecord<K, V>,
     receipt: Receipt,
     slot: number,
-    { signal, compression }: SendOptions,
+    { signal, compression, groupBytes }: SendOptions,
   ): void {
     const record = this.interceptors.isEmpty ? given : this.interceptors.onSend(given);
     const finalReceipt = this.interceptors.isEmpty ? receipt : this.intercepted(record, receipt);
     try {
       this.throwIfClosed();
       this.transactions?.throwUnlessOpen('send');
-      const where = this.placeOf(record, compression);
+      const where = this.placeOf(record, compression, groupBytes?.[slot]);
       if (this.syncSerializers === undefined) this.serializeLater(record, where, finalReceipt, slot, signal);
       else
         this.admission.admit(
@@ -502,7 +504,11 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
     };
   }
 
-  private placeOf(record: ProducerRecord<K, V>, compression: CompressionName | undefined): RecordPlace {
+  private placeOf(
+    record: ProducerRecord<K, V>,
+    compression?: CompressionName,
+    groupBytes?: number,
+  ): RecordPlace {
     const { topic, partition = -1 } = record;
     if (typeof topic !== 'string' || topic === '') throw invalidArgument('topic is empty: name one');
     // This is the kafkajs call shape. Without a value it would be sent as a tombstone.
@@ -515,7 +521,7 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
       throw invalidArgument(`partition is ${partition}: specify a number of at least 0, or omit it`);
     }
     const timestamp = timestampOf(record.exactTimestamp ?? record.timestamp ?? this.env.clock.nowMs());
-    return { topic, partition, timestamp, compression };
+    return { topic, partition, timestamp, compression, groupBytes };
   }
 
   private prepare(

@@ -10,6 +10,7 @@ import type { Accumulator } from './accumulator.ts';
 import { BrokerChannel, type ProduceOutcome } from './broker-channel.ts';
 import type { ProducerMetrics } from './producer-metrics.ts';
 import type { ProducerSettings } from './producer-options.ts';
+import { OutageRetries } from './outage-retries.ts';
 import type { PartitionQueue } from './state/partition-queue.ts';
 import type { ProducerBatch } from './state/producer-batch.ts';
 import type { ProducerState } from './state/producer-state.ts';
@@ -28,6 +29,9 @@ const METADATA_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_TOPIC_ID,
   ErrorCode.INCONSISTENT_TOPIC_ID,
 ]);
+
+/** Errors with which a broker rejects a whole batch because of single records. */
+const RECORD_ERRORS: ReadonlySet<number> = new Set([ErrorCode.INVALID_RECORD, ErrorCode.INVALID_TIMESTAMP]);
 
 /** Limits the backoff while a partition has no leader, so that a new leader is still found quickly. */
 const LEADERLESS_BACKOFF_MS = 100;
@@ -77,6 +81,7 @@ export class Sender {
   private readonly lanes = new Map<number, BrokerChannel>();
   /** The batches in flight, in send order. */
   private readonly inFlight = new Set<ProducerBatch>();
+  private readonly outages = new WeakMap<ProducerBatch, OutageRetries>();
   private isAwake = false;
   private timer: Timer | undefined;
   private timerAtMs = Number.POSITIVE_INFINITY;
@@ -128,6 +133,7 @@ export class Sender {
     const { accumulator, state, env, onIdNeeded, drops } = this.options;
     const nowMs = env.clock.monotonicMs();
     this.expire(nowMs);
+    if (this.limitsOutages) this.checkConnections();
     state?.settle();
     const drop = drops();
     if (drop !== undefined) this.drop(drop);
@@ -140,6 +146,38 @@ export class Sender {
     for (const lane of this.lanes.values()) this.send(lane);
     nextMs = Math.min(nextMs, this.nextExpiryMs());
     this.wakeAt(nextMs, nowMs);
+  }
+
+  private get limitsOutages(): boolean {
+    return this.options.settings.pace?.outageRetries !== undefined;
+  }
+
+  /** Also connects for batches that wait for a producer id or the coordinator, so that they notice an outage. */
+  private checkConnections(): void {
+    const { accumulator, cluster } = this.options;
+    const failures = new Map(Array.from(this.lanes, ([id, lane]) => [id, lane.takeConnectFailure()]));
+    for (const queue of [...accumulator.active]) {
+      const leader = cluster.metadata.partition(queue.topic, queue.partition)?.leader ?? -1;
+      const failure = failures.get(leader);
+      if (failure !== undefined) this.leaderUnavailable(queue, failure);
+      if (leader >= 0 && queue.first !== undefined && !this.maySend(queue)) this.lane(leader).isReady();
+    }
+  }
+
+  /** Counts a failure for each waiting batch, and fails those without retries, in order. */
+  private leaderUnavailable(queue: PartitionQueue, error: KafkaError): void {
+    if (!this.limitsOutages || this.closed) return;
+    const { accumulator, settings, env, onReleased } = this.options;
+    // Later records have their own retries.
+    accumulator.sealLast(queue);
+    for (const batch of [...queue.batches]) {
+      const retries = this.outages.get(batch) ?? new OutageRetries(settings.pace);
+      this.outages.set(batch, retries);
+      if (retries.mayRetry(env.clock.monotonicMs()) || batch !== queue.first) continue;
+      accumulator.discard(queue, batch);
+      this.giveUp(queue, batch, error);
+    }
+    onReleased();
   }
 
   private drop({ error, batches }: Drop): void {
@@ -297,6 +335,14 @@ export class Sender {
     } else if (errorCode === ErrorCode.MESSAGE_TOO_LARGE && batch.count > 1 && !batch.isDone) {
       this.options.metrics.split();
       accumulator.split(queue, batch);
+    } else if (
+      RECORD_ERRORS.has(errorCode) &&
+      batch.attempts === 1 &&
+      !batch.isDone &&
+      batch.hasSeveralGroups
+    ) {
+      this.options.metrics.split();
+      accumulator.splitGroups(queue, batch);
     } else this.refused(queue, batch, outcome);
   }
 
@@ -428,9 +474,10 @@ export class Sender {
         ({ topicErrors }) => {
           this.refreshFailures = 0;
           for (const queue of this.leaderless()) {
-            const errorCode = topicErrors.get(queue.topic);
-            if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED)
-              this.giveUpAll(queue, withTopic(queue, new BrokerError(errorCode, `topic ${queue.topic}`)));
+            const errorCode = topicErrors.get(queue.topic) ?? ErrorCode.LEADER_NOT_AVAILABLE;
+            const error = withTopic(queue, new BrokerError(errorCode, `topic ${queue.topic}`));
+            if (errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) this.giveUpAll(queue, error);
+            else if (topics.has(queue.topic)) this.leaderUnavailable(queue, error);
           }
         },
         (error: unknown) => {
@@ -438,6 +485,8 @@ export class Sender {
           env.log.debug('metadata refresh failed', { error });
           if (error instanceof AuthenticationError)
             for (const queue of this.leaderless()) this.giveUpAll(queue, error);
+          else if (error instanceof KafkaError)
+            for (const queue of this.leaderless()) this.leaderUnavailable(queue, error);
         },
       )
       .finally(() => {
@@ -454,7 +503,8 @@ export class Sender {
 
   /** The first backoff of a `pace` can be 0, so it must also grow while responses have no leader. */
   private refreshPauseMs(): number {
-    const pauseMs = this.pauseMs(1 + this.refreshFailures);
+    // Batches that count failed refreshes have their own backoff.
+    const pauseMs = this.pauseMs(this.limitsOutages ? 1 : 1 + this.refreshFailures);
     const { pace } = this.options.settings;
     if (pace === undefined || this.leaderlessRefreshes <= 1) return pauseMs;
     return Math.max(pauseMs, Math.min(pace.retryPauseMs(this.leaderlessRefreshes), LEADERLESS_BACKOFF_MS));

@@ -24,6 +24,8 @@ import type { Cluster } from '../cluster/cluster.ts';
 import type { TopicPartition } from '../cluster/cluster-metadata.ts';
 import { checkTopicIds, type ReadOffset, warnOfRecreated } from '../cluster/offset-topics.ts';
 import { BrokerError, isKafkaError, isRetriable, KafkaError } from '../common/kafka-error.ts';
+import type { ProducerPace } from './producer-options.ts';
+import { OutageRetries } from './outage-retries.ts';
 import type { ProducerIdAndEpoch } from './state/producer-batch.ts';
 import { NO_PRODUCER } from './state/producer-batch.ts';
 import type { GroupMembership, TransactionOffset } from './state/transaction-offsets.ts';
@@ -72,6 +74,7 @@ interface CoordinatorOptions {
   readonly cluster: Cluster;
   readonly state: TransactionState;
   readonly transactionTimeoutMs: number;
+  readonly pace?: ProducerPace | undefined;
 }
 
 /**
@@ -82,6 +85,8 @@ interface CoordinatorOptions {
 export class TransactionCoordinator {
   private readonly options: CoordinatorOptions;
   private readonly target: { readonly coordinator: 'transaction'; readonly key: string };
+  /** Called after each failure to connect, if `outageRetries` is set. */
+  readonly outageListeners = new Set<(error: KafkaError) => void>();
   private isClosed = false;
   private inFlight: RequestKind | undefined;
   /** Interrupts the backoff before the next retry. */
@@ -259,16 +264,28 @@ export class TransactionCoordinator {
   }
 
   private async repeat(kind: RequestKind, attempt: () => Promise<Attempt>): Promise<void> {
-    const { env, cluster, transactionTimeoutMs } = this.options;
+    const { env, cluster, state, pace, transactionTimeoutMs } = this.options;
     // Retry an unknown topic, because a broker may not know a new topic yet. If the topic was deleted, stop
     // early enough to abort before the transaction times out.
     const topicDeadlineMs = env.clock.monotonicMs() + transactionTimeoutMs / 4;
     let failures = 0;
     let soonRetries = 0;
+    const retries = new OutageRetries(pace);
+    const onFailure = (error: unknown): undefined => {
+      this.attemptFailed(kind, error);
+      if (pace?.outageRetries === undefined || !isKafkaError(error, 'UNREACHABLE')) return;
+      // Each waiting call has its own backoff.
+      failures = 0;
+      for (const listener of this.outageListeners) listener(error);
+      if (kind === 'init' || kind === 'end' || retries.mayRetry(env.clock.monotonicMs())) return;
+      this.throwUnlessNeeded(kind);
+      state.failAbortable(error);
+      throw error;
+    };
     if (this.isClosed) throw closed();
     for (;;) {
       this.inFlight = kind;
-      const result = await attempt().catch((error: unknown) => this.attemptFailed(kind, error));
+      const result = await attempt().catch(onFailure);
       this.inFlight = undefined;
       if (result?.errorCode === ErrorCode.NONE) return;
       if (result !== undefined) {

@@ -5,6 +5,7 @@ import { topicIdSources } from '../cluster/offset-topics.ts';
 import { invalidState, isKafkaError, KafkaError } from '../common/kafka-error.ts';
 import type { Accumulator } from './accumulator.ts';
 import type { ProducerSettings } from './producer-options.ts';
+import { OutageRetries } from './outage-retries.ts';
 import type { PartitionQueue } from './state/partition-queue.ts';
 import { ProducerState } from './state/producer-state.ts';
 import type { GroupMembership, TransactionOffset } from './state/transaction-offsets.ts';
@@ -31,6 +32,8 @@ interface Call {
 
 /** The level of `transaction.version` from which brokers add partitions implicitly (KIP-890). */
 const NEW_TRANSACTIONS = 2;
+/** Calls that reject after `outageRetries`. Not a commit: it continues, and its caller would repeat committed work. */
+const FAIL_IN_OUTAGE: ReadonlySet<string> = new Set(['initTransactions', 'abortTransaction']);
 const CHECK_OUTCOME = 'do not repeat its work, call commitTransaction() for the outcome';
 
 /**
@@ -56,7 +59,7 @@ export class Transactions {
 
   constructor(options: TransactionsOptions) {
     const { env, cluster, settings, transactionalId } = options;
-    const { transactionTimeoutMs } = settings;
+    const { transactionTimeoutMs, pace } = settings;
     this.options = options;
     this.scopes = new WorkScopes(env.log);
     this.state = new TransactionState(transactionalId, {
@@ -64,7 +67,13 @@ export class Transactions {
       nowMs: () => env.clock.monotonicMs(),
     });
     this.producer = new ProducerState(this.state);
-    this.coordinator = new TransactionCoordinator({ env, cluster, state: this.state, transactionTimeoutMs });
+    this.coordinator = new TransactionCoordinator({
+      env,
+      cluster,
+      state: this.state,
+      transactionTimeoutMs,
+      pace,
+    });
   }
 
   init(): Promise<void> {
@@ -329,13 +338,26 @@ export class Transactions {
     done: Promise<void>,
     timeoutMs = this.options.settings.maxBlockMs,
   ): Promise<void> {
-    const { env } = this.options;
+    const { env, settings } = this.options;
+    const { outageListeners } = this.coordinator;
     return new Promise((resolve, reject) => {
+      const retries = new OutageRetries(settings.pace);
+      const stopWaiting = (): void => {
+        timer.cancel();
+        outageListeners.delete(onOutage);
+      };
+      const onOutage = (error: KafkaError): void => {
+        if (retries.mayRetry(env.clock.monotonicMs())) return;
+        stopWaiting();
+        reject(error);
+      };
+      if (FAIL_IN_OUTAGE.has(operation)) outageListeners.add(onOutage);
       const timer = env.timers.after(timeoutMs, () => {
         const message = `${operation} did not complete within ${timeoutMs} ms: call it again to wait for it`;
+        stopWaiting();
         reject(new KafkaError('TIMED_OUT', message, { retriable: true }));
       });
-      done.then(resolve, reject).finally(() => timer.cancel());
+      done.then(resolve, reject).finally(stopWaiting);
     });
   }
 }

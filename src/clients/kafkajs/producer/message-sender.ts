@@ -2,14 +2,15 @@ import { isUint8Array } from 'node:util/types';
 import { getOrPut } from '../../../base/collections.ts';
 import { toInt64 } from '../../../base/int64.ts';
 import type { Env } from '../../../env/env.ts';
+import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import { COMPRESSION_NAMES } from '../../../wire/kafka/records/batch.ts';
 import type { TopicInfo } from '../../kafka/cluster/cluster-metadata.ts';
-import { isRetriable } from '../../kafka/common/kafka-error.ts';
+import { isKafkaError, isRetriable } from '../../kafka/common/kafka-error.ts';
 import { type TimestampFields, timestampFields } from '../../kafka/common/timestamp-fields.ts';
 import type { RecordMetadata as Acknowledged } from '../../kafka/producer/state/prepared-record.ts';
 import type { ProducerRecord as Outgoing } from '../../kafka/producer/state/producer-record.ts';
 import { type CompatCluster, clusterOptions, partitionsOf } from '../common/compat-cluster.ts';
-import { toKafkaJSError } from '../common/error-types.ts';
+import { protocolError, toKafkaJSError } from '../common/error-types.ts';
 import { MIN_BACKOFF_MS, retryPauseMs } from '../common/retrier.ts';
 import type { IHeaders, Message, RetryOptions } from '../types/common.ts';
 import { KafkaJSNonRetriableError, KafkaJSNumberOfRetriesExceeded } from '../types/errors.ts';
@@ -17,16 +18,32 @@ import type { PartitionerArgs, ProducerBatch, RecordMetadata, TopicMessages } fr
 import { NativeProducer } from './native-producer.ts';
 import type { ProducerTally } from './producer-tally.ts';
 import { isTimeout, SendTimeouts } from './send-timeouts.ts';
+import { type Content, maxBytesOf } from './size-limits.ts';
 
 export interface MessageSenderDependencies {
   readonly env: Env;
   readonly cluster: CompatCluster;
   readonly retry: RetryOptions;
+  /** The `retries` that the application has set. Without them, a send waits for a broker until it times out. */
+  readonly outageRetries: number | undefined;
   readonly partitioner: (args: PartitionerArgs) => number;
   readonly isIdempotent: boolean;
   /** Falsy if the application sets no limit. */
   readonly maxInFlightRequests: number | undefined;
   readonly tally: ProducerTally;
+}
+
+interface SizedMessage {
+  readonly message: Message;
+  readonly content: Content & TimestampFields;
+  readonly maxBytes: number;
+}
+
+/** The messages of one call for one partition. */
+interface Group {
+  readonly topic: string;
+  readonly partition: number;
+  readonly messages: readonly SizedMessage[];
 }
 
 /** As many records of a call as possible go in one batch, as they do in kafkajs. */
@@ -83,7 +100,7 @@ export class MessageSender {
   createProducer(
     mode: { acks: 0 | 1 | -1 } | { transactionalId: string; transactionTimeoutMs: number },
   ): NativeProducer {
-    const { env, cluster, maxInFlightRequests, retry, tally } = this.deps;
+    const { env, cluster, maxInFlightRequests, retry, outageRetries, tally } = this.deps;
     const idempotence = this.deps.isIdempotent || 'transactionalId' in mode;
     const common = clusterOptions(cluster.options, cluster.brokers);
     const maxInFlight = idempotence ? MAX_IDEMPOTENT_IN_FLIGHT : Number.POSITIVE_INFINITY;
@@ -94,7 +111,15 @@ export class MessageSender {
       pace: {
         timeouts: this.timeouts,
         retryPauseMs: (failures: number) => retryPauseMs(env, retry, failures),
+        outageRetries,
       },
+      // A retry is used up only by a connection attempt, so those must keep up with the retry backoff.
+      ...(outageRetries !== undefined && {
+        reconnectBackoffMaxMs: Math.min(
+          Math.max(MIN_BACKOFF_MS, Math.ceil(retry.initialRetryTime || 0)),
+          1000,
+        ),
+      }),
       idempotence,
       ...(maxInFlightRequests ? { maxInFlightRequests: Math.min(maxInFlightRequests, maxInFlight) } : {}),
       // kafkajs allows transactions without retries; the native producer needs at least one retry.
@@ -116,32 +141,58 @@ export class MessageSender {
     const { acks = -1, compression = 0, topicMessages = [] } = batch;
     const codec = COMPRESSION_NAMES[compression];
     if (codec === undefined) throw new KafkaJSNonRetriableError(`Invalid compression type ${compression}`);
-    const merged = merge(topicMessages);
-    const { records, acknowledged } = await this.inOrder(producer, [...merged.keys()], (topics) => {
-      throwIfEnded?.();
-      const placed = topics.flatMap((topic) => this.place(topic, merged.get(topic.name) ?? []));
-      return { records: placed, acknowledged: producer.sendMany(placed, { compression: codec }) };
+    const { sizeLimits } = producer;
+    const merged = merge(topicMessages, this.deps.env.clock.nowMs());
+    const names = [...merged.keys()];
+    const toCheck = names.filter((name) => {
+      const messages = merged.get(name) ?? [];
+      return messages.length > 1 && !messages.every(({ maxBytes }) => sizeLimits.surelyFits(name, maxBytes));
     });
+    const fits = ({ topic, messages }: Group): boolean =>
+      !toCheck.includes(topic) ||
+      !messages.some(({ content }) => sizeLimits.isTooLarge(topic, content, codec));
+    const sent = await this.inOrder(producer, names, toCheck, (topics) => {
+      throwIfEnded?.();
+      const groups = topics.flatMap((topic) => this.place(topic, merged.get(topic.name) ?? []));
+      const fitting = groups.filter(fits);
+      const { records, groupBytes } = recordsOf(fitting);
+      const acknowledged = producer.sendMany(records, { compression: codec, groupBytes });
+      return { records, acknowledged, isComplete: fitting.length === groups.length };
+    });
+    let acknowledged: Acknowledged[];
     try {
-      return reportsOf(records, await acknowledged, acks);
+      acknowledged = await sent.acknowledged;
     } catch (thrown) {
-      const error = toKafkaJSError(thrown);
-      // The native producer has used up the retries by then.
-      const { retries: retryCount = DEFAULT_RETRIES, maxRetryTime: retryTime = 30_000 } = this.deps.retry;
-      if (isRetriable(thrown)) throw new KafkaJSNumberOfRetriesExceeded(error, { retryCount, retryTime });
-      throw error;
+      if (isKafkaError(thrown, 'MESSAGE_TOO_LARGE')) sizeLimits.clear();
+      throw this.errorAfterRetries(thrown);
     }
+    if (!sent.isComplete) throw protocolError(ErrorCode.MESSAGE_TOO_LARGE);
+    return reportsOf(sent.records, acknowledged, acks);
   }
 
-  /** Calls `handOver` with the metadata of the topics, after the earlier calls for any of them. */
+  /** Converts the error of a call for which the native producer has used up the retries. */
+  private errorAfterRetries(thrown: unknown): Error {
+    const error = toKafkaJSError(thrown);
+    const { retries: retryCount = DEFAULT_RETRIES, maxRetryTime: retryTime = 30_000 } = this.deps.retry;
+    return isRetriable(thrown) ? new KafkaJSNumberOfRetriesExceeded(error, { retryCount, retryTime }) : error;
+  }
+
+  /** Calls `handOver` with the metadata of the topics, after the earlier calls for any of them. Refreshes the size limits of `toCheck` first. */
   private inOrder<T>(
     producer: NativeProducer,
     names: readonly string[],
+    toCheck: readonly string[],
     handOver: (topics: readonly TopicInfo[]) => T,
   ): T | Promise<T> {
     const known = names.flatMap((name) => (this.tails.has(name) ? [] : (producer.knownTopic(name) ?? [])));
-    if (known.length === names.length) return handOver(known);
-    const topics = Promise.all(names.map((name) => producer.lookUpTopic(name)));
+    if (known.length === names.length && toCheck.length === 0) return handOver(known);
+    const topics = Promise.all(
+      names.map(async (name) => {
+        const topic = producer.knownTopic(name) ?? (await producer.lookUpTopic(name));
+        if (toCheck.includes(name)) await producer.sizeLimits.refresh(name);
+        return topic;
+      }),
+    );
     const earlier = names.map((name) => this.tails.get(name));
     const done = Promise.allSettled([topics, Promise.all(earlier)]).then(async () => handOver(await topics));
     const tail = Promise.allSettled([done]).then(() => {
@@ -151,25 +202,42 @@ export class MessageSender {
     return done;
   }
 
-  private place(info: TopicInfo, messages: readonly Message[]): Outgoing<Buffer | string, Buffer | string>[] {
+  private place(info: TopicInfo, messages: readonly SizedMessage[]): Group[] {
     const { name: topic } = info;
     const partitionMetadata = partitionsOf(info);
-    const nowMs = this.deps.env.clock.nowMs();
-    return messages.map((message) => {
-      const partition = Number(this.deps.partitioner({ topic, partitionMetadata, message }));
-      return { topic, partition, ...contentOf(message, nowMs) };
-    });
+    const byPartition = new Map<number, SizedMessage[]>();
+    for (const sized of messages) {
+      const partition = Number(this.deps.partitioner({ topic, partitionMetadata, message: sized.message }));
+      getOrPut(byPartition, partition, () => []).push(sized);
+    }
+    return Array.from(byPartition, ([partition, list]) => ({ topic, partition, messages: list }));
   }
 }
 
 /** The messages of each topic, in the order in which the topics first appear. */
-function merge(topicMessages: readonly TopicMessages[]): Map<string, Message[]> {
-  const merged = new Map<string, Message[]>();
+function merge(topicMessages: readonly TopicMessages[], nowMs: number): Map<string, SizedMessage[]> {
+  const merged = new Map<string, SizedMessage[]>();
   for (const { topic, messages } of topicMessages) {
     const list = getOrPut(merged, topic, () => []);
-    for (const message of messages) list.push(message);
+    for (const message of messages) {
+      const content = contentOf(message, nowMs);
+      list.push({ message, content, maxBytes: maxBytesOf(content) });
+    }
   }
   return merged;
+}
+
+function recordsOf(groups: readonly Group[]) {
+  const records: Outgoing<Buffer | string, Buffer | string>[] = [];
+  const groupBytes: number[] = [];
+  for (const { topic, partition, messages } of groups) {
+    const bytes = messages.reduce((sum, { maxBytes }) => sum + maxBytes, 0);
+    for (const [index, { content }] of messages.entries()) {
+      records.push({ topic, partition, ...content });
+      groupBytes.push(index === 0 ? bytes : 0);
+    }
+  }
+  return { records, groupBytes };
 }
 
 function contentOf(message: Message, nowMs: number) {

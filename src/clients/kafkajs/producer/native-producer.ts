@@ -3,14 +3,16 @@ import type { Env } from '../../../env/env.ts';
 import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
 import { EndTxnRequest, EndTxnResponse } from '../../../wire/kafka/messages/26-end-txn.ts';
 import type { TopicInfo } from '../../kafka/cluster/cluster-metadata.ts';
-import { BrokerError } from '../../kafka/common/kafka-error.ts';
+import { BrokerError, isKafkaError, isRetriable } from '../../kafka/common/kafka-error.ts';
 import { Producer } from '../../kafka/producer/producer.ts';
 import type { ProducerOptions } from '../../kafka/producer/producer-options.ts';
+import { OutageRetries } from '../../kafka/producer/outage-retries.ts';
 import type { ProducerIdAndEpoch } from '../../kafka/producer/state/producer-batch.ts';
 import { isFencing, toKafkaJSError } from '../common/error-types.ts';
 import { Bail, createRetrier } from '../common/retrier.ts';
 import type { RetryOptions } from '../types/common.ts';
 import { KafkaJSMetadataNotLoaded, KafkaJSNumberOfRetriesExceeded } from '../types/errors.ts';
+import { SizeLimits } from './size-limits.ts';
 
 type Options = ProducerOptions & { readonly deliveryTimeoutMs: number };
 
@@ -32,6 +34,7 @@ const END_TXN_VERSIONS = { min: 0, max: 4 };
 
 /** The native producer, with what the facade needs beyond its public methods. */
 export class NativeProducer extends Producer {
+  readonly sizeLimits: SizeLimits = new SizeLimits(this.cluster);
   private readonly given: Options;
   private readonly retry: RetryOptions;
   private readonly lookups = new Map<string, Promise<TopicInfo>>();
@@ -117,7 +120,12 @@ export class NativeProducer extends Producer {
   private async checkEpoch(producer: ProducerIdAndEpoch): Promise<ProducerIdAndEpoch> {
     const { cluster } = this;
     const { transactionalId = '' } = this.given;
-    return cluster.retry(async () => {
+    const retries = new OutageRetries(this.given.pace);
+    const isTransient = (error: unknown): boolean =>
+      isKafkaError(error, 'UNREACHABLE')
+        ? retries.mayRetry(cluster.env.clock.monotonicMs())
+        : isRetriable(error);
+    const attempt = async (): Promise<ProducerIdAndEpoch> => {
       const { errorCode } = await cluster.request(
         { coordinator: 'transaction', key: transactionalId },
         { request: EndTxnRequest, response: EndTxnResponse },
@@ -130,7 +138,8 @@ export class NativeProducer extends Producer {
       if (!isFenced && !errorOf(errorCode).retriable) return producer;
       cluster.coordinatorMoved('transaction', transactionalId, errorCode);
       throw new BrokerError(errorCode, `transactional id ${transactionalId}`);
-    });
+    };
+    return cluster.retry(attempt, { isTransient });
   }
 
   private requestTopic(name: string): Promise<TopicInfo> {

@@ -95,6 +95,7 @@ export class CompatProducer implements Producer {
       cluster: deps.cluster,
       retry: idempotent ? { retries: Number.MAX_SAFE_INTEGER, ...deps.retry } : deps.retry,
       partitioner: partitionerWith(deps.env.random, config.createPartitioner)(),
+      outageRetries: deps.retry.retries ?? undefined,
       isIdempotent: idempotent,
       maxInFlightRequests: config.maxInFlightRequests,
       tally: new ProducerTally(),

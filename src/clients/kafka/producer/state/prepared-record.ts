@@ -45,6 +45,11 @@ export interface RecordPlace {
   readonly timestamp: Int64;
   /** Default: the producer's codec. */
   readonly compression?: CompressionName | undefined;
+  /**
+   * On the first record of a group, the size of the group; otherwise 0. A group is consecutive records of a partition
+   * that share a batch if they fit in one, and that do not fail because of another group's invalid record.
+   */
+  readonly groupBytes?: number | undefined;
 }
 
 const NO_HEADERS: readonly RecordHeaderBytes[] = [];
@@ -68,6 +73,7 @@ export class PreparedRecord {
   readonly headers: readonly RecordHeaderBytes[];
   /** An upper bound of its size in a batch. */
   readonly maxBytes: number;
+  readonly groupBytes: number;
   readonly receipt: Receipt;
   readonly slot: number;
 
@@ -86,6 +92,7 @@ export class PreparedRecord {
     this.partition = where.partition;
     this.timestamp = where.timestamp;
     this.compression = where.compression;
+    this.groupBytes = where.groupBytes ?? 0;
     this.key = key;
     this.value = value;
     this.valueBytes =

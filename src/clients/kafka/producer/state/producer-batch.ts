@@ -137,7 +137,7 @@ export class ProducerBatch {
   append(record: PreparedRecord): void {
     assert(this.packed === undefined && !this.settled, 'cannot append to a sealed batch');
     const growth = this.growthFor(record);
-    if (growth > 0) this.grow(growth);
+    if (growth > 0) this.resize(this.memory.length + growth);
     const { records } = this;
     const { timestamp } = record;
     if (records.length === 0) {
@@ -200,6 +200,33 @@ export class ProducerBatch {
       }
       batch.append(record);
     }
+    return this.replaceBy(batches);
+  }
+
+  get hasSeveralGroups(): boolean {
+    return this.records.some(({ groupBytes }, index) => index > 0 && groupBytes > 0);
+  }
+
+  /** Like {@link split}, but into two batches with half of the groups each. */
+  splitGroups(createBatch: (bytes: number) => ProducerBatch): ProducerBatch[] {
+    const starts = this.records.flatMap(({ groupBytes }, index) =>
+      index > 0 && groupBytes > 0 ? [index] : [],
+    );
+    const middle = starts[starts.length >> 1];
+    const halves = [this.records.slice(0, middle), this.records.slice(middle)].map((records) => {
+      const half = createBatch(records.reduce((bytes, { maxBytes }) => bytes + maxBytes, BATCH_OVERHEAD));
+      for (const record of records) half.append(record);
+      return half;
+    });
+    return this.replaceBy(halves);
+  }
+
+  /** Shrinks the buffer of an open batch to its content. */
+  trim(): void {
+    this.resize(this.end);
+  }
+
+  private replaceBy(batches: ProducerBatch[]): ProducerBatch[] {
     if (this.hasSequence) {
       let sequence = this.firstSequence;
       for (const part of batches) {
@@ -283,10 +310,10 @@ export class ProducerBatch {
     this.waiters = undefined;
   }
 
-  private grow(bytes: number): void {
-    const larger = Buffer.allocUnsafeSlow(this.memory.length + bytes);
-    this.memory.copy(larger, 0, 0, this.end);
-    this.memory = larger;
+  private resize(bytes: number): void {
+    const resized = Buffer.allocUnsafeSlow(bytes);
+    this.memory.copy(resized, 0, 0, this.end);
+    this.memory = resized;
   }
 
   private sign(packed: Buffer): void {
