@@ -157,7 +157,9 @@ export class MessageSender {
       const fitting = groups.filter(fits);
       const { records, groupBytes } = recordsOf(fitting);
       const acknowledged = producer.sendMany(records, { compression: codec, groupBytes });
-      return { records, acknowledged, isComplete: fitting.length === groups.length };
+      const isComplete = fitting.length === groups.length;
+      if (!isComplete) producer.messageTooLarge();
+      return { records, acknowledged, isComplete };
     });
     let acknowledged: Acknowledged[];
     try {

@@ -4,9 +4,9 @@ import { ErrorCode, errorOf } from '../../../wire/kafka/errors.ts';
 import { EndTxnRequest, EndTxnResponse } from '../../../wire/kafka/messages/26-end-txn.ts';
 import type { TopicInfo } from '../../kafka/cluster/cluster-metadata.ts';
 import { BrokerError, isKafkaError, isRetriable } from '../../kafka/common/kafka-error.ts';
+import { OutageRetries } from '../../kafka/producer/outage-retries.ts';
 import { Producer } from '../../kafka/producer/producer.ts';
 import type { ProducerOptions } from '../../kafka/producer/producer-options.ts';
-import { OutageRetries } from '../../kafka/producer/outage-retries.ts';
 import type { ProducerIdAndEpoch } from '../../kafka/producer/state/producer-batch.ts';
 import { isFencing, toKafkaJSError } from '../common/error-types.ts';
 import { Bail, createRetrier } from '../common/retrier.ts';
@@ -89,6 +89,11 @@ export class NativeProducer extends Producer {
       if (predecessor.canBumpEpoch) transactions.producer.setProducer(producer);
     }
     await this.initTransactions();
+  }
+
+  /** Fails the open transaction, as the broker's rejection of an oversized message would. */
+  messageTooLarge(): void {
+    this.transactions?.fail(new BrokerError(ErrorCode.MESSAGE_TOO_LARGE, 'a message of the transaction'));
   }
 
   protected override recordRefused(): void {

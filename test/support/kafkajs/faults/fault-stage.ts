@@ -19,7 +19,9 @@ interface Client {
 /** The class of an error, its protocol error type, and the same for its cause. */
 export function describeError(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  const { name, type, cause } = error as Error & { type?: string };
+  const { type, cause } = error as Error & { type?: string };
+  // Timing decides whether a socket is closed or reset.
+  const name = error.name.replace('ConnectionClosedError', 'ConnectionError');
   const own = type === undefined ? name : `${name} ${type}`;
   const hasCause = cause instanceof Error && cause.name.startsWith('KafkaJS');
   return hasCause ? `${own} caused by ${describeError(cause)}` : own;

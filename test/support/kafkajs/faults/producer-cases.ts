@@ -1,6 +1,6 @@
 import type * as kafkajs from 'kafkajs';
 import type { Fault, KafkaEffects } from '../../../../src/testkit/index.ts';
-import type { FaultCase } from './comparison.ts';
+import type { Difference, FaultCase } from './comparison.ts';
 import { type FaultStage, SHORT_RETRY, TOPIC } from './fault-stage.ts';
 
 export type Effect = (on: KafkaEffects) => Fault;
@@ -8,6 +8,13 @@ export type Effect = (on: KafkaEffects) => Fault;
 /** Outlasts a restart or an election on a loaded machine. */
 export const LONG_RETRY = { ...SHORT_RETRY, retries: 200 };
 const TOO_LARGE = 'KafkaJSProtocolError MESSAGE_TOO_LARGE';
+
+const EXCEEDED = 'KafkaJSNumberOfRetriesExceeded caused by KafkaJSConnectionError';
+export const OUTAGE_ERROR: Difference = {
+  entry: 'A send that has used up its retries rejects with',
+  facade: { send: EXCEEDED },
+  kafkajs: { send: 'KafkaJSNonRetriableError caused by KafkaJSConnectionError' },
+};
 
 export const send = (sender: Pick<kafkajs.Producer, 'send'>, ...values: string[]): Promise<unknown> =>
   sendMessages(
@@ -62,6 +69,7 @@ function produceFault(name: string, effect: Effect, config: kafkajs.ProducerConf
 function outage(name: string, config: kafkajs.ProducerConfig, hasSent = true): FaultCase {
   return {
     name,
+    differences: hasSent ? [OUTAGE_ERROR] : [],
     async play(stage) {
       const producer = await connected(stage, config);
       if (hasSent) await send(producer, 'before');
@@ -199,7 +207,16 @@ export const PRODUCER_CASES: readonly FaultCase[] = [
   },
   {
     name: 'a send fails while its partition has no leader',
-    cluster: { brokers: 2, topics: { [TOPIC]: { replicationFactor: 1 } } },
+    differences: [
+      {
+        entry: OUTAGE_ERROR.entry,
+        facade: {
+          send: 'KafkaJSNumberOfRetriesExceeded caused by KafkaJSProtocolError LEADER_NOT_AVAILABLE',
+        },
+        kafkajs: {},
+      },
+    ],
+    cluster: { brokers: 2, topics: { [TOPIC]: { replicas: 1 } } },
     async play(stage) {
       const producer = await connected(stage);
       await send(producer, 'before');
@@ -218,6 +235,13 @@ export const PRODUCER_CASES: readonly FaultCase[] = [
   },
   {
     name: 'a producer disconnects during an outage, and connects only after it',
+    differences: [
+      {
+        entry: '`connect` needs a response from a broker',
+        facade: { connect: EXCEEDED, send: 'KafkaJSError', events: ['CONNECT', 'DISCONNECT', 'CONNECT'] },
+        kafkajs: {},
+      },
+    ],
     async play(stage) {
       const producer = await connected(stage);
       await send(producer, 'before');
@@ -248,7 +272,7 @@ export const PRODUCER_CASES: readonly FaultCase[] = [
       const producer = await connected(stage);
       const fault = stage.on('Produce').delay(300);
       const sent = stage.step('send', () => send(producer, 'a'));
-      await fault.hit(1, { timeout: 60_000 });
+      await fault.hit(1, { within: 60_000 });
       await Promise.all([sent, stage.step('disconnect', () => producer.disconnect())]);
       await stage.noteWritten();
     },

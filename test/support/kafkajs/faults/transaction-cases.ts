@@ -1,13 +1,28 @@
 import type * as kafkajs from 'kafkajs';
 import type { ApiName } from '../../../../src/wire/kafka/apis.ts';
-import type { FaultCase } from './comparison.ts';
+import type { Difference, FaultCase } from './comparison.ts';
 import { type FaultStage, SHORT_RETRY, TOPIC } from './fault-stage.ts';
-import { brokerDown, connected, type Effect, LONG_RETRY, send } from './producer-cases.ts';
+import { brokerDown, connected, type Effect, LONG_RETRY, OUTAGE_ERROR, send } from './producer-cases.ts';
 
 const OFFSETS = {
   consumerGroupId: 'billing',
   topics: [{ topic: TOPIC, partitions: [{ partition: 0, offset: '1' }] }],
 };
+
+const RETRIES = 'Transaction calls retry for up to 1 minute';
+const NOT_COORDINATOR = 'KafkaJSProtocolError NOT_COORDINATOR_FOR_GROUP';
+const unreachable = (label: string): Difference => ({
+  entry: RETRIES,
+  facade: { [label]: 'KafkaJSConnectionError' },
+  kafkajs: {},
+});
+const notCommitted = (entry: string): Difference => ({
+  entry,
+  facade: { commit: 'KafkaJSNonRetriableError', written: [] },
+  kafkajs: { commit: 'resolved' },
+});
+const moved: Effect = (on) => on.error('NOT_COORDINATOR');
+const lost: Effect = (on) => on.disconnect({ when: 'after' });
 
 const transactional = (stage: FaultStage, retry = LONG_RETRY): Promise<kafkajs.Producer> =>
   connected(stage, { transactionalId: 'checkout', retry });
@@ -19,9 +34,12 @@ async function write(producer: kafkajs.Producer, value: string): Promise<void> {
   await transaction.commit();
 }
 
-/** Runs a whole transaction while one of its requests fails once. */
-function requestFault(api: ApiName, what: string, effect: Effect): FaultCase {
+/** Runs a whole transaction while one of its requests fails once. With `kafkajsError`, only the facade retries it. */
+function requestFault(api: ApiName, what: string, effect: Effect, kafkajsError?: string): FaultCase {
+  const facade = { transaction: 'resolved', written: ['a'] };
   return {
+    differences:
+      kafkajsError === undefined ? [] : [{ entry: RETRIES, facade, kafkajs: { transaction: kafkajsError } }],
     name: `a transaction whose ${api} request ${what}`,
     async play(stage) {
       const producer = await transactional(stage);
@@ -36,12 +54,13 @@ function requestFault(api: ApiName, what: string, effect: Effect): FaultCase {
 function outage(name: string, call: (transaction: kafkajs.Transaction) => Promise<unknown>): FaultCase {
   return {
     name: `${name} of a transaction fails while the broker is down, and disconnect returns`,
+    differences: [name === 'send' ? OUTAGE_ERROR : unreachable(name)],
     async play(stage) {
       const producer = await transactional(stage, SHORT_RETRY);
       const transaction = await producer.transaction();
       await send(transaction, 'a');
       await brokerDown(stage);
-      await stage.step('call', () => call(transaction));
+      await stage.step(name, () => call(transaction));
       await stage.step('disconnect', () => producer.disconnect());
       await stage.noteWritten();
     },
@@ -57,21 +76,21 @@ const APIS = [
 ] as const;
 
 export const TRANSACTION_CASES: readonly FaultCase[] = [
-  ...APIS.map((api) =>
-    requestFault(api, 'reaches a former coordinator', (on) => on.error('NOT_COORDINATOR')),
-  ),
+  ...APIS.slice(0, 2).map((api) => requestFault(api, 'reaches a former coordinator', moved)),
+  ...APIS.slice(2).map((api) => requestFault(api, 'reaches a former coordinator', moved, NOT_COORDINATOR)),
   ...APIS.map((api) =>
     requestFault(api, 'is denied', (on) => on.error('TRANSACTIONAL_ID_AUTHORIZATION_FAILED')),
   ),
-  ...(['AddPartitionsToTxn', 'Produce', 'EndTxn'] as const).map((api) =>
-    requestFault(api, 'loses its response', (on) => on.disconnect({ when: 'after' })),
-  ),
+  requestFault('AddPartitionsToTxn', 'loses its response', lost),
+  requestFault('Produce', 'loses its response', lost),
+  requestFault('EndTxn', 'loses its response', lost, 'KafkaJSConnectionError'),
   requestFault('EndTxn', 'is slow', (on) => on.delay(200)),
   outage('send', (transaction) => send(transaction, 'b')),
   outage('sendOffsets', (transaction) => transaction.sendOffsets(OFFSETS)),
   outage('abort', (transaction) => transaction.abort()),
   {
     name: 'the first transaction cannot begin while the broker is down',
+    differences: [unreachable('call')],
     async play(stage) {
       const producer = await transactional(stage, SHORT_RETRY);
       await brokerDown(stage);
@@ -80,7 +99,14 @@ export const TRANSACTION_CASES: readonly FaultCase[] = [
     },
   },
   {
-    name: 'a commit while the broker is down',
+    name: 'a commit waits for a broker that is down',
+    differences: [
+      {
+        entry: RETRIES,
+        facade: { 'during the outage': 'pending', 'after the outage': 'resolved', written: ['a'] },
+        kafkajs: {},
+      },
+    ],
     async play(stage) {
       const transaction = await (await transactional(stage, SHORT_RETRY)).transaction();
       await send(transaction, 'a');
@@ -104,7 +130,8 @@ export const TRANSACTION_CASES: readonly FaultCase[] = [
     },
   },
   {
-    name: 'a commit after disconnect and connect',
+    name: 'a commit fails after disconnect and connect',
+    differences: [notCommitted('and aborts an open transaction')],
     async play(stage) {
       const producer = await transactional(stage);
       const transaction = await producer.transaction();
@@ -116,7 +143,8 @@ export const TRANSACTION_CASES: readonly FaultCase[] = [
     },
   },
   {
-    name: 'a commit after a send that the broker refused',
+    name: 'a commit fails after a send that the broker refused',
+    differences: [notCommitted('its transaction can only be aborted')],
     async play(stage) {
       const transaction = await (await transactional(stage)).transaction();
       await send(transaction, 'a');

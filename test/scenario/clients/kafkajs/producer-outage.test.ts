@@ -1,0 +1,74 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { Trial } from '../../../support/kafkajs/kafkajs-trial.ts';
+import { KafkaJSWorld } from '../../../support/kafkajs/kafkajs-world.ts';
+
+const EXCEEDED = { name: 'KafkaJSNumberOfRetriesExceeded' };
+
+describe('the producer of the kafkajs facade in an outage', { timeout: 120_000 }, () => {
+  /** Runs a program, and compares the committed values. */
+  function scenario(name: string, written: string[], program: (t: Trial) => Promise<void>): void {
+    it(name, async (context) => {
+      const world = new KafkaJSWorld(1);
+      context.after(() => world.cluster.end());
+      const t = new Trial(world, 'orders');
+      await world.run(async () => {
+        await world.cluster.start(1);
+        await t.topic(1);
+        await program(t);
+        await t.consume();
+        assert.deepEqual(
+          t.seen.map(({ value }) => String(value).trim()),
+          written,
+        );
+        await t.end();
+      });
+    });
+  }
+
+  const record = (t: Trial, ...values: string[]) =>
+    t.record({ messages: values.map((value) => ({ value })) });
+
+  async function during(t: Trial, outage: () => Promise<unknown>): Promise<void> {
+    await t.world.cluster.stop(1);
+    await t.world.sim.advance(100);
+    await outage();
+    await t.world.cluster.startBroker(1);
+  }
+
+  scenario('a send without a retry option survives a minute', ['a', 'b'], async (t) => {
+    const producer = await t.producer();
+    await producer.send(record(t, 'a'));
+    let sent: unknown;
+    await during(t, () => {
+      sent = producer.send(record(t, 'b'));
+      return t.world.sim.advance(60_000);
+    });
+    await sent;
+  });
+
+  scenario('each send has its own retries and backoff', ['a', 'c'], async (t) => {
+    const producer = await t.producer({ retry: { retries: 3, initialRetryTime: 1000, factor: 0 } });
+    await producer.send(record(t, 'a'));
+    await during(t, async () => {
+      const fail = () => t.failsAfterMs(() => producer.send(record(t, 'b')));
+      for (const ms of await Promise.all([fail(), t.world.sleep(t.name, 5000).then(fail)]))
+        assert.ok(ms !== undefined && ms >= 7000 && ms <= 12_000, `failed after ${ms} ms`);
+    });
+    await producer.send(record(t, 'c'));
+  });
+
+  scenario('a transaction succeeds after a send and an abort have failed', ['c'], async (t) => {
+    const producer = await t.producer({ transactionalId: t.name, retry: { retries: 2 } });
+    const first = await producer.transaction();
+    await first.send(record(t, 'a'));
+    await during(t, async () => {
+      await assert.rejects(first.send(record(t, 'b')), EXCEEDED);
+      for (const call of [() => first.abort(), () => producer.transaction()])
+        assert.ok(Number(await t.failsAfterMs(call)) < 5000);
+    });
+    const next = await producer.transaction();
+    await next.send(record(t, 'c'));
+    await next.commit();
+  });
+});
