@@ -9,6 +9,11 @@ import { decodeManifest, type Manifest, manifestTopic } from './manifest.ts';
 
 /** How long a start waits to read the manifest, and to store it. */
 const TIMEOUT_MS = 5000;
+/**
+ * A topic with this many partitions and no record is a manifest without topics, which pattern subscriptions do not
+ * receive. An empty topic with one partition is left by a failed write, and says nothing.
+ */
+const EMPTY_MANIFEST_PARTITIONS = 2;
 
 /** Rejects after `TIMEOUT_MS` or when the caller aborts, and then aborts the signal that `work` was given. */
 export async function withManifestTimeout<T>(
@@ -31,7 +36,7 @@ export async function withManifestTimeout<T>(
   }
 }
 
-/** The last record of the manifest's topic, which must exist. Undefined if it is empty. */
+/** The manifest's topic must exist. Undefined if no manifest has been stored in it. */
 export async function readManifest(
   access: Access,
   admin: Admin,
@@ -41,6 +46,10 @@ export async function readManifest(
   const call = access.signal === undefined ? {} : { signal: access.signal };
   const [latest] = (await admin.listOffsets([{ at: 'latest', ...partition }], call)).values();
   const end = latest?.offset ?? 0;
+  if (end === 0) {
+    const [topic] = (await admin.describeTopics([partition.topic], call)).values();
+    return topic?.partitions.length === EMPTY_MANIFEST_PARTITIONS ? { version: 1, topics: [] } : undefined;
+  }
   const record = await firstRecord(access, [{ start: Math.max(0, end - 1), end, ...partition }]);
   return record && decodeManifest(applicationId, String(record.value));
 }
@@ -59,9 +68,10 @@ export async function writeManifest(
   const { env, cluster } = access;
   const { applicationId, replicationFactor, exists } = options;
   const name = manifestTopic(applicationId);
+  const needsRecord = exists || manifest.topics.length > 0;
   const topic = {
     name,
-    partitions: 1,
+    partitions: needsRecord ? 1 : EMPTY_MANIFEST_PARTITIONS,
     configs: { 'cleanup.policy': 'compact' },
     ...(replicationFactor === undefined ? {} : { replicationFactor }),
   };
@@ -69,7 +79,8 @@ export async function writeManifest(
   try {
     await withManifestTimeout(access, async ({ signal }) => {
       if (!exists) await ensureTopics(env, admin, [topic], { signal });
-      await producer.send({ topic: name, partition: 0, key: 'manifest', value: JSON.stringify(manifest) });
+      if (needsRecord)
+        await producer.send({ topic: name, partition: 0, key: 'manifest', value: JSON.stringify(manifest) });
     });
   } catch (error) {
     if (access.signal?.aborted) throw error;

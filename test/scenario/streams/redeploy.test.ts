@@ -173,6 +173,31 @@ describe('a stateless application', () => {
     return warnings.join('\n');
   }
 
+  withBroker(
+    'stores its manifest without a record, until it gets a store',
+    async ({ env, admin, producer }) => {
+      const read = () => readManifest({ env, cluster: CONNECTION }, admin, 'app');
+      await admin.createTopics([{ name: 'a' }]);
+      await runOnce(env, stateless);
+      await admin.createTopics([{ name: 'app-audit-changelog' }]);
+      await producer.send({ ...RECORD, topic: 'app-audit-changelog' });
+      await runOnce(env, stateless);
+      const [end] = (await admin.listOffsets([{ topic: MANIFEST, partition: 0, at: 'latest' }])).values();
+      assert.equal(end?.offset, 0);
+      assert.deepEqual(await read(), { version: 1, topics: [] });
+      await runOnce(env, counting('a'));
+      assert.deepEqual(
+        (await read())?.topics.map(({ name }) => name),
+        ['app-a-changelog'],
+      );
+    },
+  );
+
+  withBroker('is not assumed if the write of a manifest has failed', async ({ env, admin }) => {
+    await admin.createTopics([{ name: MANIFEST, partitions: 1 }]);
+    assert.equal(await readManifest({ env, cluster: CONNECTION }, admin, 'app'), undefined);
+  });
+
   for (const failure of ['store', 'read'])
     withBroker(
       `starts with a warning if it cannot ${failure} the manifest because a broker is offline`,
