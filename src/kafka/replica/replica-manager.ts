@@ -53,7 +53,7 @@ export interface ReplicaManagerOptions {
   /** Maximum in-memory size of one decompressed batch. */
   readonly uncompressedLimitBytes: number;
   /** `streamkeeper.validation.max.threads` */
-  readonly maxValidationThreads?: number;
+  readonly maxValidationThreads?: number | undefined;
   /** The current `transaction.partition.verification.enable`. */
   readonly verifiesTransactions: () => boolean;
   /** `replica.lag.time.max.ms` */

@@ -42,6 +42,13 @@ import type { KeyedOutput, ProcessOptions, ProcessorFactory, ValueOutput } from 
 declare const TYPES: unique symbol;
 declare const STORE: unique symbol;
 declare const MISSING: unique symbol;
+declare const LOST: unique symbol;
+
+/**
+ * A stream that knows a serde can replace one that has lost it, which the compiler cannot derive from `OptionsParameter`.
+ * With `-?` in an interface's first member, it compares the members instead of requiring equal type arguments.
+ */
+type ComparedByMembers<Lost extends Part> = { [Name in Lost]-?: true };
 
 /** The argument of a join or merge. The property exists only for the compiler. */
 interface Operand<Kind, in out K, out V, out Lost> {
@@ -120,6 +127,7 @@ export interface GlobalTable<K, V>
 
 export interface Stream<K, V, Lost extends Part = never>
   extends Operand<'stream', Plain<K>, Row<K, V>, Lost> {
+  [LOST]?(parts: ComparedByMembers<Lost>): void;
   /** A type guard on the record narrows the stream's key and value. */
   filter<R extends StreamRecord<K, V>>(
     test: (record: StreamRecord<K, V>) => record is R,
@@ -175,7 +183,7 @@ export interface Stream<K, V, Lost extends Part = never>
   groupByKey(options: Named & SerdeOptions<K, V, Lost | 'value'>): Grouped<K & {}, V>;
   groupByKey(
     ...options: OptionsParameter<Named & SerdeOptions<K, V, 'key' extends Lost ? Lost : never>>
-  ): Grouped<K & {}, V, 'key' extends Lost ? never : Lost>;
+  ): Grouped<K & {}, V, Exclude<Lost, 'key'>>;
   /** Treats each record as the new value of its key. */
   toTable(
     options: StateOptions & VersionedOptions & SerdeOptions<K, V, Lost>,
@@ -273,6 +281,7 @@ type ValueOptions<O, V, Lost> = OptionsParameter<O & Require<{ readonly value: S
 
 /** Without windows, records whose value is null are dropped. */
 export interface Grouped<K, V, Lost extends Part = never> extends Operand<'grouped', Plain<K>, V, Lost> {
+  [LOST]?(parts: ComparedByMembers<Lost>): void;
   count(options?: StateOptions): StoredTable<K, bigint>;
   reduce(
     reducer: Aggregator<K, V & {}, Plain<V>>,
@@ -301,6 +310,7 @@ type WindowedAggregate<K, A, W> = WindowedStateOptions &
 
 /** With tumbling, hopping and session windows, null values are aggregated too, as in Kafka Streams. */
 export interface WindowedGrouped<K, V, Lost extends Part, W extends Windows> {
+  [LOST]?(parts: ComparedByMembers<Lost>): void;
   /** Emits only the final result of each window, when it closes. Default: every update. */
   emitOnClose(): WindowedGrouped<K, V, Lost, W>;
   count(options?: WindowedStateOptions): WindowedTable<K, bigint, W>;

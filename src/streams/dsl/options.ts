@@ -74,9 +74,12 @@ type RequiredName<O> = { [Name in keyof O]-?: undefined extends O[Name] ? never 
 
 declare const MISSING: unique symbol;
 
-/** No value has this type. It makes the compiler name the option, instead of counting the arguments. */
-interface MissingOption<Name> {
-  readonly [MISSING]: Name;
+/**
+ * No value has this type. It makes the compiler name the option, instead of counting the arguments. Like the options
+ * themselves, it is assignable to a parameter that requires fewer of them.
+ */
+interface MissingOption<Name> extends Named {
+  readonly [MISSING]: (name: Name) => void;
 }
 
 export interface Named {

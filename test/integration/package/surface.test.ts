@@ -11,11 +11,16 @@ import { brokenFacts } from '../../../tools/surface/facts.ts';
 import { recordTypes } from '../../../tools/surface/types.ts';
 import { ensureBuilt } from '../../support/built.ts';
 import { ROOT } from '../../support/paths.ts';
+import { compilePrograms, hasProgram } from './type-programs.ts';
 
 ensureBuilt();
 
-/** Of 4.x, and our own. */
-const KEYS_BEYOND_39 = Object.keys(allBrokerDefs).filter((key) => !Object.hasOwn(brokerDefs, key));
+const TYPES_OF_4 = readFileSync(join(ROOT, 'test/golden/releases/4/surface/types.txt'), 'utf8');
+
+/** Of 4.x, and our own up to release 4. Later keys are optional. */
+const KEYS_BEYOND_39 = Object.keys(allBrokerDefs).filter(
+  (key) => !Object.hasOwn(brokerDefs, key) && TYPES_OF_4.includes(`\nBrokerConfig.${camelCase(key)} `),
+);
 
 /** The default of the new option `schemaRegistry`. The ports of ZooKeeper and the broker are unchanged. */
 const REGISTRY_PORT = 'embedded port is: +8081';
@@ -73,7 +78,7 @@ const COMPATIBLE_WITH_1 = [
 ];
 
 const REGISTRY_CLIENT = [
-  // The result extends that type.
+  // The result extends that type. A variable that also takes other serdes must be declared as `AsyncSerde`.
   ...['avro', 'jsonSchema', 'protobuf'].map((name) => `${name}Serde() is: -AsyncSerde<T> +StorableSerde<T>`),
   // They take an extension of that type, whose further members are optional.
   ...['decode', 'decodeJson'].map((name) => `SchemaRegistry.${name}(1) takes: -DecodeOptions`),
@@ -82,9 +87,7 @@ const REGISTRY_CLIENT = [
 ];
 
 /** Programs get the configuration from `loadBrokerConfig`, which fills these in. */
-const KEYS_SINCE_4 =
-  '+streamkeeperKafkaVersion +streamkeeperQueuedMaxProduceBytes +streamkeeperReplicaRecoveryWaitMs +streamkeeperValidationMaxThreads';
-const CONFIG_SINCE_3 = `BrokerConfig needs: +streamkeeperApiVersions ${KEYS_SINCE_4}`;
+const CONFIG_SINCE_3 = 'BrokerConfig needs: +streamkeeperApiVersions';
 
 /** Differences from release 2 that break no program. */
 const COMPATIBLE_WITH_2 = [
@@ -141,6 +144,12 @@ const STREAMS_SERDES = [
   'Stream.leftJoin(1)(1) is: +NoInfer<RightValue<Kind, W>>',
 ];
 
+/** They let a stream that knows a serde replace one that has lost it. */
+const LOST_SERDES = [
+  // The types differ only if both serdes are lost, and such a call matches the first overload.
+  'Stream.groupByKey() is: -Grouped<_,_,"key" extends Lost ? never : Lost> +Grouped<_,_,Exclude<Lost, "key">>',
+];
+
 /** Differences from release 3 that break no program. */
 const COMPATIBLE_WITH_3 = [
   CONFIG_SINCE_3,
@@ -150,7 +159,9 @@ const COMPATIBLE_WITH_3 = [
     (name) => `Stream.${name}Async(0)(0) is: -StreamRecord<K> -StreamRecord<_,V> +object`,
   ),
   ...STREAMS_SERDES,
-  // The worker and `testConnector` create them and pass them to the connector.
+  ...LOST_SERDES,
+  // The worker and `testConnector` create them and pass them to the connector. One that a test
+  // builds needs these members, which connectors of release 4 use without a check.
   'connect.SinkContext needs: +progress +written',
   'connect.SourceContext needs: +progress',
   // An undisturbed snapshot has the same events, in several transactions. An interrupted one resumes instead of being aborted.
@@ -162,7 +173,7 @@ const COMPATIBLE_WITH_3 = [
 ];
 
 /** Differences from release 4 that break no program. */
-const COMPATIBLE_WITH_4: readonly string[] = [`BrokerConfig needs: ${KEYS_SINCE_4}`];
+const COMPATIBLE_WITH_4: readonly string[] = LOST_SERDES;
 
 /** Facts carry the name of the declaration. The `export` facts keep the old name, which must still be exported. */
 const RENAMED = new Map([
@@ -176,8 +187,8 @@ const RENAMED = new Map([
 /** A command without `.sh` has its own launcher now. The fact of the command with `.sh` keeps the old file. */
 const SHARED_LAUNCHER = /^(bin ([\w-]+) is: bin\/\2)\.sh$/gm;
 
-function recordedSurface(release: number): string {
-  return ['commands', 'defaults', 'types']
+function recordedSurface(release: number, parts = ['commands', 'defaults', 'types']): string {
+  return parts
     .map((part) => readFileSync(join(ROOT, `test/golden/releases/${release}/surface/${part}.txt`), 'utf8'))
     .join('')
     .replace(SHARED_LAUNCHER, '$1')
@@ -200,7 +211,20 @@ describe('the public surface', () => {
     it(`of commit ${commit} is still there, except for the listed differences`, () => {
       assert.deepEqual(brokenFacts(recordedSurface(release), today).sort(), compatible.toSorted());
     });
+
+    it(`of commit ${commit} has a program for each type that differs`, () => {
+      const differences = brokenFacts(recordedSurface(release, ['types']), today);
+      assert.deepEqual(
+        differences.filter((difference) => !hasProgram(release, difference)),
+        [],
+      );
+    });
   }
+
+  it("compiles those programs, as the releases' declarations do", () => {
+    const { status, output } = compilePrograms();
+    assert.equal(status, 0, output);
+  });
 
   it('of the latest release covers the entry points of the schema registry, streams and Connect', () => {
     for (const entry of ['schema-registry', 'streams', 'connect'])
