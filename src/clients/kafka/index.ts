@@ -173,7 +173,15 @@ export type {
   SerializeContext,
   Serializer,
 } from './common/serde.ts';
-export { bytesSerde, float64Serde, int32Serde, int64Serde, jsonSerde, stringSerde } from './common/serde.ts';
+export {
+  bytesSerde,
+  float64Serde,
+  int32Serde,
+  int64Serde,
+  jsonSerde,
+  plainJsonSerde,
+  stringSerde,
+} from './common/serde.ts';
 export type { AdminConfig } from './config/admin-config.ts';
 export type { ClientConfig, ClientProperties, ConfigNote } from './config/client-config.ts';
 export type { ConsumerConfig } from './config/consumer-config.ts';

@@ -61,6 +61,14 @@ export class LatestCache<T> {
     }
   }
 
+  /** Waits for the refresh of an expired value, unless the registry is known to be unavailable. */
+  async current(subject: string): Promise<T> {
+    const entry = await this.get(subject);
+    if (entry.refresh === undefined || !this.shouldWait(entry)) return entry.value;
+    await entry.refresh;
+    return (await this.get(subject)).value;
+  }
+
   private shouldWait({ hasFailed, loadedMs }: Entry<T>): boolean {
     return !hasFailed && this.env.clock.monotonicMs() - loadedMs >= this.limits.latestTtlMs;
   }

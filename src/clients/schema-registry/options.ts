@@ -39,6 +39,8 @@ export interface SchemaRegistryOptions {
   failureTtlMs?: number | undefined;
   /** Maximum number of fields and elements in one record. Default 1,000,000. */
   maxValues?: number | undefined;
+  /** The names of schema rules to treat as disabled. Values are written and read without them. */
+  ignoredRules?: readonly string[] | undefined;
 }
 
 const DEFAULTS = {
@@ -68,6 +70,7 @@ const NAMES: OptionNames<SchemaRegistryOptions> = {
   latestTtlMs: true,
   failureTtlMs: true,
   maxValues: true,
+  ignoredRules: true,
 };
 
 export interface Instance {
@@ -80,6 +83,7 @@ export interface Settings extends Readonly<typeof DEFAULTS> {
   readonly instances: readonly Instance[];
   readonly headers: Readonly<Record<string, string>>;
   readonly ssl: SslOptions | undefined;
+  readonly ignoredRules: readonly string[];
 }
 
 export const invalid = (text: string) => new SchemaRegistryError('INVALID_ARGUMENT', text);
@@ -94,7 +98,9 @@ export function settingsOf(options: SchemaRegistryOptions, log: Log): Settings {
   warnOfUnknown(log, 'SchemaRegistry', options, NAMES);
   const urls = urlsIn(options.url).map(parseUrl);
   if (urls.length === 0) throw invalid('url must name at least one schema registry');
-  const { ssl, headers = {}, auth } = options;
+  const { ssl, headers = {}, auth, ignoredRules = [] } = options;
+  if (!Array.isArray(ignoredRules) || ignoredRules.some((name) => typeof name !== 'string'))
+    throw invalid('ignoredRules must be an array of rule names');
   if (ssl !== undefined) {
     const isHttps = urls.every(({ protocol }) => protocol === 'https:');
     const mistake = isHttps ? mistakeInSsl(ssl) : 'ssl needs a URL that begins with https';
@@ -117,7 +123,7 @@ export function settingsOf(options: SchemaRegistryOptions, log: Log): Settings {
     url: url.origin + url.pathname.replace(/\/+$/, ''),
     auth: auth ?? credentialsIn(url),
   }));
-  return { instances, headers, ssl, ...numbers };
+  return { instances, headers, ssl, ignoredRules, ...numbers };
 }
 
 /** The entries of the option `url`. Only a comma before a scheme separates, because a password may contain one. */

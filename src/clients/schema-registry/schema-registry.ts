@@ -14,6 +14,7 @@ import {
   isId,
   isSchemaType,
   listIn,
+  type RegisteredSchema,
   registeredIn,
   type SchemaDefinition,
   type SchemaType,
@@ -138,6 +139,7 @@ export class SchemaRegistry {
   private readonly rest: Rest;
   private readonly log: Env['log'];
   private readonly schemas: ResponseCache<CompiledSchema>;
+  private readonly ignoredRules: readonly string[];
   private readonly latest: LatestCache<CompiledSchema>;
   private readonly subjectVersions: ResponseCache<SubjectVersion>;
   private readonly registered: ResponseCache<number>;
@@ -150,6 +152,7 @@ export class SchemaRegistry {
     this.log = env.log;
     this.rest = new Rest(env, settings);
     this.schemas = new ResponseCache(env.clock, settings, ({ characters }) => characters);
+    this.ignoredRules = settings.ignoredRules;
     this.latest = new LatestCache(
       env,
       settings,
@@ -202,6 +205,11 @@ export class SchemaRegistry {
     if (version !== 'latest')
       return use((await this.ofVersion(subject, await this.version(subject, version))).schema);
     return this.latest.use(subject, ({ schema }) => use(schema));
+  }
+
+  /** @internal The latest version, for a caller that keeps it: an expired one only if the registry is unavailable. */
+  async currentSchema(subject: string): Promise<Schema> {
+    return (await this.latest.current(subject)).schema;
   }
 
   subjects(options: ReadOptions = {}): Promise<string[]> {
@@ -388,12 +396,19 @@ export class SchemaRegistry {
         guid,
       };
       const { format, characters, referred } = await this.compile(stored, `schema ${guid}`);
-      return { schema: new Schema(-1, stored, format, referred, this.log), characters };
+      return {
+        schema: new Schema(-1, this.withoutIgnoredRules(stored), format, referred, this.log),
+        characters,
+      };
     };
     return (await this.schemas.get(qualifierOf(context) + guid, load)).schema;
   }
 
   /** A registry may find an unqualified subject in another context, and then responds with the qualified one. */
+  private withoutIgnoredRules(stored: RegisteredSchema): RegisteredSchema {
+    return { ...stored, rules: (stored.rules ?? []).filter(({ name }) => !this.ignoredRules.includes(name)) };
+  }
+
   private ofVersion(subject: string, found: SubjectVersion): Promise<CompiledSchema> {
     return this.byId(found.id, qualifierOf(found.subject) === '' ? subject : found.subject, found);
   }
@@ -403,7 +418,10 @@ export class SchemaRegistry {
     return this.schemas.get(qualifierOf(subject) + id, async () => {
       const stored = known ?? (await this.rest.request(path, registeredIn));
       const { format, characters, referred } = await this.compile(stored, `schema ${id}`, subject);
-      return { schema: new Schema(id, stored, format, referred, this.log), characters };
+      return {
+        schema: new Schema(id, this.withoutIgnoredRules(stored), format, referred, this.log),
+        characters,
+      };
     });
   }
 

@@ -28,6 +28,8 @@ export interface EncodeOptions {
 export interface DecodeOptions {
   /** JSON Schema only: whether to validate the value. Default false. */
   readonly validate?: boolean | undefined;
+  /** JSON Schema only: if false, integers beyond 2^53 - 1 are read as numbers, which may round them. Default true. */
+  readonly bigints?: boolean | undefined;
   /**
    * Converts decimals, timestamps and the other logical types of Avro and Protobuf. With it, `decodeJson` equals
    * `display`. Default false.
@@ -158,8 +160,12 @@ export class Schema {
 
   /** @internal Throws if writers must run a rule. */
   checkWriteRules(): void {
-    if (this.writeRule !== undefined)
-      throw this.refusal(this.writeRule, 'write with a client that runs it, or disable the rule');
+    if (this.writeRule === undefined) return;
+    // Ignoring a rule that encrypts would expose the data, so it is not suggested.
+    const option = this.writeRule.type.startsWith('ENCRYPT')
+      ? ''
+      : ', or list it in the client option ignoredRules';
+    throw this.refusal(this.writeRule, `write with a client that runs it, or disable the rule${option}`);
   }
 
   /** @internal If readers must run a rule, throws or else warns once. */

@@ -26,7 +26,7 @@ export type SubjectStrategy = 'topic' | 'record' | 'topicRecord' | ((context: Se
 
 /**
  * The names in parentheses are the settings of Confluent's serializers. Deserializing uses only `check`,
- * `name`, `validate`, `logicalTypes`, `refuseReadRules`, the context of `subject`, and `readerSchema` with its
+ * `name`, `validate`, `bigints`, `logicalTypes`, `refuseReadRules`, the context of `subject`, and `readerSchema` with its
  * `references`.
  */
 export interface RegistrySerdeOptions<T> {
@@ -54,6 +54,8 @@ export interface RegistrySerdeOptions<T> {
   readonly name?: string | undefined;
   /** JSON Schema only: whether to validate values. Default: on write, where a wrong `format` only logs a warning, but not on read. */
   readonly validate?: boolean | undefined;
+  /** JSON Schema only: if false, integers beyond 2^53 - 1 are read as numbers, which may round them. Default true. */
+  readonly bigints?: boolean | undefined;
   /**
    * Avro and Protobuf: converts logical types, such as decimals and timestamps. Default false.
    * (`avro.use.logical.type.converters`)
@@ -82,6 +84,7 @@ const OPTIONS: OptionNames<RegistrySerdeOptions<unknown>> = {
   subject: true,
   name: true,
   validate: true,
+  bigints: true,
   logicalTypes: true,
   readerSchema: true,
   idLocation: true,
@@ -260,10 +263,11 @@ class RegistrySerde<T> implements StorableSerde<T> {
 
   private decode(schema: Schema, bytes: Buffer, idHeader: Buffer | undefined, prefix: string): T {
     schema.checkReadRules(this.options.refuseReadRules === true);
-    const { check, validate, logicalTypes, name: message } = this.options;
+    const { check, validate, bigints, logicalTypes, name: message } = this.options;
     const options = {
       message,
       validate,
+      bigints,
       logicalTypes,
       idHeader,
       readerSchema: this.readerSchemas.get(prefix),

@@ -173,7 +173,7 @@ export class RegistryStateSerde<T> implements StateSerde<T> {
   }
 
   private latest(subject: string): Promise<Schema | undefined> {
-    return unlessMissing(this.parts.registry.schema({ subject }));
+    return unlessMissing(this.parts.registry.currentSchema(subject));
   }
 
   private async loadVersions(subject: string): Promise<void> {

@@ -10,6 +10,7 @@ export interface Source {
 export interface FormatOptions {
   readonly message?: string | undefined;
   readonly validate?: boolean | undefined;
+  readonly bigints?: boolean | undefined;
   /** For `writeJson`: the text is in the form that `display` returns. */
   readonly logicalTypes?: boolean | undefined;
   /** For `display`. Converts logical types, but otherwise stays as close to the format's own JSON encoding as possible. */

@@ -19,14 +19,21 @@ export function rulesIn(ruleSet: unknown): SchemaRule[] {
   if (enableAt === 'GATEWAY' || enableAt === 'SERVER' || enableAt === 'NONE') return [];
   return [domainRules, encodingRules].flat().flatMap((rule) => {
     if (!isObject(rule) || rule.disabled === true) return [];
-    const { name, type, mode, onFailure } = rule;
+    const { name, type, kind, mode, onSuccess, onFailure } = rule;
     // `onFailure` is one action, or the actions for writing and reading, as in `ERROR,NONE`.
     const isOptional = typeof onFailure === 'string' && /(?:^|,)\s*NONE$/i.test(onFailure);
+    // A condition does not change the value, so without actions it has no effect.
+    const hasNoEffect =
+      kind === 'CONDITION' && isNoneOnWrite(onFailure) && isNoneOnWrite(onSuccess ?? 'NONE');
     return {
       name: typeof name === 'string' ? name : 'without a name',
       type: typeof type === 'string' ? type : 'unknown type',
-      isNeededToWrite: mode !== 'READ',
+      isNeededToWrite: mode !== 'READ' && !hasNoEffect,
       isNeededToRead: mode !== 'WRITE' && !isOptional,
     };
   });
+}
+
+function isNoneOnWrite(actions: unknown): boolean {
+  return typeof actions === 'string' && /^NONE\s*(?:,|$)/i.test(actions);
 }

@@ -73,9 +73,9 @@ export const compileJsonSchema: Compile = (text, referred, maxValues) => {
         ),
       );
     },
-    read(reader, { validate }) {
+    read(reader, { validate, bigints }) {
       const json = textIn(reader);
-      const isExact = mayHaveUnsafeInteger(json);
+      const isExact = bigints !== false && mayHaveUnsafeInteger(json);
       const value = parse(json, isExact, validate);
       return { name, value: isExact ? restoreDoubles(value, loadedRoots) : value };
     },

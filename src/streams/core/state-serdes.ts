@@ -146,7 +146,11 @@ export function partitionBytes(serde: Partial<InternalSerde>, key: unknown, byte
 }
 
 /** One function for each use of a registry serde in a store or an internal topic, which loads its schemas. */
-export function schemaLoaders(model: TopologyModel, applicationId: string): (() => Promise<void>)[] {
+export function schemaLoaders(
+  model: TopologyModel,
+  applicationId: string,
+  parts: readonly SerdeContext['part'][] = ['key', 'value'],
+): (() => Promise<void>)[] {
   const uses = [...model.globals, ...model.subtopologies].flatMap(({ stores, nodes }) => [
     ...stores.map(({ name, serdes }) => ({ topic: changelogTopic(applicationId, name), serdes })),
     ...nodes.flatMap((node) =>
@@ -156,7 +160,7 @@ export function schemaLoaders(model: TopologyModel, applicationId: string): (() 
     ),
   ]);
   return uses.flatMap(({ topic, serdes }) =>
-    (['key', 'value'] as const).flatMap((part) => {
+    parts.flatMap((part) => {
       const serde = serdes?.[part] as InternalSerde | undefined;
       return serde?.prepare === undefined ? [] : [async () => serde.prepare?.({ topic, part })];
     }),

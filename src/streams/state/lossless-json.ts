@@ -148,6 +148,7 @@ function restore<T>(json: unknown, marks: string, check: (json: unknown) => T): 
   // Children come before their parents, which are still arrays and objects then.
   const found: { readonly parents: string[]; readonly name: string; readonly type: ExtraType }[] = [];
   const parents: string[] = [];
+  const markedTexts = new Set<string>();
   let next = 0;
   const visit = (name: string, value: unknown): void => {
     const type = types.get(next++);
@@ -156,13 +157,17 @@ function restore<T>(json: unknown, marks: string, check: (json: unknown) => T): 
       for (const [key, child] of Object.entries(value)) visit(key, child);
       parents.pop();
     }
-    if (type !== undefined) found.push({ parents: [...parents], name, type });
+    if (type === undefined) return;
+    found.push({ parents: [...parents], name, type });
+    if (isText(value)) markedTexts.add(value);
   };
   visit('root', json);
   const result = { root: check(json) };
   for (const { parents, name, type } of found) {
     const holder = parents.reduce<unknown>((parent, key) => ownProperty(parent, key), result);
     const value = ownProperty(holder, name);
+    // Text that `check` has computed is its result. Text that it has only moved, as by sorting, is restored.
+    if (isText(value) && !markedTexts.has(value)) continue;
     if (value !== undefined) Reflect.set(holder as object, name, type.fromJson(value));
   }
   return result.root;

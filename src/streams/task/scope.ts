@@ -41,7 +41,7 @@ export class Scope {
 
   /** Undefined if the application never skips a record. */
   readonly undo: UndoLog | undefined;
-  private readonly policy: NonNullable<TaskOptions['processing']['onError']>;
+  readonly policy: NonNullable<TaskOptions['processing']['onError']>;
 
   constructor(options: TaskOptions) {
     this.options = options;

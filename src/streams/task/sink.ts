@@ -36,12 +36,13 @@ export function buffersOf(content: RecordContent): Pick<OutputRecord, 'key' | 'v
   return { key: toBuffer(content.key), value: toBuffer(content.value), headers };
 }
 
-/** Wrong credentials, a URL that is not a registry's, a closed client, and a missing or incompatible subject. */
-const REGISTRY_SETUP_ERRORS = ['UNAUTHORIZED', 'BAD_ANSWER', 'CLOSED', 'NOT_FOUND', 'INCOMPATIBLE'];
+/** Wrong credentials, a URL that is not a registry's, and a closed client. */
+const ACCESS_ERRORS = ['UNAUTHORIZED', 'BAD_ANSWER', 'CLOSED'];
+const SUBJECT_ERRORS = ['NOT_FOUND', 'INCOMPATIBLE'];
 
-function isRegistrySetupError(error: unknown): boolean {
+function isRegistryError(error: unknown, codes: readonly string[]): boolean {
   const { name, code = '' } = Object((error as Error | undefined)?.cause) as { name?: string; code?: string };
-  return name === 'SchemaRegistryError' && REGISTRY_SETUP_ERRORS.includes(code);
+  return name === 'SchemaRegistryError' && codes.includes(code);
 }
 
 /** Serializes and partitions records. The sinks of a task share one queue, so its output keeps its order. */
@@ -131,9 +132,22 @@ export class Sink implements Processor {
     }
     // These failures say nothing about the record, so the error handler must not skip it.
     return this.scope.retrying(content, serialize).then(route, (error: unknown) => {
-      if (isRetriableSerdeError(error) || isRegistrySetupError(error)) this.scope.fail(error);
+      if (isRetriableSerdeError(error) || isRegistryError(error, ACCESS_ERRORS)) this.scope.fail(error);
+      if (isRegistryError(error, SUBJECT_ERRORS)) this.failUnlessKept(topic, error);
       throw error;
     });
+  }
+
+  /** A record that chooses its topic also chooses its subject, and a dead letter is not lost. */
+  private failUnlessKept(topic: string, error: unknown): void {
+    if (typeof this.topic === 'function') {
+      if (this.scope.policy === 'deadLetter') return;
+      this.scope.options.warn?.(
+        "the subject of a routed record is missing or incompatible: to continue, set deadLetterTopic and onError: 'deadLetter'",
+        { topic },
+      );
+    }
+    this.scope.fail(error);
   }
 
   private route(

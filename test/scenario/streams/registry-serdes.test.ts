@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { jsonSerde, stringSerde as text } from '../../../src/clients/kafka/common/serde.ts';
 import { Producer } from '../../../src/clients/kafka/producer/producer.ts';
-import { avroSerde, SchemaRegistry } from '../../../src/clients/schema-registry/index.ts';
+import { avroSerde, jsonSchemaSerde, SchemaRegistry } from '../../../src/clients/schema-registry/index.ts';
 import {
   keyValueStore,
   LiveTable,
@@ -236,3 +236,83 @@ for (const [status, errorCode, problem] of [
       status === 401 ? /check the credentials/ : new RegExp(problem),
     );
   });
+
+for (const onError of ['deadLetter', 'skip'] as const)
+  withBroker(
+    `a routed record whose subject is missing is not lost with onError ${onError}`,
+    async (stage) => {
+      const { env, admin, producer } = stage;
+      const { mock, client } = await withRegistry(stage);
+      await admin.createTopics(
+        ['orders', 'known', 'unknown', 'dead'].map((name) => ({ name, partitions: 1 })),
+      );
+      mock.add('known-value', { type: 'AVRO', schema: '"string"' });
+      for (const value of ['unknown', 'known']) await producer.send({ topic: 'orders', value });
+      const value = avroSerde<string>(client());
+      const routing = topology((from) => from.stream(orders).route((one) => String(one.value), { value }));
+      const running = whileRunning(
+        new Streams(env, routing, { ...APP, onError, deadLetterTopic: 'dead' }),
+        () => {},
+      );
+      if (onError === 'skip') return assert.rejects(running, /unknown-value/);
+      await running;
+      const ends = await admin.listOffsets(
+        ['known', 'dead'].map((topic) => ({ topic, partition: 0, at: 'latest' })),
+      );
+      assert.deepEqual(
+        [...ends.values()].map(({ offset }) => offset > 0),
+        [true, true],
+      );
+    },
+  );
+
+withBroker('a store accepts a field of a version that is registered while it runs', async (stage) => {
+  const { cluster, env, admin, producer } = stage;
+  const { mock, client } = await withRegistry(stage);
+  await admin.createTopics([{ name: 'orders' }]);
+  const subject = 'app-users-changelog-value';
+  mock.add(subject, { type: 'AVRO', schema: USER });
+  const user = { name: 'ann', city: 'Oslo' };
+  const value = avroSerde<typeof user>(client());
+  const storing = topology((from) => ({
+    users: from
+      .stream(orders)
+      .mapValues(() => user)
+      .toTable({ name: 'users', value }),
+  }));
+  await whileRunning(new Streams(env, storing, APP), async (app) => {
+    mock.add(subject, { type: 'AVRO', schema: record('User', { name: 'string', city: 'string' }) });
+    await cluster.sim.advance(60_000);
+    await producer.send({ topic: 'orders', key: 'k', value: 'v' });
+    await app.caughtUp();
+    assert.deepEqual({ ...(await app.stores.users.get('k')) }, user);
+  });
+});
+
+withBroker('a state serde does not keep an expired version of a slow registry', async (stage) => {
+  const { cluster, env } = stage;
+  const { mock } = await withRegistry(stage);
+  const token = () => new Promise<string>((resolve) => env.timers.after(400, () => resolve('token')));
+  const client = new SchemaRegistry(env, { url: mock.url, auth: { token }, latestTtlMs: 1000 });
+  mock.add('users-key', { type: 'AVRO', schema: KEY });
+  await client.schema({ subject: 'users-key' });
+  const id = mock.add('users-key', { type: 'AVRO', schema: record('Key', { id: 'int', shop: 'int' }) });
+  await cluster.sim.advance(3000);
+  const serde = avroSerde(client).forState({ source: 'users', notLoaded: (message) => new Error(message) });
+  await serde.prepareSourceKey();
+  const key = { id: 1, shop: 2 };
+  assert.deepEqual(serde.sourceKey(key), await client.encode({ id }, key));
+});
+
+withBroker('a JSON Schema serde reads a large integer as a number with bigints: false', async (stage) => {
+  const { client } = await withRegistry(stage);
+  const context = { topic: 't', part: 'value' as const, headers: [] };
+  for (const [bigints, expected] of [
+    [undefined, 10n ** 18n],
+    [false, 1e18],
+  ] as const) {
+    const serde = jsonSchemaSerde(client(), { schema: { type: 'integer' }, bigints });
+    const bytes = Buffer.from(await serde.serializeAsync(1e18, context));
+    assert.equal(await serde.deserializeAsync(bytes, context), expected);
+  }
+});

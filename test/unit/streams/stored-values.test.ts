@@ -4,6 +4,7 @@ import {
   type AsyncSerde,
   bytesSerde,
   jsonSerde,
+  plainJsonSerde,
   stringSerde as text,
 } from '../../../src/clients/kafka/common/serde.ts';
 import { testStreams, topic, topology, tumbling } from '../../../src/streams/index.ts';
@@ -48,6 +49,25 @@ describe('jsonSerde in state', () => {
     const value = { a: new Date(0), b: new Date(7) };
     assert.deepEqual(checked.deserialize(Buffer.from(checked.serialize(value, CONTEXT)), CONTEXT), value);
   });
+
+  const dates = [new Date(7), new Date(0)];
+  for (const [rule, given, expected] of [
+    [
+      'keeps the text that check computes from a date',
+      jsonSerde<unknown>((all) => (all as string[]).map((at) => at.slice(0, 4))),
+      ['1970', '1970'],
+    ],
+    [
+      'restores the dates that check sorts',
+      jsonSerde<unknown>((all) => (all as string[]).sort()),
+      dates.toReversed(),
+    ],
+    ['returns a date as text with plainJsonSerde', plainJsonSerde(), dates.map((at) => at.toJSON())],
+  ] as const)
+    it(rule, () => {
+      const stored = lossless(given);
+      assert.deepEqual(stored.deserialize(Buffer.from(stored.serialize(dates, CONTEXT)), CONTEXT), expected);
+    });
 
   it('warns of an instance of a class, and of a key that is not plain JSON', () => {
     const warnings: unknown[] = [];

@@ -119,7 +119,14 @@ const jsonChecks = new WeakMap<object, (value: unknown) => unknown>();
 
 /** JSON in UTF-8. Parsed values are assumed to be of type `T`; `check` can validate them and throw. */
 export function jsonSerde<T>(check?: (value: unknown) => T): Serde<T> {
-  const serde: Serde<T> = {
+  const serde = plainJsonSerde(check);
+  jsonChecks.set(serde, check ?? ((value) => value));
+  return serde;
+}
+
+/** Like {@link jsonSerde}, but stores and internal topics also return plain JSON, so a `Date` comes back as text. */
+export function plainJsonSerde<T>(check?: (value: unknown) => T): Serde<T> {
+  return {
     serialize(value) {
       const text: string | undefined = JSON.stringify(value);
       if (text === undefined)
@@ -131,8 +138,6 @@ export function jsonSerde<T>(check?: (value: unknown) => T): Serde<T> {
       return check === undefined ? (value as T) : check(value);
     },
   };
-  jsonChecks.set(serde, check ?? ((value) => value));
-  return serde;
 }
 
 /** What a {@link jsonSerde} applies to parsed values. Undefined for other serdes. @internal */

@@ -138,3 +138,23 @@ it('an enabled rule refuses writes and reads according to its mode, however the 
       });
     }
   }));
+
+it('a CEL rule lets a value be written if it is a condition without actions, or is in ignoredRules', () =>
+  onStage(async ({ sim, env }) => {
+    const mock = await MockSchemaRegistry.start(sim.host('registry').env, { host: 'registry' });
+    for (const [more, ignoredRules, canWrite] of [
+      [{ onFailure: 'NONE' }, [], true],
+      [{ onFailure: 'NONE,ERROR' }, [], true],
+      [{ onFailure: 'ERROR,NONE' }, [], false],
+      [{ onFailure: 'NONE', onSuccess: 'DLQ' }, [], false],
+      [{ onFailure: 'NONE', kind: 'TRANSFORM' }, [], false],
+      [{}, ['other'], false],
+      [{}, ['positive'], true],
+    ] as const) {
+      const domainRules = [{ name: 'positive', type: 'CEL', kind: 'CONDITION', mode: 'WRITEREAD', ...more }];
+      mock.intercept = () => jsonResponse(200, { schema: '"int"', ruleSet: { domainRules } });
+      const encoding = new SchemaRegistry(env, { url: mock.url, ignoredRules }).encode({ id: 7 }, 1);
+      if (canWrite) assert.equal((await encoding).toString('hex'), '000000000702');
+      else await assert.rejects(encoding, /rule positive \(CEL\).*ignoredRules/);
+    }
+  }));
