@@ -1,7 +1,11 @@
 import type * as NodeHttp from 'node:http';
 import { createRequire } from 'node:module';
 import type { Duplex } from 'node:stream';
-import { IncompleteResponseError, ResponseTooLargeError } from '../../base/http-response-errors.ts';
+import {
+  IncompleteResponseError,
+  ResponseTimeoutError,
+  ResponseTooLargeError,
+} from '../../base/http-response-errors.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import { isError } from '../../base/realm.ts';
 import {
@@ -98,7 +102,7 @@ class NodeHttpAgent implements HttpAgent {
       request.on('socket', (assigned: Duplex) => {
         socket = assigned as HttpSocket;
         timer = this.env.timers.after(readTimeoutMs, () => {
-          reject(new Error(`no complete response within ${readTimeoutMs} ms`));
+          reject(new ResponseTimeoutError(readTimeoutMs));
           request.destroy();
         });
       });

@@ -6,6 +6,7 @@ import { createServer as createTlsServer } from 'node:https';
 import { type AddressInfo, connect, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { promisify } from 'node:util';
+import { ResponseTimeoutError } from '../../../src/base/http-response-errors.ts';
 import { createSchemaRegistry } from '../../../src/clients/schema-registry/index.ts';
 import type { Env } from '../../../src/env/env.ts';
 import type { HttpSettings } from '../../../src/env/http.ts';
@@ -131,7 +132,9 @@ test('invalid, oversized, late and aborted responses fail', async (t) => {
   assert.equal(await text(`${url}/unframed`), 'all');
   assert.equal((await send(`${url}/away`)).refusedRedirect, 'not allowed');
   await assert.rejects(send(`${url}/abort`, aborting.signal), /stopped/);
-  await assert.rejects(client(t, { readTimeoutMs: 20 }).send(url), /no complete response within 20 ms/);
+  const late = client(t, { readTimeoutMs: 20 }).send(url);
+  await assert.rejects(late, /no complete response within 20 ms/);
+  await assert.rejects(late, ResponseTimeoutError);
 });
 
 test('http goes to the proxy with its credentials, unless the host is exempt or loopback', async (t) => {

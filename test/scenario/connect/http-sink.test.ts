@@ -101,10 +101,11 @@ describe('the HTTP sink', () => {
     );
   });
 
-  it('counts timeouts and statuses against max.retries', async () => {
+  it('counts timeouts and statuses with max.retries.count.timeouts', async () => {
     const respond = (_: Request, count: number) =>
       count === 2 ? { status: 500 } : new Promise<Reply>(() => {});
-    await withSink({ 'max.retries': '2' }, [['a', 'x']], respond, async ({ put, rejected }) => {
+    const settings = { 'max.retries': '2', 'max.retries.count.timeouts': 'true' };
+    await withSink(settings, [['a', 'x']], respond, async ({ put, rejected }) => {
       for (const message of [/30000 ms/, /500/])
         await assert.rejects(put(), { name: 'RetriableError', message });
       await put();
@@ -121,10 +122,10 @@ describe('the HTTP sink', () => {
     });
   });
 
-  it('counts only statuses with max.retries.count.timeouts=false', async () => {
+  it('counts only statuses by default', async () => {
     const respond = (_: Request, count: number) =>
       count === 2 ? { status: 500 } : new Promise<Reply>(() => {});
-    const settings = { 'max.retries': '0', 'max.retries.count.timeouts': 'false' };
+    const settings = { 'max.retries': '0' };
     await withSink(settings, [['a', 'x']], respond, async ({ put, rejected }) => {
       await assert.rejects(put(), { name: 'RetriableError' });
       await put();

@@ -45,9 +45,9 @@ export const KEYS = {
   'retry.on.status.codes': string('408,425,429,500-', { doc: 'Statuses and ranges that are retried.' }),
   'max.retries': int(-1, {
     valid: atLeast(-1),
-    doc: 'After this many retries for such a status or a timeout, a record counts as bad. -1: no limit.',
+    doc: 'After this many retries for such a status, a record counts as bad. -1: no limit.',
   }),
-  'max.retries.count.timeouts': bool(true, { doc: 'If false, timeouts are retried without limit.' }),
+  'max.retries.count.timeouts': bool(false, { doc: 'Whether max.retries also limits timeouts.' }),
   'retry.backoff.ms': int(0, { valid: atLeast(0), doc: 'The minimum delay before a retry.' }),
   'http.connect.timeout.ms': int(30_000, {
     valid: between(1, 3_600_000),

@@ -154,10 +154,8 @@ class HttpSinkTask implements SinkTask {
       response = await this.endpoint.send({ method, url, headers, body }, signal);
     } catch (error) {
       // Without a connection or a token, no record is at fault.
-      if (error instanceof RequestTimeoutError && config.maxRetriesCountTimeouts && !this.countRetry(batch)) {
-        const limit = 'max.retries is reached, and counts timeouts unless max.retries.count.timeouts=false';
-        return this.refuse(batch, `${limit}: ${error.message}`, signal, interrupt);
-      }
+      if (error instanceof RequestTimeoutError && config.maxRetriesCountTimeouts && !this.countRetry(batch))
+        return this.refuse(batch, error.message, signal, interrupt);
       this.delayRetry();
       throw error;
     }
