@@ -9,7 +9,7 @@ import { CooperativeAssigner } from '../common/cooperative-assigner.ts';
 import { describeGroups } from '../common/describe-groups.ts';
 import { hasType } from '../common/error-kinds.ts';
 import { METRICS, type Measured } from '../common/measured.ts';
-import { createRetrier, INITIAL_RETRY_TIME_MS } from '../common/retrier.ts';
+import { createRetrier, INITIAL_RETRY_TIME_MS, MIN_BACKOFF_MS } from '../common/retrier.ts';
 import { roundRobin } from '../common/round-robin-assigner.ts';
 import { EARLIEST_OFFSET, LATEST_OFFSET } from '../types/constants.ts';
 import type { Consumer, ConsumerConfig, ConsumerEvents, ConsumerRunConfig } from '../types/consumer.ts';
@@ -46,11 +46,17 @@ export const CONSUMER_EVENTS: ConsumerEvents = {
 const LONG_STOP_MS = 5000;
 const NOT_RUNNING = 'Consumer group was not initialized, consumer#run must be called first';
 
+interface Restart {
+  readonly run: RunSettings;
+  readonly afterMs: number;
+}
+
 /**
  * kafkajs's consumer.
  *
  *     idle --run--> running --stop--> idle
  *     running --crash--> disconnected --retriable, and restartOnFailure agrees--> running, after a pause
+ *     disconnected --a CRASH listener calls disconnect--> suspended --connect--> running, after a pause
  */
 export class CompatConsumer implements Consumer {
   readonly events = CONSUMER_EVENTS;
@@ -67,6 +73,14 @@ export class CompatConsumer implements Consumer {
   /** Calls of `subscribe` and `disconnect` in progress, which the next `run` waits for. */
   private readonly inProgress = new Set<Promise<void>>();
   private restartTimer: Timer | undefined;
+  /** The restart that a CRASH listener has suspended by calling `disconnect`. `connect` resumes it. */
+  private suspended: Restart | undefined;
+  /**
+   * Whether a suspended restart has ever taken place. The application may not expect that, and may restart the
+   * consumer itself once per crash, so `subscribe` and `run` replace the current run from then on.
+   */
+  private isRunReplaceable = false;
+  private runningCrashListeners = 0;
   /** Whether the user has called `run`, and neither `stop` nor `disconnect` since. */
   private isWanted = false;
   /** True from the application's `disconnect` until the next `connect` or `run`. */
@@ -94,17 +108,24 @@ export class CompatConsumer implements Consumer {
 
   async connect(): Promise<void> {
     this.isClosed = false;
-    await this.settings.cluster.connect();
+    try {
+      await this.settings.cluster.connect();
+    } finally {
+      // An outage that has caused the crash can also fail this call.
+      if (this.suspended !== undefined) this.#restartUnlessRun(this.suspended);
+    }
     this.settings.instrumentation.emit(this.events.CONNECT);
   }
 
   disconnect(): Promise<void> {
+    this.suspended = undefined;
     this.isWanted = false;
     this.isClosed = true;
     return this.settings.calls.withoutDeadlock(this.#shutDown());
   }
 
   stop(): Promise<void> {
+    this.suspended = undefined;
     this.isWanted = false;
     return this.settings.calls.withoutDeadlock(this.#endOnce());
   }
@@ -137,7 +158,8 @@ export class CompatConsumer implements Consumer {
     fromBeginning?: boolean;
   }): Promise<void> {
     const { topic, topics, fromBeginning = false } = subscription;
-    if (this.isRunning) throw invalid('Cannot subscribe to topic while consumer is running');
+    if (this.isRunning && !this.isRunReplaceable)
+      throw invalid('Cannot subscribe to topic while consumer is running');
     if (!topic && !topics) throw invalid('Missing required argument "topics"');
     if (topics !== undefined && topics !== null && !Array.isArray(topics)) {
       throw invalid('Argument "topics" must be an array');
@@ -150,7 +172,14 @@ export class CompatConsumer implements Consumer {
     // Topic names are added immediately, so that `run` may follow without an `await`.
     const added = wanted.filter((each) => typeof each === 'string' && !this.fromBeginning.has(each));
     for (const each of wanted) if (typeof each === 'string') this.fromBeginning.set(each, fromBeginning);
+    const replaced = this.isRunning ? this.runner : undefined;
+    if (replaced?.isRunning) {
+      void this.#endOnce();
+      this.#restartUnlessRun({ run: replaced.run, afterMs: INITIAL_RETRY_TIME_MS });
+    }
     await this.#tracked(async () => {
+      // A run that has just crashed is about to close the connections.
+      if (replaced !== undefined) await Promise.allSettled(this.inProgress);
       await this.settings.cluster.connect();
       const names = await this.#namesOf(wanted);
       try {
@@ -168,7 +197,8 @@ export class CompatConsumer implements Consumer {
 
   async run(config: ConsumerRunConfig = {}): Promise<void> {
     const { groupId } = this.settings;
-    if (this.isRunning) {
+    if (this.isRunning && this.isRunReplaceable) void this.#endOnce();
+    else if (this.isRunning) {
       this.log.warn('consumer#run was called, but the consumer is already running', { groupId });
       return;
     }
@@ -227,7 +257,14 @@ export class CompatConsumer implements Consumer {
   }
 
   on(eventName: string, listener: (event: never) => void): () => void {
-    return this.settings.instrumentation.on(eventName, listener as (event: unknown) => void);
+    const { instrumentation } = this.settings;
+    if (eventName !== this.events.CRASH)
+      return instrumentation.on(eventName, listener as (event: unknown) => void);
+    return instrumentation.on(eventName, (event) => {
+      const done = Promise.resolve(listener(event as never));
+      this.runningCrashListeners++;
+      return done.finally(() => this.runningCrashListeners--);
+    });
   }
 
   logger(): Logger {
@@ -252,7 +289,21 @@ export class CompatConsumer implements Consumer {
     });
   }
 
+  /** Also waits for CRASH listeners and `subscribe`, because the application's own `run` often follows them. */
+  #restartUnlessRun(restart: Restart): void {
+    this.restartTimer?.cancel();
+    this.restartTimer = this.settings.env.timers.after(Math.max(MIN_BACKOFF_MS, restart.afterMs), () => {
+      if (this.runningCrashListeners > 0 || this.inProgress.size > 0) this.#restartUnlessRun(restart);
+      else {
+        this.isWanted = true;
+        this.isRunReplaceable = true;
+        void this.#start(restart.run);
+      }
+    });
+  }
+
   async #start(run: RunSettings): Promise<void> {
+    this.suspended = undefined;
     this.restartTimer?.cancel();
     this.log.info('Starting', { groupId: this.settings.groupId });
     this.previousStop = this.stopping;
@@ -295,8 +346,10 @@ export class CompatConsumer implements Consumer {
     const restart = (await this.#mayRestart(error)) && this.isWanted;
     this.settings.instrumentation.emit(this.events.CRASH, { error, groupId, restart });
     // A listener may have called `run` or `stop`.
-    if (!restart || !this.isWanted || this.runner !== undefined) return;
+    if (!restart || this.runner !== undefined) return;
     const afterMs = retryTime ?? this.settings.retry.initialRetryTime ?? INITIAL_RETRY_TIME_MS;
+    if (this.isClosed) this.suspended = { run, afterMs };
+    if (!this.isWanted) return;
     this.log.error(`Restarting the consumer in ${afterMs}ms`, { retryCount, retryTime: afterMs, groupId });
     this.restartTimer?.cancel();
     this.restartTimer = env.timers.after(afterMs, () => void this.#start(run));

@@ -63,7 +63,7 @@ export class Runner implements MemberOwner {
   member: GroupMember | undefined;
   isRunning = true;
   private readonly settings: ConsumerSettings;
-  private readonly run: RunSettings;
+  readonly run: RunSettings;
   private readonly retrier: Retrier;
   private readonly onCrash: (error: unknown) => Promise<void>;
   private readonly sleepers: Condition;
