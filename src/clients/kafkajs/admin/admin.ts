@@ -8,6 +8,7 @@ import { AdminCalls, type AdminDependencies } from './admin-calls.ts';
 import * as configs from './configs.ts';
 import * as groups from './groups.ts';
 import * as offsets from './offsets.ts';
+import { PendingCalls } from './pending-calls.ts';
 import * as reassignments from './reassignments.ts';
 import * as topics from './topics.ts';
 
@@ -23,51 +24,55 @@ export const ADMIN_EVENTS: AdminEvents = {
 export class CompatAdmin implements Admin {
   readonly events = ADMIN_EVENTS;
   private readonly calls: AdminCalls;
+  private readonly pending: PendingCalls;
   private readonly log: Logger;
   private readonly instrumentation: Instrumentation<AdminEvents>;
 
   constructor(deps: AdminDependencies & { readonly instrumentation: Instrumentation<AdminEvents> }) {
     this.log = deps.logger.namespace('Admin');
     this.instrumentation = deps.instrumentation;
+    this.pending = new PendingCalls(deps.env.timers);
     this.calls = new AdminCalls({ ...deps, logger: this.log });
   }
 
   async connect(): Promise<void> {
-    await this.calls.cluster.connect();
+    await this.pending.track(() => this.calls.cluster.connect());
     this.instrumentation.emit(this.events.CONNECT);
   }
 
   async disconnect(): Promise<void> {
-    await this.calls.cluster.disconnect();
+    await this.pending.closeAfterPending(() => this.calls.cluster.disconnect());
     this.instrumentation.emit(this.events.DISCONNECT);
   }
 
   async listTopics(): Promise<string[]> {
-    const { topicMetadata } = await this.calls.cluster.metadata();
+    const { topicMetadata } = await this.pending.track(() => this.calls.cluster.metadata());
     return topicMetadata.map(({ topic }) => topic);
   }
 
   createTopics(options: Parameters<Admin['createTopics']>[0]) {
-    return topics.createTopics(this.calls, options);
+    return this.pending.track(() => topics.createTopics(this.calls, options));
   }
 
   deleteTopics(options: Parameters<Admin['deleteTopics']>[0]) {
-    return topics.deleteTopics(this.calls, options);
+    return this.pending.track(() => topics.deleteTopics(this.calls, options));
   }
 
   createPartitions(options: Parameters<Admin['createPartitions']>[0]) {
-    return topics.createPartitions(this.calls, options);
+    return this.pending.track(() => topics.createPartitions(this.calls, options));
   }
 
   deleteTopicRecords(options: Parameters<Admin['deleteTopicRecords']>[0]) {
-    return topics.deleteTopicRecords(this.calls, options);
+    return this.pending.track(() => topics.deleteTopicRecords(this.calls, options));
   }
 
   async fetchTopicMetadata({ topics: names = [] }: { topics?: string[] } = {}) {
     for (const name of names ?? []) {
       if (!name || typeof name !== 'string') throw new KafkaJSNonRetriableError(`Invalid topic ${name}`);
     }
-    const { topicMetadata } = await this.calls.cluster.metadata({ topics: names ?? [] });
+    const { topicMetadata } = await this.pending.track(() =>
+      this.calls.cluster.metadata({ topics: names ?? [] }),
+    );
     return {
       topics: topicMetadata.map(({ topic, partitionMetadata }) => ({
         name: topic,
@@ -77,7 +82,9 @@ export class CompatAdmin implements Admin {
   }
 
   async describeCluster() {
-    const { brokers, clusterId, controllerId } = await this.calls.cluster.metadata();
+    const { brokers, clusterId, controllerId } = await this.pending.track(() =>
+      this.calls.cluster.metadata(),
+    );
     return {
       brokers: brokers.map(({ nodeId, host, port }) => ({ nodeId, host, port })),
       controller: controllerId < 0 ? null : controllerId,
@@ -86,63 +93,67 @@ export class CompatAdmin implements Admin {
   }
 
   fetchOffsets(options: Parameters<Admin['fetchOffsets']>[0]) {
-    return offsets.fetchOffsets(this.calls, options);
+    return this.pending.track(() => offsets.fetchOffsets(this.calls, options));
   }
 
   fetchTopicOffsets(topic: string) {
-    return offsets.fetchTopicOffsets(this.calls, topic);
+    return this.pending.track(() => offsets.fetchTopicOffsets(this.calls, topic));
   }
 
   fetchTopicOffsetsByTimestamp(topic: string, timestamp?: number) {
-    return offsets.fetchTopicOffsetsByTimestamp(this.calls, topic, timestamp);
+    return this.pending.track(() => offsets.fetchTopicOffsetsByTimestamp(this.calls, topic, timestamp));
   }
 
   setOffsets(options: Parameters<Admin['setOffsets']>[0]) {
-    return offsets.setOffsets(this.calls, options);
+    return this.pending.track(() => offsets.setOffsets(this.calls, options));
   }
 
   resetOffsets(options: { groupId: string; topic: string; earliest?: boolean }) {
-    return offsets.resetOffsets(this.calls, options);
+    return this.pending.track(() => offsets.resetOffsets(this.calls, options));
   }
 
   describeConfigs(options: Parameters<Admin['describeConfigs']>[0]) {
-    return configs.describeConfigs(this.calls, options);
+    return this.pending.track(() => configs.describeConfigs(this.calls, options));
   }
 
   alterConfigs(options: Parameters<Admin['alterConfigs']>[0]) {
-    return configs.alterConfigs(this.calls, options);
+    return this.pending.track(() => configs.alterConfigs(this.calls, options));
   }
 
   listGroups() {
-    return groups.listGroups(this.calls);
+    return this.pending.track(() => groups.listGroups(this.calls));
   }
 
   async describeGroups(groupIds: string[]) {
-    return { groups: await this.calls.retryingWrapped(() => describeGroups(this.calls.cluster, groupIds)) };
+    return {
+      groups: await this.pending.track(() =>
+        this.calls.retryingWrapped(() => describeGroups(this.calls.cluster, groupIds)),
+      ),
+    };
   }
 
   deleteGroups(groupIds: string[]) {
-    return groups.deleteGroups(this.calls, groupIds);
+    return this.pending.track(() => groups.deleteGroups(this.calls, groupIds));
   }
 
   describeAcls(options: Parameters<Admin['describeAcls']>[0]) {
-    return acls.describeAcls(this.calls, options);
+    return this.pending.track(() => acls.describeAcls(this.calls, options));
   }
 
   deleteAcls(options: Parameters<Admin['deleteAcls']>[0]) {
-    return acls.deleteAcls(this.calls, options);
+    return this.pending.track(() => acls.deleteAcls(this.calls, options));
   }
 
   createAcls(options: Parameters<Admin['createAcls']>[0]) {
-    return acls.createAcls(this.calls, options);
+    return this.pending.track(() => acls.createAcls(this.calls, options));
   }
 
   alterPartitionReassignments(options: Parameters<Admin['alterPartitionReassignments']>[0]) {
-    return reassignments.alterPartitionReassignments(this.calls, options);
+    return this.pending.track(() => reassignments.alterPartitionReassignments(this.calls, options));
   }
 
   listPartitionReassignments(options: Parameters<Admin['listPartitionReassignments']>[0] = {}) {
-    return reassignments.listPartitionReassignments(this.calls, options);
+    return this.pending.track(() => reassignments.listPartitionReassignments(this.calls, options));
   }
 
   on(eventName: string, listener: (event: never) => void): () => void {

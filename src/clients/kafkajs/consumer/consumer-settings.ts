@@ -33,6 +33,8 @@ export interface ConsumerSettings extends ConsumerDependencies {
   readonly sessionTimeoutMs: number;
   readonly rebalanceTimeoutMs: number;
   readonly heartbeatIntervalMs: number;
+  /** The retries of `commitOffsets`. Infinity, unless the consumer's own `retry` sets `retries`. */
+  readonly commitRetries: number;
   /** The same as the native consumer's options of these names. */
   readonly fetch: {
     readonly maxPartitionFetchBytes: number;

@@ -418,6 +418,7 @@ function consumerSettings(
     sessionTimeoutMs: clamped(1, sessionTimeout),
     rebalanceTimeoutMs: clamped(0, config.rebalanceTimeout ?? 60_000),
     heartbeatIntervalMs: clamped(1, heartbeatInterval),
+    commitRetries: config.retry?.retries ?? Number.POSITIVE_INFINITY,
     fetch: {
       maxPartitionFetchBytes: clamped(1, config.maxBytesPerPartition ?? 1_048_576),
       fetchMinBytes: clamped(0, config.minBytes ?? 1),

@@ -5,7 +5,7 @@ import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { Cluster } from '../../kafka/cluster/cluster.ts';
 import type { TopicPartition } from '../../kafka/cluster/cluster-metadata.ts';
 import { ClassicMembership } from '../../kafka/consumer/group/classic-membership.ts';
-import { CommittedOffsets } from '../../kafka/consumer/group/committed-offsets.ts';
+import { type Commit, CommittedOffsets } from '../../kafka/consumer/group/committed-offsets.ts';
 import type { MembershipHost } from '../../kafka/consumer/group/group-membership.ts';
 import type { AssignedPartition } from '../../kafka/consumer/state/assigned-partition.ts';
 import { Subscription } from '../../kafka/consumer/state/subscription.ts';
@@ -158,8 +158,8 @@ export class GroupMember implements MembershipHost {
   }
 
   /** Commits offsets that the application gives. */
-  commit(topics: readonly OffsetsToCommit[]): Promise<void> {
-    return this.commitOwned(topics).catch((error: Error) => Promise.reject(this.own(error)));
+  commit(topics: readonly OffsetsToCommit[], isExhausted?: Commit['isExhausted']): Promise<void> {
+    return this.commitOwned(topics, isExhausted).catch((error: Error) => Promise.reject(this.own(error)));
   }
 
   /** Whether the error is from this member's `heartbeat` or `commit`, and not from another client that a handler uses. */
@@ -173,7 +173,10 @@ export class GroupMember implements MembershipHost {
   }
 
   /** A coordinator does not check who owns a partition, so the member does. */
-  private async commitOwned(topics: readonly OffsetsToCommit[]): Promise<void> {
+  private async commitOwned(
+    topics: readonly OffsetsToCommit[],
+    isExhausted?: Commit['isExhausted'],
+  ): Promise<void> {
     const { groupId, isCooperative, logger } = this.settings;
     const keys = topics.flatMap(({ topic, partitions }) =>
       partitions.map(({ partition }) => `${topic}-${partition}`),
@@ -188,7 +191,7 @@ export class GroupMember implements MembershipHost {
         if (source?.gone ?? (isCooperative && this.everOwned.has(key))) lost.add(key);
       }
     }
-    if (lost.size === 0) return this.commits.commit(topics);
+    if (lost.size === 0) return this.commits.commit(topics, isExhausted);
     if (!isCooperative) throw protocolError(ErrorCode.UNKNOWN_MEMBER_ID);
     const facts = { groupId, memberId: this.membership.identity.memberId, lost: [...lost] };
     logger
@@ -198,7 +201,10 @@ export class GroupMember implements MembershipHost {
       topic,
       partitions: partitions.filter(({ partition }) => !lost.has(`${topic}-${partition}`)),
     }));
-    return this.commits.commit(kept.filter(({ partitions }) => partitions.length > 0));
+    return this.commits.commit(
+      kept.filter(({ partitions }) => partitions.length > 0),
+      isExhausted,
+    );
   }
 
   /** Applies `pause` and `resume` to the assigned partitions. */

@@ -162,7 +162,7 @@ export class OffsetCommits {
   }
 
   /** Commits the application's offsets. Rejects with a kafkajs error. */
-  async commit(topics: readonly OffsetsToCommit[]): Promise<void> {
+  async commit(topics: readonly OffsetsToCommit[], isExhausted?: Commit['isExhausted']): Promise<void> {
     const { subscription } = this.member;
     const owned = topics.flatMap(({ topic, partitions }) =>
       partitions.flatMap(({ partition }) => subscription.find({ topic, partition: Number(partition) }) ?? []),
@@ -173,7 +173,7 @@ export class OffsetCommits {
       consumed: partition.consumed,
       seeks: partition.seeks,
     }));
-    const done = this.send(topics).then(() => {
+    const done = this.send(topics, isExhausted).then(() => {
       for (const { partition, consumed, seeks } of positions) {
         if (partition.seeks !== seeks) continue;
         // The start position may have been unknown at the time of the call.
@@ -204,7 +204,7 @@ export class OffsetCommits {
     return !isSent && this.isUncommitted(partition);
   }
 
-  private async send(topics: readonly OffsetsToCommit[]): Promise<void> {
+  private async send(topics: readonly OffsetsToCommit[], isExhausted?: Commit['isExhausted']): Promise<void> {
     const { env, counts, instrumentation, groupId } = this.settings;
     const { subscription, membership, offsets } = this.member;
     const commits = new Map<string, Commit & { readonly owned: AssignedPartition | undefined }>();
@@ -221,6 +221,7 @@ export class OffsetCommits {
           metadata,
           owned,
           isValid,
+          isExhausted,
           topicId: owned?.topicIdOf(Number(offset)),
           respondedAtMs: owned?.respondedAtMs,
           ...place,

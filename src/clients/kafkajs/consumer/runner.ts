@@ -4,7 +4,7 @@ import type { AssignedPartition } from '../../kafka/consumer/state/assigned-part
 import type { Subscription } from '../../kafka/consumer/state/subscription.ts';
 import { hasType } from '../common/error-kinds.ts';
 import { toKafkaJSError } from '../common/error-types.ts';
-import { Bail, createRetrier, type Retrier } from '../common/retrier.ts';
+import { Bail, createRetrier, type Retrier, retryPauseMs } from '../common/retrier.ts';
 import { KafkaJSError, KafkaJSNotImplemented } from '../types/errors.ts';
 import { BatchHandler } from './batch-handler.ts';
 import type { ConsumerSettings, RunSettings } from './consumer-settings.ts';
@@ -128,8 +128,17 @@ export class Runner implements MemberOwner {
   async commitOffsets(topics: readonly OffsetsToCommit[]): Promise<void> {
     const { member } = this;
     if (member === undefined || !this.isMember) return;
-    // The native commit retries by itself. The retrier only wraps the error as kafkajs does.
-    await createRetrier(this.settings.env, { retries: 0 })(() => member.commit(topics));
+    const { env, retry, commitRetries } = this.settings;
+    const startMs = env.clock.monotonicMs();
+    // The native backoff can be shorter than that of `retry`, which must still outlast the same outage.
+    const isExhausted = (failures: number): boolean => {
+      if (!(failures > commitRetries)) return false;
+      let endMs = startMs;
+      for (let count = 1; count <= commitRetries; count++) endMs += retryPauseMs(env, retry, count);
+      return env.clock.monotonicMs() >= endMs;
+    };
+    // The native commit retries by itself, which keeps commits in order. The retrier only wraps the error as kafkajs does.
+    await createRetrier(env, { retries: 0 })(() => member.commit(topics, isExhausted));
   }
 
   wake(): void {

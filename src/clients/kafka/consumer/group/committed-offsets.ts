@@ -35,6 +35,8 @@ export interface Commit extends OffsetToCommit, ReadOffset {
   readonly respondedAtMs?: number | undefined;
   /** Whether this consumer may still commit the offset. */
   readonly isValid: () => boolean;
+  /** @internal Ends the retries before `apiTimeoutMs`, unless another offset of the request still needs them. */
+  readonly isExhausted?: ((failures: number) => boolean) | undefined;
 }
 
 /** By `topic-partition`. */
@@ -230,7 +232,10 @@ export class CommittedOffsets {
       if (unknown !== undefined && ++attempts < UNKNOWN_TOPIC_ATTEMPTS) throw unknown;
       return outcome;
     };
-    const outcome = await cluster.retry(attempt, { isTransient: isRetriableCommitError });
+    const isTransient = (error: unknown): boolean =>
+      isRetriableCommitError(error) &&
+      ![...offsets.values()].every(({ isExhausted }) => isExhausted?.(sends));
+    const outcome = await cluster.retry(attempt, { isTransient });
     warnOfRecreated(cluster, groupId, outcome.dropped);
     return outcome;
   }
