@@ -245,6 +245,7 @@ export class TestTopic {
       admin.electLeaders('PREFERRED', { partitions: [{ topic, partition }] }).then(
         () => undefined,
         (error: unknown) => {
+          if (isKafkaError(error, 'ELECTION_NOT_NEEDED')) return undefined;
           if (!isKafkaError(error, 'PREFERRED_LEADER_NOT_AVAILABLE')) throw error;
           return errorMessage(error);
         },
