@@ -56,6 +56,8 @@ async function requestDeletion(
 ): Promise<DeleteGroupsResult[]> {
   const byCoordinator = new Map<number, string[]>();
   for (const groupId of groupIds) {
+    // A deletion is not retried, so it must not rely on a cached coordinator.
+    calls.cluster.coordinatorMoved(groupId, ErrorCode.NOT_COORDINATOR);
     getOrPut(byCoordinator, await calls.cluster.coordinatorOf(groupId), () => []).push(groupId);
   }
   const responses = await Promise.all(

@@ -1,4 +1,5 @@
 import { getOrPut } from '../../../base/collections.ts';
+import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import {
   DescribeGroupsRequest,
   DescribeGroupsResponse,
@@ -11,6 +12,19 @@ const VERSIONS = { min: 0, max: 4 };
 
 /** Describes groups through their coordinators. Rejects with the first group error. */
 export async function describeGroups(
+  cluster: CompatCluster,
+  groupIds: readonly string[],
+): Promise<GroupDescription[]> {
+  try {
+    return await requestDescriptions(cluster, groupIds);
+  } catch (error) {
+    // A coordinator that has stopped or moved affects all its groups, not only the first that failed.
+    for (const groupId of groupIds) cluster.coordinatorMoved(groupId, ErrorCode.NOT_COORDINATOR);
+    throw error;
+  }
+}
+
+async function requestDescriptions(
   cluster: CompatCluster,
   groupIds: readonly string[],
 ): Promise<GroupDescription[]> {
@@ -30,7 +44,6 @@ export async function describeGroups(
   );
   return responses.flatMap(({ groups }) =>
     groups.map((group) => {
-      cluster.coordinatorMoved(group.groupId, group.errorCode);
       throwIfCode(group.errorCode);
       return {
         errorCode: group.errorCode,

@@ -41,7 +41,7 @@ const ALL = [
   ...AT_CONTROLLER,
 ] as const;
 const EXCEEDED = 'KafkaJSNumberOfRetriesExceeded caused by';
-const CLOSED = 'KafkaJSConnectionClosedError';
+const CLOSED = 'KafkaJSConnectionError';
 const RECONNECTS = 'are retried after a connection error';
 const FOLLOWS = 'when a controller, leader or coordinator moves';
 const LOG_OFFSETS = [{ partition: 0, offset: '0', high: '0', low: '0' }];
