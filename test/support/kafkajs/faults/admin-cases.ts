@@ -1,7 +1,7 @@
 import type { Admin } from 'kafkajs';
 import type { Fault, KafkaEffects } from '../../../../src/testkit/index.ts';
 import type { Difference, FaultCase } from './comparison.ts';
-import { GROUP } from './consumer-program.ts';
+import { GROUP, socketFactory } from './consumer-program.ts';
 import { type FaultStage, TOPIC } from './fault-stage.ts';
 
 const RESOURCE = { type: 2, name: TOPIC };
@@ -176,10 +176,8 @@ export const ADMIN_CASES: readonly FaultCase[] = [
   },
   {
     name: 'an admin client is used before connect and after disconnect',
-    // kafkajs fails when its previous socket closes late.
-    differences: [{ entry: RECONNECTS, facade: { after: LOG_OFFSETS }, kafkajs: {} }],
     async play(stage) {
-      const admin = stage.track(stage.kafka().admin());
+      const admin = stage.track(stage.kafka({ socketFactory }).admin());
       await stage.step('before', () => CALLS.Metadata(admin));
       await admin.disconnect();
       await stage.step('after', () => CALLS.ListOffsets(admin));

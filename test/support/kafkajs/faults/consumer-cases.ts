@@ -81,7 +81,10 @@ function committing(what: string, inject: Inject, ...differences: Difference[]):
     name: `commitOffsets is called while ${what}`,
     differences,
     async play(stage) {
-      const program = new ConsumerProgram(stage, ['COMMIT_OFFSETS'], { heartbeatInterval: 20_000 });
+      const program = new ConsumerProgram(stage, ['COMMIT_OFFSETS'], {
+        ...NO_RESTART,
+        heartbeatInterval: 20_000,
+      });
       await program.start({ autoCommit: false });
       await program.until(() => program.handled.length > 0);
       const fault = inject(stage);
@@ -100,14 +103,13 @@ function interrupted(
   return {
     name: `a consumer continues at its offset after ${what}`,
     async play(stage) {
-      const program = new ConsumerProgram(stage, ['GROUP_JOIN']).runAgainWithoutCoordinator();
+      const program = new ConsumerProgram(stage, LIFECYCLE);
       await program.start();
       await program.reach(1);
       await interrupt(program, stage);
       await program.run();
       await program.consumeSecond();
-      // kafkajs can crash and restart when its previous socket closes late.
-      await program.finish({ notesCrashes: false });
+      await program.finish();
     },
   };
 }

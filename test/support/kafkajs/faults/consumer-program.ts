@@ -1,4 +1,5 @@
 import { EventEmitter, once } from 'node:events';
+import { connect } from 'node:net';
 import type * as kafkajs from 'kafkajs';
 import { describeError, type FaultStage, SHORT_RETRY, TOPIC } from './fault-stage.ts';
 
@@ -10,6 +11,13 @@ export async function noteCommitted(stage: FaultStage): Promise<void> {
   stage.note('committed', Object.values(await stage.cluster.group(GROUP).offsets()));
 }
 
+/** kafkajs takes the late `end` event of a closed socket for that of its next socket, and then fails or hangs. */
+export const socketFactory: kafkajs.ISocketFactory = ({ host, port, onConnect }) => {
+  const socket = connect({ host, port }, onConnect);
+  socket.end = () => socket.destroy();
+  return socket;
+};
+
 /** A consumer of {@link TOPIC} that records its messages, commits and crashes. */
 export class ConsumerProgram {
   readonly consumer: kafkajs.Consumer;
@@ -19,6 +27,7 @@ export class ConsumerProgram {
   private readonly changes = new EventEmitter();
   private committedOffset = 0;
   private isRunAgain = false;
+  private isFinished = false;
 
   constructor(
     stage: FaultStage,
@@ -28,10 +37,13 @@ export class ConsumerProgram {
     this.stage = stage;
     // A short rebalanceTimeout limits the wait for a member that could not leave.
     const timing = { maxWaitTimeInMs: 50, heartbeatInterval: 100, rebalanceTimeout: 2000 };
-    const consumer = stage.kafka().consumer({ groupId: GROUP, retry: SHORT_RETRY, ...timing, ...config });
+    // kafkajs would restart after a crash that overlaps the last disconnect.
+    const retry = { ...SHORT_RETRY, restartOnFailure: async () => !this.isFinished };
+    const consumer = stage.kafka({ socketFactory }).consumer({ groupId: GROUP, retry, ...timing, ...config });
     this.consumer = stage.track(consumer, events);
     consumer.on(consumer.events.CRASH, ({ payload }) => {
-      const runsAgain = this.isRunAgain && payload.error.name === 'KafkaJSGroupCoordinatorNotFound';
+      const runsAgain =
+        this.isRunAgain && !this.isFinished && payload.error.name === 'KafkaJSGroupCoordinatorNotFound';
       if (runsAgain) void this.run();
       this.crashes.push(
         `${describeError(payload.error)}, ${payload.restart || runsAgain ? 'restarts' : 'stops'}`,
@@ -95,7 +107,7 @@ export class ConsumerProgram {
 
   /** Disconnects, and records the results. The number of crashes during an outage depends on timing. */
   async finish({ notesCrashes = true } = {}): Promise<void> {
-    this.isRunAgain = false;
+    this.isFinished = true;
     await this.stage.step('last disconnect', () => this.consumer.disconnect());
     this.stage.note('handled', this.handled);
     if (notesCrashes) this.stage.note('crashes', this.crashes);
