@@ -225,7 +225,7 @@ export class Accumulator {
     );
   }
 
-  /** Replaces a batch with an invalid record by two, so that only that record's group fails in the end. */
+  /** Splits a batch with an invalid record, so that only that record's group fails in the end. */
   splitGroups(queue: PartitionQueue, big: ProducerBatch): void {
     this.replace(
       queue,

@@ -339,7 +339,9 @@ export class Sender {
       RECORD_ERRORS.has(errorCode) &&
       batch.attempts === 1 &&
       !batch.isDone &&
-      batch.hasSeveralGroups
+      batch.hasSeveralGroups &&
+      // Without sequence numbers, the parts would be written after the later batches in flight.
+      (batch.hasSequence || queue.inFlight === 0)
     ) {
       this.options.metrics.split();
       accumulator.splitGroups(queue, batch);

@@ -117,6 +117,25 @@ function invalidMessage(name: string, config: kafkajs.ProducerConfig): FaultCase
   };
 }
 
+/** Concurrent sends of one key to a compacted topic, of which the second is invalid. */
+function orderAroundInvalid(name: string, lastValue: string): FaultCase {
+  return {
+    name,
+    cluster: { topics: { [TOPIC]: { config: { 'cleanup.policy': 'compact' } } } },
+    async play(stage) {
+      const producer = await connected(stage);
+      await send(producer, 'before');
+      const [first] = await Promise.allSettled([
+        send(producer, 'a'),
+        sendMessages(producer, [{ value: 'no key' }]),
+        send(producer, lastValue),
+      ]);
+      stage.note('first send', first.status);
+      await stage.noteWritten();
+    },
+  };
+}
+
 export const PRODUCER_CASES: readonly FaultCase[] = [
   produceFault('a send is retried after a retriable error', (on) => on.error('NOT_ENOUGH_REPLICAS').once()),
   ...(
@@ -173,6 +192,20 @@ export const PRODUCER_CASES: readonly FaultCase[] = [
   invalidMessage('an invalid message fails no concurrent send of an idempotent producer', {
     idempotent: true,
   }),
+  orderAroundInvalid('sends that share a batch with an invalid message keep their order', 'b'),
+  {
+    ...orderAroundInvalid(
+      'a send beside an invalid message is not written after a later batch',
+      'b'.padEnd(600_000),
+    ),
+    differences: [
+      {
+        entry: 'an invalid message also fails the other calls in its batch',
+        facade: { 'first send': 'rejected', written: ['before', 'b'] },
+        kafkajs: { 'first send': 'fulfilled', written: ['before', 'a', 'b'] },
+      },
+    ],
+  },
   {
     name: 'an oversized message does not keep other partitions from being written',
     cluster: { topics: { [TOPIC]: 2 } },

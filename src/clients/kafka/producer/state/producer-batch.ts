@@ -207,18 +207,22 @@ export class ProducerBatch {
     return this.records.some(({ groupBytes }, index) => index > 0 && groupBytes > 0);
   }
 
-  /** Like {@link split}, but into two batches with half of the groups each. */
+  /**
+   * Like {@link split}, but between groups. Parts with sequence numbers are sent one at a time, so halves need the
+   * fewest requests. Other parts are sent together and a second split would reorder them, so each has one group.
+   */
   splitGroups(createBatch: (bytes: number) => ProducerBatch): ProducerBatch[] {
     const starts = this.records.flatMap(({ groupBytes }, index) =>
       index > 0 && groupBytes > 0 ? [index] : [],
     );
-    const middle = starts[starts.length >> 1];
-    const halves = [this.records.slice(0, middle), this.records.slice(middle)].map((records) => {
-      const half = createBatch(records.reduce((bytes, { maxBytes }) => bytes + maxBytes, BATCH_OVERHEAD));
-      for (const record of records) half.append(record);
-      return half;
+    const ends = this.hasSequence ? [starts[starts.length >> 1]] : starts;
+    const parts = [0, ...ends].map((start, index) => {
+      const records = this.records.slice(start, ends[index]);
+      const part = createBatch(records.reduce((bytes, { maxBytes }) => bytes + maxBytes, BATCH_OVERHEAD));
+      for (const record of records) part.append(record);
+      return part;
     });
-    return this.replaceBy(halves);
+    return this.replaceBy(parts);
   }
 
   /** Shrinks the buffer of an open batch to its content. */
