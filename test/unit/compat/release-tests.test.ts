@@ -40,6 +40,7 @@ describe('the tests of earlier releases', () => {
   it('are selected by release, by path, or by both', () => {
     assert.deepEqual(wordsFor(3, '4,streams,3/cli/'), ['streams', 'cli/']);
     assert.deepEqual(wordsFor(4, '4,3/cli/'), ['']);
+    assert.deepEqual(wordsFor(2, 'streams,2/cli/'), ['cli/']);
   });
 
   it('may fail only as an exception says, and must then fail', () => {

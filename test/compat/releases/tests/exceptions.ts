@@ -1,3 +1,61 @@
+/** Only wording, additions, corrected results and uses of internals belong here. Any other failure is a break to fix. */
 import type { Exception } from './verdict.ts';
 
-export const EXCEPTIONS: readonly Exception[] = [];
+type Row = readonly [releases: readonly number[], file: string, test: string, failure: string];
+
+const BY_REASON: Readonly<Record<string, readonly Row[]>> = {
+  'help or a message has been reworded': [
+    [[3, 4], 'cli/zk-cli', "prints what Apache's prints: kinds of nodes", 'TTLs cannot be used'],
+    [[3, 4], 'cli/zk-cli', "prints what Apache's prints: options of the parser", 'Output data in base64'],
+    [[3, 4], 'cli/zk-cli', "prints what Apache's prints: quotas", 'the count quota you create'],
+    [[3, 4], 'cli/zk-cli', "prints what Apache's prints: one-shot unknown command", 'optional mode is'],
+    [[3, 4], 'cli/zk-cli', 'shows the usage of all commands', 'Output data in base64'],
+    [[3, 4], 'cli/zk-toolkits', 'refuse too few snapshots', 'keep at least 3 snapshots'],
+    [[3], 'console/ways-in', "a mistake in the registry's options", 'each URL of a schema registry'],
+  ],
+  'release 4 added to an output that the test compares in full': [
+    [[3], 'cli/new-groups', 'a share group is reset to the start', '(previously 3)'],
+    // The test above fails before it deletes its group.
+    [[3], 'cli/new-groups', 'consumer protocol groups are distinguished', 'workers Share share'],
+    [[3], 'cli/streamkeeper', 'the doctor passes a healthy cluster', 'platform ok'],
+    [[3], 'connect/rest', "responds as Apache's worker did", '"progress":'],
+    [[3], 'testkit/cluster', 'shows the actual records', 'Recent cluster events'],
+    [[3], 'zookeeper/admin-server', 'exposes metrics to Prometheus', 'streamkeeper_disk_usable_bytes'],
+    ...[
+      'gives equal schemas one id',
+      'deletes in two steps',
+      'resolves references',
+      'imports ids in IMPORT mode',
+      'keeps metadata for later versions',
+      'sends the list of all schemas',
+      'serves a known id',
+      'reads a chunked request body',
+    ].map((test): Row => [[3], 'schema-registry/rest-api', test, 'guid:']),
+  ],
+  'corrected: the registry finds a schema whose properties are in another order': [
+    [[3], 'schema-registry/rest-api', 'normalizes on request', '40403'],
+  ],
+  'corrected: a late send from a committed transaction joins the current one, as in releases 2 and 4': [
+    [[3], 'kafka/producer-retries', 'cannot write to a later transaction', 'Missing expected rejection'],
+  ],
+  'corrected: a comma in the data directory no longer puts logs outside it, so there is no warning': [
+    [[3], 'embedded/data-directory', 'causes a warning that names', 'has a comma'],
+  ],
+  "corrected: the HTTP sink's max.retries also limits the retries after timeouts": [
+    [[3], 'connect/http-sink', 'rejects a record after max.retries', 'Missing expected rejection'],
+  ],
+  'corrected: the keywords beside $ref apply unless the schema declares draft 4, 6 or 7, as in releases 2 and 4':
+    [[[3], 'schema-registry/json-schema', 'JSON Schema validation accepts', 'more than 1 characters']],
+  'corrected: a failed record of the dead-letter topic is skipped and counted, and no longer stops the application':
+    [[[3], 'streams/mistakes', 'refuses a dead-letter topic', 'Missing expected rejection']],
+};
+
+export const EXCEPTIONS: readonly Exception[] = Object.entries(BY_REASON).flatMap(([reason, rows]) =>
+  rows.map(([releases, file, test, failure]) => ({
+    releases,
+    file: `${file}.test.ts`,
+    test,
+    failure,
+    reason,
+  })),
+);

@@ -31,10 +31,14 @@ export function classify(files: readonly Redirected[]): TestFile[] {
     });
 }
 
+/** The failures of earlier releases are not classified in `exceptions.ts`, so these run only by number. */
+const FIRST_DEFAULT_RELEASE = 3;
+
 /** The texts that select paths of a release, from a list such as `4,streams,3/clients`. */
 export function wordsFor(release: number, list: string): string[] {
   return list.split(',').flatMap((item) => {
     const [, number, word = ''] = /^(?:(\d+)(?:\/|$))?(.*)/.exec(item) ?? [];
-    return number === undefined || Number(number) === release ? [word] : [];
+    const applies = number === undefined ? release >= FIRST_DEFAULT_RELEASE : Number(number) === release;
+    return applies ? [word] : [];
   });
 }
