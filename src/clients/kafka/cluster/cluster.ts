@@ -405,9 +405,10 @@ export class Cluster {
     const found = response.coordinators[0] ?? response;
     throwIfError(found.errorCode, `the ${coordinator} coordinator of ${key}`, found.errorMessage);
     const { nodeId, host, port } = found;
-    // The coordinator may be missing from older metadata.
-    if (!this.known.brokers.has(nodeId))
-      this.known = this.known.withBroker({ id: nodeId, host, port, rack: null });
+    // The coordinator may be missing from older metadata, or have another address there.
+    const node = this.known.brokers.get(nodeId);
+    if (node?.host !== host || node.port !== port)
+      this.known = this.known.withBroker({ id: nodeId, host, port, rack: node?.rack ?? null });
     this.coordinators.set(id, nodeId);
     return nodeId;
   }
