@@ -1,4 +1,5 @@
 import { KafkaCluster } from '../../tools/peers/kafka-cluster.ts';
+import { produceJson } from './applications/measure-applications.ts';
 import { Bed } from './bed.ts';
 import { type Brokers, brokerConfig } from './brokers.ts';
 import { ensembleSteps } from './ensembles.ts';
@@ -34,12 +35,13 @@ export const clusterBed = new Bed<Cluster>((job, defer) =>
 export const clusterProduce = produce(`${PREFIX} produce 1 KB`, {
   records: 40_000,
   partitions: 6,
-  // Three JVMs share the cores for compiling.
-  plan: { ...THOROUGH, warmUps: 12 },
+  plan: THOROUGH,
 });
 
 const clusterSteps = clusterBed.steps(
   clusterProduce,
+  // Most of the work is the followers' fetches.
+  produceJson(`${PREFIX} produce to 200 partitions`, 200, 10_000, ['batch.size=1024']),
   endToEnd(`${PREFIX} end to end`, 200),
   simpleLoad({ name: `${PREFIX} memory loaded, per broker`, unit: 'MiB' }, ONCE, perBroker),
   // Last, because it replaces the brokers' processes.

@@ -17,6 +17,7 @@ import { image } from './image.ts';
 import { cleanUpOnSignal } from './interruption.ts';
 import { metrics } from './metrics-cost.ts';
 import { Tool } from './program.ts';
+import { replayedRequests, requests } from './requests/measure-requests.ts';
 import type { Section } from './section.ts';
 import { shares } from './share-groups.ts';
 import { single } from './single.ts';
@@ -31,7 +32,7 @@ const usage = `usage: npm run bench -- [--curves] [--stalls] [--rounds N] [--qui
   --rounds    measured turns of each load (default 3 to 11, depending on the load)
   --quick     small loads, one turn: checks that the benchmarks work; the figures are not meaningful
   --only      benchmarks whose names contain one of these texts, or whole tables: headline, clients, handlers, streams,
-              lmdb, connect, applications, steady, servers (headline and all of the following),
+              lmdb, connect, requests, replayed, applications, steady, servers (headline and all of the following),
               servers:single, servers:clusters, servers:shares, servers:metrics; and image, which needs root and
               runs only if it is selected
   --baseline  another built checkout, whose servers take the same turns as Apache's; its figures are only printed
@@ -42,7 +43,18 @@ const MACHINE = `${cpus().length} cores, ${Math.round(totalmem() / 2 ** 30)} GiB
 
 /** In running order: `clusters` and `single` use the servers of `headline`. */
 const serverTables = [headline, clusters, single, shares, metrics];
-const tables = [...serverTables, applications, ...steady, clients, handlers, streams, connect, largeState];
+const tables = [
+  ...serverTables,
+  requests,
+  replayedRequests,
+  applications,
+  ...steady,
+  clients,
+  handlers,
+  streams,
+  connect,
+  largeState,
+];
 /** Needs root, so it runs only if `--only` selects it. */
 const onRequest = [image];
 
@@ -61,7 +73,7 @@ class BaselineToolbox extends Toolbox {
 function matches(name: string, text: string): boolean {
   const named = [
     // `connect` is not searched for as a text, because other benchmarks have "connection" in their names.
-    ...[headline, applications, connect].filter(({ marker }) => text === marker),
+    ...[headline, requests, applications, connect].filter(({ marker }) => text === marker),
     ...serverTables.filter(({ marker }) => text === 'servers' || text === `servers:${marker}`),
   ];
   if (named.length === 0) return name.toLowerCase().includes(text);
@@ -75,7 +87,7 @@ function roundsOf(text: string | undefined): number | undefined {
 }
 
 function pageOf(section: Section): string {
-  return [headline, applications].includes(section)
+  return [headline, requests].includes(section)
     ? 'docs/reference/benchmarks.md'
     : 'docs/internals/measurements.md';
 }

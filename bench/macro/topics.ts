@@ -21,10 +21,15 @@ async function withAdmin<T>(target: Brokers, action: (admin: Admin) => Promise<T
 }
 
 /** As many replicas as the servers' default says. */
-export function createTopic(target: Brokers, partitions: number): Promise<string> {
+export function createTopic(
+  target: Brokers,
+  partitions: number,
+  config: Readonly<Record<string, string>> = {},
+): Promise<string> {
   const topic = `bench-${randomUUID().slice(0, 8)}`;
   return withAdmin(target, async (admin) => {
-    const topics = [{ topic, numPartitions: partitions }];
+    const configEntries = Object.entries(config).map(([name, value]) => ({ name, value }));
+    const topics = [{ topic, numPartitions: partitions, configEntries }];
     await admin.createTopics({ topics, waitForLeaders: false, timeout: TIMEOUT_MS });
     // The light tool does not retry, so every broker must know the topic.
     for (const address of target.bootstrap.split(','))

@@ -1,7 +1,7 @@
 /** The method of every comparison: the sides take short turns, and each turn's values are paired. */
 import type { Toolbox } from '../../tools/peers/toolbox.ts';
 import type { Workspace } from '../../tools/workspace.ts';
-import { type Figure, format, type Samples } from './table.ts';
+import { type Figure, format, median, type Samples } from './table.ts';
 
 /** One run of the benchmark. */
 export interface Job {
@@ -24,6 +24,8 @@ export interface Side {
 
 export interface Plan {
   readonly warmUps: number;
+  /** If set, Apache first takes up to so many turns alone, until the first figure, a rate, no longer rises. */
+  readonly maxWarmUps?: number;
   readonly turns: number;
   /** Whether `--rounds` leaves the turns unchanged. */
   readonly isFixed?: boolean;
@@ -31,7 +33,7 @@ export interface Plan {
 
 export const WARM: Plan = { warmUps: 3, turns: 7 };
 /** For the first load of a server or a tool, and for the headline figures. */
-export const THOROUGH: Plan = { warmUps: 4, turns: 11 };
+export const THOROUGH: Plan = { warmUps: 4, maxWarmUps: 60, turns: 11 };
 /** For turns that start a process. */
 export const COLD: Plan = { warmUps: 0, turns: 3 };
 export const ONCE: Plan = { warmUps: 0, turns: 1, isFixed: true };
@@ -67,6 +69,23 @@ export function sized({ quick }: Job, full: number): number {
   return quick ? Math.ceil(full / 10) : full;
 }
 
+/** Turns whose median is compared with that of as many earlier ones. */
+const STABLE_TURNS = 8;
+const STABLE_GROWTH = 1.03;
+
+function isStable(rates: readonly number[]): boolean {
+  if (rates.length < 2 * STABLE_TURNS) return false;
+  const earlier = median(rates.slice(-2 * STABLE_TURNS, -STABLE_TURNS));
+  return median(rates.slice(-STABLE_TURNS)) <= STABLE_GROWTH * earlier;
+}
+
+/** A JVM's rate rises for many turns while it compiles. Resolves to the number of turns. */
+async function warmUntilStable(run: Run, maxTurns: number): Promise<number> {
+  const rates: number[] = [];
+  while (rates.length < maxTurns && !isStable(rates)) rates.push((await run.turn())[0] ?? 0);
+  return rates.length;
+}
+
 /** Runs a load on all sides, and stores the values of the measured turns in `job.samples`. */
 export async function takeTurns<S extends Side>(job: Job, load: Load<S>, sides: readonly S[]): Promise<void> {
   const { figures, plan = WARM } = load;
@@ -77,6 +96,11 @@ export async function takeTurns<S extends Side>(job: Job, load: Load<S>, sides: 
     for (const side of sides) {
       const run = await load.prepare(side, job);
       if (run !== undefined) runs.push({ name: side.name, run, values: [] });
+    }
+    for (const { name, run } of runs) {
+      if (job.quick || plan.maxWarmUps === undefined || !name.startsWith('Apache')) continue;
+      const taken = await warmUntilStable(run, plan.maxWarmUps);
+      console.log(`${figures[0]?.name}: ${name} warmed up in ${taken} of at most ${plan.maxWarmUps} turns`);
     }
     for (let turn = 0; turn < warmUps + turns; turn++) {
       for (const { run, values } of inTurn(runs, turn)) values.push(await run.turn());

@@ -13,18 +13,19 @@ const producer = new Tool(async (job) =>
   javaCommand(job, 'applications/ApplicationTurns', await job.toolbox.apache()),
 );
 
-function produceJson(
+export function produceJson(
   name: string,
   partitions: number,
   records: number,
   settings: readonly string[] = [],
+  topicConfig: Readonly<Record<string, string>> = {},
 ): Throughput {
   return {
     figures: throughputFigures(name),
     plan: THOROUGH,
     async prepare(brokers, job) {
       const program = await producer.get(job);
-      const topic = await createTopic(brokers, partitions);
+      const topic = await createTopic(brokers, partitions, topicConfig);
       const words = [topic, sized(job, records), `bootstrap.servers=${brokers.bootstrap}`, ...settings];
       assert.equal(await program.turn<number>('await', ...words), partitions);
       return {
@@ -54,11 +55,6 @@ const table = compared({
       ),
     ),
     manyPartitions,
-    produceJson('keyed JSON, 200 partitions, 1 KB batches', 200, 30_000, ['batch.size=1024']),
-    produceJson('keyed JSON, 200 partitions, 1 KB batches with zstd', 200, 10_000, [
-      'batch.size=1024',
-      'compression.type=zstd',
-    ]),
   ),
 });
 

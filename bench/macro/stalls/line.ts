@@ -29,6 +29,10 @@ export class Line {
     });
   }
 
+  close(): void {
+    this.socket?.destroy();
+  }
+
   /** Sends a {@link produceFrame} so often. */
   async produce(frame: Buffer, times = 1): Promise<void> {
     for (let sent = 0; sent < times; sent++) {

@@ -1,0 +1,126 @@
+/** Requests that name partitions. */
+import assert from 'node:assert/strict';
+import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
+import { upTo } from '../../macro/stalls/trial.ts';
+import { Connection, errorIn, type ReplayLoad } from '../load.ts';
+import { api } from './api.ts';
+import {
+  type Batches,
+  FILLED_BATCHES,
+  FIRST_TIMESTAMP,
+  filledTopic,
+  newProducerId,
+  newTopic,
+  PARTITIONS,
+  PER_PARTITION,
+  producerOf,
+  SMALL_BATCH_RECORDS,
+} from './records.ts';
+
+const END_OFFSET = FILLED_BATCHES * SMALL_BATCH_RECORDS;
+
+function produce(name: string, batches: Batches, config: Readonly<Record<string, string>> = {}): ReplayLoad {
+  const count = (batches.partitions ?? PARTITIONS).length;
+  return {
+    name,
+    per: [count, 'partition'],
+    async prepare(target, defer) {
+      const connection = await Connection.open(target, defer);
+      const topic = await newTopic(target, count, config);
+      return producerOf(connection, topic, { ...batches, ...(await newProducerId(connection)) });
+    },
+  };
+}
+
+function onFilledTopic(
+  name: string,
+  prepare: (connection: Connection, topic: string) => () => Promise<unknown>,
+): ReplayLoad {
+  return {
+    name,
+    per: PER_PARTITION,
+    async prepare(target, defer) {
+      const connection = await Connection.open(target, defer);
+      return prepare(connection, await filledTopic(target, connection));
+    },
+  };
+}
+
+/** Without a session. Each partition returns one batch, or none at its end. */
+function fetch(name: string, fetchOffset: number, isolationLevel = 0): ReplayLoad {
+  return onFilledTopic(name, (connection, topic) => {
+    const partitions = PARTITIONS.map((partition) => ({ partition, fetchOffset, partitionMaxBytes: 1024 }));
+    const body = { maxWaitMs: 0, minBytes: 1, isolationLevel, topics: [{ topic, partitions }] };
+    return connection.repeated(api.fetch, body, (response) => {
+      assert.equal(errorIn(response), 0);
+      const withRecords = response.responses[0]?.partitions.filter(({ records }) => records?.length);
+      assert.equal(withRecords?.length, fetchOffset < END_OFFSET ? PARTITIONS.length : 0);
+    });
+  });
+}
+
+/** The requests take turns, so that a server cannot reuse its last result. */
+function listOffsets(
+  name: string,
+  cases: readonly (readonly [timestamp: number, offset: number])[],
+): ReplayLoad {
+  return onFilledTopic(name, (connection, topic) => {
+    const requests = cases.map(([timestamp, expected]) => {
+      const partitions = PARTITIONS.map((partitionIndex) => ({ partitionIndex, timestamp }));
+      const body = { replicaId: -1, topics: [{ name: topic, partitions }] };
+      return connection.repeated(api.listOffsets, body, ({ topics }) => {
+        assert.deepEqual(
+          topics[0]?.partitions.map(({ offset }) => offset),
+          PARTITIONS.map(() => expected),
+        );
+      });
+    });
+    let sent = 0;
+    return async () => requests[sent++ % requests.length]?.();
+  });
+}
+
+export const partitionLoads: readonly ReplayLoad[] = [
+  produce('Produce, 1 KB', {}),
+  produce('Produce, 1 KB with zstd', { compression: 'zstd' }),
+  produce('Produce, 16 KB to one partition', { partitions: [0], records: 36 }),
+  produce(
+    'Produce, 16 KB to a zstd topic',
+    { partitions: upTo(12), records: 36 },
+    { 'compression.type': 'zstd' },
+  ),
+  fetch('Fetch, last batch', END_OFFSET - SMALL_BATCH_RECORDS),
+  fetch('Fetch, earlier batch', END_OFFSET / 2),
+  fetch('Fetch, read_committed', END_OFFSET - SMALL_BATCH_RECORDS, 1),
+  fetch('Fetch, no records', END_OFFSET),
+  listOffsets('ListOffsets, latest', [[-1, END_OFFSET]]),
+  listOffsets(
+    'ListOffsets, by timestamp',
+    [7, 33, 58, 91].map((offset) => [FIRST_TIMESTAMP + offset, offset]),
+  ),
+  onFilledTopic('Metadata', (connection, name) => connection.repeated(api.metadata, { topics: [{ name }] })),
+  onFilledTopic('OffsetForLeaderEpoch', (connection, topic) => {
+    const partitions = PARTITIONS.map((partition) => ({ partition, leaderEpoch: 0 }));
+    return connection.repeated(api.offsetForLeaderEpoch, { topics: [{ topic, partitions }] });
+  }),
+  onFilledTopic('DeleteRecords, nothing new', (connection, name) => {
+    const partitions = PARTITIONS.map((partitionIndex) => ({ partitionIndex, offset: 0 }));
+    return connection.repeated(api.deleteRecords, { timeoutMs: 30_000, topics: [{ name, partitions }] });
+  }),
+  onFilledTopic('DescribeLogDirs', (connection, topic) =>
+    connection.repeated(api.describeLogDirs, { topics: [{ topic, partitions: PARTITIONS }] }),
+  ),
+  onFilledTopic('DescribeProducers', (connection, name) =>
+    connection.repeated(api.describeProducers, { topics: [{ name, partitionIndexes: PARTITIONS }] }),
+  ),
+  onFilledTopic('ElectLeaders, not needed', (connection, topic) =>
+    connection.repeated(
+      api.electLeaders,
+      { topicPartitions: [{ topic, partitions: PARTITIONS }] },
+      (response) => assert.equal(errorIn(response), ErrorCode.ELECTION_NOT_NEEDED),
+    ),
+  ),
+  onFilledTopic('ListPartitionReassignments', (connection, name) =>
+    connection.repeated(api.listPartitionReassignments, { topics: [{ name, partitionIndexes: PARTITIONS }] }),
+  ),
+];
