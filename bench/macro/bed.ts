@@ -30,7 +30,7 @@ export class Shared<T> {
 }
 
 export async function stopShared(isKept: (shared: Shared<unknown>) => boolean = () => false): Promise<void> {
-  for (const shared of running) if (!isKept(shared)) await shared.stop();
+  for (const shared of [...running].reverse()) if (!isKept(shared)) await shared.stop();
 }
 
 /** A load on its bed. */

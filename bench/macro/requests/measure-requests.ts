@@ -2,10 +2,10 @@
 import { replayLoads } from '../../replay/all-loads.ts';
 import type { ReplayLoad } from '../../replay/load.ts';
 import { produceJson } from '../applications/measure-applications.ts';
-import { Bed } from '../bed.ts';
+import { Bed, Shared } from '../bed.ts';
 import { type Brokers, startSingle } from '../brokers.ts';
 import { APACHE, BASELINE, killedLater, OURS, startEach, withApache } from '../makes.ts';
-import { javaCommand, Tool } from '../program.ts';
+import { javaCommand, Program } from '../program.ts';
 import { compared, type Section } from '../section.ts';
 import { type Figure, markdown, medianCell, spreadCell } from '../table.ts';
 import { createTopic } from '../topics.ts';
@@ -15,9 +15,15 @@ import { cpuMeter } from '../usage.ts';
 const JAVA_TURN_MS = 300;
 const REPLAY_TURN_MS = 150;
 
-const clients = new Tool(async (job) =>
-  javaCommand(job, 'requests/RequestTurns', await job.toolbox.apache(), ['applications/ApplicationTurns']),
-);
+/** Not a `Tool`: its clients stay connected, so it stops with the servers. */
+const clients = new Shared(async (job, defer) => {
+  const jars = await job.toolbox.apache();
+  const program = new Program(
+    await javaCommand(job, 'requests/RequestTurns', jars, ['applications/ApplicationTurns']),
+  );
+  defer(() => program.stop());
+  return program;
+});
 
 function figuresOf(name: string): Figure[] {
   return [
