@@ -41,9 +41,6 @@ const BY_REASON: Readonly<Record<string, readonly Row[]>> = {
   'corrected: a comma in the data directory no longer puts logs outside it, so there is no warning': [
     [[3], 'embedded/data-directory', 'causes a warning that names', 'has a comma'],
   ],
-  "corrected: the HTTP sink's max.retries also limits the retries after timeouts": [
-    [[3], 'connect/http-sink', 'rejects a record after max.retries', 'Missing expected rejection'],
-  ],
   'corrected: the keywords beside $ref apply unless the schema declares draft 4, 6 or 7, as in releases 2 and 4':
     [[[3], 'schema-registry/json-schema', 'JSON Schema validation accepts', 'more than 1 characters']],
   'corrected: a failed record of the dead-letter topic is skipped and counted, and no longer stops the application':
