@@ -3,6 +3,7 @@ import type { TimeSlicer } from '../../base/time-slicer.ts';
 import type { Env } from '../../env/env.ts';
 import type { Timer } from '../../env/timers.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
+import type { PartitionMap } from '../../wire/kafka/partition-map.ts';
 import { type TopicPartition, topicPartitionKey } from '../../wire/kafka/topic-partition.ts';
 import { LogError, storageError } from '../log/common/log-error.ts';
 import type { LogManager } from '../log/log-manager.ts';
@@ -34,7 +35,7 @@ export interface CommandHandlerDependencies {
   readonly brokerId: number;
   readonly logManager: LogManager;
   /** The broker's replicas, by `topic-partition`. */
-  readonly partitions: Map<string, Partition>;
+  readonly partitions: PartitionMap<Partition>;
   readonly fetchers: Fetchers;
   readonly pace: TimeSlicer;
   readonly moves: LogDirMoves;
@@ -136,9 +137,8 @@ export class ControllerCommandHandler {
   private applyState(state: LeaderAndIsrPartition): PartitionOutcome | Promise<PartitionOutcome> {
     const { topicId } = state;
     const { partitions, logManager, brokerId } = this.deps;
-    const key = topicPartitionKey(state);
     const topicPartition = { topic: state.topic, partition: state.partition };
-    const hosted = partitions.get(key);
+    const hosted = partitions.get(state.topic, state.partition);
     if (hosted !== undefined) {
       if (hosted.isOffline) return { code: ErrorCode.KAFKA_STORAGE_ERROR };
       if (!hosted.isOfTopic(topicId)) return { code: ErrorCode.INCONSISTENT_TOPIC_ID };
@@ -199,7 +199,7 @@ export class ControllerCommandHandler {
     // The log directory may have failed, or the broker closed, since the command started.
     if (this.isClosed || log.isClosed) throw storageError(`the log in ${log.directory} is closed`);
     const key = topicPartitionKey(partition.topicPartition);
-    partitions.set(key, partition);
+    partitions.set(partition.topicPartition, partition);
     partition.topicId = log.topicId ?? zeroUuid;
     if (state.leader === brokerId) {
       fetchers.unfollow(key);
@@ -222,10 +222,10 @@ export class ControllerCommandHandler {
     const key = topicPartitionKey(topicPartition);
     env.log.error('a replica cannot be opened', { partition: key, reason: error.message });
     const isUnreadable = logManager.isUnreadable(topicPartition);
-    if (error.error !== 'KAFKA_STORAGE_ERROR' || isUnreadable) partitions.delete(key);
+    if (error.error !== 'KAFKA_STORAGE_ERROR' || isUnreadable) partitions.delete(topicPartition);
     else if (logManager.mayOpenLater(topicPartition, state.isNew)) this.retryOpenLater(partition);
     else {
-      partitions.set(key, partition);
+      partitions.set(partition.topicPartition, partition);
       this.takeOffline(partition);
     }
     return ErrorCode[error.error];
@@ -240,7 +240,7 @@ export class ControllerCommandHandler {
   ): Promise<ErrorCode> | undefined {
     const { logManager, brokerId, partitions } = this.deps;
     const log = logManager.get(state);
-    const hosted = partitions.get(topicPartitionKey(state));
+    const hosted = partitions.get(state.topic, state.partition);
     const at = { brokerId, isHosted: hosted !== undefined, isForThisBrokerEpoch };
     const isInTheWay = log !== undefined && isStrayLog(log, state, at);
     return isInTheWay ? this.setAside(log.topicPartition, hosted) : undefined;
@@ -281,7 +281,7 @@ export class ControllerCommandHandler {
    * deletions.
    */
   abandon(topicPartition: TopicPartition): void {
-    const partition = this.deps.partitions.get(topicPartitionKey(topicPartition));
+    const partition = this.deps.partitions.get(topicPartition.topic, topicPartition.partition);
     // If the move continued, it would finally remove a log that the replica writes to if it is reassigned to
     // this broker.
     void this.deps.moves.cancel(topicPartition);
@@ -293,7 +293,7 @@ export class ControllerCommandHandler {
     const { fetchers, partitions, listeners } = this.deps;
     const key = topicPartitionKey(partition.topicPartition);
     fetchers.unfollow(key);
-    partitions.delete(key);
+    partitions.delete(partition.topicPartition);
     partition.stop();
     this.deps.wake(partition);
     for (const listener of listeners) listener.resigned?.(partition, true);
@@ -323,7 +323,7 @@ export class ControllerCommandHandler {
   ): ErrorCode | Promise<ErrorCode> {
     const { partitions, fetchers, listeners } = this.deps;
     const key = topicPartitionKey(topicPartition);
-    const partition = partitions.get(key);
+    const partition = partitions.get(topicPartition.topic, topicPartition.partition);
     this.deps.pace.spend(deleteLog ? REMOVE_US : ROLE_US);
     if (partition?.isOffline === true) return ErrorCode.KAFKA_STORAGE_ERROR;
     if (partition !== undefined && leaderEpoch > NO_EPOCH && leaderEpoch < partition.leaderEpoch) {
@@ -356,7 +356,7 @@ export class ControllerCommandHandler {
   /** Takes the partitions of a failed log directory offline. */
   markOffline(topicPartitions: readonly TopicPartition[]): void {
     for (const topicPartition of topicPartitions) {
-      const partition = this.deps.partitions.get(topicPartitionKey(topicPartition));
+      const partition = this.deps.partitions.get(topicPartition.topic, topicPartition.partition);
       if (partition !== undefined) this.takeOffline(partition);
     }
   }

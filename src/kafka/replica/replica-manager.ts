@@ -5,6 +5,7 @@ import type { Env } from '../../env/env.ts';
 import { withLogger } from '../../env/log.ts';
 import type { Timer } from '../../env/timers.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
+import { PartitionMap } from '../../wire/kafka/partition-map.ts';
 import { type TopicPartition, topicPartitionKey } from '../../wire/kafka/topic-partition.ts';
 import { LogError } from '../log/common/log-error.ts';
 import type { LogManager } from '../log/log-manager.ts';
@@ -92,7 +93,7 @@ export class ReplicaManager {
   readonly counts = new ReplicaCounts();
   private readonly env: Env;
   private readonly options: ReplicaManagerOptions;
-  private readonly partitions = new Map<string, Partition>();
+  private readonly partitions = new PartitionMap<Partition>();
   private readonly appends: Appends;
   private readonly combiner: AppendCombiner;
   private readonly produces: Purgatory;
@@ -210,12 +211,16 @@ export class ReplicaManager {
   }
 
   /** Returns the local replica, or the error to send to a client. */
-  lookup(topicPartition: TopicPartition): Partition | Refused {
-    const partition = this.partitions.get(topicPartitionKey(topicPartition));
+  lookup({ topic, partition }: TopicPartition): Partition | Refused {
+    return this.replica(topic, partition);
+  }
+
+  /** Like {@link lookup}, without an object for each partition of a request. */
+  replica(topic: string, index: number): Partition | Refused {
+    const partition = this.partitions.get(topic, index);
     if (partition !== undefined) {
       return partition.isOffline ? { error: ErrorCode.KAFKA_STORAGE_ERROR } : partition;
     }
-    const { topic, partition: index } = topicPartition;
     const known = this.options.metadata.image.partition(topic, index) !== undefined;
     return { error: known ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION };
   }
@@ -332,7 +337,7 @@ export class ReplicaManager {
     if (isRefused(partition)) return undefined;
     const { leadership } = partition;
     return () =>
-      this.partitions.get(topicPartitionKey(topicPartition)) === partition &&
+      this.partitions.get(topicPartition.topic, topicPartition.partition) === partition &&
       partition.leadership === leadership;
   }
 
