@@ -6,8 +6,10 @@ import { cLibrary } from '../../env/node/c-library.ts';
 import { networkPaths } from '../../env/node/network-paths.ts';
 import { lz4Addon } from '../../wire/kafka/compression/lz4-block.ts';
 import { snappyAddon } from '../../wire/kafka/compression/snappy-block.ts';
-import { reusedZstd, zlibHasZstd } from '../../wire/kafka/compression/zstd.ts';
+import { zlibHasZstd } from '../../wire/kafka/compression/zstd.ts';
 import { zstdProgram } from '../../wire/kafka/compression/zstd-program.ts';
+import { systemZstd } from '../../wire/kafka/compression/zstd-system.ts';
+import { reusedZstd } from '../../wire/kafka/compression/zstd-zlib.ts';
 import { reusedGzip } from '../../wire/kafka/records/decompress-borrowed.ts';
 import type { Finding } from './finding.ts';
 
@@ -22,18 +24,20 @@ export async function checkPlatform(): Promise<Finding[]> {
     addon('checksums', checksumAddon),
     addon('snappy', snappyAddon),
     addon('lz4', lz4Addon),
-    zlibHasZstd
-      ? findingOf(
-          'zstd',
-          zstdProgram(),
-          'native (node:zlib), and WebAssembly for large batches',
-          'native (node:zlib) only',
-        )
-      : findingOf('zstd', zstdProgram(), 'WebAssembly', IN_JAVASCRIPT),
+    checkZstd(),
     checkReusedContexts(),
     checkSystemCalls(),
     ...(await checkNetwork()),
   ];
+}
+
+function checkZstd(): Finding {
+  if (zlibHasZstd) {
+    const native = 'native (node:zlib)';
+    return findingOf('zstd', zstdProgram(), `${native}, and WebAssembly for large batches`, `${native} only`);
+  }
+  const system = systemZstd.get() === undefined ? '' : `, and native (${systemZstd.name}) to compress`;
+  return findingOf('zstd', zstdProgram(), `WebAssembly${system}`, `${IN_JAVASCRIPT}${system}`);
 }
 
 async function checkNetwork(): Promise<Finding[]> {

@@ -1,18 +1,5 @@
-import { OptionalModule, runtimeRequire } from '../../base/optional-module.ts';
-
-/** The parts of koffi, an FFI library, used for the few system calls that Node lacks. */
-interface Koffi {
-  load(path: null): { func(declaration: string): CFunction };
-  address(memory: ArrayBufferLike): bigint;
-  errno(): number;
-  readonly os: { readonly errno: Readonly<Record<string, number>> };
-}
-
-export interface CFunction {
-  (...args: readonly unknown[]): unknown;
-  /** Runs the call in Node's thread pool. */
-  async(...args: [...unknown[], (error: Error | null, result: unknown) => void]): void;
-}
+import { type CFunction, loadKoffi } from '../../base/ffi.ts';
+import { OptionalModule } from '../../base/optional-module.ts';
 
 export interface CLibrary {
   /** Binds a function by its C declaration. */
@@ -27,17 +14,12 @@ export interface CLibrary {
   readonly errors: Readonly<Record<string, number>>;
 }
 
-/**
- * The C library, which is unavailable on some platforms. The per-platform binary packages are direct optional
- * dependencies, because `koffi` itself would compile at install time on other platforms.
- */
+/** The C library, for the few system calls that Node lacks. It is unavailable on some platforms. */
 export const cLibrary = new OptionalModule(`@koromix/koffi-${process.platform}-${process.arch}`, load);
 
 function load(name: string): CLibrary {
-  const koffi = runtimeRequire()(name) as Koffi;
+  const koffi = loadKoffi(name);
   const library = koffi.load(null);
-  // A runtime may load the addon and still lack what its calls need.
-  if (library.func('int abs(int)')(-1) !== 1) throw new Error('a call of the C library gave a wrong result');
   return {
     func: (declaration) => library.func(declaration),
     optionalFunc(declaration) {

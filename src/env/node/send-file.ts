@@ -1,7 +1,8 @@
 import { closeSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { isMainThread } from 'node:worker_threads';
-import { type CFunction, cLibrary } from './c-library.ts';
+import type { CFunction } from '../../base/ffi.ts';
+import { cLibrary } from './c-library.ts';
 import type { NodeDiskFile } from './node-disk-file.ts';
 
 /** Like `dup`, but child processes do not inherit the descriptor. */

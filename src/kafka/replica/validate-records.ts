@@ -16,7 +16,7 @@ import { AT_ONCE_BYTES, RECOMPRESSED_BYTES_PER_US } from '../../wire/kafka/recor
 import { CorruptBatchError, UnsupportedCompressionError } from '../../wire/kafka/records/errors.ts';
 import { LegacySetBuilder } from '../../wire/kafka/records/legacy.ts';
 import { readInSteps } from '../../wire/kafka/records/read-in-steps.ts';
-import { recompress } from '../../wire/kafka/records/recompress.ts';
+import { recompress, uncompressedIfSmall } from '../../wire/kafka/records/recompress.ts';
 import type { LogRecord } from '../../wire/kafka/records/record.ts';
 import { ONE_STEP_LIMIT_BYTES, scanRecords } from '../../wire/kafka/records/scan-records.ts';
 import type { BatchSummary } from './batch-summaries.ts';
@@ -123,7 +123,7 @@ function* validate(records: Buffer, options: ValidationOptions): Steps<Validated
   if (first.magic < 2) return yield* rebuild(batches, target, options);
   if (target !== source) {
     if (target === 'none') return yield* rebuild(batches, target, options);
-    return (yield* rebuildSmall(first, target, options)) ?? (yield* recompressLarge(first, target, options));
+    return yield* changeCodec(uncompressedIfSmall(first, options.uncompressedLimitBytes), target, options);
   }
   const { maxTimestamp, sequential, tookUs } = yield* scan(first, options);
   // Some old clients write wrong inner offsets in compressed batches. Renumber them instead of rejecting.
@@ -276,30 +276,14 @@ function conversionLimit(target: CompressionName, options: ValidationOptions): n
     : uncompressedLimitBytes;
 }
 
-/** Returns undefined for a batch that is too large to decompress in one step. */
-function* rebuildSmall(
-  batch: RecordBatch,
-  target: CompressionName,
-  options: ValidationOptions,
-): Steps<ValidatedRecords | undefined> {
-  if (batch.sizeInBytes > AT_ONCE_BYTES) return undefined;
-  const uncompressedLimitBytes = Math.min(options.uncompressedLimitBytes, AT_ONCE_BYTES);
-  try {
-    return yield* rebuild([batch], target, { ...options, uncompressedLimitBytes });
-  } catch (error) {
-    if (error instanceof DecompressionLimitError) return undefined;
-    throw error;
-  }
-}
-
 /** Makes two passes over the records: one to validate them, and one to recompress their bytes unchanged. */
-function* recompressLarge(
+function* changeCodec(
   batch: RecordBatch,
   codec: CompressionName,
   options: ValidationOptions,
 ): Steps<ValidatedRecords> {
-  const { maxTimestamp, sequential, tookUs } = yield* scan(batch, options);
-  if (!sequential) return yield* rebuild([batch], codec, options);
+  const { maxTimestamp, sequential } = yield* scan(batch, options);
+  if (!sequential || batch.timestampType === 'LogAppendTime') return yield* rebuild([batch], codec, options);
   const repacked = yield* recompress(batch, {
     codec,
     level: options.settings.compressionLevel,
@@ -310,7 +294,11 @@ function* recompressLarge(
     const message = `a batch is too large after conversion, max.message.bytes is ${options.maxMessageBytes}`;
     throw new RecordsRejectedError('MESSAGE_TOO_LARGE', message);
   }
-  return { records: repacked.buffer, logAppendTimeMs: stamp(repacked, maxTimestamp, options), tookUs };
+  return rebuilt(
+    Math.min(batch.sizeInBytes, AT_ONCE_BYTES),
+    repacked.buffer,
+    stamp(repacked, maxTimestamp, options),
+  );
 }
 
 /** Writes all records into one new batch of the target codec. */

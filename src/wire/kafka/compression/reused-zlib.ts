@@ -1,4 +1,3 @@
-import { OptionalModule } from '../../../base/optional-module.ts';
 import { NOT_DECODED } from './decode-buffer.ts';
 import { DecompressionLimitError } from './errors.ts';
 
@@ -24,7 +23,6 @@ interface StreamInternals {
 
 interface ZlibCodec {
   createStream(): object;
-  compress(bytes: Buffer): Buffer;
   /** The flush mode for the end of the input. */
   readonly finish: number;
   /** Whether the stream must be reset before it reads another input. */
@@ -32,7 +30,7 @@ interface ZlibCodec {
 }
 
 /**
- * Decompresses many inputs with one native context, into the caller's memory. `gunzipSync` and its relatives
+ * Processes many inputs with one native context, into the caller's memory. `gunzipSync` and its relatives
  * create a stream, a context and output buffers for each call, which costs more than decompressing a small batch.
  */
 export class ReusedZlib {
@@ -48,7 +46,7 @@ export class ReusedZlib {
    * Returns the output's length, or {@link NOT_DECODED}. `output` must be longer than `limitBytes`, because one
    * more byte shows that the limit is exceeded, which throws {@link DecompressionLimitError}.
    */
-  decompress(input: Buffer, output: Buffer, limitBytes: number): number {
+  process(input: Buffer, output: Buffer, limitBytes: number): number {
     const capacityBytes = limitBytes + 1;
     this.stream ??= this.open();
     const { _handle: handle, _writeState: unused } = this.stream;
@@ -56,13 +54,18 @@ export class ReusedZlib {
     // A failed write leaves the counts of the write before it.
     const length = this.hasFailed ? NOT_DECODED : capacityBytes - (unused[0] ?? 0);
     if (length === NOT_DECODED || length > limitBytes || unused[1] !== 0) {
-      this.stream.close();
-      this.stream = undefined;
+      this.close();
       if (length > limitBytes) throw new DecompressionLimitError(limitBytes);
       return NOT_DECODED;
     }
     if (this.codec.needsReset) handle.reset();
     return length;
+  }
+
+  /** The next input gets a new stream. */
+  close(): void {
+    this.stream?.close();
+    this.stream = undefined;
   }
 
   private open(): StreamInternals {
@@ -75,19 +78,16 @@ export class ReusedZlib {
   }
 }
 
-/** Loads only if the runtime's streams decompress and report errors as {@link ReusedZlib} expects. */
-export function reusedZlib(codec: ZlibCodec): OptionalModule<ReusedZlib> {
-  return new OptionalModule('node:zlib', () => {
-    const reused = new ReusedZlib(codec);
-    const sample = Buffer.alloc(100, 'sample');
-    const valid = codec.compress(sample);
-    const damaged = Buffer.from(valid).fill(0xff, valid.length - 8);
-    for (const input of [valid, valid, damaged, valid]) {
-      const output = Buffer.alloc(2 * sample.length);
-      const length = reused.decompress(input, output, sample.length);
-      const isRight = input === valid ? sample.equals(output.subarray(0, length)) : length === NOT_DECODED;
-      if (!isRight) throw new Error('a reused stream gave a wrong result');
-    }
-    return reused;
-  });
+/** Throws unless the runtime's streams decompress and report errors as {@link ReusedZlib} expects. */
+export function checkedDecompressor(reused: ReusedZlib, compress: (bytes: Buffer) => Buffer): ReusedZlib {
+  const sample = Buffer.alloc(100, 'sample');
+  const valid = compress(sample);
+  const damaged = Buffer.from(valid).fill(0xff, valid.length - 8);
+  for (const input of [valid, valid, damaged, valid]) {
+    const output = Buffer.alloc(2 * sample.length);
+    const length = reused.process(input, output, sample.length);
+    const isRight = input === valid ? sample.equals(output.subarray(0, length)) : length === NOT_DECODED;
+    if (!isRight) throw new Error('a reused stream gave a wrong result');
+  }
+  return reused;
 }

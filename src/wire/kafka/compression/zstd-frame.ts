@@ -3,6 +3,7 @@ import { DecompressionError } from './errors.ts';
 const FRAME_MAGIC = 0xfd2f_b528;
 const SKIPPABLE_MAGIC = 0x184d_2a50;
 const SIZE_IN_FOUR_BYTES = 0x80;
+const DICTIONARY_ID_BYTES = [0, 1, 2, 4];
 /** Maximum block size, compressed or not. */
 export const MAX_BLOCK_BYTES = 128 * 1024;
 
@@ -21,7 +22,7 @@ export interface FrameMeasure {
   boundBytes: number;
   blockCount: number;
   /** The content size declared in the header, if any. */
-  contentBytes?: number;
+  contentBytes?: number | undefined;
 }
 
 export interface BlockHeader {
@@ -47,7 +48,7 @@ export function measureFrame(bytes: Buffer, start: number): FrameMeasure {
   if (magic !== FRAME_MAGIC) throw new DecompressionError('not a zstd frame');
   const descriptor = bytes.readUInt8(start + 4);
   const singleSegment = (descriptor & 0x20) !== 0;
-  const dictionaryBytes = [0, 1, 2, 4][descriptor & 0x03] ?? 0;
+  const dictionaryBytes = DICTIONARY_ID_BYTES[descriptor & 0x03] ?? 0;
   const sizeFlag = descriptor >> 6;
   const contentSizeBytes = sizeFlag === 0 ? (singleSegment ? 1 : 0) : 1 << sizeFlag;
   let at = start + 5 + (singleSegment ? 0 : 1) + dictionaryBytes;
@@ -59,13 +60,12 @@ export function measureFrame(bytes: Buffer, start: number): FrameMeasure {
   const end = blocks.end + ((descriptor & 0x04) === 0 ? 0 : 4);
   need(bytes, blocks.end, end - blocks.end);
   const { boundBytes, blockCount } = blocks;
-  const measure = { end, skippable: false, blocksAt: at, windowBytes, boundBytes, blockCount };
-  return contentBytes === undefined ? measure : { ...measure, contentBytes };
+  return { end, skippable: false, blocksAt: at, windowBytes, boundBytes, blockCount, contentBytes };
 }
 
 /** Decodes the window descriptor: an exponent and a mantissa in eighths. */
 function windowSize(descriptor: number): number {
-  return 2 ** (10 + (descriptor >> 3)) * (1 + (descriptor & 7) / 8);
+  return ((1 << (descriptor >> 3)) >>> 0) * 128 * (8 + (descriptor & 7));
 }
 
 function measureBlocks(bytes: Buffer, at: number): { end: number; boundBytes: number; blockCount: number } {

@@ -2,6 +2,7 @@ import { readFileSync, realpathSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
 import { OptionalModule, runtimeRequire } from '../../../base/optional-module.ts';
 import { DecompressionLimitError } from './errors.ts';
+import type { ZstdContexts } from './zstd-contexts.ts';
 
 const PACKAGE = '@bokuweb/zstd-wasm';
 /**
@@ -21,24 +22,30 @@ interface Loader {
   init(): void;
   _malloc(bytes: number): number;
   _free(address: number): void;
+  _ZSTD_createCCtx(): number;
   _ZSTD_createDCtx(): number;
-  _ZSTD_isError(result: number): number;
-  _ZSTD_decompress_usingDict(
-    context: number,
-    output: number,
-    outputBytes: number,
-    input: number,
-    inputBytes: number,
-    dictionary: number,
-    dictionaryBytes: number,
-  ): number;
+  _ZSTD_compressBound(inputBytes: number): number;
+  _ZSTD_compress_usingDict(...args: [...CodecArguments, level: number]): number;
+  _ZSTD_decompress_usingDict(...args: CodecArguments): number;
 }
+
+/** The functions that take these return the output's length, or a negative error code. */
+type CodecArguments = [
+  context: number,
+  output: number,
+  outputBytes: number,
+  input: number,
+  inputBytes: number,
+  dictionary: number,
+  dictionaryBytes: number,
+];
 
 interface Instance {
   readonly library: Library;
   readonly loader: Loader;
-  /** The addresses of the context and the memory that {@link decompressInProgram} reuses, or 0. */
-  context: number;
+  /** The addresses of the contexts and the memory that {@link programContexts} reuses, or 0. */
+  compressor: number;
+  decompressor: number;
   scratch: number;
   scratchBytes: number;
 }
@@ -74,29 +81,62 @@ export function useZstd(action: (library: Library) => Uint8Array): Buffer | unde
   }
 }
 
-/**
- * Decompresses a frame with a reused context. The result is a view of the instance's memory, valid until the
- * library is used again. Returns undefined if the frame is damaged or the library does not load.
- * Throws {@link DecompressionLimitError} if the output does not fit.
- */
-export function decompressInProgram(frame: Buffer, capacityBytes: number): Buffer | undefined {
-  const instance = running.get();
-  if (instance === undefined) return undefined;
+/** The results are views of the instance's memory, and undefined if the library does not load. */
+export const programContexts: ZstdContexts = {
+  compress(bytes, level) {
+    const instance = running.get();
+    if (instance === undefined) return undefined;
+    const { loader } = instance;
+    instance.compressor ||= loader._ZSTD_createCCtx();
+    const capacityBytes = loader._ZSTD_compressBound(bytes.length);
+    const input = copyToScratch(instance, bytes, capacityBytes);
+    if (instance.compressor === 0 || input === 0) return undefined;
+    const output = input + bytes.length;
+    const length = loader._ZSTD_compress_usingDict(
+      instance.compressor,
+      output,
+      capacityBytes,
+      input,
+      bytes.length,
+      0,
+      0,
+      level,
+    );
+    return length < 0 ? undefined : Buffer.from(loader.HEAPU8.buffer, output, length);
+  },
+  decompress(frame, capacityBytes) {
+    const instance = running.get();
+    if (instance === undefined) return undefined;
+    const { loader } = instance;
+    instance.decompressor ||= loader._ZSTD_createDCtx();
+    const input = copyToScratch(instance, frame, capacityBytes);
+    if (instance.decompressor === 0 || input === 0) return undefined;
+    const output = input + frame.length;
+    const length = loader._ZSTD_decompress_usingDict(
+      instance.decompressor,
+      output,
+      capacityBytes,
+      input,
+      frame.length,
+      0,
+      0,
+    );
+    if (length === OUTPUT_TOO_SMALL) throw new DecompressionLimitError(capacityBytes);
+    return length < 0 ? undefined : Buffer.from(loader.HEAPU8.buffer, output, length);
+  },
+};
+
+/** Leaves room for the output after the copy. Returns the copy's address, or 0 if there is no memory. */
+function copyToScratch(instance: Instance, input: Buffer, outputBytes: number): number {
   const { loader } = instance;
-  instance.context ||= loader._ZSTD_createDCtx();
-  if (instance.scratchBytes < frame.length + capacityBytes) {
+  const neededBytes = input.length + outputBytes;
+  if (instance.scratchBytes < neededBytes) {
     loader._free(instance.scratch);
-    instance.scratch = loader._malloc(frame.length + capacityBytes);
-    instance.scratchBytes = instance.scratch === 0 ? 0 : frame.length + capacityBytes;
+    instance.scratch = loader._malloc(neededBytes);
+    instance.scratchBytes = instance.scratch === 0 ? 0 : neededBytes;
   }
-  const { context, scratch: input } = instance;
-  if (context === 0 || input === 0) return undefined;
-  const output = input + frame.length;
-  loader.HEAPU8.set(frame, input);
-  const length = loader._ZSTD_decompress_usingDict(context, output, capacityBytes, input, frame.length, 0, 0);
-  if (length === OUTPUT_TOO_SMALL) throw new DecompressionLimitError(capacityBytes);
-  const isValid = loader._ZSTD_isError(length) === 0;
-  return isValid ? Buffer.from(loader.HEAPU8.buffer, output, length) : undefined;
+  if (instance.scratch !== 0) loader.HEAPU8.set(input, instance.scratch);
+  return instance.scratch;
 }
 
 function start(): Instance {
@@ -112,5 +152,12 @@ function start(): Instance {
   const { Module: loader } = load(join(folder, 'module.js')) as { Module: Loader };
   loader.instantiateWasm = (imports, receive) => receive(new WebAssembly.Instance(compiled, imports));
   loader.init();
-  return { library: load(main) as Library, loader, context: 0, scratch: 0, scratchBytes: 0 };
+  return {
+    library: load(main) as Library,
+    loader,
+    compressor: 0,
+    decompressor: 0,
+    scratch: 0,
+    scratchBytes: 0,
+  };
 }

@@ -1,61 +1,36 @@
-import * as zlib from 'node:zlib';
-import type { OptionalModule } from '../../../base/optional-module.ts';
 import { isError } from '../../../base/realm.ts';
 import { DecompressionError, DecompressionLimitError } from './errors.ts';
-import { type ReusedZlib, reusedZlib } from './reused-zlib.ts';
+import { MAX_REUSED_INPUT_BYTES, MAX_REUSED_OUTPUT_BYTES } from './zstd-contexts.ts';
 import { measureFrame } from './zstd-frame.ts';
 import { plainZstdCompress, plainZstdDecompress } from './zstd-plain.ts';
-import { useZstd, zstdProgram } from './zstd-program.ts';
+import { programContexts, useZstd, zstdProgram } from './zstd-program.ts';
+import { systemZstd } from './zstd-system.ts';
+import { levelOptions, reusedZstd, zlibZstd } from './zstd-zlib.ts';
 
-/** The zstd API of `node:zlib` since Node 22.15 and 23.8. Older versions use WebAssembly, or else JavaScript. */
-interface NativeZstd {
-  createZstdDecompress(options: { params: Record<number, number> }): object;
-  zstdCompressSync(bytes: Buffer, options?: { params: Record<number, number> }): Buffer;
-  zstdDecompressSync(bytes: Buffer, options: { maxOutputLength: number }): Buffer;
-}
-
-const native: Partial<NativeZstd> = zlib as unknown as Partial<NativeZstd>;
-
-export const zlibHasZstd = native.zstdCompressSync !== undefined;
+export const zlibHasZstd = zlibZstd !== undefined;
 
 /** Matches the WebAssembly library's error for an output buffer that is too small. */
 const DESTINATION_TOO_SMALL = /code (-70|4294967226)$/;
 
-/** `ZSTD_c_compressionLevel` */
-const LEVEL_PARAMETER = 100;
+const DEFAULT_LEVEL = 3;
 const DICTIONARY_MAGIC = Buffer.from('37a430ec', 'hex');
 
-/** `ZSTD_d_windowLogMax` */
-const MAX_WINDOW_PARAMETER = 100;
-/** A reused context keeps its window, so it refuses frames with one above 8 MiB, which is that of level 19. */
-const MAX_REUSED_WINDOW_LOG = 23;
-/** `ZSTD_e_end` */
-const END_OF_INPUT = 2;
-
-const { createZstdDecompress } = native;
-
-/** Undefined if `node:zlib` has no zstd. */
-export const reusedZstd: OptionalModule<ReusedZlib> | undefined =
-  createZstdDecompress &&
-  reusedZlib({
-    createStream: () => createZstdDecompress({ params: { [MAX_WINDOW_PARAMETER]: MAX_REUSED_WINDOW_LOG } }),
-    compress: compressZstd,
-    finish: END_OF_INPUT,
-    needsReset: false,
-  });
+function compressBorrowed(bytes: Buffer, level: number): Buffer | undefined {
+  if (bytes.length > MAX_REUSED_INPUT_BYTES) return undefined;
+  // A runtime with its own zstd must not load the system's, whose symbols could resolve to the other version.
+  if (reusedZstd !== undefined) return reusedZstd.get()?.compress(bytes, level);
+  return systemZstd.get()?.compress(bytes, level) ?? programContexts.compress(bytes, level);
+}
 
 /** False if zstd is compressed in JavaScript, which ignores the level. */
 export function hasZstdLevels(): boolean {
   return zlibHasZstd || zstdProgram().get() !== undefined;
 }
 
-export function compressZstd(bytes: Buffer, level?: number): Buffer {
-  if (native.zstdCompressSync !== undefined) {
-    return native.zstdCompressSync(
-      bytes,
-      level === undefined ? undefined : { params: { [LEVEL_PARAMETER]: level } },
-    );
-  }
+export function compressZstd(bytes: Buffer, level: number = DEFAULT_LEVEL): Buffer {
+  const borrowed = compressBorrowed(bytes, level);
+  if (borrowed !== undefined) return Buffer.from(borrowed);
+  if (zlibZstd !== undefined) return zlibZstd.zstdCompressSync(bytes, levelOptions(level));
   return useZstd((library) => library.compress(bytes, level)) ?? plainZstdCompress(bytes);
 }
 
@@ -75,6 +50,16 @@ export function compressZstdBehind(history: Buffer, bytes: Buffer, level: number
     }
   });
   return result ?? compressZstd(bytes, level);
+}
+
+/** Decompresses a single small frame, with the results and errors of `ZstdContexts`. */
+export function decompressZstdBorrowed(bytes: Buffer, capacityBytes: number): Buffer | undefined {
+  if (bytes.length > MAX_REUSED_INPUT_BYTES || capacityBytes > MAX_REUSED_OUTPUT_BYTES) return undefined;
+  // A reused stream must get exactly one whole frame, or it would continue that frame with the next batch.
+  const { end, skippable, contentBytes } = measureFrame(bytes, 0);
+  if (end !== bytes.length || skippable) return undefined;
+  const body = (reusedZstd?.get() ?? programContexts).decompress(bytes, capacityBytes);
+  return contentBytes === undefined || contentBytes === body?.length ? body : undefined;
 }
 
 export function decompressZstd(bytes: Buffer, limitBytes: number): Buffer {
@@ -107,8 +92,12 @@ export function decompressZstd(bytes: Buffer, limitBytes: number): Buffer {
 
 function decompressFrame(frame: Buffer, capacityBytes: number, limitBytes: number): Buffer {
   try {
-    if (native.zstdDecompressSync !== undefined) {
-      return native.zstdDecompressSync(frame, { maxOutputLength: Math.max(capacityBytes, 1) });
+    // A new native context is faster than WebAssembly for all but small frames.
+    const prefersNew = reusedZstd !== undefined && reusedZstd.get() === undefined;
+    const borrowed = prefersNew ? undefined : decompressZstdBorrowed(frame, capacityBytes);
+    if (borrowed !== undefined) return Buffer.from(borrowed);
+    if (zlibZstd !== undefined) {
+      return zlibZstd.zstdDecompressSync(frame, { maxOutputLength: Math.max(capacityBytes, 1) });
     }
     return (
       useZstd((library) => library.decompress(frame, { defaultHeapSize: capacityBytes })) ??

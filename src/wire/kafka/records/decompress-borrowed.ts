@@ -1,29 +1,27 @@
 import { constants, createGunzip, gzipSync } from 'node:zlib';
-import type { OptionalModule } from '../../../base/optional-module.ts';
+import { OptionalModule } from '../../../base/optional-module.ts';
 import { DecodeBuffer, NOT_DECODED } from '../compression/decode-buffer.ts';
 import { decodeLz4Frame } from '../compression/lz4-frame.ts';
-import { type ReusedZlib, reusedZlib } from '../compression/reused-zlib.ts';
+import { checkedDecompressor, ReusedZlib } from '../compression/reused-zlib.ts';
 import { decodeXerial } from '../compression/xerial-snappy.ts';
-import { reusedZstd } from '../compression/zstd.ts';
-import { measureFrame } from '../compression/zstd-frame.ts';
-import { decompressInProgram } from '../compression/zstd-program.ts';
+import { decompressZstdBorrowed } from '../compression/zstd.ts';
 import type { CompressionName } from './batch.ts';
 
 const MAX_INPUT_BYTES = 512 * 1024;
 const MAX_OUTPUT_BYTES = 2 * 1024 * 1024;
 
-export const reusedGzip: OptionalModule<ReusedZlib> = reusedZlib({
-  createStream: createGunzip,
-  compress: gzipSync,
-  finish: constants.Z_FINISH,
-  needsReset: true,
-});
+export const reusedGzip: OptionalModule<ReusedZlib> = new OptionalModule('node:zlib', () =>
+  checkedDecompressor(
+    new ReusedZlib({ createStream: createGunzip, finish: constants.Z_FINISH, needsReset: true }),
+    gzipSync,
+  ),
+);
 
 let shared: DecodeBuffer | undefined;
 
 /**
  * Decompresses the records section of a typical magic 2 batch into memory that all calls share. The result is
- * valid until the next call. For input that is large, damaged or uses a rare feature of its format, it returns
+ * valid until a codec is used again. For input that is large, damaged or uses a rare format feature, it returns
  * undefined, and `compression.ts` must decide. It may also throw that module's errors; its own limit is 2 MiB.
  */
 export function decompressBorrowed(
@@ -33,22 +31,10 @@ export function decompressBorrowed(
 ): Buffer | undefined {
   if (bytes.length === 0 || bytes.length > MAX_INPUT_BYTES) return undefined;
   const capacityBytes = Math.min(limitBytes, MAX_OUTPUT_BYTES);
-  if (codec === 'zstd') return borrowZstd(bytes, capacityBytes);
+  if (codec === 'zstd') return decompressZstdBorrowed(bytes, capacityBytes);
   if (codec === 'lz4') return outputOf(decodeLz4Frame(bytes, sharedBuffer(), capacityBytes));
   if (codec === 'snappy') return outputOf(decodeXerial(bytes, sharedBuffer(), capacityBytes));
-  return outputOf(reusedGzip.get()?.decompress(bytes, sharedBuffer().bytes, capacityBytes) ?? NOT_DECODED);
-}
-
-function borrowZstd(bytes: Buffer, capacityBytes: number): Buffer | undefined {
-  // A reused stream must get exactly one whole frame, or it would continue that frame with the next batch.
-  const { end, skippable, contentBytes } = measureFrame(bytes, 0);
-  if (end !== bytes.length || skippable) return undefined;
-  const native = reusedZstd?.get();
-  const body =
-    native === undefined
-      ? decompressInProgram(bytes, capacityBytes)
-      : outputOf(native.decompress(bytes, sharedBuffer().bytes, capacityBytes));
-  return contentBytes === undefined || contentBytes === body?.length ? body : undefined;
+  return outputOf(reusedGzip.get()?.process(bytes, sharedBuffer().bytes, capacityBytes) ?? NOT_DECODED);
 }
 
 function sharedBuffer(): DecodeBuffer {

@@ -198,3 +198,29 @@ describe('a batch that decompresses to a large size and gets another codec', () 
     assert.deepEqual([...readAll(validateRecords(sent, how).records)], [...readAll(sent)]);
   });
 });
+
+describe("changing the codec of a producer's batch", () => {
+  const codecs = ['gzip', 'snappy', 'lz4', 'zstd'] as const;
+  const drafts = [1, 2, 0].map(record);
+
+  it('gives the batch that the producer would have built with that codec', () => {
+    const producer = { producerId: 7n, producerEpoch: 2, baseSequence: 5, transactional: true };
+    for (const source of ['none', ...codecs] as const) {
+      for (const compressionType of codecs) {
+        const sent = buildBatch(drafts, { ...producer, compression: source });
+        const { records } = validateRecords(sent, options(2, { compressionType }));
+        assert.deepEqual(records, buildBatch(drafts, { ...producer, compression: compressionType }));
+      }
+    }
+  });
+
+  it("removes a delete horizon and keeps the records' timestamps", () => {
+    const sent = buildBatch(drafts, { deleteHorizonMs: 1 });
+    const { records } = validateRecords(sent, options(2, { compressionType: 'zstd' }));
+    assert.deepEqual(
+      Array.from(batchesIn(records), (batch) => batch.deleteHorizonMs),
+      [undefined],
+    );
+    assert.deepEqual([...readAll(records)], [...readAll(sent)]);
+  });
+});
