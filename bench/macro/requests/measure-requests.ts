@@ -11,6 +11,7 @@ import { type Figure, markdown, medianCell, spreadCell } from '../table.ts';
 import { createTopic } from '../topics.ts';
 import { type Job, type Load, sized, THOROUGH } from '../turns.ts';
 import { cpuMeter } from '../usage.ts';
+import { compaction } from './compaction.ts';
 
 const JAVA_TURN_MS = 300;
 const REPLAY_TURN_MS = 150;
@@ -102,6 +103,8 @@ function section(marker: string, loads: readonly Load<Brokers>[]): Section {
 }
 
 export const requests = section('requests', [
+  // First, because the cleaner's search for work would visit the partitions that the other loads leave.
+  compaction,
   produceJson('produce to 200 partitions, default settings', 200, 40_000),
   produceJson('produce to 200 partitions, 1 KB batches', 200, 15_000, ['batch.size=1024']),
   produceJson('produce to 200 partitions, 1 KB batches with zstd', 200, 10_000, [
