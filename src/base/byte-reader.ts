@@ -15,7 +15,7 @@ export class ByteReader {
   constructor(buffer: Buffer, offset = 0, end = buffer.length) {
     this.buffer = buffer;
     this.offset = offset;
-    this.end = end;
+    this.end = Math.min(end, buffer.length);
   }
 
   get remaining(): number {
@@ -24,22 +24,25 @@ export class ByteReader {
 
   private take(length: number): number {
     const at = this.offset;
-    if (length < 0 || length > this.end - at) {
-      throw new MalformedError(
-        `cannot read ${length} bytes at position ${at}: only ${this.end - at} are left`,
-      );
-    }
+    if (length < 0 || length > this.end - at) throw this.truncated(length);
     this.offset = at + length;
     return at;
   }
 
+  /** Separate from `take`, which must stay small enough to be inlined. */
+  private truncated(length: number): MalformedError {
+    return new MalformedError(
+      `cannot read ${length} bytes at position ${this.offset}: only ${this.remaining} are left`,
+    );
+  }
+
   int8(): number {
-    return this.buffer.readInt8(this.take(1));
+    return (this.uint8() << 24) >> 24;
   }
 
   uint8(): number {
     const { offset } = this;
-    if (offset >= this.end) this.take(1);
+    if (offset >= this.end) throw this.truncated(1);
     this.offset = offset + 1;
     // The index is in bounds, because `end` never exceeds the buffer. Hot path: record varints are read byte
     // by byte.
@@ -47,19 +50,20 @@ export class ByteReader {
   }
 
   int16(): number {
-    return this.buffer.readInt16BE(this.take(2));
+    return (this.uint16() << 16) >> 16;
   }
 
   uint16(): number {
-    return this.buffer.readUInt16BE(this.take(2));
+    const at = this.take(2);
+    return ((this.buffer[at] as number) << 8) | (this.buffer[at + 1] as number);
   }
 
   int32(): number {
-    return this.buffer.readInt32BE(this.take(4));
+    return int32At(this.buffer, this.take(4));
   }
 
   uint32(): number {
-    return this.buffer.readUInt32BE(this.take(4));
+    return this.int32() >>> 0;
   }
 
   /** Reads an int64 that must be a safe integer, such as an offset or zxid. */
@@ -73,7 +77,10 @@ export class ByteReader {
 
   /** Reads an int64 that is usually, but not always, a safe integer, such as a timestamp. */
   exactInt64(): Int64 {
-    return readInt64(this.buffer, this.take(8));
+    const at = this.take(8);
+    const low = int32At(this.buffer, at + 4);
+    // Most values fit 32 bits, and V8 stores those without allocating.
+    return int32At(this.buffer, at) === low >> 31 ? low : readInt64(this.buffer, at);
   }
 
   /** Reads an int64 as a bigint, for session ids and producer ids. */
@@ -183,4 +190,14 @@ export class ByteReader {
     }
     return count;
   }
+}
+
+/** Like `Buffer.readInt32BE`, for a position whose bounds have been checked. */
+function int32At(buffer: Buffer, at: number): number {
+  return (
+    ((buffer[at] as number) << 24) |
+    ((buffer[at + 1] as number) << 16) |
+    ((buffer[at + 2] as number) << 8) |
+    (buffer[at + 3] as number)
+  );
 }

@@ -1,11 +1,13 @@
 import type { FileSink } from '../env/net.ts';
-import { assert } from './assert.ts';
-import { type Int64, writeBigInt64, writeInt64 } from './int64.ts';
+import { AssertionError, assert } from './assert.ts';
+import { type Int64, writeBigInt64 } from './int64.ts';
 
 /** Slices at least this long are appended by reference instead of being copied. */
 const REFERENCE_BYTES = 1024;
 /** Up to this length, copying characters directly is faster than calling the UTF-8 encoder. */
 const SHORT_TEXT = 64;
+/** Up to this length, a loop copies bytes faster than `Buffer.copy`. */
+const SHORT_COPY_BYTES = 128;
 
 /** Bytes that are not in memory yet and are read when they are sent. */
 export interface LateBytes {
@@ -43,8 +45,7 @@ export class ByteWriter {
   }
 
   private reserve(length: number): number {
-    const at = this.offset;
-    if (at + length > this.buffer.length) this.grow(length);
+    if (this.offset + length > this.buffer.length) this.grow(length);
     const from = this.offset;
     this.offset = from + length;
     return from;
@@ -59,19 +60,24 @@ export class ByteWriter {
     this.offset = used;
   }
 
+  // The frequent integer types call Buffer's slower methods only for invalid values, to throw its errors.
+
   int8(value: number): void {
     const at = this.reserve(1);
-    this.buffer.writeInt8(value, at);
+    if ((value << 24) >> 24 === value) this.buffer[at] = value;
+    else this.buffer.writeInt8(value, at);
   }
 
   uint8(value: number): void {
     const at = this.reserve(1);
-    this.buffer.writeUInt8(value, at);
+    if ((value & 0xff) === value) this.buffer[at] = value;
+    else this.buffer.writeUInt8(value, at);
   }
 
   int16(value: number): void {
     const at = this.reserve(2);
-    this.buffer.writeInt16BE(value, at);
+    if ((value << 16) >> 16 === value) putInt16(this.buffer, at, value);
+    else this.buffer.writeInt16BE(value, at);
   }
 
   uint16(value: number): void {
@@ -81,7 +87,8 @@ export class ByteWriter {
 
   int32(value: number): void {
     const at = this.reserve(4);
-    this.buffer.writeInt32BE(value, at);
+    if ((value | 0) === value) putInt32(this.buffer, at, value);
+    else this.buffer.writeInt32BE(value, at);
   }
 
   uint32(value: number): void {
@@ -90,12 +97,14 @@ export class ByteWriter {
   }
 
   int64(value: Int64): void {
-    assert(
-      typeof value === 'bigint' || Number.isSafeInteger(value),
-      () => `int64 value ${value} is not a safe integer`,
-    );
+    if (typeof value === 'bigint') {
+      this.bigint64(value);
+      return;
+    }
+    if (!Number.isSafeInteger(value)) throw new AssertionError(`int64 value ${value} is not a safe integer`);
     const at = this.reserve(8);
-    writeInt64(this.buffer, at, value);
+    putInt32(this.buffer, at, Math.floor(value / 0x1_0000_0000));
+    putInt32(this.buffer, at + 4, value | 0);
   }
 
   bigint64(value: bigint): void {
@@ -213,6 +222,19 @@ export class ByteWriter {
     return length;
   }
 
+  /**
+   * @internal Appends Kafka's STRING or COMPACT_STRING without measuring the text first. Returns false and
+   * writes nothing unless the text is short and ASCII.
+   */
+  shortString(value: string, isCompact: boolean): boolean {
+    if (typeof value !== 'string' || value.length > SHORT_TEXT) return false;
+    if (isCompact) this.byte(value.length + 1);
+    else this.int16(value.length);
+    if (this.ascii(value)) return true;
+    this.offset -= isCompact ? 1 : 2;
+    return false;
+  }
+
   /** Returns false and writes nothing if the text is not ASCII. */
   private ascii(value: string): boolean {
     const from = this.reserve(value.length);
@@ -258,10 +280,38 @@ export class ByteWriter {
     return copy;
   }
 
+  /** @internal Copies everything written to `target`, and empties this writer for reuse. */
+  moveTo(target: ByteWriter): void {
+    const { buffer, offset } = this;
+    if (this.done.length === 0 && offset <= SHORT_COPY_BYTES) {
+      const from = target.reserve(offset);
+      const into = target.buffer;
+      for (let at = 0; at < offset; at++) into[from + at] = buffer[at] as number;
+    } else {
+      for (const chunk of this.chunks()) target.copy(chunk);
+      this.done.length = 0;
+      this.doneBytes = 0;
+      this.start = 0;
+    }
+    this.offset = 0;
+  }
+
   /** Everything written, as one buffer. */
   toBuffer(): Buffer {
     const chunks = this.chunks();
     const only = chunks[0];
     return chunks.length === 1 && only !== undefined ? only : Buffer.concat(chunks);
   }
+}
+
+function putInt16(buffer: Buffer, at: number, value: number): void {
+  buffer[at] = value >> 8;
+  buffer[at + 1] = value;
+}
+
+function putInt32(buffer: Buffer, at: number, value: number): void {
+  buffer[at] = value >> 24;
+  buffer[at + 1] = value >> 16;
+  buffer[at + 2] = value >> 8;
+  buffer[at + 3] = value;
 }

@@ -13,12 +13,14 @@ import {
   unknownTags,
 } from './field.ts';
 import { type FieldState, fieldState, type Place } from './place.ts';
-import { type FieldRead, type Read, readerOfFields } from './struct-code.ts';
+import { type FieldRead, type Read, type ReadTags, readerOfFields } from './struct-code.ts';
 
 /** Kafka refuses longer strings in every encoding. */
 const MAX_STRING_BYTES = 0x7fff;
 const MAX_REMEMBERED_BYTES = 128;
 const UUID_BYTES = 16;
+/** Longer arrays grow as they are read, so that a false count allocates little. */
+const MAX_PREALLOCATED_ELEMENTS = 1024;
 
 interface Struct {
   [name: string]: unknown;
@@ -37,21 +39,12 @@ export function structReader(type: StructType, place: Place): Read {
       tagged.set(state.tag, { name, read: fieldReader(field, state) });
     }
   }
-  const readFields = readerOfFields(fields);
-  if (!place.flexible) return readFields;
-  const readTags = tagReader(tagged, place);
-  return (reader) => {
-    const value: Struct = readFields(reader);
-    readTags(reader, value);
-    return value;
-  };
+  return readerOfFields(fields, place.flexible ? tagReader(tagged, place) : undefined);
 }
 
 /** Reads the tagged fields at the end of a flexible struct; tags must ascend (KIP-482). */
-function tagReader(tagged: ReadonlyMap<number, FieldRead>, place: Place) {
-  return (reader: ByteReader, value: Struct): void => {
-    const count = reader.uvarint();
-    if (count === 0) return;
+function tagReader(tagged: ReadonlyMap<number, FieldRead>, place: Place): ReadTags {
+  return (reader, value: Struct, count) => {
     let last = -1;
     for (let i = 0; i < count; i++) {
       const tag = reader.uvarint();
@@ -198,8 +191,8 @@ function arrayReader(type: ArrayType, nullable: boolean, place: Place): Read {
     const count = flexible ? reader.uvarint() - 1 : reader.int32();
     if (count < 0) return nullOf(count, nullable, place);
     reader.checkCount(count, elementBytes);
-    const values: unknown[] = [];
-    for (let i = 0; i < count; i++) values.push(read(reader));
+    const values = new Array<unknown>(Math.min(count, MAX_PREALLOCATED_ELEMENTS));
+    for (let i = 0; i < count; i++) values[i] = read(reader);
     return values;
   };
 }

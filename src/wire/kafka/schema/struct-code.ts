@@ -5,11 +5,12 @@
  */
 import type { ByteReader } from '../../../base/byte-reader.ts';
 import type { ByteWriter } from '../../../base/byte-writer.ts';
+import { unknownTags } from './field.ts';
 
 export type Read = (reader: ByteReader) => unknown;
 export type Write = (writer: ByteWriter, value: unknown) => void;
 
-type Fields = Record<string, unknown>;
+type Fields = Record<string | symbol, unknown>;
 
 export interface FieldRead {
   readonly name: string;
@@ -23,34 +24,55 @@ export interface FieldWrite {
   readonly writeMissing: (writer: ByteWriter) => void;
 }
 
-/** Returns a function that reads each field in order and builds the struct. */
-export function readerOfFields(fields: readonly FieldRead[]): (reader: ByteReader) => Fields {
-  const values = fields.map(({ name }, at) => `${JSON.stringify(name)}: f${at}(reader)`);
-  const code = `(reader) => ({ ${values.join(', ')} })`;
-  const reads = fields.map(({ read }) => read);
-  return compile(code, reads, (reader: ByteReader) => {
+/** Reads `count` tagged fields into the struct. */
+export type ReadTags = (reader: ByteReader, struct: Fields, count: number) => void;
+
+/** Returns a function that reads each field in order and builds the struct. Flexible structs need `readTags`. */
+export function readerOfFields(fields: readonly FieldRead[], readTags: ReadTags | undefined): Read {
+  const values = fields.map(({ name }, at) => `${JSON.stringify(name)}: f${at + 1}(reader)`);
+  const tags =
+    readTags === undefined ? '' : 'const count = reader.uvarint(); if (count > 0) f0(reader, struct, count);';
+  const code = `(reader) => { const struct = { ${values.join(', ')} }; ${tags} return struct; }`;
+  return compile<Read>(code, [readTags, ...fields.map(({ read }) => read)], (reader) => {
     const struct: Fields = {};
     for (const { name, read } of fields) struct[name] = read(reader);
+    readTags?.(reader, struct, reader.uvarint());
     return struct;
   });
 }
 
+interface StructWrite {
+  /** Throws the error for a value that is not an object. */
+  readonly refuse: () => void;
+  readonly fields: readonly FieldWrite[];
+  readonly flexible: boolean;
+  readonly taggedNames: readonly string[];
+  /** Writes the count of tagged fields and the fields. May be skipped for a struct that sets none. */
+  readonly writeTags: (writer: ByteWriter, struct: Readonly<Fields>) => void;
+}
+
 /** Hands each field of a struct to its writer, in order. */
-export function writerOfFields(
-  fields: readonly FieldWrite[],
-): (writer: ByteWriter, struct: Readonly<Fields>) => void {
+export function writerOfFields({ refuse, fields, flexible, taggedNames, writeTags }: StructWrite): Write {
   const steps = fields.map(
     ({ name }, at) =>
-      `value = struct[${JSON.stringify(name)}]; if (value === undefined) f${2 * at}(writer); else f${2 * at + 1}(writer, value);`,
+      `value = struct[${JSON.stringify(name)}]; if (value === undefined) f${2 * at + 3}(writer); else f${2 * at + 4}(writer, value);`,
   );
-  const code = `(writer, struct) => { let value; ${steps.join(' ')} }`;
+  const tagKeys = ['f1', ...taggedNames.map((name) => JSON.stringify(name))];
+  const code = `(writer, struct) => {
+    if (typeof struct !== 'object' || struct === null) f0();
+    let value; ${steps.join(' ')}
+    if (${tagKeys.map((key) => `struct[${key}] !== undefined`).join(' || ')}) f2(writer, struct);
+    ${flexible ? 'else writer.uint8(0);' : ''}
+  }`;
   const writes = fields.flatMap(({ write, writeMissing }) => [writeMissing, write]);
-  return compile(code, writes, (writer: ByteWriter, struct: Readonly<Fields>) => {
+  return compile<Write>(code, [refuse, unknownTags, writeTags, ...writes], (writer, struct) => {
+    if (typeof struct !== 'object' || struct === null) refuse();
     for (const { name, write, writeMissing } of fields) {
-      const value = struct[name];
+      const value = (struct as Fields)[name];
       if (value === undefined) writeMissing(writer);
       else write(writer, value);
     }
+    writeTags(writer, struct as Fields);
   });
 }
 
@@ -86,12 +108,12 @@ export function visitorOfFields<Tally>(paths: readonly FieldPath[], visit: Visit
 }
 
 /**
- * `code` refers to `functions` as f0, f1 and so on. Field names come only from the schemas in this source
+ * `code` refers to `values` as f0, f1 and so on. Field names come only from the schemas in this source
  * tree.
  */
-function compile<F>(code: string, functions: readonly unknown[], loop: F): F {
+function compile<F>(code: string, values: readonly unknown[], loop: F): F {
   try {
-    return new Function(...functions.map((_, at) => `f${at}`), `return ${code};`)(...functions) as F;
+    return new Function(...values.map((_, at) => `f${at}`), `return ${code};`)(...values) as F;
   } catch (error) {
     // Compare by name: test runners that isolate modules have their own error classes.
     if ((error as Error).name === 'EvalError') return loop;

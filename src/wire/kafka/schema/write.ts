@@ -20,7 +20,7 @@ const MAX_STRING_BYTES = 0x7fff;
 const MESSAGE_CHARACTERS = 1000;
 const MAX_INT32 = 0x7fff_ffff;
 
-type Struct = Readonly<Record<string | typeof unknownTags, unknown>>;
+type Struct = Readonly<Record<string | symbol, unknown>>;
 
 /** An untagged field. */
 interface Slot {
@@ -50,14 +50,13 @@ export function structWriter(type: StructType, since: string, place: Place): Wri
     else tagged.push({ ...slot, tag: state.tag });
   }
   tagged.sort((a, b) => a.tag - b.tag);
-  const writeTags = place.flexible ? tagWriter(tagged, place) : refuseTags(tagged, place);
-  const writeFields = writerOfFields([...absent.map(refusalOf), ...slots.map(writeOf)]);
-  return (writer, value) => {
-    if (typeof value !== 'object' || value === null) assert(false, `${place.path} is not a struct`);
-    const struct = value as Struct;
-    writeFields(writer, struct);
-    writeTags(writer, struct);
-  };
+  return writerOfFields({
+    refuse: () => assert(false, `${place.path} is not a struct`),
+    fields: [...absent.map(refusalOf), ...slots.map(writeOf)],
+    flexible: place.flexible,
+    taggedNames: tagged.map(({ name }) => name),
+    writeTags: place.flexible ? tagWriter(tagged, place) : refuseTags(tagged, place),
+  });
 }
 
 function slotOf(name: string, field: Field, state: FieldState, since: string): Slot {
@@ -92,10 +91,6 @@ type WriteTags = (writer: ByteWriter, struct: Struct) => void;
 function tagWriter(tagged: readonly (Slot & { readonly tag: number })[], place: Place): WriteTags {
   return (writer, struct) => {
     const unknown = struct[unknownTags] as readonly UnknownTag[] | undefined;
-    if (unknown === undefined && tagged.length === 0) {
-      writer.uint8(0);
-      return;
-    }
     const entries: { readonly tag: number; readonly chunks: readonly Buffer[] }[] = [];
     for (const slot of tagged) {
       const value = struct[slot.name];
@@ -135,15 +130,15 @@ function fieldWriter(field: Field, state: FieldState): Write {
   const write = valueWriter(field, state.place);
   if (state.nullable) return nullableWriter(field, write, state);
   return (writer, value) => {
-    if (value === null) {
-      // Null is a valid value only if the field is nullable in some version.
-      if (field.options.nullable !== undefined) {
-        throw new UnsupportedVersionError(`${state.place.path}: this version does not allow null`);
-      }
-      assert(false, `${state.place.path} is null`);
-    }
+    if (value === null) refuseNull(field, state);
     write(writer, value);
   };
+}
+
+function refuseNull(field: Field, { place }: FieldState): never {
+  // Null is a valid value only if the field is nullable in some version.
+  assert(field.options.nullable !== undefined, `${place.path} is null`);
+  throw new UnsupportedVersionError(`${place.path}: this version does not allow null`);
 }
 
 function nullableWriter(field: Field, write: Write, { tag, place }: FieldState): Write {
@@ -242,6 +237,7 @@ function uuidBytes(text: string, path: string): Buffer {
 }
 
 function writeString(writer: ByteWriter, value: string, place: Place): void {
+  if (writer.shortString(value, place.flexible)) return;
   const length = Buffer.byteLength(value, 'utf8');
   if (length > MAX_STRING_BYTES) {
     throw new UnencodableError(place.path, `a string of ${length} bytes, the maximum is ${MAX_STRING_BYTES}`);
@@ -281,6 +277,6 @@ function arrayWriter(type: ArrayType, since: string, place: Place): Write {
     if (!Array.isArray(value)) assert(false, `${place.path} is not an array`);
     if (place.flexible) writer.uvarint(value.length + 1);
     else writer.int32(value.length);
-    for (const element of value) write(writer, element);
+    for (let at = 0; at < value.length; at++) write(writer, value[at]);
   };
 }
