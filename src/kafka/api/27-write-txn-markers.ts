@@ -5,7 +5,7 @@ import {
   WriteTxnMarkersResponse,
 } from '../../wire/kafka/messages/27-write-txn-markers.ts';
 import type { Infer } from '../../wire/kafka/schema/index.ts';
-import { byTopic, type TopicPartition, topicPartitionKey } from '../../wire/kafka/topic-partition.ts';
+import { byTopic, type TopicPartition } from '../../wire/kafka/topic-partition.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
 import type { TransactionEnd } from '../coordinator/shard.ts';
 import type { TransactionProtocol } from '../coordinator/transaction/transaction.ts';
@@ -15,9 +15,12 @@ export interface MarkedEnd extends TransactionEnd {
   readonly protocol: TransactionProtocol;
 }
 
-/** Writes transaction markers to partitions that this broker leads. Returns errors by `topic-partition`. */
+/** Writes transaction markers to partitions that this broker leads. Returns errors by the given objects. */
 export interface EndWriter {
-  write(end: MarkedEnd, partitions: readonly TopicPartition[]): Promise<ReadonlyMap<string, ErrorCode>>;
+  write(
+    end: MarkedEnd,
+    partitions: readonly TopicPartition[],
+  ): Promise<ReadonlyMap<TopicPartition, ErrorCode>>;
 }
 
 /** WriteTxnMarkers: writes commit or abort markers for a transaction coordinator. */
@@ -42,12 +45,11 @@ export function writeTxnMarkersHandler({
           );
           const errors = isAllowed
             ? await ends.write({ committed, protocol: transactionVersion >= 2 ? 2 : 1, ...end }, partitions)
-            : new Map(
-                partitions.map((each) => [topicPartitionKey(each), ErrorCode.CLUSTER_AUTHORIZATION_FAILED]),
-              );
+            : new Map(partitions.map((each) => [each, ErrorCode.CLUSTER_AUTHORIZATION_FAILED]));
           const results = partitions.map((each) => ({
-            errorCode: errors.get(topicPartitionKey(each)) ?? ErrorCode.UNKNOWN_SERVER_ERROR,
-            ...each,
+            errorCode: errors.get(each) ?? ErrorCode.UNKNOWN_SERVER_ERROR,
+            topic: each.topic,
+            partition: each.partition,
           }));
           return { producerId: end.producerId, results };
         },

@@ -5,24 +5,13 @@ import type { Clock } from '../../env/clock.ts';
 import type { Log } from '../../env/log.ts';
 import type { Timer, Timers } from '../../env/timers.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
-import { BATCH_OVERHEAD, type CompressionName } from '../../wire/kafka/records/batch.ts';
-import { buildBatch } from '../../wire/kafka/records/builder.ts';
-import { buildEndTransactionMarker } from '../../wire/kafka/records/control.ts';
-import type { RecordDraft } from '../../wire/kafka/records/record.ts';
+import type { CompressionName } from '../../wire/kafka/records/batch.ts';
 import { UnencodableError } from '../../wire/kafka/schema/index.ts';
 import { replayBatches } from './loader.ts';
 import type { CoordinatorLog } from './ports.ts';
-import type {
-  CoordinatorCodec,
-  CoordinatorResult,
-  CoordinatorShard,
-  ShardContext,
-  TransactionEnd,
-} from './shard.ts';
+import { type EncodedBatch, encodeBatches } from './record-batches.ts';
+import type { CoordinatorCodec, CoordinatorResult, CoordinatorShard, ShardContext } from './shard.ts';
 import { TimerTable } from './timer-table.ts';
-
-/** Maximum bytes that a record adds to a batch besides its key and value. */
-const RECORD_OVERHEAD_BYTES = 21;
 
 /** Delay before retrying a failed read. */
 const READ_RETRY_MS = 1000;
@@ -390,16 +379,17 @@ export class CoordinatorRuntime<R, T, S extends CoordinatorShard<R, T>> {
 
   private append(partition: Partition<R, T, S>, result: CoordinatorResult<R>): void {
     const { clock, partitionLog, writeTimeoutMs } = this.options;
-    let batches: { records: R[]; batch: Buffer }[];
+    const maxBytes = result.splittable === true ? partitionLog.maxBatchBytes(partition.index) : Infinity;
+    let batches: EncodedBatch<R>[];
     try {
-      batches = result.end === undefined ? this.batches(partition, result) : [this.marker(result.end)];
+      batches = encodeBatches(result, this.options, clock.nowMs(), maxBytes);
     } catch (error) {
       // A name became too long to encode, because invalid UTF-8 grows when it is decoded.
       if (!(error instanceof UnencodableError)) throw error;
       this.conclude(partition, result, ErrorCode.MESSAGE_TOO_LARGE);
       return;
     }
-    for (const [i, { records, batch }] of batches.entries()) {
+    for (const { records, batch } of batches) {
       const outcome = partitionLog.append(partition.index, batch, result.transaction?.verification);
       if ('error' in outcome) {
         // Batches before this one will still be replayed.
@@ -408,71 +398,15 @@ export class CoordinatorRuntime<R, T, S extends CoordinatorShard<R, T>> {
       }
       assert(outcome.nextOffset > outcome.baseOffset, 'an appended batch must have at least one offset');
       partition.pending.push({
-        ...outcome,
+        baseOffset: outcome.baseOffset,
+        nextOffset: outcome.nextOffset,
         records,
         producerId: result.transaction?.producerId,
-        result: i === batches.length - 1 ? result : undefined,
+        result: batch === batches.at(-1)?.batch ? result : undefined,
         deadlineMs: clock.monotonicMs() + writeTimeoutMs,
         answered: false,
       });
     }
-  }
-
-  private marker({ committed, coordinatorEpoch, ...producer }: TransactionEnd): {
-    records: R[];
-    batch: Buffer;
-  } {
-    const marker = { type: committed ? 'COMMIT' : 'ABORT', coordinatorEpoch } as const;
-    const timestampMs = this.options.clock.nowMs();
-    return { records: [], batch: buildEndTransactionMarker(marker, { timestampMs, ...producer }) };
-  }
-
-  private batches(
-    partition: Partition<R, T, S>,
-    result: CoordinatorResult<R>,
-  ): { records: R[]; batch: Buffer }[] {
-    const { compression } = this.options;
-    const { transaction } = result;
-    const options =
-      transaction === undefined
-        ? { compression }
-        : {
-            compression,
-            producerId: transaction.producerId,
-            producerEpoch: transaction.producerEpoch,
-            baseSequence: 0,
-            transactional: true,
-          };
-    return this.split(partition, result).map(({ records, drafts }) => ({
-      records,
-      batch: buildBatch(drafts, options),
-    }));
-  }
-
-  /** Splits a write's records into batches that fit the size limit, if the write allows it. */
-  private split(
-    partition: Partition<R, T, S>,
-    result: CoordinatorResult<R>,
-  ): { records: R[]; drafts: RecordDraft[] }[] {
-    const timestamp = this.options.clock.nowMs();
-    const limit =
-      result.splittable === true ? this.options.partitionLog.maxBatchBytes(partition.index) : Infinity;
-    const batches: { records: R[]; drafts: RecordDraft[] }[] = [];
-    let bytes = Infinity;
-    for (const record of result.records) {
-      const { key, value } = this.options.codec.encode(record);
-      const size = key.length + (value?.length ?? 0) + RECORD_OVERHEAD_BYTES;
-      let batch = batches.at(-1);
-      if (batch === undefined || bytes + size > limit) {
-        batch = { records: [], drafts: [] };
-        batches.push(batch);
-        bytes = BATCH_OVERHEAD;
-      }
-      bytes += size;
-      batch.records.push(record);
-      batch.drafts.push({ timestamp, key, value });
-    }
-    return batches;
   }
 
   private replayCommitted(partition: Partition<R, T, S>): void {
@@ -489,8 +423,7 @@ export class CoordinatorRuntime<R, T, S extends CoordinatorShard<R, T>> {
         return;
       }
       partition.pending.shift();
-      const { baseOffset, producerId } = write;
-      for (const record of write.records) partition.shard.replay(record, { baseOffset, producerId });
+      for (const record of write.records) partition.shard.replay(record, write);
       const end = write.result?.end;
       if (end !== undefined) partition.shard.replayEndTransaction(end.producerId, end.committed);
       this.finish(partition, write, ErrorCode.NONE);

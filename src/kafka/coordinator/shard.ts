@@ -1,3 +1,4 @@
+import type { ByteWriter } from '../../base/byte-writer.ts';
 import type { TimeSlicer } from '../../base/time-slicer.ts';
 import type { TimerTable } from './timer-table.ts';
 
@@ -54,7 +55,8 @@ export interface CoordinatorResult<R> {
 
 /** Converts a coordinator's records to and from the keys and values of its topic. */
 export interface CoordinatorCodec<R> {
-  encode(record: R): { readonly key: Buffer; readonly value: Buffer | null };
+  /** Writes nothing to `valueWriter` for a tombstone. */
+  write(record: R, keyWriter: ByteWriter, valueWriter: ByteWriter): void;
   /** Returns undefined for an unknown record type. Throws MalformedError for a corrupt record. */
   decode(key: Buffer, value: Buffer | null): R | undefined;
 }

@@ -1,18 +1,24 @@
 import { ByteReader } from '../../base/byte-reader.ts';
 import { ByteWriter } from '../../base/byte-writer.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
-import type { Message } from '../../wire/kafka/schema/index.ts';
+import type { Codec, Message } from '../../wire/kafka/schema/message.ts';
 import { hasVersion } from '../../wire/kafka/schema/version-range.ts';
 
-/** Encodes a key or value of an internal topic: its type or version number, then its fields. */
-export function prefixed<D>(
+/** Writes a key or value of an internal topic: its type or version number, then its fields. */
+export function writePrefixed<D>(
+  writer: ByteWriter,
   prefix: number,
-  codec: { write(writer: ByteWriter, draft: D): void },
+  codec: Codec<unknown, D>,
   draft: D,
-): Buffer {
-  const writer = new ByteWriter();
+): void {
   writer.int16(prefix);
   codec.write(writer, draft);
+}
+
+/** Like {@link writePrefixed}, but returns the bytes. */
+export function prefixed<D>(prefix: number, codec: Codec<unknown, D>, draft: D): Buffer {
+  const writer = new ByteWriter();
+  writePrefixed(writer, prefix, codec, draft);
   return writer.toBuffer();
 }
 

@@ -8,6 +8,7 @@ import type { CoordinatorLog } from '../../../src/kafka/coordinator/ports.ts';
 import { batchesIn } from '../../../src/wire/kafka/records/batch.ts';
 import { readAll } from '../../../src/wire/kafka/records/records.ts';
 import type { GoldenCheck, GoldenFile } from '../../support/golden-checks/check.ts';
+import { encodeRecord } from '../../support/kafka/encode-record.ts';
 import { quietLog, Surroundings } from '../../support/kafka/group-harness.ts';
 import { untar } from '../../support/tar.ts';
 import { VirtualTime } from '../../support/virtual-time.ts';
@@ -108,7 +109,7 @@ function checkRewriting(archive: GoldenFile): void {
         assert.ok(record !== undefined);
         if (record.type === 'group') groups++;
         else offsets++;
-        assert.deepEqual(groupCodec.encode(record), { key, value });
+        assert.deepEqual(encodeRecord(groupCodec, record), { key, value });
       }
     }
   }

@@ -8,6 +8,7 @@ import { listPartitions } from '../../../src/kafka/coordinator/group/state/parti
 import { batchesIn } from '../../../src/wire/kafka/records/batch.ts';
 import { readBatch } from '../../../src/wire/kafka/records/records.ts';
 import { conversations } from '../../support/kafka/conversations/index.ts';
+import { encodeRecord } from '../../support/kafka/encode-record.ts';
 import { GroupHarness } from '../../support/kafka/group-harness.ts';
 import { repositoryPath } from '../../support/paths.ts';
 
@@ -35,7 +36,7 @@ for (const { name } of conversations.filter(({ groupLog }) => groupLog)) {
         const record = groupCodec.decode(key, value);
         assert(record !== undefined || key.readInt16BE() === PARTITION_METADATA);
         if (record === undefined || !('kind' in record)) continue;
-        const ours = groupCodec.encode(record);
+        const ours = encodeRecord(groupCodec, record);
         assert.deepEqual(ours.key, key);
         assert.deepEqual(groupCodec.decode(ours.key, ours.value), record);
         // Not kept: the version of KRaft's image, and a topic of which a member is to get nothing.

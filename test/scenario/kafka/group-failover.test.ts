@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import { groupCodec } from '../../../src/kafka/coordinator/group/group-codec.ts';
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { buildBatch } from '../../../src/wire/kafka/records/builder.ts';
+import { encodeRecord } from '../../support/kafka/encode-record.ts';
 import { flush, GROUP, GroupHarness, watch } from '../../support/kafka/group-harness.ts';
 
 describe('a coordinator takes over from another', () => {
@@ -137,7 +138,7 @@ describe('loading a partition', () => {
     const [first = ''] = await group.stableGroup(1);
     group.coordinator.resign(0, 1);
     group.log.commitAtOnce = false;
-    const offset = groupCodec.encode({
+    const offset = encodeRecord(groupCodec, {
       type: 'offset',
       group: GROUP,
       topic: 'a',
@@ -190,7 +191,13 @@ describe('loading a partition', () => {
     const group = await GroupHarness.started({ offsetsLoadBufferBytes: 100 });
     for (let i = 0; i < 20; i++) await group.commit({ [`a-${i}`]: i }).promise;
     const record = (key: Buffer | null, value: Buffer | null) => buildBatch([{ timestamp: 1, key, value }]);
-    const good = groupCodec.encode({ type: 'offset', group: GROUP, topic: 'a', partition: 0, value: null });
+    const good = encodeRecord(groupCodec, {
+      type: 'offset',
+      group: GROUP,
+      topic: 'a',
+      partition: 0,
+      value: null,
+    });
     group.log.appendRaw(record(Buffer.from([0, 9, 1, 2]), Buffer.from([0, 0])));
     group.log.appendRaw(record(null, Buffer.from([0, 0])));
     group.log.appendRaw(record(Buffer.from([0, 1, 0]), null));

@@ -5,6 +5,7 @@ import { GroupStore } from '../../../src/kafka/coordinator/group/state/group-sto
 import { ErrorCode } from '../../../src/wire/kafka/errors.ts';
 import { buildBatch } from '../../../src/wire/kafka/records/builder.ts';
 import { buildEndTransactionMarker } from '../../../src/wire/kafka/records/control.ts';
+import { encodeRecord } from '../../support/kafka/encode-record.ts';
 import { flush, GROUP, GroupHarness } from '../../support/kafka/group-harness.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
@@ -37,7 +38,7 @@ async function consumerOf(
 
 function transactionalCommit(producerId: bigint, topic: string, offset: number): Buffer {
   const value = { offset, leaderEpoch: -1, metadata: '', commitTimestampMs: 1, expireTimestampMs: -1 };
-  const record = groupCodec.encode({ type: 'offset', group: GROUP, topic, partition: 0, value });
+  const record = encodeRecord(groupCodec, { type: 'offset', group: GROUP, topic, partition: 0, value });
   return buildBatch([{ timestamp: 1, ...record }], {
     producerId,
     producerEpoch: 0,

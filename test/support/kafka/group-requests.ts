@@ -17,6 +17,7 @@ import {
   ConsumerProtocolAssignment,
   ConsumerProtocolSubscription,
 } from '../../../src/wire/kafka/stored/consumer-protocol.ts';
+import { encodeRecord } from './encode-record.ts';
 import { errorName, GROUP, GroupHarness, Surroundings, type Watched } from './group-harness.ts';
 
 export const ORDERS: string = Surroundings.idOf('orders');
@@ -32,7 +33,7 @@ export async function withTopics(config: Partial<GroupConfig> = {}): Promise<Gro
 /** Appends records that another coordinator wrote, and loads the log. */
 export function loadRecords(harness: GroupHarness, ...records: GroupRecord[]): Promise<void> {
   harness.log.appendRaw(
-    buildBatch(records.map((record) => ({ timestamp: 0, ...groupCodec.encode(record) }))),
+    buildBatch(records.map((record) => ({ timestamp: 0, ...encodeRecord(groupCodec, record) }))),
   );
   return harness.failOver();
 }

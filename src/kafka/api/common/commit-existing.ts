@@ -1,5 +1,6 @@
 import type { Int64 } from '../../../base/int64.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
+import { ZERO_UUID } from '../../../wire/kafka/schema/defaults.ts';
 import { byAccess, type Requester } from '../../authorizer/access.ts';
 import type { OffsetToCommit } from '../../coordinator/group/state/results.ts';
 import type { ClusterImage } from '../../metadata/cluster-image.ts';
@@ -29,35 +30,31 @@ export async function commitExisting(
 ) {
   const known: OffsetToCommit[] = [];
   const { allowed, denied } = byAccess(requester, ['READ', 'TOPIC'], topics, ({ name }) => name);
-  const slots = allowed.map(({ name, topicId, partitions }) => ({
-    name,
-    topicId,
-    partitions: partitions.map((each) => {
-      const exists = image.partition(name, each.partitionIndex) !== undefined;
-      if (exists) {
-        known.push({
-          topic: name,
-          partition: each.partitionIndex,
-          offset: each.committedOffset,
-          leaderEpoch: each.committedLeaderEpoch,
-          metadata: each.committedMetadata,
-          commitTimestampMs: each.commitTimestamp ?? -1,
-        });
-      }
-      return { partitionIndex: each.partitionIndex, at: exists ? known.length - 1 : undefined };
-    }),
-  }));
+  const results = allowed.map(({ name, topicId = ZERO_UUID, partitions }) => {
+    const existing = image.topic(name)?.partitions;
+    const resultOf = (each: Topic['partitions'][number]): { partitionIndex: number; errorCode: number } => {
+      const { partitionIndex } = each;
+      if (existing?.has(partitionIndex) !== true)
+        return { partitionIndex, errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION };
+      known.push({
+        topic: name,
+        partition: partitionIndex,
+        offset: each.committedOffset,
+        leaderEpoch: each.committedLeaderEpoch,
+        metadata: each.committedMetadata,
+        commitTimestampMs: each.commitTimestamp ?? -1,
+      });
+      return { partitionIndex, errorCode: ErrorCode.NONE };
+    };
+    return { name, topicId, partitions: partitions.map(resultOf) };
+  });
   const errors = known.length === 0 ? [] : await commit(known);
-  const results = slots.map(({ name, topicId, partitions }) => ({
-    name,
-    ...(topicId !== undefined && { topicId }),
-    partitions: partitions.map(({ partitionIndex, at }) => ({
-      partitionIndex,
-      errorCode:
-        at === undefined
-          ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-          : (errors[at] ?? ErrorCode.UNKNOWN_SERVER_ERROR),
-    })),
-  }));
+  let at = 0;
+  for (const { partitions } of results) {
+    for (const result of partitions) {
+      if (result.errorCode === ErrorCode.NONE)
+        result.errorCode = errors[at++] ?? ErrorCode.UNKNOWN_SERVER_ERROR;
+    }
+  }
   return refusedTopics(denied, ErrorCode.TOPIC_AUTHORIZATION_FAILED).concat(results);
 }

@@ -1,5 +1,5 @@
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
-import { type TopicPartition, topicPartitionKey } from '../../../wire/kafka/topic-partition.ts';
+import type { TopicPartition } from '../../../wire/kafka/topic-partition.ts';
 import type { ProtocolRequest } from '../../coordinator/transaction/verdicts.ts';
 import type { ReplicaManager } from '../../replica/replica-manager.ts';
 
@@ -22,7 +22,7 @@ export interface TransactionGateOptions {
     verify(
       request: ProtocolRequest,
       partitions: readonly TopicPartition[],
-    ): Promise<ReadonlyMap<string, ErrorCode>>;
+    ): Promise<ReadonlyMap<TopicPartition, ErrorCode>>;
   };
   readonly servesProtocol2: boolean;
 }
@@ -58,7 +58,7 @@ export class TransactionGate {
     const unsure = begun.filter(({ verification }) => typeof verification === 'symbol');
     const errors =
       unsure.length === 0
-        ? new Map<string, ErrorCode>()
+        ? new Map<TopicPartition, ErrorCode>()
         : await verifier.verify(
             request,
             unsure.map(({ topicPartition }) => topicPartition),
@@ -66,7 +66,7 @@ export class TransactionGate {
     return begun.map(({ topicPartition, verification }) => {
       // Keep the earlier error: this broker may have become leader since, but the partition was not verified.
       if (typeof verification === 'object') return { error: verification.error, verification: undefined };
-      const error = errors.get(topicPartitionKey(topicPartition)) ?? ErrorCode.NONE;
+      const error = errors.get(topicPartition) ?? ErrorCode.NONE;
       const isAbortable = error === ErrorCode.TRANSACTION_ABORTABLE && !knowsAbortable;
       return { error: isAbortable ? ErrorCode.INVALID_TXN_STATE : error, verification };
     });

@@ -1,4 +1,5 @@
 import { ByteReader } from '../../../base/byte-reader.ts';
+import type { ByteWriter } from '../../../base/byte-writer.ts';
 import {
   GroupMetadataKey,
   GroupMetadataValue,
@@ -6,8 +7,8 @@ import {
   OffsetCommitValue,
 } from '../../../wire/kafka/stored/offsets.ts';
 import type { CoordinatorCodec } from '../shard.ts';
-import { prefixed, valueReader } from '../stored-record.ts';
-import { decodeModernRecord, encodeModernRecord } from './modern/modern-codec.ts';
+import { valueReader, writePrefixed } from '../stored-record.ts';
+import { decodeModernRecord, writeModernRecord } from './modern/modern-codec.ts';
 import type { CommittedOffset, GroupRecord, StoredGroup } from './state/records.ts';
 
 /**
@@ -26,10 +27,10 @@ const GROUP_VALUE_VERSION = 3;
 /** The version with an expiry timestamp, for clients that set their own retention. */
 const EXPIRING_OFFSET_VALUE_VERSION = 1;
 
-function encodeOffset(value: CommittedOffset): Buffer {
+function writeOffset(writer: ByteWriter, value: CommittedOffset): void {
   const expires = value.expireTimestampMs !== -1;
   const version = expires ? EXPIRING_OFFSET_VALUE_VERSION : OFFSET_VALUE_VERSION;
-  return prefixed(version, OffsetCommitValue.at(version), {
+  writePrefixed(writer, version, OffsetCommitValue.at(version), {
     offset: value.offset,
     leaderEpoch: value.leaderEpoch,
     metadata: value.metadata,
@@ -50,8 +51,8 @@ function decodeOffset(buffer: Buffer): CommittedOffset {
   };
 }
 
-function encodeGroup(value: StoredGroup): Buffer {
-  return prefixed(GROUP_VALUE_VERSION, GroupMetadataValue.at(GROUP_VALUE_VERSION), {
+function writeGroup(writer: ByteWriter, value: StoredGroup): void {
+  writePrefixed(writer, GROUP_VALUE_VERSION, GroupMetadataValue.at(GROUP_VALUE_VERSION), {
     protocolType: value.protocolType,
     generation: value.generation,
     protocol: value.protocol,
@@ -98,19 +99,14 @@ function decodeGroup(buffer: Buffer): StoredGroup {
  * all versions.
  */
 export const groupCodec: CoordinatorCodec<GroupRecord> = {
-  encode(record) {
+  write(record, keyWriter, valueWriter) {
     if (record.type === 'offset') {
-      const { group, topic, partition, value } = record;
-      return {
-        key: prefixed(OFFSET_TYPE, OffsetCommitKey.at(KEY_VERSION), { group, topic, partition }),
-        value: value === null ? null : encodeOffset(value),
-      };
-    }
-    if (record.type !== 'group') return encodeModernRecord(record);
-    return {
-      key: prefixed(GROUP_TYPE, GroupMetadataKey.at(KEY_VERSION), { group: record.group }),
-      value: record.value === null ? null : encodeGroup(record.value),
-    };
+      writePrefixed(keyWriter, OFFSET_TYPE, OffsetCommitKey.at(KEY_VERSION), record);
+      if (record.value !== null) writeOffset(valueWriter, record.value);
+    } else if (record.type === 'group') {
+      writePrefixed(keyWriter, GROUP_TYPE, GroupMetadataKey.at(KEY_VERSION), record);
+      if (record.value !== null) writeGroup(valueWriter, record.value);
+    } else writeModernRecord(record, keyWriter, valueWriter);
   },
 
   decode(key, value) {

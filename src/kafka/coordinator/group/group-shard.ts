@@ -354,16 +354,24 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
   describe(groupId: string): DescribedGroup {
     const isModern = this.groups.findModernGroup(groupId) !== undefined;
     const group = isModern ? undefined : this.groups.find(groupId);
-    const head = { error: ErrorCode.NONE, groupId };
     if (group === undefined) {
       const notFound = `Group ${groupId} ${isModern ? 'is not a classic group' : 'not found'}.`;
-      return { ...head, state: 'Dead', notFound, protocolType: '', protocol: '', members: [] };
+      return {
+        error: ErrorCode.NONE,
+        groupId,
+        state: 'Dead',
+        notFound,
+        protocolType: '',
+        protocol: '',
+        members: [],
+      };
     }
     const { protocolName } = group;
     // Only stable groups report metadata and assignments. Before that, they belong to no generation.
     const stable = group.is('Stable') && protocolName !== null;
     return {
-      ...head,
+      error: ErrorCode.NONE,
+      groupId,
       state: group.state,
       protocolType: group.protocolType ?? '',
       protocol: stable ? protocolName : '',

@@ -224,9 +224,6 @@ export class OffsetRemoval {
     this.toForget.delete(group);
     const doomed: PartitionsToRemove = new Map();
     if (!group.is('Dead')) {
-      const inFlight = new Set(
-        [...group.offsetsInFlight()].map((each) => partitionKey(each.topic, each.partition)),
-      );
       for (const each of this.everyOffset(group)) {
         const { topic, partition } = each;
         const below = gone.reduce((most, removed) => Math.max(most, removed(topic, partition)), 0);
@@ -236,7 +233,7 @@ export class OffsetRemoval {
         const isNews = obsolete.some((offset) => !this.forgotten.has(offset));
         for (const offset of obsolete) this.forgotten.add(offset);
         // A tombstone would also remove a commit for the replacement, in a transaction or in flight.
-        const isAll = obsolete.length === versions.length && !inFlight.has(partitionKey(topic, partition));
+        const isAll = obsolete.length === versions.length && !group.commitsInFlight.has(topic, partition);
         if (below === Infinity || (isNews && isAll)) doomed.set(partitionKey(topic, partition), each);
       }
     }
@@ -400,7 +397,7 @@ export class OffsetRemoval {
       for (const partition of partitions.keys()) yield { topic, partition };
     }
     yield* this.store.pendingPartitions(group.groupId);
-    yield* group.offsetsInFlight();
+    yield* group.commitsInFlight.partitions();
   }
 
   /**

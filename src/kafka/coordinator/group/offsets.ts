@@ -105,7 +105,7 @@ export class Offsets {
     const error = this.checkCommit(group, request, 'anybody');
     if (error === ErrorCode.NONE) {
       const result = this.writeOffsets(group, request, respond);
-      return result === undefined ? undefined : { ...result, transaction };
+      return result === undefined ? undefined : { transaction, ...result };
     }
     this.deps.groups.dropIfUnused(group);
     respond(request.offsets.map(() => error));
@@ -144,24 +144,25 @@ export class Offsets {
       metadata === null || metadata.length <= this.deps.config.offsetMetadataMaxBytes;
     const respondWith = (error: number): void =>
       respond(request.offsets.map((each) => (fits(each) ? error : ErrorCode.OFFSET_METADATA_TOO_LARGE)));
-    const offsets = request.offsets.filter(fits);
+    const offsets = request.offsets.every(fits) ? request.offsets : request.offsets.filter(fits);
     if (offsets.length === 0) {
       this.deps.groups.dropIfUnused(group);
       return respondNow(respondWith, ErrorCode.NONE);
     }
-    for (const { topic, partition } of offsets) group.countInFlight(topic, partition, 1);
+    const nowMs = this.deps.clock.nowMs();
+    const records = offsets.map((each) => this.commitRecord(request, each, nowMs));
+    group.commitsInFlight.add(records);
     return {
-      records: offsets.map((each) => this.commitRecord(request, each)),
+      records,
       committed: (error) => respondNow(respondWith, offsetWriteError(error)),
       settled: () => {
-        for (const { topic, partition } of offsets) group.countInFlight(topic, partition, -1);
+        group.commitsInFlight.delete(records);
         this.deps.groups.dropIfUnused(group);
       },
     };
   }
 
-  private commitRecord(request: OffsetCommit, each: OffsetToCommit): OffsetRecord {
-    const nowMs = this.deps.clock.nowMs();
+  private commitRecord(request: OffsetCommit, each: OffsetToCommit, nowMs: number): OffsetRecord {
     return {
       type: 'offset',
       group: request.groupId,

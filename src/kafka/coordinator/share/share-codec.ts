@@ -7,7 +7,7 @@ import {
   ShareUpdateValue,
 } from '../../../wire/kafka/stored/share-state.ts';
 import type { CoordinatorCodec } from '../shard.ts';
-import { prefixed, valueReader } from '../stored-record.ts';
+import { valueReader, writePrefixed } from '../stored-record.ts';
 import type { ShareKey, StateWrite } from './state-requests.ts';
 
 /** The full stored state of a share partition. */
@@ -30,17 +30,14 @@ const VERSION = 0;
 
 /** Records of `__share_group_state` as Apache 4.3 writes them. */
 export const shareCodec: CoordinatorCodec<ShareRecord> = {
-  encode({ kind, key, value }) {
+  write({ kind, key, value }, keyWriter, valueWriter) {
     if (kind === 'update') {
-      return {
-        key: prefixed(UPDATE, ShareUpdateKey.at(0), key),
-        value: prefixed(VERSION, ShareUpdateValue.at(VERSION), value),
-      };
+      writePrefixed(keyWriter, UPDATE, ShareUpdateKey.at(0), key);
+      writePrefixed(valueWriter, VERSION, ShareUpdateValue.at(VERSION), value);
+    } else {
+      writePrefixed(keyWriter, SNAPSHOT, ShareSnapshotKey.at(0), key);
+      if (value !== null) writePrefixed(valueWriter, VERSION, ShareSnapshotValue.at(VERSION), value);
     }
-    return {
-      key: prefixed(SNAPSHOT, ShareSnapshotKey.at(0), key),
-      value: value === null ? null : prefixed(VERSION, ShareSnapshotValue.at(VERSION), value),
-    };
   },
 
   decode(keyBytes, valueBytes) {

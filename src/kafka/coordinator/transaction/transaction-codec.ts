@@ -1,10 +1,11 @@
 import { ByteReader } from '../../../base/byte-reader.ts';
+import type { ByteWriter } from '../../../base/byte-writer.ts';
 import { MalformedError } from '../../../base/malformed-error.ts';
 import { NO_PRODUCER_EPOCH } from '../../../wire/kafka/records/batch.ts';
 import { TransactionLogKey, TransactionLogValue } from '../../../wire/kafka/stored/transactions.ts';
 import { TRANSACTION_STATES } from '../../../wire/kafka/transaction-states.ts';
 import type { CoordinatorCodec } from '../shard.ts';
-import { prefixed, valueReader } from '../stored-record.ts';
+import { valueReader, writePrefixed } from '../stored-record.ts';
 import {
   NO_PARTITIONS,
   type PartitionsByTopic,
@@ -18,7 +19,7 @@ const VALUE_VERSION = 0;
 /** Has tagged fields for protocol 2, which Apache's brokers since 3.5 can skip. */
 const TAGGED_VERSION = 1;
 
-function encodeValue(value: Transaction): Buffer {
+function writeValue(writer: ByteWriter, value: Transaction): void {
   const { partitions, state } = value;
   const transactionPartitions = Array.from(partitions, ([topic, indexes]) => ({
     topic,
@@ -33,8 +34,11 @@ function encodeValue(value: Transaction): Buffer {
     transactionLastUpdateTimestampMs: value.updatedMs,
     transactionStartTimestampMs: value.startedMs,
   };
-  if (value.protocol === 1) return prefixed(VALUE_VERSION, TransactionLogValue.at(VALUE_VERSION), fields);
-  return prefixed(TAGGED_VERSION, TransactionLogValue.at(TAGGED_VERSION), {
+  if (value.protocol === 1) {
+    writePrefixed(writer, VALUE_VERSION, TransactionLogValue.at(VALUE_VERSION), fields);
+    return;
+  }
+  writePrefixed(writer, TAGGED_VERSION, TransactionLogValue.at(TAGGED_VERSION), {
     previousProducerId: value.lastProducerId,
     nextProducerId: value.nextProducerId,
     clientTransactionVersion: value.protocol,
@@ -71,10 +75,10 @@ function byTopic(
 
 /** Records of `__transaction_state` as Apache 3.9 writes them, and as 4.x does for producers of protocol 2. */
 export const transactionCodec: CoordinatorCodec<TransactionRecord> = {
-  encode: ({ transactionalId, value }) => ({
-    key: prefixed(KEY_VERSION, TransactionLogKey.at(KEY_VERSION), { transactionalId }),
-    value: value === null ? null : encodeValue(value),
-  }),
+  write({ transactionalId, value }, keyWriter, valueWriter) {
+    writePrefixed(keyWriter, KEY_VERSION, TransactionLogKey.at(KEY_VERSION), { transactionalId });
+    if (value !== null) writeValue(valueWriter, value);
+  },
 
   decode(key, value) {
     const reader = new ByteReader(key);

@@ -139,7 +139,7 @@ export class TransactionCoordinator {
   private async report(ended: EndedTransaction): Promise<void> {
     const { transactionalId, statePartition, producerId, producerEpoch } = ended;
     const coordinatorEpoch = this.epochs.get(statePartition) ?? 0;
-    if (!(await this.options.markers.write({ ...ended, coordinatorEpoch }))) return;
+    if (!(await this.options.markers.write({ coordinatorEpoch, ...ended }))) return;
     this.runtime.write(
       statePartition,
       (shard) => shard.markersWritten({ transactionalId, producerId, producerEpoch }),

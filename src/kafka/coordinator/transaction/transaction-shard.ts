@@ -329,7 +329,7 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord, Tra
     const committed = state === 'PrepareCommit';
     const statePartition = this.partition;
     const producer = { transactionalId, producerId, producerEpoch };
-    this.options.onEnded({ ...producer, statePartition, committed, protocol, partitions });
+    this.options.onEnded({ statePartition, committed, protocol, partitions, ...producer });
   }
 
   /** Called when all partitions have the transaction's marker. */

@@ -156,8 +156,10 @@ export function extended(
 ): Transaction {
   const isOngoing = transaction.state === 'Ongoing';
   const partitions = new Map(isOngoing ? transaction.partitions : []);
-  for (const [topic, indexes] of added)
-    partitions.set(topic, new Set([...(partitions.get(topic) ?? []), ...indexes]));
+  for (const [topic, indexes] of added) {
+    const known = partitions.get(topic);
+    partitions.set(topic, known === undefined ? indexes : new Set([...known, ...indexes]));
+  }
   const startedMs = isOngoing ? transaction.startedMs : nowMs;
   // A producer that writes knows its current id, so the previous id must no longer be accepted.
   const lastProducerId = transaction.producerId;

@@ -6,7 +6,11 @@ const PART_BYTES = 1024 * 1024;
 export class BodyWriter {
   private readonly full: Buffer[] = [];
   private fullBytes = 0;
-  private writer = new ByteWriter();
+  private writer: ByteWriter;
+
+  constructor(initialBytes?: number) {
+    this.writer = new ByteWriter(initialBytes);
+  }
 
   get length(): number {
     return this.fullBytes + this.writer.length;

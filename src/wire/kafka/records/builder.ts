@@ -1,5 +1,6 @@
 import { assert } from '../../../base/assert.ts';
-import { type Int64, subtractInt64, writeInt64 } from '../../../base/int64.ts';
+import type { ByteWriter } from '../../../base/byte-writer.ts';
+import { type Int64, subtractInt64, writeBigInt64, writeInt64 } from '../../../base/int64.ts';
 import type { Steps } from '../../../base/steps.ts';
 import {
   BATCH_OVERHEAD,
@@ -21,7 +22,7 @@ import {
 import { BodyWriter } from './body-writer.ts';
 import { compress } from './compression.ts';
 import { compressInSteps, joinInSteps } from './compression-steps.ts';
-import { type RecordDraft, writeRecord, writeRecordContent } from './record.ts';
+import { type RecordDraft, writeRecord, writeRecordContent, writeRecordFrom } from './record.ts';
 
 export interface BatchOptions {
   baseOffset?: number;
@@ -50,13 +51,14 @@ export interface BatchOptions {
 export class RecordBatchBuilder {
   private readonly options: BatchOptions;
   private readonly baseOffset: number;
-  private readonly body = new BodyWriter();
+  private readonly body: BodyWriter;
   private baseTimestamp: Int64 | undefined;
   private maxTimestamp: Int64 = NO_TIMESTAMP;
   private lastOffset: number;
   private records = 0;
 
-  constructor(options: BatchOptions = {}) {
+  constructor(options: BatchOptions = {}, initialBytes?: number) {
+    this.body = new BodyWriter(initialBytes);
     this.options = options;
     this.baseOffset = options.baseOffset ?? 0;
     this.lastOffset = this.baseOffset - 1;
@@ -84,9 +86,15 @@ export class RecordBatchBuilder {
     writeRecordContent(this.body.next(), timestampDelta, offset - this.baseOffset, content);
   }
 
+  /** Appends a record without headers, and empties the writers of its key and value. */
+  appendFrom(timestamp: Int64, key: ByteWriter, value: ByteWriter | null): void {
+    const timestampDelta = this.add(timestamp, this.lastOffset + 1);
+    writeRecordFrom(this.body.next(), timestampDelta, this.lastOffset - this.baseOffset, key, value);
+  }
+
   /** Returns the timestamp relative to the batch's. */
   private add(timestamp: Int64, offset: number): Int64 {
-    assert(offset > this.lastOffset, `offset ${offset} is not above the previous offset ${this.lastOffset}`);
+    assert(offset > this.lastOffset, 'an offset is not above the previous offset');
     this.baseTimestamp ??= timestamp;
     if (timestamp > this.maxTimestamp) this.maxTimestamp = timestamp;
     this.lastOffset = offset;
@@ -124,7 +132,7 @@ export class RecordBatchBuilder {
     batch.writeInt32BE(lastOffset - this.baseOffset, BatchField.lastOffsetDelta);
     writeInt64(batch, BatchField.baseTimestamp, this.baseTimestamp ?? NO_TIMESTAMP);
     writeInt64(batch, BatchField.maxTimestamp, maxTimestamp ?? this.maxTimestamp);
-    batch.writeBigInt64BE(options.producerId ?? NO_PRODUCER_ID, BatchField.producerId);
+    writeBigInt64(batch, BatchField.producerId, options.producerId ?? NO_PRODUCER_ID);
     batch.writeInt16BE(options.producerEpoch ?? NO_PRODUCER_EPOCH, BatchField.producerEpoch);
     batch.writeInt32BE(options.baseSequence ?? NO_SEQUENCE, BatchField.baseSequence);
     batch.writeInt32BE(this.records, BatchField.count);

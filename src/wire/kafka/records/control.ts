@@ -67,8 +67,8 @@ export function buildEndTransactionMarker(
   value.writeInt32BE(marker.coordinatorEpoch, 2);
   const { timestampMs, ...rest } = options;
   return buildBatch([{ timestamp: timestampMs, key, value }], {
-    ...rest,
     transactional: true,
     control: true,
+    ...rest,
   });
 }

@@ -126,6 +126,26 @@ export function writeRecordContent(
   writer.bytes(content);
 }
 
+/** Like {@link writeRecord}, for a record without headers. Empties the writers of its key and value. */
+export function writeRecordFrom(
+  writer: ByteWriter,
+  timestampDelta: Int64,
+  offsetDelta: number,
+  key: ByteWriter,
+  value: ByteWriter | null,
+): void {
+  const contentBytes = nullableSize(key) + nullableSize(value) + 1;
+  writer.varint(1 + varlongSize(timestampDelta) + varlongSize(offsetDelta) + contentBytes);
+  writer.int8(0);
+  writer.varlong(timestampDelta);
+  writer.varint(offsetDelta);
+  writer.varint(key.length);
+  key.moveTo(writer);
+  writer.varint(value?.length ?? -1);
+  value?.moveTo(writer);
+  writer.varint(0);
+}
+
 function writeNullable(writer: ByteWriter, bytes: Uint8Array | null): void {
   if (bytes === null) {
     writer.varint(-1);
@@ -147,7 +167,7 @@ function bodySize(timestampDelta: Int64, offsetDelta: number, draft: RecordDraft
   return size;
 }
 
-function nullableSize(bytes: Uint8Array | null): number {
+function nullableSize(bytes: Uint8Array | ByteWriter | null): number {
   return bytes === null ? 1 : varlongSize(bytes.length) + bytes.length;
 }
 

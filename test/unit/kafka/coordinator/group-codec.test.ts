@@ -6,6 +6,7 @@ import { groupCodec } from '../../../../src/kafka/coordinator/group/group-codec.
 import type { GroupRecord } from '../../../../src/kafka/coordinator/group/state/records.ts';
 import { GroupMetadataValue, OffsetCommitValue } from '../../../../src/wire/kafka/stored/offsets.ts';
 import { goldenJson } from '../../../support/golden.ts';
+import { encodeRecord } from '../../../support/kafka/encode-record.ts';
 
 /** A body prefixed with its version, as in keys and values. */
 function prefixed(prefix: number, body: Buffer): Buffer {
@@ -24,12 +25,12 @@ const OFFSET: GroupRecord = {
 
 describe('records of __consumer_offsets', () => {
   it('an offset is written in version 3, with an expiry of its own in version 1', () => {
-    assert.equal(groupCodec.encode(OFFSET).key.readInt16BE(0), 1);
-    assert.equal(groupCodec.encode(OFFSET).value?.readInt16BE(0), 3);
-    const { key, value } = groupCodec.encode(OFFSET);
+    assert.equal(encodeRecord(groupCodec, OFFSET).key.readInt16BE(0), 1);
+    assert.equal(encodeRecord(groupCodec, OFFSET).value?.readInt16BE(0), 3);
+    const { key, value } = encodeRecord(groupCodec, OFFSET);
     assert.deepEqual(groupCodec.decode(key, value), OFFSET);
     const expiring = { ...OFFSET, value: { ...OFFSET.value, expireTimestampMs: 12 } } as GroupRecord;
-    const encoded = groupCodec.encode(expiring);
+    const encoded = encodeRecord(groupCodec, expiring);
     assert.equal(encoded.value?.readInt16BE(0), 1);
     // Version 1 has no field for the leader epoch.
     assert.deepEqual(groupCodec.decode(encoded.key, encoded.value), {
@@ -62,14 +63,14 @@ describe('records of __consumer_offsets', () => {
         ],
       },
     };
-    const { key, value } = groupCodec.encode(record);
+    const { key, value } = encodeRecord(groupCodec, record);
     assert.deepEqual([key.readInt16BE(0), value?.readInt16BE(0)], [2, 3]);
     assert.deepEqual(groupCodec.decode(key, value), record);
     for (const gone of [
       { ...record, value: null },
       { ...OFFSET, value: null },
     ] as GroupRecord[]) {
-      const tombstone = groupCodec.encode(gone);
+      const tombstone = encodeRecord(groupCodec, gone);
       assert.equal(tombstone.value, null);
       assert.deepEqual(groupCodec.decode(tombstone.key, null), gone);
     }
@@ -77,7 +78,7 @@ describe('records of __consumer_offsets', () => {
 
   for (const version of [0, 1, 2, 3, 4]) {
     it(`offsets of version ${version} are read`, () => {
-      const { key } = groupCodec.encode(OFFSET);
+      const { key } = encodeRecord(groupCodec, OFFSET);
       const body = OffsetCommitValue.at(version).encode({
         offset: 5,
         leaderEpoch: 3,
@@ -92,7 +93,7 @@ describe('records of __consumer_offsets', () => {
     });
 
     it(`groups of version ${version} are read`, () => {
-      const { key } = groupCodec.encode({ type: 'group', group: 'g', value: null });
+      const { key } = encodeRecord(groupCodec, { type: 'group', group: 'g', value: null });
       const member = {
         memberId: 'm',
         clientId: 'c',
@@ -118,7 +119,7 @@ describe('records of __consumer_offsets', () => {
   }
 
   it('keys of type 0 are offsets too; unknown types are distinguished from damaged records', () => {
-    const { key, value } = groupCodec.encode(OFFSET);
+    const { key, value } = encodeRecord(groupCodec, OFFSET);
     const old = Buffer.from(key);
     old.writeInt16BE(0);
     assert.deepEqual(groupCodec.decode(old, value), OFFSET);

@@ -34,9 +34,9 @@ function runtimeWith(batches: readonly Buffer[] = [], budgetUs = Infinity) {
     loadBufferBytes: 1,
     compression: 'none',
     codec: {
-      encode: (record: string) => {
+      write: (record: string, keyWriter) => {
         if (record === 'bug') throw new TypeError('bug');
-        return { key: Buffer.from(record), value: null };
+        keyWriter.utf8(record);
       },
       decode: (key) => {
         if (String(key) === 'bug') throw new TypeError('bug');

@@ -17,6 +17,7 @@ import { ErrorCode, errorOf } from '../../../../src/wire/kafka/errors.ts';
 import { batchAt } from '../../../../src/wire/kafka/records/batch.ts';
 import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
 import { readBatch } from '../../../../src/wire/kafka/records/records.ts';
+import { encodeRecord } from '../../../support/kafka/encode-record.ts';
 import { flush, MemoryPartitionLog, quietLog } from '../../../support/kafka/group-harness.ts';
 import { VirtualTime } from '../../../support/virtual-time.ts';
 
@@ -142,7 +143,7 @@ class Teller {
     const timestamp = teller.time.nowMs();
     const value = { ...newTransaction(OLD_ID, TIMEOUT_MS, timestamp), producerEpoch };
     teller.log.appendRaw(
-      buildBatch([{ timestamp, ...transactionCodec.encode({ transactionalId: 'id', value }) }]),
+      buildBatch([{ timestamp, ...encodeRecord(transactionCodec, { transactionalId: 'id', value }) }]),
     );
     await teller.failOver();
     return teller;

@@ -20,6 +20,7 @@ import type {
 import type { ProtocolRequest } from '../../../../src/kafka/coordinator/transaction/verdicts.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
+import { encodeRecord } from '../../../support/kafka/encode-record.ts';
 import { errorName, flush, MemoryPartitionLog, quietLog } from '../../../support/kafka/group-harness.ts';
 import { VirtualTime } from '../../../support/virtual-time.ts';
 
@@ -72,7 +73,7 @@ async function loaded(changes: Partial<Transaction> = {}, ids = ['id']) {
     buildBatch(
       ids.map((transactionalId) => ({
         timestamp: 0,
-        ...transactionCodec.encode({ transactionalId, value: stored(changes) }),
+        ...encodeRecord(transactionCodec, { transactionalId, value: stored(changes) }),
       })),
     ),
   );
@@ -329,7 +330,7 @@ describe('completing a transaction', () => {
       const { coordinator, log, current, respondToMarker } = await loaded({ state: 'PrepareCommit' });
       const value = stored({ state: 'PrepareAbort', ...next });
       log.appendRaw(
-        buildBatch([{ timestamp: 0, ...transactionCodec.encode({ transactionalId: 'id', value }) }]),
+        buildBatch([{ timestamp: 0, ...encodeRecord(transactionCodec, { transactionalId: 'id', value }) }]),
       );
       await coordinator.elect(0, 7);
       await respondToMarker(0);
@@ -483,7 +484,7 @@ describe('the transaction coordinator', () => {
 
 describe('a record of __transaction_state', () => {
   const encode = (state: Partial<Transaction>) =>
-    transactionCodec.encode({ transactionalId: 'id', value: stored(state) });
+    encodeRecord(transactionCodec, { transactionalId: 'id', value: stored(state) });
   const STATE_POSITION = 16;
 
   it('has a null list of partitions only in the Empty state', () => {

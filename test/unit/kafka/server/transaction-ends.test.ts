@@ -36,7 +36,7 @@ describe('the end of a transaction that has committed offsets', () => {
       protocol: 1,
     } as const;
     const errors = await inTurns(env.time, ends.write(end, [OFFSETS]));
-    assert.deepEqual([...errors], [['__consumer_offsets-0', ErrorCode.NONE]]);
+    assert.deepEqual([...errors], [[OFFSETS, ErrorCode.NONE]]);
     assert.equal(logManager.get(OFFSETS)?.logEndOffset, 1);
     replicas.close();
   });

@@ -12,6 +12,7 @@ import {
 } from '../../../../src/kafka/coordinator/share/state-requests.ts';
 import { ErrorCode } from '../../../../src/wire/kafka/errors.ts';
 import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
+import { encodeRecord } from '../../../support/kafka/encode-record.ts';
 import {
   errorName,
   MemoryPartitionLog,
@@ -188,7 +189,9 @@ describe('the stored state of a share partition', () => {
   it('keeps the fields that a stored update leaves unset', async () => {
     const { log, reload, state } = await started();
     const value = { ...WRITE, snapshotEpoch: 0, startOffset: -1, leaderEpoch: -1 };
-    log.appendRaw(buildBatch([{ timestamp: 0, ...shareCodec.encode({ kind: 'update', key: KEY, value }) }]));
+    log.appendRaw(
+      buildBatch([{ timestamp: 0, ...encodeRecord(shareCodec, { kind: 'update', key: KEY, value }) }]),
+    );
     await reload();
     assert.deepEqual(await state(), WRITE);
   });
@@ -286,7 +289,11 @@ describe('the log of the share coordinator', () => {
   });
 
   it('may have records of unknown types, but no update without a value', () => {
-    const { key } = shareCodec.encode({ kind: 'update', key: KEY, value: { ...WRITE, snapshotEpoch: 0 } });
+    const { key } = encodeRecord(shareCodec, {
+      kind: 'update',
+      key: KEY,
+      value: { ...WRITE, snapshotEpoch: 0 },
+    });
     assert.equal(shareCodec.decode(Buffer.from([0, 9]), null), undefined);
     assert.throws(() => shareCodec.decode(key, null), /has no value/);
   });

@@ -1,5 +1,6 @@
 import { assert } from '../../../../base/assert.ts';
 import type { ByteReader } from '../../../../base/byte-reader.ts';
+import type { ByteWriter } from '../../../../base/byte-writer.ts';
 import type { Draft, Infer, Message } from '../../../../wire/kafka/schema/index.ts';
 import {
   ConsumerGroupCurrentMemberAssignmentKey,
@@ -29,7 +30,7 @@ import {
   ShareGroupTargetAssignmentMetadataKey,
   ShareGroupTargetAssignmentMetadataValue,
 } from '../../../../wire/kafka/stored/share-groups.ts';
-import { prefixed, valueReader } from '../../stored-record.ts';
+import { valueReader, writePrefixed } from '../../stored-record.ts';
 import type {
   MemberProgress,
   MemberState,
@@ -287,7 +288,11 @@ const byRecordType = new Map(formats.map((each) => [each.key.key, each]));
 const byPart = new Map(formats.map((each) => [`${each.kind} ${each.type}`, each]));
 
 /** Encodes a `__consumer_offsets` record like Apache 4.3. */
-export function encodeModernRecord(record: ModernGroupRecord): { key: Buffer; value: Buffer | null } {
+export function writeModernRecord(
+  record: ModernGroupRecord,
+  keyWriter: ByteWriter,
+  valueWriter: ByteWriter,
+): void {
   const format = byPart.get(`${record.kind} ${record.type}`);
   assert(format?.key.key !== undefined, `${record.kind} groups have no records of type ${record.type}`);
   const key: KeyFields = {
@@ -295,12 +300,9 @@ export function encodeModernRecord(record: ModernGroupRecord): { key: Buffer; va
     ...('memberId' in record ? { memberId: record.memberId } : {}),
     ...('pattern' in record ? { regularExpression: record.pattern } : {}),
   };
-  const write = (prefix: number, message: Message, draft: unknown) =>
-    prefixed<unknown>(prefix, message.at(VERSION), draft);
-  return {
-    key: write(format.key.key, format.key, key),
-    value: record.value === null ? null : write(VERSION, format.value, format.toWire(record.value)),
-  };
+  writePrefixed<unknown>(keyWriter, format.key.key, format.key.at(VERSION), key);
+  if (record.value !== null)
+    writePrefixed<unknown>(valueWriter, VERSION, format.value.at(VERSION), format.toWire(record.value));
 }
 
 /** `key` is positioned after the record type. Returns undefined for other record types. */

@@ -1,6 +1,6 @@
 import { assert } from '../../../../base/assert.ts';
-import { getOrPut } from '../../../../base/collections.ts';
 import { ErrorCode } from '../../../../wire/kafka/errors.ts';
+import { CommitsInFlight } from './commits-in-flight.ts';
 import { GroupMember } from './group-member.ts';
 import type { StoredGroup } from './records.ts';
 import {
@@ -64,8 +64,7 @@ export class ClassicGroup {
   private awaitingJoinCount = 0;
   /** The topics that the members subscribe to. Undefined if unknown. */
   private topics: ReadonlySet<string> | undefined;
-  /** Offset commits that have been appended and are not yet committed, by topic and partition. */
-  private readonly inFlight = new Map<string, Map<number, number>>();
+  readonly commitsInFlight = new CommitsInFlight();
 
   constructor(groupId: string, stateTimestampMs: number | undefined) {
     this.groupId = groupId;
@@ -357,30 +356,6 @@ export class ClassicGroup {
 
   get knowsSubscriptions(): boolean {
     return this.topics !== undefined;
-  }
-
-  offsetInFlight(topic: string, partition: number): boolean {
-    return this.inFlight.get(topic)?.has(partition) ?? false;
-  }
-
-  get hasOffsetsInFlight(): boolean {
-    return this.inFlight.size > 0;
-  }
-
-  *offsetsInFlight(): IterableIterator<{ topic: string; partition: number }> {
-    for (const [topic, partitions] of this.inFlight) {
-      for (const partition of partitions.keys()) yield { topic, partition };
-    }
-  }
-
-  /** Counts an offset commit as appended (+1) or settled (-1). */
-  countInFlight(topic: string, partition: number, change: 1 | -1): void {
-    const partitions = getOrPut(this.inFlight, topic, () => new Map<number, number>());
-    const count = (partitions.get(partition) ?? 0) + change;
-    assert(count >= 0, `the count of commits in flight for ${topic}-${partition} is negative`);
-    if (count > 0) partitions.set(partition, count);
-    else partitions.delete(partition);
-    if (partitions.size === 0) this.inFlight.delete(topic);
   }
 
   private countProtocols(member: GroupMember, change: 1 | -1): void {

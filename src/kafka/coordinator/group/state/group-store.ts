@@ -133,7 +133,14 @@ export class GroupStore {
       }
       return;
     }
-    const offset = { ...value, recordOffset: position.baseOffset };
+    const offset: StoredOffset = {
+      offset: value.offset,
+      leaderEpoch: value.leaderEpoch,
+      metadata: value.metadata,
+      commitTimestampMs: value.commitTimestampMs,
+      expireTimestampMs: value.expireTimestampMs,
+      recordOffset: position.baseOffset,
+    };
     if (position.producerId === undefined) {
       put(this.offsetTables, record, offset);
       return;

@@ -79,7 +79,7 @@ export class GroupTable {
       group.is('Empty') &&
       group.generation === 0 &&
       group.pendingMembers.size === 0 &&
-      !group.hasOffsetsInFlight &&
+      group.commitsInFlight.isEmpty &&
       this.isUnwritten(group.groupId);
     if (unused) this.forget(group);
   }
@@ -94,7 +94,8 @@ export class GroupTable {
   /** Whether an in-flight commit or an open transaction may change this offset. */
   isUnstable(group: ClassicGroup, topic: string, partition: number): boolean {
     return (
-      group.offsetInFlight(topic, partition) || this.store.hasPendingOffset(group.groupId, topic, partition)
+      group.commitsInFlight.has(topic, partition) ||
+      this.store.hasPendingOffset(group.groupId, topic, partition)
     );
   }
 

@@ -5,8 +5,9 @@ import {
   WriteTxnMarkersRequest,
   WriteTxnMarkersResponse,
 } from '../../../../wire/kafka/messages/27-write-txn-markers.ts';
+import { PartitionMap } from '../../../../wire/kafka/partition-map.ts';
 import type { Infer } from '../../../../wire/kafka/schema/index.ts';
-import { byTopic, type TopicPartition, topicPartitionKey } from '../../../../wire/kafka/topic-partition.ts';
+import { byTopic, type TopicPartition } from '../../../../wire/kafka/topic-partition.ts';
 import type { MarkedEnd } from '../../../api/27-write-txn-markers.ts';
 import type { TransactionMarkers } from '../../../coordinator/transaction/transaction-coordinator.ts';
 import type { BrokerLinks } from '../../../inter-broker/broker-links.ts';
@@ -71,24 +72,24 @@ export class MarkerSender implements TransactionMarkers {
   async write(ended: Ended): Promise<boolean> {
     const term = this.terms.get(ended.statePartition) ?? { isOver: false };
     this.terms.set(ended.statePartition, term);
-    let open = Array.from(ended.partitions).flatMap(([topic, partitions]) =>
-      Array.from(partitions, (partition) => ({ topic, partition })),
-    );
+    let open: TopicPartition[] = [];
+    for (const [topic, partitions] of ended.partitions)
+      for (const partition of partitions) open.push({ topic, partition });
     for (;;) {
       if (term.isOver) return false;
       if (open.length === 0) return true;
       const errors = await this.sendToLeaders(ended, open);
-      const fenced = open.find((each) => FENCED.has(errors.get(topicPartitionKey(each)) ?? ErrorCode.NONE));
+      const fenced = open.find((each) => FENCED.has(errors.get(each) ?? ErrorCode.NONE));
       if (fenced !== undefined) {
         const { transactionalId, producerId, producerEpoch } = ended;
-        const error = errorOf(errors.get(topicPartitionKey(fenced)) ?? ErrorCode.NONE).name;
+        const error = errorOf(errors.get(fenced) ?? ErrorCode.NONE).name;
         this.env.log.info('a transaction marker was fenced', {
           ...{ transactionalId, producerId, producerEpoch, ...fenced, error },
         });
         return false;
       }
       open = open.filter((each) => {
-        const error = errors.get(topicPartitionKey(each));
+        const error = errors.get(each);
         return error !== ErrorCode.NONE && (error === undefined || !WITHOUT_TRANSACTIONS.has(error));
       });
       if (open.length > 0)
@@ -100,17 +101,16 @@ export class MarkerSender implements TransactionMarkers {
   private async sendToLeaders(ended: Ended, partitions: readonly TopicPartition[]): Promise<EndErrors> {
     const { metadata } = this.options;
     const { image } = metadata;
-    const errors = new Map<string, ErrorCode>();
+    const errors = new Map<TopicPartition, ErrorCode>();
     const byLeader = new Map<number, TopicPartition[]>();
     const unknown: TopicPartition[] = [];
     for (const each of partitions) {
       const leader = image.partition(each.topic, each.partition)?.leader;
       if (leader === undefined) unknown.push(each);
-      else if (image.broker(leader) !== undefined)
-        byLeader.set(leader, [...(byLeader.get(leader) ?? []), each]);
+      else if (image.broker(leader) !== undefined) getOrPut(byLeader, leader, () => []).push(each);
     }
     // Deleted partitions need no marker.
-    for (const each of await this.gone(unknown)) errors.set(topicPartitionKey(each), ErrorCode.NONE);
+    for (const each of await this.gone(unknown)) errors.set(each, ErrorCode.NONE);
     const { producerId, producerEpoch, committed, coordinatorEpoch, protocol } = ended;
     const end = { producerId, producerEpoch, committed, coordinatorEpoch, protocol };
     const responses = await Promise.all(
@@ -153,7 +153,8 @@ export class MarkerSender implements TransactionMarkers {
       partitionIndexes: each.map(({ partition }) => partition),
     }));
     const transactionVersion = protocol === 2 ? 2 : 0;
-    return errorsIn(await channel.send({ transactionResult, transactionVersion, topics, ...producer }));
+    const response = await channel.send({ transactionResult, transactionVersion, topics, ...producer });
+    return errorsIn(response, partitions);
   }
 
   private async query(leader: number, markers: Marker[]): Promise<ReadonlyMap<bigint, MarkerResponse>> {
@@ -180,11 +181,16 @@ export class MarkerSender implements TransactionMarkers {
 type Marker = Infer<typeof WriteTxnMarkersRequest>['markers'][number];
 type MarkerResponse = Infer<typeof WriteTxnMarkersResponse>['markers'][number];
 
-function errorsIn(response: MarkerResponse | undefined): EndErrors {
-  const errors = new Map<string, ErrorCode>();
+function errorsIn(response: MarkerResponse | undefined, sent: readonly TopicPartition[]): EndErrors {
+  const received = new PartitionMap<ErrorCode>();
   for (const { name: topic, partitions } of response?.topics ?? []) {
     for (const { partitionIndex: partition, errorCode } of partitions)
-      errors.set(topicPartitionKey({ topic, partition }), errorCode as ErrorCode);
+      received.set({ topic, partition }, errorCode as ErrorCode);
+  }
+  const errors = new Map<TopicPartition, ErrorCode>();
+  for (const each of sent) {
+    const error = received.get(each.topic, each.partition);
+    if (error !== undefined) errors.set(each, error);
   }
   return errors;
 }

@@ -1,10 +1,10 @@
 import type { Clock } from '../../../../env/clock.ts';
 import { ErrorCode } from '../../../../wire/kafka/errors.ts';
-import { buildEndTransactionMarker } from '../../../../wire/kafka/records/control.ts';
 import { groupMetadataTopic } from '../../../../wire/kafka/topic-name.ts';
-import { type TopicPartition, topicPartitionKey } from '../../../../wire/kafka/topic-partition.ts';
+import type { TopicPartition } from '../../../../wire/kafka/topic-partition.ts';
 import type { MarkedEnd } from '../../../api/27-write-txn-markers.ts';
 import type { GroupCoordinator } from '../../../coordinator/group/group-coordinator.ts';
+import { encodeMarker } from '../../../coordinator/record-batches.ts';
 import type { TransactionEnd } from '../../../coordinator/shard.ts';
 import { isRefused } from '../../../replica/partition/partition.ts';
 import type { ReplicaManager } from '../../../replica/replica-manager.ts';
@@ -17,8 +17,8 @@ export interface TransactionEndsOptions {
   readonly timeoutMs: () => number;
 }
 
-/** An error for each partition, by `topic-partition`. */
-export type EndErrors = ReadonlyMap<string, ErrorCode>;
+/** An error for each partition. The keys are the caller's objects. */
+export type EndErrors = ReadonlyMap<TopicPartition, ErrorCode>;
 
 /** Writes commit and abort markers to partitions that this broker leads. */
 export class TransactionEnds {
@@ -30,12 +30,12 @@ export class TransactionEnds {
 
   /** Resolves when all in-sync replicas have the markers. */
   async write({ protocol, ...end }: MarkedEnd, partitions: readonly TopicPartition[]): Promise<EndErrors> {
-    const errors = new Map<string, ErrorCode>();
+    const errors = new Map<TopicPartition, ErrorCode>();
     const plain: TopicPartition[] = [];
     const ofGroups: TopicPartition[] = [];
     for (const topicPartition of partitions) {
       const error = this.refusal(topicPartition, protocol === 2 ? end : undefined);
-      if (error !== undefined) errors.set(topicPartitionKey(topicPartition), error);
+      if (error !== undefined) errors.set(topicPartition, error);
       else (topicPartition.topic === groupMetadataTopic ? ofGroups : plain).push(topicPartition);
     }
     await Promise.all([
@@ -45,7 +45,7 @@ export class TransactionEnds {
         // No coordinator has the partition, for example after a failed load. Append directly; the next load
         // finds the marker in the log.
         if (error === ErrorCode.NOT_COORDINATOR) await this.append(end, [topicPartition], errors);
-        else errors.set(topicPartitionKey(topicPartition), asLeaderError(error));
+        else errors.set(topicPartition, asLeaderError(error));
       }),
     ]);
     return errors;
@@ -66,22 +66,21 @@ export class TransactionEnds {
   }
 
   private async append(
-    { committed, coordinatorEpoch, producerId, producerEpoch }: TransactionEnd,
+    end: TransactionEnd,
     partitions: readonly TopicPartition[],
-    errors: Map<string, ErrorCode>,
+    errors: Map<TopicPartition, ErrorCode>,
   ): Promise<void> {
     const { clock, replicas, timeoutMs } = this.options;
-    const marker = { type: committed ? 'COMMIT' : 'ABORT', coordinatorEpoch } as const;
+    const marker = encodeMarker(end, clock.nowMs());
     const requests = partitions.map((topicPartition) => ({
       topicPartition,
       // Each log needs its own copy, because it writes its offset into the batch.
-      records: buildEndTransactionMarker(marker, { timestampMs: clock.nowMs(), producerId, producerEpoch }),
+      records: Buffer.from(marker),
     }));
     const results = await replicas.appendMarkers(timeoutMs(), requests);
-    for (const [at, { error }] of results.entries()) {
-      const topicPartition = partitions[at];
-      if (topicPartition !== undefined) errors.set(topicPartitionKey(topicPartition), error);
-    }
+    partitions.forEach((each, at) => {
+      errors.set(each, results[at]?.error ?? ErrorCode.UNKNOWN_SERVER_ERROR);
+    });
   }
 }
 

@@ -5,9 +5,10 @@ import {
   AddPartitionsToTxnRequest,
   AddPartitionsToTxnResponse,
 } from '../../../../wire/kafka/messages/24-add-partitions-to-txn.ts';
+import { PartitionMap } from '../../../../wire/kafka/partition-map.ts';
 import type { Infer } from '../../../../wire/kafka/schema/index.ts';
 import { transactionStateTopic } from '../../../../wire/kafka/topic-name.ts';
-import { byTopic, type TopicPartition, topicPartitionKey } from '../../../../wire/kafka/topic-partition.ts';
+import { byTopic, type TopicPartition } from '../../../../wire/kafka/topic-partition.ts';
 import type { TransactionCoordinator } from '../../../coordinator/transaction/transaction-coordinator.ts';
 import type { ProtocolRequest, TransactionRequest } from '../../../coordinator/transaction/verdicts.ts';
 import type { BrokerLinks } from '../../../inter-broker/broker-links.ts';
@@ -32,8 +33,8 @@ export interface TransactionVerifierOptions {
   readonly addingLinks: BrokerLinks;
 }
 
-/** Errors by `topic-partition`, for partitions that are not in the transaction. */
-export type VerificationErrors = ReadonlyMap<string, ErrorCode>;
+/** Errors for partitions that are not in the transaction. The keys are the caller's objects. */
+export type VerificationErrors = ReadonlyMap<TopicPartition, ErrorCode>;
 
 interface VerificationRequest extends TransactionRequest {
   readonly verifyOnly: boolean;
@@ -65,10 +66,10 @@ export class TransactionVerifier {
       await new Promise<void>((resolve) => void this.env.timers.after(pauseMs, resolve));
       errorOf = await this.query(request, partitions);
     }
-    const errors = new Map<string, ErrorCode>();
+    const errors = new Map<TopicPartition, ErrorCode>();
     for (const each of partitions) {
       const error = forProducers(errorOf(each) as ErrorCode);
-      if (error !== ErrorCode.NONE) errors.set(topicPartitionKey(each), error);
+      if (error !== ErrorCode.NONE) errors.set(each, error);
     }
     return errors;
   }
@@ -78,12 +79,13 @@ export class TransactionVerifier {
     const { protocol, ...transaction } = request;
     const statePartition = coordinator.partitionFor(transaction.transactionalId);
     const leader = metadata.image.partition(transactionStateTopic, statePartition)?.leader;
+    if (leader === brokerId && protocol === 1)
+      return ({ topic, partition }) => coordinator.verify(request, topic, partition);
     const topics = Array.from(byTopic(partitions), ([name, each]) => ({
       name,
       partitions: each.map(({ partition }) => partition),
     }));
     if (leader === brokerId) {
-      if (protocol === 1) return ({ topic, partition }) => coordinator.verify(request, topic, partition);
       const added = new Map(topics.map((topic) => [topic.name, new Set(topic.partitions)]));
       const error = await coordinator.addPartitions(request, added);
       return () => error;
@@ -133,12 +135,12 @@ export class TransactionVerifier {
 function errorsIn({
   topicResults,
 }: Infer<typeof AddPartitionsToTxnResponse>['resultsByTransaction'][number]): ErrorOf {
-  const errors = new Map<string, number>();
+  const errors = new PartitionMap<number>();
   for (const { name: topic, resultsByPartition } of topicResults) {
     for (const { partitionIndex: partition, partitionErrorCode } of resultsByPartition)
-      errors.set(topicPartitionKey({ topic, partition }), partitionErrorCode);
+      errors.set({ topic, partition }, partitionErrorCode);
   }
-  return (partition) => errors.get(topicPartitionKey(partition)) ?? ErrorCode.INVALID_TXN_STATE;
+  return ({ topic, partition }) => errors.get(topic, partition) ?? ErrorCode.INVALID_TXN_STATE;
 }
 
 function forProducers(error: ErrorCode): ErrorCode {
