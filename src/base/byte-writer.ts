@@ -6,8 +6,8 @@ import { type Int64, writeBigInt64 } from './int64.ts';
 const REFERENCE_BYTES = 1024;
 /** Up to this length, copying characters directly is faster than calling the UTF-8 encoder. */
 const SHORT_TEXT = 64;
-/** Up to this length, a loop copies bytes faster than `Buffer.copy`. */
-const SHORT_COPY_BYTES = 128;
+/** Up to this length, copying a whole buffer is faster than creating a view of a part. */
+const SHORT_COPY_BYTES = 256;
 
 /** Bytes that are not in memory yet and are read when they are sent. */
 export interface LateBytes {
@@ -283,10 +283,11 @@ export class ByteWriter {
   /** @internal Copies everything written to `target`, and empties this writer for reuse. */
   moveTo(target: ByteWriter): void {
     const { buffer, offset } = this;
-    if (this.done.length === 0 && offset <= SHORT_COPY_BYTES) {
-      const from = target.reserve(offset);
-      const into = target.buffer;
-      for (let at = 0; at < offset; at++) into[from + at] = buffer[at] as number;
+    const wholeBytes = Math.min(SHORT_COPY_BYTES, target.buffer.length - target.offset);
+    if (this.done.length === 0 && buffer.length <= wholeBytes) {
+      // The unused rest of the buffer lands in the target's unused space.
+      target.buffer.set(buffer, target.offset);
+      target.offset += offset;
     } else {
       for (const chunk of this.chunks()) target.copy(chunk);
       this.done.length = 0;

@@ -56,11 +56,11 @@ export function findCoordinatorHandler(api: FindCoordinatorApi): Handler {
       if (apiVersion >= 4) {
         return {
           coordinators: request.coordinatorKeys.map((key) => {
-            const { error, ...node } = find(key);
+            const { error, nodeId, host, port } = find(key);
             // An error message is included only if the whole request is invalid.
             const explained = error === ErrorCode.INVALID_REQUEST && request.keyType !== SHARE;
             const errorMessage = explained ? errorOf(error).text : '';
-            return { key, ...node, errorCode: error, errorMessage };
+            return { key, nodeId, host, port, errorCode: error, errorMessage };
           }),
         };
       }

@@ -8,6 +8,8 @@ import type { CoordinatorCodec, CoordinatorResult, InTransaction, TransactionEnd
 const RECORD_OVERHEAD_BYTES = 21;
 /** A batch's buffer is sized from its first record, which may be much larger than the others. */
 const MAX_INITIAL_BYTES = 64 * 1024;
+/** Enough for the key or value of most committed offsets. */
+const TYPICAL_FIELD_BYTES = 128;
 
 export interface EncodedBatch<R> {
   readonly records: readonly R[];
@@ -27,8 +29,8 @@ export function encodeBatches<R>(
   maxBytes: number,
 ): EncodedBatch<R>[] {
   if (end !== undefined) return [{ records: [], batch: encodeMarker(end, timestampMs) }];
-  const key = new ByteWriter();
-  const value = new ByteWriter();
+  const key = new ByteWriter(TYPICAL_FIELD_BYTES);
+  const value = new ByteWriter(TYPICAL_FIELD_BYTES);
   const builders: RecordBatchBuilder[] = [];
   let builder: RecordBatchBuilder | undefined;
   let bytes = 0;
@@ -36,7 +38,7 @@ export function encodeBatches<R>(
     codec.write(record, key, value);
     const size = key.length + value.length + RECORD_OVERHEAD_BYTES;
     if (builder === undefined || bytes + size > maxBytes) {
-      const initialBytes = Math.min(size * records.length, maxBytes, MAX_INITIAL_BYTES);
+      const initialBytes = Math.min(size * records.length + TYPICAL_FIELD_BYTES, maxBytes, MAX_INITIAL_BYTES);
       builder = new RecordBatchBuilder(batchOptions(compression, transaction), initialBytes);
       builders.push(builder);
       bytes = BATCH_OVERHEAD;

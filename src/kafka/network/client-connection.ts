@@ -212,11 +212,11 @@ export class ClientConnection implements Client, ConnectionHandler {
 
   private serveWaiting(): void {
     while (!this.blocked && !this.closed) {
-      const [request] = this.waiting;
+      const request = this.waiting[0];
       if (request === undefined || !this.mayServe(request) || this.isMuted()) break;
       this.waiting.shift();
       this.waitingBytes -= request.length;
-      const [next] = this.waiting;
+      const next = this.waiting[0];
       this.info.isProduceQueued = next !== undefined && isProduce(next);
       this.serve(request);
     }

@@ -97,16 +97,17 @@ export class Rebalancer {
 
   /** Restarts the member's session timer. */
   touch(group: ClassicGroup, member: GroupMember): void {
-    this.setSession(group.groupId, member.memberId, member.sessionTimeoutMs);
+    member.sessionTimerKey ??= memberTimerKey('session', group.groupId, member.memberId);
+    this.setSession(group.groupId, member.memberId, member.sessionTimeoutMs, member.sessionTimerKey);
   }
 
-  setSession(groupId: string, memberId: string, timeoutMs: number): void {
-    const deadlineMs = this.clock.monotonicMs() + timeoutMs;
-    this.timers.set(memberTimerKey('session', groupId, memberId), deadlineMs, {
-      type: 'session',
-      groupId,
-      memberId,
-    });
+  setSession(
+    groupId: string,
+    memberId: string,
+    timeoutMs: number,
+    key: string = memberTimerKey('session', groupId, memberId),
+  ): void {
+    this.timers.set(key, this.clock.monotonicMs() + timeoutMs, { type: 'session', groupId, memberId });
   }
 
   cancelSession(groupId: string, memberId: string): void {

@@ -105,8 +105,11 @@ export class ClassicGroup {
       currentStateTimestampMs: this.stateTimestampMs ?? -1,
       members: this.members.map((member) => {
         const assignment = assignments.get(member.memberId);
-        assert(assignment !== undefined, `member ${member.memberId} of ${this.groupId} has no assignment`);
-        assert(this.protocolName !== null, `group ${this.groupId} has members but no protocol`);
+        assert(
+          assignment !== undefined,
+          () => `member ${member.memberId} of ${this.groupId} has no assignment`,
+        );
+        assert(this.protocolName !== null, () => `group ${this.groupId} has members but no protocol`);
         return {
           memberId: member.memberId,
           groupInstanceId: member.groupInstanceId,
@@ -176,7 +179,7 @@ export class ClassicGroup {
 
   get(memberId: string): GroupMember {
     const member = this.memberTable.get(memberId);
-    assert(member !== undefined, `${memberId} is not a member of group ${this.groupId}`);
+    assert(member !== undefined, () => `${memberId} is not a member of group ${this.groupId}`);
     return member;
   }
 
@@ -260,6 +263,7 @@ export class ClassicGroup {
     this.respondToSync(member, syncError(ErrorCode.FENCED_INSTANCE_ID));
     const members = [...this.memberTable.values()];
     member.memberId = newMemberId;
+    member.sessionTimerKey = undefined;
     this.memberTable.clear();
     for (const each of members) this.memberTable.set(each.memberId, each);
     if (this.isLeader(oldMemberId)) this.leaderId = newMemberId;

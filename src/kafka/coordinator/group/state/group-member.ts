@@ -17,6 +17,8 @@ export class GroupMember {
   assignment: Buffer = NO_BYTES;
   /** The member has not completed a join yet, so its client sends no heartbeats. */
   isNew = false;
+  /** Kept because every heartbeat and commit needs it. Reset when the member id changes. */
+  sessionTimerKey: string | undefined;
   awaitingJoin: ((result: JoinResult) => void) | undefined;
   awaitingSync: ((result: SyncResult) => void) | undefined;
 
@@ -54,7 +56,7 @@ export class GroupMember {
 
   metadataFor(protocol: string): Buffer {
     const found = this.protocols.find((candidate) => candidate.name === protocol);
-    assert(found !== undefined, `member ${this.memberId} does not support protocol ${protocol}`);
+    assert(found !== undefined, () => `member ${this.memberId} does not support protocol ${protocol}`);
     return found.metadata;
   }
 
@@ -72,7 +74,7 @@ export class GroupMember {
   /** The member's vote: the protocol it prefers among the candidates. */
   vote(candidates: ReadonlySet<string>): string {
     const choice = this.protocols.find((protocol) => candidates.has(protocol.name));
-    assert(choice !== undefined, `member ${this.memberId} supports none of the candidate protocols`);
+    assert(choice !== undefined, () => `member ${this.memberId} supports none of the candidate protocols`);
     return choice.name;
   }
 }
