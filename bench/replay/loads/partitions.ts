@@ -80,6 +80,49 @@ function listOffsets(
   });
 }
 
+const searchInLargeBatches: ReplayLoad = {
+  name: 'ListOffsets, by timestamp in 16 KB batches',
+  per: [60, 'partition'],
+  async prepare(target, defer) {
+    const connection = await Connection.open(target, defer);
+    const name = await newTopic(target, 60);
+    const batches = { partitions: upTo(60), records: 36, ...(await newProducerId(connection)) };
+    const send = producerOf(connection, name, batches);
+    for (let sent = 0; sent < 56; sent++) await send();
+    const requests = upTo(50).map((step) => {
+      const offset = (step * 997) % 2000;
+      const partitions = upTo(60).map((partitionIndex) => ({ partitionIndex, timestamp: FIRST_TIMESTAMP + offset }));
+      return connection.repeated(api.listOffsets, { replicaId: -1, topics: [{ name, partitions }] }, ({ topics }) =>
+        assert.ok(topics[0]?.partitions.every((found) => found.offset === offset)),
+      );
+    });
+    let sent = 0;
+    return async () => requests[sent++ % requests.length]?.();
+  },
+};
+
+const metadataOfManyTopics: ReplayLoad = {
+  name: 'Metadata, 100 topics',
+  per: [1000, 'partition'],
+  async prepare(target, defer) {
+    const topics: { name: string }[] = [];
+    while (topics.length < 100) topics.push({ name: await newTopic(target, 10) });
+    return (await Connection.open(target, defer)).repeated(api.metadata, { topics });
+  },
+};
+
+/** Each request moves every partition of the session, and gets one batch of each. */
+const fetchInSession = onFilledTopic('Fetch, in a session', (connection, topic) => {
+  let [sessionId, sessionEpoch] = [0, 0];
+  return async () => {
+    const fetchOffset = (sessionEpoch * SMALL_BATCH_RECORDS) % END_OFFSET;
+    const partitions = PARTITIONS.map((partition) => ({ partition, fetchOffset, partitionMaxBytes: 1024 }));
+    const body = { maxWaitMs: 0, minBytes: 1, sessionId, sessionEpoch, topics: [{ topic, partitions }] };
+    ({ sessionId } = await connection.call(api.fetch, body));
+    sessionEpoch += 1;
+  };
+});
+
 export const partitionLoads: readonly ReplayLoad[] = [
   produce('Produce, 1 KB', {}),
   produce('Produce, 1 KB with zstd', { compression: 'zstd' }),
@@ -93,11 +136,14 @@ export const partitionLoads: readonly ReplayLoad[] = [
   fetch('Fetch, earlier batch', END_OFFSET / 2),
   fetch('Fetch, read_committed', END_OFFSET - SMALL_BATCH_RECORDS, 1),
   fetch('Fetch, no records', END_OFFSET),
+  fetchInSession,
   listOffsets('ListOffsets, latest', [[-1, END_OFFSET]]),
   listOffsets(
     'ListOffsets, by timestamp',
     [7, 33, 58, 91].map((offset) => [FIRST_TIMESTAMP + offset, offset]),
   ),
+  searchInLargeBatches,
+  metadataOfManyTopics,
   onFilledTopic('Metadata', (connection, name) => connection.repeated(api.metadata, { topics: [{ name }] })),
   onFilledTopic('OffsetForLeaderEpoch', (connection, topic) => {
     const partitions = PARTITIONS.map((partition) => ({ partition, leaderEpoch: 0 }));

@@ -1,4 +1,6 @@
 import type { Int64 } from '../../base/int64.ts';
+import { isPromise } from '../../base/realm.ts';
+import { PartitionMap } from '../../wire/kafka/partition-map.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { ListOffsetsRequest, ListOffsetsResponse } from '../../wire/kafka/messages/02-list-offsets.ts';
 import { asksForEpochs, DEBUGGING_REPLICA_ID, epochsField } from '../../wire/kafka/replica-ends.ts';
@@ -6,7 +8,7 @@ import type { Draft, Infer } from '../../wire/kafka/schema/index.ts';
 import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
 import { byAccess, mayOnCluster } from '../authorizer/access.ts';
 import { LogError } from '../log/common/log-error.ts';
-import { ListOffsetsTimestamp } from '../log/common/log-types.ts';
+import { ListOffsetsTimestamp, type TimestampAndOffset } from '../log/common/log-types.ts';
 import type { UnifiedLog } from '../log/unified-log.ts';
 import { isRefused } from '../replica/partition/partition.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
@@ -21,10 +23,8 @@ type PartitionResponse = NonNullable<Response['topics'][number]['partitions']>[n
 const CONSUMER = -1;
 const READ_COMMITTED = 1;
 
-/** The first version that supports each special timestamp. */
+/** The first version that supports each special timestamp. All support `LATEST` and `EARLIEST`. */
 const SPECIAL_SINCE = new Map<Int64, number>([
-  [ListOffsetsTimestamp.LATEST, 1],
-  [ListOffsetsTimestamp.EARLIEST, 1],
   [ListOffsetsTimestamp.MAX_TIMESTAMP, 7],
   [ListOffsetsTimestamp.EARLIEST_LOCAL, 8],
   [ListOffsetsTimestamp.LATEST_TIERED, 9],
@@ -32,7 +32,7 @@ const SPECIAL_SINCE = new Map<Int64, number>([
 ]);
 
 export interface ListOffsetsDependencies {
-  readonly replicas: Pick<ReplicaManager, 'lookup'>;
+  readonly replicas: Pick<ReplicaManager, 'replica' | 'readPace'>;
   /** Knows the replicas that have no log because it is lost. */
   readonly logReport?: { isMissing(partition: TopicPartition): boolean } | undefined;
 }
@@ -52,76 +52,121 @@ export function listOffsetsHandler({ replicas, logReport }: ListOffsetsDependenc
       const { allowed, denied } = isBroker
         ? { allowed: request.topics, denied: [] }
         : byAccess(context, ['DESCRIBE', 'TOPIC'], request.topics, ({ name }) => name);
-      const duplicates = duplicatesOf(request);
-      const topics = await Promise.all(
-        allowed.map(async ({ name, partitions }) => ({
-          name,
-          partitions: await Promise.all(
-            partitions.map(async (partition): Promise<PartitionResponse> => {
-              const { partitionIndex } = partition;
-              if (apiVersion > 0 && duplicates.has(`${name}-${partitionIndex}`)) {
-                return { partitionIndex, errorCode: ErrorCode.INVALID_REQUEST };
-              }
-              try {
-                return { partitionIndex, ...(await partitionResponse(request, apiVersion, name, partition)) };
-              } catch (error) {
-                if (!(error instanceof LogError)) throw error;
-                return { partitionIndex, errorCode: ErrorCode[error.error] };
-              }
-            }),
-          ),
-        })),
-      );
+      const topics = await listOffsets(request, apiVersion, allowed);
       return { topics: topics.concat(refusedTopics(denied, ErrorCode.TOPIC_AUTHORIZATION_FAILED)) };
     },
   });
+
+  /** Searches in the page cache are time-sliced, and those that wait for the disk run concurrently. */
+  async function listOffsets(request: Request, version: number, topics: Request['topics']): Promise<Response['topics']> {
+    const { readPace } = replicas;
+    const counts = version === 0 || isFreeOfDuplicates(topics) ? undefined : countPartitions(topics);
+    const responses: Response['topics'][number][] = [];
+    const reads: Promise<void>[] = [];
+    for (const { name, partitions: queries } of topics) {
+      const partitions = new Array<PartitionResponse>(queries.length);
+      responses.push({ name, partitions });
+      let at = 0;
+      for (const query of queries) {
+        if (readPace.isSpent && readsRecords(query)) await Promise.all([readPace.nextTurn(), ...reads.splice(0)]);
+        const isDuplicate = counts !== undefined && counts.get(name, query.partitionIndex) !== 1;
+        const response = isDuplicate
+          ? withoutOffset(query, ErrorCode.INVALID_REQUEST)
+          : partitionResponse(request, version, name, query);
+        if (isPromise(response)) reads.push(store(partitions, at, response));
+        else partitions[at] = response;
+        at += 1;
+      }
+    }
+    if (reads.length > 0) await Promise.all(reads);
+    return responses;
+  }
 
   function partitionResponse(
     request: Request,
     version: number,
     topic: string,
     query: PartitionRequest,
-  ): Omit<PartitionResponse, 'partitionIndex'> | Promise<Omit<PartitionResponse, 'partitionIndex'>> {
-    if (!isKnownTimestamp(version, query.timestamp)) return { errorCode: ErrorCode.UNSUPPORTED_VERSION };
-    const partition = replicas.lookup({ topic, partition: query.partitionIndex });
+  ): PartitionResponse | Promise<PartitionResponse> {
+    if (!isKnownTimestamp(version, query.timestamp)) return withoutOffset(query, ErrorCode.UNSUPPORTED_VERSION);
+    const { partitionIndex } = query;
+    const partition = replicas.replica(topic, partitionIndex);
     if (isRefused(partition)) {
-      const isEmpty =
-        asksForEpochs(request) && logReport?.isMissing({ topic, partition: query.partitionIndex });
-      return isEmpty
-        ? { errorCode: ErrorCode.NONE, offset: 0, ...epochsField([], 0) }
-        : { errorCode: partition.error };
+      return asksForEpochs(request) && logReport?.isMissing({ topic, partition: partitionIndex })
+        ? { partitionIndex, errorCode: ErrorCode.NONE, offset: 0, ...epochsField([], 0) }
+        : withoutOffset(query, partition.error);
     }
     const log = partition.logFor(query.currentLeaderEpoch, request.replicaId !== DEBUGGING_REPLICA_ID);
-    if (isRefused(log)) return { errorCode: log.error };
-    if (version === 0) return oldStyle(log, query, request.replicaId);
+    if (isRefused(log)) return withoutOffset(query, log.error);
     const end = fetchableEnd(log, request);
-    const isHidden = request.replicaId === CONSUMER && partition.isEndUnknown;
-    const hidden = isHidden ? { errorCode: endUnknown(version) } : undefined;
-    if (query.timestamp === ListOffsetsTimestamp.LATEST) {
-      if (hidden !== undefined) return hidden;
-      const latest = { errorCode: ErrorCode.NONE, offset: end, ...epochOf(version, partition.leaderEpoch) };
-      return asksForEpochs(request) ? { ...latest, ...epochsField(log.leaderEpochs, end) } : latest;
+    const endError = request.replicaId === CONSUMER && partition.isEndUnknown ? endUnknown(version) : ErrorCode.NONE;
+    if (version === 0 || query.timestamp !== ListOffsetsTimestamp.LATEST)
+      return lookUp(log, query, { replicaId: request.replicaId, version, end, endError });
+    if (endError !== ErrorCode.NONE) return withoutOffset(query, endError);
+    const leaderEpoch = epochIn(version, partition.leaderEpoch);
+    const latest = { partitionIndex, errorCode: ErrorCode.NONE, timestamp: -1, offset: end, leaderEpoch };
+    return asksForEpochs(request) ? { ...latest, ...epochsField(log.leaderEpochs, end) } : latest;
+  }
+
+  function lookUp(log: UnifiedLog, query: PartitionRequest, view: ClientView): PartitionResponse | Promise<PartitionResponse> {
+    try {
+      if (view.version === 0) return oldStyle(log, query, view.replicaId);
+      const found = log.offsetForTimestampSoon(query.timestamp, replicas.readPace);
+      if (!isPromise(found)) return visibleOffset(query, found, view);
+      return found.then(
+        (later) => visibleOffset(query, later, view),
+        (error: unknown) => failure(query, error),
+      );
+    } catch (error) {
+      return failure(query, error);
     }
-    return lookUp(log, query.timestamp, { end, version, hidden });
   }
 }
 
-function duplicatesOf(request: Request): Set<string> {
-  const seen = new Set<string>();
-  const duplicates = new Set<string>();
-  for (const { name, partitions } of request.topics) {
+/** What a client may see of a log. */
+interface ClientView {
+  readonly replicaId: number;
+  readonly version: number;
+  readonly end: number;
+  /** The error code for a result at or beyond `end`. */
+  readonly endError: ErrorCode;
+}
+
+async function store<T>(list: T[], at: number, value: Promise<T>): Promise<void> {
+  list[at] = await value;
+}
+
+/** A quick test, which also fails if a topic is listed twice or a partition number is not below 65,536. */
+function isFreeOfDuplicates(topics: Request['topics']): boolean {
+  const names = new Set<string>();
+  // For each partition number, the last topic that listed it.
+  const listedBy: number[] = [];
+  for (const { name, partitions } of topics) {
+    if (names.has(name)) return false;
+    const { size: topic } = names.add(name);
     for (const { partitionIndex } of partitions) {
-      const key = `${name}-${partitionIndex}`;
-      if (seen.has(key)) duplicates.add(key);
-      seen.add(key);
+      if (partitionIndex >>> 16 !== 0 || listedBy[partitionIndex] === topic) return false;
+      listedBy[partitionIndex] = topic;
     }
   }
-  return duplicates;
+  return true;
+}
+
+function countPartitions(topics: Request['topics']): PartitionMap<number> {
+  const counts = new PartitionMap<number>();
+  for (const { name: topic, partitions } of topics) {
+    for (const { partitionIndex: partition } of partitions)
+      counts.set({ topic, partition }, (counts.get(topic, partition) ?? 0) + 1);
+  }
+  return counts;
+}
+
+function readsRecords({ timestamp }: PartitionRequest): boolean {
+  return timestamp >= 0 || timestamp === ListOffsetsTimestamp.MAX_TIMESTAMP;
 }
 
 function isKnownTimestamp(version: number, timestamp: Int64): boolean {
-  if (timestamp >= 0) return true;
-  if (version === 0) return timestamp >= ListOffsetsTimestamp.EARLIEST;
+  if (timestamp >= ListOffsetsTimestamp.EARLIEST) return true;
   const since = SPECIAL_SINCE.get(timestamp);
   return since !== undefined && version >= since;
 }
@@ -133,8 +178,8 @@ function fetchableEnd(log: UnifiedLog, request: Request): number {
 }
 
 /** The leader epoch field exists from version 4. */
-function epochOf(version: number, leaderEpoch: number): { leaderEpoch?: number } {
-  return version >= 4 ? { leaderEpoch } : {};
+function epochIn(version: number, leaderEpoch: number): number {
+  return version >= 4 ? leaderEpoch : -1;
 }
 
 /** The error returned while a new leader's high watermark has not caught up (KIP-207). */
@@ -142,19 +187,26 @@ function endUnknown(version: number): ErrorCode {
   return version >= 5 ? ErrorCode.OFFSET_NOT_AVAILABLE : ErrorCode.LEADER_NOT_AVAILABLE;
 }
 
-async function lookUp(
-  log: UnifiedLog,
-  timestamp: Int64,
-  { end, version, hidden }: { end: number; version: number; hidden: { errorCode: ErrorCode } | undefined },
-): Promise<Omit<PartitionResponse, 'partitionIndex'>> {
-  const found = await log.offsetForTimestamp(timestamp);
-  const isStart =
-    timestamp === ListOffsetsTimestamp.EARLIEST || timestamp === ListOffsetsTimestamp.EARLIEST_LOCAL;
-  if (found === undefined || (!isStart && found.offset >= end))
-    return hidden ?? { errorCode: ErrorCode.NONE };
-  const { offset, leaderEpoch } = found;
-  const epoch = epochOf(version, leaderEpoch);
-  return { errorCode: ErrorCode.NONE, timestamp: found.timestamp, offset, ...epoch };
+function visibleOffset(
+  query: PartitionRequest,
+  found: TimestampAndOffset | undefined,
+  { version, end, endError }: ClientView,
+): PartitionResponse {
+  const { EARLIEST, EARLIEST_LOCAL } = ListOffsetsTimestamp;
+  const isStart = query.timestamp === EARLIEST || query.timestamp === EARLIEST_LOCAL;
+  if (found === undefined || (!isStart && found.offset >= end)) return withoutOffset(query, endError);
+  const { timestamp, offset } = found;
+  const leaderEpoch = epochIn(version, found.leaderEpoch);
+  return { partitionIndex: query.partitionIndex, errorCode: ErrorCode.NONE, timestamp, offset, leaderEpoch };
+}
+
+function withoutOffset({ partitionIndex }: PartitionRequest, errorCode: ErrorCode): PartitionResponse {
+  return { partitionIndex, errorCode };
+}
+
+function failure(query: PartitionRequest, error: unknown): PartitionResponse {
+  if (!(error instanceof LogError)) throw error;
+  return withoutOffset(query, ErrorCode[error.error]);
 }
 
 /** Version 0 returns segment base offsets, newest first. Consumers see none above the high watermark. */
@@ -162,10 +214,11 @@ function oldStyle(
   log: UnifiedLog,
   query: PartitionRequest,
   replicaId: number,
-): Omit<PartitionResponse, 'partitionIndex'> {
+): PartitionResponse {
   const offsets = log.legacyOffsetsBefore(query.timestamp, query.maxNumOffsets);
   const { highWatermark } = log;
   const visible = offsets.filter((offset) => offset <= highWatermark);
   const hidden = replicaId === CONSUMER && visible.length < offsets.length;
-  return { errorCode: ErrorCode.NONE, oldStyleOffsets: hidden ? [highWatermark, ...visible] : offsets };
+  const oldStyleOffsets = hidden ? [highWatermark, ...visible] : offsets;
+  return { partitionIndex: query.partitionIndex, errorCode: ErrorCode.NONE, oldStyleOffsets };
 }

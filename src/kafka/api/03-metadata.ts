@@ -13,8 +13,8 @@ import type { AutoTopicCreation } from './topics/auto-topic-creation.ts';
 import {
   missingTopicError,
   reachableBrokers,
-  topicMetadata,
-  type ViewOptions,
+  copyTopicMetadata,
+  TopicMetadataCache,
 } from './topics/topic-metadata.ts';
 
 type Request = Infer<typeof MetadataRequest>;
@@ -31,6 +31,8 @@ export interface MetadataHandlerDependencies {
   autoCreateTopicsEnable: () => boolean;
   /** See `kafka4-rules.ts`. */
   hidesAutoCreation?: boolean;
+  /** An interceptor may change a response in place, so it must get a copy of the cached topics. */
+  hasInterceptors?: boolean;
 }
 
 /**
@@ -38,6 +40,7 @@ export interface MetadataHandlerDependencies {
  * broker allow it.
  */
 export function metadataHandler(deps: MetadataHandlerDependencies): Handler {
+  const cache = new TopicMetadataCache();
   return handler({
     request: MetadataRequest,
     response: MetadataResponse,
@@ -47,7 +50,7 @@ export function metadataHandler(deps: MetadataHandlerDependencies): Handler {
     handle(request, context) {
       if (isMalformed(request, context.apiVersion)) return refusal(request);
       const { image } = deps.metadata;
-      const { found, missing, refused } = lookUp(image, request, context);
+      const { found, missing, refused } = lookUp(image, cache, request, context);
       const responseWith = (more: TopicDraft[]) =>
         respond(deps, request, context, [...found, ...more], refused);
       const creates = missing.length > 0 && request.allowAutoTopicCreation && deps.autoCreateTopicsEnable();
@@ -88,20 +91,21 @@ function refusal(request: Request): Draft<typeof MetadataResponse> {
 
 function lookUp(
   image: ClusterImage,
+  cache: TopicMetadataCache,
   request: Request,
   context: RequestContext,
 ): { found: TopicDraft[]; missing: string[]; refused: TopicDraft[] } {
-  const options: ViewOptions = {
+  const describe = cache.describerOf(image, {
     listenerName: context.connection.listenerName,
     errorUnavailableEndpoints: context.apiVersion === 0,
     errorUnavailableListeners: context.apiVersion >= 6,
-  };
+  });
   const { topics } = request;
   const [found, missing, refused]: [TopicDraft[], string[], TopicDraft[]] = [[], [], []];
   if (topics === null || (context.apiVersion === 0 && topics.length === 0)) {
     for (const topic of image.topics()) {
       if (may(context, 'DESCRIBE', 'TOPIC', topic.name, 'allowed'))
-        found.push(topicMetadata(image, topic, options));
+        found.push(describe(topic));
     }
     return { found, missing, refused };
   }
@@ -110,21 +114,21 @@ function lookUp(
     const topic = image.topicById(topicId);
     if (topic === undefined)
       refused.push({ topicId, ...withoutPartitions(null, ErrorCode.UNKNOWN_TOPIC_ID) });
-    else if (may(context, 'DESCRIBE', 'TOPIC', topic.name)) found.push(topicMetadata(image, topic, options));
+    else if (may(context, 'DESCRIBE', 'TOPIC', topic.name)) found.push(describe(topic));
     else refused.push({ ...HIDDEN, name: null, topicId });
   }
   if (ids.size > 0) return { found, missing, refused };
   for (const name of new Set(topics.map((topic) => topic.name ?? ''))) {
     const topic = image.topic(name);
     if (!may(context, 'DESCRIBE', 'TOPIC', name)) refused.push({ ...HIDDEN, name });
-    else if (topic !== undefined) found.push(topicMetadata(image, topic, options));
+    else if (topic !== undefined) found.push(describe(topic));
     else missing.push(name);
   }
   return { found, missing, refused };
 }
 
 function respond(
-  { metadata, clusterId }: MetadataHandlerDependencies,
+  { metadata, clusterId, hasInterceptors }: MetadataHandlerDependencies,
   request: Request,
   context: RequestContext,
   topics: TopicDraft[],
@@ -148,7 +152,7 @@ function respond(
     })),
     clusterId,
     controllerId: image.controllerId ?? -1,
-    topics: described.concat(refused),
+    topics: (hasInterceptors ? described.map(copyTopicMetadata) : described).concat(refused),
     clusterAuthorizedOperations: clusterOperations(context, request.includeClusterAuthorizedOperations),
   };
 }

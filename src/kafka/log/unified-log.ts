@@ -1,4 +1,5 @@
 import type { Int64 } from '../../base/int64.ts';
+import type { TimeSlicer } from '../../base/time-slicer.ts';
 import type { Log } from '../../env/log.ts';
 import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
 import { CleanableLog } from './cleaner/cleanable-log.ts';
@@ -31,9 +32,9 @@ import {
 } from './local/log-append.ts';
 import type { LogContext } from './local/log-context.ts';
 import { LogOffsets } from './local/log-offsets.ts';
-import { LogReader } from './local/log-reader.ts';
+import { LogReader, type OffsetLookup } from './local/log-reader.ts';
 import type { LogWrites } from './local/log-writes.ts';
-import { offsetForTimestamp, segmentStartsBefore } from './local/offset-search.ts';
+import { segmentStartsBefore } from './local/offset-search.ts';
 import type { TopicIdOfLog } from './local/partition-metadata.ts';
 import { deletableSegments, type RetentionRule, retentionRules } from './local/retention.ts';
 import { TruncationPlanner } from './local/truncation-planner.ts';
@@ -375,15 +376,12 @@ export class UnifiedLog {
    * UNSUPPORTED_FOR_MESSAGE_FORMAT for a timestamp in a magic 0 log.
    */
   async offsetForTimestamp(timestamp: Int64): Promise<TimestampAndOffset | undefined> {
-    this.checkOpen();
-    const search = offsetForTimestamp(timestamp, {
-      segments: this.local.segments,
-      logStartOffset: this.logStartOffset,
-      logEndOffset: this.logEndOffset,
-      messageFormatMagic: this.config.messageFormatMagic,
-      epochs: this.epochs,
-    });
-    return this.local.compute('look up an offset', search, () => this.offsetForTimestamp(timestamp));
+    return this.offsetForTimestampSoon(timestamp);
+  }
+
+  /** Like {@link offsetForTimestamp}, but synchronous if the page cache suffices. That work is charged to `pace`. */
+  offsetForTimestampSoon(timestamp: Int64, pace?: TimeSlicer): OffsetLookup {
+    return this.reader.offsetForTimestamp(timestamp, this.epochs, pace);
   }
 
   /** ListOffsets version 0: base offsets of segments last modified at or before a time, newest first. */

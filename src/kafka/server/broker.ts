@@ -375,6 +375,7 @@ class BrokerServer implements Broker {
       security: this.security,
       loggers: this.loggers,
       configsApplied: async () => this.configFollower?.caughtUp(),
+      hasInterceptors: this.options.interceptors !== undefined,
       acls: this.authorization?.acls,
       tokens: this.tokens?.manager,
     });

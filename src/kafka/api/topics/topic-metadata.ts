@@ -1,6 +1,7 @@
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
 import type { MetadataResponse } from '../../../wire/kafka/messages/03-metadata.ts';
 import type { Draft } from '../../../wire/kafka/schema/index.ts';
+import { reuseEncoding } from '../../../wire/kafka/schema/reused-encoding.ts';
 import { isInternalTopic, topicNameError } from '../../../wire/kafka/topic-name.ts';
 import type { ClusterImage, PartitionImage, TopicImage } from '../../metadata/cluster-image.ts';
 import type { Broker, BrokerEndpoint } from '../../metadata/model.ts';
@@ -9,7 +10,7 @@ type TopicDraft = Draft<typeof MetadataResponse>['topics'][number];
 type PartitionDraft = TopicDraft['partitions'][number];
 
 /** Controls how unreachable brokers are reported, which depends on the request version. */
-export interface ViewOptions {
+interface ViewOptions {
   /** The client's listener: addresses are those of this listener. */
   listenerName: string;
   /** Version 0: omit unreachable replicas and set an error. */
@@ -29,8 +30,8 @@ export function reachableBrokers(
   });
 }
 
-/** A topic as Metadata shows it (`ZkMetadataCache.getTopicMetadata`, 3.9). */
-export function topicMetadata(image: ClusterImage, topic: TopicImage, options: ViewOptions): TopicDraft {
+/** A topic as Metadata shows it (`ZkMetadataCache.getTopicMetadata`, 3.9). It shares arrays with the image. */
+function topicMetadata(image: ClusterImage, topic: TopicImage, options: ViewOptions): TopicDraft {
   return {
     errorCode: ErrorCode.NONE,
     name: topic.name,
@@ -40,6 +41,44 @@ export function topicMetadata(image: ClusterImage, topic: TopicImage, options: V
       partitionMetadata(image, partition, options),
     ),
   };
+}
+
+/**
+ * Keeps the results of {@link topicMetadata} and their encodings. One depends only on its immutable topic, on the
+ * options, and on which brokers are alive and have the listener.
+ */
+export class TopicMetadataCache {
+  private readonly views = new Map<string, { brokers: string; topics: WeakMap<TopicImage, TopicDraft> }>();
+
+  /** Returns a function that describes the topics of this image. Its results must not be changed. */
+  describerOf(image: ClusterImage, options: ViewOptions): (topic: TopicImage) => TopicDraft {
+    const key = Object.values(options).join();
+    let brokers = '';
+    for (const broker of image.brokers.values())
+      brokers += `${broker.id}:${endpointOf(broker, options.listenerName) !== undefined},`;
+    const known = this.views.get(key);
+    const topics = known?.brokers === brokers ? known.topics : new WeakMap<TopicImage, TopicDraft>();
+    this.views.set(key, { brokers, topics });
+    return (topic) => {
+      let draft = topics.get(topic);
+      if (draft === undefined) {
+        draft = reuseEncoding(topicMetadata(image, topic, options));
+        topics.set(topic, draft);
+      }
+      return draft;
+    };
+  }
+}
+
+/** A deep copy, which may be changed. */
+export function copyTopicMetadata(topic: TopicDraft): TopicDraft {
+  const partitions = topic.partitions.map((partition) => ({
+    ...partition,
+    replicaNodes: [...partition.replicaNodes],
+    isrNodes: [...partition.isrNodes],
+    offlineReplicas: [...(partition.offlineReplicas ?? [])],
+  }));
+  return { ...topic, partitions };
 }
 
 /** The error for a topic that does not exist. */
@@ -65,7 +104,7 @@ function partitionMetadata(
 ): PartitionDraft {
   const reachable = (id: number) => endpointOf(image.broker(id), options.listenerName) !== undefined;
   const shown = (ids: readonly number[]) =>
-    options.errorUnavailableEndpoints ? ids.filter(reachable) : [...ids];
+    options.errorUnavailableEndpoints ? ids.filter(reachable) : ids;
   const replicaNodes = shown(partition.replicas);
   const isrNodes = shown(partition.isr);
   const leaderId = reachableLeader(image, partition, options.listenerName);
@@ -83,7 +122,7 @@ function partitionMetadata(
     leaderEpoch: partition.leaderEpoch,
     replicaNodes,
     isrNodes,
-    offlineReplicas: [...partition.offlineReplicas],
+    offlineReplicas: partition.offlineReplicas,
   };
 }
 

@@ -9,6 +9,8 @@ export interface FileRead {
   readonly length: number;
   /** The buffer may be reused once the computation reads again or ends. */
   readonly isGlance?: boolean;
+  /** Long work follows, so {@link runCached} must stop here. */
+  readonly endsTurn?: boolean;
 }
 
 const PEEK_BYTES = 8 * 1024;
@@ -39,7 +41,7 @@ export function* peekAt(file: ReadableFile, position: number, length: number): F
  * turn.
  */
 export function* yieldTurn(file: ReadableFile): FileComputation<void> {
-  yield* readAt(file, 0, 1);
+  yield { file, position: 0, length: 1, endsTurn: true };
 }
 
 /** Abandons a computation and returns undefined if `holds` returns false after a read. */
@@ -68,8 +70,8 @@ export function runBlocking<T>(computation: FileComputation<T>): T {
 }
 
 /** Larger reads are worth handing to another thread. */
-const MAX_CACHED_BYTES = 64 * 1024;
-const cachedPeekBuffer = Buffer.allocUnsafeSlow(PEEK_BYTES);
+export const MAX_CACHED_BYTES: number = 64 * 1024;
+const cachedPeekBuffer = Buffer.allocUnsafeSlow(MAX_CACHED_BYTES);
 
 /**
  * Runs a computation synchronously while its reads are small and in the page cache. `rest` continues from the
@@ -81,9 +83,9 @@ export function runCached<T>(
   let leftBytes = MAX_CACHED_BYTES;
   let step = computation.next();
   while (!step.done) {
-    const { file, position, length, isGlance } = step.value;
+    const { file, position, length, isGlance, endsTurn } = step.value;
     leftBytes -= length;
-    if (leftBytes < 0) break;
+    if (leftBytes < 0 || endsTurn === true) break;
     const target = isGlance === true ? cachedPeekBuffer.subarray(0, length) : Buffer.allocUnsafe(length);
     if (file.readCached?.(target, position) !== true) break;
     step = computation.next(target);
@@ -105,7 +107,8 @@ export async function runAsync<T>(
   let step = computation.next();
   while (!step.done) {
     const { file, position, length, isGlance } = step.value;
-    const lent = isGlance === true ? (peekBufferPool.pop() ?? Buffer.allocUnsafe(PEEK_BYTES)) : undefined;
+    const isPooled = isGlance === true && length <= PEEK_BYTES;
+    const lent = isPooled ? (peekBufferPool.pop() ?? Buffer.allocUnsafe(PEEK_BYTES)) : undefined;
     const target = lent?.subarray(0, length) ?? Buffer.allocUnsafe(length);
     const count = await file.readAsync(target, position);
     onRead?.(count);

@@ -1,3 +1,7 @@
+import type { Int64 } from '../../../base/int64.ts';
+import type { TimeSlicer } from '../../../base/time-slicer.ts';
+import type { LeaderEpochCache } from './leader-epoch-cache.ts';
+import { offsetForTimestamp } from './offset-search.ts';
 import { type FileComputation, runBlocking, runCached } from '../common/file-io.ts';
 import { LogError } from '../common/log-error.ts';
 import {
@@ -5,6 +9,7 @@ import {
   type LogReadResult,
   offsetOnly,
   type ReadOptions,
+  type TimestampAndOffset,
 } from '../common/log-types.ts';
 import type { HotTail } from './hot-tail.ts';
 import type { LocalLog } from './local-log.ts';
@@ -19,6 +24,8 @@ const EMPTY_READ: ColdRead = {
   position: -1,
   firstEntryIncomplete: false,
 };
+
+export type OffsetLookup = TimestampAndOffset | undefined | Promise<TimestampAndOffset | undefined>;
 
 /** Runs file I/O only while the log is open, and converts failures to log errors. */
 type Guard = <T>(action: () => T) => T;
@@ -67,6 +74,21 @@ export class LogReader {
 
   async readAsync(options: ReadOptions): Promise<LogReadResult> {
     return this.guard(() => this.readHot(options)) ?? this.readOffThread(options, this.readFiles(options));
+  }
+
+  offsetForTimestamp(timestamp: Int64, epochs: LeaderEpochCache | undefined, pace?: TimeSlicer): OffsetLookup {
+    const { local } = this;
+    const search = offsetForTimestamp(timestamp, {
+      segments: local.segments,
+      logStartOffset: this.offsets.logStart,
+      logEndOffset: local.logEndOffset,
+      messageFormatMagic: local.config.messageFormatMagic,
+      epochs,
+      pace,
+    });
+    const cached = this.guard(() => runCached(search));
+    if ('result' in cached) return cached.result;
+    return local.compute('look up an offset', cached.rest, async () => this.offsetForTimestamp(timestamp, epochs, pace));
   }
 
   private async readOffThread(

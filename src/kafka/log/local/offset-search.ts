@@ -1,9 +1,11 @@
 import { addInt64, type Int64 } from '../../../base/int64.ts';
 import { MalformedError } from '../../../base/malformed-error.ts';
+import type { TimeSlicer } from '../../../base/time-slicer.ts';
+import { RecordScanner } from '../../../wire/kafka/records/record-scanner.ts';
 import { batchAt, type RecordBatch } from '../../../wire/kafka/records/batch.ts';
 import { readBatch } from '../../../wire/kafka/records/records.ts';
-import { scanRecords } from '../../../wire/kafka/records/scan-records.ts';
-import { type FileComputation, type ReadableFile, readAt, yieldTurn } from '../common/file-io.ts';
+import { scanRecords, smallBody } from '../../../wire/kafka/records/scan-records.ts';
+import { type FileComputation, MAX_CACHED_BYTES, type ReadableFile, yieldTurn } from '../common/file-io.ts';
 import { LogError } from '../common/log-error.ts';
 import { ListOffsetsTimestamp, type TimestampAndOffset } from '../common/log-types.ts';
 import { scanHeaders } from '../segment/batch-scan.ts';
@@ -13,6 +15,12 @@ import type { LeaderEpochCache } from './leader-epoch-cache.ts';
 
 /** How long a search scans records before it yields to the event loop. */
 const TURN_US = 3000;
+/** Estimated cost of a search in the page cache, and the speed at which it decompresses and scans. */
+const SEARCH_US = 20;
+const DECOMPRESSED_BYTES_PER_US = 300;
+const RECORDS_PER_US = 20;
+/** Index entries that are further apart usually have a single batch between them. */
+const LARGE_BATCH_BYTES = 8 * 1024;
 
 /** The log state that ListOffsets needs. */
 export interface OffsetSearchScope {
@@ -21,6 +29,8 @@ export interface OffsetSearchScope {
   readonly logEndOffset: number;
   readonly messageFormatMagic: number;
   readonly epochs: LeaderEpochCache | undefined;
+  /** Is charged for the work that can be done without waiting. */
+  readonly pace: TimeSlicer | undefined;
 }
 
 /**
@@ -49,9 +59,9 @@ export function* offsetForTimestamp(
     case ListOffsetsTimestamp.EARLIEST_PENDING_UPLOAD:
       return { timestamp: -1, offset: -1, leaderEpoch: -1 };
     case MAX_TIMESTAMP:
-      return yield* searchMaxTimestamp(segments.all);
+      return yield* searchMaxTimestamp(scope);
     default:
-      return yield* searchByTimestamp(segments.all, timestamp, logStartOffset);
+      return yield* searchByTimestamp(timestamp, scope);
   }
 }
 
@@ -60,59 +70,117 @@ export function* offsetForTimestamp(
  * all below `startOffset`. Apache's UnifiedLog 3.9 does not, and finds nothing until they are deleted.
  */
 function* searchByTimestamp(
-  segments: readonly LogSegment[],
   timestamp: Int64,
-  startOffset: number,
+  { segments, logStartOffset: startOffset, pace }: OffsetSearchScope,
 ): FileComputation<TimestampAndOffset | undefined> {
-  const segment = segments.find((each, index) => {
-    const next = segments[index + 1];
-    const isBelowStart = next !== undefined && next.baseOffset <= startOffset;
-    return !isBelowStart && each.largestTimestampMs >= timestamp;
-  });
-  if (segment === undefined) return undefined;
-  const found = yield* searchSegment(segment, timestamp, startOffset);
-  if (found !== undefined || segment.baseOffset >= startOffset) return found;
-  const later = segments.filter(({ baseOffset }) => baseOffset > segment.baseOffset);
-  return yield* searchByTimestamp(later, timestamp, startOffset);
-}
-
-function* searchSegment(
-  segment: LogSegment,
-  timestamp: Int64,
-  startOffset: number,
-): FileComputation<TimestampAndOffset | undefined> {
-  const indexed = yield* segment.timeIndex.file.paged(() => segment.timeIndex.lookup(timestamp).offset);
-  let position = yield* segment.positionBefore(Math.max(indexed, startOffset));
-  for (;;) {
-    const batch = yield* findBatch(segment, position, (each) => each.maxTimestamp >= timestamp);
-    if (batch === undefined) return undefined;
-    const found = yield* findRecord(
-      segment.records,
-      batch.content,
-      (record) => record.timestamp >= timestamp && record.offset >= startOffset,
-    );
-    if (found !== undefined) return found;
-    position = batch.position + batch.content.sizeInBytes;
+  let segment = segments.floor(startOffset) ?? segments.first;
+  for (; segment !== undefined; segment = segments.higher(segment.baseOffset)) {
+    if (segment.largestTimestampMs < timestamp) continue;
+    const { timeIndex } = segment;
+    const entry = yield* timeIndex.file.paged(() => timeIndex.lookup(timestamp));
+    const isOlder = entry.timestamp >= 0 && entry.timestamp < timestamp;
+    const from = Math.max(isOlder ? entry.offset + 1 : entry.offset, startOffset);
+    const found = yield* searchSegment(segment, from, { timestamp, startOffset, isExact: false, pace });
+    if (found !== undefined || segment.baseOffset >= startOffset) return found;
   }
+  return undefined;
 }
 
 /** The first record with the latest timestamp of the log. */
-function* searchMaxTimestamp(
-  segments: readonly LogSegment[],
-): FileComputation<TimestampAndOffset | undefined> {
+function* searchMaxTimestamp({ segments, pace }: OffsetSearchScope): FileComputation<TimestampAndOffset | undefined> {
   let latest: LogSegment | undefined;
-  for (const segment of segments) {
+  for (const segment of segments.all) {
     const largest = segment.largestTimestampAndOffset.timestamp;
     if (latest === undefined || largest > latest.largestTimestampAndOffset.timestamp) latest = segment;
   }
   if (latest === undefined) return undefined;
   const { timestamp, offset } = latest.largestTimestampAndOffset;
   if (timestamp < 0) return undefined;
-  const position = yield* latest.positionBefore(offset);
-  const batch = yield* findBatch(latest, position, (each) => each.maxTimestamp === timestamp);
-  return batch === undefined
-    ? undefined
-    : yield* findRecord(latest.records, batch.content, (record) => record.timestamp === timestamp);
+  return yield* searchSegment(latest, offset, { timestamp, startOffset: 0, isExact: true, pace });
+}
+
+interface Search {
+  readonly timestamp: Int64;
+  readonly startOffset: number;
+  /** Later timestamps do not match, and only the first batch with the timestamp is searched. */
+  readonly isExact: boolean;
+  readonly pace: TimeSlicer | undefined;
+}
+
+function matches(search: Search, timestamp: Int64): boolean {
+  return search.isExact ? timestamp === search.timestamp : timestamp >= search.timestamp;
+}
+
+/** Searches from the batch with the offset `from` on. Usually that takes one read, of the range that the index gives. */
+function* searchSegment(
+  segment: LogSegment,
+  from: number,
+  search: Search,
+): FileComputation<TimestampAndOffset | undefined> {
+  const { offsetIndex, records: file, cuts } = segment;
+  search.pace?.spend(SEARCH_US);
+  const { earliest, latest, end } = yield* offsetIndex.file.paged(() => offsetIndex.boundsOf(from, segment.sizeBytes));
+  const skipsBatch = latest - earliest > LARGE_BATCH_BYTES && latest < end && from > segment.baseOffset;
+  const position = skipsBatch ? latest : earliest;
+  const length = end - position;
+  if (position >= 0 && length > 0 && length <= MAX_CACHED_BYTES) {
+    const bytes = yield { file, position, length, isGlance: true };
+    const found = segment.cuts === cuts ? searchBytes(bytes, skipsBatch ? from : undefined, search) : undefined;
+    if (found !== undefined) return found;
+  }
+  return yield* scanSegment(segment, earliest, search);
+}
+
+/**
+ * Searches the first matching batch, if that is quick. The bytes must begin at or below `maxBaseOffset`. Returns
+ * undefined in all other cases, which {@link scanSegment} decides. It also reports corruption.
+ */
+function searchBytes(bytes: Buffer, maxBaseOffset: number | undefined, search: Search): TimestampAndOffset | undefined {
+  try {
+    let batch = batchAt(bytes, 0);
+    if (batch === undefined || (maxBaseOffset !== undefined && batch.baseOffset > maxBaseOffset)) return undefined;
+    while (batch !== undefined && !(matches(search, batch.maxTimestamp) && batch.lastOffset >= search.startOffset))
+      batch = batchAt(bytes, batch.end);
+    return batch?.magic === 2 ? searchSmallBatch(batch, search) : undefined;
+  } catch (error) {
+    if (!(error instanceof MalformedError)) throw error;
+    search.pace?.spend(TURN_US);
+    return undefined;
+  }
+}
+
+function searchSmallBatch(batch: RecordBatch, search: Search): TimestampAndOffset | undefined {
+  const body = smallBody(batch);
+  if (body === undefined) {
+    search.pace?.spend(TURN_US);
+    return undefined;
+  }
+  const { baseOffset, baseTimestamp, leaderEpoch } = batch;
+  const count = batch.count ?? 0;
+  const scanner = new RecordScanner(body, count);
+  search.pace?.spend(count / RECORDS_PER_US + (batch.isCompressed ? body.length / DECOMPRESSED_BYTES_PER_US : 0));
+  const appendTime = batch.timestampType === 'LogAppendTime' ? batch.maxTimestamp : undefined;
+  while (scanner.next()) {
+    const timestamp = appendTime ?? addInt64(baseTimestamp, scanner.timestampDelta);
+    const offset = baseOffset + scanner.offsetDelta;
+    if (matches(search, timestamp) && offset >= search.startOffset) return { timestamp, offset, leaderEpoch };
+  }
+  return undefined;
+}
+
+/** Searches batches of any size and format, from a position to the end of the segment. */
+function* scanSegment(segment: LogSegment, from: number, search: Search): FileComputation<TimestampAndOffset | undefined> {
+  for (let position = from; ; ) {
+    const batch = yield* findBatch(segment, position, (each) => matches(search, each.maxTimestamp));
+    if (batch === undefined) return undefined;
+    const found = yield* findRecord(
+      segment.records,
+      batch.content,
+      (record) => matches(search, record.timestamp) && record.offset >= search.startOffset,
+    );
+    if (found !== undefined || search.isExact) return found;
+    position = batch.position + batch.content.sizeInBytes;
+  }
 }
 
 interface FoundBatch {
@@ -134,7 +202,7 @@ function* findBatch(
     return false;
   });
   if (bytes === 0) return undefined;
-  const content = batchAt(yield* readAt(segment.records, position, bytes), 0);
+  const content = batchAt(yield { file: segment.records, position, length: bytes, endsTurn: true }, 0);
   return content === undefined ? undefined : { content, position };
 }
 

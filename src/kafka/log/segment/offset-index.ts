@@ -12,6 +12,15 @@ export interface OffsetPosition {
   readonly position: number;
 }
 
+/** Where the batch with an offset is in its segment. */
+export interface BatchBounds {
+  /** The batch starts at one of these two positions, or between them. */
+  readonly earliest: number;
+  readonly latest: number;
+  /** The batch ends at or before this position. */
+  readonly end: number;
+}
+
 /**
  * Sparse map from offsets to byte positions in a segment (`.index`): int32 offset relative to the segment's base,
  * int32 position, both ascending. An entry names the last offset of the batch at its position.
@@ -45,6 +54,15 @@ export class OffsetIndex extends AbstractIndex {
   lookup(target: number): OffsetPosition {
     const slot = this.file.floor(target, (at) => this.offsetAt(at));
     return slot < 0 ? { offset: this.baseOffset, position: 0 } : this.entry(slot);
+  }
+
+  boundsOf(offset: number, segmentBytes: number): BatchBounds {
+    const slot = this.slotBefore(offset) + 1;
+    const previous = slot === 0 ? 0 : this.positionAt(slot - 1);
+    if (slot === this.entries) return { earliest: previous, latest: segmentBytes, end: segmentBytes };
+    const latest = this.positionAt(slot);
+    const end = slot + 1 < this.entries ? this.positionAt(slot + 1) : segmentBytes;
+    return { earliest: this.offsetAt(slot) === offset ? latest : previous, latest, end };
   }
 
   /** The position of the last entry that exceeds neither `position` nor `offset`, or 0. */

@@ -37,6 +37,7 @@ export interface HandlerDependencies extends AppliedConfigs {
   readonly commands: CommandTarget;
   readonly coordination: Coordination;
   readonly security: Pick<ListenerSecurity, 'check' | 'exchangeStores'>;
+  readonly hasInterceptors: boolean;
   /** Undefined without an authorizer. */
   readonly acls: AclAdmin | undefined;
   /** Undefined without a key for delegation tokens. */

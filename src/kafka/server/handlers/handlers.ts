@@ -86,6 +86,7 @@ function topicHandlers(deps: HandlerDependencies): Handler[] {
       clusterId,
       autoTopicCreation,
       autoCreateTopicsEnable,
+      hasInterceptors: deps.hasInterceptors,
       hidesAutoCreation: hasKafka4Rule(config(), 'hidesAutoCreation'),
     }),
     createTopicsHandler({

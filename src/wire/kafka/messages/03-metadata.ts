@@ -52,7 +52,7 @@ export const MetadataResponse = message(
         offlineReplicas: array('5+', 'int32', { ignorable: true }),
       }),
       topicAuthorizedOperations: int32('8+', { default: -0x8000_0000 }),
-    }),
+    }, { reusable: true }),
     clusterAuthorizedOperations: int32('8-10', { default: -0x8000_0000 }),
     errorCode: int16('13+', { ignorable: true }),
   },

@@ -69,6 +69,8 @@ export interface FieldOptions<T = unknown> {
   readonly ignorable?: boolean;
   /** False keeps the old length encoding in flexible versions too. */
   readonly compact?: false;
+  /** @internal The elements of this array may be marked with `reuseEncoding`. */
+  readonly reusable?: true;
 }
 
 /** One field of a struct. `phantom` only carries types; it never has a value. */

@@ -11,6 +11,7 @@ import {
   unknownTags,
 } from './field.ts';
 import { type FieldState, fieldState, type Place } from './place.ts';
+import { reusingWriter } from './reused-encoding.ts';
 import { type FieldWrite, type Write, writerOfFields } from './struct-code.ts';
 import { UnencodableError } from './unencodable-error.ts';
 import { UnsupportedVersionError } from './unsupported-version-error.ts';
@@ -165,7 +166,7 @@ function nullLength(isString: boolean, place: Place): (writer: ByteWriter) => vo
 function valueWriter(field: Field, place: Place): Write {
   const { type } = field;
   if (typeof type === 'string') return scalarWriter(type, place);
-  if (type.kind === 'array') return arrayWriter(type, field.versions, place);
+  if (type.kind === 'array') return arrayWriter(type, field, place);
   return structWriter(type, field.versions, place);
 }
 
@@ -270,9 +271,10 @@ function totalBytes(chunks: readonly { readonly length: number }[]): number {
   return sum;
 }
 
-function arrayWriter(type: ArrayType, since: string, place: Place): Write {
-  const write =
-    typeof type.of === 'string' ? scalarWriter(type.of, place) : structWriter(type.of, since, place);
+function arrayWriter(type: ArrayType, field: Field, place: Place): Write {
+  const plain =
+    typeof type.of === 'string' ? scalarWriter(type.of, place) : structWriter(type.of, field.versions, place);
+  const write = field.options.reusable ? reusingWriter(plain, place.version) : plain;
   return (writer, value) => {
     if (!Array.isArray(value)) assert(false, `${place.path} is not an array`);
     if (place.flexible) writer.uvarint(value.length + 1);
