@@ -1,4 +1,3 @@
-import { getOrPut } from '../../base/collections.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import { isPromise } from '../../base/realm.ts';
 import type { Steps } from '../../base/steps.ts';
@@ -74,17 +73,21 @@ const CONVERSION_ERRORS: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   ErrorCode.CORRUPT_MESSAGE,
 ]);
 
-/** A requested partition, with its topic name if the broker knows it. */
-interface Target {
-  readonly asked: SessionPartition;
-  readonly topic: string | undefined;
+interface ResolvedTopic {
+  /** Empty if the topic id is unknown. */
+  readonly name: string;
   /** An error found before reading. */
   readonly refused: ErrorCode | undefined;
 }
 
-interface PartitionResult {
-  readonly target: Target;
-  readonly result: PartitionFetched;
+/** A requested partition, with the error of its topic. */
+interface Target extends PartitionFetch, Pick<ResolvedTopic, 'refused'> {}
+
+/** One read of a session. Both lists are in the order of its partitions. */
+interface SessionRead {
+  readonly session: FetchContext;
+  readonly targets: readonly Target[];
+  readonly results: readonly PartitionFetched[];
 }
 
 /** Fetch: returns slices of the logs, down-converted for old versions. */
@@ -120,20 +123,18 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
     const { omitted } = session;
     const startedMs = replicas.clock.monotonicMs();
     const targets = resolveTargets(session.partitions, context, replicaId);
-    const requests = targets
-      .filter(({ refused }) => refused === undefined)
-      .map((target) => requestOf(target, version));
+    const requests = targets.every(isReadable) ? targets : targets.filter(isReadable);
     const watch: WatchAt = (index) => (onChange) => {
       const target = targets[index];
-      return target && replicas.watchIdle(params, requestOf(target, version), onChange);
+      return target && replicas.watchIdle(params, target, onChange);
     };
-    const finish = (results: readonly PartitionFetched[]): Response | Promise<Response> => {
-      const partitionResults = merge(targets, results);
+    const finish = (fetched: readonly PartitionFetched[]): Response | Promise<Response> => {
+      const results = requests === targets ? fetched : withRefusals(targets, fetched);
       const magic = magicOf(version);
-      if (magic === 2) return deliver(session, partitionResults, context, { replicaId, watch });
+      if (magic === 2) return deliver({ session, targets, results }, context, replicaId, watch);
       return pace
-        .run(convertAll(partitionResults, magic), () => true)
-        .then((converted = []) => deliver(session, converted, context, { replicaId, watch }));
+        .run(convertAll(targets, results, magic), () => true)
+        .then((converted = []) => deliver({ session, targets, results: converted }, context, replicaId, watch));
     };
     const finishOrRepeat = (results: readonly PartitionFetched[]): Response | Promise<Response> => {
       const isFinal = omitted === undefined || results.length === 0 || isEnough(results, minBytes);
@@ -149,7 +150,7 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
   }
 
   /**
-   * Authorizes every partition of the session on each fetch, because ACLs may have changed since the session
+   * Authorizes every topic of the session on each fetch, because ACLs may have changed since the session
    * began.
    */
   function resolveTargets(
@@ -157,29 +158,31 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
     context: RequestContext,
     replicaId: number,
   ): Target[] {
-    const targets = partitions.map((asked) => resolveTarget(asked, context.apiVersion));
-    if (context.authorizer === undefined) return targets;
-    const denied = ({ asked, topic }: Target): Target => ({
-      asked,
-      topic,
-      refused: ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+    const byTopicId = context.apiVersion >= TOPIC_ID_VERSION;
+    const mayReplicate = replicaId >= 0 ? mayOnCluster(context, 'CLUSTER_ACTION') : undefined;
+    const topics = new Map<string, ResolvedTopic>();
+    return partitions.map((asked) => {
+      const key = byTopicId ? asked.topicId : asked.topic;
+      let topic = topics.get(key);
+      if (topic === undefined) {
+        const name = byTopicId ? metadata.image.topicById(key)?.name : key;
+        topic = { name: name ?? '', refused: topicError(name, context, mayReplicate) };
+        topics.set(key, topic);
+      }
+      return targetOf(asked, topic, byTopicId);
     });
-    if (replicaId >= 0) return mayOnCluster(context, 'CLUSTER_ACTION') ? targets : targets.map(denied);
-    const verdicts = new Map<string, boolean>();
-    const mayRead = (topic: string) => getOrPut(verdicts, topic, () => may(context, 'READ', 'TOPIC', topic));
-    return targets.map((target) =>
-      target.topic === undefined || mayRead(target.topic) ? target : denied(target),
-    );
   }
 
-  function resolveTarget(asked: SessionPartition, version: number): Target {
-    const topic = version >= TOPIC_ID_VERSION ? metadata.image.topicById(asked.topicId)?.name : asked.topic;
-    if (topic === undefined) return { asked, topic, refused: ErrorCode.UNKNOWN_TOPIC_ID };
+  /** `mayReplicate` is undefined for a consumer. */
+  function topicError(topic: string | undefined, context: RequestContext, mayReplicate: boolean | undefined): ErrorCode | undefined {
+    const isAllowed = mayReplicate ?? (topic === undefined || may(context, 'READ', 'TOPIC', topic));
+    if (!isAllowed) return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+    if (topic === undefined) return ErrorCode.UNKNOWN_TOPIC_ID;
     const zstd =
-      version < ZSTD_VERSION &&
+      context.apiVersion < ZSTD_VERSION &&
       !dependencies.servesZstdToOldClients &&
       dependencies.settingsFor(topic).compressionType === 'zstd';
-    return { asked, topic, refused: zstd ? ErrorCode.UNSUPPORTED_COMPRESSION_TYPE : undefined };
+    return zstd ? ErrorCode.UNSUPPORTED_COMPRESSION_TYPE : undefined;
   }
 
   function fetchParams(
@@ -207,50 +210,46 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
   }
 
   /** A consumer over its quota gets an empty response, and only the epoch of its session changes. */
-  function deliver(
-    session: FetchContext,
-    partitionResults: readonly PartitionResult[],
-    context: RequestContext,
-    { replicaId, watch }: { readonly replicaId: number; readonly watch: WatchAt },
-  ): Response {
+  function deliver(read: SessionRead, context: RequestContext, replicaId: number, watch: WatchAt): Response {
     const { meter, apiVersion } = context;
     if (meter !== undefined && replicaId < 0) {
-      const trial = respond(session, partitionResults, context, true);
+      const trial = respond(read, context, true);
       if (!meter.mayDeliver(() => bodyBytes(FetchResponse, apiVersion, trial))) {
         return { ...trial, responses: [], nodeEndpoints: [] };
       }
     }
-    for (const { target, result } of partitionResults) {
-      if (target.refused === undefined) replicas.counts.fetched(target.topic ?? '', result, replicaId >= 0);
-    }
-    return respond(session, partitionResults, context, false, watch);
+    read.results.forEach((result, index) => {
+      const target = read.targets[index];
+      if (target !== undefined && isReadable(target)) replicas.counts.fetched(target.topicPartition.topic, result, replicaId >= 0);
+    });
+    return respond(read, context, false, watch);
   }
 
   function respond(
-    session: FetchContext,
-    partitionResults: readonly PartitionResult[],
+    { session, targets, results }: SessionRead,
     { connection, apiVersion }: RequestContext,
     isTrial: boolean,
     watch?: WatchAt,
   ): Response {
     const hints = new LeaderHints(metadata, connection.listenerName, apiVersion >= LEADER_HINT_VERSION);
     const { sessionId, included, error } = session.finish(
-      partitionResults.map(({ result }) => result),
+      results,
       isTrial,
       watch,
     );
     const responses: { topic: string; topicId: string; partitions: PartitionResponse[] }[] = [];
-    for (const [index, { target, result }] of partitionResults.entries()) {
-      if (!included(index)) continue;
-      const { topic, topicId } = target.asked;
-      let last = responses.at(-1);
+    let last: (typeof responses)[number] | undefined;
+    results.forEach((result, index) => {
+      const asked = session.partitions[index];
+      if (asked === undefined || !included(index)) return;
+      const { topic, topicId, partition } = asked;
       if (last === undefined || last.topic !== topic || last.topicId !== topicId) {
         last = { topic, topicId, partitions: [] };
         responses.push(last);
       }
-      const leader = hints.leaderOf(result.error, target.topic ?? '', target.asked.partition);
-      last.partitions.push(partitionResponse(target.asked.partition, result, leader));
-    }
+      const leader = hints.leaderOf(result.error, targets[index]?.topicPartition.topic ?? '', partition);
+      last.partitions.push(partitionResponse(partition, result, leader));
+    });
     return {
       errorCode: error,
       sessionId,
@@ -260,13 +259,10 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
   }
 
   /** Down-converts records for versions that do not support magic 2 or 1. */
-  function* convertAll(
-    partitionResults: readonly PartitionResult[],
-    magic: LegacyMagic,
-  ): Steps<PartitionResult[]> {
-    const converted: PartitionResult[] = [];
-    for (const { target, result } of partitionResults)
-      converted.push({ target, result: yield* convert(target, result, magic) });
+  function* convertAll(targets: readonly Target[], results: readonly PartitionFetched[], magic: LegacyMagic): Steps<PartitionFetched[]> {
+    const converted: PartitionFetched[] = [];
+    for (const [index, target] of targets.entries())
+      converted.push(yield* convert(target, results[index] ?? failedFetch(ErrorCode.UNKNOWN_SERVER_ERROR), magic));
     return converted;
   }
 
@@ -278,11 +274,11 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
     // A partial batch cannot be converted, and the client would mistake it for the old format.
     if (batches.length === 0) return { ...result, chunks: [], bytes: 0 };
     if (batches.every((batch) => batch.magic <= magic)) return result;
-    if (target.topic !== undefined && !dependencies.settingsFor(target.topic).downConversionEnable) {
+    if (!dependencies.settingsFor(target.topicPartition.topic).downConversionEnable) {
       return failedFetch(ErrorCode.UNSUPPORTED_VERSION);
     }
     try {
-      const chunks = yield* downConvert(batches, magic, target.asked.fetchOffset, bytes.length);
+      const chunks = yield* downConvert(batches, magic, target.fetchOffset, bytes.length);
       return { ...result, chunks, bytes: chunks.reduce((sum, chunk) => sum + chunk.length, 0) };
     } catch (error) {
       if (error instanceof UnsupportedCompressionError) {
@@ -290,8 +286,7 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
       }
       if (!(error instanceof MalformedError)) throw error;
       dependencies.env.log.error('cannot down-convert records for an old client', {
-        topic: target.topic,
-        partition: target.asked.partition,
+        ...target.topicPartition,
         reason: error.message,
       });
       return failedFetch(ErrorCode.CORRUPT_MESSAGE);
@@ -299,10 +294,15 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
   }
 }
 
-function requestOf({ asked, topic = '' }: Target, version: number): PartitionFetch {
+function isReadable({ refused }: Target): boolean {
+  return refused === undefined;
+}
+
+function targetOf(asked: SessionPartition, { name, refused }: ResolvedTopic, byTopicId: boolean): Target {
   return {
-    topicPartition: { topic, partition: asked.partition },
-    topicId: version >= TOPIC_ID_VERSION ? asked.topicId : undefined,
+    refused,
+    topicPartition: { topic: name, partition: asked.partition },
+    topicId: byTopicId ? asked.topicId : undefined,
     fetchOffset: asked.fetchOffset,
     maxBytes: asked.maxBytes,
     currentLeaderEpoch: asked.currentLeaderEpoch,
@@ -356,11 +356,11 @@ function magicOf(version: number): 2 | LegacyMagic {
   return version >= 2 ? 1 : 0;
 }
 
-function merge(targets: readonly Target[], results: readonly PartitionFetched[]) {
+function withRefusals(targets: readonly Target[], results: readonly PartitionFetched[]): PartitionFetched[] {
   let next = 0;
   return targets.map((target) => {
     const result = target.refused === undefined ? results[next++] : undefined;
-    return { target, result: result ?? failedFetch(target.refused ?? ErrorCode.UNKNOWN_SERVER_ERROR) };
+    return result ?? failedFetch(target.refused ?? ErrorCode.UNKNOWN_SERVER_ERROR);
   });
 }
 

@@ -12,7 +12,7 @@ import { type Handler, handler } from './common/handler.ts';
 export function offsetForLeaderEpochHandler({
   replicas,
 }: {
-  replicas: Pick<ReplicaManager, 'lookup'>;
+  replicas: Pick<ReplicaManager, 'replica'>;
 }): Handler {
   return handler({
     request: OffsetForLeaderEpochRequest,
@@ -24,23 +24,19 @@ export function offsetForLeaderEpochHandler({
         const isAllowed = isBroker || may(context, 'DESCRIBE', 'TOPIC', topic);
         return {
           topic,
-          partitions: partitions.map(({ partition, currentLeaderEpoch, leaderEpoch }) => ({
-            partition,
-            ...(isAllowed
-              ? endOf(topic, partition, currentLeaderEpoch, leaderEpoch)
-              : { errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }),
-          })),
+          partitions: partitions.map(({ partition, currentLeaderEpoch, leaderEpoch }) =>
+ isAllowed ? endOf(topic, partition, currentLeaderEpoch, leaderEpoch) : { partition, errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }),
         };
       });
       return { topics };
     },
   });
 
-  function endOf(topic: string, index: number, currentLeaderEpoch: number, leaderEpoch: number) {
-    const partition = replicas.lookup({ topic, partition: index });
-    if (isRefused(partition)) return { errorCode: partition.error };
-    const log = partition.logFor(currentLeaderEpoch, true);
-    if (isRefused(log)) return { errorCode: log.error };
-    return { errorCode: ErrorCode.NONE, ...log.endOffsetForEpoch(leaderEpoch) };
+  function endOf(topic: string, partition: number, currentLeaderEpoch: number, wantedEpoch: number) {
+    const replica = replicas.replica(topic, partition);
+    const log = isRefused(replica) ? replica : replica.logFor(currentLeaderEpoch, true);
+    if (isRefused(log)) return { partition, errorCode: log.error };
+    const { leaderEpoch, endOffset } = log.endOffsetForEpoch(wantedEpoch);
+    return { partition, errorCode: ErrorCode.NONE, leaderEpoch, endOffset };
   }
 }

@@ -3,6 +3,7 @@ import {
   DescribeLogDirsRequest,
   DescribeLogDirsResponse,
 } from '../../wire/kafka/messages/35-describe-log-dirs.ts';
+import { PartitionMap } from '../../wire/kafka/partition-map.ts';
 import type { Infer } from '../../wire/kafka/schema/index.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
 import type { LogDirDescription, LogManager } from '../log/log-manager.ts';
@@ -41,9 +42,9 @@ export function describeLogDirsHandler({ logs }: { logs: Pick<LogManager, 'descr
 /** Returns a filter, or undefined for all partitions. */
 function wantedPartitions(topics: Topics): ((log: UnifiedLog) => boolean) | undefined {
   if (topics === null) return undefined;
-  const keys = new Set<string>();
-  for (const { topic, partitions } of topics) for (const index of partitions) keys.add(`${topic}-${index}`);
-  return ({ topicPartition: { topic, partition } }) => keys.has(`${topic}-${partition}`);
+  const wanted = new PartitionMap<true>();
+  for (const { topic, partitions } of topics) for (const partition of partitions) wanted.set({ topic, partition }, true);
+  return ({ topicPartition: { topic, partition } }) => wanted.get(topic, partition) === true;
 }
 
 function describe(

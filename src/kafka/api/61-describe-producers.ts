@@ -4,8 +4,8 @@ import {
   DescribeProducersResponse,
 } from '../../wire/kafka/messages/61-describe-producers.ts';
 import { topicNameError } from '../../wire/kafka/topic-name.ts';
-import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
 import { may, type Requester } from '../authorizer/access.ts';
+import type { ActiveProducer } from '../log/common/log-types.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import { isRefused } from '../replica/partition/partition.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
@@ -14,7 +14,7 @@ import { type Handler, handler } from './common/handler.ts';
 
 export interface DescribeProducersDependencies {
   metadata: MetadataCache;
-  replicas: Pick<ReplicaManager, 'lookup'>;
+  replicas: Pick<ReplicaManager, 'replica'>;
 }
 
 /** DescribeProducers: returns the producer state of local replicas, including followers. */
@@ -26,12 +26,12 @@ export function describeProducersHandler({ metadata, replicas }: DescribeProduce
     if (metadata.image.topic(topic) !== undefined) return noError;
     return withText(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
   };
-  const describe = (topicPartition: TopicPartition) => {
-    const partition = replicas.lookup(topicPartition);
-    if (isRefused(partition)) return { ...apiError(partition.error), activeProducers: [] };
+  const describe = (topic: string, index: number) => {
+    const partition = replicas.replica(topic, index);
+    if (isRefused(partition)) return partitionResponse(index, apiError(partition.error));
     const log = partition.localLog;
-    if (log === undefined) return { ...apiError(ErrorCode.NOT_LEADER_OR_FOLLOWER), activeProducers: [] };
-    return { ...noError, activeProducers: log.activeProducers() };
+    if (log === undefined) return partitionResponse(index, apiError(ErrorCode.NOT_LEADER_OR_FOLLOWER));
+    return partitionResponse(index, noError, log.activeProducers());
   };
   return handler({
     request: DescribeProducersRequest,
@@ -43,12 +43,13 @@ export function describeProducersHandler({ metadata, replicas }: DescribeProduce
         const error = topicError(context, name);
         return {
           name,
-          partitions: partitionIndexes.map((partition) => ({
-            partitionIndex: partition,
-            ...(error === noError ? describe({ topic: name, partition }) : { ...error, activeProducers: [] }),
-          })),
+          partitions: partitionIndexes.map((index) => error === noError ? describe(name, index) : partitionResponse(index, error)),
         };
       }),
     }),
   });
+}
+
+function partitionResponse(partitionIndex: number, { errorCode, errorMessage }: ApiError, activeProducers: readonly ActiveProducer[] = []) {
+  return { partitionIndex, errorCode, errorMessage, activeProducers };
 }

@@ -78,8 +78,7 @@ function page(
     const topic = image.topic(name);
     const first = name === cursor?.topicName ? cursor.partitionIndex : 0;
     const partitions = [...(topic?.partitions.values() ?? [])]
-      .filter(({ partition }) => partition >= first)
-      .sort((a, b) => a.partition - b.partition);
+      .filter(({ partition }) => partition >= first);
     described.push({
       errorCode: topic === undefined ? missingTopicError(name) : ErrorCode.NONE,
       name,

@@ -1,6 +1,7 @@
 import type { Clock } from '../../env/clock.ts';
 import type { Random } from '../../env/random.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
+import { topicPartitionKey } from '../../wire/kafka/topic-partition.ts';
 import { ActivePartitions, type WatchPartition } from './active-partitions.ts';
 
 /** Session id of a fetch without a session. */
@@ -30,6 +31,7 @@ export interface SessionPartition {
 
 /** A partition's request, and the offsets last sent to the client. */
 interface Cached {
+  readonly key: string;
   request: SessionPartition;
   highWatermark: number;
   logStartOffset: number;
@@ -111,7 +113,7 @@ export interface OmittedPartitions {
 }
 
 function keyOf(byTopicId: boolean, { topic, topicId, partition }: PartitionName): string {
-  return `${byTopicId ? topicId : topic}:${partition}`;
+  return topicPartitionKey({ topic: byTopicId ? topicId : topic, partition });
 }
 
 function nextEpoch(epoch: number): number {
@@ -241,7 +243,9 @@ export class FetchSessions {
     const partitions = new Map<string, Cached>();
     for (const [index, partition] of request.partitions.entries()) {
       const response = responses[index];
-      partitions.set(keyOf(byTopicId, partition), {
+      const key = keyOf(byTopicId, partition);
+      partitions.set(key, {
+        key,
         request: partition,
         highWatermark:
           response === undefined || response.error !== ErrorCode.NONE ? -1 : response.highWatermark,
@@ -289,6 +293,7 @@ function updatePartitions(session: Session, request: SessionRequest, nowMs: numb
   for (const partition of request.partitions) {
     const key = keyOf(session.byTopicId, partition);
     const cached = session.partitions.get(key) ?? {
+      key,
       request: partition,
       highWatermark: -1,
       logStartOffset: -1,
@@ -358,7 +363,7 @@ function updateCached(session: Session, cached: Cached, response: SessionPartiti
   cached.logStartOffset = response.logStartOffset;
   if (response.bytes > 0) {
     // Move it to the end, so that no partition starves.
-    const key = keyOf(session.byTopicId, cached.request);
+    const { key } = cached;
     if (session.partitions.delete(key)) session.partitions.set(key, cached);
     session.active.moveToEnd(cached);
   }

@@ -124,13 +124,6 @@ const MAX_READ_AHEAD = 7;
 /** Estimated microseconds to read a partition's records from the page cache. */
 const CACHED_READ_US = 30;
 
-interface PartitionRead {
-  readonly partition: Partition;
-  readonly log: UnifiedLog;
-  readonly request: PartitionFetch;
-  readonly leaderEndOffset: number;
-}
-
 /**
  * One fetch over several partitions. Reads them, and waits in the purgatory if there is too little data.
  *
@@ -323,12 +316,8 @@ export class Fetch implements DelayedOperation {
       const { isolation, room } = this.params;
       const options = { startOffset: request.fetchOffset, maxBytes, isolation, minOneMessage, room };
       const read = this.read(log, options);
-      if (isPromise(read)) {
-        return read
-          .then((later) => this.finishLater({ partition, log, request, leaderEndOffset }, later))
-          .catch(failureOf);
-      }
-      return this.finish({ partition, log, request, leaderEndOffset }, read);
+      if (isPromise(read)) return this.finishLater(partition, request, leaderEndOffset, read);
+      return this.finish(partition, log, request, leaderEndOffset, read);
     } catch (error) {
       return failureOf(error);
     }
@@ -356,14 +345,26 @@ export class Fetch implements DelayedOperation {
   }
 
   /** The leader epoch may have changed during the disk read. */
-  private finishLater(from: PartitionRead, read: LogReadResult): PartitionFetched {
-    const { partition, request } = from;
-    const log = partition.logFor(request.currentLeaderEpoch, this.leaderOnly);
-    return isRefused(log) ? failedFetch(log.error) : this.finish({ ...from, log }, read);
+  private async finishLater(
+    partition: Partition,
+    request: PartitionFetch,
+    leaderEndOffset: number,
+    reading: Promise<LogReadResult>,
+  ): Promise<PartitionFetched> {
+    try {
+      const read = await reading;
+      const log = partition.logFor(request.currentLeaderEpoch, this.leaderOnly);
+      return isRefused(log) ? failedFetch(log.error) : this.finish(partition, log, request, leaderEndOffset, read);
+    } catch (error) {
+      return failureOf(error);
+    }
   }
 
   private finish(
-    { partition, log, request, leaderEndOffset }: PartitionRead,
+    partition: Partition,
+    log: UnifiedLog,
+    request: PartitionFetch,
+    leaderEndOffset: number,
     read: LogReadResult,
   ): PartitionFetched {
     const { replicaId, replicaEpoch, hardMaxBytes } = this.params;

@@ -48,13 +48,17 @@ export class LogDirFailures {
    * file descriptors throws KAFKA_STORAGE_ERROR but leaves the directory online. Apache takes it offline.
    */
   guardRepeatable<T>(logDir: string, what: string, action: () => T): T {
-    return this.guard(logDir, what, () => {
-      try {
-        return action();
-      } catch (error) {
-        throw toRetriableError(logDir, what, error);
-      }
-    });
+    this.check(logDir);
+    try {
+      return action();
+    } catch (error) {
+      throw this.translateRepeatable(logDir, what, error);
+    }
+  }
+
+  /** Returns the error that {@link LogDirFailures.guardRepeatable} throws. */
+  translateRepeatable(logDir: string, what: string, error: unknown): unknown {
+    return this.translate(logDir, what, toRetriableError(logDir, what, error));
   }
 
   /** See {@link LogDirFailures.guardRepeatable}. */
@@ -68,14 +72,16 @@ export class LogDirFailures {
     });
   }
 
-  private check(logDir: string): void {
+  /** Throws KAFKA_STORAGE_ERROR if the directory is offline. */
+  check(logDir: string): void {
     const earlier = this.failed.get(logDir);
     if (earlier !== undefined) {
       throw storageError(`log directory ${logDir} is offline since an earlier error: ${earlier.message}`);
     }
   }
 
-  private translate(logDir: string, what: string, error: unknown): unknown {
+  /** Returns the error to throw. A disk error takes the directory offline. */
+  translate(logDir: string, what: string, error: unknown): unknown {
     if (!isDiskError(error)) return error;
     this.fail(logDir, what, error);
     return failed(logDir, what, error);

@@ -1,5 +1,5 @@
 import { unpinned } from '../../../base/own-bytes.ts';
-import { batchesIn } from '../../../wire/kafka/records/batch.ts';
+import { batchSizeAt, lastOffsetAt } from '../segment/batch-scan.ts';
 
 /** The buffer of one or more consecutive appends (whole batches) and its position in the log. */
 export interface HotChunk {
@@ -213,14 +213,14 @@ function costOf(chunk: HotChunk): number {
 }
 
 /** Collects whole batches for one read, until a limit is reached. */
-class HotReader {
+class HotReader implements HotRead {
   private readonly options: HotReadOptions;
-  private readonly result: Buffer[] = [];
-  private bytes = 0;
-  private lastOffset: number | undefined;
-  private readonly segmentBaseOffset: number;
-  private position: number;
-  private incomplete = false;
+  private taken: Buffer[] | undefined;
+  bytes = 0;
+  lastOffset: number | undefined;
+  readonly segmentBaseOffset: number;
+  position: number;
+  firstEntryIncomplete = false;
 
   constructor(first: HotChunk, options: HotReadOptions) {
     this.options = options;
@@ -235,14 +235,11 @@ class HotReader {
       if (chunk === undefined || chunk.segmentBaseOffset !== this.segmentBaseOffset) break;
       if (!this.take(chunk, index === first)) break;
     }
-    return {
-      chunks: this.result,
-      bytes: this.bytes,
-      lastOffset: this.lastOffset,
-      segmentBaseOffset: this.segmentBaseOffset,
-      position: this.position,
-      firstEntryIncomplete: this.incomplete,
-    };
+    return this;
+  }
+
+  get chunks(): readonly Buffer[] {
+    return this.taken ?? [];
   }
 
   /** Returns false when the read is complete. */
@@ -262,33 +259,37 @@ class HotReader {
     let to = 0;
     let last: number | undefined;
     let ended = false;
-    for (const batch of batchesIn(chunk.buffer)) {
-      const { lastOffset } = batch;
+    const { buffer } = chunk;
+    for (let start = 0, end = 0; start < buffer.length; start = end) {
+      end = start + batchSizeAt(buffer, start);
+      const lastOffset = lastOffsetAt(buffer, start, end - start);
       if (lastOffset < startOffset) continue;
       if (from < 0) {
-        from = batch.start;
+        from = start;
         to = from;
         if (isFirst) this.position = chunk.position + from;
       }
       const isFirstBatch = this.bytes === 0 && to === from;
-      const tooLarge = this.bytes + batch.end - from > maxBytes && !(isFirstBatch && minOneMessage);
+      const tooLarge = this.bytes + end - from > maxBytes && !(isFirstBatch && minOneMessage);
       if (lastOffset >= limitOffset || tooLarge) {
         ended = true;
         if (tooLarge && lastOffset < limitOffset && isFirstBatch && maxBytes > 0) {
-          this.incomplete = true;
+          this.firstEntryIncomplete = true;
           to = from + maxBytes;
         }
         break;
       }
-      to = batch.end;
+      to = end;
       last = lastOffset;
     }
-    if (to > from && from >= 0) this.push(chunk.buffer.subarray(from, to), last);
+    if (to > from && from >= 0) this.push(buffer.subarray(from, to), last);
     return !ended;
   }
 
   private push(buffer: Buffer, lastOffset: number | undefined): void {
-    this.result.push(buffer);
+    // Most reads have one buffer, and a push to an empty array reserves room for 17.
+    if (this.taken === undefined) this.taken = [buffer];
+    else this.taken.push(buffer);
     this.bytes += buffer.length;
     this.lastOffset = lastOffset ?? this.lastOffset;
   }

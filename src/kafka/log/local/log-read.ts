@@ -1,11 +1,10 @@
 import type { LateBytes } from '../../../base/byte-writer.ts';
-import { readOffset } from '../../../base/int64.ts';
 import { MalformedError } from '../../../base/malformed-error.ts';
-import { BATCH_OVERHEAD, BatchField, LOG_OVERHEAD } from '../../../wire/kafka/records/batch.ts';
+import { BATCH_OVERHEAD, LOG_OVERHEAD } from '../../../wire/kafka/records/batch.ts';
 import { type FileComputation, readAt } from '../common/file-io.ts';
 import type { AbortedTransaction } from '../common/log-types.ts';
 import type { ReadRoom } from '../common/read-memory-budget.ts';
-import { headerAt, scanHeaders } from '../segment/batch-scan.ts';
+import { batchSizeAt, headerAt, lastOffsetAt, scanHeaders } from '../segment/batch-scan.ts';
 import type { LogSegment } from '../segment/segment.ts';
 import type { Segments } from '../segment/segments.ts';
 import type { AbortedTransactionEntry } from '../segment/transaction-index.ts';
@@ -141,11 +140,9 @@ function wholeBatches(
   let end = 0;
   let lastOffset: number | undefined;
   while (buffer.length - end > LOG_OVERHEAD) {
-    const size = LOG_OVERHEAD + buffer.readInt32BE(end + BatchField.length);
+    const size = batchSizeAt(buffer, end);
     if (size <= LOG_OVERHEAD || end + size > buffer.length) break;
-    const isMagic2 = size >= BATCH_OVERHEAD && buffer.readInt8(end + BatchField.magic) === 2;
-    const delta = isMagic2 ? buffer.readInt32BE(end + BatchField.lastOffsetDelta) : 0;
-    const last = readOffset(buffer, end) + delta;
+    const last = lastOffsetAt(buffer, end, size);
     if (last >= limitOffset) break;
     lastOffset = last;
     end += size;

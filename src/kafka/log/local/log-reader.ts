@@ -3,7 +3,8 @@ import type { TimeSlicer } from '../../../base/time-slicer.ts';
 import type { LeaderEpochCache } from './leader-epoch-cache.ts';
 import { offsetForTimestamp } from './offset-search.ts';
 import { type FileComputation, runBlocking, runCached } from '../common/file-io.ts';
-import { LogError } from '../common/log-error.ts';
+import type { LogDirFailures } from '../common/log-dir-failures.ts';
+import { damageAsLogError, LogError } from '../common/log-error.ts';
 import {
   type LogOffsetMetadata,
   type LogReadResult,
@@ -27,9 +28,6 @@ const EMPTY_READ: ColdRead = {
 
 export type OffsetLookup = TimestampAndOffset | undefined | Promise<TimestampAndOffset | undefined>;
 
-/** Runs file I/O only while the log is open, and converts failures to log errors. */
-type Guard = <T>(action: () => T) => T;
-
 function readsCommitted({ isolation }: ReadOptions): boolean {
   return isolation !== 'log-end';
 }
@@ -46,10 +44,12 @@ export class LogReader {
   private readonly local: LocalLog;
   private readonly hotTail: HotTail;
   private readonly offsets: LogOffsets;
-  private readonly guard: Guard;
+  private readonly failures: LogDirFailures;
+  private readonly checkOpen: () => void;
 
-  constructor(local: LocalLog, hotTail: HotTail, offsets: LogOffsets, guard: Guard) {
-    this.guard = guard;
+  constructor(local: LocalLog, hotTail: HotTail, offsets: LogOffsets, failures: LogDirFailures, checkOpen: () => void) {
+    this.failures = failures;
+    this.checkOpen = checkOpen;
     this.local = local;
     this.hotTail = hotTail;
     this.offsets = offsets;
@@ -62,18 +62,18 @@ export class LogReader {
   }
 
   read(options: ReadOptions): LogReadResult {
-    return this.guard(() => this.readHot(options) ?? runBlocking(this.readFiles(options)));
+    return this.guard(this.readHot, options) ?? this.guard(runBlocking, this.readFiles(options));
   }
 
   readSoon(options: ReadOptions): LogReadResult | Promise<LogReadResult> {
-    const hot = this.guard(() => this.readHot(options));
+    const hot = this.guard(this.readHot, options);
     if (hot !== undefined) return hot;
-    const cached = this.guard(() => runCached(this.readFiles(options)));
+    const cached = this.guard(runCached, this.readFiles(options));
     return 'result' in cached ? cached.result : this.readOffThread(options, cached.rest);
   }
 
   async readAsync(options: ReadOptions): Promise<LogReadResult> {
-    return this.guard(() => this.readHot(options)) ?? this.readOffThread(options, this.readFiles(options));
+    return this.guard(this.readHot, options) ?? this.readOffThread(options, this.readFiles(options));
   }
 
   offsetForTimestamp(timestamp: Int64, epochs: LeaderEpochCache | undefined, pace?: TimeSlicer): OffsetLookup {
@@ -86,9 +86,21 @@ export class LogReader {
       epochs,
       pace,
     });
-    const cached = this.guard(() => runCached(search));
+    const cached = this.guard(runCached, search);
     if ('result' in cached) return cached.result;
     return local.compute('look up an offset', cached.rest, async () => this.offsetForTimestamp(timestamp, epochs, pace));
+  }
+
+  /** Runs `action` only while the log is usable, and converts failures to log errors. It needs no closure. */
+  private guard<A, T>(action: (this: LogReader, argument: A) => T, argument: A): T {
+    const { failures, local } = this;
+    this.checkOpen();
+    failures.check(local.logDir);
+    try {
+      return action.call(this, argument);
+    } catch (error) {
+      throw failures.translateRepeatable(local.logDir, `read in ${local.directory}`, damageAsLogError(error));
+    }
   }
 
   private async readOffThread(

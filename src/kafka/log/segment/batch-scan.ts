@@ -1,3 +1,4 @@
+import { readOffset } from '../../../base/int64.ts';
 import {
   BATCH_OVERHEAD,
   BatchField,
@@ -95,4 +96,15 @@ export function headerAt(buffer: Buffer, at: number, leftInFile: number): Record
   if (left < (magic === 2 ? BATCH_OVERHEAD : LEGACY_HEADER_BYTES)) return undefined;
   if (length + LOG_OVERHEAD > leftInFile) return undefined;
   return new RecordBatch(buffer, at, length + LOG_OVERHEAD, magic);
+}
+
+/** The size of the batch at `at`, for loops that need no {@link RecordBatch}. */
+export function batchSizeAt(buffer: Buffer, at: number): number {
+  return LOG_OVERHEAD + buffer.readInt32BE(at + BatchField.length);
+}
+
+/** The last offset of the batch at `at`, whose `size` bytes must be in the buffer. */
+export function lastOffsetAt(buffer: Buffer, at: number, size: number): number {
+  const isMagic2 = size >= BATCH_OVERHEAD && buffer[at + BatchField.magic] === 2;
+  return readOffset(buffer, at) + (isMagic2 ? buffer.readInt32BE(at + BatchField.lastOffsetDelta) : 0);
 }

@@ -88,10 +88,8 @@ export class IndexFile {
 
   /** Returns the buffer and position of entry `index`, valid until the next call. */
   locate(index: number): { readonly buffer: Buffer; readonly at: number } {
-    assert(
-      index >= 0 && index < this.count,
-      () => `entry ${index} is out of range: ${this.file.path} has ${this.count} entries`,
-    );
+    if (!(index >= 0 && index < this.count))
+      assert(false, `entry ${index} is out of range: ${this.file.path} has ${this.count} entries`);
     if (index >= this.tailStart) return { buffer: this.tail, at: this.inTail(index) };
     this.page = this.pageOf(index);
     return { buffer: this.page.buffer, at: (index - this.page.first) * this.entryBytes };

@@ -37,7 +37,7 @@ export class TimeIndex extends AbstractIndex {
 
   /** The last entry that is not later than the target; (-1, base offset) when there is none. */
   lookup(timestamp: Int64): TimestampOffset {
-    const slot = this.file.floor(timestamp, (at) => this.entry(at).timestamp);
+    const slot = this.file.floor(timestamp, (at) => this.timestampAt(at));
     return slot < 0 ? { timestamp: -1, offset: this.baseOffset } : this.entry(slot);
   }
 
@@ -60,6 +60,11 @@ export class TimeIndex extends AbstractIndex {
   lastBefore(offset: number): TimestampOffset {
     const slot = this.slotBefore(offset);
     return slot < 0 ? { timestamp: -1, offset: this.baseOffset } : this.entry(slot);
+  }
+
+  private timestampAt(slot: number): Int64 {
+    const { buffer, at } = this.file.locate(slot);
+    return readInt64(buffer, at);
   }
 
   protected offsetAt(slot: number): number {

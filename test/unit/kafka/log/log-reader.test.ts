@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, mock } from 'node:test';
+import { TimeSlicer } from '../../../../src/base/time-slicer.ts';
+import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
 import type { ReadRoom } from '../../../../src/kafka/log/common/read-memory-budget.ts';
 import { testBatch } from '../../../support/kafka/log-batches.ts';
 import { loadedManager, logEnv } from '../../../support/kafka/log-env.ts';
@@ -7,7 +9,7 @@ import { loadedManager, logEnv } from '../../../support/kafka/log-env.ts';
 const options = { startOffset: 3, maxBytes: 2000, isolation: 'log-end', minOneMessage: true } as const;
 
 /** A log whose page cache serves the given number of reads, and then none. */
-async function logWith({ hits = 0, hotTailBytes = 0 }) {
+async function logWith({ hits = 0, hotTailBytes = 0, batches = 200 }) {
   const env = logEnv();
   const calls = { hits, blocking: 0 };
   const open = env.disk.open.bind(env.disk);
@@ -25,7 +27,7 @@ async function logWith({ hits = 0, hotTailBytes = 0 }) {
   });
   const manager = await loadedManager(env, { hotTailBytes });
   const log = manager.getOrCreate({ topic: 't', partition: 0 }, { isNew: true, topicId: undefined });
-  for (let count = 0; count < 200; count++) log.appendAsLeader(testBatch({ valueBytes: 500 }), 0);
+  for (let count = 0; count < batches; count++) log.appendAsLeader(testBatch({ valueBytes: 500 }), 0);
   await log.writes.settled();
   calls.blocking = 0;
   return { log, calls };
@@ -65,5 +67,55 @@ describe('a read that must not wait for the disk', () => {
     assert.ok(log.isHot(options));
     const { slice } = await log.readSoon({ room, ...options });
     assert.deepEqual([slice?.length, calls.blocking], [log.read(options).bytes, 0]);
+  });
+});
+
+describe('a timestamp search', () => {
+  for (const valueBytes of [200, 4000]) {
+    it(`takes one read from the page cache with values of ${valueBytes} bytes`, async () => {
+      const { log, calls } = await logWith({ batches: 0 });
+      for (let timestamp = 0; timestamp < 80; timestamp += 4)
+        log.appendAsLeader(testBatch({ count: 4, timestamp, valueBytes }), 0);
+      await log.writes.settled();
+      for (let timestamp = 0; timestamp < 80; timestamp++) {
+        calls.hits = 1;
+        assert.deepEqual(log.offsetForTimestampSoon(timestamp), { timestamp, offset: timestamp, leaderEpoch: 0 });
+      }
+    });
+  }
+
+  for (const hits of [0, Number.POSITIVE_INFINITY]) {
+    it(`finds the first match among mixed sizes and unordered timestamps, with ${hits} cached reads`, async () => {
+      const { log } = await logWith({ hits, batches: 0 });
+      const timestamps: number[] = [];
+      for (let batch = 0; batch < 60; batch++) {
+        const timestamp = 4 * batch + ((batch * 7) % 11);
+        const valueBytes = [10, 5000, 700, 3000, 5000, 20, 30_000][batch % 7] ?? 0;
+        log.appendAsLeader(testBatch({ count: 3, timestamp, valueBytes }), 0);
+        timestamps.push(timestamp, timestamp + 1, timestamp + 2);
+      }
+      await log.writes.settled();
+      log.updateHighWatermark(log.logEnd);
+      for (const start of [0, 7, 94]) {
+        log.maybeIncrementLogStartOffset(start, 'test');
+        for (let target = 0; target < 255; target++) {
+          const expected = timestamps.findIndex((timestamp, offset) => timestamp >= target && offset >= start);
+          assert.equal((await log.offsetForTimestamp(target))?.offset ?? -1, expected, `${target} from ${start}`);
+        }
+      }
+    });
+  }
+
+  it('charges decompression to the turn, and leaves a very large batch to later turns', async () => {
+    const { log } = await logWith({ hits: 100, batches: 0 });
+    for (const timestamp of [1, 3]) {
+      const record = { timestamp, key: null, value: Buffer.alloc(timestamp * 1e6) };
+      log.appendAsLeader(buildBatch([record], { compression: 'gzip' }), 0);
+      await log.writes.settled();
+      const pace = new TimeSlicer({ soon: () => undefined });
+      const found = log.offsetForTimestampSoon(timestamp, pace);
+      assert.deepEqual([pace.isSpent, found instanceof Promise], [true, timestamp === 3]);
+      assert.equal((await found)?.timestamp, timestamp);
+    }
   });
 });
