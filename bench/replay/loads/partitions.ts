@@ -91,9 +91,14 @@ const searchInLargeBatches: ReplayLoad = {
     for (let sent = 0; sent < 56; sent++) await send();
     const requests = upTo(50).map((step) => {
       const offset = (step * 997) % 2000;
-      const partitions = upTo(60).map((partitionIndex) => ({ partitionIndex, timestamp: FIRST_TIMESTAMP + offset }));
-      return connection.repeated(api.listOffsets, { replicaId: -1, topics: [{ name, partitions }] }, ({ topics }) =>
-        assert.ok(topics[0]?.partitions.every((found) => found.offset === offset)),
+      const partitions = upTo(60).map((partitionIndex) => ({
+        partitionIndex,
+        timestamp: FIRST_TIMESTAMP + offset,
+      }));
+      return connection.repeated(
+        api.listOffsets,
+        { replicaId: -1, topics: [{ name, partitions }] },
+        ({ topics }) => assert.ok(topics[0]?.partitions.every((found) => found.offset === offset)),
       );
     });
     let sent = 0;

@@ -134,7 +134,9 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
       if (magic === 2) return deliver({ session, targets, results }, context, replicaId, watch);
       return pace
         .run(convertAll(targets, results, magic), () => true)
-        .then((converted = []) => deliver({ session, targets, results: converted }, context, replicaId, watch));
+        .then((converted = []) =>
+          deliver({ session, targets, results: converted }, context, replicaId, watch),
+        );
     };
     const finishOrRepeat = (results: readonly PartitionFetched[]): Response | Promise<Response> => {
       const isFinal = omitted === undefined || results.length === 0 || isEnough(results, minBytes);
@@ -174,7 +176,11 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
   }
 
   /** `mayReplicate` is undefined for a consumer. */
-  function topicError(topic: string | undefined, context: RequestContext, mayReplicate: boolean | undefined): ErrorCode | undefined {
+  function topicError(
+    topic: string | undefined,
+    context: RequestContext,
+    mayReplicate: boolean | undefined,
+  ): ErrorCode | undefined {
     const isAllowed = mayReplicate ?? (topic === undefined || may(context, 'READ', 'TOPIC', topic));
     if (!isAllowed) return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
     if (topic === undefined) return ErrorCode.UNKNOWN_TOPIC_ID;
@@ -220,7 +226,8 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
     }
     read.results.forEach((result, index) => {
       const target = read.targets[index];
-      if (target !== undefined && isReadable(target)) replicas.counts.fetched(target.topicPartition.topic, result, replicaId >= 0);
+      if (target !== undefined && isReadable(target))
+        replicas.counts.fetched(target.topicPartition.topic, result, replicaId >= 0);
     });
     return respond(read, context, false, watch);
   }
@@ -232,11 +239,7 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
     watch?: WatchAt,
   ): Response {
     const hints = new LeaderHints(metadata, connection.listenerName, apiVersion >= LEADER_HINT_VERSION);
-    const { sessionId, included, error } = session.finish(
-      results,
-      isTrial,
-      watch,
-    );
+    const { sessionId, included, error } = session.finish(results, isTrial, watch);
     const responses: { topic: string; topicId: string; partitions: PartitionResponse[] }[] = [];
     let last: (typeof responses)[number] | undefined;
     results.forEach((result, index) => {
@@ -259,10 +262,16 @@ export function fetchHandler(dependencies: FetchDependencies): Handler {
   }
 
   /** Down-converts records for versions that do not support magic 2 or 1. */
-  function* convertAll(targets: readonly Target[], results: readonly PartitionFetched[], magic: LegacyMagic): Steps<PartitionFetched[]> {
+  function* convertAll(
+    targets: readonly Target[],
+    results: readonly PartitionFetched[],
+    magic: LegacyMagic,
+  ): Steps<PartitionFetched[]> {
     const converted: PartitionFetched[] = [];
     for (const [index, target] of targets.entries())
-      converted.push(yield* convert(target, results[index] ?? failedFetch(ErrorCode.UNKNOWN_SERVER_ERROR), magic));
+      converted.push(
+        yield* convert(target, results[index] ?? failedFetch(ErrorCode.UNKNOWN_SERVER_ERROR), magic),
+      );
     return converted;
   }
 

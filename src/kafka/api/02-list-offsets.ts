@@ -1,8 +1,8 @@
 import type { Int64 } from '../../base/int64.ts';
 import { isPromise } from '../../base/realm.ts';
-import { PartitionMap } from '../../wire/kafka/partition-map.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { ListOffsetsRequest, ListOffsetsResponse } from '../../wire/kafka/messages/02-list-offsets.ts';
+import { PartitionMap } from '../../wire/kafka/partition-map.ts';
 import { asksForEpochs, DEBUGGING_REPLICA_ID, epochsField } from '../../wire/kafka/replica-ends.ts';
 import type { Draft, Infer } from '../../wire/kafka/schema/index.ts';
 import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
@@ -58,7 +58,11 @@ export function listOffsetsHandler({ replicas, logReport }: ListOffsetsDependenc
   });
 
   /** Searches in the page cache are time-sliced, and those that wait for the disk run concurrently. */
-  async function listOffsets(request: Request, version: number, topics: Request['topics']): Promise<Response['topics']> {
+  async function listOffsets(
+    request: Request,
+    version: number,
+    topics: Readonly<Request['topics']>,
+  ): Promise<Response['topics']> {
     const { readPace } = replicas;
     const counts = version === 0 || isFreeOfDuplicates(topics) ? undefined : countPartitions(topics);
     const responses: Response['topics'][number][] = [];
@@ -68,7 +72,8 @@ export function listOffsetsHandler({ replicas, logReport }: ListOffsetsDependenc
       responses.push({ name, partitions });
       let at = 0;
       for (const query of queries) {
-        if (readPace.isSpent && readsRecords(query)) await Promise.all([readPace.nextTurn(), ...reads.splice(0)]);
+        if (readPace.isSpent && readsRecords(query))
+          await Promise.all([readPace.nextTurn(), ...reads.splice(0)]);
         const isDuplicate = counts !== undefined && counts.get(name, query.partitionIndex) !== 1;
         const response = isDuplicate
           ? withoutOffset(query, ErrorCode.INVALID_REQUEST)
@@ -88,7 +93,8 @@ export function listOffsetsHandler({ replicas, logReport }: ListOffsetsDependenc
     topic: string,
     query: PartitionRequest,
   ): PartitionResponse | Promise<PartitionResponse> {
-    if (!isKnownTimestamp(version, query.timestamp)) return withoutOffset(query, ErrorCode.UNSUPPORTED_VERSION);
+    if (!isKnownTimestamp(version, query.timestamp))
+      return withoutOffset(query, ErrorCode.UNSUPPORTED_VERSION);
     const { partitionIndex } = query;
     const partition = replicas.replica(topic, partitionIndex);
     if (isRefused(partition)) {
@@ -99,7 +105,8 @@ export function listOffsetsHandler({ replicas, logReport }: ListOffsetsDependenc
     const log = partition.logFor(query.currentLeaderEpoch, request.replicaId !== DEBUGGING_REPLICA_ID);
     if (isRefused(log)) return withoutOffset(query, log.error);
     const end = fetchableEnd(log, request);
-    const endError = request.replicaId === CONSUMER && partition.isEndUnknown ? endUnknown(version) : ErrorCode.NONE;
+    const endError =
+      request.replicaId === CONSUMER && partition.isEndUnknown ? endUnknown(version) : ErrorCode.NONE;
     if (version === 0 || query.timestamp !== ListOffsetsTimestamp.LATEST)
       return lookUp(log, query, { replicaId: request.replicaId, version, end, endError });
     if (endError !== ErrorCode.NONE) return withoutOffset(query, endError);
@@ -108,7 +115,11 @@ export function listOffsetsHandler({ replicas, logReport }: ListOffsetsDependenc
     return asksForEpochs(request) ? { ...latest, ...epochsField(log.leaderEpochs, end) } : latest;
   }
 
-  function lookUp(log: UnifiedLog, query: PartitionRequest, view: ClientView): PartitionResponse | Promise<PartitionResponse> {
+  function lookUp(
+    log: UnifiedLog,
+    query: PartitionRequest,
+    view: ClientView,
+  ): PartitionResponse | Promise<PartitionResponse> {
     try {
       if (view.version === 0) return oldStyle(log, query, view.replicaId);
       const found = log.offsetForTimestampSoon(query.timestamp, replicas.readPace);
@@ -137,7 +148,7 @@ async function store<T>(list: T[], at: number, value: Promise<T>): Promise<void>
 }
 
 /** A quick test, which also fails if a topic is listed twice or a partition number is not below 65,536. */
-function isFreeOfDuplicates(topics: Request['topics']): boolean {
+function isFreeOfDuplicates(topics: Readonly<Request['topics']>): boolean {
   const names = new Set<string>();
   // For each partition number, the last topic that listed it.
   const listedBy: number[] = [];
@@ -152,7 +163,7 @@ function isFreeOfDuplicates(topics: Request['topics']): boolean {
   return true;
 }
 
-function countPartitions(topics: Request['topics']): PartitionMap<number> {
+function countPartitions(topics: Readonly<Request['topics']>): PartitionMap<number> {
   const counts = new PartitionMap<number>();
   for (const { name: topic, partitions } of topics) {
     for (const { partitionIndex: partition } of partitions)
@@ -210,11 +221,7 @@ function failure(query: PartitionRequest, error: unknown): PartitionResponse {
 }
 
 /** Version 0 returns segment base offsets, newest first. Consumers see none above the high watermark. */
-function oldStyle(
-  log: UnifiedLog,
-  query: PartitionRequest,
-  replicaId: number,
-): PartitionResponse {
+function oldStyle(log: UnifiedLog, query: PartitionRequest, replicaId: number): PartitionResponse {
   const offsets = log.legacyOffsetsBefore(query.timestamp, query.maxNumOffsets);
   const { highWatermark } = log;
   const visible = offsets.filter((offset) => offset <= highWatermark);

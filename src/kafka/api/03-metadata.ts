@@ -11,9 +11,9 @@ import { type Handler, handler, type RequestContext } from './common/handler.ts'
 import { mutationPermit } from './quotas/mutation-permit.ts';
 import type { AutoTopicCreation } from './topics/auto-topic-creation.ts';
 import {
+  copyTopicMetadata,
   missingTopicError,
   reachableBrokers,
-  copyTopicMetadata,
   TopicMetadataCache,
 } from './topics/topic-metadata.ts';
 
@@ -104,8 +104,7 @@ function lookUp(
   const [found, missing, refused]: [TopicDraft[], string[], TopicDraft[]] = [[], [], []];
   if (topics === null || (context.apiVersion === 0 && topics.length === 0)) {
     for (const topic of image.topics()) {
-      if (may(context, 'DESCRIBE', 'TOPIC', topic.name, 'allowed'))
-        found.push(describe(topic));
+      if (may(context, 'DESCRIBE', 'TOPIC', topic.name, 'allowed')) found.push(describe(topic));
     }
     return { found, missing, refused };
   }

@@ -25,7 +25,10 @@ export function offsetForLeaderEpochHandler({
         return {
           topic,
           partitions: partitions.map(({ partition, currentLeaderEpoch, leaderEpoch }) =>
- isAllowed ? endOf(topic, partition, currentLeaderEpoch, leaderEpoch) : { partition, errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }),
+            isAllowed
+              ? endOf(topic, partition, currentLeaderEpoch, leaderEpoch)
+              : { partition, errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED },
+          ),
         };
       });
       return { topics };

@@ -43,7 +43,8 @@ export function describeLogDirsHandler({ logs }: { logs: Pick<LogManager, 'descr
 function wantedPartitions(topics: Topics): ((log: UnifiedLog) => boolean) | undefined {
   if (topics === null) return undefined;
   const wanted = new PartitionMap<true>();
-  for (const { topic, partitions } of topics) for (const partition of partitions) wanted.set({ topic, partition }, true);
+  for (const { topic, partitions } of topics)
+    for (const partition of partitions) wanted.set({ topic, partition }, true);
   return ({ topicPartition: { topic, partition } }) => wanted.get(topic, partition) === true;
 }
 

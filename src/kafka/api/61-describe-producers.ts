@@ -43,13 +43,19 @@ export function describeProducersHandler({ metadata, replicas }: DescribeProduce
         const error = topicError(context, name);
         return {
           name,
-          partitions: partitionIndexes.map((index) => error === noError ? describe(name, index) : partitionResponse(index, error)),
+          partitions: partitionIndexes.map((index) =>
+            error === noError ? describe(name, index) : partitionResponse(index, error),
+          ),
         };
       }),
     }),
   });
 }
 
-function partitionResponse(partitionIndex: number, { errorCode, errorMessage }: ApiError, activeProducers: readonly ActiveProducer[] = []) {
+function partitionResponse(
+  partitionIndex: number,
+  { errorCode, errorMessage }: ApiError,
+  activeProducers: readonly ActiveProducer[] = [],
+) {
   return { partitionIndex, errorCode, errorMessage, activeProducers };
 }

@@ -77,8 +77,7 @@ function page(
     if (left === 0) return { described, nextCursor: { topicName: name, partitionIndex: 0 } };
     const topic = image.topic(name);
     const first = name === cursor?.topicName ? cursor.partitionIndex : 0;
-    const partitions = [...(topic?.partitions.values() ?? [])]
-      .filter(({ partition }) => partition >= first);
+    const partitions = [...(topic?.partitions.values() ?? [])].filter(({ partition }) => partition >= first);
     described.push({
       errorCode: topic === undefined ? missingTopicError(name) : ErrorCode.NONE,
       name,

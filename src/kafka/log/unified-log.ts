@@ -90,7 +90,9 @@ export class UnifiedLog {
     this.writes = this.local.writes;
     this.bounds = new LogOffsets(this.local, this.producers, loaded.logStartOffset);
     this.planner = new TruncationPlanner(this.local, this.producers, this.bounds);
-    this.reader = new LogReader(this.local, this.hotTail, this.bounds, context.failures, () => this.checkOpen());
+    this.reader = new LogReader(this.local, this.hotTail, this.bounds, context.failures, () =>
+      this.checkOpen(),
+    );
     this.cleanable = new CleanableLog({
       local: this.local,
       offsets: this.bounds,

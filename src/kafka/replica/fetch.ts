@@ -354,7 +354,9 @@ export class Fetch implements DelayedOperation {
     try {
       const read = await reading;
       const log = partition.logFor(request.currentLeaderEpoch, this.leaderOnly);
-      return isRefused(log) ? failedFetch(log.error) : this.finish(partition, log, request, leaderEndOffset, read);
+      return isRefused(log)
+        ? failedFetch(log.error)
+        : this.finish(partition, log, request, leaderEndOffset, read);
     } catch (error) {
       return failureOf(error);
     }

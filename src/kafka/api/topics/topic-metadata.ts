@@ -103,8 +103,7 @@ function partitionMetadata(
   options: ViewOptions,
 ): PartitionDraft {
   const reachable = (id: number) => endpointOf(image.broker(id), options.listenerName) !== undefined;
-  const shown = (ids: readonly number[]) =>
-    options.errorUnavailableEndpoints ? ids.filter(reachable) : ids;
+  const shown = (ids: readonly number[]) => (options.errorUnavailableEndpoints ? ids.filter(reachable) : ids);
   const replicaNodes = shown(partition.replicas);
   const isrNodes = shown(partition.isr);
   const leaderId = reachableLeader(image, partition, options.listenerName);

@@ -1,7 +1,5 @@
 import type { Int64 } from '../../../base/int64.ts';
 import type { TimeSlicer } from '../../../base/time-slicer.ts';
-import type { LeaderEpochCache } from './leader-epoch-cache.ts';
-import { offsetForTimestamp } from './offset-search.ts';
 import { type FileComputation, runBlocking, runCached } from '../common/file-io.ts';
 import type { LogDirFailures } from '../common/log-dir-failures.ts';
 import { damageAsLogError, LogError } from '../common/log-error.ts';
@@ -13,9 +11,11 @@ import {
   type TimestampAndOffset,
 } from '../common/log-types.ts';
 import type { HotTail } from './hot-tail.ts';
+import type { LeaderEpochCache } from './leader-epoch-cache.ts';
 import type { LocalLog } from './local-log.ts';
 import type { LogOffsets } from './log-offsets.ts';
 import { type ColdRead, collectAborted, readCold } from './log-read.ts';
+import { offsetForTimestamp } from './offset-search.ts';
 
 const EMPTY_READ: ColdRead = {
   chunks: [],
@@ -47,7 +47,13 @@ export class LogReader {
   private readonly failures: LogDirFailures;
   private readonly checkOpen: () => void;
 
-  constructor(local: LocalLog, hotTail: HotTail, offsets: LogOffsets, failures: LogDirFailures, checkOpen: () => void) {
+  constructor(
+    local: LocalLog,
+    hotTail: HotTail,
+    offsets: LogOffsets,
+    failures: LogDirFailures,
+    checkOpen: () => void,
+  ) {
     this.failures = failures;
     this.checkOpen = checkOpen;
     this.local = local;
@@ -62,7 +68,7 @@ export class LogReader {
   }
 
   read(options: ReadOptions): LogReadResult {
-    return this.guard(this.readHot, options) ?? this.guard(runBlocking, this.readFiles(options));
+    return this.guard(() => this.readHot(options) ?? runBlocking(this.readFiles(options)), undefined);
   }
 
   readSoon(options: ReadOptions): LogReadResult | Promise<LogReadResult> {
@@ -76,7 +82,11 @@ export class LogReader {
     return this.guard(this.readHot, options) ?? this.readOffThread(options, this.readFiles(options));
   }
 
-  offsetForTimestamp(timestamp: Int64, epochs: LeaderEpochCache | undefined, pace?: TimeSlicer): OffsetLookup {
+  offsetForTimestamp(
+    timestamp: Int64,
+    epochs: LeaderEpochCache | undefined,
+    pace?: TimeSlicer,
+  ): OffsetLookup {
     const { local } = this;
     const search = offsetForTimestamp(timestamp, {
       segments: local.segments,
@@ -88,7 +98,9 @@ export class LogReader {
     });
     const cached = this.guard(runCached, search);
     if ('result' in cached) return cached.result;
-    return local.compute('look up an offset', cached.rest, async () => this.offsetForTimestamp(timestamp, epochs, pace));
+    return local.compute('look up an offset', cached.rest, async () =>
+      this.offsetForTimestamp(timestamp, epochs, pace),
+    );
   }
 
   /** Runs `action` only while the log is usable, and converts failures to log errors. It needs no closure. */

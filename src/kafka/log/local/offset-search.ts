@@ -1,8 +1,8 @@
 import { addInt64, type Int64 } from '../../../base/int64.ts';
 import { MalformedError } from '../../../base/malformed-error.ts';
 import type { TimeSlicer } from '../../../base/time-slicer.ts';
-import { RecordScanner } from '../../../wire/kafka/records/record-scanner.ts';
 import { batchAt, type RecordBatch } from '../../../wire/kafka/records/batch.ts';
+import { RecordScanner } from '../../../wire/kafka/records/record-scanner.ts';
 import { readBatch } from '../../../wire/kafka/records/records.ts';
 import { scanRecords, smallBody } from '../../../wire/kafka/records/scan-records.ts';
 import { type FileComputation, MAX_CACHED_BYTES, type ReadableFile, yieldTurn } from '../common/file-io.ts';
@@ -37,12 +37,21 @@ export interface OffsetSearchScope {
  * Looks up a timestamp or one of {@link ListOffsetsTimestamp}. Returns undefined if all records are older.
  * Throws UNSUPPORTED_FOR_MESSAGE_FORMAT for a timestamp in a magic 0 log.
  */
-export function* offsetForTimestamp(
+export function offsetForTimestamp(
+  timestamp: Int64,
+  scope: OffsetSearchScope,
+): FileComputation<TimestampAndOffset | undefined> {
+  return timestamp >= 0 && scope.messageFormatMagic > 0
+    ? searchByTimestamp(timestamp, scope)
+    : lookUpSpecial(timestamp, scope);
+}
+
+function* lookUpSpecial(
   timestamp: Int64,
   scope: OffsetSearchScope,
 ): FileComputation<TimestampAndOffset | undefined> {
   const { EARLIEST, EARLIEST_LOCAL, LATEST, LATEST_TIERED, MAX_TIMESTAMP } = ListOffsetsTimestamp;
-  const { segments, epochs, logStartOffset, logEndOffset } = scope;
+  const { epochs, logStartOffset, logEndOffset } = scope;
   if (scope.messageFormatMagic === 0 && timestamp !== EARLIEST && timestamp !== LATEST) {
     throw new LogError('UNSUPPORTED_FOR_MESSAGE_FORMAT', 'records of format 0 have no timestamps to search');
   }
@@ -77,7 +86,8 @@ function* searchByTimestamp(
   for (; segment !== undefined; segment = segments.higher(segment.baseOffset)) {
     if (segment.largestTimestampMs < timestamp) continue;
     const { timeIndex } = segment;
-    const entry = yield* timeIndex.file.paged(() => timeIndex.lookup(timestamp));
+    const lookUp = () => timeIndex.lookup(timestamp);
+    const entry = timeIndex.file.isInMemory ? lookUp() : yield* timeIndex.file.paged(lookUp);
     const isOlder = entry.timestamp >= 0 && entry.timestamp < timestamp;
     const from = Math.max(isOlder ? entry.offset + 1 : entry.offset, startOffset);
     const found = yield* searchSegment(segment, from, { timestamp, startOffset, isExact: false, pace });
@@ -87,7 +97,10 @@ function* searchByTimestamp(
 }
 
 /** The first record with the latest timestamp of the log. */
-function* searchMaxTimestamp({ segments, pace }: OffsetSearchScope): FileComputation<TimestampAndOffset | undefined> {
+function* searchMaxTimestamp({
+  segments,
+  pace,
+}: OffsetSearchScope): FileComputation<TimestampAndOffset | undefined> {
   let latest: LogSegment | undefined;
   for (const segment of segments.all) {
     const largest = segment.largestTimestampAndOffset.timestamp;
@@ -119,13 +132,17 @@ function* searchSegment(
 ): FileComputation<TimestampAndOffset | undefined> {
   const { offsetIndex, records: file, cuts } = segment;
   search.pace?.spend(SEARCH_US);
-  const { earliest, latest, end } = yield* offsetIndex.file.paged(() => offsetIndex.boundsOf(from, segment.sizeBytes));
+  const lookUp = () => offsetIndex.boundsOf(from, segment.sizeBytes);
+  const { earliest, latest, end } = offsetIndex.file.isInMemory
+    ? lookUp()
+    : yield* offsetIndex.file.paged(lookUp);
   const skipsBatch = latest - earliest > LARGE_BATCH_BYTES && latest < end && from > segment.baseOffset;
   const position = skipsBatch ? latest : earliest;
   const length = end - position;
   if (position >= 0 && length > 0 && length <= MAX_CACHED_BYTES) {
     const bytes = yield { file, position, length, isGlance: true };
-    const found = segment.cuts === cuts ? searchBytes(bytes, skipsBatch ? from : undefined, search) : undefined;
+    const found =
+      segment.cuts === cuts ? searchBytes(bytes, skipsBatch ? from : undefined, search) : undefined;
     if (found !== undefined) return found;
   }
   return yield* scanSegment(segment, earliest, search);
@@ -135,11 +152,19 @@ function* searchSegment(
  * Searches the first matching batch, if that is quick. The bytes must begin at or below `maxBaseOffset`. Returns
  * undefined in all other cases, which {@link scanSegment} decides. It also reports corruption.
  */
-function searchBytes(bytes: Buffer, maxBaseOffset: number | undefined, search: Search): TimestampAndOffset | undefined {
+function searchBytes(
+  bytes: Buffer,
+  maxBaseOffset: number | undefined,
+  search: Search,
+): TimestampAndOffset | undefined {
   try {
     let batch = batchAt(bytes, 0);
-    if (batch === undefined || (maxBaseOffset !== undefined && batch.baseOffset > maxBaseOffset)) return undefined;
-    while (batch !== undefined && !(matches(search, batch.maxTimestamp) && batch.lastOffset >= search.startOffset))
+    if (batch === undefined || (maxBaseOffset !== undefined && batch.baseOffset > maxBaseOffset))
+      return undefined;
+    while (
+      batch !== undefined &&
+      !(matches(search, batch.maxTimestamp) && batch.lastOffset >= search.startOffset)
+    )
       batch = batchAt(bytes, batch.end);
     return batch?.magic === 2 ? searchSmallBatch(batch, search) : undefined;
   } catch (error) {
@@ -158,9 +183,18 @@ function searchSmallBatch(batch: RecordBatch, search: Search): TimestampAndOffse
   const { baseOffset, baseTimestamp, leaderEpoch } = batch;
   const count = batch.count ?? 0;
   const scanner = new RecordScanner(body, count);
-  search.pace?.spend(count / RECORDS_PER_US + (batch.isCompressed ? body.length / DECOMPRESSED_BYTES_PER_US : 0));
+  search.pace?.spend(
+    count / RECORDS_PER_US + (batch.isCompressed ? body.length / DECOMPRESSED_BYTES_PER_US : 0),
+  );
   const appendTime = batch.timestampType === 'LogAppendTime' ? batch.maxTimestamp : undefined;
+  // Comparing small deltas saves a boxed sum for each record.
+  const hasDelta = appendTime === undefined && typeof baseTimestamp === 'number' && baseTimestamp >= 0;
+  const minDelta =
+    hasDelta && typeof search.timestamp === 'number'
+      ? search.timestamp - baseTimestamp
+      : Number.NEGATIVE_INFINITY;
   while (scanner.next()) {
+    if (scanner.timestampDelta < minDelta) continue;
     const timestamp = appendTime ?? addInt64(baseTimestamp, scanner.timestampDelta);
     const offset = baseOffset + scanner.offsetDelta;
     if (matches(search, timestamp) && offset >= search.startOffset) return { timestamp, offset, leaderEpoch };
@@ -169,7 +203,11 @@ function searchSmallBatch(batch: RecordBatch, search: Search): TimestampAndOffse
 }
 
 /** Searches batches of any size and format, from a position to the end of the segment. */
-function* scanSegment(segment: LogSegment, from: number, search: Search): FileComputation<TimestampAndOffset | undefined> {
+function* scanSegment(
+  segment: LogSegment,
+  from: number,
+  search: Search,
+): FileComputation<TimestampAndOffset | undefined> {
   for (let position = from; ; ) {
     const batch = yield* findBatch(segment, position, (each) => matches(search, each.maxTimestamp));
     if (batch === undefined) return undefined;

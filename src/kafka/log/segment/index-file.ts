@@ -86,6 +86,11 @@ export class IndexFile {
     return this.count;
   }
 
+  /** No lookup reads the file, so none needs {@link IndexFile.paged}. */
+  get isInMemory(): boolean {
+    return this.tailStart === 0;
+  }
+
   /** Returns the buffer and position of entry `index`, valid until the next call. */
   locate(index: number): { readonly buffer: Buffer; readonly at: number } {
     if (!(index >= 0 && index < this.count))

@@ -10,7 +10,12 @@ import type { Infer } from '../../../../src/wire/kafka/schema/index.ts';
 import { requestContext } from '../../../support/kafka/call-handler.ts';
 
 function broker(id: number, ...listeners: string[]) {
-  const endpoints = listeners.map((listenerName) => ({ listenerName, securityProtocol: 'PLAINTEXT', host: 'h', port: id }));
+  const endpoints = listeners.map((listenerName) => ({
+    listenerName,
+    securityProtocol: 'PLAINTEXT',
+    host: 'h',
+    port: id,
+  }));
   return { id, epoch: 1, rack: null, endpoints };
 }
 
@@ -24,7 +29,13 @@ function cluster() {
   metadata.apply({ brokers: [broker(1, 'A', 'B'), broker(2, 'A')], partitions: [ledBy(1)] });
   const autoTopicCreation = { create: () => assert.fail('no topic is missing') };
   const newHandler = (hasInterceptors = false) =>
-    metadataHandler({ metadata, clusterId: 'c', autoTopicCreation, autoCreateTopicsEnable: () => false, hasInterceptors });
+    metadataHandler({
+      metadata,
+      clusterId: 'c',
+      autoTopicCreation,
+      autoCreateTopicsEnable: () => false,
+      hasInterceptors,
+    });
   return { metadata, newHandler };
 }
 
@@ -42,7 +53,9 @@ describe('cached topic metadata', () => {
     const { metadata, newHandler } = cluster();
     const handler = newHandler();
     const clients = ['A', 'B'].flatMap((listener) =>
-      [undefined, [], ['DESCRIBE'], ['DESCRIBE', 'READ']].map((operations) => [listener, operations] as const),
+      [undefined, [], ['DESCRIBE'], ['DESCRIBE', 'READ']].map(
+        (operations) => [listener, operations] as const,
+      ),
     );
     for (const change of [
       {},
@@ -67,8 +80,14 @@ describe('cached topic metadata', () => {
     const { metadata, newHandler } = cluster();
     const handler = newHandler();
     const [before] = respond(handler).topics;
-    metadata.apply({ brokers: [...metadata.image.brokers.values()], partitions: [{ ...ledBy(1), topic: 'u' }] });
-    assert.equal(respond(handler).topics.find(({ name }) => name === 't'), before);
+    metadata.apply({
+      brokers: [...metadata.image.brokers.values()],
+      partitions: [{ ...ledBy(1), topic: 'u' }],
+    });
+    assert.equal(
+      respond(handler).topics.find(({ name }) => name === 't'),
+      before,
+    );
   });
 
   it('lets an interceptor change one response in place', () => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it, mock } from 'node:test';
 import { TimeSlicer } from '../../../../src/base/time-slicer.ts';
-import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
 import type { ReadRoom } from '../../../../src/kafka/log/common/read-memory-budget.ts';
+import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
 import { testBatch } from '../../../support/kafka/log-batches.ts';
 import { loadedManager, logEnv } from '../../../support/kafka/log-env.ts';
 
@@ -79,7 +79,11 @@ describe('a timestamp search', () => {
       await log.writes.settled();
       for (let timestamp = 0; timestamp < 80; timestamp++) {
         calls.hits = 1;
-        assert.deepEqual(log.offsetForTimestampSoon(timestamp), { timestamp, offset: timestamp, leaderEpoch: 0 });
+        assert.deepEqual(log.offsetForTimestampSoon(timestamp), {
+          timestamp,
+          offset: timestamp,
+          leaderEpoch: 0,
+        });
       }
     });
   }
@@ -99,8 +103,14 @@ describe('a timestamp search', () => {
       for (const start of [0, 7, 94]) {
         log.maybeIncrementLogStartOffset(start, 'test');
         for (let target = 0; target < 255; target++) {
-          const expected = timestamps.findIndex((timestamp, offset) => timestamp >= target && offset >= start);
-          assert.equal((await log.offsetForTimestamp(target))?.offset ?? -1, expected, `${target} from ${start}`);
+          const expected = timestamps.findIndex(
+            (timestamp, offset) => timestamp >= target && offset >= start,
+          );
+          assert.equal(
+            (await log.offsetForTimestamp(target))?.offset ?? -1,
+            expected,
+            `${target} from ${start}`,
+          );
         }
       }
     });
