@@ -1,7 +1,7 @@
 import type { Random } from '../../../env/random.ts';
 import { backoffMs } from '../cluster/backoff.ts';
 import type { AssignedPartition } from '../consumer/state/assigned-partition.ts';
-import { batchOf } from '../consumer/state/consumer-record.ts';
+import { batchOf, type ReceivedRecord } from '../consumer/state/consumer-record.ts';
 import type { Call } from './call.ts';
 import type { ConsumerInternals } from './consumer-internals.ts';
 import { DeadLetterWriter } from './dead-letter-writer.ts';
@@ -22,11 +22,11 @@ export function byRecord<K, V>(
 ): Handle<K, V> {
   checkHandler(handler);
   const { traces } = context;
-  return (records, _partition, call) => {
-    const record = records[0];
-    if (!traces.tracesHandlers) return call.invoke(handler, record);
-    return traces.processed({ record }, () => call.invoke(handler, record));
-  };
+  // A separate function, so that calls without tracing allocate nothing for its closure.
+  const traced = (record: ReceivedRecord<K, V>, call: Call): unknown =>
+    traces.processed({ record }, () => call.invoke(handler, record));
+  return (records, _partition, call) =>
+    traces.tracesHandlers ? traced(records[0], call) : call.invoke(handler, records[0]);
 }
 
 export function byBatch<K, V>(

@@ -23,15 +23,17 @@ export class BacklogQueue<K, V> {
 
   /**
    * Picks the backlog with the fewest running calls, so that a slow partition cannot take all of them. Removes
-   * backlogs without a job to start.
+   * candidates without a job to start.
    */
   pick(): Backlog<K, V> | undefined {
     let best: Backlog<K, V> | undefined;
     for (let backlog = this.first; backlog !== undefined; ) {
       const { behind } = backlog;
-      if (backlog.next === undefined) this.remove(backlog);
-      else if (backlog.calls.length === 0) return backlog;
-      else if (best === undefined || backlog.calls.length < best.calls.length) best = backlog;
+      if (best === undefined || backlog.calls.length < best.calls.length) {
+        if (backlog.next === undefined) this.remove(backlog);
+        else if (backlog.calls.length === 0) return backlog;
+        else best = backlog;
+      }
       backlog = behind;
     }
     return best;

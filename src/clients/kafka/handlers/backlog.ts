@@ -1,10 +1,10 @@
-import { Heap } from '../../../base/heap.ts';
 import type { Timers } from '../../../env/timers.ts';
 import { originalBytes } from '../consumer/fetch/original-bytes.ts';
 import type { AssignedPartition } from '../consumer/state/assigned-partition.ts';
 import type { ReceivedRecord } from '../consumer/state/consumer-record.ts';
 import { Call } from './call.ts';
 import { Job } from './job.ts';
+import { ReadyJobs } from './ready-jobs.ts';
 import type { RunSettings } from './settings.ts';
 
 export interface BacklogPorts {
@@ -40,7 +40,7 @@ export class Backlog<K, V> {
    * Jobs that can start, oldest first. This advances the committed offset, and a busy key does not queue
    * behind all others.
    */
-  private readonly ready = new Heap<Job<K, V>>((a, b) => a.offset < b.offset);
+  private readonly ready = new ReadyJobs<K, V>();
   /** The batch that still accepts records, until it is full or starts. */
   private open: Job<K, V> | undefined;
   private readonly resting = new Set<Job<K, V>>();
@@ -67,7 +67,7 @@ export class Backlog<K, V> {
     this.followPosition();
     let job = this.ready.peek();
     for (; job?.isDone === true; job = this.ready.peek()) {
-      this.ready.pop();
+      this.ready.remove(job);
       this.leaveLane(job);
     }
     if (job === undefined || job.offset > this.limit || this.partition.paused) return undefined;
@@ -110,7 +110,7 @@ export class Backlog<K, V> {
 
   /** Starts the job that {@link next} returned. */
   begin(job: Job<K, V>, call: Call, nowMs: number): void {
-    this.ready.pop();
+    this.ready.remove(job);
     if (job === this.open) this.open = undefined;
     job.sinceMs ??= nowMs;
     if (job.offset > this.lastBegun) this.lastBegun = job.offset;

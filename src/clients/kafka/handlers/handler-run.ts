@@ -43,6 +43,8 @@ export class HandlerRun<K, V> implements Run, ActiveHandlers, Caller {
   private stopped: Promise<void> | undefined;
   private failure: Failure | undefined;
   private finishing = 0;
+  /** The byte limit of each backlog. It depends on the number of assigned partitions. */
+  private maxBytes = 0;
   private isAbandoned = false;
   private turnEndMs: number | undefined;
 
@@ -128,6 +130,8 @@ export class HandlerRun<K, V> implements Run, ActiveHandlers, Caller {
 
   /** Reacts to any change of records, assignment, positions, pauses or time. */
   private update(): void {
+    const { settings, subscription } = this.feed.context;
+    this.maxBytes = Math.max(2 * settings.maxPartitionFetchBytes, settings.fetchMaxBytes / subscription.size);
     for (const backlog of this.backlogs.values()) {
       if (!backlog.partition.gone) {
         if (backlog.next !== undefined) this.line.add(backlog);
@@ -155,7 +159,6 @@ export class HandlerRun<K, V> implements Run, ActiveHandlers, Caller {
     // Wait during a turn, because listeners may seek before the first record. Retained partitions continue
     // while others are being finished.
     if (this.isStopping || (feed.reader.turning !== undefined && this.finishing === 0)) return;
-    const maxBytes = this.maxBytes;
     let backlog: Backlog<K, V> | undefined;
     try {
       for (
@@ -168,18 +171,13 @@ export class HandlerRun<K, V> implements Run, ActiveHandlers, Caller {
           this.line.add(backlog);
         }
         backlog.add(record);
-        if (backlog.isFull(maxBytes)) backlog.partition.isHeld = true;
+        if (backlog.isFull(this.maxBytes)) backlog.partition.isHeld = true;
       }
     } catch (error) {
       this.failure ??= { error };
       // Finish the records already read, or the next run would also hit this error before handling any.
       void this.windDown('read');
     }
-  }
-
-  private get maxBytes(): number {
-    const { settings, subscription } = this.feed.context;
-    return Math.max(2 * settings.maxPartitionFetchBytes, settings.fetchMaxBytes / subscription.size);
   }
 
   /** Resumes a held partition once its backlog has capacity again, and returns true in that case. */

@@ -15,9 +15,10 @@ export class Job<K, V> implements Unfinished {
   readonly lane: string | undefined;
   /** The partition's `handedBytes` when the job was created. */
   readonly bytesBefore: number;
-  /** The next job of the same partition, and of the same lane. */
+  /** The next job of the same partition, of the same lane, and in the list of `ReadyJobs`. */
   next: Job<K, V> | undefined;
   nextInLane: Job<K, V> | undefined;
+  nextReady: Job<K, V> | undefined;
   /** Runs while the job gathers records or backs off. */
   timer: Timer | undefined;
   sinceMs: number | undefined;
