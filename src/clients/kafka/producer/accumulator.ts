@@ -108,6 +108,7 @@ export class Accumulator {
   private readonly format: BatchFormat;
   private readonly options: AccumulatorOptions;
   private readonly topics = new Map<string, TopicQueues>();
+  private lastTopic: TopicQueues | undefined;
   private readonly spare: Buffer[] = [];
   private usedBytes = 0;
   /** The number of records that are queued or in flight. */
@@ -126,7 +127,7 @@ export class Accumulator {
   }
 
   hasTopic(name: string): boolean {
-    return this.topics.has(name);
+    return this.topic(name) !== undefined;
   }
 
   get topicNames(): Iterable<string> {
@@ -134,12 +135,12 @@ export class Accumulator {
   }
 
   partitionCount(name: string): number {
-    return this.topics.get(name)?.info.partitions.length ?? 0;
+    return this.topic(name)?.info.partitions.length ?? 0;
   }
 
   /** Adds or updates a topic's metadata. */
   setTopic(info: TopicInfo): void {
-    const known = this.topics.get(info.name);
+    const known = this.topic(info.name);
     if (known === undefined) {
       const { settings, random } = this.options;
       this.topics.set(info.name, new TopicQueues(info, createPartitioner(settings, random)));
@@ -154,21 +155,17 @@ export class Accumulator {
    * buffer is full. The topic must be known. Throws errors of a custom partitioner.
    */
   append(record: PreparedRecord): PartitionQueue | undefined {
-    const topic = this.topics.get(record.topic);
+    const topic = this.topic(record.topic);
     if (topic === undefined) return undefined;
     const isChosen = record.partition < 0;
     if (isChosen) record.partition = topic.partitioner.choose(record, topic);
     const queue = topic.queue(record.partition);
     const { last } = queue;
-    let batch = last;
-    if (last === undefined || !this.hasRoom(last, record, topic)) {
-      batch = this.begin(queue, record);
-      if (batch === undefined) {
-        if (isChosen) record.partition = -1;
-        return undefined;
-      }
+    const batch = last !== undefined && this.hasRoom(last, record, topic) ? last : this.begin(queue, record);
+    if (batch === undefined) {
+      if (isChosen) record.partition = -1;
+      return undefined;
     }
-    if (batch === undefined) return undefined;
     batch.append(record);
     this.records++;
     this.account(batch);
@@ -183,7 +180,7 @@ export class Accumulator {
     const { first } = queue;
     if (first === undefined) return false;
     if (queue.batches.length > 1 || first.isSealed) return true;
-    const topic = this.topics.get(queue.topic);
+    const topic = this.topic(queue.topic);
     return topic !== undefined && this.isFull(first, topic);
   }
 
@@ -195,7 +192,7 @@ export class Accumulator {
     if (queue.batches.length > 0) this.active.add(queue);
     if (batch !== undefined && !batch.isSealed) {
       batch.seal();
-      this.topics.get(queue.topic)?.ratioOf(batch).observe(batch.uncompressedBytes, batch.sizeBytes);
+      this.topic(queue.topic)?.ratioOf(batch).observe(batch.uncompressedBytes, batch.sizeBytes);
     }
     return batch;
   }
@@ -213,7 +210,7 @@ export class Accumulator {
 
   /** Replaces a batch that the broker rejected as too large by smaller ones. */
   split(queue: PartitionQueue, big: ProducerBatch): void {
-    const topic = this.topics.get(queue.topic);
+    const topic = this.topic(queue.topic);
     topic?.ratioOf(big).reset(big.sizeBytes / big.uncompressedBytes);
     const target = big.isSplit
       ? Math.max(BATCH_OVERHEAD + big.maxRecordBytes, Math.ceil(big.uncompressedBytes / 2))
@@ -283,7 +280,13 @@ export class Accumulator {
   }
 
   queueOf(topic: string, partition: number): PartitionQueue | undefined {
-    return this.topics.get(topic)?.queue(partition);
+    return this.topic(topic)?.queue(partition);
+  }
+
+  /** Each record needs its topic several times, and usually has the topic of the previous record. */
+  private topic(name: string): TopicQueues | undefined {
+    if (this.lastTopic?.info.name !== name) this.lastTopic = this.topics.get(name);
+    return this.lastTopic;
   }
 
   private begin(queue: PartitionQueue, record: PreparedRecord): ProducerBatch | undefined {

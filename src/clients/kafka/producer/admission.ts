@@ -68,7 +68,7 @@ export class Admission {
   }
 
   admit(record: PreparedRecord, signal?: AbortSignal): void {
-    if (!this.isKnown(record) || this.forTopic.has(record.topic)) {
+    if (!this.isKnown(record) || (this.forTopic.size > 0 && this.forTopic.has(record.topic))) {
       this.waitForTopic(this.waiting(record, signal));
     } else if (this.forMemory.length > 0 || !this.append(record)) {
       this.forMemory.push(this.waiting(record, signal));

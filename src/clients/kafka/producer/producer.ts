@@ -211,7 +211,8 @@ export class Producer<K = Sendable, V = Sendable> implements AsyncDisposable {
       }
       const many = new ManyReceipt(list.length, resolve, reject);
       const receipt = outcomes === undefined ? many : noting(many, outcomes);
-      for (const [slot, record] of list.entries()) this.enqueue(record, receipt, slot, options);
+      let slot = 0;
+      for (const record of list) this.enqueue(record, receipt, slot++, options);
     });
     return signal === undefined ? promise : unlessAborted(promise, signal);
   }

@@ -349,10 +349,10 @@ export class Sender {
   }
 
   private complete(queue: PartitionQueue, batch: ProducerBatch, outcome: ProduceOutcome): void {
-    const { accumulator, state, metrics } = this.options;
+    const { accumulator, state, metrics, settings } = this.options;
     state?.acknowledged(queue, batch, outcome.baseOffset);
-    // After a retry, an earlier request may still refer to the buffer.
-    const isMemoryFree = batch.attempts === 1 && !batch.isDone;
+    // After a retry, an earlier request may still refer to the buffer. With acks 0, this request may.
+    const isMemoryFree = batch.attempts === 1 && !batch.isDone && settings.acks !== 0;
     if (batch.acknowledge(outcome.baseOffset, outcome.logAppendTimeMs)) metrics.acknowledged(batch);
     accumulator.release(batch, isMemoryFree);
   }

@@ -59,6 +59,17 @@ async function withProducer<K, V>(
 const texts = (records: readonly LogRecord[]) => records.map(({ value }) => String(value));
 
 describe('a producer', () => {
+  it('with acks 0 does not reuse a buffer that the connection has yet to send', async () => {
+    await tell(async ({ env, read }) => {
+      const values = [...'abcdefghijklmnopqrst'].map((letter) => letter.repeat(16_000));
+      await withProducer(env, { acks: 0, bufferBytes: 40_000 }, async (producer) => {
+        await producer.sendMany(values.map((value) => ({ topic: 'orders', value })));
+        await new Promise<void>((resolve) => env.timers.after(1000, resolve));
+      });
+      assert.ok(texts(await read('orders')).join() === values.join());
+    });
+  });
+
   it('sends to an auto-created topic, and returns the position', async () => {
     await tell(async ({ env, read }) => {
       await withProducer(env, {}, async (producer) => {

@@ -139,6 +139,7 @@ function headerBytes(headers: HeadersInput): readonly RecordHeaderBytes[] {
 }
 
 function sizeOf(headers: readonly RecordHeaderBytes[]): number {
+  if (headers.length === 0) return 0;
   let bytes = 0;
   for (const { key, value } of headers) {
     bytes += HEADER_OVERHEAD_BYTES + Buffer.byteLength(key, 'utf8') + (value?.length ?? 0);

@@ -1,4 +1,5 @@
 import { assert } from '../../../../base/assert.ts';
+import { ByteReader } from '../../../../base/byte-reader.ts';
 import { type Int64, subtractInt64, writeInt64 } from '../../../../base/int64.ts';
 import {
   BATCH_OVERHEAD,
@@ -15,8 +16,9 @@ import {
   TRANSACTIONAL_BIT,
 } from '../../../../wire/kafka/records/batch.ts';
 import { compress } from '../../../../wire/kafka/records/compression.ts';
+import { readRecord } from '../../../../wire/kafka/records/record.ts';
 import { timestampFields } from '../../common/timestamp-fields.ts';
-import type { PreparedRecord } from './prepared-record.ts';
+import { PreparedRecord } from './prepared-record.ts';
 import { putRecord } from './write-record.ts';
 
 /** A producer id with its epoch. */
@@ -33,6 +35,9 @@ export interface BatchFormat {
   readonly transactional: boolean;
 }
 
+/** What a batch keeps of a record beside its encoded bytes. The key and value can be garbage collected at once. */
+type PendingRecord = Pick<PreparedRecord, 'receipt' | 'slot' | 'timestamp' | 'groupBytes'>;
+
 /**
  * A batch of one partition's records, encoded directly into the buffer that is sent.
  *
@@ -46,12 +51,14 @@ export class ProducerBatch {
   readonly format: BatchFormat;
   private memory: Buffer;
   private end = BATCH_OVERHEAD;
-  private readonly records: PreparedRecord[] = [];
+  private readonly records: PendingRecord[] = [];
   private baseTimestamp: Int64 = 0;
   private maxTimestamp: Int64 = 0;
   /** The bytes to send: the header, then the records, compressed if configured. */
   private packed: Buffer | undefined;
   private isSigned = false;
+  /** Whether {@link bytes} has returned `packed`. */
+  private isShared = false;
   private producer = NO_PRODUCER;
   private firstSequence = NO_SEQUENCE;
   private settled = false;
@@ -139,17 +146,14 @@ export class ProducerBatch {
     const growth = this.growthFor(record);
     if (growth > 0) this.resize(this.memory.length + growth);
     const { records } = this;
-    const { timestamp } = record;
+    const { receipt, slot, timestamp, groupBytes } = record;
     if (records.length === 0) {
       this.baseTimestamp = timestamp;
       this.maxTimestamp = timestamp;
     } else if (timestamp > this.maxTimestamp) this.maxTimestamp = timestamp;
-    const place = {
-      timestampDelta: subtractInt64(timestamp, this.baseTimestamp),
-      offsetDelta: records.length,
-    };
-    this.end = putRecord(this.memory, this.end, record, place);
-    records.push(record);
+    const timestampDelta = subtractInt64(timestamp, this.baseTimestamp);
+    this.end = putRecord(this.memory, this.end, record, timestampDelta, records.length);
+    records.push({ receipt, slot, timestamp, groupBytes });
   }
 
   /** Closes the batch and compresses its records. */
@@ -182,7 +186,8 @@ export class ProducerBatch {
     assert(packed !== undefined, 'sealed');
     if (this.isSigned) return packed;
     // Copy before rewriting the header: an earlier request may still be in the socket's buffer.
-    if (this.attempts > 0) packed = Buffer.from(packed);
+    if (this.isShared) packed = Buffer.from(packed);
+    this.isShared = true;
     this.packed = packed;
     this.sign(packed);
     return packed;
@@ -192,7 +197,7 @@ export class ProducerBatch {
   split(targetBytes: number, createBatch: (bytes: number) => ProducerBatch): ProducerBatch[] {
     const batches: ProducerBatch[] = [];
     let batch: ProducerBatch | undefined;
-    for (const record of this.records) {
+    for (const record of this.decode()) {
       if (batch === undefined || batch.end + record.maxBytes > targetBytes) {
         batch = createBatch(Math.max(targetBytes, BATCH_OVERHEAD + record.maxBytes));
         batch.isSplit = true;
@@ -216,8 +221,9 @@ export class ProducerBatch {
       index > 0 && groupBytes > 0 ? [index] : [],
     );
     const ends = this.hasSequence ? [starts[starts.length >> 1]] : starts;
+    const all = this.decode();
     const parts = [0, ...ends].map((start, index) => {
-      const records = this.records.slice(start, ends[index]);
+      const records = all.slice(start, ends[index]);
       const part = createBatch(records.reduce((bytes, { maxBytes }) => bytes + maxBytes, BATCH_OVERHEAD));
       for (const record of records) part.append(record);
       return part;
@@ -228,6 +234,15 @@ export class ProducerBatch {
   /** Shrinks the buffer of an open batch to its content. */
   trim(): void {
     this.resize(this.end);
+  }
+
+  private decode(): PreparedRecord[] {
+    const { topic, partition } = this;
+    const reader = new ByteReader(this.memory, BATCH_OVERHEAD, this.end);
+    return this.records.map(
+      ({ receipt, slot, timestamp, groupBytes }) =>
+        new PreparedRecord({ topic, partition, timestamp, groupBytes }, readRecord(reader), receipt, slot),
+    );
   }
 
   private replaceBy(batches: ProducerBatch[]): ProducerBatch[] {
@@ -246,7 +261,7 @@ export class ProducerBatch {
 
   /** An upper bound of the size of its largest record. */
   get maxRecordBytes(): number {
-    return this.records.reduce((most, { maxBytes }) => Math.max(most, maxBytes), 0);
+    return this.decode().reduce((most, { maxBytes }) => Math.max(most, maxBytes), 0);
   }
 
   /**

@@ -49,9 +49,20 @@ export function areSync<K, V>(serializers: Serializers<K, V>): serializers is Sy
 /** Throws a {@link KafkaError} of code SERIALIZATION. */
 export function contentOf<K, V>(record: ProducerRecord<K, V>, by: SyncSerializers<K, V>): RecordContent {
   const { topic, headers } = record;
-  const key = serialized(record.key, by.key, { topic, part: 'key' });
-  const value = serialized(record.value, by.value, { topic, part: 'value' });
+  const key = partOf(record.key, by.key, topic, 'key');
+  const value = partOf(record.value, by.value, topic, 'value');
   return { key: inBytes(key), value, headers };
+}
+
+/** Like {@link serialized}, but allocates no context for text and bytes that need no serializer. */
+function partOf<T>(
+  value: T | null | undefined,
+  serializer: Serializer<T> | undefined,
+  topic: string,
+  part: SerdeContext['part'],
+): Part {
+  if (serializer === undefined && (typeof value === 'string' || isUint8Array(value))) return value;
+  return serialized(value, serializer, { topic, part });
 }
 
 /**

@@ -15,15 +15,15 @@ export function putRecord(
   buffer: Buffer,
   at: number,
   record: PreparedRecord,
-  place: { readonly timestampDelta: Int64; readonly offsetDelta: number },
+  timestampDelta: Int64,
+  offsetDelta: number,
 ): number {
-  const { timestampDelta, offsetDelta } = place;
   if (
     record.headers.length > 0 ||
     typeof timestampDelta === 'bigint' ||
     Math.abs(timestampDelta) > MAX_PLAIN_DELTA
   ) {
-    return putUncommonRecord(buffer, at, record, place);
+    return putUncommonRecord(buffer, at, record, timestampDelta, offsetDelta);
   }
   const { key, value, valueBytes } = record;
   const keySize = key === null ? 1 : varintSize(key.length) + key.length;
@@ -52,7 +52,8 @@ function putUncommonRecord(
   buffer: Buffer,
   at: number,
   record: PreparedRecord,
-  { timestampDelta, offsetDelta }: { readonly timestampDelta: Int64; readonly offsetDelta: number },
+  timestampDelta: Int64,
+  offsetDelta: number,
 ): number {
   const { timestamp, key, value, headers } = record;
   const writer = new ByteWriter(record.maxBytes);

@@ -93,6 +93,31 @@ describe('a batch of a producer', () => {
     assert.deepEqual([sent?.baseSequence, sent?.producerEpoch, sent?.isValid()], [40, 6, true]);
   });
 
+  it('is not copied for its first attempt', () => {
+    const memory = Buffer.alloc(200);
+    const batch = new ProducerBatch(PLACE, memory, 0, FORMAT);
+    batch.attempts = 1;
+    assert.equal(batch.bytes().buffer, memory.buffer);
+  });
+
+  it('splits into the records as they were appended, even if the caller has reused their buffers', () => {
+    const contents = (batch: ProducerBatch) =>
+      [...readAll(batch.bytes())].map(({ timestamp, key, value, headers }) => ({
+        timestamp,
+        key,
+        value,
+        headers,
+      }));
+    const property = fc.property(drafts, (records) => {
+      const batch = batchOf(records);
+      const expected = contents(batch);
+      for (const { key } of records) key?.fill(0);
+      const parts = batch.split(200, (bytes) => new ProducerBatch(PLACE, Buffer.alloc(bytes), 0, FORMAT));
+      assert.deepEqual(parts.flatMap(contents), expected);
+    });
+    fc.assert(property, { seed: 1, numRuns: 30 });
+  });
+
   it('reports the position of each record', () => {
     const outcomes = new Outcomes();
     const batch = batchOf(values(2), outcomes);
