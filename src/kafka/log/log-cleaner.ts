@@ -16,6 +16,7 @@ import type { UnifiedLog } from './unified-log.ts';
 
 const MAX_MAP_BYTES = 0x7fff_ffff;
 const MIN_CHUNK_BYTES = 4096;
+const NOTHING = Buffer.alloc(0);
 
 export interface CleanerPorts {
   readonly logs: () => Iterable<UnifiedLog>;
@@ -46,6 +47,8 @@ interface InProgress {
   readonly log: CleanableLog;
   readonly generation: number;
   aborted: boolean;
+  /** Shared by the reads whose bytes are not kept. */
+  readBuffer: Buffer;
   /** Interrupts a throttle delay. */
   wake: () => void;
 }
@@ -241,6 +244,7 @@ export class LogCleaner {
       log: cleanable,
       generation: cleanable.generation,
       aborted: false,
+      readBuffer: NOTHING,
       wake: () => undefined,
     };
     this.inProgress.set(key, progress);
@@ -287,7 +291,7 @@ export class LogCleaner {
     this.check(progress);
     const resume = (bytes: Buffer) => log.guard('clean', () => cleaning.next(bytes));
     try {
-      let step = resume(Buffer.alloc(0));
+      let step = resume(NOTHING);
       while (!step.done) {
         const bytes = await this.perform(progress, step.value);
         this.check(progress);
@@ -305,7 +309,7 @@ export class LogCleaner {
     const { log } = progress;
     if ('file' in step) {
       const { file, position, length } = step;
-      const target = Buffer.allocUnsafe(length);
+      const target = step.isGlance === true ? readBufferOf(progress, length) : Buffer.allocUnsafe(length);
       const count = await log.whileOpen('clean', () => file.readAsync(target, position));
       await this.applyThrottle(progress, count);
       return count === length ? target : target.subarray(0, count);
@@ -313,7 +317,7 @@ export class LogCleaner {
     if (step.kind === 'written') await this.applyThrottle(progress, step.bytes);
     else if (step.kind === 'wait') await log.whileOpen(step.what, step.work);
     else await new Promise<void>((resolve) => this.env.timers.soon(resolve));
-    return Buffer.alloc(0);
+    return NOTHING;
   }
 
   private async applyThrottle(progress: InProgress, bytes: number): Promise<void> {
@@ -377,6 +381,11 @@ export class LogCleaner {
       this.env.log.warn(`Dropped ${stats.invalidMessages} records without a key from ${log.directory}`);
     }
   }
+}
+
+function readBufferOf(cleaning: InProgress, length: number): Buffer {
+  if (cleaning.readBuffer.length < length) cleaning.readBuffer = Buffer.allocUnsafe(length);
+  return cleaning.readBuffer.subarray(0, length);
 }
 
 function abort(cleaning: InProgress): void {

@@ -12,6 +12,10 @@ import { bodyOf, everyRecord } from './batch-reading.ts';
 import type { CleanedTransactions } from './cleaned-transactions.ts';
 import type { CleaningStats } from './cleaning.ts';
 import type { OffsetMap } from './offset-map.ts';
+import type { SupersededOffsets } from './superseded-offsets.ts';
+
+/** Usually enough for a record's length, attributes, timestamp and offset. */
+const RECORD_PREFIX_BYTES = 10;
 
 /** The last record that an active producer wrote to the log. */
 export interface LastRecordOfProducer {
@@ -97,19 +101,28 @@ export class BatchFilter {
     how: { readonly ifEmpty: EmptyBatch; readonly setsHorizon: boolean },
   ): Steps<Buffer | undefined> {
     if (batch.magic < 2) return yield* this.keepLegacy(batch);
-    const { stats } = this.options;
-    const { count = 0, baseOffset, baseTimestamp } = batch;
+    const { map, stats } = this.options;
+    const { count = 0, baseOffset, baseTimestamp, isControl } = batch;
     if (count === 0) return emptied(batch, how.ifEmpty);
     const body = yield* bodyOf(batch);
     const isKept = Buffer.allocUnsafe(Math.max(0, Math.min(count, body.length)));
     const appendTime = batch.timestampType === 'LogAppendTime' ? batch.maxTimestamp : undefined;
+    const superseded = map.superseded?.covers(baseOffset, batch.lastOffset) ? map.superseded : undefined;
+    const keepsTombstones = !this.isExpired(batch);
     let kept = 0;
+    let keptBytes = 0;
     let hasTombstones = false;
     yield* everyRecord(body, count, (record, index) => {
-      const isNeeded = batch.isControl || this.isNeeded(batch, body, record, baseOffset + record.offsetDelta);
-      isKept[index] = Number(isNeeded);
-      if (isNeeded) kept++;
-      if (isNeeded && !record.hasValue) hasTombstones = true;
+      const offset = baseOffset + record.offsetDelta;
+      const isNeeded =
+        isControl ||
+        offset > map.latestOffset ||
+        (this.isLatest(body, record, offset, superseded) && (record.hasValue || keepsTombstones));
+      isKept[index] = isNeeded ? 1 : 0;
+      if (!isNeeded) return true;
+      kept++;
+      keptBytes += record.content.end - record.content.start;
+      if (!record.hasValue) hasTombstones = true;
       return true;
     });
     stats.messagesRead += count;
@@ -119,30 +132,32 @@ export class BatchFilter {
     if (kept === count && !setsHorizon) return batch.bytes();
     const { nowMs, deleteRetentionMs } = this.options;
     const deleteHorizonMs = setsHorizon ? nowMs + deleteRetentionMs : batch.deleteHorizonMs;
-    const builder = new RecordBatchBuilder({
-      ...identityOf(batch),
-      compression: batch.compression,
-      ...(appendTime === undefined ? {} : { logAppendTimeMs: appendTime }),
-      ...(deleteHorizonMs === undefined ? {} : { deleteHorizonMs }),
-    });
-    yield* everyRecord(body, count, ({ timestampDelta, offsetDelta, content }, index) => {
-      if (isKept[index] === 0) return true;
+    const header = identityOf(batch);
+    header.compression = batch.compression;
+    if (appendTime !== undefined) header.logAppendTimeMs = appendTime;
+    if (deleteHorizonMs !== undefined) header.deleteHorizonMs = deleteHorizonMs;
+    const builder = new RecordBatchBuilder(header, keptBytes + kept * RECORD_PREFIX_BYTES);
+    const append = ({ timestampDelta, offsetDelta, content }: RecordScanner): boolean => {
       const timestamp = appendTime ?? addInt64(baseTimestamp, timestampDelta);
       builder.appendContent(timestamp, baseOffset + offsetDelta, body.subarray(content.start, content.end));
       return true;
-    });
+    };
+    yield* everyRecord(body, count, append, isKept);
     return yield* builder.buildInSteps();
   }
 
-  private isNeeded(batch: RecordBatch, body: Buffer, scanner: RecordScanner, offset: number): boolean {
+  private isLatest(
+    body: Buffer,
+    scanner: RecordScanner,
+    offset: number,
+    superseded?: SupersededOffsets,
+  ): boolean {
     const { map, stats } = this.options;
-    if (offset > map.latestOffset) return true;
     if (!scanner.hasKey) {
       stats.invalidMessages += 1;
       return false;
     }
-    if (offset < map.get(body, scanner.key)) return false;
-    return scanner.hasValue || !this.isExpired(batch);
+    return superseded === undefined ? offset >= map.get(body, scanner.key) : !superseded.has(offset);
   }
 
   /** Filters a magic 0 or 1 batch: a single message, or a compressed wrapper around several. */

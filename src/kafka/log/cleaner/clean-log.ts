@@ -2,7 +2,6 @@ import { MUCH_MEMORY, type Steps } from '../../../base/steps.ts';
 import { BatchField, batchesIn, LOG_OVERHEAD, type RecordBatch } from '../../../wire/kafka/records/batch.ts';
 import { CorruptBatchError } from '../../../wire/kafka/records/errors.ts';
 import { readInSteps } from '../../../wire/kafka/records/read-in-steps.ts';
-import { readAt } from '../common/file-io.ts';
 import { SegmentOverflowError } from '../common/segment-errors.ts';
 import type { LogSegment } from '../segment/segment.ts';
 import { BatchFilter } from './batch-filter.ts';
@@ -14,6 +13,7 @@ import { type Cleaning, RECORDS_PER_TURN } from './cleaning.ts';
 import type { LogToClean } from './log-to-clean.ts';
 import { OffsetMap, type OffsetMapLimits } from './offset-map.ts';
 import { groupSegments } from './segment-groups.ts';
+import { SupersededOffsets } from './superseded-offsets.ts';
 
 export interface CleanLogOptions {
   readonly target: LogToClean;
@@ -41,7 +41,12 @@ export class LogCleaning {
     const { firstDirtyOffset, firstUncleanableOffset, log } = options.target;
     this.log = log;
     this.options = options;
-    this.map = new OffsetMap(options.mapLimits, firstUncleanableOffset - firstDirtyOffset, options.mapSeed);
+    this.map = new OffsetMap(
+      options.mapLimits,
+      firstUncleanableOffset - firstDirtyOffset,
+      options.mapSeed,
+      new SupersededOffsets(firstDirtyOffset, firstUncleanableOffset),
+    );
   }
 
   *run(): Cleaning<number> {
@@ -93,8 +98,10 @@ export class LogCleaning {
         const isSkipped = batch.isControl ? transactions.passControl(batch) : transactions.passData(batch);
         if (!batch.isControl && !isSkipped) isFull = !(yield* self.inTurns(self.mapRecords(batch, start)));
         if (isFull) return false;
-        if (batch.lastOffset >= start) map.latestOffset = batch.lastOffset;
-        yield* self.countRecords(batch.count ?? 1);
+        const { lastOffset } = batch;
+        if (lastOffset >= start) map.latestOffset = lastOffset;
+        map.superseded?.endBatch(lastOffset);
+        if (self.endsTurn(batch.count ?? 1)) yield { kind: 'turn' };
       }
       return true;
     });
@@ -180,7 +187,7 @@ export class LogCleaning {
       for (const batch of batchesIn(chunk)) {
         const bytes = yield* self.inTurns(filter.filter(batch));
         if (bytes !== undefined) kept.push(bytes);
-        yield* self.countRecords(batch.count ?? 1);
+        if (self.endsTurn(batch.count ?? 1)) yield { kind: 'turn' };
       }
       if (kept.length > 0) {
         const bytes = Buffer.concat(kept);
@@ -192,7 +199,7 @@ export class LogCleaning {
     });
   }
 
-  /** Visits a segment in chunks of whole batches, until the visitor returns false. */
+  /** Visits a segment in chunks of whole batches, until the visitor returns false. The next read overwrites a chunk. */
   private *eachChunk(
     segment: LogSegment,
     from: number,
@@ -202,7 +209,8 @@ export class LogCleaning {
     const { sizeBytes } = segment;
     let wanted = chunkBytes;
     for (let position = from; position < sizeBytes; ) {
-      const buffer = yield* readAt(segment.records, position, Math.min(wanted, sizeBytes - position));
+      const length = Math.min(wanted, sizeBytes - position);
+      const buffer = yield { file: segment.records, position, length, isGlance: true };
       const end = endOfWholeBatches(buffer);
       if (end === 0) {
         wanted = sizeOfFirst(buffer);
@@ -227,15 +235,16 @@ export class LogCleaning {
     for (;;) {
       const step = steps.next();
       if (step.done === true) return step.value;
-      if (step.value !== MUCH_MEMORY) yield* this.countRecords(step.value);
+      if (step.value !== MUCH_MEMORY && this.endsTurn(step.value)) yield { kind: 'turn' };
     }
   }
 
-  private *countRecords(records: number): Cleaning<void> {
+  /** Counts records, and returns true if the cleaning must yield to the event loop. */
+  private endsTurn(records: number): boolean {
     this.recordsThisTurn += records;
-    if (this.recordsThisTurn < RECORDS_PER_TURN) return;
+    if (this.recordsThisTurn < RECORDS_PER_TURN) return false;
     this.recordsThisTurn = 0;
-    yield { kind: 'turn' };
+    return true;
   }
 }
 

@@ -9,7 +9,7 @@ export class BodyWriter {
   private writer: ByteWriter;
 
   constructor(initialBytes?: number) {
-    this.writer = new ByteWriter(initialBytes);
+    this.writer = new ByteWriter(initialBytes && Math.min(initialBytes, PART_BYTES));
   }
 
   get length(): number {

@@ -21,7 +21,7 @@ import {
 } from './batch.ts';
 import { BodyWriter } from './body-writer.ts';
 import { compress } from './compression.ts';
-import { compressInSteps, joinInSteps } from './compression-steps.ts';
+import { AT_ONCE_BYTES, compressInSteps, joinInSteps } from './compression-steps.ts';
 import { type RecordDraft, writeRecord, writeRecordContent, writeRecordFrom } from './record.ts';
 
 export interface BatchOptions {
@@ -113,6 +113,7 @@ export class RecordBatchBuilder {
 
   /** Like {@link build}, but yields periodically for a large batch. */
   *buildInSteps(): Steps<Buffer> {
+    if (this.body.length <= AT_ONCE_BYTES) return this.build();
     const { compression: codec = 'none', compressionLevel: level } = this.options;
     const compressed = yield* compressInSteps(this.body.parts(), { codec, magic: 2, level });
     const batch = yield* joinInSteps([Buffer.allocUnsafe(BATCH_OVERHEAD), ...compressed]);

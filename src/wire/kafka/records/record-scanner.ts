@@ -63,6 +63,17 @@ export class RecordScanner implements ScannedRecord {
     return true;
   }
 
+  /** The index in the body of the next record. */
+  get position(): number {
+    return this.at;
+  }
+
+  /** Passes a record that is known to be valid, and leaves the fields as they are. */
+  skipRecord(): void {
+    this.skip(this.varint(), this.body.length);
+    this.index++;
+  }
+
   private skipKey(end: number): boolean {
     const length = this.varint();
     if (length < 0) return false;
@@ -96,7 +107,15 @@ export class RecordScanner implements ScannedRecord {
     this.at += length;
   }
 
+  /** Most numbers have one byte, and this much is small enough to be inlined. */
   private varint(): number {
+    const byte = this.body[this.at] ?? 0x80;
+    if (byte >= 0x80) return this.longerVarint();
+    this.at++;
+    return (byte >>> 1) ^ -(byte & 1);
+  }
+
+  private longerVarint(): number {
     const { body } = this;
     let value = 0;
     for (let shift = 0; shift <= 28; shift += 7) {
@@ -110,6 +129,8 @@ export class RecordScanner implements ScannedRecord {
 
   private varlong(): Int64 {
     const { body, at } = this;
+    // Up to two bytes need no floating-point arithmetic.
+    if (((body[at] ?? 0) & (body[at + 1] ?? 0)) < 0x80) return this.varint();
     let value = 0;
     let scale = 1;
     for (let bytes = 0; bytes < 10; bytes++) {

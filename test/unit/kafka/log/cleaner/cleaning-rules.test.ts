@@ -11,6 +11,7 @@ import {
 } from '../../../../../src/kafka/log/cleaner/log-to-clean.ts';
 import { OffsetMap } from '../../../../../src/kafka/log/cleaner/offset-map.ts';
 import { groupSegments } from '../../../../../src/kafka/log/cleaner/segment-groups.ts';
+import { SupersededOffsets } from '../../../../../src/kafka/log/cleaner/superseded-offsets.ts';
 import type { LogConfig } from '../../../../../src/kafka/log/common/log-config.ts';
 import { LogCleaner } from '../../../../../src/kafka/log/log-cleaner.ts';
 import { MAX_RELATIVE_OFFSET } from '../../../../../src/kafka/log/segment/offset-index.ts';
@@ -359,5 +360,24 @@ describe('a cleaning whose offset map holds two keys', () => {
         [3, [2]],
       ],
     ],
+  );
+});
+
+it('superseded offsets cover only whole mapped batches among the first 2^27 dirty offsets', () => {
+  const first = 2 ** 40;
+  const superseded = new SupersededOffsets(first, 2 * first);
+  const map = new OffsetMap({ bufferBytes: 240, loadFactor: 0.9 }, 9, 1, superseded);
+  const put = (key: string, delta: number) => map.put(...whole(key), first + delta);
+  const covers = (from: number, to: number) => superseded.covers(first + from, first + to);
+  for (const [delta, key] of [...'abcb'].entries()) put(key, delta);
+  assert.equal(covers(0, 3), false);
+  superseded.endBatch(first + 3);
+  // In 32 bits, the first of these offsets would equal that of "a".
+  for (const [delta, key] of [...'ddc'].entries()) put(key, 2 ** 32 + delta);
+  superseded.endBatch(first + 2 ** 32 + 2);
+  assert.deepEqual([covers(0, 3), covers(-1, 3), covers(2 ** 32, 2 ** 32 + 2)], [true, false, false]);
+  assert.deepEqual(
+    [0, 1, 2, 3].map((delta) => superseded.has(first + delta)),
+    [false, true, true, false],
   );
 });

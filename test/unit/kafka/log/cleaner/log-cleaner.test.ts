@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { CleanerConfig } from '../../../../../src/kafka/log/cleaner/cleaner-config.ts';
 import type { LogConfig } from '../../../../../src/kafka/log/common/log-config.ts';
+import { BATCH_OVERHEAD, batchAt } from '../../../../../src/wire/kafka/records/batch.ts';
+import { buildBatch } from '../../../../../src/wire/kafka/records/builder.ts';
 import { readBatch } from '../../../../../src/wire/kafka/records/records.ts';
 import {
   appendKeyed,
@@ -73,6 +75,21 @@ describe('log cleaner', () => {
     log.roll();
     await clean();
     assert.deepEqual(dataOf(log), ['3 b=2', '4 c=1', '5 a=3']);
+  });
+
+  it('keeps a record whose producer gave it the offset of a superseded record', async () => {
+    const { log, append, clean } = await openTable();
+    const batch = buildBatch(
+      ['a', 'b'].map((key) => ({ timestamp: 1, key: Buffer.from(key), value: Buffer.from('1') })),
+    );
+    // The offset delta is the fourth byte of the second record.
+    batch[(BATCH_OVERHEAD + batch.length) / 2 + 3] = 0;
+    batchAt(batch, 0)?.updateCrc();
+    log.appendAsLeader(batch, 0);
+    append([['a', '2']]);
+    log.roll();
+    await clean();
+    assert.deepEqual(dataOf(log), ['0 b=1', '2 a=2']);
   });
 
   it('leaves the active segment alone, and what is not below the high watermark', async () => {
