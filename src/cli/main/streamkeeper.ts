@@ -35,6 +35,13 @@ function createProgram(json: boolean): Command {
   // Otherwise the program would take the `--version` of `zk set` and `zk delete` for its own.
   if (args[0] === 'zk' && ['set', 'delete', 'rm'].includes(args[1] ?? '')) program.enablePositionalOptions();
   declareStart(program);
+  // Declaring the other subcommands would only delay the servers.
+  if (args[0] !== 'start') declareOtherSubcommands(program);
+  addExamples(program);
+  return program;
+}
+
+function declareOtherSubcommands(program: Command): void {
   declareStop(program);
   declareAdminCommands(program);
   declareMaintenance(program);
@@ -51,8 +58,6 @@ function createProgram(json: boolean): Command {
   declareEvents(program);
   declareMigrate(program);
   declareCompletion(program);
-  addExamples(program);
-  return program;
 }
 
 /** Top-level options, which do not imply `start`. */

@@ -3,7 +3,8 @@
  * start. Node's `module.enableCompileCache` is missing in Node 20, changes the whole process, and stores
  * only top-level code. This cache is saved after the start, so it includes every function that has run.
  */
-import { closeSync, existsSync, fstatSync, openSync, readSync } from 'node:fs';
+import { isAscii } from 'node:buffer';
+import { closeSync, existsSync, openSync, readSync } from 'node:fs';
 import { createRequire, Module } from 'node:module';
 import { dirname, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -28,6 +29,8 @@ class BundleLoader {
   private readonly loaded = new Map<string, { readonly sourceCrc: number; readonly script: Script }>();
   /** Used for every read. Separate buffers would stay in memory until a full GC. */
   private buffer: Buffer | undefined;
+  /** Exports by request, during one outermost load, whose files require the same modules hundreds of times. */
+  private readonly resolved = new Map<string, unknown>();
   private depth = 0;
   private hasMissed = false;
   private isSaved = false;
@@ -39,8 +42,16 @@ class BundleLoader {
     this.nodeRequire = createRequire(this.directory);
   }
 
-  /** Files are registered in `require.cache`, so a file that Node also loads has one instance. */
   require(request: string): unknown {
+    const known = this.resolved.get(request);
+    if (known !== undefined) return known;
+    const exports = this.load(request);
+    if (this.depth > 0) this.resolved.set(request, exports);
+    return exports;
+  }
+
+  /** Files are registered in `require.cache`, so a file that Node also loads has one instance. */
+  private load(request: string): unknown {
     const name = BUNDLE_FILE.exec(request)?.[1];
     if (name === undefined) return this.nodeRequire(request);
     const filename = this.directory + name;
@@ -59,7 +70,10 @@ class BundleLoader {
       delete cache[filename];
       throw error;
     } finally {
-      if (--this.depth === 0) this.cacheFile.close();
+      if (--this.depth === 0) {
+        this.cacheFile.close();
+        this.resolved.clear();
+      }
     }
     module.loaded = true;
     return module.exports;
@@ -68,7 +82,7 @@ class BundleLoader {
   private compile(name: string): Script {
     const filename = this.directory + name;
     const bytes = this.readWrapped(filename);
-    const source = bytes.toString();
+    const source = bytes.toString(isAscii(bytes) ? 'latin1' : 'utf8');
     // V8 compares only the length of the source.
     const sourceCrc = crc32(bytes);
     const entry = this.cacheFile.entry(name, (length) => this.borrow(length));
@@ -82,10 +96,12 @@ class BundleLoader {
   private readWrapped(filename: string): Buffer {
     const file = openSync(filename, 'r');
     try {
-      const bytes = this.borrow(PREFIX.length + fstatSync(file).size + SUFFIX.length);
+      let bytes = this.borrow(BUFFER_BYTES);
       let end = bytes.write(PREFIX);
-      for (let count = -1; count !== 0; end += count)
+      for (let count = -1; count !== 0; end += count) {
+        if (end + SUFFIX.length === bytes.length) bytes = Buffer.concat([bytes], 2 * bytes.length);
         count = readSync(file, bytes, end, bytes.length - SUFFIX.length - end, null);
+      }
       return bytes.subarray(0, end + bytes.write(SUFFIX, end));
     } finally {
       closeSync(file);

@@ -249,7 +249,12 @@ function build(layers: ConfigLayers): BrokerConfig {
   keepStricterTimestampLimit(topics, layers);
   checkBrokerConfig(values, logDirectories, topics);
   const resolvedListeners = resolveListeners({
-    ...values,
+    listeners: values.listeners,
+    advertisedListeners: values.advertisedListeners,
+    listenerSecurityProtocolMap: values.listenerSecurityProtocolMap,
+    interBrokerListenerName: values.interBrokerListenerName,
+    securityInterBrokerProtocol: values.securityInterBrokerProtocol,
+    controlPlaneListenerName: values.controlPlaneListenerName,
     securityInterBrokerProtocolGiven: given.has('security.inter.broker.protocol'),
   });
   const config = {
