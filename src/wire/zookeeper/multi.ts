@@ -90,7 +90,7 @@ function codecOf(codecs: ReadonlyMap<number, FieldType<unknown>>, type: number):
   return codec;
 }
 
-const END: MultiHeader = { type: -1, done: true, err: -1 };
+export const MULTI_END: MultiHeader = { type: -1, done: true, err: -1 };
 
 /**
  * Throws MalformedError, also for a request that mixes reads and writes, which Apache rejects at the same
@@ -119,7 +119,7 @@ export function writeMultiRequest(writer: ByteWriter, ops: readonly MultiOp[]): 
     MultiHeader.write(writer, { type, done: false, err: -1 });
     codecOf(REQUEST_BY_TYPE, type).write(writer, request);
   }
-  MultiHeader.write(writer, END);
+  MultiHeader.write(writer, MULTI_END);
 }
 
 /** Throws MalformedError. */
@@ -139,5 +139,5 @@ export function writeMultiResponse(writer: ByteWriter, results: readonly MultiRe
     MultiHeader.write(writer, { type: result.type, done: false, err });
     codecOf(RESPONSE_BY_TYPE, result.type).write(writer, 'response' in result ? result.response : null);
   }
-  MultiHeader.write(writer, END);
+  MultiHeader.write(writer, MULTI_END);
 }

@@ -1,11 +1,18 @@
 import { ByteReader } from '../../base/byte-reader.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import type { FieldType } from '../../wire/jute/types.ts';
+import { Stat } from '../../wire/zookeeper/data.ts';
 import { ErrorCode } from '../../wire/zookeeper/errors.ts';
-import { type MultiResult, readMultiRequest, writeMultiResponse } from '../../wire/zookeeper/multi.ts';
+import {
+  MULTI_END,
+  type MultiResult,
+  readMultiRequest,
+  writeMultiResponse,
+} from '../../wire/zookeeper/multi.ts';
 import { AddWatchMode, OpCode, Perms, WatcherType } from '../../wire/zookeeper/op-codes.ts';
 import * as protocol from '../../wire/zookeeper/protocol.ts';
 import type { DataTree } from '../tree/data-tree.ts';
+import { listingOf } from '../tree/packed/children.ts';
 import type { DataNode } from '../tree/packed/data-node.ts';
 import type { Watches } from '../watch/watches.ts';
 import { type AccessControl, maskedAcl } from './access-control.ts';
@@ -23,15 +30,41 @@ export interface ReadContext {
 /** The size that Apache adds for the stat in its read metrics. */
 const STAT_BYTES = 68;
 
-/** The body of a multi response, as a record type. */
-export const MultiResponse: Pick<FieldType<readonly MultiResult[]>, 'write'> & FieldType<unknown> = {
-  name: 'MultiResponse',
-  minBytes: 0,
-  read() {
-    throw new MalformedError('a server does not read multi responses');
+/** The record type of a response that a server only writes. */
+function responseType<T>(name: string, write: FieldType<T>['write']): FieldType<T> {
+  const read = (): never => {
+    throw new MalformedError(`a server does not read a ${name}`);
+  };
+  return { name, minBytes: 0, read, write };
+}
+
+export const MultiResponse = responseType<readonly MultiResult[]>('MultiResponse', writeMultiResponse);
+
+/** The response to getChildren, or with a stat, to getChildren2. */
+const ChildrenResponse = responseType<{ encoded: Buffer; stat: Stat | undefined }>(
+  'GetChildrenResponse',
+  (writer, { encoded, stat }) => {
+    writer.bytes(encoded);
+    if (stat !== undefined) Stat.write(writer, stat);
   },
-  write: (writer, value) => writeMultiResponse(writer, value as readonly MultiResult[]),
-};
+);
+
+const MultiReadResponse = responseType<readonly { type: number; reply: Reply }[]>(
+  'MultiResponse',
+  (writer, results) => {
+    for (const { type, reply } of results) {
+      const { error: err, record } = reply;
+      protocol.MultiHeader.write(writer, {
+        type: record === undefined ? OpCode.error : type,
+        done: false,
+        err,
+      });
+      if (record === undefined) protocol.ErrorResponse.write(writer, { err });
+      else record.type.write(writer, record.value);
+    }
+    protocol.MultiHeader.write(writer, MULTI_END);
+  },
+);
 
 const OK: Reply = { error: ErrorCode.OK };
 const NONODE: Reply = { error: ErrorCode.NONODE };
@@ -71,7 +104,7 @@ function dispatch(context: ReadContext, request: Request, reader: ByteReader): R
     case OpCode.getChildren:
       return getChildren(context, request, protocol.GetChildrenRequest.read(reader));
     case OpCode.getChildren2:
-      return getChildren2(context, request, protocol.GetChildren2Request.read(reader));
+      return getChildren(context, request, protocol.GetChildren2Request.read(reader));
     case OpCode.getACL:
       return getAcl(context, request, protocol.GetACLRequest.read(reader));
     case OpCode.getAllChildrenNumber:
@@ -171,24 +204,10 @@ function getChildren(context: ReadContext, request: Request, body: protocol.GetC
   const node = readable(context, request, path);
   if (isReply(node)) return node;
   if (body.watch && request.client !== undefined) context.watches.addChildren(path, request.client);
-  return withRecord(protocol.GetChildrenResponse, { children: readChildren(context, path, node) });
-}
-
-function getChildren2(context: ReadContext, request: Request, body: protocol.GetChildren2Request): Reply {
-  const path = required(body.path);
-  const node = readable(context, request, path);
-  if (isReply(node)) return node;
-  if (body.watch && request.client !== undefined) context.watches.addChildren(path, request.client);
-  const stat = context.tree.statOf(node);
-  return withRecord(protocol.GetChildren2Response, { children: readChildren(context, path, node), stat });
-}
-
-function readChildren({ metrics }: ReadContext, path: string, node: DataNode) {
-  const children = node.childNames();
-  let bytes = STAT_BYTES;
-  for (const name of children) bytes += name.length;
-  metrics.readBytes.add(path, bytes);
-  return children;
+  const { encoded, characters } = listingOf(node);
+  context.metrics.readBytes.add(path, STAT_BYTES + characters);
+  const stat = request.type === OpCode.getChildren2 ? context.tree.statOf(node) : undefined;
+  return withRecord(ChildrenResponse, { encoded, stat });
 }
 
 /** Requires READ or ADMIN. Digest hashes are shown only with ADMIN. */
@@ -224,13 +243,10 @@ function getEphemerals(context: ReadContext, request: Request, body: protocol.Ge
 
 /** Each operation has its own result, and a failure does not affect the others. */
 function multiRead(context: ReadContext, request: Request, reader: ByteReader): Reply {
-  const results = readMultiRequest(reader).map((op): MultiResult => {
-    let result: Reply;
-    if (op.type === OpCode.getData) result = getData(context, request, op.request);
-    else if (op.type === OpCode.getChildren) result = getChildren(context, request, op.request);
-    else throw new MalformedError(`operation ${op.type} is not allowed in a multiRead`);
-    if (result.record === undefined) return { type: OpCode.error, response: { err: result.error } };
-    return { type: op.type, response: result.record.value } as MultiResult;
+  const results = readMultiRequest(reader).map(({ type, request: body }) => {
+    if (type === OpCode.getData) return { type, reply: getData(context, request, body) };
+    if (type === OpCode.getChildren) return { type, reply: getChildren(context, request, body) };
+    throw new MalformedError(`operation ${type} is not allowed in a multiRead`);
   });
-  return withRecord(MultiResponse, results);
+  return withRecord(MultiReadResponse, results);
 }

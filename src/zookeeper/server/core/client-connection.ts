@@ -77,6 +77,8 @@ export interface ConnectionHost {
 const INITIAL_REPLY_BYTES = 128;
 /** Small replies of one turn are concatenated, because one large write is cheaper than many small ones. */
 const JOIN_BELOW_BYTES = 256 * 1024;
+/** Chunks of this average size cost more to copy than to write separately. */
+const LARGE_CHUNK_BYTES = 8 * 1024;
 const NO_PASSWORD = Buffer.alloc(16);
 const WORD_BYTES = 4;
 /** Frame limit for unauthenticated clients: twice the longest DIGEST-MD5 message. */
@@ -358,14 +360,15 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
 
   respond(request: Request, zxid: number, reply: Reply): void {
     const xid = request.type === OpCode.ping ? SpecialXid.ping : request.cxid;
-    const latencyMs = Math.floor(this.host.monotonicMs() - request.receivedMs);
+    const nowMs = this.host.monotonicMs();
+    const latencyMs = Math.floor(nowMs - request.receivedMs);
     this.stats.latencyMs.add(latencyMs);
     this.host.stats.latencyMs.add(latencyMs);
     (isWrite(request.type) ? this.host.stats.updateLatencyMs : this.host.stats.readLatencyMs).add(latencyMs);
     this.stats.lastOperation = operationLabel(request.type);
     this.stats.lastCxid = request.cxid;
     this.stats.lastZxid = zxid;
-    this.stats.lastResponseMs = this.host.monotonicMs();
+    this.stats.lastResponseMs = nowMs;
     if (request.type === OpCode.reconfig && reply.error === ErrorCode.OK) this.holdBack();
     this.send(xid, zxid, reply);
   }
@@ -452,7 +455,8 @@ export class ClientConnection implements RequestClient, ConnectionHandler {
     if (output.length > 0) {
       this.output = [];
       this.outputBytes = 0;
-      const joined = output.length > 1 && outputBytes < JOIN_BELOW_BYTES ? [Buffer.concat(output)] : output;
+      const areSmall = outputBytes < Math.min(JOIN_BELOW_BYTES, output.length * LARGE_CHUNK_BYTES);
+      const joined = output.length > 1 && areSmall ? [Buffer.concat(output)] : output;
       if (!this.connection.write(joined, false, true) && !this.isSocketFull) {
         this.isSocketFull = true;
         this.connection.pause();

@@ -1,49 +1,10 @@
+import { isAscii } from 'node:buffer';
 import type { DataNode } from './data-node.ts';
 import { HashIndex, keyedHash } from './hash-index.ts';
+import { type Listing, Listings } from './listings.ts';
 import { bodyOf, pack, packedBytes, unpack } from './packed-node.ts';
 import { NONE, Slabs } from './slabs.ts';
 import { Span } from './span.ts';
-
-const MAX_BYTES = 8 * 1024 * 1024;
-/** Approximate memory overhead of a set, and of each name in it. */
-const SET_BYTES = 256;
-const NAME_BYTES = 64;
-
-/**
- * Caches recently listed child names by parent node. Locks and queues list their children repeatedly, and
- * decoding costs more than responding. The whole cache is cleared when it reaches its size limit.
- */
-export class Listings {
-  private readonly byFamily = new Map<number, Set<string>>();
-  private bytes = 0;
-
-  get(family: number): string[] | undefined {
-    const names = this.byFamily.get(family);
-    return names === undefined ? undefined : [...names];
-  }
-
-  remember(family: number, names: readonly string[]): void {
-    const bytes = names.reduce((sum, name) => sum + NAME_BYTES + name.length, SET_BYTES);
-    if (bytes > MAX_BYTES) return;
-    this.reserve(bytes);
-    this.byFamily.set(family, new Set(names));
-  }
-
-  added(family: number, name: Span): void {
-    if (this.byFamily.get(family)?.add(name.decode())) this.reserve(NAME_BYTES + name.length);
-  }
-
-  deleted(family: number, name: string): void {
-    this.byFamily.get(family)?.delete(name);
-  }
-
-  private reserve(bytes: number): void {
-    this.bytes += bytes;
-    if (this.bytes <= MAX_BYTES) return;
-    this.byFamily.clear();
-    this.bytes = bytes;
-  }
-}
 
 /**
  * Layout of a child record. The name is followed by the packed node, or by nothing if the node is stored as
@@ -52,7 +13,10 @@ export class Listings {
 const At = { previous: 0, next: 4, family: 8, serial: 16, nameBytes: 24, name: 28 } as const;
 
 const INDEXES = 256;
-const SLASH = 0x2f;
+const LENGTH_BYTES = 4;
+/** Smaller listings take less time to encode than to allocate. */
+const MIN_CACHED_BYTES = 1024;
+const NO_CHILDREN: Listing = { encoded: Buffer.alloc(LENGTH_BYTES), characters: 0 };
 const scratch = new Span(Buffer.alloc(16 * 1024));
 
 /** Storage for the children of all nodes of a tree. */
@@ -100,7 +64,7 @@ export class Children {
   private readonly store: ChildStore;
   private readonly family: number;
   private readonly index: HashIndex;
-  private wasListed = false;
+  private nameBytes = 0;
   private first = NONE;
   private last = NONE;
 
@@ -165,43 +129,42 @@ export class Children {
     this.index.delete(hash, id);
     objects.delete(id);
     records.free(id);
-    if (this.wasListed) this.store.listings.deleted(this.family, name);
+    this.store.listings.forget(this.family);
+    this.nameBytes -= encoded.length;
     this.size--;
     return true;
   }
 
   names(): string[] {
-    const { listings } = this.store;
-    const known = this.size === 0 ? [] : listings.get(this.family);
-    if (known !== undefined) return known;
-    const names = this.decodeNames();
-    // Cache only from the second listing, because tools that walk the whole tree list each node once.
-    if (this.wasListed) listings.remember(this.family, names);
-    this.wasListed = true;
+    const names: string[] = [];
+    for (let id = this.first; id !== NONE; id = this.link(id, At.next)) names.push(this.nameOf(id).decode());
     return names;
   }
 
-  /** Decodes many names as one string, which is much cheaper. */
-  private decodeNames(): string[] {
-    const names: string[] = [];
-    let end = 0;
-    const flush = (): void => {
-      if (end > 0)
-        for (const name of scratch.buffer.toString('utf8', 0, end - 1).split('/')) names.push(name);
-      end = 0;
-    };
+  listing(): Listing {
+    const bytes = LENGTH_BYTES * (1 + this.size) + this.nameBytes;
+    if (bytes < MIN_CACHED_BYTES) return this.encodeNames(Buffer.allocUnsafe(bytes));
+    const { listings } = this.store;
+    const known = listings.get(this.family);
+    if (known !== undefined) return known;
+    const listing = this.encodeNames(Buffer.allocUnsafeSlow(bytes));
+    listings.remember(this.family, listing);
+    return listing;
+  }
+
+  private encodeNames(encoded: Buffer): Listing {
+    const target = new Span(encoded);
+    target.view.setInt32(0, this.size);
+    let end = LENGTH_BYTES;
     for (let id = this.first; id !== NONE; id = this.link(id, At.next)) {
       const name = this.nameOf(id);
-      if (end + name.length >= scratch.buffer.length) flush();
-      if (name.length >= scratch.buffer.length) {
-        names.push(name.decode());
-      } else {
-        end = name.copyTo(scratch, end);
-        scratch.buffer[end++] = SLASH;
-      }
+      target.view.setInt32(end, name.length);
+      end = name.copyTo(target, end + LENGTH_BYTES);
     }
-    flush();
-    return names;
+    const characters = isAscii(encoded.subarray(LENGTH_BYTES))
+      ? this.nameBytes
+      : this.names().reduce((sum, name) => sum + name.length, 0);
+    return { encoded, characters };
   }
 
   cursor(): Cursor {
@@ -273,7 +236,8 @@ export class Children {
     if (last === NONE) this.first = id;
     else this.setLink(last, At.next, id);
     this.last = id;
-    if (this.wasListed) store.listings.added(this.family, name);
+    store.listings.forget(this.family);
+    this.nameBytes += name.length;
     this.size++;
     const record = store.records.open(id);
     const { view, at } = record;
@@ -299,4 +263,8 @@ export class Children {
     const { view, at } = this.store.records.open(id);
     view.setInt32(at + field, to, true);
   }
+}
+
+export function listingOf({ below }: DataNode): Listing {
+  return below instanceof Children ? below.listing() : NO_CHILDREN;
 }

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { Children, ChildStore, Listings } from '../../../../src/zookeeper/tree/packed/children.ts';
+import { GetChildrenResponse } from '../../../../src/wire/zookeeper/protocol.ts';
+import { Children, ChildStore } from '../../../../src/zookeeper/tree/packed/children.ts';
 import { DataNode, newStat } from '../../../../src/zookeeper/tree/packed/data-node.ts';
 import { HashIndex, keyedHash } from '../../../../src/zookeeper/tree/packed/hash-index.ts';
+import { Listings } from '../../../../src/zookeeper/tree/packed/listings.ts';
 import { NONE, Slabs } from '../../../../src/zookeeper/tree/packed/slabs.ts';
 import { Span } from '../../../../src/zookeeper/tree/packed/span.ts';
 
@@ -85,9 +87,9 @@ describe('listings', () => {
   it('are evicted by later ones, and one that is too large is not cached', () => {
     const listings = new Listings();
     for (const [family, megabytes] of [5, 5, 9].entries())
-      listings.remember(family, ['n'.repeat(megabytes << 20)]);
+      listings.remember(family, { encoded: Buffer.alloc(megabytes << 20), characters: 1 });
     assert.deepEqual(
-      [0, 1, 2].map((family) => listings.get(family)?.length),
+      [0, 1, 2].map((family) => listings.get(family)?.characters),
       [undefined, 1, undefined],
     );
   });
@@ -99,6 +101,19 @@ describe('packed children', () => {
     const children = new Children(new ChildStore(KEY), nodeOf(0));
     for (const name of names) children.add(name, nodeOf(1));
     assert.deepEqual(children.names(), names);
+  });
+
+  it('reuse a large listing until a child is added or deleted, and leave the earlier one unchanged', () => {
+    const names = ['a', 'b'].map((letter) => letter.repeat(1000));
+    const children = new Children(new ChildStore(KEY), nodeOf(0));
+    for (const name of names) children.add(name, nodeOf(1));
+    const listing = children.listing();
+    assert.equal(children.listing(), listing);
+    children.add('c', nodeOf(2));
+    assert.deepEqual(GetChildrenResponse.decode(children.listing().encoded).children, [...names, 'c']);
+    children.delete('c');
+    assert.deepEqual(children.listing(), listing);
+    assert.deepEqual(GetChildrenResponse.decode(listing.encoded).children, names);
   });
 
   it('behave as a Map for each parent, and never change a node that they gave out', () => {
@@ -136,6 +151,10 @@ describe('packed children', () => {
           if (act === 'delete') model.delete(name);
           else if (isDone) model.set(name, node);
           assert.deepEqual([real.size, real.names()], [model.size, [...model.keys()]]);
+          const children = [...model.keys()];
+          const { encoded, characters } = real.listing();
+          assert.ok(encoded.equals(GetChildrenResponse.encode({ children })));
+          assert.equal(characters, children.join('').length);
           return before;
         });
         for (const [real, model] of given) assert.deepEqual(real, model);
