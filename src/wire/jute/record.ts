@@ -26,11 +26,15 @@ export interface JuteRecord<F extends Fields> extends FieldType<ValueOf<F>> {
 export function record<F extends Fields>(name: string, fields: F): JuteRecord<F> {
   let codec: Codec<ValueOf<F>> | undefined;
   const compiled = (): Codec<ValueOf<F>> => {
-    codec ??= compile<ValueOf<F>>(fields);
+    if (codec === undefined) {
+      codec = compile<ValueOf<F>>(name, fields);
+      // Later calls skip the functions below, which all records share and the engine therefore cannot inline.
+      Object.assign(type, codec);
+    }
     return codec;
   };
-  const minBytes = Object.values(fields).reduce((sum, type) => sum + type.minBytes, 0);
-  return {
+  const minBytes = Object.values(fields).reduce((sum, field) => sum + field.minBytes, 0);
+  const type: JuteRecord<F> = {
     name,
     fields,
     minBytes,
@@ -43,6 +47,7 @@ export function record<F extends Fields>(name: string, fields: F): JuteRecord<F>
       return writer.toBuffer();
     },
   };
+  return type;
 }
 
 interface Codec<T> {
@@ -51,13 +56,15 @@ interface Codec<T> {
 }
 
 /** Field names come only from this source tree, but are quoted anyway. */
-function compile<T>(fields: Fields): Codec<T> {
+function compile<T>(recordName: string, fields: Fields): Codec<T> {
   const names = Object.keys(fields).map((name) => JSON.stringify(name));
   const types = Object.values(fields);
   const parameters = types.map((_, i) => `t${i}`);
   const reads = names.map((name, i) => `${name}: t${i}.read(reader)`);
   const writes = names.map((name, i) => `t${i}.write(writer, value[${name}]);`);
-  const body = `return {
+  // Without the name, records with the same field names would share their compiled code and type feedback.
+  const body = `// ${recordName}
+  return {
     read(reader) { return { ${reads.join(', ')} }; },
     write(writer, value) { ${writes.join(' ')} },
   };`;

@@ -13,6 +13,8 @@ export class FrameAssembler {
    * Chunks that were received but not yet consumed. There is more than one only while a frame is incomplete.
    */
   private chunks: Buffer[] = [];
+  /** Consumed bytes of the first chunk. */
+  private offset = 0;
   private size = 0;
 
   constructor(maxFrameBytes: number, checkLength: LengthCheck = checkFrameLength) {
@@ -40,40 +42,47 @@ export class FrameAssembler {
   /** Peeks at the next int32; undefined until it has arrived. */
   peekInt32(): number | undefined {
     if (this.size < LENGTH_BYTES) return undefined;
-    return this.front(LENGTH_BYTES).readInt32BE(0);
+    return this.front(LENGTH_BYTES).readInt32BE(this.offset);
   }
 
   /** Peeks at the next `bytes` bytes; undefined until they have arrived. */
   peek(bytes: number): Buffer | undefined {
-    return this.size < bytes ? undefined : this.front(bytes).subarray(0, bytes);
+    return this.size < bytes ? undefined : this.front(bytes).subarray(this.offset, this.offset + bytes);
   }
 
   /** The next frame, a view of the received bytes; undefined until it is complete. Throws MalformedError. */
   next(): Buffer | undefined {
     if (this.size < LENGTH_BYTES) return undefined;
-    const length = this.checkLength(this.front(LENGTH_BYTES).readInt32BE(0), this.maxFrameBytes);
+    const length = this.checkLength(this.front(LENGTH_BYTES).readInt32BE(this.offset), this.maxFrameBytes);
     const end = LENGTH_BYTES + length;
     if (this.size < end) return undefined;
     const front = this.front(end);
-    const frame = front.subarray(LENGTH_BYTES, end);
+    const frame = front.subarray(this.offset + LENGTH_BYTES, this.offset + end);
     this.consume(front, end);
     return frame;
   }
 
   /**
-   * Returns the first chunk, merged to hold at least `bytes`. A frame is merged once, when it is complete.
+   * Returns the first chunk, merged to hold at least `bytes` after `offset`, which merging resets. A frame is
+   * merged once, when it is complete.
    */
   private front(bytes: number): Buffer {
-    const [first] = this.chunks;
-    if (first !== undefined && first.length >= bytes) return first;
+    const first = this.chunks[0];
+    if (first !== undefined) {
+      if (first.length - this.offset >= bytes) return first;
+      this.chunks[0] = first.subarray(this.offset);
+    }
     const joined = Buffer.concat(this.chunks);
     this.chunks = [joined];
+    this.offset = 0;
     return joined;
   }
 
   private consume(front: Buffer, bytes: number): void {
-    if (front.length === bytes) this.chunks.shift();
-    else this.chunks[0] = front.subarray(bytes);
     this.size -= bytes;
+    this.offset += bytes;
+    if (this.offset < front.length) return;
+    this.chunks.shift();
+    this.offset = 0;
   }
 }

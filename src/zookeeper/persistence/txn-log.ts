@@ -226,8 +226,9 @@ export class TxnLog {
   }
 
   /** A batch with a single write, the usual case, can be written and synced in one call. */
-  private writeDurably(file: DiskFile, [only, ...more]: readonly Write[]): Promise<void> | undefined {
-    if (!this.options.forceSync || only === undefined || more.length > 0) return undefined;
+  private writeDurably(file: DiskFile, writes: readonly Write[]): Promise<void> | undefined {
+    const only = writes[0];
+    if (!this.options.forceSync || only === undefined || writes.length > 1) return undefined;
     this.checkHeld();
     this.syncBeganMs = this.env.clock.monotonicMs();
     return file.writeDurably?.(only.bytes, only.position);

@@ -5,6 +5,7 @@ import type { ReconfigRequest } from '../../wire/zookeeper/protocol.ts';
 import { addressClash, isServerId, type PeerSpec, parsePeer } from '../election/peer-spec.ts';
 import { parseQuorumConfig } from '../election/quorum-config.ts';
 import { QuorumConfigError, type QuorumVerifier, quorumVerifierOf } from '../election/quorum-verifier.ts';
+import { changedStat } from '../tree/packed/data-node.ts';
 import { CONFIG_PATH } from '../tree/path.ts';
 import type { Checked, WriteContext } from './check-write.ts';
 
@@ -68,7 +69,7 @@ export function checkReconfig(
   if (node === undefined) return ErrorCode.NONODE;
   if (!isAllowed) return ErrorCode.NOAUTH;
   const data = Buffer.from(next.toText());
-  const stat = { ...node.stat, version: -1, mtime: context.timeMs, mzxid: context.zxid };
+  const stat = changedStat(node.stat, { version: -1, mtime: context.timeMs, mzxid: context.zxid });
   context.changes.update(context.zxid, node, { stat, data });
   return { type: OpCode.reconfig, txn: { path: CONFIG_PATH, data, version: -1 } };
 }

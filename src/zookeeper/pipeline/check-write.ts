@@ -13,7 +13,7 @@ import type {
 import type { TxnBody } from '../../wire/zookeeper/txn-entry.ts';
 import type { DataTree } from '../tree/data-tree.ts';
 import { CONTAINER_OWNER, isValidTtl, ttlOwner } from '../tree/ephemeral-type.ts';
-import { newStat } from '../tree/packed/data-node.ts';
+import { changedStat, newStat } from '../tree/packed/data-node.ts';
 import { isSpecialPath, parentPath } from '../tree/path.ts';
 import type { AccessControl } from './access-control.ts';
 import type { NodeState, OutstandingChanges } from './outstanding-changes.ts';
@@ -121,7 +121,7 @@ function createTxn(context: WriteContext, parent: NodeState, node: NewNode): Txn
   const { path, data, acl, ttl } = node;
   const parentCVersion = (parent.stat.cversion + 1) | 0;
   context.changes.update(zxid, parent, {
-    stat: { ...parent.stat, cversion: parentCVersion, pzxid: zxid },
+    stat: changedStat(parent.stat, { cversion: parentCVersion, pzxid: zxid }),
     childCount: parent.childCount + 1,
   });
   const { type } = node.op;
@@ -193,7 +193,7 @@ export function checkDeleteContainer(context: WriteContext, path: string | null)
 function removeNode(context: WriteContext, parent: NodeState, node: NodeState): void {
   const { zxid } = context;
   context.changes.update(zxid, parent, {
-    stat: { ...parent.stat, pzxid: zxid },
+    stat: changedStat(parent.stat, { pzxid: zxid }),
     childCount: parent.childCount - 1,
   });
   context.changes.remove(zxid, node);
@@ -212,7 +212,7 @@ export function checkSetData(context: WriteContext, request: SetDataRequest): Ch
   if (!isWithinQuota(context, path, 0, growth)) return ErrorCode.QUOTAEXCEEDED;
   if (!versionFits(node.stat.version, request.version)) return ErrorCode.BADVERSION;
   const version = (node.stat.version + 1) | 0;
-  const stat = { ...node.stat, version, mtime: context.timeMs, mzxid: context.zxid };
+  const stat = changedStat(node.stat, { version, mtime: context.timeMs, mzxid: context.zxid });
   context.changes.update(context.zxid, node, { stat, data });
   return { type: OpCode.setData, txn: { path, data, version } };
 }
@@ -229,7 +229,7 @@ export function checkSetAcl(context: WriteContext, request: SetACLRequest): Chec
   if (!context.access.permits(node.acl, Perms.ADMIN, context.identities)) return ErrorCode.NOAUTH;
   if (!versionFits(node.stat.aversion, request.version)) return ErrorCode.BADVERSION;
   const version = (node.stat.aversion + 1) | 0;
-  context.changes.update(context.zxid, node, { stat: { ...node.stat, aversion: version }, acl });
+  context.changes.update(context.zxid, node, { stat: changedStat(node.stat, { aversion: version }), acl });
   return { type: OpCode.setACL, txn: { path, acl, version } };
 }
 

@@ -76,7 +76,13 @@ export class OutstandingChanges {
 
   /** Records a change to a node. `before` is the result of {@link get}. */
   update(zxid: number, before: NodeState, change: Partial<Omit<NodeState, 'path' | 'digest'>>): void {
-    this.put(zxid, { ...before, ...change }, before.digest);
+    const {
+      stat = before.stat,
+      childCount = before.childCount,
+      acl = before.acl,
+      data = before.data,
+    } = change;
+    this.put(zxid, { path: before.path, stat, childCount, acl, data }, before.digest);
   }
 
   remove(zxid: number, before: NodeState): void {

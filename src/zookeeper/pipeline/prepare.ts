@@ -22,6 +22,7 @@ import {
 } from '../../wire/zookeeper/txn-entry.ts';
 import type { SessionTracker } from '../session/session-tracker.ts';
 import type { DataTree } from '../tree/data-tree.ts';
+import { changedStat } from '../tree/packed/data-node.ts';
 import { parentPath } from '../tree/path.ts';
 import { DIGEST_VERSION } from '../tree/tree-digest.ts';
 import type { AccessControl } from './access-control.ts';
@@ -165,7 +166,7 @@ export class Preparer {
     for (const [parentKey, count] of removed) {
       const parent = changes.get(parentKey);
       if (parent === undefined) continue;
-      const stat = { ...parent.stat, pzxid: zxid };
+      const stat = changedStat(parent.stat, { pzxid: zxid });
       changes.update(zxid, parent, { stat, childCount: parent.childCount - count });
     }
   }

@@ -61,8 +61,9 @@ function applyOne(tree: DataTree, header: TxnHeader, body: Exclude<TxnBody, { tx
     case OpCode.setData:
     case OpCode.reconfig: {
       const { path, data, version } = body.txn;
-      const error = tree.setData(path ?? '', data, { version, zxid: header.zxid, timeMs: header.time });
-      return withStat(tree, withPath(type, error, path));
+      const node = tree.changeData(path ?? '', data, { version, zxid: header.zxid, timeMs: header.time });
+      if (node === undefined) return withPath(type, ErrorCode.NONODE, path);
+      return { type, error: ErrorCode.OK, path: path ?? '', stat: tree.statOf(node) };
     }
     case OpCode.setACL:
       return withStat(

@@ -280,8 +280,17 @@ export class DataTree {
     data: Buffer | null,
     change: { version: number; zxid: number; timeMs: number },
   ): ErrorCode {
+    return this.changeData(path, data, change) === undefined ? ErrorCode.NONODE : ErrorCode.OK;
+  }
+
+  /** @internal Like {@link setData}, but returns the changed node, or undefined if it is missing. */
+  changeData(
+    path: string,
+    data: Buffer | null,
+    change: { version: number; zxid: number; timeMs: number },
+  ): DataNode | undefined {
     const node = this.nodes.get(path);
-    if (node === undefined) return ErrorCode.NONODE;
+    if (node === undefined) return undefined;
     const growth = (data === null ? 0 : data.length) - (node.data === null ? 0 : node.data.length);
     this.treeDigest.remove(node.digest);
     node.data = data;
@@ -293,7 +302,7 @@ export class DataTree {
     this.dataBytes += growth;
     this.countUsage(path, 0, growth);
     this.listener?.dataChanged(path, this.aclOf(node), change.zxid);
-    return ErrorCode.OK;
+    return node;
   }
 
   setAcl(path: string, acl: readonly ACL[] | null, version: number): ErrorCode {

@@ -54,6 +54,24 @@ export function newStat(zxid: number, timeMs: number, ephemeralOwner: bigint): S
   };
 }
 
+/** A copy with changes. A spread of a stat is several times slower on Node 20. */
+export function changedStat(
+  stat: StatPersisted,
+  change: Partial<Omit<StatPersisted, 'czxid' | 'ctime' | 'ephemeralOwner'>>,
+): StatPersisted {
+  return {
+    czxid: stat.czxid,
+    mzxid: change.mzxid ?? stat.mzxid,
+    ctime: stat.ctime,
+    mtime: change.mtime ?? stat.mtime,
+    version: change.version ?? stat.version,
+    cversion: change.cversion ?? stat.cversion,
+    aversion: change.aversion ?? stat.aversion,
+    ephemeralOwner: stat.ephemeralOwner,
+    pzxid: change.pzxid ?? stat.pzxid,
+  };
+}
+
 /**
  * The stat that clients see. Only ephemeral nodes (`isEphemeral`) show an owner; containers and TTL nodes do
  * not.
