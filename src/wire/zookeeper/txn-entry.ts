@@ -172,15 +172,21 @@ export function encodedTxn(entry: TxnEntry): EncodedTxn {
 
 export function writeTxnBody(writer: ByteWriter, body: TxnBody): void {
   if (body.type === OpCode.multi) {
-    MultiTxn.write(writer, { txns: body.txns.map((txn) => ({ type: txn.type, data: encodeBody(txn) })) });
+    writeMultiTxn(writer, body.txns);
   } else if (body.txn !== null) {
     const codec: FieldType<unknown> = CODECS[body.type];
     codec.write(writer, body.txn);
   }
 }
 
-function encodeBody(body: TxnBody): Buffer {
-  const writer = new ByteWriter();
-  writeTxnBody(writer, body);
-  return writer.toBuffer();
+/** Writes a MultiTxn, without a buffer for each of its transactions. */
+function writeMultiTxn(writer: ByteWriter, txns: readonly SubTxn[]): void {
+  const data = new ByteWriter();
+  writer.int32(txns.length);
+  for (const txn of txns) {
+    writeTxnBody(data, txn);
+    writer.int32(txn.type);
+    writer.int32(data.length);
+    data.moveTo(writer);
+  }
 }

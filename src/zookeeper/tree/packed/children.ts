@@ -1,4 +1,3 @@
-import { isAscii } from 'node:buffer';
 import type { DataNode } from './data-node.ts';
 import { HashIndex, keyedHash } from './hash-index.ts';
 import { type Listing, Listings } from './listings.ts';
@@ -65,6 +64,7 @@ export class Children {
   private readonly family: number;
   private readonly index: HashIndex;
   private nameBytes = 0;
+  private nameCharacters = 0;
   private first = NONE;
   private last = NONE;
 
@@ -131,6 +131,7 @@ export class Children {
     records.free(id);
     this.store.listings.forget(this.family);
     this.nameBytes -= encoded.length;
+    this.nameCharacters -= encoded.characters();
     this.size--;
     return true;
   }
@@ -161,10 +162,7 @@ export class Children {
       target.view.setInt32(end, name.length);
       end = name.copyTo(target, end + LENGTH_BYTES);
     }
-    const characters = isAscii(encoded.subarray(LENGTH_BYTES))
-      ? this.nameBytes
-      : this.names().reduce((sum, name) => sum + name.length, 0);
-    return { encoded, characters };
+    return { encoded, characters: this.nameCharacters };
   }
 
   cursor(): Cursor {
@@ -238,6 +236,7 @@ export class Children {
     this.last = id;
     store.listings.forget(this.family);
     this.nameBytes += name.length;
+    this.nameCharacters += name.characters();
     this.size++;
     const record = store.records.open(id);
     const { view, at } = record;

@@ -54,7 +54,7 @@ export function newStat(zxid: number, timeMs: number, ephemeralOwner: bigint): S
   };
 }
 
-/** A copy with changes. A spread of a stat is several times slower on Node 20. */
+/** A copy with changes. A spread of a stat takes twice as long on Node 20. */
 export function changedStat(
   stat: StatPersisted,
   change: Partial<Omit<StatPersisted, 'czxid' | 'ctime' | 'ephemeralOwner'>>,

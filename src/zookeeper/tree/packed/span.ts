@@ -56,6 +56,14 @@ export class Span {
     return this.buffer.toString('utf8', this.at, this.end);
   }
 
+  /** The number of UTF-8 characters, which is that of the bytes other than continuation bytes. */
+  characters(): number {
+    const { buffer, at, end } = this;
+    let count = 0;
+    for (let i = at; i < end; i++) if (((buffer[i] as number) & 0xc0) !== 0x80) count++;
+    return count;
+  }
+
   /** Whether another span's buffer has the same bytes at `from`. */
   isAt({ buffer: other }: Span, from: number): boolean {
     const { buffer, at, length } = this;
