@@ -70,8 +70,10 @@ export function listOffsetsHandler({ replicas, logReport }: ListOffsetsDependenc
     for (const { name, partitions: queries } of topics) {
       const partitions = new Array<PartitionResponse>(queries.length);
       responses.push({ name, partitions });
-      let at = 0;
-      for (const query of queries) {
+      // An iterator that lives across an `await` would allocate for each partition.
+      for (let at = 0; at < queries.length; at++) {
+        const query = queries[at];
+        if (query === undefined) break;
         if (readPace.isSpent && readsRecords(query))
           await Promise.all([readPace.nextTurn(), ...reads.splice(0)]);
         const isDuplicate = counts !== undefined && counts.get(name, query.partitionIndex) !== 1;
@@ -80,7 +82,6 @@ export function listOffsetsHandler({ replicas, logReport }: ListOffsetsDependenc
           : partitionResponse(request, version, name, query);
         if (isPromise(response)) reads.push(store(partitions, at, response));
         else partitions[at] = response;
-        at += 1;
       }
     }
     if (reads.length > 0) await Promise.all(reads);

@@ -163,7 +163,9 @@ export class LogReader {
   private *readFiles(options: ReadOptions): FileComputation<LogReadResult> {
     const limitOffset = this.offsets.limitOf(options.isolation).messageOffset;
     const isCommitted = readsCommitted(options);
-    const read = yield* readCold(this.local.segments, { limitOffset, isCommitted, ...options });
+    const { startOffset, maxBytes, minOneMessage, room } = options;
+    const wanted = { startOffset, limitOffset, maxBytes, minOneMessage, room, isCommitted };
+    const read = yield* readCold(this.local.segments, wanted);
     if (read === undefined) return this.complete(options, EMPTY_READ, this.local.logEnd);
     return this.complete(options, read);
   }

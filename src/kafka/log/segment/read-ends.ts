@@ -19,8 +19,14 @@ export class ReadEnds {
 
   /** Records the end of a read that started at `startOffset`, replacing that reader's previous entry. */
   moved(startOffset: number, end: ReadEnd): void {
-    const others = this.ends.filter(({ offset }) => offset !== startOffset && offset !== end.offset);
-    this.ends = [...others.slice(-(MAX_ENDS - 1)), end];
+    const { ends } = this;
+    let kept = 0;
+    for (const other of ends) {
+      if (other.offset !== startOffset && other.offset !== end.offset) ends[kept++] = other;
+    }
+    ends[kept] = end;
+    ends.length = kept + 1;
+    if (ends.length > MAX_ENDS) ends.shift();
   }
 
   /** Called on truncation, which invalidates the positions. */

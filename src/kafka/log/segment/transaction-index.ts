@@ -72,6 +72,7 @@ export class TransactionIndex {
    * segment can have more.
    */
   collect(fetchOffset: number, upperBound: number, into: AbortedTransactionEntry[]): boolean {
+    if (this.index === undefined) return false;
     for (const entry of this.all(this.countBefore(fetchOffset))) {
       if (entry.firstOffset < upperBound) into.push(entry);
       if (entry.lastStableOffset >= upperBound) return true;

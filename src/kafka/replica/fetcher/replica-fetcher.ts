@@ -351,8 +351,10 @@ export class ReplicaFetcher {
   // --- offset out of range, as in `AbstractFetcherThread.fetchOffsetAndTruncate`
 
   private findOffsets(nowMs: number): boolean {
-    const isAsked = (entry: Entry) => entry.phase === 'out-of-range' && entry.notBeforeMs <= nowMs;
-    const outside = [...this.active].filter(isAsked);
+    const outside: Entry[] = [];
+    for (const entry of this.active) {
+      if (entry.phase === 'out-of-range' && entry.notBeforeMs <= nowMs) outside.push(entry);
+    }
     const first = outside[0];
     if (first === undefined) return false;
     // One request asks for either log end offsets or log start offsets.
@@ -544,7 +546,6 @@ export class ReplicaFetcher {
 
   private append(entry: Entry, records: Buffer, fetched: FetchedPartition): void {
     const { partition } = entry;
-    const { highWatermark, logStartOffset } = fetched;
     const log = partition.localLog;
     if (log === undefined) return;
     if (log.logEndOffset !== entry.fetchOffset) {
@@ -554,14 +555,14 @@ export class ReplicaFetcher {
       this.resetPosition(entry);
       return;
     }
-    const info = partition.appendFetched(records, { highWatermark, logStartOffset }, entry.leaderEpoch);
+    const info = partition.appendFetched(records, fetched, entry.leaderEpoch);
     if (info.lastOffset >= 0) {
       entry.fetchOffset = info.lastOffset + 1;
       if (this.settings.protocol.truncatesOnFetch && info.lastLeaderEpoch >= 0) {
         entry.lastFetchedEpoch = info.lastLeaderEpoch;
       }
     }
-    entry.lag = Math.max(0, highWatermark - entry.fetchOffset);
+    entry.lag = Math.max(0, fetched.highWatermark - entry.fetchOffset);
   }
 
   /**
