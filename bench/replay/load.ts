@@ -47,7 +47,7 @@ function decode<R extends Message>([, response, version]: Api<Message, R>, frame
   return response.at(version).read(reader);
 }
 
-/** A connection to the broker with one request at a time. */
+/** A connection to the broker. */
 export class Connection {
   private readonly line: Line;
 

@@ -38,3 +38,9 @@ export class Sequence {
     await this.last;
   }
 }
+
+/** Adds to a list that usually has one item. The first push to an empty array would allocate room for 17. */
+export function withItem<T>(list: T[] | undefined, item: T): T[] {
+  list?.push(item);
+  return list ?? [item];
+}

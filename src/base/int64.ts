@@ -36,7 +36,11 @@ export function subtractInt64(a: Int64, b: Int64): Int64 {
 }
 
 export function readInt64(buffer: Buffer, at: number): Int64 {
-  const value = buffer.readInt32BE(at) * TWO_POW_32 + buffer.readUInt32BE(at + 4);
+  const high = buffer.readInt32BE(at);
+  const low = buffer.readInt32BE(at + 4);
+  // The product is a floating-point number, which V8 allocates anew for every field that it is stored in.
+  if (high === low >> 31) return low;
+  const value = high * TWO_POW_32 + (low >>> 0);
   return Number.isSafeInteger(value) ? value : buffer.readBigInt64BE(at);
 }
 

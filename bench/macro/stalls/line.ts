@@ -9,22 +9,27 @@ import { openFrames, requestFrame } from '../light/frames.ts';
 
 const PRODUCE_VERSION = 8;
 
-/** A connection to a broker with one request at a time. Nothing is tried again: an error fails the trial. */
+/** A connection to a broker whose responses arrive in order. Nothing is tried again: an error fails the trial. */
 export class Line {
   private socket: Socket | undefined;
-  private asker: { resolve(answer: Buffer): void; reject(error: Error): void } | undefined;
+  private readonly askers: { resolve(answer: Buffer): void; reject(error: Error): void }[] = [];
 
   static async open(port: number): Promise<Line> {
     const line = new Line();
-    line.socket = await openFrames({ host: '127.0.0.1', port }, (answer) => line.asker?.resolve(answer));
-    line.socket.on('close', () => line.asker?.reject(new Error('the broker has closed a connection')));
+    line.socket = await openFrames({ host: '127.0.0.1', port }, (answer) =>
+      line.askers.shift()?.resolve(answer),
+    );
+    line.socket.on('close', () => {
+      for (const asker of line.askers.splice(0))
+        asker.reject(new Error('the broker has closed a connection'));
+    });
     return line;
   }
 
   ask(frame: Buffer): Promise<Buffer> {
     return new Promise((resolve, reject) => {
       assert.ok(this.socket?.writable, 'the broker has closed a connection');
-      this.asker = { resolve, reject };
+      this.askers.push({ resolve, reject });
       this.socket.write(frame);
     });
   }

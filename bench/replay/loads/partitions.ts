@@ -32,6 +32,19 @@ function produce(name: string, batches: Batches, config: Readonly<Record<string,
   };
 }
 
+/** Sends five requests before it awaits a response, as Java's producer does. */
+function pipelined({ name, per: [count, unit], prepare }: ReplayLoad): ReplayLoad {
+  const requests = upTo(5);
+  return {
+    name,
+    per: [count * requests.length, unit],
+    async prepare(target, defer) {
+      const send = await prepare(target, defer);
+      return () => Promise.all(requests.map(send));
+    },
+  };
+}
+
 function onFilledTopic(
   name: string,
   prepare: (connection: Connection, topic: string) => () => Promise<unknown>,
@@ -130,6 +143,7 @@ const fetchInSession = onFilledTopic('Fetch, in a session', (connection, topic) 
 
 export const partitionLoads: readonly ReplayLoad[] = [
   produce('Produce, 1 KB', {}),
+  pipelined(produce('Produce, five requests in flight', {})),
   produce('Produce, 1 KB with zstd', { compression: 'zstd' }),
   produce('Produce, 16 KB to one partition', { partitions: [0], records: 36 }),
   produce(

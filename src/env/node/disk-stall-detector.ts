@@ -13,7 +13,7 @@ const REMEMBERED_MS = 30_000;
  * without such a warning blocks the main thread once, unless the device is distrusted.
  */
 export class DiskStallDetector {
-  private readonly now: () => number;
+  readonly now: () => number;
   /** Start times of the off-thread calls in flight, oldest first. */
   private readonly inFlight = new Set<{ readonly beganMs: number }>();
   private slowUntilMs = 0;
@@ -23,10 +23,11 @@ export class DiskStallDetector {
   }
 
   isQuick(bytes: number): boolean {
-    if (bytes > QUICK_BYTES) return false;
+    if (bytes > QUICK_BYTES || this.isDistrusted) return false;
+    if (this.slowUntilMs === 0 && this.inFlight.size === 0) return true;
     const nowMs = this.now();
     if (nowMs < this.slowUntilMs) return false;
-    if (this.inFlight.size === 0) return true;
+    this.slowUntilMs = 0;
     const [oldest] = this.inFlight;
     return oldest === undefined || nowMs - oldest.beganMs < WAITING_MS;
   }
@@ -50,10 +51,8 @@ export class DiskStallDetector {
     return () => this.inFlight.delete(call);
   }
 
-  /** Runs and times a write on the main thread. */
-  write(action: () => void): void {
-    const beganMs = this.now();
-    action();
+  /** Records the end of a write on the main thread. */
+  wroteSince(beganMs: number): void {
     const endedMs = this.now();
     if (endedMs - beganMs >= SLOW_MS) this.slowUntilMs = endedMs + REMEMBERED_MS;
   }

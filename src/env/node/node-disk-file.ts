@@ -83,20 +83,23 @@ export class NodeDiskFile implements DiskFile {
 
   write(chunks: readonly Uint8Array[], position: number): void {
     this.checkOpen();
-    let rest: readonly Uint8Array[] = chunks.filter((chunk) => chunk.length > 0);
-    let at = position;
-    while (rest.length > 0) {
-      const written = this.named(() => fs.writevSync(this.descriptor, rest, at));
-      at += written;
-      this.length = Math.max(this.length, at);
-      rest = skipBytes(rest, written);
+    const end = position + byteLengthOf(chunks);
+    try {
+      for (let at = position; at < end; ) {
+        at += fs.writevSync(this.descriptor, skipBytes(chunks, at - position), at);
+        this.length = Math.max(this.length, at);
+      }
+    } catch (error) {
+      throw nameFile(error, this.path);
     }
   }
 
   writeAsync(chunks: readonly Uint8Array[], position: number): Promise<void> | undefined {
-    const bytes = chunks.reduce((sum, { length }) => sum + length, 0);
+    const bytes = byteLengthOf(chunks);
     if (this.pace.isQuick(bytes)) {
-      this.pace.write(() => this.write(chunks, position));
+      const beganMs = this.pace.now();
+      this.write(chunks, position);
+      this.pace.wroteSince(beganMs);
       return undefined;
     }
     const { smallWrites, backlog } = this.threads;
@@ -356,6 +359,12 @@ function nameFile<E>(error: E, path: string): E {
   return error;
 }
 
+function byteLengthOf(chunks: readonly Uint8Array[]): number {
+  let bytes = 0;
+  for (const { length } of chunks) bytes += length;
+  return bytes;
+}
+
 /** Returns the rest of `chunks` after a partial write of `count` bytes. */
 function skipBytes(chunks: readonly Uint8Array[], count: number): readonly Uint8Array[] {
   let skip = count;
@@ -365,6 +374,7 @@ function skipBytes(chunks: readonly Uint8Array[], count: number): readonly Uint8
     skip -= chunk.length;
     index += 1;
   }
+  if (index === 0 && skip === 0) return chunks;
   const rest = chunks.slice(index);
   const first = rest[0];
   if (first !== undefined && skip > 0) rest[0] = first.subarray(skip);

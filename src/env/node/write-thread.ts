@@ -15,7 +15,8 @@ const IDLE_CHECK_MS = 30_000;
 /** `bytes` are the contents of all writes, in order. */
 export interface WriteJob {
   readonly bytes: Uint8Array;
-  readonly writes: readonly (readonly [descriptor: number, position: number, length: number])[];
+  /** The descriptor, position and length of each write. Objects would take longer to pass between threads. */
+  readonly writes: Float64Array;
 }
 
 interface Write {
@@ -71,22 +72,26 @@ export class WriteThread {
     while (this.waiting.length > 0) {
       const writes = this.waiting.splice(0, MAX_JOB_WRITES);
       const written = await this.run(writes);
-      for (const [index, { resolve }] of writes.entries()) resolve(written?.[index] ?? 0);
+      let index = 0;
+      for (const { resolve } of writes) resolve(written?.[index++] ?? 0);
     }
     if (this.state === 'busy') this.state = 'idle';
   }
 
   private async run(writes: readonly Write[]): Promise<number[] | undefined> {
     const bytes = Buffer.allocUnsafeSlow(writes.reduce((sum, { length }) => sum + length, 0));
+    const job: WriteJob = { bytes, writes: new Float64Array(3 * writes.length) };
     let at = 0;
-    for (const chunk of writes.flatMap(({ chunks }) => chunks)) {
-      bytes.set(chunk, at);
-      at += chunk.length;
+    let field = 0;
+    for (const { descriptor, position, length, chunks } of writes) {
+      job.writes[field++] = descriptor;
+      job.writes[field++] = position;
+      job.writes[field++] = length;
+      for (const chunk of chunks) {
+        bytes.set(chunk, at);
+        at += chunk.length;
+      }
     }
-    const job: WriteJob = {
-      bytes,
-      writes: writes.map((each) => [each.descriptor, each.position, each.length]),
-    };
     try {
       // A timeout could not end a write to a stalled disk.
       return await this.worker?.request(job, MAX_TIMER_MS, [bytes.buffer]);

@@ -13,9 +13,11 @@ function tryWrite(descriptor: number, bytes: Uint8Array, position: number): numb
 
 serveRequests(({ bytes, writes }: WriteJob) => {
   let end = 0;
-  const output = writes.map(([descriptor, position, length]) => {
-    end += length;
-    return tryWrite(descriptor, bytes.subarray(end - length, end), position);
-  });
+  const output: number[] = [];
+  for (let field = 0; field < writes.length; field += 3) {
+    const start = end;
+    end += writes[field + 2] as number;
+    output.push(tryWrite(writes[field] as number, bytes.subarray(start, end), writes[field + 1] as number));
+  }
   return { output };
 });

@@ -1,3 +1,4 @@
+import { readBigInt64 } from '../../base/int64.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import { isPromise } from '../../base/realm.ts';
 import { ErrorCode, errorOf } from '../../wire/kafka/errors.ts';
@@ -16,6 +17,7 @@ import type { ProducerIdentity } from '../coordinator/transaction/transaction.ts
 import type { ProtocolRequest } from '../coordinator/transaction/verdicts.ts';
 import type { MetadataCache } from '../metadata/metadata-cache.ts';
 import type { PartitionAppend, PartitionAppended } from '../replica/delayed-produce.ts';
+import { failedAppend } from '../replica/failed-append.ts';
 import { isRefused } from '../replica/partition/partition.ts';
 import type { ReplicaManager } from '../replica/replica-manager.ts';
 import { RecordsRejectedError, rejected } from '../replica/validate-records.ts';
@@ -31,7 +33,10 @@ export interface ProduceDependencies {
 
 type Request = Infer<typeof ProduceRequest>;
 type Response = Draft<typeof ProduceResponse>;
-type PartitionResponse = Response['responses'][number]['partitionResponses'][number];
+type PartitionDraft = Response['responses'][number]['partitionResponses'][number];
+type PartitionResponse = { -readonly [Field in keyof PartitionDraft]: PartitionDraft[Field] } & {
+  errorCode: ErrorCode;
+};
 
 /** First version that carries exactly one magic 2 batch per partition. */
 const MAGIC_2_VERSION = 3;
@@ -59,20 +64,22 @@ const COORDINATOR_ERRORS: ReadonlySet<ErrorCode> = new Set([
  */
 const ADMIN_CLIENT_ID = '__admin_client';
 
-/** One partition of a request and its result. */
-interface Entry {
+const UNKNOWN_PARTITION = failedAppend(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+const NO_RECORD_ERRORS: PartitionResponse['recordErrors'] = [];
+
+interface TopicResponse {
   /** Empty if the topic id is unknown. */
-  readonly topic: string;
+  readonly name: string;
   /** Zero in versions that use names. */
   readonly topicId: string;
-  readonly index: number;
-  result: PartitionAppended | undefined;
+  readonly partitionResponses: PartitionResponse[];
 }
 
 /** A partition that has passed validation so far. */
-interface Accepted {
-  readonly entry: Entry;
-  readonly append: PartitionAppend;
+interface Accepted extends PartitionAppend {
+  verification: symbol | undefined;
+  readonly topicId: string;
+  readonly response: PartitionResponse;
 }
 
 /**
@@ -89,40 +96,29 @@ export function produceHandler({ replicas, metadata, gate }: ProduceDependencies
     kafka4From: TOPIC_ID_VERSION,
     handle(request, context) {
       const { acks, timeoutMs } = request;
-      const { apiVersion, connection, meter } = context;
+      const { apiVersion, connection } = context;
       const { listenerName } = connection;
-      const entries: Entry[] = [];
-      const accepted: Accepted[] = [];
       const producer = transactionalProducer(request);
-      const whole = requestError(request, context, producer);
-      const isById = apiVersion >= TOPIC_ID_VERSION;
-      for (const { name, topicId, partitionData } of request.topicData) {
-        const topic = isById ? (metadata.image.topicById(topicId)?.name ?? '') : name;
-        const denied = whole ?? topicError(context, topic);
-        for (const { index, records } of partitionData) {
-          const known = metadata.image.partition(topic, index) !== undefined;
-          const unknown = known ? undefined : failure(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
-          const result = denied ?? unknown ?? refuse(request, context, topic, records);
-          const entry: Entry = { topic, topicId, index, result };
-          entries.push(entry);
-          if (entry.result !== undefined || records === null) continue;
-          accepted.push({ entry, append: { topicPartition: { topic, partition: index }, records, meter } });
-        }
-      }
+      const { responses, accepted } = checkPartitions(
+        request,
+        context,
+        metadata,
+        requestError(request, context, producer),
+      );
       const append = (verified: readonly Accepted[]) => {
-        const admitted = isById ? withoutRecreated(replicas, verified) : verified;
+        const admitted = apiVersion >= TOPIC_ID_VERSION ? withoutRecreated(replicas, verified) : verified;
         const finish = (results: readonly PartitionAppended[]) => {
-          for (const [at, { entry }] of admitted.entries()) entry.result = results[at];
-          if (acks === 0) return silentResult(entries);
+          admitted.forEach(({ response }, at) => {
+            setResult(response, results[at]);
+          });
+          if (acks === 0) return silentResult(responses);
           return responseOf(
-            entries,
+            responses,
             new LeaderHints(metadata, listenerName, apiVersion >= LEADER_HINT_VERSION),
           );
         };
-        const results = replicas.append(
-          { acks, timeoutMs, isPipelined: connection.isProduceQueued === true },
-          admitted.map((each) => each.append),
-        );
+        const isPipelined = connection.isProduceQueued === true;
+        const results = replicas.append({ acks, timeoutMs, isPipelined }, admitted);
         return isPromise(results) ? results.then(finish) : finish(results);
       };
       const { transactionalId } = request;
@@ -156,6 +152,45 @@ export function produceHandler({ replicas, metadata, gate }: ProduceDependencies
   });
 }
 
+/** Creates a response for each partition, and sets its error or accepts its records. */
+function checkPartitions(
+  request: Request,
+  context: RequestContext,
+  { image }: MetadataCache,
+  refusedRequest: PartitionAppended | undefined,
+): { responses: TopicResponse[]; accepted: Accepted[] } {
+  const responses: TopicResponse[] = [];
+  const accepted: Accepted[] = [];
+  const meter = context.meter?.measuresTime ? context.meter : undefined;
+  for (const { name, topicId, partitionData } of request.topicData) {
+    const topic = context.apiVersion >= TOPIC_ID_VERSION ? (image.topicById(topicId)?.name ?? '') : name;
+    const denied = refusedRequest ?? topicError(context, topic);
+    const internal = internalTopicError(context, topic);
+    const known = image.topic(topic)?.partitions;
+    const partitionResponses = partitionData.map(({ index, records }) => {
+      const response = newResponse(index);
+      const topicPartition = known?.get(index);
+      const refusal =
+        denied ??
+        (topicPartition === undefined ? UNKNOWN_PARTITION : (refuse(request, context, records) ?? internal));
+      if (refusal !== undefined || topicPartition === undefined || records === null)
+        setResult(response, refusal);
+      else accepted.push({ topicPartition, records, meter, verification: undefined, topicId, response });
+      return response;
+    });
+    addTopic(responses, { name: topic, topicId, partitionResponses });
+  }
+  return { responses, accepted };
+}
+
+/** Merges consecutive entries of one topic, and omits a topic without partitions. */
+function addTopic(responses: TopicResponse[], topic: TopicResponse): void {
+  const last = responses.at(-1);
+  if (last?.name === topic.name && last.topicId === topic.topicId)
+    for (const response of topic.partitionResponses) last.partitionResponses.push(response);
+  else if (topic.partitionResponses.length > 0) responses.push(topic);
+}
+
 /**
  * Returns the transactional producer named in each partition's first batch, or undefined outside
  * transactions.
@@ -165,7 +200,7 @@ function transactionalProducer(request: Request): ProducerIdentity | 'several' |
   for (const { partitionData } of request.topicData) {
     for (const { records } of partitionData) {
       if (records === null || !isTransactional(records)) continue;
-      const producerId = records.readBigInt64BE(BatchField.producerId);
+      const producerId = readBigInt64(records, BatchField.producerId);
       const producerEpoch = records.readInt16BE(BatchField.producerEpoch);
       producer ??= { producerId, producerEpoch };
       if (producer.producerId !== producerId || producer.producerEpoch !== producerEpoch) return 'several';
@@ -185,17 +220,19 @@ function requestError(
 ): PartitionAppended | undefined {
   if (producer === undefined) return undefined;
   if (transactionalId === null || !may(context, 'WRITE', 'TRANSACTIONAL_ID', transactionalId))
-    return failure(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+    return failedAppend(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
   if (producer !== 'several') return undefined;
-  return failure(
+  return failedAppend(
     ErrorCode.INVALID_PRODUCER_ID_MAPPING,
     'All records of a request must have the same producer id and epoch',
   );
 }
 
 function topicError(context: RequestContext, topic: string): PartitionAppended | undefined {
-  if (topic === '' && context.apiVersion >= TOPIC_ID_VERSION) return failure(ErrorCode.UNKNOWN_TOPIC_ID);
-  return may(context, 'WRITE', 'TOPIC', topic) ? undefined : failure(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+  if (topic === '' && context.apiVersion >= TOPIC_ID_VERSION) return failedAppend(ErrorCode.UNKNOWN_TOPIC_ID);
+  return may(context, 'WRITE', 'TOPIC', topic)
+    ? undefined
+    : failedAppend(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
 }
 
 /**
@@ -206,10 +243,10 @@ function withoutRecreated(
   replicas: ProduceDependencies['replicas'],
   accepted: readonly Accepted[],
 ): Accepted[] {
-  return accepted.filter(({ entry, append }) => {
-    const partition = replicas.lookup(append.topicPartition);
-    if (isRefused(partition) || partition.isOfTopic(entry.topicId)) return true;
-    entry.result = failure(ErrorCode.UNKNOWN_TOPIC_ID);
+  return accepted.filter(({ topicPartition, topicId, response }) => {
+    const partition = replicas.lookup(topicPartition);
+    if (isRefused(partition) || partition.isOfTopic(topicId)) return true;
+    setResult(response, failedAppend(ErrorCode.UNKNOWN_TOPIC_ID));
     return false;
   });
 }
@@ -227,26 +264,27 @@ async function admit(
   accepted: readonly Accepted[],
   knowsAbortable: boolean,
 ): Promise<Accepted[]> {
-  const entering = accepted.map(({ append: { topicPartition, records } }) => ({
-    topicPartition,
+  const entering = accepted.map(({ topicPartition: { topic, partition }, records }) => ({
+    topicPartition: { topic, partition },
     firstSequence: records.readInt32BE(BatchField.baseSequence),
   }));
   const admissions = await gate.open(transaction, entering, { knowsAbortable });
-  return accepted.flatMap(({ entry, append }, at) => {
+  return accepted.filter((append, at) => {
     const { error, verification } = admissions[at] ?? { error: ErrorCode.UNKNOWN_SERVER_ERROR };
-    if (error === ErrorCode.NONE) return [{ entry, append: { ...append, verification } }];
+    append.verification = verification;
+    if (error === ErrorCode.NONE) return true;
     const isKnown = error === ErrorCode.CONCURRENT_TRANSACTIONS && transaction.protocol === 2;
-    entry.result = isKnown ? failure(error) : notInTransaction(error);
-    return [];
+    setResult(append.response, isKnown ? failedAppend(error) : notInTransaction(error));
+    return false;
   });
 }
 
 /** Maps coordinator errors, which older clients would not retry, to a retriable error. */
 function notInTransaction(error: ErrorCode): PartitionAppended {
   if (error === ErrorCode.INVALID_TXN_STATE)
-    return failure(error, 'Partition was not added to the transaction');
-  if (!COORDINATOR_ERRORS.has(error)) return failure(error);
-  return failure(
+    return failedAppend(error, 'Partition was not added to the transaction');
+  if (!COORDINATOR_ERRORS.has(error)) return failedAppend(error);
+  return failedAppend(
     ErrorCode.NOT_ENOUGH_REPLICAS,
     `Unable to verify the partition has been added to the transaction. Underlying error: ${errorOf(error).name}`,
   );
@@ -255,22 +293,29 @@ function notInTransaction(error: ErrorCode): PartitionAppended {
 /** Validates a partition's records before the append. Returns undefined if they pass. */
 function refuse(
   request: Request,
-  { apiVersion, clientId }: RequestContext,
-  topic: string,
+  { apiVersion }: RequestContext,
   records: Buffer | null,
 ): PartitionAppended | undefined {
   if (request.acks !== 0 && request.acks !== 1 && request.acks !== -1) {
-    return failure(ErrorCode.INVALID_REQUIRED_ACKS);
+    return failedAppend(ErrorCode.INVALID_REQUIRED_ACKS);
   }
   try {
     checkFormat(apiVersion, records);
   } catch (error) {
     const refusal = error instanceof MalformedError ? rejected(error) : error;
-    if (refusal instanceof RecordsRejectedError) return failure(ErrorCode[refusal.error], refusal.message);
+    if (refusal instanceof RecordsRejectedError)
+      return failedAppend(ErrorCode[refusal.error], refusal.message);
     throw refusal;
   }
+  return undefined;
+}
+
+function internalTopicError({ clientId }: RequestContext, topic: string): PartitionAppended | undefined {
   if (!isInternalTopic(topic) || clientId === ADMIN_CLIENT_ID) return undefined;
-  return failure(ErrorCode.INVALID_TOPIC_EXCEPTION, `Clients can not write to the internal topic ${topic}`);
+  return failedAppend(
+    ErrorCode.INVALID_TOPIC_EXCEPTION,
+    `Clients can not write to the internal topic ${topic}`,
+  );
 }
 
 /** The rules of `ProduceRequest.validateRecords`: which formats and codecs a version may carry. */
@@ -279,10 +324,8 @@ function checkFormat(version: number, records: Buffer | null): void {
     throw new RecordsRejectedError('INVALID_RECORD', 'a partition in the request has no records');
   if (version < MAGIC_2_VERSION) return;
   const batch = batchAt(records, 0);
-  const invalid = (what: string) =>
-    new RecordsRejectedError('INVALID_RECORD', `Produce requests with version ${version} ${what}`);
-  if (batch === undefined) throw invalid('must have one record batch per partition');
-  if (batch.magic !== 2) throw invalid(`must carry magic 2, not ${batch.magic}`);
+  if (batch === undefined) throw invalid(version, 'must have one record batch per partition');
+  if (batch.magic !== 2) throw invalid(version, `must carry magic 2, not ${batch.magic}`);
   if (version < ZSTD_VERSION && batch.compressionId === Compression.zstd) {
     throw new RecordsRejectedError(
       'UNSUPPORTED_COMPRESSION_TYPE',
@@ -290,48 +333,52 @@ function checkFormat(version: number, records: Buffer | null): void {
     );
   }
   if (batchAt(records, batch.end) !== undefined)
-    throw invalid('must have exactly one record batch per partition');
+    throw invalid(version, 'must have exactly one record batch per partition');
 }
 
-function failure(error: ErrorCode, message?: string): PartitionAppended {
-  const failed = { error, baseOffset: -1, nextOffset: -1, logAppendTimeMs: -1, logStartOffset: -1 };
-  return message === undefined ? failed : { ...failed, message };
+function invalid(version: number, rule: string): RecordsRejectedError {
+  return new RecordsRejectedError('INVALID_RECORD', `Produce requests with version ${version} ${rule}`);
+}
+
+function newResponse(index: number): PartitionResponse {
+  return {
+    index,
+    errorCode: ErrorCode.UNKNOWN_SERVER_ERROR,
+    baseOffset: -1,
+    logAppendTimeMs: -1,
+    logStartOffset: -1,
+    errorMessage: null,
+    recordErrors: NO_RECORD_ERRORS,
+    currentLeader: undefined,
+  };
+}
+
+function setResult(response: PartitionResponse, result: PartitionAppended | undefined): void {
+  if (result === undefined) return;
+  response.errorCode = result.error;
+  response.baseOffset = result.baseOffset;
+  response.logAppendTimeMs = result.logAppendTimeMs;
+  response.logStartOffset = result.logStartOffset;
+  response.errorMessage = result.message ?? null;
+  response.recordErrors =
+    result.recordErrors?.map(({ batchIndex, message }) => ({
+      batchIndex,
+      batchIndexErrorMessage: message,
+    })) ?? NO_RECORD_ERRORS;
 }
 
 /** With acks=0, closing the connection is the only way to report an error. */
-function silentResult(entries: readonly Entry[]): typeof noResponse | typeof closeConnection {
-  const failed = entries.some(({ result }) => result !== undefined && result.error !== ErrorCode.NONE);
+function silentResult(responses: readonly TopicResponse[]): typeof noResponse | typeof closeConnection {
+  const failed = responses.some(({ partitionResponses }) =>
+    partitionResponses.some(({ errorCode }) => errorCode !== ErrorCode.NONE),
+  );
   return failed ? closeConnection : noResponse;
 }
 
-function responseOf(entries: readonly Entry[], hints: LeaderHints): Response {
-  const responses: { name: string; topicId: string; partitionResponses: PartitionResponse[] }[] = [];
-  for (const entry of entries) {
-    let topic = responses.at(-1);
-    if (topic === undefined || topic.name !== entry.topic || topic.topicId !== entry.topicId) {
-      topic = { name: entry.topic, topicId: entry.topicId, partitionResponses: [] };
-      responses.push(topic);
-    }
-    topic.partitionResponses.push(partitionResponse(entry, hints));
+function responseOf(responses: TopicResponse[], hints: LeaderHints): Response {
+  for (const { name, partitionResponses } of responses) {
+    for (const response of partitionResponses)
+      response.currentLeader = hints.leaderOf(response.errorCode, name, response.index);
   }
   return { responses, nodeEndpoints: hints.nodeEndpoints() };
-}
-
-function partitionResponse(entry: Entry, hints: LeaderHints): PartitionResponse {
-  const result = entry.result ?? failure(ErrorCode.UNKNOWN_SERVER_ERROR);
-  const { error, message, baseOffset, logAppendTimeMs, logStartOffset, recordErrors = [] } = result;
-  const currentLeader = hints.leaderOf(error, entry.topic, entry.index);
-  return {
-    index: entry.index,
-    errorCode: error,
-    baseOffset,
-    logAppendTimeMs,
-    logStartOffset,
-    errorMessage: message ?? null,
-    recordErrors: recordErrors.map(({ batchIndex, message: batchIndexErrorMessage }) => ({
-      batchIndex,
-      batchIndexErrorMessage,
-    })),
-    currentLeader,
-  };
 }

@@ -38,7 +38,7 @@ import { segmentStartsBefore } from './local/offset-search.ts';
 import type { TopicIdOfLog } from './local/partition-metadata.ts';
 import { deletableSegments, type RetentionRule, retentionRules } from './local/retention.ts';
 import { TruncationPlanner } from './local/truncation-planner.ts';
-import { checkProducers } from './producer/producer-check.ts';
+import { abortsTransaction, checkProducers } from './producer/producer-check.ts';
 import type { ProducerStateManager } from './producer/producer-state-manager.ts';
 import { Verifications, type Verified } from './producer/verifications.ts';
 import type { LogSegment } from './segment/segment.ts';
@@ -224,7 +224,7 @@ export class UnifiedLog {
   /**
    * Appends validated batches as the leader: sets their offsets and leader epoch in place, checks producers
    * and writes. Readers share the buffer, so it must not change afterwards. With `verified`, the first
-   * records of a transaction need its token. Throws the errors of {@link ProducerAppend},
+   * records of a transaction need its token. Throws the errors of {@link checkProducers},
    * RECORD_LIST_TOO_LARGE and KAFKA_STORAGE_ERROR.
    */
   appendAsLeader(
@@ -250,70 +250,61 @@ export class UnifiedLog {
   ): AppendInfo {
     if (analyzed === undefined) return nothingAppended(this.logStartOffset);
     checkSize(analyzed, origin, this.config.segmentBytes);
-    return this.guard('append', () => {
+    this.checkOpen();
+    const { failures } = this.context;
+    failures.check(this.logDir);
+    try {
       if (this.epochs?.appended(analyzed.batches) === true)
         this.log.warn(
           `Records in an old format were appended to ${this.directory}: clearing its leader epoch cache`,
         );
-      const { active } = this.local.segments;
-      const next = this.nextSegmentFor(analyzed);
-      const positionInSegment = next === undefined ? active.sizeBytes : 0;
-      const at = { segmentBaseOffset: next ?? active.baseOffset, positionInSegment };
-      const check = checkProducers(this.producers, analyzed.batches, origin, at);
-      if (check.duplicate !== undefined) {
+      const duplicate = checkProducers(this.producers, analyzed.batches, origin);
+      if (duplicate !== undefined) {
         // The original may not have been flushed before the broker crashed.
-        return { ...duplicateInfo(check.duplicate, this.logStartOffset), flushed: this.flushIfDue() };
+        return { ...duplicateInfo(duplicate, this.logStartOffset), flushed: this.flushIfDue() };
       }
       if (verified !== undefined) this.verifications.require(analyzed.batches, verified);
-      const segment = next === undefined ? active : this.roll(next);
-      // Do this before the marker is written, so that if no file descriptor is free, the whole append fails
-      // and can be retried.
-      if (check.completed.some(({ aborted }) => aborted))
-        this.guard(
-          'index an aborted transaction',
-          () => segment.transactionIndex.create(),
-          'guardRepeatable',
-        );
       this.write(analyzed);
-      this.producers.update(check.updates);
-      for (const completed of check.completed) {
-        const lastStableOffset = this.producers.lastStableOffset(completed);
-        if (completed.aborted) segment.transactionIndex.append({ ...completed, lastStableOffset });
-        this.producers.complete(completed);
-      }
-      this.verifications.appended(analyzed.batches);
-      this.producers.appended(analyzed.lastOffset + 1, analyzed.records.length);
-      this.bounds.producersChanged();
       return appendedInfo(analyzed, this.logStartOffset, this.flushIfDue());
-    });
+    } catch (error) {
+      throw failures.translate(this.logDir, `append in ${this.directory}`, damageAsLogError(error));
+    }
   }
 
   private write(analyzed: AnalyzedAppend): void {
     const { records, batches, lastOffset, firstOffset, lastOffsetOfFirstBatch } = analyzed;
-    const appended = batches.map((batch) => ({
-      lastOffset: batch.lastOffset,
-      maxTimestamp: batch.maxTimestamp,
-      bytes: batch.sizeInBytes,
-    }));
-    const position = this.local.append(records, appended, lastOffset);
-    this.hotTail.add({
-      buffer: records,
-      baseOffset: firstOffset >= 0 ? firstOffset : lastOffsetOfFirstBatch,
+    const segment = this.segmentFor(analyzed);
+    if (abortsTransaction(this.producers, batches)) this.createTransactionIndex(segment);
+    let position = this.local.append(records, batches, lastOffset);
+    this.hotTail.add(
+      records,
+      firstOffset >= 0 ? firstOffset : lastOffsetOfFirstBatch,
       lastOffset,
-      segmentBaseOffset: this.local.segments.active.baseOffset,
+      segment.baseOffset,
       position,
-    });
+    );
+    for (const batch of batches) {
+      const completed = this.producers.apply(batch, segment.baseOffset, position);
+      if (completed?.aborted === true) segment.transactionIndex.append(completed);
+      position += batch.sizeInBytes;
+    }
+    this.verifications.appended(batches);
+    this.producers.appended(lastOffset + 1, records.length);
+    this.bounds.producersChanged();
   }
 
-  /** The base offset of the new segment if this append needs a roll, otherwise undefined. */
-  private nextSegmentFor(analyzed: AnalyzedAppend): number | undefined {
-    const { records, maxTimestamp, lastOffset } = analyzed;
-    const nowMs = this.context.env.clock.nowMs();
-    const question = { config: this.config, nowMs, bytes: records.length, maxTimestamp, lastOffset };
-    const rolls = this.local.segments.active.shouldRoll(question);
+  /** Precedes the marker's write, so that if no file descriptor is free, the whole append fails and can be retried. */
+  private createTransactionIndex({ transactionIndex }: LogSegment): void {
+    this.guard('index an aborted transaction', () => transactionIndex.create(), 'guardRepeatable');
+  }
+
+  /** The active segment, after a roll if this append needs one. */
+  private segmentFor({ records, maxTimestamp, lastOffset }: AnalyzedAppend): LogSegment {
+    const { active } = this.local.segments;
+    if (!active.shouldRoll(this.config, records.length, maxTimestamp, lastOffset)) return active;
     // Roll at the log end even if compaction removed the leader's next offsets, because recovery treats a gap
     // between segments as a lost tail. But a segment spans at most 2^31 offsets.
-    return rolls ? Math.max(this.logEndOffset, lastOffset - 0x7fff_ffff) : undefined;
+    return this.roll(Math.max(this.logEndOffset, lastOffset - 0x7fff_ffff));
   }
 
   /** Starts a new segment. The old one is flushed in the background. */

@@ -104,7 +104,7 @@ export class RequestMeter {
    * Counts work deferred to a later turn, and makes the request's time be evaluated again at response time.
    */
   during<T>(work: () => T): T {
-    if (this.#busySinceMs !== undefined || this.#quotas.request.isEmpty) return work();
+    if (this.#busySinceMs !== undefined || !this.measuresTime) return work();
     this.#isTimeJudged = false;
     this.#busySinceMs = this.#clock.monotonicMs();
     try {
@@ -112,6 +112,11 @@ export class RequestMeter {
     } finally {
       this.pause();
     }
+  }
+
+  /** False unless the broker has a request quota. */
+  get measuresTime(): boolean {
+    return !this.#quotas.request.isEmpty;
   }
 
   /** Stops the clock during `work`, except for the parts that {@link during} counts. */

@@ -1,9 +1,8 @@
 import { getOrPut } from '../../base/collections.ts';
 import type { Timers } from '../../env/timers.ts';
-import { topicPartitionKey } from '../../wire/kafka/topic-partition.ts';
 import type { Appended, Appends } from './appends.ts';
 import type { PartitionAppend, PartitionAppended, PartitionSource } from './delayed-produce.ts';
-import { isRefused } from './partition/partition.ts';
+import { isRefused, type Partition } from './partition/partition.ts';
 
 /** Up to this size, a batch costs little more than reaching its partition's state and file. */
 const SMALL_BATCH_BYTES = 4096;
@@ -15,6 +14,7 @@ type Complete = (appended: Appended[]) => PartitionAppended[] | Promise<Partitio
 
 interface Request {
   readonly acks: number;
+  readonly appends: readonly PartitionAppend[];
   readonly appended: Appended[];
   readonly finish: () => void;
   readonly fail: (error: unknown) => void;
@@ -42,7 +42,6 @@ export class AppendCombiner {
   private readonly partitions: PartitionSource;
   private readonly appends: Appends;
   private requests: Request[] = [];
-  private batchesByPartition = new Map<string, Batch[]>();
   private batchCount = 0;
 
   constructor(timers: Timers, partitions: PartitionSource, appends: Appends) {
@@ -54,11 +53,7 @@ export class AppendCombiner {
   add(acks: number, appends: readonly PartitionAppend[], complete: Complete): Promise<PartitionAppended[]> {
     return new Promise((resolve, fail) => {
       const appended = new Array<Appended>(appends.length);
-      const request: Request = { acks, appended, finish: () => resolve(complete(appended)), fail };
-      for (const [index, append] of appends.entries()) {
-        const key = topicPartitionKey(append.topicPartition);
-        getOrPut(this.batchesByPartition, key, () => []).push({ request, index, append });
-      }
+      const request: Request = { acks, appends, appended, finish: () => resolve(complete(appended)), fail };
       this.batchCount += appends.length;
       this.requests.push(request);
       if (this.batchCount >= MAX_BATCHES) this.flushFor(appends);
@@ -79,27 +74,38 @@ export class AppendCombiner {
 
   /** Appends what has been collected. */
   flush(): void {
-    const { requests, batchesByPartition } = this;
+    const { requests } = this;
     if (requests.length === 0) return;
     this.requests = [];
-    this.batchesByPartition = new Map();
     this.batchCount = 0;
     try {
-      for (const batches of batchesByPartition.values()) this.appendToPartition(batches);
+      this.appendAll(requests);
       for (const request of requests) request.finish();
     } catch (error) {
       for (const request of requests) request.fail(error);
     }
   }
 
-  private appendToPartition(batches: readonly Batch[]): void {
-    const appendAll = (): void => {
+  private appendAll(requests: readonly Request[]): void {
+    const batchesByPartition = new Map<Partition, Batch[]>();
+    for (const request of requests) {
+      request.appends.forEach((append, index) => {
+        // A single request has no writes to share.
+        const partition = requests.length > 1 ? this.partitions.lookup(append.topicPartition) : undefined;
+        if (partition === undefined || isRefused(partition))
+          request.appended[index] = this.appends.append(request.acks, append);
+        else getOrPut(batchesByPartition, partition, () => []).push({ request, index, append });
+      });
+    }
+    for (const [partition, batches] of batchesByPartition) this.appendToPartition(partition, batches);
+  }
+
+  private appendToPartition({ localLog }: Partition, batches: readonly Batch[]): void {
+    const appendBatches = (): void => {
       for (const { request, index, append } of batches)
         request.appended[index] = this.appends.append(request.acks, append);
     };
-    const partition = batches[1] && this.partitions.lookup(batches[1].append.topicPartition);
-    const log = partition === undefined || isRefused(partition) ? undefined : partition.localLog;
-    if (log === undefined) appendAll();
-    else log.writes.inOneWrite(appendAll);
+    if (localLog === undefined || batches.length === 1) appendBatches();
+    else localLog.writes.inOneWrite(appendBatches);
   }
 }

@@ -1,11 +1,14 @@
 import { MalformedError } from '../../base/malformed-error.ts';
 import { isPromise } from '../../base/realm.ts';
+import { isSteps, type Steps } from '../../base/steps.ts';
 import type { TimeSlicer } from '../../base/time-slicer.ts';
 import type { Clock } from '../../env/clock.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { batchAt } from '../../wire/kafka/records/batch.ts';
 import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
 import { LogError } from '../log/common/log-error.ts';
+import type { AppendOrigin } from '../log/common/log-types.ts';
+import type { Verified } from '../log/producer/verifications.ts';
 import type { UnifiedLog } from '../log/unified-log.ts';
 import type { BatchSummary } from './batch-summaries.ts';
 import type { PartitionAppend, PartitionAppended, PartitionSource, WorkMeter } from './delayed-produce.ts';
@@ -13,7 +16,7 @@ import { failedAppend, failureOf } from './failed-append.ts';
 import { isRefused, type Partition } from './partition/partition.ts';
 import { findRepeated, isOvertaken } from './repeated-batch.ts';
 import type { TopicSettings } from './topic-settings.ts';
-import { type ValidatedRecords, validateRecords } from './validate-records.ts';
+import { type ValidatedRecords, type ValidationOptions, validateRecords } from './validate-records.ts';
 import type { ValidationThreads } from './validation-threads.ts';
 import { ValidationTurns } from './validation-turns.ts';
 
@@ -37,13 +40,7 @@ export interface AppendsOptions {
    * Called after each append, because followers wait for new records even if the high watermark has not
    * moved.
    */
-  readonly onAppended: (topicPartition: TopicPartition) => void;
-}
-
-interface WriteParams {
-  readonly acks: number;
-  readonly origin: 'client' | 'coordinator';
-  readonly verification: symbol | undefined;
+  readonly onAppended: (partition: Partition) => void;
 }
 
 const UNMETERED: WorkMeter = { during: (work) => work(), excluding: (work) => work() };
@@ -69,29 +66,55 @@ export class Appends {
   }
 
   /** Validates and appends a client's records. */
-  append(
-    acks: number,
-    { topicPartition, records, verification, meter = UNMETERED }: PartitionAppend,
-  ): Appended {
+  append(acks: number, request: PartitionAppend): Appended {
+    const { topicPartition, records } = request;
     const partition = this.options.partitions.lookup(topicPartition);
     if (isRefused(partition)) return failedAppend(partition.error);
-    const before = this.waiting.get(partition);
-    const params: WriteParams = { acks, origin: 'client', verification };
+    const isQueued = this.waiting.has(partition);
+    const summarized = this.options.threads.summarize(
+      topicPartition.topic,
+      records,
+      isQueued || this.turns.isBusy,
+    );
+    const mustWait = isQueued || summarized !== undefined || this.turns.mustWait(records);
+    const appended =
+      mustWait || request.meter !== undefined
+        ? this.schedule(partition, acks, request, summarized)
+        : this.validate(partition, acks, request, undefined);
+    return isPromise(appended)
+      ? this.finishLater(partition, records, appended)
+      : this.finish(partition, records, appended);
+  }
+
+  /** Validates after the partition's earlier appends, in a turn that has time left, and charges the client's quota. */
+  private schedule(
+    partition: Partition,
+    acks: number,
+    request: PartitionAppend,
+    summarized: Promise<BatchSummary | undefined> | undefined,
+  ): Appended {
+    const { records, meter = UNMETERED } = request;
     const append = (summary?: BatchSummary) => {
-      const validate = () => meter.during(() => this.validate(partition, records, params, meter, summary));
+      const validate = () => meter.during(() => this.validate(partition, acks, request, summary));
       return this.turns.mustWait(records) ? this.turns.later(validate) : validate();
     };
-    const isBusy = before !== undefined || this.turns.isBusy;
-    const summarized = this.options.threads.summarize(topicPartition.topic, records, isBusy);
     const next = () => (summarized === undefined ? append() : summarized.then(append));
-    const appended = before === undefined ? next() : before.then(next, next);
-    if (!isPromise(appended)) return this.finish(partition, records, appended);
-    this.blockLaterAppends(partition, appended);
+    return this.waiting.get(partition)?.then(next, next) ?? next();
+  }
+
+  /** Until then, the partition's later appends wait. */
+  private finishLater(partition: Partition, records: Buffer, appended: Promise<PartitionAppended>): Appended {
+    this.waiting.set(partition, appended);
+    const done = () => {
+      if (this.waiting.get(partition) === appended) this.waiting.delete(partition);
+    };
+    appended.then(done, done);
     return appended.then((result) => this.finish(partition, records, result));
   }
 
   private finish(partition: Partition, records: Buffer, result: PartitionAppended): Appended {
     partition.traffic.appended(records.length, result);
+    if (result.error !== ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER) return result;
     return this.unlessRepeated(partition, records, result);
   }
 
@@ -100,7 +123,6 @@ export class Appends {
    * appends.
    */
   private unlessRepeated(partition: Partition, records: Buffer, result: PartitionAppended): Appended {
-    if (result.error !== ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER) return result;
     const log = partition.logFor(-1, true);
     const sent = batchAt(records, 0);
     if (isRefused(log) || sent === undefined || !isOvertaken(log, sent)) return result;
@@ -130,7 +152,7 @@ export class Appends {
     const partition = this.options.partitions.lookup(topicPartition);
     if (isRefused(partition)) return failedAppend(partition.error);
     const validated = { records, logAppendTimeMs: -1, tookUs: 0 };
-    const result = this.write(partition, validated, { acks: -1, origin: 'coordinator', verification });
+    const result = this.write(partition, validated, -1, 'coordinator', { verification });
     partition.traffic.appended(records.length, result);
     return result;
   }
@@ -141,50 +163,61 @@ export class Appends {
     this.options.threads.close();
   }
 
-  private blockLaterAppends(partition: Partition, appended: Promise<PartitionAppended>): void {
-    this.waiting.set(partition, appended);
-    const done = () => {
-      if (this.waiting.get(partition) === appended) this.waiting.delete(partition);
-    };
-    appended.then(done, done);
-  }
-
   private validate(
     partition: Partition,
-    records: Buffer,
-    params: WriteParams,
-    meter: WorkMeter,
+    acks: number,
+    request: PartitionAppend,
     summary: BatchSummary | undefined,
   ): Appended {
     const log = partition.logFor(-1, true);
     if (isRefused(log)) return failedAppend(log.error);
     if (this.closed) return failedAppend(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     try {
-      const how = this.validationOptions(partition, log, summary);
-      const steps = validateRecords(records, how);
-      const step = steps.next();
-      if (step.done === true) {
-        this.turns.count(records, step.value.tookUs);
-        return this.write(partition, step.value, params);
-      }
-      this.turns.count(records, step.value);
-      this.options.pace.spend(step.value);
-      return this.options.pace
-        .run({ next: () => meter.during(() => steps.next()) }, () => partition.isLeader && !this.closed)
-        .then(
-          (validated) => {
-            // Old-format messages have their offsets built in. Other client appends were queued, but another
-            // leader may have written meanwhile.
-            const isMisplaced = how.magic < 2 && partition.localLog?.logEndOffset !== how.nextOffset;
-            if (validated === undefined || isMisplaced) return failedAppend(ErrorCode.NOT_LEADER_OR_FOLLOWER);
-            this.turns.count(records, validated.tookUs);
-            return meter.during(() => this.write(partition, validated, params));
-          },
-          (error: unknown) => this.refuse(records, error, log),
-        );
+      const validation = validateRecords(request.records, this.validationOptions(partition, log, summary));
+      if (isSteps(validation)) return this.runSteps(partition, acks, request, validation, log);
+      return this.accept(partition, acks, request, validation);
     } catch (error) {
-      return this.refuse(records, error, log);
+      return this.refuse(request.records, error, log);
     }
+  }
+
+  /** Runs the first step of a validation now, and the others in later turns. */
+  private runSteps(
+    partition: Partition,
+    acks: number,
+    request: PartitionAppend,
+    steps: Steps<ValidatedRecords>,
+    log: UnifiedLog,
+  ): Appended {
+    const step = steps.next();
+    if (step.done === true) return this.accept(partition, acks, request, step.value);
+    const { records, meter = UNMETERED } = request;
+    const { config, logEndOffset } = log;
+    this.turns.count(records, step.value);
+    this.options.pace.spend(step.value);
+    return this.options.pace
+      .run({ next: () => meter.during(() => steps.next()) }, () => partition.isLeader && !this.closed)
+      .then(
+        (validated) => {
+          // Old-format messages have their offsets built in. Other client appends were queued, but another
+          // leader may have written meanwhile.
+          const isMisplaced =
+            config.messageFormatMagic < 2 && partition.localLog?.logEndOffset !== logEndOffset;
+          if (validated === undefined || isMisplaced) return failedAppend(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+          return meter.during(() => this.accept(partition, acks, request, validated));
+        },
+        (error: unknown) => this.refuse(records, error, log),
+      );
+  }
+
+  private accept(
+    partition: Partition,
+    acks: number,
+    request: PartitionAppend,
+    validated: ValidatedRecords,
+  ): PartitionAppended {
+    this.turns.count(request.records, validated.tookUs);
+    return this.write(partition, validated, acks, 'client', request);
   }
 
   private refuse(records: Buffer, error: unknown, log: UnifiedLog): PartitionAppended {
@@ -196,7 +229,7 @@ export class Appends {
     { topicPartition }: Partition,
     log: UnifiedLog,
     summary: BatchSummary | undefined,
-  ) {
+  ): ValidationOptions {
     const { clock, settingsFor, uncompressedLimitBytes } = this.options;
     return {
       settings: settingsFor(topicPartition.topic),
@@ -213,17 +246,18 @@ export class Appends {
   private write(
     partition: Partition,
     { records, logAppendTimeMs }: ValidatedRecords,
-    { acks, origin, verification }: WriteParams,
+    acks: number,
+    origin: AppendOrigin,
+    verified: Verified,
   ): PartitionAppended {
     const log = partition.logFor(-1, true);
     if (isRefused(log)) return failedAppend(log.error);
     if (this.closed) return failedAppend(ErrorCode.NOT_LEADER_OR_FOLLOWER);
     try {
-      const verified =
-        verification !== undefined || this.options.verifiesTransactions() ? { verification } : undefined;
-      const info = partition.append(records, { acks, origin, verified });
+      const mustVerify = verified.verification !== undefined || this.options.verifiesTransactions();
+      const info = partition.append(records, acks, origin, mustVerify ? verified : undefined);
       if (isRefused(info)) return failedAppend(info.error);
-      this.options.onAppended(partition.topicPartition);
+      this.options.onAppended(partition);
       return {
         error: ErrorCode.NONE,
         baseOffset: info.firstOffset,

@@ -61,7 +61,11 @@ export class DelayedProduce implements DelayedOperation {
     this.acks = acks;
     this.requests = requests;
     this.results = results;
-    for (const [index, { error }] of results.entries()) if (error === ErrorCode.NONE) this.pending.add(index);
+    for (let index = 0; index < results.length; index++) if (!this.tryOne(index)) this.pending.add(index);
+  }
+
+  get isComplete(): boolean {
+    return this.pending.size === 0;
   }
 
   tryComplete(): boolean {
@@ -83,7 +87,7 @@ export class DelayedProduce implements DelayedOperation {
   private tryOne(index: number): boolean {
     const request = this.requests[index];
     const result = this.results[index];
-    if (request === undefined || result === undefined) return true;
+    if (request === undefined || result?.error !== ErrorCode.NONE) return true;
     const partition = this.source.lookup(request.topicPartition);
     const { done, error } = isRefused(partition)
       ? { done: true, error: partition.error }
@@ -100,7 +104,7 @@ export class DelayedProduce implements DelayedOperation {
   }
 
   private finishIfDone(): boolean {
-    if (this.pending.size > 0) return false;
+    if (!this.isComplete) return false;
     const { onComplete } = this;
     this.onComplete = undefined;
     onComplete?.(this.results);

@@ -20,11 +20,13 @@ interface Watched {
   timer: Timer | undefined;
 }
 
-/** One key of one operation. */
+/** One key of one operation. The watches of a key are a linked list, which needs less memory than a set. */
 interface Watch {
   readonly watched: Watched;
   readonly key: string;
   readonly index: number;
+  older: Watch | undefined;
+  newer: Watch | undefined;
 }
 
 /**
@@ -35,7 +37,8 @@ interface Watch {
  */
 export class Purgatory {
   private readonly timers: Timers;
-  private readonly watchers = new Map<string, Set<Watch>>();
+  /** The newest watch of each key. */
+  private readonly watchers = new Map<string, Watch>();
   private readonly listeners = new Map<string, Set<() => void>>();
   private count = 0;
   private due = new Set<string>();
@@ -56,12 +59,12 @@ export class Purgatory {
   add(operation: DelayedOperation, keys: readonly string[], timeoutMs: number): (() => void) | undefined {
     if (operation.tryComplete()) return undefined;
     const watched: Watched = { operation, watches: [], timer: undefined };
-    for (const [index, key] of keys.entries()) {
-      const watch = { watched, key, index };
+    for (const key of keys) {
+      const older = this.watchers.get(key);
+      const watch: Watch = { watched, key, index: watched.watches.length, older, newer: undefined };
+      if (older !== undefined) older.newer = watch;
+      this.watchers.set(key, watch);
       watched.watches.push(watch);
-      const there = this.watchers.get(key);
-      if (there === undefined) this.watchers.set(key, new Set<Watch>().add(watch));
-      else there.add(watch);
     }
     this.count++;
     const expire = (): void => {
@@ -89,9 +92,9 @@ export class Purgatory {
       this.listeners.delete(key);
       for (const listener of listeners) listener();
     }
-    const there = this.watchers.get(key);
-    if (there === undefined) return;
-    for (const { watched, index } of [...there]) {
+    const newest = this.watchers.get(key);
+    if (newest === undefined) return;
+    for (const { watched, index } of oldestFirst(newest)) {
       if (watched.timer !== undefined && watched.operation.tryCompleteAt(index)) this.remove(watched);
     }
   }
@@ -120,7 +123,8 @@ export class Purgatory {
   /** Expires all waiting operations now. */
   expireAll(): void {
     const all = new Set<Watched>();
-    for (const there of this.watchers.values()) for (const { watched } of there) all.add(watched);
+    for (const newest of this.watchers.values())
+      for (const { watched } of oldestFirst(newest)) all.add(watched);
     for (const watched of all) {
       this.remove(watched);
       watched.operation.expire();
@@ -133,9 +137,21 @@ export class Purgatory {
     watched.timer = undefined;
     this.count--;
     for (const watch of watched.watches) {
-      const there = this.watchers.get(watch.key);
-      there?.delete(watch);
-      if (there?.size === 0) this.watchers.delete(watch.key);
+      const { key, older, newer } = watch;
+      if (older !== undefined) older.newer = newer;
+      if (newer !== undefined) newer.older = older;
+      else if (older !== undefined) this.watchers.set(key, older);
+      else this.watchers.delete(key);
+      // A completed operation that is still referenced must not keep the others alive.
+      watch.older = undefined;
+      watch.newer = undefined;
     }
   }
+}
+
+/** Returns a copy, because completing an operation may add and remove others. */
+function oldestFirst(newest: Watch): Watch[] {
+  const watches = [newest];
+  for (let watch = newest.older; watch !== undefined; watch = watch.older) watches.push(watch);
+  return watches.reverse();
 }

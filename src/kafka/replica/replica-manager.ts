@@ -105,11 +105,11 @@ export class ReplicaManager {
   private readonly context: PartitionContext;
   private readonly partitionListener: PartitionListener = {
     highWatermarkMoved: (partition) => {
-      this.wakeClients(topicPartitionKey(partition.topicPartition));
+      this.wakeClients(partition.key);
       for (const listener of this.listeners) listener.highWatermarkAdvanced?.(partition);
     },
-    stored: ({ topicPartition }) => this.produces.check(topicPartitionKey(topicPartition)),
-    lowWatermarkMoved: ({ topicPartition }) => this.deletes.check(topicPartitionKey(topicPartition)),
+    stored: ({ key }) => this.produces.check(key),
+    lowWatermarkMoved: ({ key }) => this.deletes.check(key),
     prepareTruncation: ({ topicPartition }, offset, isWanted) =>
       this.moves.prepareTruncation(topicPartition, offset, isWanted),
     truncated: ({ topicPartition }, log) => {
@@ -140,8 +140,7 @@ export class ReplicaManager {
       settingsFor: options.settingsFor,
       uncompressedLimitBytes: options.uncompressedLimitBytes,
       verifiesTransactions: options.verifiesTransactions,
-      onAppended: (topicPartition) => {
-        const key = topicPartitionKey(topicPartition);
+      onAppended: ({ key }) => {
         this.followerFetches.checkSoon(key);
         this.fetches.checkSoon(key);
       },
@@ -272,8 +271,7 @@ export class ReplicaManager {
   }
 
   /** Rechecks the delayed operations that wait on this partition. */
-  private wake(partition: Partition): void {
-    const key = topicPartitionKey(partition.topicPartition);
+  private wake({ key }: Partition): void {
     this.wakeClients(key);
     this.followerFetches.check(key);
   }
@@ -347,7 +345,7 @@ export class ReplicaManager {
     results: PartitionAppended[],
   ): PartitionAppended[] | Promise<PartitionAppended[]> {
     const wait = new DelayedProduce(this, params.acks, requests, results);
-    if (wait.tryComplete()) return wait.results;
+    if (wait.isComplete) return wait.results;
     return new Promise((resolve) => {
       wait.onComplete = resolve;
       const timeoutMs = params.acks === -1 ? params.timeoutMs : Number.MAX_SAFE_INTEGER;

@@ -1,9 +1,10 @@
 import { addInt64, type Int64, subtractInt64 } from '../../base/int64.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
-import type { Steps } from '../../base/steps.ts';
+import { inSteps, isSteps, type Steps } from '../../base/steps.ts';
 import { DecompressionError, DecompressionLimitError } from '../../wire/kafka/compression/errors.ts';
 import type { ErrorName } from '../../wire/kafka/errors.ts';
 import {
+  batchAt,
   batchesIn,
   batchesOf,
   type CompressionName,
@@ -18,7 +19,12 @@ import { LegacySetBuilder } from '../../wire/kafka/records/legacy.ts';
 import { readInSteps } from '../../wire/kafka/records/read-in-steps.ts';
 import { recompress, uncompressedIfSmall } from '../../wire/kafka/records/recompress.ts';
 import type { LogRecord } from '../../wire/kafka/records/record.ts';
-import { ONE_STEP_LIMIT_BYTES, scanRecords } from '../../wire/kafka/records/scan-records.ts';
+import type { ScannedRecord } from '../../wire/kafka/records/record-scanner.ts';
+import {
+  ONE_STEP_LIMIT_BYTES,
+  type RecordVisitor,
+  scanRecords,
+} from '../../wire/kafka/records/scan-records.ts';
 import type { BatchSummary } from './batch-summaries.ts';
 import type { TopicSettings } from './topic-settings.ts';
 
@@ -68,6 +74,8 @@ export interface ValidatedRecords {
   readonly tookUs: number;
 }
 
+type Validation = ValidatedRecords | Steps<ValidatedRecords>;
+
 const MAX_SHOWN_ERRORS = 3;
 /**
  * Validation stops after this many errors, because a compressed batch can hold millions of invalid records.
@@ -83,12 +91,21 @@ const OLD_FORMAT_FACTOR = 5;
  * Validates a producer's records like Apache's `UnifiedLog.analyzeAndValidateRecords` and `LogValidator`:
  * size, checksum, record count against offsets, record structure, keys on compacted topics, and timestamps.
  * Sets the append time, and rebuilds batches that need another format or codec or have wrong inner offsets.
- * Throws {@link RecordsRejectedError}. Small batches take one step. Others take several, each yielding its
- * estimated microseconds.
+ * Throws {@link RecordsRejectedError}. Small batches that are stored as sent need no steps. For others, each
+ * step yields its estimated microseconds.
  */
-export function* validateRecords(records: Buffer, options: ValidationOptions): Steps<ValidatedRecords> {
+export function validateRecords(records: Buffer, options: ValidationOptions): Validation {
   try {
-    return yield* validate(records, options);
+    const validation = validate(records, options);
+    return isSteps(validation) ? rejectingMalformed(validation) : validation;
+  } catch (error) {
+    throw error instanceof MalformedError ? rejected(error) : error;
+  }
+}
+
+function* rejectingMalformed(steps: Steps<ValidatedRecords>): Steps<ValidatedRecords> {
+  try {
+    return yield* steps;
   } catch (error) {
     throw error instanceof MalformedError ? rejected(error) : error;
   }
@@ -106,31 +123,44 @@ function errorNameOf(error: MalformedError): ErrorName {
   return 'INVALID_RECORD';
 }
 
-function* validate(records: Buffer, options: ValidationOptions): Steps<ValidatedRecords> {
-  const batches = batchesOf(records);
-  const [first] = batches;
+function validate(records: Buffer, options: ValidationOptions): Validation {
+  const first = batchAt(records, 0);
   if (first === undefined) throw invalid('there is no batch');
-  let source: CompressionName = 'none';
-  for (const batch of batches) {
-    checkBatch(batch, first, options);
-    if (batch.isCompressed) source = batch.compression;
-  }
-  if (batches.length > 1 && (first.magic === 2 || source !== 'none'))
-    throw invalid('there is more than one batch');
+  const batches = first.end === records.length ? undefined : batchesOf(records);
+  if (batches === undefined) checkBatch(first, first, options);
+  else checkBatches(batches, first, options);
+  const source = first.compression;
   const wanted = options.settings.compressionType;
   const target = wanted === 'producer' ? source : wanted;
-  if (options.magic < 2) return yield* rebuildLegacy(batches, target, options);
-  if (first.magic < 2) return yield* rebuild(batches, target, options);
+  if (options.magic < 2) return rebuildLegacy(batches ?? [first], target, options);
+  if (first.magic < 2) return rebuild(batches ?? [first], target, options);
   if (target !== source) {
-    if (target === 'none') return yield* rebuild(batches, target, options);
-    return yield* changeCodec(uncompressedIfSmall(first, options.uncompressedLimitBytes), target, options);
+    if (target === 'none') return rebuild([first], target, options);
+    return changeCodec(uncompressedIfSmall(first, options.uncompressedLimitBytes), target, options);
   }
-  const { maxTimestamp, sequential, tookUs } = yield* scan(first, options);
+  const check = new RecordCheck(first, options);
+  const scanned = check.scan();
+  return isSteps(scanned) ? acceptAfter(scanned, check) : accept(scanned, check);
+}
+
+/** Completes the validation of a scanned batch that keeps its codec. */
+function accept(tookUs: number, check: RecordCheck): Validation {
+  check.throwAny();
+  const { batch, options } = check;
   // Some old clients write wrong inner offsets in compressed batches. Renumber them instead of rejecting.
-  if (source !== 'none' && !sequential) return yield* rebuild(batches, target, options);
-  const logAppendTimeMs = stamp(first, maxTimestamp, options);
+  if (!check.sequential && batch.isCompressed) return rebuild([batch], batch.compression, options);
+  const logAppendTimeMs = stamp(batch, check.maxTimestamp, options);
   // Bytes after the last whole batch are dropped, as Apache's `trimInvalidBytes` does.
-  return { records: first.end === records.length ? records : first.bytes(), logAppendTimeMs, tookUs };
+  return {
+    records: batch.end === batch.buffer.length ? batch.buffer : batch.bytes(),
+    logAppendTimeMs,
+    tookUs,
+  };
+}
+
+function* acceptAfter(scanning: Steps<number>, check: RecordCheck): Steps<ValidatedRecords> {
+  const validation = accept(yield* scanning, check);
+  return isSteps(validation) ? yield* validation : validation;
 }
 
 /** Sets a batch's timestamp. Returns the append time, or -1 if the records keep their own timestamps. */
@@ -143,6 +173,16 @@ function stamp(batch: RecordBatch, maxTimestamp: Int64, options: ValidationOptio
 
 function invalid(message: string): RecordsRejectedError {
   return new RecordsRejectedError('INVALID_RECORD', message);
+}
+
+/** Only uncompressed messages of the old formats may follow each other. */
+function checkBatches(batches: readonly RecordBatch[], first: RecordBatch, options: ValidationOptions): void {
+  let mustBeAlone = first.magic === 2;
+  for (const batch of batches) {
+    checkBatch(batch, first, options);
+    if (batch.compression !== 'none') mustBeAlone = true;
+  }
+  if (mustBeAlone && batches.length > 1) throw invalid('there is more than one batch');
 }
 
 /** Validates the batch header and checksum. */
@@ -176,19 +216,46 @@ function checkBatch(batch: RecordBatch, first: RecordBatch, options: ValidationO
   }
 }
 
-/** Collects the record errors of a batch and throws them together at its end. */
-class RecordErrors {
-  private readonly options: ValidationOptions;
-  private readonly batch: RecordBatch;
-  private readonly details: RecordErrorDetail[] = [];
+/** Checks the records of a batch, and collects their errors for {@link RecordCheck.throwAny}. */
+class RecordCheck implements RecordVisitor {
+  readonly options: ValidationOptions;
+  readonly batch: RecordBatch;
+  /** The results of {@link scan}. */
+  maxTimestamp: Int64 = NO_TIMESTAMP;
+  sequential = true;
+  private readonly isAppendTime: boolean;
+  private readonly baseTimestamp: Int64;
+  private index = 0;
+  private details: RecordErrorDetail[] | undefined;
   private timestampError = false;
 
   constructor(batch: RecordBatch, options: ValidationOptions) {
     this.batch = batch;
     this.options = options;
+    this.isAppendTime = batch.timestampType === 'LogAppendTime';
+    this.baseTimestamp = this.isAppendTime ? batch.maxTimestamp : batch.baseTimestamp;
   }
 
-  check(batchIndex: number, hasKey: boolean, timestamp: Int64): void {
+  /** Checks every record of a magic 2 batch. The result is that of {@link scanRecords}. */
+  scan(): number | Steps<number> {
+    const { summary } = this.options;
+    const limitBytes = scanLimit(this.options);
+    if (summary === undefined || limitBytes < ONE_STEP_LIMIT_BYTES || !this.acceptsAll(summary))
+      return scanRecords(this.batch, limitBytes, this);
+    this.maxTimestamp = summary.maxTimestamp;
+    return 0;
+  }
+
+  visit({ hasKey, offsetDelta, timestampDelta }: ScannedRecord): void {
+    const timestamp = this.isAppendTime ? this.baseTimestamp : addInt64(this.baseTimestamp, timestampDelta);
+    if (timestamp > this.maxTimestamp) this.maxTimestamp = timestamp;
+    if (offsetDelta !== this.index) this.sequential = false;
+    this.check(hasKey, timestamp);
+  }
+
+  /** Checks the next record. */
+  check(hasKey: boolean, timestamp: Int64): void {
+    const batchIndex = this.index++;
     if (this.options.compact && !hasKey) {
       this.add({ batchIndex, message: 'Compacted topic cannot accept message without key' });
       return;
@@ -200,12 +267,13 @@ class RecordErrors {
   }
 
   /** Whether {@link check} would accept every record. The valid timestamps are one range. */
-  acceptsAll({ hasAllKeys, minTimestamp, maxTimestamp }: BatchSummary): boolean {
+  private acceptsAll({ hasAllKeys, minTimestamp, maxTimestamp }: BatchSummary): boolean {
     if (this.options.compact && !hasAllKeys) return false;
     return (this.timestampProblem(minTimestamp) ?? this.timestampProblem(maxTimestamp)) === undefined;
   }
 
   private add(detail: RecordErrorDetail): void {
+    this.details ??= [];
     this.details.push(detail);
     if (this.details.length === MAX_RECORD_ERRORS) this.throwAny();
   }
@@ -218,12 +286,12 @@ class RecordErrors {
       if (ageMs <= settings.timestampBeforeMaxMs && -ageMs <= settings.timestampAfterMaxMs) return undefined;
       return `Timestamp ${timestamp} is out of range; the broker time is ${nowMs}`;
     }
-    if (this.batch.timestampType !== 'LogAppendTime') return undefined;
+    if (!this.isAppendTime) return undefined;
     return 'Invalid timestamp type: a producer may not set LogAppendTime';
   }
 
   throwAny(): void {
-    if (this.details.length === 0) return;
+    if (this.details === undefined) return;
     if (this.timestampError) {
       const message = 'One or more records have been rejected due to invalid timestamp';
       throw new RecordsRejectedError('INVALID_TIMESTAMP', message, this.details);
@@ -232,31 +300,6 @@ class RecordErrors {
     const message = `One or more records have been rejected, ${this.details.length} in all: ${shown.join('; ')}`;
     throw new RecordsRejectedError('INVALID_RECORD', message, this.details);
   }
-}
-
-/** Checks every record of a magic 2 batch. */
-function* scan(
-  batch: RecordBatch,
-  options: ValidationOptions,
-): Steps<{ maxTimestamp: Int64; sequential: boolean; tookUs: number }> {
-  const { baseTimestamp } = batch;
-  const errors = new RecordErrors(batch, options);
-  const { summary } = options;
-  if (summary !== undefined && scanLimit(options) >= ONE_STEP_LIMIT_BYTES && errors.acceptsAll(summary))
-    return { maxTimestamp: summary.maxTimestamp, sequential: true, tookUs: 0 };
-  const appendTime = batch.timestampType === 'LogAppendTime' ? batch.maxTimestamp : undefined;
-  let maxTimestamp: Int64 = NO_TIMESTAMP;
-  let sequential = true;
-  let index = 0;
-  const tookUs = yield* scanRecords(batch, scanLimit(options), ({ hasKey, offsetDelta, timestampDelta }) => {
-    const timestamp = appendTime ?? addInt64(baseTimestamp, timestampDelta);
-    errors.check(index, hasKey, timestamp);
-    if (timestamp > maxTimestamp) maxTimestamp = timestamp;
-    if (offsetDelta !== index) sequential = false;
-    index++;
-  });
-  errors.throwAny();
-  return { maxTimestamp, sequential, tookUs };
 }
 
 /**
@@ -282,7 +325,10 @@ function* changeCodec(
   codec: CompressionName,
   options: ValidationOptions,
 ): Steps<ValidatedRecords> {
-  const { maxTimestamp, sequential } = yield* scan(batch, options);
+  const check = new RecordCheck(batch, options);
+  yield* inSteps(() => check.scan());
+  check.throwAny();
+  const { maxTimestamp, sequential } = check;
   if (!sequential || batch.timestampType === 'LogAppendTime') return yield* rebuild([batch], codec, options);
   const repacked = yield* recompress(batch, {
     codec,
@@ -377,12 +423,11 @@ function* checkRecords(
   };
   const limitBytes = conversionLimit(target, options);
   for (const batch of batches) {
-    const errors = new RecordErrors(batch, options);
-    let index = 0;
+    const errors = new RecordCheck(batch, options);
     for (const read of readInSteps(batch, { limitBytes, checksInner: true, onUnpacked })) {
       if (typeof read === 'number') yield read;
       else {
-        errors.check(index++, read.key !== null, read.timestamp);
+        errors.check(read.key !== null, read.timestamp);
         const steps = visit(read);
         if (steps !== undefined) yield* steps;
       }

@@ -50,8 +50,7 @@ function compareProducers(path: string, found: Buffer, expected: Buffer, { isLiv
   const [shared, more] = [true, false].map((isKnown) =>
     decodeProducerSnapshot(found).filter(({ producerId }) => known.has(producerId) === isKnown),
   );
-  const asApache = (entries: typeof theirs = []) =>
-    entries.map((entry) => [entry.withoutBatches(), entry.lastBatch]);
+  const asApache = (entries: typeof theirs = []) => entries.map((entry) => entry.withLastBatchOnly());
   assert.deepEqual(asApache(shared), asApache(theirs), path);
   for (const producer of more ?? []) assert.ok(!isLive(producer), path);
 }

@@ -84,7 +84,7 @@ export class PartitionBed {
   }
 
   async produce(count: number): Promise<void> {
-    this.partition.append(testBatch({ count }), { acks: 1, origin: 'client' });
+    this.partition.append(testBatch({ count }), 1, 'client');
     await this.log.writes.settled();
   }
 

@@ -27,9 +27,9 @@ describe('the pace of a disk', () => {
 
   it('is slow for half a minute after a slow write', () => {
     const { clock, disk } = pace();
-    disk.write(() => {
-      clock.ms = 5000;
-    });
+    const beganMs = disk.now();
+    clock.ms = 5000;
+    disk.wroteSince(beganMs);
     assert.equal(disk.isQuick(1), false);
     clock.ms = 34_999;
     assert.equal(disk.isQuick(1), false);

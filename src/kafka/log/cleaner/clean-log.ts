@@ -252,7 +252,7 @@ function append(segment: LogSegment, bytes: Buffer): void {
   const appended = [];
   for (const { lastOffset, maxTimestamp, sizeInBytes } of batchesIn(bytes)) {
     if (!segment.offsetIndex.fits(lastOffset)) throw new SegmentOverflowError(segment.baseOffset, lastOffset);
-    appended.push({ lastOffset, maxTimestamp, bytes: sizeInBytes });
+    appended.push({ lastOffset, maxTimestamp, sizeInBytes });
   }
   segment.append(bytes, appended);
 }

@@ -26,8 +26,6 @@ export interface AppendInfo {
   /** Offset of the first record. -1 for replicated magic 0 or 1 data, whose header does not have it. */
   readonly firstOffset: number;
   readonly lastOffset: number;
-  /** Largest timestamp in the append, or -1. */
-  readonly maxTimestamp: Int64;
   /** Bytes written; 0 for a duplicate. */
   readonly appendedBytes: number;
   /** The batch was already in the log. Nothing was written, and the offsets are those of the original. */

@@ -1,20 +1,14 @@
+import { withItem } from '../../../base/collections.ts';
 import { unpinned } from '../../../base/own-bytes.ts';
 import { batchSizeAt, lastOffsetAt } from '../segment/batch-scan.ts';
 
 /** The buffer of one or more consecutive appends (whole batches) and its position in the log. */
-export interface HotChunk {
+interface HotChunk {
   readonly buffer: Buffer;
   readonly baseOffset: number;
   readonly lastOffset: number;
   readonly segmentBaseOffset: number;
   readonly position: number;
-}
-
-/** A chunk in the cache. Small appends are copied into the unused part of `memory`, which starts with `buffer`. */
-interface CachedChunk extends HotChunk {
-  buffer: Buffer;
-  lastOffset: number;
-  readonly memory: Buffer;
 }
 
 export interface HotRead {
@@ -116,18 +110,23 @@ export class HotTail {
     this.unreadBytes = 0;
   }
 
-  add(chunk: HotChunk): void {
-    const { buffer } = chunk;
+  add(
+    buffer: Buffer,
+    baseOffset: number,
+    lastOffset: number,
+    segmentBaseOffset: number,
+    position: number,
+  ): void {
     this.unreadBytes += buffer.length;
     if (this.unreadBytes > UNREAD_LIMIT_BYTES) {
       this.clear();
       return;
     }
     const last = this.chunks[this.chunks.length - 1];
-    if (last !== undefined && extend(last, chunk)) return;
-    const kept = cachedChunk(chunk, last);
+    if (last?.extend(buffer, lastOffset, segmentBaseOffset) === true) return;
+    const kept = new CachedChunk({ buffer, baseOffset, lastOffset, segmentBaseOffset, position }, last);
     this.chunks.push(kept);
-    this.budget.added(this, costOf(kept));
+    this.budget.added(this, kept.cost);
   }
 
   /** Called by the budget, once for each chunk added. */
@@ -140,7 +139,7 @@ export class HotTail {
     if (chunk === undefined) return;
     this.chunks[this.head] = undefined;
     this.head += 1;
-    this.budget.released(costOf(chunk));
+    this.budget.released(chunk.cost);
     if (this.head > 64 && this.head * 2 > this.chunks.length) {
       this.chunks = this.chunks.slice(this.head);
       this.head = 0;
@@ -152,7 +151,7 @@ export class HotTail {
     for (const chunk of this.chunks) {
       if (chunk === undefined) continue;
       this.forgotten += 1;
-      this.budget.released(costOf(chunk));
+      this.budget.released(chunk.cost);
     }
     this.chunks = [];
     this.head = 0;
@@ -181,35 +180,48 @@ export class HotTail {
   }
 }
 
-/**
- * Starts a chunk. For a small append it has twice the room of the previous chunk, so that a log with few
- * appends reserves little.
- */
-function cachedChunk(append: HotChunk, previous: CachedChunk | undefined): CachedChunk {
-  const { buffer, baseOffset, lastOffset, segmentBaseOffset, position } = append;
-  const { length } = buffer;
-  const room = Math.min(2 * (previous?.buffer.length ?? 0), APPENDS_PER_CHUNK * length);
-  const hasRoom = length <= SMALL_APPEND_BYTES && room > length;
-  const memory = hasRoom ? Buffer.allocUnsafeSlow(room) : unpinned(buffer);
-  if (hasRoom) memory.set(buffer);
-  const used = hasRoom ? memory.subarray(0, length) : memory;
-  return { buffer: used, baseOffset, lastOffset, segmentBaseOffset, position, memory };
-}
+/** A chunk in the cache. Small appends are copied into the unused part of its memory. */
+class CachedChunk implements HotChunk {
+  readonly baseOffset: number;
+  lastOffset: number;
+  readonly segmentBaseOffset: number;
+  readonly position: number;
+  /** Counts all the memory that the chunk keeps alive. */
+  readonly cost: number;
+  private readonly memory: Buffer;
+  private usedBytes: number;
+  private view: Buffer;
 
-/** Adds an append to a chunk if it fits. The bytes that earlier reads returned do not change. */
-function extend(chunk: CachedChunk, { buffer, lastOffset, segmentBaseOffset }: HotChunk): boolean {
-  const used = chunk.buffer.length;
-  if (used + buffer.length > chunk.memory.length || segmentBaseOffset !== chunk.segmentBaseOffset)
-    return false;
-  chunk.memory.set(buffer, used);
-  chunk.buffer = chunk.memory.subarray(0, used + buffer.length);
-  chunk.lastOffset = lastOffset;
-  return true;
-}
+  /** For a small append it has twice the room of the previous chunk, so that a log with few appends reserves little. */
+  constructor(append: HotChunk, previous: CachedChunk | undefined) {
+    const { buffer } = append;
+    const room = Math.min(2 * (previous?.usedBytes ?? 0), APPENDS_PER_CHUNK * buffer.length);
+    const hasRoom = buffer.length <= SMALL_APPEND_BYTES && room > buffer.length;
+    this.memory = hasRoom ? Buffer.allocUnsafeSlow(room) : unpinned(buffer);
+    if (hasRoom) this.memory.set(buffer);
+    this.view = this.memory;
+    this.usedBytes = buffer.length;
+    this.cost = this.memory.buffer.byteLength + CHUNK_OVERHEAD_BYTES;
+    this.baseOffset = append.baseOffset;
+    this.lastOffset = append.lastOffset;
+    this.segmentBaseOffset = append.segmentBaseOffset;
+    this.position = append.position;
+  }
 
-/** Counts all the memory that the chunk keeps alive. */
-function costOf(chunk: HotChunk): number {
-  return chunk.buffer.buffer.byteLength + CHUNK_OVERHEAD_BYTES;
+  get buffer(): Buffer {
+    if (this.view.length !== this.usedBytes) this.view = this.memory.subarray(0, this.usedBytes);
+    return this.view;
+  }
+
+  /** Adds an append if it fits. The bytes that earlier reads returned do not change. */
+  extend(buffer: Buffer, lastOffset: number, segmentBaseOffset: number): boolean {
+    if (this.usedBytes + buffer.length > this.memory.length || segmentBaseOffset !== this.segmentBaseOffset)
+      return false;
+    this.memory.set(buffer, this.usedBytes);
+    this.usedBytes += buffer.length;
+    this.lastOffset = lastOffset;
+    return true;
+  }
 }
 
 /** Collects whole batches for one read, until a limit is reached. */
@@ -287,9 +299,7 @@ class HotReader implements HotRead {
   }
 
   private push(buffer: Buffer, lastOffset: number | undefined): void {
-    // Most reads have one buffer, and a push to an empty array reserves room for 17.
-    if (this.taken === undefined) this.taken = [buffer];
-    else this.taken.push(buffer);
+    this.taken = withItem(this.taken, buffer);
     this.bytes += buffer.length;
     this.lastOffset = lastOffset ?? this.lastOffset;
   }

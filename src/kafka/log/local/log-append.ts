@@ -1,12 +1,9 @@
 import { assert } from '../../../base/assert.ts';
+import { withItem } from '../../../base/collections.ts';
 import type { Int64 } from '../../../base/int64.ts';
-import {
-  batchesIn,
-  batchesOf,
-  NO_LEADER_EPOCH,
-  type RecordBatch,
-} from '../../../wire/kafka/records/batch.ts';
-import { LogError } from '../common/log-error.ts';
+import { batchAt, NO_LEADER_EPOCH, type RecordBatch } from '../../../wire/kafka/records/batch.ts';
+import { type BatchHeader, headerOf } from '../common/batch-header.ts';
+import { damageAsLogError, LogError } from '../common/log-error.ts';
 import type { AppendInfo, AppendOrigin } from '../common/log-types.ts';
 import { OffsetOrderError } from '../common/segment-errors.ts';
 import type { BatchMetadata } from '../producer/producer-state-entry.ts';
@@ -15,7 +12,7 @@ import type { BatchMetadata } from '../producer/producer-state-entry.ts';
 export interface AnalyzedAppend {
   /** Whole batches, without a partial one at the end. */
   readonly records: Buffer;
-  readonly batches: readonly RecordBatch[];
+  readonly batches: readonly BatchHeader[];
   /** -1 for replicated magic 0 or 1 data, whose first offset is known only after decompression. */
   readonly firstOffset: number;
   readonly lastOffsetOfFirstBatch: number;
@@ -35,8 +32,8 @@ export function assignOffsets(
   leaderEpoch: number,
 ): AnalyzedAppend | undefined {
   let next = logEndOffset;
-  const batches = batchesOf(records);
-  for (const batch of batches) {
+  let batches: BatchHeader[] | undefined;
+  for (let batch = batchAt(records, 0); batch !== undefined; batch = batchAt(records, batch.end)) {
     if (batch.magic === 2) {
       batch.setBaseOffset(next);
       batch.setLeaderEpoch(leaderEpoch);
@@ -45,9 +42,11 @@ export function assignOffsets(
       const follows = batch.isCompressed ? batch.lastOffset >= next : batch.lastOffset === next;
       assert(follows, 'magic 0 and 1 messages must already have their offsets assigned');
     }
-    next = batch.nextOffset;
+    const header = readHeader(batch);
+    batches = withItem(batches, header);
+    next = header.lastOffset + 1;
   }
-  return summarize(records, batches, logEndOffset);
+  return batches && summarize(records, batches, logEndOffset);
 }
 
 /**
@@ -56,38 +55,49 @@ export function assignOffsets(
  * remains.
  */
 export function checkReplicated(records: Buffer, leaderEpoch: number): AnalyzedAppend | undefined {
-  const batches: RecordBatch[] = [];
+  let batches: BatchHeader[] | undefined;
   let lastOffset = -1;
-  for (const batch of batchesIn(records)) {
+  for (let batch = batchAt(records, 0); batch !== undefined; batch = batchAt(records, batch.end)) {
     if (batch.leaderEpoch !== NO_LEADER_EPOCH && batch.leaderEpoch > leaderEpoch) break;
     if (!batch.isValid()) {
       throw new LogError('CORRUPT_MESSAGE', `the batch at offset ${batch.baseOffset} has a wrong checksum`);
     }
-    if (batch.lastOffset <= lastOffset) {
+    const header = readHeader(batch);
+    if (header.lastOffset <= lastOffset) {
       throw new OffsetOrderError(
         `a replicated batch is out of order: it ends at offset ${batch.lastOffset}, but the previous batch ends at ${lastOffset}`,
       );
     }
-    lastOffset = batch.lastOffset;
-    batches.push(batch);
+    lastOffset = header.lastOffset;
+    batches = withItem(batches, header);
   }
-  return summarize(records, batches);
+  return batches && summarize(records, batches);
+}
+
+function readHeader(batch: RecordBatch): BatchHeader {
+  try {
+    return headerOf(batch);
+  } catch (error) {
+    throw damageAsLogError(error);
+  }
 }
 
 function summarize(
   records: Buffer,
-  batches: readonly RecordBatch[],
+  batches: readonly BatchHeader[],
   firstOffset?: number,
 ): AnalyzedAppend | undefined {
   const first = batches[0];
   const last = batches.at(-1);
   if (first === undefined || last === undefined) return undefined;
   let maxTimestamp: Int64 = -1;
+  let bytes = 0;
   for (const batch of batches) {
+    bytes += batch.sizeInBytes;
     if (batch.maxTimestamp > maxTimestamp) maxTimestamp = batch.maxTimestamp;
   }
   return {
-    records: last.end === records.length ? records : records.subarray(0, last.end),
+    records: bytes === records.length ? records : records.subarray(0, bytes),
     batches,
     firstOffset: firstOffset ?? (first.magic === 2 ? first.baseOffset : -1),
     lastOffsetOfFirstBatch: first.lastOffset,
@@ -137,7 +147,6 @@ export function nothingAppended(logStartOffset: number): AppendInfo {
   return {
     firstOffset: -1,
     lastOffset: -1,
-    maxTimestamp: -1,
     appendedBytes: 0,
     duplicate: false,
     duplicateTimestamp: -1,
@@ -165,7 +174,6 @@ export function appendedInfo(
   return {
     firstOffset: analyzed.firstOffset,
     lastOffset: analyzed.lastOffset,
-    maxTimestamp: analyzed.maxTimestamp,
     appendedBytes: analyzed.records.length,
     duplicate: false,
     duplicateTimestamp: -1,

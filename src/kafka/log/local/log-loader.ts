@@ -279,9 +279,7 @@ export class LogLoader {
         // Skip this for an index rebuild, which covers a single segment whose epochs are already durable.
         if (cuts === 'damage') this.reconcileEpoch(batch.leaderEpoch, batch.baseOffset, batch.lastOffset);
         const ended = producers.replay(batch);
-        if (ended?.completed.aborted === true) {
-          segment.transactionIndex.append({ ...ended.completed, lastStableOffset: ended.lastStableOffset });
-        }
+        if (ended?.aborted === true) segment.transactionIndex.append(ended);
         producers.mapEndOffset = batch.nextOffset;
       },
       (at, error) => {

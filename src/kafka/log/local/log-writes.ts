@@ -104,7 +104,9 @@ export class LogWrites {
       this.reached = next.end;
       this.head += 1;
     }
-    if (this.head === this.appends.length || this.head > 1024) this.keep(() => true);
+    if (this.head < this.appends.length && this.head <= 1024) return;
+    this.appends = this.appends.slice(this.head);
+    this.head = 0;
   }
 
   /** Called after a truncation that leaves the log end in `segment`. */

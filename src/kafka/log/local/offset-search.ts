@@ -1,8 +1,9 @@
 import { addInt64, type Int64 } from '../../../base/int64.ts';
 import { MalformedError } from '../../../base/malformed-error.ts';
+import { inSteps } from '../../../base/steps.ts';
 import type { TimeSlicer } from '../../../base/time-slicer.ts';
 import { batchAt, type RecordBatch } from '../../../wire/kafka/records/batch.ts';
-import { RecordScanner } from '../../../wire/kafka/records/record-scanner.ts';
+import { RecordScanner, type ScannedRecord } from '../../../wire/kafka/records/record-scanner.ts';
 import { readBatch } from '../../../wire/kafka/records/records.ts';
 import { scanRecords, smallBody } from '../../../wire/kafka/records/scan-records.ts';
 import { type FileComputation, MAX_CACHED_BYTES, type ReadableFile, yieldTurn } from '../common/file-io.ts';
@@ -291,10 +292,11 @@ function* portionsOf(batch: RecordBatch): Generator<Portion, void> {
   const { baseOffset, baseTimestamp } = batch;
   const appendTime = batch.timestampType === 'LogAppendTime' ? batch.maxTimestamp : undefined;
   let places: Place[] = [];
-  const steps = scanRecords(batch, Number.POSITIVE_INFINITY, ({ offsetDelta, timestampDelta }) => {
+  const visit = ({ offsetDelta, timestampDelta }: ScannedRecord): void => {
     const timestamp = appendTime ?? addInt64(baseTimestamp, timestampDelta);
     places.push({ timestamp, offset: baseOffset + offsetDelta });
-  });
+  };
+  const steps = inSteps(() => scanRecords(batch, Number.POSITIVE_INFINITY, { visit }));
   for (let isDone = false; !isDone; places = []) {
     let tookUs = 0;
     let damage: unknown;

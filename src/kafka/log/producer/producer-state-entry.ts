@@ -1,5 +1,6 @@
 import type { Int64 } from '../../../base/int64.ts';
 import { decrementSequence, NO_PRODUCER_EPOCH, NO_SEQUENCE } from '../../../wire/kafka/records/batch.ts';
+import type { BatchHeader } from '../common/batch-header.ts';
 
 /**
  * Batches remembered per producer to detect duplicates. The Java producer's limit of five in-flight requests is
@@ -10,12 +11,13 @@ const BATCHES_KEPT = 25;
 /** Batches remembered for an idle producer. */
 const BATCHES_KEPT_WHEN_IDLE = 5;
 
+/** An entry reuses these objects, so one is valid only until its producer's next append. */
 export interface BatchMetadata {
-  readonly lastSequence: number;
-  readonly lastOffset: number;
+  lastSequence: number;
+  lastOffset: number;
   /** Last offset minus first offset, which is also the difference of the sequences. */
-  readonly offsetDelta: number;
-  readonly timestamp: Int64;
+  offsetDelta: number;
+  timestamp: Int64;
 }
 
 export function firstSequenceOf(batch: BatchMetadata): number {
@@ -42,18 +44,15 @@ export class ProducerStateEntry {
     this.producerId = producerId;
   }
 
-  /** Copies the state without its batches, as the starting point for an append. */
-  withoutBatches(): ProducerStateEntry {
+  /** Copies the state that the producer's next batch is checked against. */
+  withLastBatchOnly(): ProducerStateEntry {
     const copy = new ProducerStateEntry(this.producerId);
     copy.producerEpoch = this.producerEpoch;
     copy.coordinatorEpoch = this.coordinatorEpoch;
     copy.lastTimestamp = this.lastTimestamp;
     copy.currentTransactionFirstOffset = this.currentTransactionFirstOffset;
+    copy.batches = this.batches.slice(-1).map((batch) => ({ ...batch }));
     return copy;
-  }
-
-  get isEmpty(): boolean {
-    return this.batches.length === 0;
   }
 
   get lastBatch(): BatchMetadata | undefined {
@@ -75,7 +74,8 @@ export class ProducerStateEntry {
 
   addBatch(producerEpoch: number, batch: BatchMetadata): void {
     this.setEpoch(producerEpoch);
-    this.keep(batch);
+    if (this.batches.length === BATCHES_KEPT) this.batches.shift();
+    this.batches.push(batch);
     this.lastTimestamp = batch.timestamp;
   }
 
@@ -86,18 +86,30 @@ export class ProducerStateEntry {
     this.producerEpoch = producerEpoch;
   }
 
-  private keep(batch: BatchMetadata): void {
-    if (this.batches.length === BATCHES_KEPT) this.batches.shift();
-    this.batches.push(batch);
+  /** Updates the state for the producer's next batch, without validating it. */
+  apply(batch: BatchHeader): void {
+    const { marker } = batch;
+    if (marker !== undefined) {
+      this.setEpoch(batch.producerEpoch);
+      this.coordinatorEpoch = marker.coordinatorEpoch;
+      this.currentTransactionFirstOffset = undefined;
+      this.lastTimestamp = marker.timestamp;
+    } else if (!batch.isControl) {
+      this.addBatch(batch.producerEpoch, this.metadataOf(batch));
+      if (batch.isTransactional) this.currentTransactionFirstOffset ??= batch.baseOffset;
+    }
   }
 
-  /** Applies the state that an append produced. */
-  update(next: ProducerStateEntry): void {
-    this.setEpoch(next.producerEpoch);
-    for (const batch of next.batches) this.keep(batch);
-    this.coordinatorEpoch = next.coordinatorEpoch;
-    this.currentTransactionFirstOffset = next.currentTransactionFirstOffset;
-    this.lastTimestamp = next.lastTimestamp;
+  /** Reuses the object that is about to be dropped, because a new one would survive into the old generation. */
+  private metadataOf({ lastSequence, baseOffset, lastOffset, maxTimestamp }: BatchHeader): BatchMetadata {
+    const offsetDelta = lastOffset - baseOffset;
+    const oldest = this.batches.length === BATCHES_KEPT ? this.batches[0] : undefined;
+    if (oldest === undefined) return { lastSequence, lastOffset, offsetDelta, timestamp: maxTimestamp };
+    oldest.lastSequence = lastSequence;
+    oldest.lastOffset = lastOffset;
+    oldest.offsetDelta = offsetDelta;
+    oldest.timestamp = maxTimestamp;
+    return oldest;
   }
 
   /** Remembers fewer batches for a producer that has been idle too long to have many in flight. */
@@ -116,8 +128,8 @@ export class ProducerStateEntry {
     if (epoch !== this.producerEpoch) return undefined;
     // The usual batch follows the last one, and needs no search.
     if (firstSequence === this.lastSequence + 1) return undefined;
-    return this.batches.find(
-      (batch) => firstSequenceOf(batch) === firstSequence && batch.lastSequence === lastSequence,
-    );
+    for (const batch of this.batches)
+      if (firstSequenceOf(batch) === firstSequence && batch.lastSequence === lastSequence) return batch;
+    return undefined;
   }
 }

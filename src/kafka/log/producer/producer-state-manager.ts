@@ -4,20 +4,25 @@ import { isOutOfDescriptors } from '../../../base/out-of-descriptors.ts';
 import type { Clock } from '../../../env/clock.ts';
 import type { Log } from '../../../env/log.ts';
 import type { RecordBatch } from '../../../wire/kafka/records/batch.ts';
-import {
-  type ActiveProducer,
-  type AppendOrigin,
-  type LogOffsetMetadata,
-  offsetOnly,
-} from '../common/log-types.ts';
+import { type BatchHeader, headerOf } from '../common/batch-header.ts';
+import { type ActiveProducer, type LogOffsetMetadata, offsetOnly } from '../common/log-types.ts';
 import { InMemoryProducerSnapshots } from './in-memory-producer-snapshots.ts';
-import { type CompletedTransaction, ProducerAppend, type StartedTransaction } from './producer-append.ts';
 import { decodeProducerSnapshot, encodeProducerSnapshot } from './producer-snapshot.ts';
 import type { ProducerSnapshotFiles } from './producer-snapshot-files.ts';
 import { ProducerStateEntry } from './producer-state-entry.ts';
 
 /** Longer than clients keep retrying a batch. */
 const IDLE_AFTER_MS = 600_000;
+
+export interface CompletedTransaction {
+  readonly producerId: bigint;
+  readonly firstOffset: number;
+  /** Offset of the marker. */
+  readonly lastOffset: number;
+  /** The start of the oldest transaction that is still open, or else the offset after the marker. */
+  readonly lastStableOffset: number;
+  readonly aborted: boolean;
+}
 
 interface UnreplicatedTransaction {
   readonly firstOffset: LogOffsetMetadata;
@@ -43,7 +48,7 @@ export class ProducerStateManager {
   private readonly expirationMs: () => number;
   private producers = new Map<bigint, ProducerStateEntry>();
   /** Keyed by first offset, which only grows, so the first entry is the oldest. */
-  private open = new Map<number, StartedTransaction>();
+  private open = new Map<number, LogOffsetMetadata>();
   private unreplicated = new Map<number, UnreplicatedTransaction>();
   readonly snapshots: ProducerSnapshotFiles;
   private readonly memorySnapshots = new InMemoryProducerSnapshots();
@@ -103,20 +108,20 @@ export class ProducerStateManager {
 
   /** First offset of the oldest transaction that is open or whose marker is not yet replicated. */
   get firstUnstableOffset(): LogOffsetMetadata | undefined {
-    let first = this.oldestOpen()?.firstOffset;
+    let first = this.oldestOpen();
+    if (this.unreplicated.size === 0) return first;
     for (const { firstOffset } of this.unreplicated.values()) {
       if (first === undefined || firstOffset.messageOffset < first.messageOffset) first = firstOffset;
     }
     return first;
   }
 
-  private oldestOpen(): StartedTransaction | undefined {
-    for (const transaction of this.open.values()) return transaction;
-    return undefined;
+  private oldestOpen(): LogOffsetMetadata | undefined {
+    return this.open.size === 0 ? undefined : this.open.values().next().value;
   }
 
   onHighWatermark(highWatermark: number): void {
-    this.forgetReplicated(highWatermark);
+    if (this.unreplicated.size > 0) this.forgetReplicated(highWatermark);
   }
 
   private forgetReplicated(offset: number): void {
@@ -125,67 +130,51 @@ export class ProducerStateManager {
     }
   }
 
-  prepare(producerId: bigint, origin: AppendOrigin): ProducerAppend {
-    return new ProducerAppend(this.producers.get(producerId) ?? new ProducerStateEntry(producerId), origin);
-  }
-
-  /** Applies the producer updates of an append that is now in the log. */
-  update(appends: Iterable<ProducerAppend>): void {
-    const started: StartedTransaction[] = [];
-    for (const append of appends) {
-      const { updated } = append;
-      const entry = this.producers.get(updated.producerId) ?? new ProducerStateEntry(updated.producerId);
-      this.producers.set(updated.producerId, entry);
-      entry.update(updated);
-      entry.lastSeenMs = this.clock.monotonicMs();
-      started.push(...append.started);
-    }
-    this.begin(started);
-  }
-
-  /** Sorts first, because a follower's append can start many transactions, grouped by producer. */
-  private begin(transactions: StartedTransaction[]): void {
-    transactions.sort((a, b) => a.firstOffset.messageOffset - b.firstOffset.messageOffset);
-    for (const each of transactions) this.open.set(each.firstOffset.messageOffset, each);
-  }
-
-  /**
-   * The last stable offset once this transaction completes: the start of the oldest other open transaction,
-   * which may be the same producer's next one.
-   */
-  lastStableOffset(completed: CompletedTransaction): number {
-    for (const firstOffset of this.open.keys()) if (firstOffset !== completed.firstOffset) return firstOffset;
-    return completed.lastOffset + 1;
-  }
-
-  complete(completed: CompletedTransaction): void {
-    const transaction = this.open.get(completed.firstOffset);
-    assert(transaction !== undefined, `no open transaction begins at ${completed.firstOffset}`);
-    this.open.delete(completed.firstOffset);
-    const { firstOffset } = transaction;
-    this.unreplicated.set(completed.firstOffset, { firstOffset, lastOffset: completed.lastOffset });
-  }
-
-  /**
-   * Replays a batch. Returns the transaction that it ended, already marked complete. An unreadable marker
-   * ends no transaction and stays in the log.
-   */
-  replay(batch: RecordBatch): { completed: CompletedTransaction; lastStableOffset: number } | undefined {
+  /** Updates the state for a batch that is now in the log. Returns the transaction that it ended. */
+  apply(
+    batch: BatchHeader,
+    segmentBaseOffset = -1,
+    positionInSegment = -1,
+  ): CompletedTransaction | undefined {
     if (!batch.hasProducerId) return undefined;
-    const append = this.prepare(batch.producerId, 'replication');
-    let completed: CompletedTransaction | undefined;
+    const { producerId, baseOffset } = batch;
+    let entry = this.producers.get(producerId);
+    if (entry === undefined) {
+      entry = new ProducerStateEntry(producerId);
+      this.producers.set(producerId, entry);
+    }
+    const firstOffset = entry.currentTransactionFirstOffset;
+    entry.apply(batch);
+    entry.lastSeenMs = this.clock.monotonicMs();
+    // This includes a marker without data, which changes neither the last stable offset nor the transaction index.
+    if (entry.currentTransactionFirstOffset === firstOffset) return undefined;
+    if (firstOffset !== undefined) return this.complete(firstOffset, batch);
+    this.open.set(baseOffset, { messageOffset: baseOffset, segmentBaseOffset, positionInSegment });
+    return undefined;
+  }
+
+  private complete(
+    firstOffset: number,
+    { producerId, baseOffset: lastOffset, marker }: BatchHeader,
+  ): CompletedTransaction {
+    const start = this.open.get(firstOffset);
+    assert(start !== undefined, () => `no open transaction begins at ${firstOffset}`);
+    this.open.delete(firstOffset);
+    this.unreplicated.set(firstOffset, { firstOffset: start, lastOffset });
+    const lastStableOffset = this.oldestOpen()?.messageOffset ?? lastOffset + 1;
+    return { producerId, firstOffset, lastOffset, lastStableOffset, aborted: marker?.type === 'ABORT' };
+  }
+
+  /** Like {@link apply}, for a batch read from the log. An unreadable marker ends no transaction and stays there. */
+  replay(batch: RecordBatch): CompletedTransaction | undefined {
+    if (!batch.hasProducerId) return undefined;
     try {
-      completed = append.append(batch);
+      return this.apply(headerOf(batch));
     } catch (error) {
       if (!(error instanceof MalformedError)) throw error;
       this.log.warn(`Skipping a control batch at offset ${batch.baseOffset}: ${error.message}`);
       return undefined;
     }
-    this.update([append]);
-    if (completed === undefined) return undefined;
-    const lastStableOffset = this.lastStableOffset(completed);
-    this.complete(completed);
-    return { completed, lastStableOffset };
   }
 
   /** Writes a snapshot of the current state, unless one exists. */
@@ -309,18 +298,16 @@ export class ProducerStateManager {
   private load(entries: readonly ProducerStateEntry[]): void {
     const [nowMs, wallMs] = [this.clock.monotonicMs(), this.clock.nowMs()];
     const maxMs = Math.max(0, this.expirationMs() - KNOWN_AFTER_LOAD_MS);
-    const transactions: StartedTransaction[] = [];
+    const firstOffsets: number[] = [];
     this.loadedMs = nowMs;
     for (const entry of entries) {
       const idleMs = Math.max(0, wallMs - Number(entry.lastTimestamp));
       entry.lastSeenMs = nowMs - Math.min(idleMs, maxMs);
       this.producers.set(entry.producerId, entry);
       const first = entry.currentTransactionFirstOffset;
-      if (first !== undefined) {
-        transactions.push({ producerId: entry.producerId, firstOffset: offsetOnly(first) });
-      }
+      if (first !== undefined) firstOffsets.push(first);
     }
-    this.begin(transactions);
+    for (const first of firstOffsets.sort((a, b) => a - b)) this.open.set(first, offsetOnly(first));
   }
 
   /** Removes expired producers, except those with an open transaction. */

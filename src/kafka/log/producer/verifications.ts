@@ -1,10 +1,10 @@
-import type { RecordBatch } from '../../../wire/kafka/records/batch.ts';
+import type { BatchHeader } from '../common/batch-header.ts';
 import { LogError } from '../common/log-error.ts';
 import type { ProducerStateManager } from './producer-state-manager.ts';
 
 /** The verification token that an append carries when transactions are verified. */
 export interface Verified {
-  readonly verification: symbol | undefined;
+  readonly verification?: symbol | undefined;
 }
 
 /** A producer that is about to write in a transaction, and its first sequence. */
@@ -71,7 +71,7 @@ export class Verifications {
    * OUT_OF_ORDER_SEQUENCE_NUMBER if an unknown producer's earlier batches must come first, because the log
    * would reject those forever.
    */
-  require(batches: readonly RecordBatch[], { verification }: Verified): void {
+  require(batches: readonly BatchHeader[], { verification }: Verified): void {
     for (const batch of batches) {
       if (!batch.isTransactional || batch.isControl) continue;
       const { producerId, producerEpoch, baseSequence } = batch;
@@ -100,7 +100,7 @@ export class Verifications {
   }
 
   /** Drops the verifications of transactions that these batches started or ended. */
-  appended(batches: readonly RecordBatch[]): void {
+  appended(batches: readonly BatchHeader[]): void {
     if (this.pending.size === 0) return;
     for (const { isTransactional, isControl, producerId, producerEpoch } of batches) {
       const pending = isTransactional ? this.pending.get(producerId) : undefined;

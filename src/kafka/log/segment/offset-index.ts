@@ -1,4 +1,4 @@
-import { assert } from '../../../base/assert.ts';
+import { AssertionError } from '../../../base/assert.ts';
 import type { Disk } from '../../../env/disk.ts';
 import { OffsetOrderError } from '../common/segment-errors.ts';
 import { AbstractIndex } from './abstract-index.ts';
@@ -83,13 +83,14 @@ export class OffsetIndex extends AbstractIndex {
    * out of order.
    */
   append(offset: number, position: number): void {
-    assert(!this.isFull, () => `the offset index of segment ${this.baseOffset} is full`);
+    if (this.isFull) throw new AssertionError(`the offset index of segment ${this.baseOffset} is full`);
     if (this.file.entries > 0 && offset <= this.lastOffset) {
       throw new OffsetOrderError(
         `offset ${offset} is not above the last indexed offset ${this.lastOffset} in segment ${this.baseOffset}`,
       );
     }
-    assert(this.fits(offset), () => `offset ${offset} is too far from its segment ${this.baseOffset}`);
+    if (!this.fits(offset))
+      throw new AssertionError(`offset ${offset} is too far from its segment ${this.baseOffset}`);
     const { buffer, at } = this.file.append();
     buffer.writeInt32BE(offset - this.baseOffset, at);
     buffer.writeInt32BE(position, at + 4);

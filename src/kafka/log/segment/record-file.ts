@@ -20,13 +20,6 @@ export interface WriteListener {
   failed(error: Error): void;
 }
 
-/** Contiguous chunks of the file. */
-interface WriteRange {
-  readonly start: number;
-  readonly chunks: readonly Uint8Array[];
-  readonly end: number;
-}
-
 /**
  * The `.log` file of a segment. Appended bytes are readable immediately. They are written synchronously or,
  * once a listener is set, off the main thread: one write at a time, with later appends combined into the next
@@ -46,7 +39,10 @@ export class RecordFile implements ReadableFile {
   private end: number;
   /** Everything below this position is in the page cache. */
   private writtenBytes: number;
-  private inFlight: WriteRange | undefined;
+  /** The chunks that are being written, and their range in the file. */
+  private inFlight: readonly Uint8Array[] | undefined;
+  private inFlightStart = 0;
+  private inFlightEnd = 0;
   private waiting: Uint8Array[] = [];
   private waitingBytes = 0;
   /**
@@ -136,10 +132,14 @@ export class RecordFile implements ReadableFile {
       this.fileBytes = Math.max(this.fileBytes, this.end);
       return;
     }
-    this.waiting.push(chunk);
-    this.waitingBytes += chunk.length;
+    const start = this.end;
     this.end += chunk.length;
-    this.work();
+    if (this.isSettled && !this.closes) this.write([chunk], start, this.end);
+    else {
+      this.waiting.push(chunk);
+      this.waitingBytes += chunk.length;
+      this.work();
+    }
     if (this.error !== undefined) throw this.error;
   }
 
@@ -205,8 +205,7 @@ export class RecordFile implements ReadableFile {
     if (fromFile === wanted) return fromFile;
     const { inFlight } = this;
     const start = this.waitingStart;
-    if (inFlight !== undefined)
-      copyFrom(inFlight.chunks, inFlight.start, target.subarray(0, wanted), position);
+    if (inFlight !== undefined) copyFrom(inFlight, this.inFlightStart, target.subarray(0, wanted), position);
     copyFrom(this.waiting, start, target.subarray(0, wanted), position);
     return fromFile;
   }
@@ -270,32 +269,33 @@ export class RecordFile implements ReadableFile {
 
   private work(): void {
     if (this.isBusy || this.isHeld || this.closes || this.error !== undefined) return;
-    const { truncateAt } = this;
-    if (truncateAt !== undefined) {
-      this.truncateAt = undefined;
-      this.isTruncating = true;
-      this.follow(
-        () => truncateAsync(this.file, truncateAt),
-        () => {
-          this.isTruncating = false;
-        },
-      );
-    } else if (this.waiting.length > 0) {
-      const next = this.takeWaiting();
-      this.inFlight = next;
-      this.fileBytes = Math.max(this.fileBytes, next.end);
-      this.follow(
-        () => writeAsync(this.file, next.chunks, next.start),
-        () => {
-          this.inFlight = undefined;
-          // Bytes truncated during the write do not count as written.
-          this.writtenBytes = Math.min(next.end, this.truncateAt ?? next.end);
-        },
-      );
+    if (this.truncateAt !== undefined) this.truncate(this.truncateAt);
+    else if (this.waiting.length > 0) this.writeWaiting();
+  }
+
+  private truncate(length: number): void {
+    this.truncateAt = undefined;
+    this.isTruncating = true;
+    try {
+      this.follow(truncateAsync(this.file, length));
+    } catch (error) {
+      this.fail(error);
     }
   }
 
-  private takeWaiting(): WriteRange {
+  private write(chunks: readonly Uint8Array[], start: number, end: number): void {
+    this.inFlight = chunks;
+    this.inFlightStart = start;
+    this.inFlightEnd = end;
+    this.fileBytes = Math.max(this.fileBytes, end);
+    try {
+      this.follow(writeAsync(this.file, chunks, start));
+    } catch (error) {
+      this.fail(error);
+    }
+  }
+
+  private writeWaiting(): void {
     const start = this.waitingStart;
     let end = start;
     let count = 0;
@@ -305,39 +305,34 @@ export class RecordFile implements ReadableFile {
       count += 1;
     }
     this.waitingBytes -= end - start;
-    return { start, chunks: this.waiting.splice(0, count), end };
+    this.write(this.waiting.splice(0, count), start, end);
   }
 
-  private follow(begin: () => Promise<void> | undefined, done: () => void): void {
-    let work: Promise<void> | undefined;
-    try {
-      work = begin();
-    } catch (error) {
-      if (!isError(error)) throw error;
-      this.fail(error);
-      return;
-    }
+  /** Continues after the write or truncation that was just started. Without a promise, it is already done. */
+  private follow(work: Promise<void> | undefined): void {
     if (work === undefined) {
-      done();
+      this.finishCall();
       this.work();
-      return;
-    }
-    work.then(
-      () => {
-        done();
-        this.progressed();
-      },
-      (error: Error) => this.fail(error),
-    );
+    } else work.then(this.progressed.bind(this), this.fail.bind(this));
+  }
+
+  private finishCall(): void {
+    const end = this.inFlightEnd;
+    // Bytes truncated during the write do not count as written.
+    if (this.inFlight !== undefined) this.writtenBytes = Math.min(end, this.truncateAt ?? end);
+    this.inFlight = undefined;
+    this.isTruncating = false;
   }
 
   private notifyWaiters(): void {
+    if (this.whenIdle.length === 0) return;
     const waiters = this.whenIdle;
     this.whenIdle = [];
     for (const { resolve } of waiters) resolve();
   }
 
   private progressed(): void {
+    this.finishCall();
     this.notifyWaiters();
     if (this.closes) {
       this.slices.closeFile();
@@ -347,7 +342,8 @@ export class RecordFile implements ReadableFile {
     this.listener?.written();
   }
 
-  private fail(error: Error): void {
+  private fail(error: unknown): void {
+    if (!isError(error)) throw error;
     this.error = error;
     this.inFlight = undefined;
     this.isTruncating = false;

@@ -41,15 +41,7 @@ export interface SegmentPlace {
 export interface AppendedBatch {
   readonly lastOffset: number;
   readonly maxTimestamp: Int64;
-  readonly bytes: number;
-}
-
-export interface RollParams {
-  readonly config: LogConfig;
-  readonly nowMs: number;
-  readonly bytes: number;
-  readonly maxTimestamp: Int64;
-  readonly lastOffset: number;
+  readonly sizeInBytes: number;
 }
 
 /**
@@ -216,17 +208,17 @@ export class LogSegment {
     return this.firstBatchTimestamp ?? -1;
   }
 
-  shouldRoll(params: RollParams): boolean {
-    const { config } = params;
-    if (this.sizeBytes > 0 && this.sizeBytes > config.segmentBytes - params.bytes) return true;
-    if (this.sizeBytes > 0 && this.ageMs(params) > maxSegmentMs(config) - this.rollJitterMs) return true;
-    return this.offsetIndex.isFull || this.timeIndex.isFull || !this.offsetIndex.fits(params.lastOffset);
+  shouldRoll(config: LogConfig, bytes: number, maxTimestamp: Int64, lastOffset: number): boolean {
+    if (this.sizeBytes > 0 && this.sizeBytes > config.segmentBytes - bytes) return true;
+    if (this.sizeBytes > 0 && this.ageMs(maxTimestamp) > maxSegmentMs(config) - this.rollJitterMs)
+      return true;
+    return this.offsetIndex.isFull || this.timeIndex.isFull || !this.offsetIndex.fits(lastOffset);
   }
 
   /** Age of the first record, by record timestamps if there are any. */
-  private ageMs(params: RollParams): number {
+  private ageMs(maxTimestamp: Int64): number {
     const first = this.firstBatchTimestampMs;
-    return first >= 0 ? Number(params.maxTimestamp) - Number(first) : params.nowMs - this.createdMs;
+    return first >= 0 ? Number(maxTimestamp) - Number(first) : this.context.clock.nowMs() - this.createdMs;
   }
 
   /** Caches {@link LogSegment.firstBatchTimestampMs}, so that it needs no blocking read. */
@@ -250,8 +242,8 @@ export class LogSegment {
         this.addIndexEntry(batch.lastOffset, position);
         this.bytesSinceIndexEntry = 0;
       }
-      position += batch.bytes;
-      this.bytesSinceIndexEntry += batch.bytes;
+      position += batch.sizeInBytes;
+      this.bytesSinceIndexEntry += batch.sizeInBytes;
     }
     return start;
   }

@@ -43,7 +43,7 @@ export function* splitSegment(
         chunk = new LogSegment(context, place, config);
         pieces.push(chunk);
       }
-      chunk.append(batch.bytes(), [{ lastOffset, maxTimestamp, bytes: sizeInBytes }]);
+      chunk.append(batch.bytes(), [{ lastOffset, maxTimestamp, sizeInBytes }]);
       return true;
     });
     for (const entry of options.aborted ?? []) {

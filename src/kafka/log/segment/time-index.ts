@@ -1,4 +1,4 @@
-import { assert } from '../../../base/assert.ts';
+import { AssertionError } from '../../../base/assert.ts';
 import { type Int64, readInt64, writeInt64 } from '../../../base/int64.ts';
 import type { Disk } from '../../../env/disk.ts';
 import { OffsetOrderError } from '../common/segment-errors.ts';
@@ -43,7 +43,8 @@ export class TimeIndex extends AbstractIndex {
 
   /** Adds an entry if its timestamp is larger than the last one. `closing` may use the reserved entry. */
   maybeAppend(timestamp: Int64, offset: number, closing = false): void {
-    assert(closing || !this.isFull, () => `the time index of segment ${this.baseOffset} is full`);
+    if (this.isFull && !closing)
+      throw new AssertionError(`the time index of segment ${this.baseOffset} is full`);
     const last = this.lastEntry;
     if (this.file.entries > 0 && offset < last.offset) {
       throw new OffsetOrderError(

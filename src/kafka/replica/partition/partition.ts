@@ -1,6 +1,6 @@
 import { assert } from '../../../base/assert.ts';
 import { ErrorCode } from '../../../wire/kafka/errors.ts';
-import type { TopicPartition } from '../../../wire/kafka/topic-partition.ts';
+import { type TopicPartition, topicPartitionKey } from '../../../wire/kafka/topic-partition.ts';
 import type {
   AppendInfo,
   AppendOrigin,
@@ -40,9 +40,16 @@ export interface Refused {
 }
 
 export function isRefused(value: object): value is Refused {
-  return 'error' in value && typeof value.error === 'number';
+  return typeof (value as Partial<Refused>).error === 'number';
 }
 
+interface AckStatus {
+  readonly done: boolean;
+  readonly error: ErrorCode;
+}
+
+const PENDING: AckStatus = { done: false, error: ErrorCode.NONE };
+const ACKNOWLEDGED: AckStatus = { done: true, error: ErrorCode.NONE };
 const NO_EPOCH = -1;
 
 /**
@@ -53,6 +60,8 @@ const NO_EPOCH = -1;
  */
 export class Partition {
   readonly topicPartition: TopicPartition;
+  /** Identifies the partition in purgatories. */
+  readonly key: string;
   /** `zeroUuid` until the id is known. */
   topicId: string;
   /** Shared with the other replicas of its topic. */
@@ -77,6 +86,7 @@ export class Partition {
     this.context = context;
     this.listener = listener;
     this.topicPartition = topicPartition;
+    this.key = topicPartitionKey(topicPartition);
     this.topicId = topicId;
     this.traffic = context.counts.trafficOf(topicPartition.topic);
     this.flushes = new Flushes(context.timers, {
@@ -224,18 +234,15 @@ export class Partition {
   // --- as the leader
 
   /** Appends validated batches. With acks=-1 enough replicas must be in sync beforehand. Throws LogError. */
-  append(
-    records: Buffer,
-    options: { acks: number; origin: AppendOrigin; verified?: Verified | undefined },
-  ): AppendInfo | Refused {
+  append(records: Buffer, acks: number, origin: AppendOrigin, verified?: Verified): AppendInfo | Refused {
     const log = this.logFor(NO_EPOCH, true);
     if (isRefused(log)) return log;
-    if (options.acks === -1 && this.leading?.isUnderMinIsr === true) {
+    if (acks === -1 && this.leading?.isUnderMinIsr === true) {
       return { error: ErrorCode.NOT_ENOUGH_REPLICAS };
     }
     // Combine writes, since the response waits for the followers anyway.
-    if (options.acks === -1 && (this.leading?.isr.size ?? 0) > 1) log.writes.gather();
-    const info = log.appendAsLeader(records, this.leaderEpoch, options.origin, options.verified);
+    if (acks === -1 && (this.leading?.isr.size ?? 0) > 1) log.writes.gather();
+    const info = log.appendAsLeader(records, this.leaderEpoch, origin, verified);
     if (info.flushed !== undefined) this.flushes.follow(log, info.flushed);
     this.advanceHighWatermark();
     return info;
@@ -264,24 +271,24 @@ export class Partition {
   }
 
   /** Whether the leader has stored its own records up to `requiredOffset` (acks=1). */
-  checkStored(requiredOffset: number): { done: boolean; error: ErrorCode } {
+  checkStored(requiredOffset: number): AckStatus {
     const log = this.logFor(NO_EPOCH, true);
     if (isRefused(log)) return { done: true, error: log.error };
     this.flushes.due(log);
     const { messageOffset } = storedEnd(log);
-    return { done: messageOffset >= requiredOffset, error: ErrorCode.NONE };
+    return messageOffset >= requiredOffset ? ACKNOWLEDGED : PENDING;
   }
 
   /**
    * Whether records up to `requiredOffset` are on all in-sync replicas, and the ISR is large enough
    * (acks=-1).
    */
-  checkEnoughReplicas(requiredOffset: number): { done: boolean; error: ErrorCode } {
+  checkEnoughReplicas(requiredOffset: number): AckStatus {
     const log = this.logFor(NO_EPOCH, true);
     if (isRefused(log)) return { done: true, error: log.error };
-    if (log.highWatermark < requiredOffset) return { done: false, error: ErrorCode.NONE };
+    if (log.highWatermark < requiredOffset) return PENDING;
     const enough = this.leading?.hasEnoughToAcknowledge === true;
-    return { done: true, error: enough ? ErrorCode.NONE : ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND };
+    return enough ? ACKNOWLEDGED : { done: true, error: ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND };
   }
 
   /** Records a follower's fetch. Returns the error code for its response. */

@@ -18,20 +18,30 @@ export class RecordScanner implements ScannedRecord {
   offsetDelta = 0;
   hasKey = false;
   hasValue = false;
-  /** The key's range in the body, if there is a key. */
-  readonly key = { start: 0, end: 0 };
-  /** The range of the encoded key, value and headers, which do not depend on the record's position. */
-  readonly content = { start: 0, end: 0 };
+  private keyStart = 0;
+  private keyEnd = 0;
+  private contentStart = 0;
   private readonly body: Buffer;
   private readonly count: number;
-  private at = 0;
+  private at: number;
   private index = 0;
 
-  /** `count` is the batch header's; a negative one throws {@link InvalidRecordError}. */
-  constructor(body: Buffer, count: number) {
+  /** `count` is the batch header's; a negative one throws {@link InvalidRecordError}. Records begin at `start`. */
+  constructor(body: Buffer, count: number, start = 0) {
     if (count < 0) throw new InvalidRecordError(`a batch declares ${count} records`);
     this.body = body;
     this.count = count;
+    this.at = start;
+  }
+
+  /** The key's range in the body, if there is a key. */
+  get key(): { start: number; end: number } {
+    return { start: this.keyStart, end: this.keyEnd };
+  }
+
+  /** The range of the encoded key, value and headers, which do not depend on the record's position. */
+  get content(): { start: number; end: number } {
+    return { start: this.contentStart, end: this.at };
   }
 
   /** False after the last record. Throws {@link InvalidRecordError}. */
@@ -50,8 +60,7 @@ export class RecordScanner implements ScannedRecord {
     this.skip(1, end);
     this.timestampDelta = this.varlong();
     this.offsetDelta = this.varint();
-    this.content.start = this.at;
-    this.content.end = end;
+    this.contentStart = this.at;
     this.hasKey = this.skipKey(end);
     this.hasValue = this.skipNullable(end);
     this.skipHeaders(end);
@@ -77,9 +86,9 @@ export class RecordScanner implements ScannedRecord {
   private skipKey(end: number): boolean {
     const length = this.varint();
     if (length < 0) return false;
-    this.key.start = this.at;
+    this.keyStart = this.at;
     this.skip(length, end);
-    this.key.end = this.at;
+    this.keyEnd = this.at;
     return true;
   }
 

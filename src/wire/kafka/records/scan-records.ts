@@ -1,6 +1,7 @@
+import type { Steps } from '../../../base/steps.ts';
 import { DecompressionLimitError } from '../compression/errors.ts';
 import { isStoredLz4 } from '../compression/lz4-frame.ts';
-import type { CompressionName, RecordBatch } from './batch.ts';
+import { BATCH_OVERHEAD, type CompressionName, type RecordBatch } from './batch.ts';
 import { decompress, decompressInChunks, hasManyBlocks } from './compression.ts';
 import { decompressBorrowed } from './decompress-borrowed.ts';
 import { RecordScanner, type ScannedRecord } from './record-scanner.ts';
@@ -23,33 +24,51 @@ const RECORDS_PER_US = 20;
 /** Fixed cost per chunk, which may be a nearly empty block. */
 const CHUNK_US = 20;
 
+export interface RecordVisitor {
+  visit(record: ScannedRecord): void;
+}
+
 /**
- * Passes all records of a magic 2 batch to `visit`, in order. A small batch takes one step. A batch that is
+ * Passes all records of a magic 2 batch to `visitor`, in order. A small batch needs no steps. A batch that is
  * large, compressed or not, takes many steps with little memory, each yielding its approximate microseconds.
  * Returns the cost of the last step. Throws {@link InvalidRecordError} for a malformed record, and the errors
- * of `compression.ts`. `visit` must not scan another batch, because small batches share their memory.
+ * of `compression.ts`. `visitor` must not scan another batch, because small batches share their memory.
  */
-export function* scanRecords(
+export function scanRecords(
   batch: RecordBatch,
   limitBytes: number,
-  visit: (record: ScannedRecord) => void,
-): Generator<number, number> {
+  visitor: RecordVisitor,
+): number | Steps<number> {
   const count = batch.count ?? 0;
   const codec = batch.compression;
+  if (codec === 'none' && batch.sizeInBytes === batch.buffer.length && batch.sizeInBytes <= SMALL_BODY_BYTES)
+    return scanBody(batch.buffer, BATCH_OVERHEAD, count, visitor);
   const raw = rawBody(batch);
   const isSmall = maySkipSteps(batch, raw);
   // Stored blocks are slices of the batch, which one-shot decompression would copy twice.
   const isStored = isSmall && codec === 'lz4' && isStoredLz4(raw);
   const small = isSmall && !isStored ? bodyWithin(codec, raw, limitBytes) : undefined;
-  if (small !== undefined) {
-    const scanner = new RecordScanner(small, count);
-    while (scanner.next()) visit(scanner);
-    return count / RECORDS_PER_US + (batch.isCompressed ? small.length / BYTES_AT_ONCE_PER_US : 0);
-  }
+  if (small === undefined) return scanInChunks(batch, limitBytes, visitor, isStored);
+  return scanBody(small, 0, count, visitor) + (batch.isCompressed ? small.length / BYTES_AT_ONCE_PER_US : 0);
+}
+
+function scanBody(body: Buffer, start: number, count: number, visitor: RecordVisitor): number {
+  const scanner = new RecordScanner(body, count, start);
+  while (scanner.next()) visitor.visit(scanner);
+  return count / RECORDS_PER_US;
+}
+
+function* scanInChunks(
+  batch: RecordBatch,
+  limitBytes: number,
+  visitor: RecordVisitor,
+  isStored: boolean,
+): Steps<number> {
+  const count = batch.count ?? 0;
   const walk = new RecordWalk(count);
-  for (const chunk of decompressInChunks(codec, raw, batch.magic, limitBytes)) {
+  for (const chunk of decompressInChunks(batch.compression, rawBody(batch), batch.magic, limitBytes)) {
     walk.give(chunk);
-    while (walk.next()) visit(walk);
+    while (walk.next()) visitor.visit(walk);
     if (!isStored) yield CHUNK_US + chunk.length / BYTES_PER_US;
   }
   walk.finish();

@@ -11,7 +11,7 @@ async function withOfflineReplica() {
   const log = compactedConfig({ deleteRetentionMs: 1 });
   const cluster = await ReplicaCluster.start(3, { log, replicaLagTimeMaxMs: 1e9 });
   const append = async (records: Buffer) => {
-    cluster.node(cluster.state.leader).partition.append(records, { acks: 1, origin: 'coordinator' });
+    cluster.node(cluster.state.leader).partition.append(records, 1, 'coordinator');
     // Followers get the high watermark with their next fetch.
     await cluster.run(1200);
   };

@@ -11,7 +11,7 @@ it('records of a transaction are appended in the order of their connection, whic
   const verify: (() => void)[] = [];
   const appended: number[] = [];
   const produce = produceHandler({
-    metadata: { image: { partition: () => ({}) } },
+    metadata: { image: { topic: () => ({ partitions: new Map([[0, {}]]) }) } },
     gate: { open: () => new Promise((resolve) => verify.push(() => resolve([{ error: 0 }]))) },
     replicas: {
       append(_: unknown, appends: PartitionAppend[]) {

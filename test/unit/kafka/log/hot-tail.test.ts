@@ -10,13 +10,7 @@ const MEGABYTE = 1024 * 1024;
 /** Appends chunks of one record and a megabyte each; returns the offset after the last. */
 function fill(tail: HotTail, from: number, count: number): number {
   for (let offset = from; offset < from + count; offset += 1) {
-    tail.add({
-      buffer: Buffer.alloc(MEGABYTE),
-      baseOffset: offset,
-      lastOffset: offset,
-      segmentBaseOffset: 0,
-      position: offset * MEGABYTE,
-    });
+    tail.add(Buffer.alloc(MEGABYTE), offset, offset, 0, offset * MEGABYTE);
   }
   return from + count;
 }
@@ -42,13 +36,7 @@ describe('hot tail', () => {
       Buffer.from('x'.repeat(80)),
       Buffer.alloc(65_536).subarray(0, 80),
     ].entries())
-      tail.add({
-        buffer,
-        baseOffset: offset,
-        lastOffset: offset,
-        segmentBaseOffset: 0,
-        position: 80 * offset,
-      });
+      tail.add(buffer, offset, offset, 0, 80 * offset);
     const read = tail.read({ startOffset: 0, limitOffset: 2, maxBytes: MEGABYTE, minOneMessage: true });
     assert.deepEqual(
       read?.chunks.map(({ buffer }) => buffer.byteLength),
@@ -64,7 +52,7 @@ describe('hot tail', () => {
       batchAt(buffer, 0)?.setBaseOffset(offset);
       const segmentBaseOffset = offset < 70 ? 0 : 70;
       const position = (offset - segmentBaseOffset) * buffer.length;
-      tail.add({ buffer, baseOffset: offset, lastOffset: offset, segmentBaseOffset, position });
+      tail.add(buffer, offset, offset, segmentBaseOffset, position);
       return { buffer, position };
     });
     for (const [startOffset, { position }] of batches.entries()) {

@@ -62,6 +62,33 @@ describe("a follower accepts a producer's last batch, and a leader", () => {
   );
 });
 
+describe("a producer's state", () => {
+  it('does not change if a later batch of the same append is refused', async () => {
+    const { log } = await logBed();
+    log.appendAsLeader(data(0), 0);
+    const before = log.activeProducers();
+    const withGap = Buffer.concat([inTransaction(1), inTransaction(3)]);
+    assert.equal(
+      resultOrError(() => log.appendAsLeader(withGap, 0)),
+      OUT_OF_ORDER,
+    );
+    assert.deepEqual(log.activeProducers(), before);
+  });
+
+  it('has the offsets of its last 25 batches after older ones were dropped', async () => {
+    const { log } = await logBed();
+    const append = (count: number) => log.appendAsLeader(data((count * (count - 1)) / 2, { count }), 0);
+    const sent = Array.from({ length: 60 }, (_, at) => append(at + 1));
+    for (const { firstOffset, lastOffset } of sent.slice(-25)) {
+      const retry = append(lastOffset - firstOffset + 1);
+      assert.deepEqual(
+        [retry.duplicate, retry.firstOffset, retry.lastOffset],
+        [true, firstOffset, lastOffset],
+      );
+    }
+  });
+});
+
 describe('the verification of a transaction', () => {
   /** A request for verification, or a batch that is appended meanwhile. */
   type Step = Partial<TransactionalWrite> | Buffer;

@@ -32,7 +32,7 @@ describe('a follower', () => {
     const bed = await follower([0]);
     const { partition } = bed;
     const error = ErrorCode.NOT_LEADER_OR_FOLLOWER;
-    assert.deepEqual(partition.append(testBatch(), { acks: 1, origin: 'client' }), { error });
+    assert.deepEqual(partition.append(testBatch(), 1, 'client'), { error });
     assert.deepEqual(partition.deleteRecords(0), { error });
     assert.deepEqual(partition.checkStored(1), { done: true, error });
     assert.deepEqual(partition.checkEnoughReplicas(0), { done: true, error });

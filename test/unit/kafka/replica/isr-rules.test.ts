@@ -282,7 +282,7 @@ describe('a leader with min.insync.replicas=2', () => {
     const bed = await leader([1]);
     assert.deepEqual(bed.partition.checkEnoughReplicas(10), { done: true, error: ErrorCode.NONE });
     bed.minIsr = 2;
-    assert.deepEqual(bed.partition.append(testBatch(), { acks: -1, origin: 'client' }), {
+    assert.deepEqual(bed.partition.append(testBatch(), -1, 'client'), {
       error: ErrorCode.NOT_ENOUGH_REPLICAS,
     });
     assert.deepEqual(bed.partition.checkEnoughReplicas(10), {

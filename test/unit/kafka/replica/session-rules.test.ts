@@ -292,6 +292,23 @@ describe('the purgatory', () => {
     assert.equal(purgatoryWith(['a'], true).purgatory.size, 0);
   });
 
+  it('checks the remaining operations of a key in order, whichever one has expired', () => {
+    for (const expired of [0, 1, 2]) {
+      const { purgatory } = purgatoryWith([], true);
+      const checked: number[] = [];
+      const add = (id: number) =>
+        purgatory.add(
+          { tryComplete: () => false, tryCompleteAt: () => checked.push(id) > 0, expire: () => undefined },
+          ['a'],
+          10,
+        );
+      [0, 1, 2].map(add)[expired]?.();
+      add(3);
+      purgatory.check('a');
+      assert.deepEqual([checked, purgatory.size], [[0, 1, 2, 3].toSpliced(expired, 1), 0]);
+    }
+  });
+
   it('completes each operation once, and then forgets its keys', () => {
     const { time, purgatory, calls, ends } = purgatoryWith(['a', 'a', 'b']);
     ends[1]?.();

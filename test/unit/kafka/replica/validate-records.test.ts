@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { describe, it } from 'node:test';
+import { inSteps } from '../../../../src/base/steps.ts';
 import {
   RecordsRejectedError,
   type ValidatedRecords,
@@ -37,7 +38,7 @@ function options(magic: Magic, changes: object = {}, nextOffset = 0) {
 }
 
 function validateRecords(records: Buffer, how: ValidationOptions): ValidatedRecords {
-  return atOnce(validationOf(records, how));
+  return atOnce(inSteps(() => validationOf(records, how)));
 }
 
 function rejectedAs(error: string, action: () => unknown): void {
@@ -164,7 +165,7 @@ describe('a batch that decompresses to a large size and gets another codec', () 
   ] as const) {
     it(`goes from ${compression} to ${compressionType} in steps, and stays the same otherwise`, () => {
       const sent = buildBatch(drafts, { ...producer, compression });
-      assert.ok([...validationOf(sent, roomy({ compressionType }))].length > 20);
+      assert.ok([...inSteps(() => validationOf(sent, roomy({ compressionType })))].length > 20);
       for (const timestampType of ['CreateTime', 'LogAppendTime']) {
         const { records } = validateRecords(sent, roomy({ compressionType, timestampType }));
         const time = timestampType === 'CreateTime' ? {} : { logAppendTimeMs: NOW_MS };
@@ -194,7 +195,7 @@ describe('a batch that decompresses to a large size and gets another codec', () 
       { magic: 1, compression: 'gzip' },
     );
     const how = roomy({ compressionType: 'zstd' });
-    assert.ok([...validationOf(sent, how)].length > 20);
+    assert.ok([...inSteps(() => validationOf(sent, how))].length > 20);
     assert.deepEqual([...readAll(validateRecords(sent, how).records)], [...readAll(sent)]);
   });
 });

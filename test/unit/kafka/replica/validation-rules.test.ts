@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Int64 } from '../../../../src/base/int64.ts';
+import { inSteps } from '../../../../src/base/steps.ts';
 import { TimeSlicer } from '../../../../src/base/time-slicer.ts';
 import { LogError, storageError } from '../../../../src/kafka/log/common/log-error.ts';
 import { summarizeBatches, summaryAt } from '../../../../src/kafka/replica/batch-summaries.ts';
@@ -38,16 +39,18 @@ const timestamped = (...timestamps: Int64[]) => batch({}, ...timestamps.map((tim
 type Case = Partial<ValidationOptions> & { records: Buffer | Buffer[]; topic?: Partial<TopicSettings> };
 function validated({ records, topic, ...options }: Case) {
   return atOnce(
-    validateRecords(Buffer.concat([records].flat()), {
-      settings: { ...TOPIC_SETTINGS, ...topic },
-      maxMessageBytes: 1e6,
-      compact: false,
-      magic: 2,
-      nextOffset: 0,
-      nowMs: NOW_MS,
-      uncompressedLimitBytes: 1e7,
-      ...options,
-    }),
+    inSteps(() =>
+      validateRecords(Buffer.concat([records].flat()), {
+        settings: { ...TOPIC_SETTINGS, ...topic },
+        maxMessageBytes: 1e6,
+        compact: false,
+        magic: 2,
+        nextOffset: 0,
+        nowMs: NOW_MS,
+        uncompressedLimitBytes: 1e7,
+        ...options,
+      }),
+    ),
   );
 }
 

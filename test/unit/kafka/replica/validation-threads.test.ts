@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { crc32c } from '../../../../src/base/checksums.ts';
+import { inSteps } from '../../../../src/base/steps.ts';
 import { SimRandom } from '../../../../src/env/sim/sim-random.ts';
 import type { Threads } from '../../../../src/env/threads.ts';
 import { summarizeBatches, summaryAt } from '../../../../src/kafka/replica/batch-summaries.ts';
@@ -41,7 +42,7 @@ function drawBatch(random: SimRandom): Buffer {
 
 function outcome(batch: Buffer, options: ValidationOptions) {
   try {
-    const steps = validateRecords(Buffer.from(batch), options);
+    const steps = inSteps(() => validateRecords(Buffer.from(batch), options));
     for (let step = steps.next(); ; step = steps.next())
       if (step.done) return { records: step.value.records, logAppendTimeMs: step.value.logAppendTimeMs };
   } catch (error) {

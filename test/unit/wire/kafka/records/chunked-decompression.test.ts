@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import { constants, gzipSync } from 'node:zlib';
 import fc from 'fast-check';
 import { ByteWriter } from '../../../../../src/base/byte-writer.ts';
+import { inSteps } from '../../../../../src/base/steps.ts';
 import { SimRandom } from '../../../../../src/env/sim/sim-random.ts';
 import {
   DecompressionError,
@@ -248,7 +249,7 @@ describe('walking over records in chunks', () => {
       bytes.writeInt16BE(COMPRESSION_NAMES.indexOf(codec as CompressionName), BatchField.attributes);
       const batch = batchAt(bytes, 0);
       assert.ok(batch !== undefined);
-      const steps = [...scanRecords(batch, 1000, () => undefined)];
+      const steps = [...inSteps(() => scanRecords(batch, 1000, { visit: () => undefined }))];
       assert.ok(steps.length > 14_000, `${codec}: ${steps.length}`);
       assert.ok(Math.min(...steps) > 0, codec);
     }
@@ -266,7 +267,11 @@ describe('walking over records in chunks', () => {
       const batch = batchAt(bytes, 0);
       assert.ok(batch !== undefined);
       const seen: number[] = [];
-      assert.ok(scanRecords(batch, limitBytes, ({ offsetDelta }) => seen.push(offsetDelta)).next().done);
+      assert.ok(
+        inSteps(() =>
+          scanRecords(batch, limitBytes, { visit: ({ offsetDelta }) => seen.push(offsetDelta) }),
+        ).next().done,
+      );
       return seen;
     };
     assert.deepEqual(scan(1e6), [0, 1, 2]);
@@ -298,7 +303,7 @@ describe('walking over records in chunks', () => {
       const batch = batchAt(buildBatch([{ timestamp: 0, key: null, value }], { compression }), 0);
       assert.ok(batch !== undefined);
       let records = 0;
-      const count = [...scanRecords(batch, 10_000_000, () => records++)].length;
+      const count = [...inSteps(() => scanRecords(batch, 10_000_000, { visit: () => records++ }))].length;
       assert.equal(records, 1);
       return count;
     };
