@@ -1,3 +1,4 @@
+import { isMainThread } from 'node:worker_threads';
 import { type Koffi, loadKoffi } from '../../../base/ffi.ts';
 import { OptionalModule } from '../../../base/optional-module.ts';
 import { MAX_REUSED_INPUT_BYTES, type ZstdContexts } from './zstd-contexts.ts';
@@ -27,10 +28,12 @@ function linuxKoffi(): Koffi {
 }
 
 function load(name: string): Compressor {
+  // koffi aborts the whole process if a worker thread is terminated while it loads.
+  if (!isMainThread) throw new Error(`${name} is not used in worker threads`);
   const library = linuxKoffi().load(name);
   const version = Number(library.func('unsigned int ZSTD_versionNumber()')());
   if (version < MIN_VERSION) throw new Error(`${name} is older than version 1.5`);
-  // The context is in a buffer, so that it is bounded and freed with its thread. `output` keeps that buffer alive.
+  // The context is in a buffer, so that it is bounded. `output` keeps that buffer alive.
   const memory = Buffer.allocUnsafeSlow(CONTEXT_BYTES + 2 * MAX_REUSED_INPUT_BYTES);
   const output = memory.subarray(CONTEXT_BYTES);
   const context = library.func('void *ZSTD_initStaticCCtx(void *, size_t)')(memory, CONTEXT_BYTES);
