@@ -2,8 +2,7 @@
 import assert from 'node:assert/strict';
 import { type Throughput, throughputFigures } from '../java-loads.ts';
 import { javaCommand, Tool } from '../program.ts';
-import { compared, type Section } from '../section.ts';
-import { medianCell } from '../table.ts';
+import { compared } from '../section.ts';
 import { createTopic, deleteTopic } from '../topics.ts';
 import { sized, THOROUGH } from '../turns.ts';
 import { cpuMeter } from '../usage.ts';
@@ -40,9 +39,7 @@ export function produceJson(
   };
 }
 
-const manyPartitions = produceJson('keyed JSON, 200 partitions, default settings', 200, 60_000);
-
-const table = compared({
+export const applications = compared({
   marker: 'applications',
   ...withBothApaches,
   steps: brokersBed(1).steps(
@@ -54,20 +51,5 @@ const table = compared({
         [`compression.type=${codec}`, 'linger.ms=5'],
       ),
     ),
-    manyPartitions,
   ),
 });
-
-export const applications: Section = {
-  ...table,
-  async measure(job) {
-    const report = await table.measure(job);
-    const rates = withBothApaches.columns.sides.map(
-      (side) => `${side} ${medianCell(job.samples.of(manyPartitions.figures[0], side))} MB/s`,
-    );
-    return {
-      ...report,
-      readme: `Producing keyed JSON to 200 partitions, in a separate run: ${rates.join(', ')}.`,
-    };
-  },
-};

@@ -41,6 +41,8 @@ const BY_REASON: Readonly<Record<string, readonly Row[]>> = {
   'corrected: a comma in the data directory no longer puts logs outside it, so there is no warning': [
     [[3], 'embedded/data-directory', 'causes a warning that names', 'has a comma'],
   ],
+  "only release 4's simulated network counted the HTTP sink's timeouts; on sockets, every release retries them":
+    [[[4], 'connect/http-sink', 'counts timeouts and statuses', 'no complete response']],
   'corrected: the keywords beside $ref apply unless the schema declares draft 4, 6 or 7, as in releases 2 and 4':
     [[[3], 'schema-registry/json-schema', 'JSON Schema validation accepts', 'more than 1 characters']],
   'corrected: a failed record of the dead-letter topic is skipped and counted, and no longer stops the application':
