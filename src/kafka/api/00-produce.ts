@@ -65,7 +65,6 @@ const COORDINATOR_ERRORS: ReadonlySet<ErrorCode> = new Set([
 const ADMIN_CLIENT_ID = '__admin_client';
 
 const UNKNOWN_PARTITION = failedAppend(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
-const NO_RECORD_ERRORS: PartitionResponse['recordErrors'] = [];
 
 interface TopicResponse {
   /** Empty if the topic id is unknown. */
@@ -348,7 +347,7 @@ function newResponse(index: number): PartitionResponse {
     logAppendTimeMs: -1,
     logStartOffset: -1,
     errorMessage: null,
-    recordErrors: NO_RECORD_ERRORS,
+    recordErrors: [],
     currentLeader: undefined,
   };
 }
@@ -364,7 +363,7 @@ function setResult(response: PartitionResponse, result: PartitionAppended | unde
     result.recordErrors?.map(({ batchIndex, message }) => ({
       batchIndex,
       batchIndexErrorMessage: message,
-    })) ?? NO_RECORD_ERRORS;
+    })) ?? [];
 }
 
 /** With acks=0, closing the connection is the only way to report an error. */
