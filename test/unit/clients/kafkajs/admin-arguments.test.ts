@@ -15,7 +15,7 @@ const cluster = new Proxy(
     },
   },
 );
-const ours = new CompatAdmin({ cluster, logger } as never) as unknown as Client;
+const ours = new CompatAdmin({ env: {}, cluster, logger } as never) as unknown as Client;
 const theirs = createRequire(import.meta.url)('kafkajs/src/admin')({ cluster, logger }) as Client;
 
 const ACL = {
