@@ -72,6 +72,7 @@ const KAFKA_CLIENTS = [
   'parseProducerConfig',
   'partitionKey',
   'partitionOfKey',
+  'plainJsonSerde',
   'replicaKey',
   'stringSerde',
   'traceWithOpenTelemetry',
