@@ -77,7 +77,7 @@ function* lookUpSpecial(
 
 /**
  * Finds the first record at or after a timestamp and at or above `startOffset`. Skips segments whose matches are
- * all below `startOffset`. Apache's UnifiedLog 3.9 does not, and finds nothing until they are deleted.
+ * all below `startOffset` or were compacted. Apache's UnifiedLog 3.9 does not, and finds nothing until they are deleted.
  */
 function* searchByTimestamp(
   timestamp: Int64,
@@ -92,7 +92,9 @@ function* searchByTimestamp(
     const isOlder = entry.timestamp >= 0 && entry.timestamp < timestamp;
     const from = Math.max(isOlder ? entry.offset + 1 : entry.offset, startOffset);
     const found = yield* searchSegment(segment, from, { timestamp, startOffset, isExact: false, pace });
-    if (found !== undefined || segment.baseOffset >= startOffset) return found;
+    // Without timestamps, the file's age selected the segment. Going on would read all such segments.
+    const hasNoTimestamps = segment.largestTimestampAndOffset.timestamp < 0;
+    if (found !== undefined || (hasNoTimestamps && segment.baseOffset >= startOffset)) return found;
   }
   return undefined;
 }

@@ -7,6 +7,7 @@ import { type EpochEntry, LeaderEpochCache } from '../../../../src/kafka/log/loc
 import { deletableSegments } from '../../../../src/kafka/log/local/retention.ts';
 import { MAX_RELATIVE_OFFSET } from '../../../../src/kafka/log/segment/offset-index.ts';
 import type { LogSegment } from '../../../../src/kafka/log/segment/segment.ts';
+import { buildBatch } from '../../../../src/wire/kafka/records/builder.ts';
 import { endMarker, testBatch } from '../../../support/kafka/log-batches.ts';
 import { BATCH_BYTES, logBed, replicatedBatch } from '../../../support/kafka/log-bed.ts';
 import { fake, itEach } from '../../../support/kafka/rule-tables.ts';
@@ -496,4 +497,12 @@ it('an offset lookup finds nothing if the batch is truncated after its header wa
   const found = log.offsetForTimestamp(0);
   log.truncateTo(0);
   assert.equal(await found, undefined);
+});
+
+it('an offset lookup passes a segment whose only match is a batch that compaction has emptied', async () => {
+  const { log } = await logBed([]);
+  log.appendAsFollower(buildBatch([], { lastOffset: 0, maxTimestamp: 900 }), 0);
+  log.roll();
+  log.appendAsFollower(buildBatch([{ timestamp: 2000, key: null, value: null }], { baseOffset: 1 }), 0);
+  assert.equal((await log.offsetForTimestamp(500))?.offset, 1);
 });
