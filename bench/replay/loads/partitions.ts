@@ -27,6 +27,13 @@ function produce(name: string, batches: Batches, config: Readonly<Record<string,
     async prepare(target, defer) {
       const connection = await Connection.open(target, defer);
       const topic = await newTopic(target, count, config);
+      // A log that has been read also caches its appends.
+      const partitions = upTo(count).map((partition) => ({
+        partition,
+        fetchOffset: 0,
+        partitionMaxBytes: 1,
+      }));
+      await connection.call(api.fetch, { maxWaitMs: 0, minBytes: 0, topics: [{ topic, partitions }] });
       return producerOf(connection, topic, { ...batches, ...(await newProducerId(connection)) });
     },
   };

@@ -34,6 +34,8 @@ export interface HotReadOptions {
  * garbage collections, so dropping them saves a write-only broker most of its full collections.
  */
 const UNREAD_LIMIT_BYTES = 8 * 1024 * 1024;
+/** The same for a log that has never been read, as on a follower or during a bulk load. */
+const NEVER_READ_LIMIT_BYTES = 64 * 1024;
 /** Appends up to this size share chunks, because an allocation for each costs more than the rest of the append. */
 const SMALL_APPEND_BYTES = 4096;
 /** The most appends of one size that a chunk has room for. A read skips batches from the start of a chunk. */
@@ -89,8 +91,8 @@ export class HotTail {
   private head = 0;
   /** Chunks that were cleared but still have an entry in the budget's queue. */
   private forgotten = 0;
-  /** Bytes appended since the last read. */
-  private unreadBytes = 0;
+  /** How much more may be appended without a read. */
+  private allowedBytes = NEVER_READ_LIMIT_BYTES;
 
   constructor(budget: HotTailBudget) {
     this.budget = budget;
@@ -107,7 +109,7 @@ export class HotTail {
 
   /** Notes that the log was read, so that later appends are cached again. */
   noteReader(): void {
-    this.unreadBytes = 0;
+    this.allowedBytes = UNREAD_LIMIT_BYTES;
   }
 
   add(
@@ -117,8 +119,8 @@ export class HotTail {
     segmentBaseOffset: number,
     position: number,
   ): void {
-    this.unreadBytes += buffer.length;
-    if (this.unreadBytes > UNREAD_LIMIT_BYTES) {
+    this.allowedBytes = Math.max(this.allowedBytes - buffer.length, -1);
+    if (this.allowedBytes < 0) {
       this.clear();
       return;
     }

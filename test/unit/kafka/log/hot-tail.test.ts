@@ -15,23 +15,29 @@ function fill(tail: HotTail, from: number, count: number): number {
   return from + count;
 }
 
+function tailWithReader(budget: HotTailBudget): HotTail {
+  const tail = new HotTail(budget);
+  tail.noteReader();
+  return tail;
+}
+
 describe('hot tail', () => {
   it('keeps what fits into the budget, the newest of it', () => {
-    const tail = new HotTail(new HotTailBudget(4.5 * MEGABYTE));
+    const tail = tailWithReader(new HotTailBudget(4.5 * MEGABYTE));
     fill(tail, 0, 6);
     assert.equal(tail.startOffset, 2);
   });
 
   it('holds on to no more than the budget, however many logs have had their turn', () => {
     const budget = new HotTailBudget(2.5 * MEGABYTE);
-    const tails = Array.from({ length: 5 }, () => new HotTail(budget));
+    const tails = Array.from({ length: 5 }, () => tailWithReader(budget));
     for (const tail of tails) fill(tail, 0, 3);
     assert.ok(serialize(tails).length < 2.5 * MEGABYTE);
   });
 
   it('keeps no pool slab or socket buffer alive for a small chunk', () => {
     const budget = new HotTailBudget(MEGABYTE);
-    const tail = new HotTail(budget);
+    const tail = tailWithReader(budget);
     for (const [offset, buffer] of [
       Buffer.from('x'.repeat(80)),
       Buffer.alloc(65_536).subarray(0, 80),
@@ -46,7 +52,7 @@ describe('hot tail', () => {
   });
 
   it('shares chunks among small appends, and returns any range of them with its position', () => {
-    const tail = new HotTail(new HotTailBudget(MEGABYTE));
+    const tail = tailWithReader(new HotTailBudget(MEGABYTE));
     const batches = Array.from({ length: 100 }, (_, offset) => {
       const buffer = buildBatch([{ timestamp: 1, key: null, value: Buffer.alloc(100, offset) }], {});
       batchAt(buffer, 0)?.setBaseOffset(offset);
@@ -68,11 +74,20 @@ describe('hot tail', () => {
     }
   });
 
-  it('caches nothing of a log until it has a reader', () => {
+  it('caches only 64 KiB of a log that has never been read', () => {
     const budget = new HotTailBudget(100 * MEGABYTE);
     const tail = new HotTail(budget);
+    tail.add(Buffer.alloc(65_536), 0, 0, 0, 0);
+    assert.equal(tail.startOffset, 0);
+    tail.add(Buffer.alloc(1), 1, 1, 0, 65_536);
+    assert.deepEqual([tail.startOffset, budget.bytes], [undefined, 0]);
+  });
+
+  it('stops caching after 8 MiB without a read, until the next read', () => {
+    const budget = new HotTailBudget(100 * MEGABYTE);
+    const tail = tailWithReader(budget);
     const end = fill(tail, 0, 8);
-    assert.equal(tail.startOffset, 0, '8 MB wait for a first reader');
+    assert.equal(tail.startOffset, 0, '8 MB wait for the next read');
     const later = fill(tail, end, 5);
     assert.equal(tail.startOffset, undefined);
     assert.equal(budget.bytes, 0);
@@ -82,7 +97,7 @@ describe('hot tail', () => {
   });
 
   it('continues keeping while somebody reads', () => {
-    const tail = new HotTail(new HotTailBudget(100 * MEGABYTE));
+    const tail = tailWithReader(new HotTailBudget(100 * MEGABYTE));
     let end = 0;
     for (let round = 0; round < 5; round += 1) {
       end = fill(tail, end, 5);
@@ -93,7 +108,7 @@ describe('hot tail', () => {
 
   it('charges the tails of a budget fairly after one of them was emptied', () => {
     const budget = new HotTailBudget(10.5 * MEGABYTE);
-    const [emptied, other] = [new HotTail(budget), new HotTail(budget)];
+    const [emptied, other] = [tailWithReader(budget), tailWithReader(budget)];
     fill(emptied, 0, 4);
     emptied.clear();
     emptied.noteReader();

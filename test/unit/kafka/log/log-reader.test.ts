@@ -27,6 +27,8 @@ async function logWith({ hits = 0, hotTailBytes = 0, batches = 200 }) {
   });
   const manager = await loadedManager(env, { hotTailBytes });
   const log = manager.getOrCreate({ topic: 't', partition: 0 }, { isNew: true, topicId: undefined });
+  // Only a log that has a reader caches its tail.
+  log.read({ ...options, startOffset: 0 });
   for (let count = 0; count < batches; count++) log.appendAsLeader(testBatch({ valueBytes: 500 }), 0);
   await log.writes.settled();
   calls.blocking = 0;
