@@ -1,7 +1,8 @@
-import { gunzipSync, gzipSync } from 'node:zlib';
+import { gunzipSync } from 'node:zlib';
 import { unreachable } from '../../../base/assert.ts';
 import { isErrorOf } from '../../../base/realm.ts';
 import { DecompressionError, DecompressionLimitError } from '../compression/errors.ts';
+import { compressGzip } from '../compression/gzip.ts';
 import { gunzipChunks } from '../compression/gzip-chunks.ts';
 import { compressLz4, decompressLz4, lz4Blocks, lz4Chunks } from '../compression/lz4-frame.ts';
 import {
@@ -27,7 +28,7 @@ export function compress(codec: CompressionName, bytes: Buffer, magic: Magic, le
     case 'none':
       return bytes;
     case 'gzip':
-      return gzipSync(bytes, level === undefined ? undefined : { level });
+      return compressGzip(bytes, level);
     case 'snappy':
       return compressXerial(bytes);
     case 'lz4':
