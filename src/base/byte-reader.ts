@@ -1,5 +1,12 @@
+import { readInt32 } from './big-endian.ts';
 import { type Int64, readBigInt64, readInt64, toInt64 } from './int64.ts';
 import { MalformedError } from './malformed-error.ts';
+
+/** The class of the buffers that `subarray` returns. */
+const BufferView: new (memory: ArrayBufferLike, offset: number, length: number) => Buffer = Reflect.get(
+  Buffer,
+  Symbol.species,
+);
 
 /**
  * Reads big-endian primitives from a buffer without copying. Every read checks its bounds and throws
@@ -11,6 +18,9 @@ export class ByteReader {
   offset: number;
   /** Index after the last byte that may be read. */
   readonly end: number;
+  /** Of `buffer`. Looking them up is half of the time that `subarray` takes. */
+  #memory: ArrayBufferLike | undefined;
+  #memoryOffset = 0;
 
   constructor(buffer: Buffer, offset = 0, end = buffer.length) {
     this.buffer = buffer;
@@ -59,7 +69,7 @@ export class ByteReader {
   }
 
   int32(): number {
-    return int32At(this.buffer, this.take(4));
+    return readInt32(this.buffer, this.take(4));
   }
 
   uint32(): number {
@@ -77,10 +87,7 @@ export class ByteReader {
 
   /** Reads an int64 that is usually, but not always, a safe integer, such as a timestamp. */
   exactInt64(): Int64 {
-    const at = this.take(8);
-    const low = int32At(this.buffer, at + 4);
-    // Most values fit 32 bits, and V8 stores those without allocating.
-    return int32At(this.buffer, at) === low >> 31 ? low : readInt64(this.buffer, at);
+    return readInt64(this.buffer, this.take(8));
   }
 
   /** Reads an int64 as a bigint, for session ids and producer ids. */
@@ -154,7 +161,11 @@ export class ByteReader {
   /** A view of the next `length` bytes; shares memory with the source. */
   bytes(length: number): Buffer {
     const at = this.take(length);
-    return this.buffer.subarray(at, at + length);
+    if (this.#memory === undefined) {
+      this.#memory = this.buffer.buffer;
+      this.#memoryOffset = this.buffer.byteOffset;
+    }
+    return new BufferView(this.#memory, this.#memoryOffset + at, length);
   }
 
   utf8(length: number): string {
@@ -190,14 +201,4 @@ export class ByteReader {
     }
     return count;
   }
-}
-
-/** Like `Buffer.readInt32BE`, for a position whose bounds have been checked. */
-function int32At(buffer: Buffer, at: number): number {
-  return (
-    ((buffer[at] as number) << 24) |
-    ((buffer[at + 1] as number) << 16) |
-    ((buffer[at + 2] as number) << 8) |
-    (buffer[at + 3] as number)
-  );
 }

@@ -1,5 +1,6 @@
 import type { FileSink } from '../env/net.ts';
 import { AssertionError, assert } from './assert.ts';
+import { writeInt16, writeInt32 } from './big-endian.ts';
 import { type Int64, writeBigInt64 } from './int64.ts';
 
 /** Slices at least this long are appended by reference instead of being copied. */
@@ -76,8 +77,7 @@ export class ByteWriter {
 
   int16(value: number): void {
     const at = this.reserve(2);
-    if ((value << 16) >> 16 === value) putInt16(this.buffer, at, value);
-    else this.buffer.writeInt16BE(value, at);
+    writeInt16(this.buffer, at, value);
   }
 
   uint16(value: number): void {
@@ -87,8 +87,7 @@ export class ByteWriter {
 
   int32(value: number): void {
     const at = this.reserve(4);
-    if ((value | 0) === value) putInt32(this.buffer, at, value);
-    else this.buffer.writeInt32BE(value, at);
+    writeInt32(this.buffer, at, value);
   }
 
   uint32(value: number): void {
@@ -103,8 +102,8 @@ export class ByteWriter {
     }
     if (!Number.isSafeInteger(value)) throw new AssertionError(`int64 value ${value} is not a safe integer`);
     const at = this.reserve(8);
-    putInt32(this.buffer, at, Math.floor(value / 0x1_0000_0000));
-    putInt32(this.buffer, at + 4, value | 0);
+    writeInt32(this.buffer, at, Math.floor(value / 0x1_0000_0000));
+    writeInt32(this.buffer, at + 4, value | 0);
   }
 
   bigint64(value: bigint): void {
@@ -303,16 +302,4 @@ export class ByteWriter {
     const only = chunks[0];
     return chunks.length === 1 && only !== undefined ? only : Buffer.concat(chunks);
   }
-}
-
-function putInt16(buffer: Buffer, at: number, value: number): void {
-  buffer[at] = value >> 8;
-  buffer[at + 1] = value;
-}
-
-function putInt32(buffer: Buffer, at: number, value: number): void {
-  buffer[at] = value >> 24;
-  buffer[at + 1] = value >> 16;
-  buffer[at + 2] = value >> 8;
-  buffer[at + 3] = value;
 }

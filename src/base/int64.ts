@@ -1,3 +1,4 @@
+import { readInt32, writeInt32 } from './big-endian.ts';
 import { MalformedError } from './malformed-error.ts';
 
 const TWO_POW_32 = 0x1_0000_0000;
@@ -36,8 +37,8 @@ export function subtractInt64(a: Int64, b: Int64): Int64 {
 }
 
 export function readInt64(buffer: Buffer, at: number): Int64 {
-  const high = buffer.readInt32BE(at);
-  const low = buffer.readInt32BE(at + 4);
+  const high = readInt32(buffer, at);
+  const low = readInt32(buffer, at + 4);
   // The product is a floating-point number, which V8 allocates anew for every field that it is stored in.
   if (high === low >> 31) return low;
   const value = high * TWO_POW_32 + (low >>> 0);
@@ -51,8 +52,8 @@ const HIGH = new Uint8Array(Uint16Array.of(1).buffer)[0] === 1 ? 1 : 0;
 
 /** Like `Buffer.readBigInt64BE`, but allocates one bigint instead of four. */
 export function readBigInt64(buffer: Buffer, at: number): bigint {
-  halves[HIGH] = buffer.readInt32BE(at);
-  halves[1 - HIGH] = buffer.readInt32BE(at + 4);
+  halves[HIGH] = readInt32(buffer, at);
+  halves[1 - HIGH] = readInt32(buffer, at + 4);
   return wide[0] ?? 0n;
 }
 
@@ -60,8 +61,8 @@ export function readBigInt64(buffer: Buffer, at: number): bigint {
 export function writeBigInt64(buffer: Buffer, at: number, value: bigint): void {
   if (typeof value !== 'bigint' || BigInt.asIntN(64, value) !== value) buffer.writeBigInt64BE(value, at);
   wide[0] = value;
-  buffer.writeInt32BE(halves[HIGH] ?? 0, at);
-  buffer.writeInt32BE(halves[1 - HIGH] ?? 0, at + 4);
+  writeInt32(buffer, at, halves[HIGH] ?? 0);
+  writeInt32(buffer, at + 4, halves[1 - HIGH] ?? 0);
 }
 
 /** Reads a log offset. No log reaches 2^53, so a larger value throws {@link MalformedError}. */
@@ -76,6 +77,6 @@ export function writeInt64(buffer: Buffer, at: number, value: Int64): void {
     buffer.writeBigInt64BE(value, at);
     return;
   }
-  buffer.writeInt32BE(Math.floor(value / TWO_POW_32), at);
-  buffer.writeUInt32BE(value >>> 0, at + 4);
+  writeInt32(buffer, at, Math.floor(value / TWO_POW_32));
+  writeInt32(buffer, at + 4, value | 0);
 }

@@ -1,3 +1,4 @@
+import { readInt8, readInt16, readInt32 } from '../../base/big-endian.ts';
 import { readBigInt64 } from '../../base/int64.ts';
 import { MalformedError } from '../../base/malformed-error.ts';
 import { isPromise } from '../../base/realm.ts';
@@ -200,7 +201,7 @@ function transactionalProducer(request: Request): ProducerIdentity | 'several' |
     for (const { records } of partitionData) {
       if (records === null || !isTransactional(records)) continue;
       const producerId = readBigInt64(records, BatchField.producerId);
-      const producerEpoch = records.readInt16BE(BatchField.producerEpoch);
+      const producerEpoch = readInt16(records, BatchField.producerEpoch);
       producer ??= { producerId, producerEpoch };
       if (producer.producerId !== producerId || producer.producerEpoch !== producerEpoch) return 'several';
     }
@@ -252,8 +253,8 @@ function withoutRecreated(
 
 /** Checks only the first batch's attributes; the batch is validated later. */
 function isTransactional(records: Buffer): boolean {
-  if (records.length < BATCH_OVERHEAD || records.readInt8(BatchField.magic) !== 2) return false;
-  return (records.readInt16BE(BatchField.attributes) & TRANSACTIONAL_BIT) !== 0;
+  if (records.length < BATCH_OVERHEAD || readInt8(records, BatchField.magic) !== 2) return false;
+  return (readInt16(records, BatchField.attributes) & TRANSACTIONAL_BIT) !== 0;
 }
 
 /** Returns the partitions that belong to the transaction, and sets an error on the others. */
@@ -265,7 +266,7 @@ async function admit(
 ): Promise<Accepted[]> {
   const entering = accepted.map(({ topicPartition: { topic, partition }, records }) => ({
     topicPartition: { topic, partition },
-    firstSequence: records.readInt32BE(BatchField.baseSequence),
+    firstSequence: readInt32(records, BatchField.baseSequence),
   }));
   const admissions = await gate.open(transaction, entering, { knowsAbortable });
   return accepted.filter((append, at) => {

@@ -1,3 +1,4 @@
+import { readInt8, readInt32 } from '../../../base/big-endian.ts';
 import { readOffset } from '../../../base/int64.ts';
 import {
   BATCH_OVERHEAD,
@@ -46,7 +47,7 @@ export function* scanBatches(
     }
     if (at === 0) {
       if (length < wanted || buffer.length < length) return position;
-      wanted = LOG_OVERHEAD + buffer.readInt32BE(BatchField.length);
+      wanted = LOG_OVERHEAD + readInt32(buffer, BatchField.length);
       if (wanted > range.to - position) return position;
     } else {
       wanted = chunkBytes;
@@ -89,9 +90,9 @@ export function* scanHeaders(
 export function headerAt(buffer: Buffer, at: number, leftInFile: number): RecordBatch | undefined {
   const left = buffer.length - at;
   if (left < HEADER_SIZE_UP_TO_MAGIC) return undefined;
-  const length = buffer.readInt32BE(at + BatchField.length);
+  const length = readInt32(buffer, at + BatchField.length);
   if (length < MIN_RECORD_SIZE) throw new CorruptBatchError(`batch length ${length} is too small`);
-  const magic = buffer.readInt8(at + BatchField.magic);
+  const magic = readInt8(buffer, at + BatchField.magic);
   if (magic !== 0 && magic !== 1 && magic !== 2) throw new CorruptBatchError(`unknown magic ${magic}`);
   if (left < (magic === 2 ? BATCH_OVERHEAD : LEGACY_HEADER_BYTES)) return undefined;
   if (length + LOG_OVERHEAD > leftInFile) return undefined;
@@ -100,11 +101,11 @@ export function headerAt(buffer: Buffer, at: number, leftInFile: number): Record
 
 /** The size of the batch at `at`, for loops that need no {@link RecordBatch}. */
 export function batchSizeAt(buffer: Buffer, at: number): number {
-  return LOG_OVERHEAD + buffer.readInt32BE(at + BatchField.length);
+  return LOG_OVERHEAD + readInt32(buffer, at + BatchField.length);
 }
 
 /** The last offset of the batch at `at`, whose `size` bytes must be in the buffer. */
 export function lastOffsetAt(buffer: Buffer, at: number, size: number): number {
   const isMagic2 = size >= BATCH_OVERHEAD && buffer[at + BatchField.magic] === 2;
-  return readOffset(buffer, at) + (isMagic2 ? buffer.readInt32BE(at + BatchField.lastOffsetDelta) : 0);
+  return readOffset(buffer, at) + (isMagic2 ? readInt32(buffer, at + BatchField.lastOffsetDelta) : 0);
 }

@@ -1,4 +1,5 @@
 import { AssertionError } from '../../../base/assert.ts';
+import { readInt32, writeInt32 } from '../../../base/big-endian.ts';
 import type { Disk } from '../../../env/disk.ts';
 import { OffsetOrderError } from '../common/segment-errors.ts';
 import { AbstractIndex } from './abstract-index.ts';
@@ -92,8 +93,8 @@ export class OffsetIndex extends AbstractIndex {
     if (!this.fits(offset))
       throw new AssertionError(`offset ${offset} is too far from its segment ${this.baseOffset}`);
     const { buffer, at } = this.file.append();
-    buffer.writeInt32BE(offset - this.baseOffset, at);
-    buffer.writeInt32BE(position, at + 4);
+    writeInt32(buffer, at, offset - this.baseOffset);
+    writeInt32(buffer, at + 4, position);
   }
 
   /** Checks the file's length and last entry. Returns the problem, or undefined. */
@@ -106,11 +107,11 @@ export class OffsetIndex extends AbstractIndex {
 
   protected offsetAt(slot: number): number {
     const { buffer, at } = this.file.locate(slot);
-    return this.baseOffset + buffer.readInt32BE(at);
+    return this.baseOffset + readInt32(buffer, at);
   }
 
   private positionAt(slot: number): number {
     const { buffer, at } = this.file.locate(slot);
-    return buffer.readInt32BE(at + 4);
+    return readInt32(buffer, at + 4);
   }
 }

@@ -1,4 +1,5 @@
 import { AssertionError } from '../../../base/assert.ts';
+import { readInt32, writeInt32 } from '../../../base/big-endian.ts';
 import { type Int64, readInt64, writeInt64 } from '../../../base/int64.ts';
 import type { Disk } from '../../../env/disk.ts';
 import { OffsetOrderError } from '../common/segment-errors.ts';
@@ -27,7 +28,7 @@ export class TimeIndex extends AbstractIndex {
 
   entry(slot: number): TimestampOffset {
     const { buffer, at } = this.file.locate(slot);
-    return { timestamp: readInt64(buffer, at), offset: this.baseOffset + buffer.readInt32BE(at + 8) };
+    return { timestamp: readInt64(buffer, at), offset: this.baseOffset + readInt32(buffer, at + 8) };
   }
 
   get lastEntry(): TimestampOffset {
@@ -54,7 +55,7 @@ export class TimeIndex extends AbstractIndex {
     if (timestamp <= last.timestamp) return;
     const { buffer, at } = this.file.append();
     writeInt64(buffer, at, timestamp);
-    buffer.writeInt32BE(offset - this.baseOffset, at + 8);
+    writeInt32(buffer, at + 8, offset - this.baseOffset);
   }
 
   /** The value that {@link TimeIndex.lastEntry} would have after a truncation to `offset`. */

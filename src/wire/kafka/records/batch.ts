@@ -1,4 +1,5 @@
 import { assert } from '../../../base/assert.ts';
+import { readInt8, readInt16, readInt32, writeInt16, writeInt32 } from '../../../base/big-endian.ts';
 import { crc32, crc32c } from '../../../base/checksums.ts';
 import { type Int64, readBigInt64, readInt64, readOffset, writeInt64 } from '../../../base/int64.ts';
 import { CorruptBatchError, UnsupportedCompressionError } from './errors.ts';
@@ -104,11 +105,11 @@ export class RecordBatch {
 
   /** Last offset minus base offset: at least 0 in a valid batch, and 0 in magic 0 and 1. */
   get lastOffsetDelta(): number {
-    return this.magic === 2 ? this.buffer.readInt32BE(this.start + BatchField.lastOffsetDelta) : 0;
+    return this.magic === 2 ? readInt32(this.buffer, this.start + BatchField.lastOffsetDelta) : 0;
   }
 
   get leaderEpoch(): number {
-    return this.magic === 2 ? this.buffer.readInt32BE(this.start + BatchField.leaderEpoch) : NO_LEADER_EPOCH;
+    return this.magic === 2 ? readInt32(this.buffer, this.start + BatchField.leaderEpoch) : NO_LEADER_EPOCH;
   }
 
   /**
@@ -121,8 +122,8 @@ export class RecordBatch {
 
   get attributes(): number {
     return this.magic === 2
-      ? this.buffer.readInt16BE(this.start + BatchField.attributes)
-      : this.buffer.readInt8(this.start + LegacyField.attributes);
+      ? readInt16(this.buffer, this.start + BatchField.attributes)
+      : readInt8(this.buffer, this.start + LegacyField.attributes);
   }
 
   /** The codec id, not validated. */
@@ -185,17 +186,17 @@ export class RecordBatch {
 
   get hasProducerId(): boolean {
     // Check only the sign bit: an idempotent producer's id is never negative.
-    return this.magic === 2 && this.buffer.readInt8(this.start + BatchField.producerId) >= 0;
+    return this.magic === 2 && readInt8(this.buffer, this.start + BatchField.producerId) >= 0;
   }
 
   get producerEpoch(): number {
     return this.magic === 2
-      ? this.buffer.readInt16BE(this.start + BatchField.producerEpoch)
+      ? readInt16(this.buffer, this.start + BatchField.producerEpoch)
       : NO_PRODUCER_EPOCH;
   }
 
   get baseSequence(): number {
-    return this.magic === 2 ? this.buffer.readInt32BE(this.start + BatchField.baseSequence) : NO_SEQUENCE;
+    return this.magic === 2 ? readInt32(this.buffer, this.start + BatchField.baseSequence) : NO_SEQUENCE;
   }
 
   /** The sequence of the last record: after 2147483647 comes 0. */
@@ -206,7 +207,7 @@ export class RecordBatch {
 
   /** The declared record count of a magic 2 batch; undefined in magic 0 and 1, which have none. */
   get count(): number | undefined {
-    return this.magic === 2 ? this.buffer.readInt32BE(this.start + BatchField.count) : undefined;
+    return this.magic === 2 ? readInt32(this.buffer, this.start + BatchField.count) : undefined;
   }
 
   /** Computes the checksum of the current bytes. */
@@ -248,7 +249,7 @@ export class RecordBatch {
 
   /** The checksum does not cover this field; magic 0 and 1 have none, and the call does nothing. */
   setLeaderEpoch(epoch: number): void {
-    if (this.magic === 2) this.buffer.writeInt32BE(epoch, this.start + BatchField.leaderEpoch);
+    if (this.magic === 2) writeInt32(this.buffer, this.start + BatchField.leaderEpoch, epoch);
   }
 
   /** Sets timestamp type and maximum timestamp, then the checksum. Not for magic 0, which has no timestamps. */
@@ -258,7 +259,7 @@ export class RecordBatch {
     const attributes =
       type === 'LogAppendTime' ? this.attributes | TIMESTAMP_TYPE_BIT : this.attributes & ~TIMESTAMP_TYPE_BIT;
     if (this.magic === 2) {
-      this.buffer.writeInt16BE(attributes, this.start + BatchField.attributes);
+      writeInt16(this.buffer, this.start + BatchField.attributes, attributes);
       writeInt64(this.buffer, this.start + BatchField.maxTimestamp, timestampMs);
     } else {
       this.buffer.writeInt8(attributes, this.start + LegacyField.attributes);
@@ -295,14 +296,14 @@ export function decrementSequence(sequence: number, decrement: number): number {
 export function batchAt(buffer: Buffer, start: number, end = buffer.length): RecordBatch | undefined {
   const left = end - start;
   if (left < LOG_OVERHEAD) return undefined;
-  const length = buffer.readInt32BE(start + BatchField.length);
+  const length = readInt32(buffer, start + BatchField.length);
   if (length < MIN_RECORD_SIZE) {
     throw new CorruptBatchError(
       `batch length ${length} at ${start} is below the minimum of ${MIN_RECORD_SIZE}`,
     );
   }
   if (left < HEADER_SIZE_UP_TO_MAGIC) return undefined;
-  const magic = buffer.readInt8(start + BatchField.magic);
+  const magic = readInt8(buffer, start + BatchField.magic);
   if (magic !== 0 && magic !== 1 && magic !== 2) {
     throw new CorruptBatchError(`batch at ${start} has magic ${magic}; 0, 1 and 2 are known`);
   }

@@ -1,4 +1,5 @@
 import { assert } from '../../../base/assert.ts';
+import { writeInt16, writeInt32 } from '../../../base/big-endian.ts';
 import type { ByteWriter } from '../../../base/byte-writer.ts';
 import { type Int64, subtractInt64, writeBigInt64, writeInt64 } from '../../../base/int64.ts';
 import type { Steps } from '../../../base/steps.ts';
@@ -126,17 +127,17 @@ export class RecordBatchBuilder {
     const lastOffset = options.lastOffset ?? this.lastOffset;
     const maxTimestamp = this.records === 0 ? options.maxTimestamp : options.logAppendTimeMs;
     writeInt64(batch, BatchField.baseOffset, this.baseOffset);
-    batch.writeInt32BE(batch.length - LOG_OVERHEAD, BatchField.length);
-    batch.writeInt32BE(options.leaderEpoch ?? NO_LEADER_EPOCH, BatchField.leaderEpoch);
+    writeInt32(batch, BatchField.length, batch.length - LOG_OVERHEAD);
+    writeInt32(batch, BatchField.leaderEpoch, options.leaderEpoch ?? NO_LEADER_EPOCH);
     batch.writeInt8(2, BatchField.magic);
-    batch.writeInt16BE(attributes(options), BatchField.attributes);
-    batch.writeInt32BE(lastOffset - this.baseOffset, BatchField.lastOffsetDelta);
+    writeInt16(batch, BatchField.attributes, attributes(options));
+    writeInt32(batch, BatchField.lastOffsetDelta, lastOffset - this.baseOffset);
     writeInt64(batch, BatchField.baseTimestamp, this.baseTimestamp ?? NO_TIMESTAMP);
     writeInt64(batch, BatchField.maxTimestamp, maxTimestamp ?? this.maxTimestamp);
     writeBigInt64(batch, BatchField.producerId, options.producerId ?? NO_PRODUCER_ID);
-    batch.writeInt16BE(options.producerEpoch ?? NO_PRODUCER_EPOCH, BatchField.producerEpoch);
-    batch.writeInt32BE(options.baseSequence ?? NO_SEQUENCE, BatchField.baseSequence);
-    batch.writeInt32BE(this.records, BatchField.count);
+    writeInt16(batch, BatchField.producerEpoch, options.producerEpoch ?? NO_PRODUCER_EPOCH);
+    writeInt32(batch, BatchField.baseSequence, options.baseSequence ?? NO_SEQUENCE);
+    writeInt32(batch, BatchField.count, this.records);
     new RecordBatch(batch, 0, batch.length, 2).updateCrc();
   }
 }

@@ -1,4 +1,5 @@
 import { assert } from '../../../../base/assert.ts';
+import { writeInt16, writeInt32 } from '../../../../base/big-endian.ts';
 import { ByteReader } from '../../../../base/byte-reader.ts';
 import { type Int64, subtractInt64, writeInt64 } from '../../../../base/int64.ts';
 import {
@@ -338,20 +339,20 @@ export class ProducerBatch {
   private sign(packed: Buffer): void {
     const { format, producer, records } = this;
     writeInt64(packed, BatchField.baseOffset, 0);
-    packed.writeInt32BE(packed.length - LOG_OVERHEAD, BatchField.length);
-    packed.writeInt32BE(NO_LEADER_EPOCH, BatchField.leaderEpoch);
+    writeInt32(packed, BatchField.length, packed.length - LOG_OVERHEAD);
+    writeInt32(packed, BatchField.leaderEpoch, NO_LEADER_EPOCH);
     packed.writeInt8(2, BatchField.magic);
     packed.writeInt16BE(
       Compression[format.compression] | (format.transactional ? TRANSACTIONAL_BIT : 0),
       BatchField.attributes,
     );
-    packed.writeInt32BE(records.length - 1, BatchField.lastOffsetDelta);
+    writeInt32(packed, BatchField.lastOffsetDelta, records.length - 1);
     writeInt64(packed, BatchField.baseTimestamp, this.baseTimestamp);
     writeInt64(packed, BatchField.maxTimestamp, this.maxTimestamp);
     packed.writeBigInt64BE(producer.id, BatchField.producerId);
-    packed.writeInt16BE(producer.epoch, BatchField.producerEpoch);
-    packed.writeInt32BE(this.firstSequence, BatchField.baseSequence);
-    packed.writeInt32BE(records.length, BatchField.count);
+    writeInt16(packed, BatchField.producerEpoch, producer.epoch);
+    writeInt32(packed, BatchField.baseSequence, this.firstSequence);
+    writeInt32(packed, BatchField.count, records.length);
     new RecordBatch(packed, 0, packed.length, 2).updateCrc();
     this.isSigned = true;
   }
