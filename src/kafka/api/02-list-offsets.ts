@@ -112,7 +112,7 @@ export function listOffsetsHandler({ replicas, logReport }: ListOffsetsDependenc
       return lookUp(log, query, { replicaId: request.replicaId, version, end, endError });
     if (endError !== ErrorCode.NONE) return withoutOffset(query, endError);
     const leaderEpoch = epochIn(version, partition.leaderEpoch);
-    const latest = { partitionIndex, errorCode: ErrorCode.NONE, timestamp: -1, offset: end, leaderEpoch };
+    const latest = withOffset(query, -1, end, leaderEpoch);
     return asksForEpochs(request) ? { ...latest, ...epochsField(log.leaderEpochs, end) } : latest;
   }
 
@@ -207,9 +207,16 @@ function visibleOffset(
   const { EARLIEST, EARLIEST_LOCAL } = ListOffsetsTimestamp;
   const isStart = query.timestamp === EARLIEST || query.timestamp === EARLIEST_LOCAL;
   if (found === undefined || (!isStart && found.offset >= end)) return withoutOffset(query, endError);
-  const { timestamp, offset } = found;
-  const leaderEpoch = epochIn(version, found.leaderEpoch);
-  return { partitionIndex: query.partitionIndex, errorCode: ErrorCode.NONE, timestamp, offset, leaderEpoch };
+  return withOffset(query, found.timestamp, found.offset, epochIn(version, found.leaderEpoch));
+}
+
+function withOffset(
+  { partitionIndex }: PartitionRequest,
+  timestamp: Int64,
+  offset: number,
+  leaderEpoch: number,
+): PartitionResponse {
+  return { partitionIndex, errorCode: ErrorCode.NONE, timestamp, offset, leaderEpoch };
 }
 
 function withoutOffset({ partitionIndex }: PartitionRequest, errorCode: ErrorCode): PartitionResponse {

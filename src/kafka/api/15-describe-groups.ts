@@ -58,8 +58,8 @@ function draft(context: RequestContext, group: DescribedGroup, includeOperations
       memberMetadata: member.metadata,
       memberAssignment: member.assignment,
     })),
-    ...(withOperations
-      ? { authorizedOperations: authorizedOperations(context, 'GROUP', group.groupId, operations) }
-      : {}),
+    authorizedOperations: withOperations
+      ? authorizedOperations(context, 'GROUP', group.groupId, operations)
+      : undefined,
   };
 }

@@ -3,7 +3,6 @@ import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { DeleteRecordsRequest, DeleteRecordsResponse } from '../../wire/kafka/messages/21-delete-records.ts';
 import type { Draft } from '../../wire/kafka/schema/index.ts';
 import { isInternalTopic } from '../../wire/kafka/topic-name.ts';
-import type { TopicPartition } from '../../wire/kafka/topic-partition.ts';
 import { may } from '../authorizer/access.ts';
 import type { PartitionDelete, PartitionDeleted } from '../replica/delayed-delete.ts';
 import { isRefused } from '../replica/partition/partition.ts';
@@ -26,14 +25,20 @@ export function deleteRecordsHandler({
     response: DeleteRecordsResponse,
     versions: [0, 2],
     handle(request, context) {
-      const entries = request.topics.flatMap(({ name, partitions }) => {
-        const isAllowed = may(context, 'DELETE', 'TOPIC', name);
-        return partitions.map(({ partitionIndex, offset }): Entry => {
+      const entries: Entry[] = [];
+      for (const { name, partitions } of request.topics) {
+        const denied = may(context, 'DELETE', 'TOPIC', name)
+          ? undefined
+          : refused(ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+        const isInternal = isInternalTopic(name);
+        for (const { partitionIndex, offset } of partitions) {
           const topicPartition = { topic: name, partition: partitionIndex };
-          if (isAllowed) return entryOf(topicPartition, offset);
-          return { topicPartition, offset, result: refused(ErrorCode.TOPIC_AUTHORIZATION_FAILED) };
-        });
-      });
+          // An unknown partition takes precedence over the error for an internal topic.
+          const isInvalid = isInternal && !isRefused(replicas.lookup(topicPartition));
+          const result = denied ?? (isInvalid ? refused(ErrorCode.INVALID_TOPIC_EXCEPTION) : undefined);
+          entries.push({ topicPartition, offset, result });
+        }
+      }
       const accepted = entries.filter(({ result }) => result === undefined);
       const finish = (results: readonly PartitionDeleted[]): Draft<typeof DeleteRecordsResponse> => {
         for (const [at, entry] of accepted.entries()) entry.result = results[at];
@@ -54,14 +59,6 @@ export function deleteRecordsHandler({
       return isPromise(results) ? results.then(finish) : finish(results);
     },
   });
-
-  function entryOf(topicPartition: TopicPartition, offset: number): Entry {
-    const partition = replicas.lookup(topicPartition);
-    // An unknown partition takes precedence over the error for an internal topic.
-    const isInternal = !isRefused(partition) && isInternalTopic(topicPartition.topic);
-    const result = isInternal ? refused(ErrorCode.INVALID_TOPIC_EXCEPTION) : undefined;
-    return { topicPartition, offset, result };
-  }
 }
 
 function refused(error: ErrorCode): PartitionDeleted {

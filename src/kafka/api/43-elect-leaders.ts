@@ -1,8 +1,9 @@
 import type { Timers } from '../../env/timers.ts';
 import { ErrorCode } from '../../wire/kafka/errors.ts';
 import { ElectLeadersRequest, ElectLeadersResponse } from '../../wire/kafka/messages/43-elect-leaders.ts';
+import { PartitionMap } from '../../wire/kafka/partition-map.ts';
 import type { Infer } from '../../wire/kafka/schema/index.ts';
-import { byTopic } from '../../wire/kafka/topic-partition.ts';
+import { byTopic, type TopicPartition } from '../../wire/kafka/topic-partition.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
 import type { Controller } from '../controller/controller.ts';
 import type { ElectionOutcome } from '../controller/leader-elections.ts';
@@ -82,15 +83,16 @@ function denied(request: Infer<typeof ElectLeadersRequest>, version: number, ima
 function requested(
   { topicPartitions }: Infer<typeof ElectLeadersRequest>,
   image: ClusterImage,
-): { topic: string; partition: number }[] {
+): TopicPartition[] {
   const listed =
     topicPartitions ??
     Array.from(image.topics(), ({ name, partitions }) => ({
       topic: name,
       partitions: [...partitions.keys()],
     }));
-  const named = listed.flatMap(({ topic, partitions }) =>
-    partitions.map((partition) => ({ topic, partition })),
-  );
-  return [...new Map(named.map((each) => [`${each.topic}-${each.partition}`, each])).values()];
+  const distinct = new PartitionMap<TopicPartition>();
+  for (const { topic, partitions } of listed) {
+    for (const partition of partitions) distinct.set({ topic, partition }, { topic, partition });
+  }
+  return [...distinct.values()];
 }

@@ -30,6 +30,9 @@ export function describeTransactionsHandler({ coordinator }: Pick<TransactionApi
 }
 
 function draft(requester: Requester, { error, transactionalId, transaction }: DescribedTransaction) {
+  const topics: { topic: string; partitions: number[] }[] = [];
+  for (const [topic, partitions] of transaction?.partitions ?? [])
+    if (may(requester, 'DESCRIBE', 'TOPIC', topic)) topics.push({ topic, partitions: [...partitions] });
   return {
     errorCode: error,
     transactionalId,
@@ -38,9 +41,6 @@ function draft(requester: Requester, { error, transactionalId, transaction }: De
     transactionStartTimeMs: transaction?.startedMs ?? 0,
     producerId: transaction?.producerId ?? 0n,
     producerEpoch: transaction?.producerEpoch ?? 0,
-    topics: Array.from(transaction?.partitions ?? [], ([topic, partitions]) => ({
-      topic,
-      partitions: [...partitions],
-    })).filter(({ topic }) => may(requester, 'DESCRIBE', 'TOPIC', topic)),
+    topics,
   };
 }

@@ -13,7 +13,7 @@ import { ControllerCounts } from './controller-counts.ts';
 import { ControllerTerm, type ProducerIdAllocation } from './controller-term.ts';
 import { type ControllerEvent, EventQueue } from './event-queue.ts';
 import type { FeatureOutcome, FeatureUpdate } from './feature-updates.ts';
-import type { ElectionOutcome, ElectionType } from './leader-elections.ts';
+import { type ElectionOutcome, type ElectionType, notElected } from './leader-elections.ts';
 import type { BrokerChannel, ControllerStore, Election, ReplicaEndsPort } from './ports.ts';
 import type { OngoingReassignment, ReassignmentOutcome, ReassignmentRequest } from './reassignments.ts';
 import type { ControllerProtocol } from './term-dependencies.ts';
@@ -193,7 +193,7 @@ export class Controller {
   /** Handles ElectLeaders. Returns NOT_CONTROLLER for each partition if this broker is not the controller. */
   electLeaders(partitions: readonly TopicPartition[], type: ElectionType): Promise<ElectionOutcome[]> {
     const all = (errorCode: ErrorCode): ElectionOutcome[] =>
-      partitions.map((each) => ({ ...each, errorCode, errorMessage: null, leader: -1 }));
+      partitions.map((each) => notElected(each, { errorCode, errorMessage: null }));
     return this.#ask('elect leaders', (term) => term.electLeaders(partitions, type), {
       elsewhere: all(ErrorCode.NOT_CONTROLLER),
       failed: all(ErrorCode.UNKNOWN_SERVER_ERROR),

@@ -39,7 +39,7 @@ export class LeaderElections {
     for (const asked of partitions) {
       const partition = context.partition(asked.topic, asked.partition);
       const refused = partition === undefined ? unknown : refusal(partition, this.#isNeeded(partition, type));
-      if (refused !== null) outcomes.push({ ...asked, ...refused, leader: noBroker });
+      if (refused !== null) outcomes.push(notElected(asked, refused));
       else if (partition !== undefined) electable.push(partition);
     }
     const failures = await this.#electAll(electable, type);
@@ -49,7 +49,7 @@ export class LeaderElections {
       if (errorMessage === null) {
         const leader = partition.leadership?.leader ?? noBroker;
         outcomes.push({ ...asked, errorCode: ErrorCode.NONE, errorMessage, leader });
-      } else outcomes.push({ ...asked, errorCode: failureCode(type), errorMessage, leader: noBroker });
+      } else outcomes.push(notElected(asked, { errorCode: failureCode(type), errorMessage }));
     }
     return outcomes;
   }
@@ -160,4 +160,11 @@ function failureCode(type: ElectionType): ErrorCode {
   return type === 'preferred'
     ? ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE
     : ErrorCode.ELIGIBLE_LEADERS_NOT_AVAILABLE;
+}
+
+export function notElected(
+  { topic, partition }: TopicPartition,
+  { errorCode, errorMessage }: Refusal,
+): ElectionOutcome {
+  return { topic, partition, errorCode, errorMessage, leader: noBroker };
 }

@@ -31,7 +31,7 @@ const COMPACT_AT = 1024;
  */
 export class OutstandingChanges {
   private readonly tree: DataTree;
-  private readonly newest = new Map<string, Change>();
+  private newest = new Map<string, Change>();
   private changes: Change[] = [];
   private head = 0;
   private digestDelta = 0;
@@ -147,16 +147,21 @@ export class OutstandingChanges {
 
   /** Drops the changes up to `zxid`, which are now in the tree. */
   applied(zxid: number): void {
+    const last = this.changes.at(-1);
+    if (last !== undefined && last.zxid <= zxid) {
+      // A long-lived map would leave its outgrown tables in the old generation, where they keep the changes alive.
+      this.newest = new Map();
+      this.changes = [];
+      this.head = 0;
+      this.digestDelta = 0;
+    }
     for (let first = this.changes[this.head]; first !== undefined && first.zxid <= zxid; ) {
       if (this.newest.get(first.path) === first) this.newest.delete(first.path);
       this.digestDelta -= first.digestDelta;
       this.head++;
       first = this.changes[this.head];
     }
-    if (this.head === this.changes.length) {
-      this.changes = [];
-      this.head = 0;
-    } else if (this.head > COMPACT_AT && this.head * 2 > this.changes.length) {
+    if (this.head > COMPACT_AT && this.head * 2 > this.changes.length) {
       this.changes = this.changes.slice(this.head);
       this.head = 0;
     }

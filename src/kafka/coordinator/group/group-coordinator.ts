@@ -282,9 +282,9 @@ export class GroupCoordinator {
   }
 
   describe(groupId: string): DescribedGroup {
-    const error = this.check(groupId, 'any');
     const shard = this.shardOf(groupId);
-    if (error === ErrorCode.NONE && shard !== undefined) return shard.describe(groupId);
+    if (this.running && shard !== undefined) return shard.describe(groupId);
+    const error = this.check(groupId, 'any');
     return { error, groupId, state: '', protocolType: '', protocol: '', members: [] };
   }
 
@@ -295,11 +295,13 @@ export class GroupCoordinator {
     if (!this.running) return { error: ErrorCode.COORDINATOR_NOT_AVAILABLE, groups: [] };
     const wantedStates = new Set(states.map((state) => state.toLowerCase()));
     const wantedTypes = new Set(types.map((type) => type.toLowerCase()));
-    const groups = this.runtime
-      .activeShards()
-      .flatMap((shard) => shard.list())
-      .filter(({ state }) => wantedStates.size === 0 || wantedStates.has(state.toLowerCase()))
-      .filter(({ groupType }) => wantedTypes.size === 0 || wantedTypes.has(groupType));
+    const groups: ListedGroup[] = [];
+    for (const shard of this.runtime.activeShards()) {
+      for (const group of shard.list()) {
+        const hasState = states.length === 0 || wantedStates.has(group.state.toLowerCase());
+        if (hasState && (types.length === 0 || wantedTypes.has(group.groupType))) groups.push(group);
+      }
+    }
     const error = this.runtime.isLoading ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS : ErrorCode.NONE;
     return { error, groups };
   }

@@ -387,23 +387,14 @@ export class GroupShard implements CoordinatorShard<GroupRecord, GroupTimer> {
   }
 
   list(): ListedGroup[] {
-    const classic = this.groups.all.filter(
-      ({ groupId }) => this.groups.findModernGroup(groupId) === undefined,
-    );
-    return [
-      ...classic.map(({ groupId, protocolType, state }) => ({
-        groupId,
-        protocolType: protocolType ?? '',
-        state,
-        groupType: CLASSIC_GROUP_TYPE,
-      })),
-      ...this.modernGroups.map(({ groupId, kind, state }) => ({
-        groupId,
-        protocolType: kind,
-        state,
-        groupType: kind,
-      })),
-    ];
+    const listed: ListedGroup[] = [];
+    for (const { groupId, protocolType, state } of this.groups.all) {
+      if (this.groups.findModernGroup(groupId) !== undefined) continue;
+      listed.push({ groupId, protocolType: protocolType ?? '', state, groupType: CLASSIC_GROUP_TYPE });
+    }
+    for (const { groupId, kind, state } of this.modernGroups)
+      listed.push({ groupId, protocolType: kind, state, groupType: kind });
+    return listed;
   }
 
   get modernGroups(): ModernGroup[] {

@@ -213,11 +213,10 @@ export class TransactionCoordinator {
   }
 
   describe(transactionalId: string): DescribedTransaction {
-    const error = this.status(transactionalId);
-    const transaction =
-      error === ErrorCode.NONE ? this.shardOf(transactionalId)?.find(transactionalId) : undefined;
-    if (error === ErrorCode.NONE && transaction === undefined)
-      return { error: ErrorCode.TRANSACTIONAL_ID_NOT_FOUND, transactionalId, transaction };
+    const shard = this.isRunning && transactionalId !== '' ? this.shardOf(transactionalId) : undefined;
+    const transaction = shard?.find(transactionalId);
+    if (shard === undefined) return { error: this.status(transactionalId), transactionalId, transaction };
+    const error = transaction === undefined ? ErrorCode.TRANSACTIONAL_ID_NOT_FOUND : ErrorCode.NONE;
     return { error, transactionalId, transaction };
   }
 

@@ -195,10 +195,10 @@ function scalarWriter(type: ScalarType, place: Place): Write {
     case 'bool':
       return (writer, value) => writer.uint8(value === true ? 1 : 0);
     case 'uuid':
-      return uuidWriter(path);
+      return cachingLast((text) => uuidBytes(text, path));
     case 'string':
       return path.endsWith(' errorMessage')
-        ? (writer, value) => writeMessage(writer, value as string, place)
+        ? cachingLast((text) => messageBytes(text, place))
         : (writer, value) => writeString(writer, value as string, place);
     case 'bytes':
       return (writer, value) => writeBytes(writer, [value as Buffer], place);
@@ -222,12 +222,13 @@ function exactInt64(path: string): Write {
   return (writer, value) => writer.int64(typeof value === 'bigint' ? value : integer(value, path));
 }
 
-/** Caches the last value, because the same topic id repeats. */
-function uuidWriter(path: string): Write {
+/** For topic ids and error messages, which repeat for many partitions. */
+function cachingLast(encode: (text: string) => Buffer): Write {
   let last: { readonly text: unknown; readonly bytes: Buffer } | undefined;
   return (writer, text) => {
-    if (last === undefined || last.text !== text) last = { text, bytes: uuidBytes(text as string, path) };
+    if (last === undefined || last.text !== text) last = { text, bytes: encode(text as string) };
     writer.copy(last.bytes);
+    if ((text as string).length > MESSAGE_CHARACTERS) last = undefined;
   };
 }
 
@@ -249,9 +250,11 @@ function writeString(writer: ByteWriter, value: string, place: Place): void {
 }
 
 /** An error message may quote the rejected input. Shorten it rather than fail the whole response. */
-function writeMessage(writer: ByteWriter, text: string, place: Place): void {
+function messageBytes(text: string, place: Place): Buffer {
+  const writer = new ByteWriter();
   const isTooLong = Buffer.byteLength(text, 'utf8') > MAX_STRING_BYTES;
   writeString(writer, isTooLong ? shortened(text, MESSAGE_CHARACTERS) : text, place);
+  return writer.toBuffer();
 }
 
 function writeBytes(writer: ByteWriter, chunks: readonly (Buffer | LateBytes)[], place: Place): void {

@@ -35,8 +35,12 @@ export class GroupTable {
   }
 
   get modernGroups(): ModernGroup[] {
-    const all = this.kinds.flatMap((kind) => [...this.store.modernGroups[kind].values()]);
-    return all.filter((group) => this.findModernGroup(group.groupId) === group);
+    const groups: ModernGroup[] = [];
+    for (const kind of this.kinds) {
+      for (const group of this.store.modernGroups[kind].values())
+        if (this.findModernGroup(group.groupId) === group) groups.push(group);
+    }
+    return groups;
   }
 
   get all(): ClassicGroup[] {
