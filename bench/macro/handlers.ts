@@ -42,5 +42,11 @@ export const handlers = compared({
         ),
       ),
   ),
-  columns: { sides: Object.values(WAYS), ratios: [[WAYS.key, WAYS.loops]] },
+  columns: {
+    sides: Object.values(WAYS),
+    ratios: [
+      [WAYS.partition, WAYS.loops],
+      [WAYS.key, WAYS.loops],
+    ],
+  },
 });

@@ -24,7 +24,7 @@ export interface Side {
 
 export interface Plan {
   readonly warmUps: number;
-  /** If set, Apache first takes up to so many turns alone, until the first figure, a rate, no longer rises. */
+  /** If set, each side first takes up to so many turns alone, until the first figure, a rate, no longer rises. */
   readonly maxWarmUps?: number;
   readonly turns: number;
   /** Whether `--rounds` leaves the turns unchanged. */
@@ -33,7 +33,7 @@ export interface Plan {
 
 export const WARM: Plan = { warmUps: 3, turns: 7 };
 /** For the first load of a server or a tool, and for the headline figures. */
-export const THOROUGH: Plan = { warmUps: 4, maxWarmUps: 60, turns: 11 };
+export const THOROUGH: Plan = { warmUps: 2, maxWarmUps: 60, turns: 11 };
 /** For turns that start a process. */
 export const COLD: Plan = { warmUps: 0, turns: 3 };
 export const ONCE: Plan = { warmUps: 0, turns: 1, isFixed: true };
@@ -79,7 +79,7 @@ function isStable(rates: readonly number[]): boolean {
   return median(rates.slice(-STABLE_TURNS)) <= STABLE_GROWTH * earlier;
 }
 
-/** A JVM's rate rises for many turns while it compiles. Resolves to the number of turns. */
+/** A server's rate rises for many turns while it compiles. Resolves to the number of turns. */
 async function warmUntilStable(run: Run, maxTurns: number): Promise<number> {
   const rates: number[] = [];
   while (rates.length < maxTurns && !isStable(rates)) rates.push((await run.turn())[0] ?? 0);
@@ -98,7 +98,7 @@ export async function takeTurns<S extends Side>(job: Job, load: Load<S>, sides: 
       if (run !== undefined) runs.push({ name: side.name, run, values: [] });
     }
     for (const { name, run } of runs) {
-      if (job.quick || plan.maxWarmUps === undefined || !name.startsWith('Apache')) continue;
+      if (job.quick || plan.maxWarmUps === undefined) break;
       const taken = await warmUntilStable(run, plan.maxWarmUps);
       console.log(`${figures[0]?.name}: ${name} warmed up in ${taken} of at most ${plan.maxWarmUps} turns`);
     }

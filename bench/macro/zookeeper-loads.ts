@@ -1,11 +1,11 @@
 import { randomUUID } from 'node:crypto';
 import { javaCommand, Tool } from './program.ts';
-import { type Job, type Load, sized, WARM } from './turns.ts';
+import { type Job, type Load, sized, THOROUGH, WARM } from './turns.ts';
 
 const javaClient = new Tool(async (job) => javaCommand(job, 'ZooKeeperTurns', await job.toolbox.apache()));
 
 /** Writes in a turn that waits for each response. */
-const SINGLE_WRITES = 100;
+const SINGLE_WRITES = 300;
 
 interface Server {
   /** The client port as `host:port`; a side without one does not take part. */
@@ -48,6 +48,6 @@ export function zookeeperLoads(prefix: string, pipelined: number): Load<Server>[
   return [
     load('create-pipelined', pipelined, { ...WARM, warmUps: 8 }),
     load('get-pipelined', 2 * pipelined),
-    load('set-single', SINGLE_WRITES),
+    load('set-single', SINGLE_WRITES, THOROUGH),
   ];
 }
