@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { GCProfiler, getHeapStatistics } from 'node:v8';
 import { start } from '../../src/embedded/index.ts';
-import { tuneEngineForServer } from '../../src/env/node/processes.ts';
+import { tuneEngineForBroker } from '../../src/env/node/processes.ts';
 import { type ProfileKind, startProfile } from './profile.ts';
 
 export interface Cost {
@@ -35,7 +35,7 @@ const servers = await start({
   kafka: { port: 0 },
   logLevel: 'error',
 });
-tuneEngineForServer();
+tuneEngineForBroker();
 process.send?.({ bootstrap: servers.bootstrapServers, zookeeper: servers.zookeeperConnect });
 for (;;) {
   const [{ profile }] = await once(process, 'message');

@@ -9,7 +9,7 @@ import { mkdirSync } from 'node:fs';
 import { createServer, Socket } from 'node:net';
 import { ByteReader } from '../../../src/base/byte-reader.ts';
 import { ByteWriter } from '../../../src/base/byte-writer.ts';
-import { tuneEngineForServer } from '../../../src/env/node/processes.ts';
+import { tuneEngineForBroker } from '../../../src/env/node/processes.ts';
 import { frame } from '../../../src/wire/kafka/frame.ts';
 import { ResponseHeader, readRequestHeader } from '../../../src/wire/kafka/headers.ts';
 import { writeAppended } from './partition.ts';
@@ -79,7 +79,7 @@ const [directory, port = '0'] = process.argv.slice(2);
 assert.ok(directory !== undefined, 'usage: main.js DIRECTORY [PORT]');
 mkdirSync(directory, { recursive: true });
 process.chdir(directory);
-tuneEngineForServer();
+tuneEngineForBroker();
 const server = createServer({ pauseOnConnect: true, noDelay: true }, serve);
 server.listen(Number(port), self.host, () => {
   const address = server.address();

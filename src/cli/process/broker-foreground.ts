@@ -7,7 +7,7 @@ import {
   announceReady,
   closeOnSignal,
   keepYoungGenerationSmall,
-  tuneEngineForServer,
+  tuneEngineForBroker,
 } from '../../env/node/processes.ts';
 import { acceptStopRequests } from '../../env/node/stop-requests.ts';
 import {
@@ -70,7 +70,7 @@ export async function serveBroker(
 }
 
 function tuneEngine(): void {
-  tuneEngineForServer();
+  tuneEngineForBroker();
   keepYoungGenerationSmall();
 }
 

@@ -1,7 +1,7 @@
 import { type Servers, type StartOptions, start } from '../../embedded/index.ts';
 import { closeAsCompanion, exitWithParent, isCompanion } from '../../env/node/companions.ts';
 import { createNodeEnv } from '../../env/node/create-node-env.ts';
-import { closeOnSignal, tuneEngineForServer } from '../../env/node/processes.ts';
+import { closeOnSignal, tuneEngineForBroker } from '../../env/node/processes.ts';
 import { acceptStopRequests } from '../../env/node/stop-requests.ts';
 import { reportSlowWait } from '../../env/slow-wait.ts';
 import { startPauseMonitor } from '../process/pause-monitor.ts';
@@ -123,7 +123,7 @@ export async function startServers(context: SubcommandContext<StartFlags>): Prom
       output.line(`Ready in ${(readyAfterMs / 1000).toFixed(2)} s`);
     },
   );
-  tuneEngineForServer();
+  tuneEngineForBroker();
   return EXIT.ok;
 }
 

@@ -203,16 +203,21 @@ const keptTicks: object[] = [];
 export function tuneEngineForServer(): void {
   saveCodeCache();
   setFlagsFromString('--heap-growing-percent=300');
+  // Node 20 has no mid-tier compiler, and the optimizing one would otherwise start only after about 10,000
+  // requests.
+  if (process.versions.v8.startsWith('11.')) setFlagsFromString('--interrupt-budget=16000');
+  process.nextTick(() => keptTicks.push(executionAsyncResource()));
+}
+
+/** Like {@link tuneEngineForServer}, for a process with a broker. ZooKeeper gains nothing from these flags. */
+export function tuneEngineForBroker(): void {
+  tuneEngineForServer();
   // A request passes many small functions. Twice the default budget saves about a tenth of its time; more mostly
   // adds compilation time and memory.
   setFlagsFromString('--max-inlined-bytecode-size-cumulative=2000');
   // After a burst in which requests had to wait, V8 would allocate their objects in the old generation for good,
   // where they keep request buffers alive until a full GC.
   setFlagsFromString('--no-allocation-site-pretenuring');
-  // Node 20 has no mid-tier compiler, and the optimizing one would otherwise start only after about 10,000
-  // requests.
-  if (process.versions.v8.startsWith('11.')) setFlagsFromString('--interrupt-budget=16000');
-  process.nextTick(() => keptTicks.push(executionAsyncResource()));
 }
 
 /**
