@@ -3,7 +3,7 @@ import {
   ListPartitionReassignmentsRequest,
   ListPartitionReassignmentsResponse,
 } from '../../wire/kafka/messages/46-list-partition-reassignments.ts';
-import { byTopic } from '../../wire/kafka/topic-partition.ts';
+import { byTopic, type TopicPartition } from '../../wire/kafka/topic-partition.ts';
 import { deletionTag, readDeletionTag, WaitingDeletions } from '../../wire/kafka/waiting-deletions.ts';
 import { mayOnCluster } from '../authorizer/access.ts';
 import type { Controller } from '../controller/controller.ts';
@@ -29,11 +29,10 @@ export function listPartitionReassignmentsHandler(parts: {
         }));
         return { throttleTimeMs: 0, topics: named, ...clusterAuthorizationError('DESCRIBE') };
       }
-      const requested =
-        topics?.flatMap(({ name, partitionIndexes }) =>
-          [...new Set(partitionIndexes)].map((partition) => ({ topic: name, partition })),
-        ) ?? null;
-      const ongoing = await parts.controller.listReassignments(requested);
+      const requested: TopicPartition[] = [];
+      for (const { name, partitionIndexes } of topics ?? [])
+        for (const partition of partitionIndexes) requested.push({ topic: name, partition });
+      const ongoing = await parts.controller.listReassignments(topics === null ? null : requested);
       if (ongoing === null) return { throttleTimeMs: 0, ...apiError(ErrorCode.NOT_CONTROLLER), topics: [] };
       return {
         throttleTimeMs: 0,

@@ -134,10 +134,14 @@ export class Reassignments {
     const asked =
       partitions === null
         ? [...this.#ongoing].filter((partition) => this.#isOngoing(partition))
-        : partitions.flatMap(({ topic, partition }) => context.partition(topic, partition) ?? []);
-    return asked
-      .filter(({ assignment }) => isBeingReassigned(assignment))
-      .map(({ topic, partition, assignment }) => ({ topic: topic.name, partition, assignment }));
+        : partitions.map(({ topic, partition }) => context.partition(topic, partition));
+    const moving = new Set<PartitionContext>();
+    for (const one of asked) if (one !== undefined && isBeingReassigned(one.assignment)) moving.add(one);
+    return [...moving].map(({ topic, partition, assignment }) => ({
+      topic: topic.name,
+      partition,
+      assignment,
+    }));
   }
 
   /** Deleting a topic ends its reassignments. */
