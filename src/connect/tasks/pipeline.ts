@@ -9,6 +9,7 @@ import type { ProducerRecord } from '../../clients/kafka/producer/state/producer
 import { COMMON_KEYS, DEFAULT_CONVERTERS } from '../core/common-keys.ts';
 import { parseConfig, type Settings, withPrefix } from '../core/config.ts';
 import { DataError, RetriableError } from '../core/errors.ts';
+import { isMarker, MARKER_HEADER } from '../core/markers.ts';
 import type { Converter, ConverterContext, Predicate, Transform } from '../core/plugin.ts';
 import type { ConnectRecord, SchemaAndValue, SinkRecord, SourceRecord } from '../core/record.ts';
 import { retryDelayMs, type Session } from './session.ts';
@@ -112,6 +113,10 @@ export class Pipeline {
     const record = this.transform(source);
     if (record === null) return null;
     const { topic, partition, timestamp, headers: given } = record;
+    if (isMarker(source)) {
+      const json = (value: unknown): Buffer => Buffer.from(JSON.stringify(value));
+      return { topic, key: json({ [MARKER_HEADER]: source.markerId }), value: json(source.value), headers: [] };
+    }
     const convertHeader = (index: number): Later<Buffer | null> =>
       this.using('header').fromConnect(topic, given?.[index]?.schema, given?.[index]?.value ?? null);
     // Headers come first, because the key and value converters may change them.
@@ -135,7 +140,11 @@ export class Pipeline {
   /** As {@link encode}, for a sink. */
   readonly decode = (raw: ConsumerRecord): Later<SinkRecord | null> => {
     const { topic, partition, offset, headers } = raw;
+    const hasMarker = headers.some(({ key }) => key === MARKER_HEADER);
+    if (hasMarker && this.session.context.settings['replica.mode']?.trim().toLowerCase() !== 'true') return null;
     const convert = (index: number): Later<SchemaAndValue> => {
+      if (hasMarker)
+        return { value: index === 1 ? JSON.parse(`${raw.value}`) : (headers[index - 2]?.value ?? null) };
       if (index === 0) return this.using('key').toConnect(topic, raw.key, headers);
       if (index === 1) return this.using('value').toConnect(topic, raw.value, headers);
       return this.using('header').toConnect(topic, headers[index - 2]?.value ?? null);

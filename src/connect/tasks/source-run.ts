@@ -10,6 +10,7 @@ import { COMMON_KEYS, SOURCE_KEYS } from '../core/common-keys.ts';
 import { parseConfig } from '../core/config.ts';
 import type { SourceConnector, SourceTask } from '../core/connector.ts';
 import { RetriableError } from '../core/errors.ts';
+import { isMarker, MARKER_HEADER } from '../core/markers.ts';
 import type { OffsetMap, SourcePosition, SourceRecord } from '../core/record.ts';
 import { DeniedTopics, isDeniedWrite } from './denied-topics.ts';
 import { refuseWorkerTopic } from './destination.ts';
@@ -261,7 +262,7 @@ export class SourceRun {
   private async send(task: SourceTask, poll: Poll): Promise<void> {
     const { session } = this;
     const { keepsTransactionOpen } = poll;
-    const { records, encoded, origins } = await this.prepare(task, poll.records ?? []);
+    const { records, encoded, origins } = await this.spreadMarkers(await this.prepare(task, poll.records ?? []));
     const advances = poll.advances.filter((position) => this.deniedTopics?.isPaused(position) !== true);
     const last = advances.at(-1) ?? records.at(-1);
     if (last === undefined) {
@@ -350,6 +351,25 @@ export class SourceRun {
     }
     const fits = (_: unknown, index: number): boolean => errors[index] === undefined;
     return { records, encoded: encoded.filter(fits), origins: origins.filter(fits) };
+  }
+
+  /** Replaces each marker with one for every partition of its topic. */
+  private async spreadMarkers(prepared: Prepared): Promise<Prepared> {
+    if (!prepared.origins.some(isMarker)) return prepared;
+    const { session, producer } = this;
+    const encoded: EncodedRecord[] = [];
+    const origins: SourceRecord[] = [];
+    for (const [index, record] of prepared.encoded.entries()) {
+      const origin = prepared.origins[index] as SourceRecord;
+      if (isMarker(origin)) {
+        const partitions = producer.partitionsFor(record.topic, { signal: session.signal });
+        const { length } = await session.wait(partitions, `the partitions of ${record.topic}`);
+        const headers = [{ key: MARKER_HEADER, value: Buffer.from(`${length}`) }];
+        for (let partition = 0; partition < length; partition++) encoded.push({ ...record, partition, headers });
+      } else encoded.push(record);
+      while (origins.length < encoded.length) origins.push(origin);
+    }
+    return { records: prepared.records, encoded, origins };
   }
 
   private async prepareTopic(topic: string): Promise<void> {

@@ -83,6 +83,10 @@ export const CAPTURE_KEYS = {
   'snapshot.request.id': string('', {
     doc: 'Each new value starts one snapshot of snapshot.request.tables.',
   }),
+  'snapshot.repeat': bool(true, {
+    doc: "Sends a table's rows again after a migration or a gap in its capture. Off with no_data or the outbox router.",
+  }),
+  'replica.mode': bool(false, { doc: 'Sends what a sink with replica.mode needs to keep an equal copy.' }),
   'snapshot.single.transaction': bool(false, {
     doc: 'Writes the first snapshot in one Kafka transaction, so that it starts again if it is interrupted.',
   }),
