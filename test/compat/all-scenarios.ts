@@ -29,6 +29,7 @@ import { connectPostgresSlotScenario } from './scenarios/connect-postgres-slot.t
 import { connectPostgresSnapshotsScenario } from './scenarios/connect-postgres-snapshots.ts';
 import { connectPostgresTakeoverScenarios } from './scenarios/connect-postgres-takeover.ts';
 import { connectPostgresValuesScenario } from './scenarios/connect-postgres-values.ts';
+import { connectPublicationTriggerScenario } from './scenarios/connect-publication-trigger.ts';
 import { connectPublicationsScenario } from './scenarios/connect-publications.ts';
 import { connectReplicaTableScenario } from './scenarios/connect-replica-table.ts';
 import { connectRestScenario, connectSecuredScenario } from './scenarios/connect-rest.ts';
@@ -179,6 +180,7 @@ export const allScenarios: readonly Scenario[] = [
   connectCaptureFaultsScenario,
   connectOutboxGuideScenario,
   connectPublicationsScenario,
+  connectPublicationTriggerScenario,
   ...connectPostgresMigrationsScenarios,
   connectPostgresLargeSnapshotScenario,
   ...connectPostgresTakeoverScenarios,

@@ -19,6 +19,8 @@ export type Settings = Readonly<Record<string, string>>;
 export interface ConfigProblem {
   readonly key: string;
   readonly message: string;
+  /** In the result of `validate`: the configuration is accepted, and the message is shown as a warning. */
+  readonly isWarning?: boolean;
 }
 
 /** Marks a key as required: `required(string(null, { doc: '...' }))`. */

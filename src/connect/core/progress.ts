@@ -24,6 +24,8 @@ export interface TaskProgress extends Progress {
    * whatever succeeds meanwhile, and the task's trace lists them.
    */
   setProblems(problems: ReadonlyMap<string, string>): void;
+  /** Replaces the task's warnings, which the log and the connector's status show. They are not errors. */
+  setWarnings?(warnings: readonly string[]): void;
 }
 
 /** Times are milliseconds since the epoch. Counts begin when the task starts on a worker. */
@@ -56,6 +58,7 @@ export interface ProgressReport extends ProgressValues, Partial<RetainedWal> {
   /** How many there are, including those that `resources` omits. */
   readonly resource_count: number;
   readonly failing_resource_count: number;
+  readonly warnings?: readonly string[];
 }
 
 type Values = { -readonly [K in keyof ProgressValues]: ProgressValues[K] };
@@ -71,6 +74,7 @@ const INITIAL: ProgressValues = {
 };
 const MAX_RESOURCES = 10_000;
 const MAX_PROBLEMS_IN_TRACE = 5;
+const MAX_WARNINGS = 20;
 const MAX_TEXT_LENGTH = 500;
 const LOG_INTERVAL_MS = 10_000;
 
@@ -84,6 +88,7 @@ export class ProgressTracker implements TaskProgress {
   private readonly task: Values = { ...INITIAL };
   private readonly resources = new Map<string, Values>();
   private problems = new Map<string, { error: string; error_since: number }>();
+  private warnings: readonly string[] = [];
   private readonly loggedAtMs = new WeakMap<Values, number>();
 
   constructor(clock: Clock, log: Log, redact = (text: string): string => text) {
@@ -116,6 +121,12 @@ export class ProgressTracker implements TaskProgress {
     if (problems.size > errors.length)
       errors.push(`${problems.size - errors.length} more are in the task's progress.`);
     this.onProblems?.(errors.length === 0 ? undefined : errors.join('\n'));
+  }
+
+  setWarnings(warnings: readonly string[]): void {
+    const texts = warnings.slice(0, MAX_WARNINGS).map((warning) => this.textOf(warning));
+    for (const text of texts) if (!this.warnings.includes(text)) this.log.warn(text);
+    this.warnings = texts;
   }
 
   succeeded(): void {
@@ -152,6 +163,7 @@ export class ProgressTracker implements TaskProgress {
       resources,
       resource_count: resources.length,
       failing_resource_count: resources.filter(({ error }) => error !== null).length,
+      ...(this.warnings.length > 0 && { warnings: this.warnings }),
     };
   }
 

@@ -77,8 +77,9 @@ export class Plugins extends PluginTable implements PluginsApi {
       key in stored &&
       given[key] === stored[key] &&
       findings.some((one) => one.key === key && one.message === message);
-    problems.push(...(await this.#problemsIn(groups, config)).filter((problem) => !isTolerated(problem)));
     const warnings: ConfigProblem[] = [];
+    for (const problem of await this.#problemsIn(groups, config))
+      if (!isTolerated(problem)) (problem.isWarning ? warnings : problems).push(problem);
     const invalid = new Set(problems.map(({ key }) => key));
     for (const finding of findings) {
       const { key, isRefused } = finding;

@@ -98,7 +98,7 @@ export async function groupProblems(
       if (problems.length === 0 && (plugin.kind === 'transform' || plugin.kind === 'predicate'))
         plugin.create(values, context);
     }
-    return problems.map(({ key, message }) => ({ key: prefix + key, message }));
+    return problems.map((problem) => ({ ...problem, key: prefix + problem.key }));
   } catch (error) {
     const nameKey = plugin?.kind === 'converter' ? prefix.slice(0, -1) : `${prefix}type`;
     return [problemOf(error, prefix === '' ? 'connector.class' : nameKey, prefix)];

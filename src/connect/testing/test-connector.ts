@@ -43,7 +43,7 @@ async function firstTask(
     resolvePath: (path: string) => resolve(path),
   };
   const config = parseConfig(connector.config, context.settings);
-  const [problem] = (await connector.validate?.(config, context)) ?? [];
+  const problem = (await connector.validate?.(config, context))?.find(({ isWarning }) => !isWarning);
   if (problem !== undefined) throw new ConfigError(`${problem.key}: ${problem.message}`, problem.key);
   const [own] = (await connector.taskConfigs?.(config, 1, context)) ?? [];
   const requestTaskConfigs = (): void => env.log.info('the task has requested new task configurations');

@@ -236,6 +236,7 @@ function isOutdated(stored: ReportedProgress | undefined, current: ReportedProgr
             progress.last_success === null,
             progress.skipped === 0,
             progress.failing_resource_count,
+            progress.warnings,
             progress.resources.flatMap(({ name, error }) => (error === null ? [] : name)).sort(),
           ],
     );

@@ -196,7 +196,8 @@ export class Worker implements WorkerApi {
     const [status, { config }] = await this.readStatuses(
       () => [this.statusOf(name), this.stored(name)] as const,
     );
-    const warnings = await this.options.plugins.warningsOf(config);
+    const ofTasks = new Set(status.tasks.flatMap(({ progress }) => progress?.warnings ?? []));
+    const warnings = [...(await this.options.plugins.warningsOf(config)), ...ofTasks];
     return warnings.length === 0 ? status : { ...status, warnings };
   }
 

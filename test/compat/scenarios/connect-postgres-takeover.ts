@@ -28,14 +28,14 @@ const PREDECESSORS: Readonly<Record<string, StartWorker>> = {
     }),
 };
 
-async function takeOver(toolbox: Toolbox, startPredecessor: StartWorker): Promise<string> {
+async function takeOver(toolbox: Toolbox, startPredecessor: StartWorker, mode: string): Promise<void> {
   const postgres = await Postgres.create();
   const workspace = new Workspace('capture-takeover');
   const broker = await startOurs(toolbox, { data: workspace.dir('data') });
   const options = { bootstrap: broker.bootstrap, workspace };
   let worker: ConnectWorker | undefined;
   try {
-    await using reader = topicReader(broker.bootstrap, ['db.public.items']);
+    await using reader = topicReader(broker.bootstrap, ['db.all']);
     const events: string[] = [];
     const arrival = (from: ConnectWorker, event: string): Promise<unknown> =>
       until(
@@ -43,23 +43,38 @@ async function takeOver(toolbox: Toolbox, startPredecessor: StartWorker): Promis
         async () => {
           assert.doesNotMatch(await taskStatus(from, 'capture'), /^FAILED/);
           for (const { value } of await reader.poll({ timeoutMs: 100 })) {
-            const { op, after } = JSON.parse(`${value}`).payload;
-            events.push(`${op}${after.id}`);
+            const { op, after, before } = JSON.parse(`${value}`).payload;
+            events.push(`${op}${(after ?? before).id}`);
           }
           return events.includes(event);
         },
         WAIT,
       );
-    await postgres.query('CREATE TABLE items (id integer PRIMARY KEY); INSERT INTO items VALUES (1)');
+    await postgres.query(`CREATE TABLE items (id integer PRIMARY KEY); INSERT INTO items VALUES (1);
+      CREATE TABLE keyless (id integer); CREATE TABLE omitted (id integer PRIMARY KEY);
+      CREATE TABLE tree (id integer PRIMARY KEY) PARTITION BY LIST (id); CREATE TABLE leaf PARTITION OF tree DEFAULT`);
+    if (mode === 'disabled') await postgres.query('CREATE PUBLICATION dbz_publication FOR ALL TABLES');
+    const settings = captureSettings(postgres, {
+      'topic.prefix': 'db',
+      'publication.autocreate.mode': mode,
+      'table.exclude.list': 'public.omitted',
+      'tombstones.on.delete': 'false',
+      transforms: 'route',
+      'transforms.route.type': 'org.apache.kafka.connect.transforms.RegexRouter',
+      'transforms.route.regex': 'db.public.(?:items|keyless|leaf|omitted|fresh)',
+      'transforms.route.replacement': 'db.all',
+    });
     worker = await startPredecessor(toolbox, options);
-    await putConnector(worker, 'capture', captureSettings(postgres, { 'topic.prefix': 'db' }));
+    await putConnector(worker, 'capture', settings);
     await arrival(worker, 'r1');
-    await postgres.query('INSERT INTO items VALUES (2), (3)');
+    await postgres.query('INSERT INTO tree VALUES (2); INSERT INTO keyless VALUES (3)');
     await arrival(worker, 'c3');
     await worker.stop('SIGTERM');
-    await postgres.query('INSERT INTO items VALUES (4)');
+    await postgres.query('UPDATE tree SET id = id; INSERT INTO items VALUES (4)');
     worker = await startOurConnect(toolbox, options);
     await arrival(worker, 'c4');
+    assert.doesNotMatch(JSON.stringify(await worker.call('GET', '/connectors/capture/status')), /deleted rows|warnings/);
+    await putConnector(worker, 'capture', settings);
     // A snapshot of `items` would come before that of a later table, and so before the last insert.
     await using later = topicReader(broker.bootstrap, ['db.public.later']);
     await postgres.query('CREATE TABLE later AS SELECT 1 AS id; ALTER TABLE later ADD PRIMARY KEY (id)');
@@ -69,13 +84,15 @@ async function takeOver(toolbox: Toolbox, startPredecessor: StartWorker): Promis
       WAIT,
     );
     await worker.stop('SIGTERM');
-    await postgres.query('INSERT INTO items VALUES (5)');
+    // Only a running task adds a new table to a filtered publication.
+    const table = mode === 'filtered' ? 'items' : 'fresh';
+    await postgres.query(`CREATE TABLE fresh (id integer PRIMARY KEY); INSERT INTO omitted VALUES (9);
+      INSERT INTO ${table} VALUES (5); UPDATE ${table} SET id = id WHERE id = 5; DELETE FROM tree`);
     worker = await startOurConnect(toolbox, options);
     await arrival(worker, 'c5');
     await postgres.query('INSERT INTO items VALUES (6)');
     await arrival(worker, 'c6');
-    assert.deepEqual(events, ['r1', 'c2', 'c3', 'c4', 'c5', 'c6']);
-    return 'each row arrived once';
+    assert.deepEqual(events, ['r1', 'c2', 'c3', 'u2', 'c4', 'c5', 'u5', 'd2', 'c6'], mode);
   } finally {
     await worker?.stop('SIGKILL');
     await broker.stop('SIGKILL');
@@ -87,8 +104,12 @@ async function takeOver(toolbox: Toolbox, startPredecessor: StartWorker): Promis
 export const connectPostgresTakeoverScenarios: readonly Scenario[] = Object.entries(PREDECESSORS).map(
   ([name, start]) => ({
     name: `connect, PostgreSQL offsets of ${name}`,
-    shows: 'change capture continues without a gap or a new snapshot',
+    shows: 'offsets, publications and configurations continue without a gap or a new snapshot',
     fullOnly: true,
-    run: ({ toolbox }) => takeOver(toolbox, start),
+    async run({ toolbox }) {
+      const modes = name === 'Debezium' ? ['all_tables'] : ['all_tables', 'filtered', 'disabled'];
+      for (const mode of modes) await takeOver(toolbox, start, mode);
+      return `each change arrived once with ${modes.join(', ')}`;
+    },
   }),
 );

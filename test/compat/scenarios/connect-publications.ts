@@ -20,20 +20,29 @@ function capture(postgres: Postgres, worker: ConnectWorker, bootstrap: string, n
       throw new Error(`${name}: no ${what}: ${await status()}`, { cause });
     });
   const sql = (text: string) => postgres.query(`SET search_path = ${name}; ${text}`);
+  const settingsWith = (own: Record<string, string>) =>
+    captureSettings(postgres, {
+      'topic.prefix': name,
+      'slot.name': name,
+      'publication.name': name,
+      'schema.include.list': name,
+      'status.update.interval.ms': '500',
+      'value.converter': 'JsonConverter',
+      'value.converter.schemas.enable': 'false',
+      ...own,
+    });
   return {
     name,
     sql,
+    status,
+    wait,
+    async warnings(own: Record<string, string>) {
+      const path = '/connector-plugins/PostgresSource/config/validate';
+      const { body } = await worker.call('PUT', path, { name, ...settingsWith(own) });
+      return (body as { warnings: { message: string }[] }).warnings;
+    },
     async put(own: Record<string, string>) {
-      const settings = {
-        'topic.prefix': name,
-        'slot.name': name,
-        'publication.name': name,
-        'schema.include.list': name,
-        'status.update.interval.ms': '500',
-        'value.converter': 'JsonConverter',
-        'value.converter.schemas.enable': 'false',
-      };
-      await putConnector(worker, name, captureSettings(postgres, { ...settings, ...own }));
+      await putConnector(worker, name, settingsWith(own));
       const active = `SELECT FROM pg_stat_replication JOIN pg_replication_slots ON active_pid = pid
         WHERE slot_name = '${name}' AND state = 'streaming'`;
       await wait('stream', async () => (await sql(active)).length > 0);
@@ -42,21 +51,24 @@ function capture(postgres: Postgres, worker: ConnectWorker, bootstrap: string, n
     publishes: (tables: string) =>
       wait(`publication of ${tables}`, async () => {
         const rows = await sql(`SELECT prrelid::regclass::text AS name FROM pg_publication_rel
-          JOIN pg_publication p ON p.oid = prpubid WHERE pubname = '${name}' ORDER BY 1`);
+          JOIN pg_publication p ON p.oid = prpubid WHERE pubname = '${name}' AND pg_table_is_visible(prrelid) ORDER BY 1`);
         return rows.map((row) => row['name']).join() === tables;
       }),
-    /** Waits for an event, such as `c1` for the insert of id 1. */
+    /** Waits for an event, such as `c1` for the insert of id 1. Returns the events so far. */
     async receives(table: string, event: string) {
       const topic = `${name}.${name}.${table}`;
       await using admin = createAdmin({ bootstrapServers: bootstrap });
       await wait(topic, async () => inspect(await admin.listTopics()).includes(`'${topic}'`));
       await using reader = topicReader(bootstrap, [topic]);
-      await wait(`${event} of ${table}`, async () =>
-        (await reader.poll({ timeoutMs: 200 })).some(({ value }) => {
+      const events: string[] = [];
+      await wait(`${event} of ${table}`, async () => {
+        for (const { value } of await reader.poll({ timeoutMs: 200 })) {
           const { op, after, before } = JSON.parse(String(value)) ?? {};
-          return `${op}${(after ?? before)?.id}` === event;
-        }),
-      );
+          if (op !== undefined) events.push(`${op}${(after ?? before)?.id}`);
+        }
+        return events.includes(event);
+      });
+      return events.join(' ');
     },
   };
 }
@@ -143,6 +155,80 @@ async function privileges({ name, sql, put, shows, receives }: Capture): Promise
   await receives('people', 'c2');
 }
 
+async function newTables({ name, sql, put, shows, status, wait, receives }: Capture): Promise<void> {
+  await sql(`CREATE TABLE vacuumed (id int PRIMARY KEY, filler text)
+    WITH (fillfactor = 10, autovacuum_vacuum_cost_delay = 100, autovacuum_vacuum_cost_limit = 1);
+    INSERT INTO vacuumed SELECT generate_series(1, 1000), repeat('x', 500); DELETE FROM vacuumed WHERE id > 1`);
+  const vacuum = `SELECT FROM pg_stat_progress_vacuum WHERE relid = 'vacuumed'::regclass`;
+  await wait('autovacuum', async () => (await sql(vacuum)).length > 0);
+  await put({ 'publish.via.partition.root': 'true' });
+  await sql('DELETE FROM vacuumed; CREATE TABLE altered (id int)');
+  await shows(/altered are not captured/);
+  const tables = ['altered', 'fresh', 'tree'];
+  const writes = (table: string): string =>
+    `INSERT INTO ${table} VALUES (1), (2); UPDATE ${table} SET id = 1 WHERE id = 1; DELETE FROM ${table} WHERE id = 2`;
+  await sql(`ALTER TABLE altered ADD PRIMARY KEY (id); CREATE TABLE fresh (id int PRIMARY KEY);
+    CREATE TABLE tree (id int PRIMARY KEY) PARTITION BY LIST (id); CREATE TABLE leaf PARTITION OF tree DEFAULT;
+    ${tables.map(writes).join(';')}`);
+  assert.equal(await receives('vacuumed', 'd1'), 'r1 d1');
+  // Snapshots of the new tables would precede this one.
+  await sql('CREATE UNLOGGED TABLE zz (id int PRIMARY KEY); INSERT INTO zz VALUES (1); ALTER TABLE zz SET LOGGED');
+  await receives('zz', 'r1');
+  for (const table of tables) {
+    await sql(`INSERT INTO ${table} VALUES (3)`);
+    assert.equal(await receives(table, 'c3'), 'c1 c2 u1 d2 c3', table);
+  }
+  assert.match(await status(), /"failing_resource_count":0/);
+  await put({ 'publication.event.trigger': 'false' });
+  const triggers = `SELECT FROM pg_event_trigger WHERE evtname ^@ '${name}'`;
+  await wait('removal of the trigger', async () => (await sql(triggers)).length === 0);
+}
+
+async function lockedAtStart({ name, sql, put, shows, receives }: Capture, postgres: Postgres): Promise<void> {
+  await sql('CREATE TABLE items (id int PRIMARY KEY); INSERT INTO items VALUES (1)');
+  const [maintenance, migration] = [await postgres.connect(), await postgres.connect()];
+  await maintenance.query(`BEGIN; LOCK ${name}.items IN SHARE UPDATE EXCLUSIVE MODE`);
+  await migration.query(`BEGIN; CREATE TABLE ${name}.early (id int PRIMARY KEY)`);
+  const release = async (): Promise<void> => {
+    await shows(/not ready: another session has locked \w+.items/);
+    await maintenance.end();
+    await shows(/has an open migration/);
+    assert.deepEqual(await sql(`SELECT FROM pg_replication_slots WHERE slot_name = '${name}'`), []);
+    await migration.query('COMMIT');
+    await migration.end();
+  };
+  await Promise.all([put({}), release()]);
+  await sql('INSERT INTO early VALUES (1); DELETE FROM early; DELETE FROM items');
+  assert.deepEqual([await receives('items', 'd1'), await receives('early', 'd1')], ['r1 d1', 'c1 d1']);
+}
+
+async function administrator({ name, sql, put, shows, status, wait, warnings, receives }: Capture): Promise<void> {
+  await sql(`CREATE ROLE keeper LOGIN REPLICATION PASSWORD 'keeper'; GRANT CREATE ON DATABASE postgres TO keeper;
+    GRANT ALL ON SCHEMA ${name} TO keeper; SET ROLE keeper; CREATE TABLE items (id int PRIMARY KEY)`);
+  const own = { 'database.user': 'keeper', 'database.password': 'keeper', 'publication.autocreate.mode': 'filtered' };
+  await put(own);
+  await shows(/no active event trigger/);
+  assert.doesNotMatch(await status(), /"trace"/);
+  const [warning] = await warnings(own);
+  await sql(`${warning?.message.split('this SQL:')[1]}`);
+  await wait('end of the warning', async () => !(await status()).includes('event trigger'));
+  await sql(`SET ROLE keeper; ALTER TABLE items DROP CONSTRAINT items_pkey; INSERT INTO items VALUES (1);
+    UPDATE items SET id = 1; ALTER TABLE items ADD PRIMARY KEY (id); DELETE FROM items`);
+  assert.equal(await receives('items', 'd1'), 'c1 d1');
+}
+
+async function generatedColumn({ name, sql, put, shows, receives }: Capture): Promise<void> {
+  await sql(`CREATE TABLE items (id int PRIMARY KEY, twice int GENERATED ALWAYS AS (id * 2) STORED);
+    CREATE PUBLICATION ${name} FOR TABLE items`);
+  await put({ 'replica.identity.autoset.values': `${name}.items:FULL` });
+  await sql('INSERT INTO items VALUES (1); DELETE FROM items');
+  await receives('items', 'd1');
+  const refuses = await sql(`SELECT WHERE current_setting('server_version_num')::int >= 180000`);
+  if (refuses.length > 0) await shows(/FULL was not set/);
+}
+
+const CHECKS = [usersPublication, partitions, privileges, administrator, generatedColumn, newTables, lockedAtStart, allTables];
+
 export const connectPublicationsScenario: Scenario = {
   name: 'PostgreSQL publications',
   shows:
@@ -155,9 +241,9 @@ export const connectPublicationsScenario: Scenario = {
     try {
       worker = await startOurConnect(toolbox, { bootstrap, workspace, config: {} });
       for (const version of POSTGRES_VERSIONS) {
-        const postgres = await Postgres.create({}, version);
+        const postgres = await Postgres.create({ autovacuum_naptime: '1' }, version);
         try {
-          for (const check of [usersPublication, partitions, privileges, allTables]) {
+          for (const check of CHECKS) {
             const name = `${check.name.toLowerCase()}${version}`;
             await postgres.query(`CREATE SCHEMA ${name}`);
             await check(capture(postgres, worker, bootstrap, name), postgres);

@@ -30,7 +30,9 @@ withBroker(
     progress.of('t7').succeeded();
     progress.of('t8').skipped(3, 'too large');
     progress.of('t49').failed(new Error('permission denied'));
+    progress.setWarnings?.(['no trigger']);
     await pause(env.timers, 6000);
+    for (const worker of workers) assert.deepEqual((await worker.status('out')).warnings, ['no trigger']);
 
     const statuses = await Promise.all(workers.map((worker) => worker.taskStatus('out', 0)));
     // The worker adds the sink's own topic.

@@ -59,6 +59,9 @@ export const CAPTURE_KEYS = {
   }),
   'publication.name': string('dbz_publication', { doc: 'The publication to read.' }),
   'publication.autocreate.mode': choice('What a new publication has.', 'all_tables', 'filtered', 'disabled'),
+  'publication.event.trigger': bool(true, {
+    doc: 'Installs an event trigger that updates a publication that the connector created, within each migration.',
+  }),
   'publish.via.partition.root': bool(false, { doc: 'A new publication reports partitions as their table.' }),
   'replica.identity.autoset.values': list('', { doc: 'Replica identities to set, as SCHEMA.TABLE:FULL.' }),
   'schema.include.list': patterns('schema.whitelist', 'schemas to capture'),

@@ -14,7 +14,8 @@ import {
 import { Database } from './database.ts';
 import { positionOf } from './position.ts';
 import { readState } from './publication-state.ts';
-import { serverProblems } from './server.ts';
+import { triggerWarnings } from './publication-trigger.ts';
+import { serverOf, serverProblems } from './server.ts';
 import { SlotMonitor } from './slot-monitor.ts';
 import { checkTableOffset, isTablePartition } from './table-states.ts';
 import { readProblems } from './table-status.ts';
@@ -35,7 +36,11 @@ async function databaseProblems(config: CaptureConfig, context: PluginContext): 
     const problems = await serverProblems(sql, config);
     // The catalog queries need a supported version.
     if (problems.some(({ key }) => key === 'database.hostname')) return problems;
-    return [...problems, ...readProblems(await readState(sql, config), config)];
+    const state = await readState(sql, config);
+    const { isSuperuser } = await serverOf(sql, config);
+    for (const message of isSuperuser ? [] : triggerWarnings(state, config, { withSql: true }))
+      problems.push({ key: 'publication.event.trigger', message, isWarning: true });
+    return [...problems, ...readProblems(state, config)];
   } catch (error) {
     if (error instanceof MissingDriverError) return [{ key: 'connector.class', message: error.message }];
     const key = KEYS_BY_STATE.get(sqlState(error) ?? '') ?? 'database.hostname';

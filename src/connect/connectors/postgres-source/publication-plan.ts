@@ -35,10 +35,14 @@ export function wantedTables(state: PublicationState, main: Publication, config:
     memberOf(main, table) !== undefined &&
     !isAdded.has(table.oid) &&
     (main.additions.created === undefined || isSafe(table));
+  // The trigger cannot apply the filters, so with it the publication has every table, as with FOR ALL TABLES.
+  const isForAll = main.additions.created === 'all_tables' && state.trigger?.isEnabled === true;
+  const isWanted = (table: Relation): boolean =>
+    isForAll ? !table.isPartitioned || main.isViaRoot || table.oid in main.tables : capturesTable(config, table);
   const all = new Set<Relation>();
   const inserts = new Set<Relation>();
   for (const table of addsTables(main, config) ? state.relations.values() : []) {
-    if (!table.isLogged || !capturesTable(config, table) || lineage(state, table).some(isUsers)) continue;
+    if (!table.isLogged || !isWanted(table) || lineage(state, table).some(isUsers)) continue;
     if (isSafe(table)) all.add(table);
     else if (!table.isPartitioned) inserts.add(table);
     else if (main.isViaRoot) {

@@ -22,6 +22,8 @@ export interface Relation extends TableName {
   readonly identityColumns: readonly string[];
   /** From version 18, it also refuses them if the identity has a generated column that is not published. */
   readonly hasGeneratedIdentity: boolean;
+  /** From version 18, `attgenerated` of each generated column. */
+  readonly generatedKinds: readonly string[];
   readonly hasRowSecurity: boolean;
   /** Null if the role can read no column. */
   readonly unreadableColumns: readonly string[] | null;
@@ -58,6 +60,8 @@ export interface PublicationState {
   readonly main: Publication | undefined;
   /** Publishes only inserts and truncates, which need no replica identity. */
   readonly inserts: Publication | undefined;
+  /** The event trigger that updates the main publication. */
+  readonly trigger?: { readonly source: string; readonly isEnabled: boolean } | undefined;
 }
 
 // No query here waits for a table lock, as pg_publication_tables and pg_get_expr do.
@@ -72,6 +76,8 @@ const RELATIONS = `
          current_setting('server_version_num')::int >= 180000 AND EXISTS (
            SELECT FROM pg_attribute WHERE attrelid = c.oid AND attgenerated <> '' AND NOT attisdropped
            AND (relreplident = 'f' OR attnum = ANY ((i.indkey::int2[])[0:i.indnkeyatts - 1]))) AS "hasGeneratedIdentity",
+         ARRAY(SELECT attgenerated::text FROM pg_attribute WHERE attrelid = c.oid AND attgenerated <> '' AND NOT attisdropped
+               AND current_setting('server_version_num')::int >= 180000) AS "generatedKinds",
          coalesce(row_security_active(c.oid), false) AS "hasRowSecurity",
          CASE WHEN NOT has_schema_privilege(relnamespace, 'USAGE') THEN NULL
               WHEN has_table_privilege(c.oid, 'SELECT') THEN '{}'
@@ -92,7 +98,7 @@ const MEMBER_DETAILS = `, 'hasRowFilter', prqual IS NOT NULL, 'columns',
 const SCHEMAS = `(SELECT json_object_agg(pnnspid, json_build_object('oid', oid::int8))
   FROM pg_publication_namespace WHERE pnpubid = p.oid)`;
 
-const publicationsQuery = (version: number): string => `
+const publicationsQuery = (version: number, slot: string, names: string): string => `
   SELECT oid, pubname AS name, puballtables AS "isForAllTables", pubviaroot AS "isViaRoot",
          pg_has_role(pubowner, 'USAGE') AS "isOwned", pubupdate OR pubdelete AS "needsIdentity",
          ${version >= 180_000 ? "pubgencols = 's'" : 'false'} AS "hasGeneratedColumns",
@@ -101,40 +107,39 @@ const publicationsQuery = (version: number): string => `
                    FROM pg_publication_rel WHERE prpubid = p.oid), '{}') AS tables,
          coalesce(${version >= 150_000 ? SCHEMAS : 'NULL::json'}, '{}') AS schemas,
          ${version >= 180_000} OR NOT EXISTS (SELECT FROM pg_replication_slots
-           WHERE slot_name = $2 AND age(catalog_xmin) >= age(p.xmin)) AS "isOlderThanSlot"
-  FROM pg_publication p WHERE pubname = ANY ($1)`;
+           WHERE slot_name = ${slot} AND age(catalog_xmin) >= age(p.xmin)) AS "isOlderThanSlot"
+  FROM pg_publication p WHERE pubname IN (${names})`;
 
 export const mainName = (config: CaptureConfig): string => config.publicationName.toLowerCase();
 
 /** A name has at most 63 characters. Of a longer one, the middle is omitted. */
-export function insertsName(config: CaptureConfig): string {
-  const name = `${mainName(config)}_inserts`;
+export function derivedName(config: CaptureConfig, suffix: string): string {
+  const name = `${mainName(config)}_${suffix}`;
   return name.length <= 63 ? name : `${name.slice(0, 28)}${name.slice(-35)}`;
 }
 
-export async function readPublications(
-  client: PostgresClient,
-  config: CaptureConfig,
-): Promise<Omit<PublicationState, 'relations'>> {
+export const insertsName = (config: CaptureConfig): string => derivedName(config, 'inserts');
+export const triggerName = (config: CaptureConfig): string => derivedName(config, 'after_ddl');
+
+/** Reads in one snapshot, because a migration changes tables and publications together. */
+export async function readState(client: PostgresClient, config: CaptureConfig): Promise<PublicationState> {
   const [server] = await select<{ server_version_num: string }>(client, 'SHOW server_version_num');
+  const literal = (text: string): string => client.escapeLiteral(text);
   const names = [mainName(config), insertsName(config)];
-  const query = publicationsQuery(Number(server?.server_version_num));
-  const rows = await select<Omit<Publication, 'additions'>>(client, query, names, config.slotName);
-  const [main, inserts] = names.map((name) => {
-    const row = rows.find((each) => each.name === name);
+  const results = await client.query(`SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; ${RELATIONS};
+    ${publicationsQuery(Number(server?.server_version_num), literal(config.slotName), names.map(literal).join())};
+    SELECT prosrc AS source, evtenabled IN ('O', 'A') AS "isEnabled" FROM pg_event_trigger
+    JOIN pg_proc p ON p.oid = evtfoid WHERE evtname = ${literal(triggerName(config))}`);
+  const [, relations = [], publications = [], [trigger] = []] = [results].flat().map(({ rows }) => rows);
+  const [main, inserts] = names.map((name): Publication | undefined => {
+    const row = publications.find((each: Publication) => each.name === name);
     return row && { ...row, additions: additionsOf(row.comment) };
   });
-  return { main, inserts };
-}
-
-export async function readState(client: PostgresClient, config: CaptureConfig): Promise<PublicationState> {
-  const publications = await readPublications(client, config);
-  const relations = await select<Relation>(client, RELATIONS);
-  return { ...publications, relations: new Map(relations.map((relation) => [relation.oid, relation])) };
+  return { main, inserts, trigger, relations: new Map(relations.map((each: Relation) => [each.oid, each])) };
 }
 
 /** The publication of inserts, if it belongs to the main publication. */
-export function insertsOf({ main, inserts }: Omit<PublicationState, 'relations'>): Publication | undefined {
+export function insertsOf({ main, inserts }: PublicationState): Publication | undefined {
   if (main === undefined || inserts?.additions.created !== 'inserts') return undefined;
   // One for all tables would override the tables, row filters and column lists of a user's publication.
   return inserts.isForAllTables && main.additions.created !== 'all_tables' ? undefined : inserts;
@@ -142,7 +147,7 @@ export function insertsOf({ main, inserts }: Omit<PublicationState, 'relations'>
 
 /** The publications that the stream names. Before version 18, pgoutput fails on changes that are older than one of them. */
 export function streamedPublications(
-  state: Omit<PublicationState, 'relations'>,
+  state: PublicationState,
   config: CaptureConfig,
 ): Publication[] {
   const inserts = insertsOf(state);
@@ -165,8 +170,13 @@ export function memberOf(publication: Publication, table: Relation): Member | un
   return publication.schemas[table.namespace] ?? publication.tables[table.oid];
 }
 
+/** FULL includes all generated columns. Only stored ones can be published. */
+export const allowsFullIdentity = (publication: Publication | undefined, table: Relation): boolean =>
+  table.generatedKinds.every((kind) => kind === 's' && publication?.hasGeneratedColumns);
+
 /** Whether updates and deletes of the table itself work while the publication has it. */
 export function staysWritable(publication: Publication, table: Relation): boolean {
   if (!publication.needsIdentity) return true;
+  if (table.identityKind === 'f') return allowsFullIdentity(publication, table);
   return table.hasIdentity && (!table.hasGeneratedIdentity || publication.hasGeneratedColumns);
 }

@@ -3,20 +3,23 @@ import type { SourceContext } from '../../core/connector.ts';
 import { RetriableError } from '../../core/errors.ts';
 import { causeOf, isTransient, quoteIdentifier, sqlState } from '../postgres/connection.ts';
 import { type CaptureConfig, capturesTable, qualified } from './config.ts';
-import { quoteTable, SHORT_LOCK_TIMEOUT } from './database.ts';
+import { quoteTable, SHORT_LOCK_TIMEOUT, select } from './database.ts';
 import { type Additions, commentWith } from './publication-comment.ts';
 import { addsTables, planTables, type TablePlan, wantedTables } from './publication-plan.ts';
 import {
+  allowsFullIdentity,
   insertsName,
   insertsOf,
+  lineage,
   mainName,
   type Publication,
   type PublicationState,
   type Relation,
-  readPublications,
   readState,
   streamedPublications,
+  triggerName,
 } from './publication-state.ts';
+import { createTrigger, dropTrigger, triggerSource, triggerWarnings, wantsTrigger } from './publication-trigger.ts';
 import { identityRules } from './replica-identity.ts';
 import { tableProblems } from './table-status.ts';
 
@@ -24,6 +27,21 @@ import { tableProblems } from './table-status.ts';
 const TABLES_PER_STATEMENT = 100;
 /** Another connector has created or altered the publication first. */
 const CONFLICT = /^(?:42710|23505|40001)$/;
+
+/** A running task shares its connection with the stream. */
+const MAX_VACUUM_WAIT_MS = 3000;
+
+/** Autovacuum, which has no user, yields to a session that has waited for `deadlock_timeout`, unless it prevents a wraparound. */
+const VACUUM_WAIT = `
+  SELECT (SELECT setting::int + 1000 FROM pg_settings WHERE name = 'deadlock_timeout') AS ms
+  FROM pg_locks JOIN pg_stat_activity USING (pid) JOIN pg_class c ON c.oid = relation
+  WHERE relation = $1 AND granted AND datname = current_database() AND usesysid IS NULL AND query NOT LIKE '%wraparound)'
+    AND age(relfrozenxid) < current_setting('autovacuum_freeze_max_age')::int`;
+
+/** The trigger has not seen the tables that these transactions are creating. */
+const EARLIER_MIGRATIONS = `
+  SELECT pid FROM pg_locks JOIN pg_stat_activity USING (pid) JOIN pg_event_trigger e ON evtname = $1
+  WHERE mode = 'AccessExclusiveLock' AND datname = current_database() AND age(backend_xid) > age(e.xmin) AND age(e.xmin) > 0 LIMIT 1`;
 
 /** The key of the connector's tables in a publication's comment. With `initial_only`, `slot.name` may be that of another connector. */
 const claimantOf = (config: CaptureConfig): string =>
@@ -35,8 +53,11 @@ export class PublicationUpdate {
   readonly failures = new Map<number, string>();
   /** Whether a lock or another connector was in the way, so that the next attempt may do more. */
   isIncomplete = false;
+  /** What keeps a selected table out of the publication for now. */
+  obstacle: string | undefined;
   /** Whether the slot may now read a publication that a running stream has not named. */
   isStreamOutdated = false;
+  private isStarting = false;
   private readonly client: PostgresClient;
   private readonly config: CaptureConfig;
   private readonly context: SourceContext;
@@ -51,7 +72,8 @@ export class PublicationUpdate {
   async run({ isStarting = false } = {}): Promise<PublicationState> {
     const { client, config } = this;
     let state = await readState(client, config);
-    const steps = [this.setIdentities, this.create, this.setViaRoot, this.admitSlot, this.alterTables];
+    this.isStarting = isStarting;
+    const steps = [this.setIdentities, this.create, this.setViaRoot, this.admitSlot, this.setTrigger, this.alterTables];
     for (const step of steps) {
       if (state.main === undefined && !isStarting) break;
       try {
@@ -59,10 +81,16 @@ export class PublicationUpdate {
       } catch (error) {
         if (!CONFLICT.test(sqlState(error) ?? '') && sqlState(error) !== '55P03') throw error;
         this.isIncomplete = true;
+        this.obstacle = 'another session is changing it';
       }
       state = await readState(client, config);
     }
     return state;
+  }
+
+  report(state: PublicationState): void {
+    this.context.progress.setProblems(tableProblems(state, this.failures, this.config));
+    this.context.progress.setWarnings?.(triggerWarnings(state, this.config));
   }
 
   private async setIdentities({ relations, main }: PublicationState): Promise<boolean> {
@@ -72,14 +100,17 @@ export class PublicationUpdate {
       const rule = rules.find(({ tables }) => tables.test(qualified(table)));
       if (rule === undefined || !capturesTable(this.config, table)) continue;
       if (rule.kind === table.identityKind && (rule.index ?? null) === table.identityIndex) continue;
-      if (rule.kind === 'f' && main?.needsIdentity && main.tables[table.oid]?.columns) {
-        const reason = `REPLICA IDENTITY FULL was not set, because updates and deletes would fail with the column list in the publication ${main.name}.`;
+      const hasColumnList = main?.needsIdentity && main.tables[table.oid]?.columns;
+      if (rule.kind === 'f' && (hasColumnList || !allowsFullIdentity(main, table))) {
+        const cause = hasColumnList ? 'its column list in' : 'a generated column that is not in';
+        const reason = `REPLICA IDENTITY FULL was not set for ${qualified(table)}, because updates and deletes would fail with ${cause} the publication ${mainName(this.config)}. Omit the table from replica.identity.autoset.values.`;
         this.failures.set(table.oid, reason);
         continue;
       }
       const identity = `${rule.keyword} ${rule.index === undefined ? '' : quoteIdentifier(rule.index)}`;
       const sql = `ALTER TABLE ONLY ${quoteTable(table)} REPLICA IDENTITY ${identity}`;
-      await this.client.query(`${SHORT_LOCK_TIMEOUT}; ${sql}`).catch((error) => this.fail(table, sql, error));
+      const alter = (): Promise<unknown> => this.client.query(`${SHORT_LOCK_TIMEOUT}; ${sql}`);
+      await this.despiteVacuum(table, alter).catch((error) => this.fail(table, sql, error));
       isChanged = true;
     }
     return isChanged;
@@ -161,6 +192,33 @@ export class PublicationUpdate {
     return true;
   }
 
+  /** Precedes `alterTables`, so that each table is added by one of the two. */
+  private async setTrigger(state: PublicationState): Promise<boolean> {
+    const { client, config, context } = this;
+    const isWanted = wantsTrigger(state, config);
+    const isUnwanted = !config.publicationEventTrigger && state.trigger !== undefined;
+    if (!this.isStarting || !(isWanted || isUnwanted)) return false;
+    const subject = `The event trigger ${triggerName(config)}`;
+    try {
+      if (isUnwanted) {
+        await client.query(`${SHORT_LOCK_TIMEOUT}; ${dropTrigger(config)}`);
+        context.log.info(`${subject} was dropped`);
+      } else if (state.trigger?.source !== triggerSource(config)) {
+        await client.query(`${SHORT_LOCK_TIMEOUT}; ${createTrigger(config)}`);
+        context.log.info(`${subject} now updates the publication. publication.event.trigger=false removes it`);
+      }
+    } catch (error) {
+      const code = sqlState(error);
+      // A standby is read-only. Capture works without the trigger, and the status has a warning.
+      if (code === undefined || CONFLICT.test(code) || (isTransient(error) && code !== '25006'))
+        throw new RetriableError(`${subject} is not ready: ${causeOf(error)}`);
+      context.log.warn(`${subject} could not be ${isWanted ? 'created' : 'dropped'}: ${causeOf(error)}`);
+    }
+    const [open] = await select<{ pid: number }>(client, EARLIER_MIGRATIONS, triggerName(config));
+    if (open !== undefined) this.obstacle = `server process ${open.pid} has an open migration`;
+    return true;
+  }
+
   /** A table that moves between the publications is always in one of them, so that no insert is missed. */
   private async alterTables(state: PublicationState): Promise<boolean> {
     const { main } = state;
@@ -169,18 +227,18 @@ export class PublicationUpdate {
     const wanted = wantedTables(state, main, this.config);
     const mainPlan = planTables(state, main, claimant, wanted.main, wanted.isSafe);
     const inserts = insertsOf(state);
-    if (inserts === undefined || inserts.isForAllTables) return (await this.apply(main, mainPlan)) !== main;
+    if (inserts === undefined || inserts.isForAllTables) return (await this.apply(state, main, mainPlan)) !== main;
     const plan = planTables(state, inserts, claimant, wanted.inserts, () => true);
     const held = [...plan.keep, ...plan.drop.map(({ oid }) => oid)];
-    const extended = await this.apply(inserts, { ...plan, drop: [], keep: held });
-    const isChanged = (await this.apply(main, mainPlan)) !== main;
+    const extended = await this.apply(state, inserts, { ...plan, drop: [], keep: held });
+    const isChanged = (await this.apply(state, main, mainPlan)) !== main;
     const drop = plan.drop.filter(({ oid }) => !this.failures.has(oid));
     const keep = extended.additions.tables[claimant] ?? [];
-    return (await this.apply(extended, { add: [], drop, keep })) !== inserts || isChanged;
+    return (await this.apply(state, extended, { add: [], drop, keep })) !== inserts || isChanged;
   }
 
   /** Returns the same object if there was nothing to do. */
-  private async apply(publication: Publication, { add, drop, keep }: TablePlan): Promise<Publication> {
+  private async apply(state: PublicationState, publication: Publication, { add, drop, keep }: TablePlan): Promise<Publication> {
     const claimant = claimantOf(this.config);
     let current = publication;
     const alter = async (action: 'ADD' | 'DROP', tables: readonly Relation[]): Promise<void> => {
@@ -189,17 +247,22 @@ export class PublicationUpdate {
       if (tables.length <= TABLES_PER_STATEMENT) {
         const names = tables.map((table) => `ONLY ${quoteTable(table)}`).join(', ');
         const sql = `ALTER PUBLICATION ${quoteIdentifier(current.name)} ${action} TABLE ${names}`;
+        const commit = (): Promise<Publication> =>
+          this.commit(current, claimed(current.additions, claimant, action, tables), sql);
+        // Nothing waits for a table that is added without being selected, and the status does not name it.
+        const isNeeded =
+          tables.length === 1 && (action === 'DROP' || lineage(state, first).some((each) => capturesTable(this.config, each)));
         try {
-          if (!current.isOwned || (action === 'ADD' && tables.some((table) => !table.isOwned))) {
-            if (tables.length === 1)
-              this.failures.set(first.oid, `As the owner of the table and the publication, run: ${sql}`);
-          } else {
-            current = await this.commit(current, claimed(current.additions, claimant, action, tables), sql);
+          if (current.isOwned && (action === 'DROP' || tables.every((table) => table.isOwned))) {
+            current = await (isNeeded ? this.despiteVacuum(first, commit) : commit());
             this.context.log.info(sql);
             return;
           }
+          if (isNeeded) this.failures.set(first.oid, `As the owner of the table and the publication, run: ${sql}`);
         } catch (error) {
-          if (tables.length === 1 || CONFLICT.test(sqlState(error) ?? '')) this.fail(first, sql, error);
+          if (isNeeded || CONFLICT.test(sqlState(error) ?? '')) this.fail(first, sql, error);
+          if (isNeeded && action === 'ADD' && sqlState(error) === '55P03')
+            this.obstacle = `another session has locked ${qualified(first)}`;
         }
         if (tables.length === 1) return;
       }
@@ -222,17 +285,32 @@ export class PublicationUpdate {
     });
   }
 
-  /** Runs `sql` and stores `additions` in one transaction, unless another connector has changed the comment. */
+  /** The long wait is for a lock that does not block reads or writes, and holds no other lock. */
+  private async despiteVacuum<T>(table: Relation, statement: () => Promise<T>): Promise<T> {
+    try {
+      return await statement();
+    } catch (error) {
+      if (sqlState(error) !== '55P03') throw error;
+      const [wait] = await select<{ ms: number }>(this.client, VACUUM_WAIT, table.oid);
+      if (wait === undefined || (wait.ms > MAX_VACUUM_WAIT_MS && !this.isStarting)) throw error;
+      await this.client.query(
+        `SET LOCAL lock_timeout = ${wait.ms}; LOCK ONLY ${quoteTable(table)} IN SHARE UPDATE EXCLUSIVE MODE`,
+      );
+      return statement();
+    }
+  }
+
+  /** Runs `sql` and stores `additions` in one transaction, unless the trigger or another connector is first. */
   private async commit(publication: Publication, additions: Additions, sql = ''): Promise<Publication> {
     const { client } = this;
     const { oid, name } = publication;
     const comment = commentWith(publication.comment, additions);
     const guard = `BEGIN
+      IF NOT pg_try_advisory_xact_lock('pg_publication'::regclass::int, ${oid | 0}) THEN RAISE serialization_failure; END IF;
       IF coalesce(obj_description(${oid}, 'pg_publication'), '') <> ${client.escapeLiteral(publication.comment ?? '')}
       THEN RAISE serialization_failure; END IF; END`;
     await client.query(
-      `SET TRANSACTION ISOLATION LEVEL READ COMMITTED; ${SHORT_LOCK_TIMEOUT};
-       SELECT pg_advisory_xact_lock('pg_publication'::regclass::int, ${oid | 0}); DO ${client.escapeLiteral(guard)};
+      `SET TRANSACTION ISOLATION LEVEL READ COMMITTED; ${SHORT_LOCK_TIMEOUT}; DO ${client.escapeLiteral(guard)};
        ${sql}; COMMENT ON PUBLICATION ${quoteIdentifier(name)} IS ${client.escapeLiteral(comment)}`,
     );
     return { ...publication, comment, additions };
@@ -264,22 +342,22 @@ function claimed(
   };
 }
 
-/** Updates the publications before the slot is created or read. */
+/** Updates the publications before the slot is created or read. A new slot needs them complete. */
 export async function preparePublication(
   client: PostgresClient,
   config: CaptureConfig,
   context: SourceContext,
+  hasSlot: boolean,
 ): Promise<void> {
   const update = new PublicationUpdate(client, config, context);
   const state = await update.run({ isStarting: true });
-  context.progress.setProblems(tableProblems(state, update.failures, config));
+  update.report(state);
   const inserts = insertsOf(state);
   const isUnread =
     inserts?.isOwned && inserts.isOlderThanSlot && !inserts.additions.readers.includes(config.slotName);
-  // Without a stream, there is no later check.
-  if (state.main === undefined || isUnread || (update.isIncomplete && config.snapshotMode === 'initial_only'))
+  if (state.main === undefined || isUnread || (update.obstacle !== undefined && !hasSlot))
     throw new RetriableError(
-      `The publication ${mainName(config)} is not ready: another session holds a lock.`,
+      `The publication ${mainName(config)} is not ready: ${update.obstacle ?? 'another session holds a lock'}.`,
     );
   if (config.publishViaPartitionRoot && !state.main.isViaRoot) {
     context.log.warn(
@@ -290,6 +368,6 @@ export async function preparePublication(
 
 /** The value of pgoutput's option `publication_names`. */
 export async function publicationNames(client: PostgresClient, config: CaptureConfig): Promise<string> {
-  const [, inserts] = streamedPublications(await readPublications(client, config), config);
+  const [, inserts] = streamedPublications(await readState(client, config), config);
   return [mainName(config), inserts?.name ?? []].flat().join(',');
 }

@@ -8,17 +8,17 @@ import type { CaptureConfig } from './config.ts';
 import { SHORT_LOCK_TIMEOUT, select } from './database.ts';
 import { PublicationUpdate } from './publication.ts';
 import type { PublicationState } from './publication-state.ts';
-import { tableProblems } from './table-status.ts';
 
 const SILENCE_TIMEOUT_MS = 30_000;
-/** About as long as a table that loses its key stays unwritable, and a new table's updates are not published. */
+/** Without the event trigger, about as long as a table that loses its key stays unwritable, and a new table's updates are not published. */
 const CATALOG_INTERVAL_MS = 250;
 
-/** Changes with each migration that can concern the publications. */
+/** Changes with each migration that can concern the publications or the captured values. */
 const CATALOG_VERSION = `
   SELECT count(*) || ' ' || sum(xmin::text::int8) AS version FROM (
     SELECT xmin FROM pg_class WHERE oid >= 16384 AND relpersistence <> 't' AND relkind IN ('r', 'p', 'i', 'I')
-    UNION ALL SELECT xmin FROM pg_publication UNION ALL SELECT xmin FROM pg_publication_rel) AS entries`;
+    UNION ALL SELECT xmin FROM pg_publication UNION ALL SELECT xmin FROM pg_publication_rel
+    UNION ALL SELECT xmin FROM pg_enum) AS entries`;
 
 interface Listener {
   onFailure(error: unknown): void;
@@ -102,7 +102,7 @@ export class ServerCheck {
     const update = new PublicationUpdate(sql, config, context);
     const state = await update.run();
     if (this.isClosed) return;
-    context.progress.setProblems(tableProblems(state, update.failures, config));
+    update.report(state);
     if (update.isStreamOutdated)
       throw new RetriableError('The stream starts again to read the publication of inserts too.');
     if (update.isIncomplete) this.isDue = true;

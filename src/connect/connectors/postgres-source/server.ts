@@ -23,7 +23,7 @@ const SERVER = `
          (SELECT to_jsonb(p) FROM pg_publication p WHERE pubname = $1) AS publication
   FROM pg_roles WHERE rolname = current_user`;
 
-async function serverOf(client: PostgresClient, config: CaptureConfig): Promise<Server> {
+export async function serverOf(client: PostgresClient, config: CaptureConfig): Promise<Server> {
   const [server] = await select<Server>(client, SERVER, config.publicationName.toLowerCase());
   if (server === undefined) throw new Error(`The role ${config.databaseUser} has been dropped.`);
   return server;

@@ -131,7 +131,7 @@ export class CaptureTask implements SourceTask {
     const covered = this.position === undefined || states.isStored ? [] : await publishedTables(sql, config);
     const coveredOids = new Set(covered.map(({ oid }) => oid));
     // pgoutput fails on changes from before the publication, so it must be older than the slot.
-    await preparePublication(sql, config, this.context);
+    await preparePublication(sql, config, this.context, hasSlot);
     this.catalog = new Catalog(sql);
     const captured = await this.capturedTables(sql);
     await this.catalog.load(captured, config);

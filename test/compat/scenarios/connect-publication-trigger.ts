@@ -1,0 +1,129 @@
+import assert from 'node:assert/strict';
+import { postgresSource } from '../../../src/connect/connectors/postgres-source/connector.ts';
+import { openSourceTest } from '../../../src/connect/testing/test-connector.ts';
+import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
+import { POSTGRES_VERSIONS, Postgres } from '../../../tools/peers/postgres.ts';
+import { captureSettings } from '../connect/capture-rig.ts';
+import type { Scenario } from '../scenario.ts';
+
+const env = createNodeEnv({ logLevel: 'silent' });
+const keyed = (name: string): string => `CREATE TABLE ${name} (id int PRIMARY KEY);`;
+const TREE = 'CREATE TABLE p (id int PRIMARY KEY) PARTITION BY LIST (id); CREATE TABLE t PARTITION OF p FOR VALUES IN (1);';
+const INDEXED = 'CREATE TABLE t (id int NOT NULL); CREATE UNIQUE INDEX i ON t (id); ALTER TABLE t REPLICA IDENTITY USING INDEX i;';
+
+/** A migration that leaves `t` writable, the tables of the publication afterwards, and those with publish.via.partition.root. */
+const MIGRATIONS: readonly (readonly [string, string, string?])[] = [
+  [keyed('t'), 't'],
+  ['CREATE TABLE t (id int)', ''],
+  ['CREATE TABLE t (id int PRIMARY KEY DEFERRABLE)', ''],
+  ['CREATE TEMP TABLE t (id int PRIMARY KEY)', ''],
+  ['CREATE UNLOGGED TABLE t (id int PRIMARY KEY)', ''],
+  ['CREATE TABLE t AS SELECT 1 AS id; ALTER TABLE t REPLICA IDENTITY FULL', 't'],
+  [`${keyed('t')} ALTER TABLE t DROP CONSTRAINT t_pkey`, ''],
+  [`${keyed('t')} ALTER TABLE t DROP id`, ''],
+  [`${keyed('t')} ALTER TABLE t REPLICA IDENTITY NOTHING`, ''],
+  [`${keyed('t')} CREATE TABLE child () INHERITS (t)`, 't'],
+  [INDEXED, 't'],
+  [`${INDEXED} DROP INDEX i`, ''],
+  ['CREATE DOMAIN d int; CREATE TABLE t (id d PRIMARY KEY); DROP DOMAIN d CASCADE', ''],
+  [`${keyed('t')} ${keyed('u')} alter table if exists only public.T set unlogged`, 'u'],
+  [`${keyed('t')} ${keyed('"a ""b"')} ALTER TABLE "a ""b" ADD n int, SET UNLOGGED`, 't'],
+  [`${keyed('t')} DO $$ BEGIN EXECUTE format('ALTER TABLE public.%I SET UNLOGGED', 't'); END $$`, ''],
+  [`${keyed('t')} ALTER TABLE t SET UNLOGGED; ALTER TABLE t SET LOGGED; ALTER TABLE t ADD n int`, 't'],
+  [`CREATE TEMP TABLE pg_publication (); CREATE TEMP TABLE pg_locks (); ${keyed('t')}`, 't'],
+  [`RESET ROLE; SET session_replication_role = replica; ${keyed('t')}`, 't'],
+  [`RESET ROLE; SET search_path = s; CREATE SCHEMA s ${keyed('t')}`, 't'],
+  [TREE, 't', 'p'],
+  [`${TREE} ALTER TABLE p DETACH PARTITION t`, 't', 'p,t'],
+  [`${TREE} ALTER TABLE p DROP CONSTRAINT p_pkey`, ''],
+  [`${TREE} CREATE TABLE u (id int NOT NULL); ALTER TABLE p ATTACH PARTITION u DEFAULT`, 't,u', 'p'],
+  [`${TREE} CREATE TABLE u PARTITION OF p DEFAULT; ALTER TABLE t REPLICA IDENTITY NOTHING`, 'u'],
+];
+
+/** A session of a role that may not change publications. */
+async function application(postgres: Postgres) {
+  const client = await postgres.connect();
+  const warnings: unknown[] = [];
+  client.on('notice', ({ severity, message }) => severity === 'WARNING' && warnings.push(message));
+  await client.query('SET ROLE application');
+  const tablesOf = async (publication: string): Promise<string> => {
+    const { rows } = await client.query(`SELECT prrelid::regclass::text AS name FROM pg_publication_rel
+      JOIN pg_catalog.pg_publication p ON p.oid = prpubid WHERE pubname = '${publication}' ORDER BY 1`);
+    return rows.map(({ name }) => name).join();
+  };
+  return { sql: (text: string) => client.query(text), warnings, tablesOf, [Symbol.asyncDispose]: () => client.end() };
+}
+
+async function followsMigrations(postgres: Postgres, version: number): Promise<void> {
+  await using app = await application(postgres);
+  const generated = `${keyed('t')} ALTER TABLE t REPLICA IDENTITY FULL, ADD n int GENERATED ALWAYS AS (id) STORED`;
+  const migrations: typeof MIGRATIONS = [...MIGRATIONS, [generated, version < 18 ? 't' : '']];
+  for (const [migration, leaves, roots = leaves] of migrations) {
+    await assert.doesNotReject(app.sql(`BEGIN; ${migration}; DELETE FROM t`), migration);
+    assert.deepEqual(
+      [migration, await app.tablesOf('leaves'), await app.tablesOf('roots'), app.warnings],
+      [migration, leaves, roots, []],
+    );
+    assert.deepEqual((await app.sql('SHOW lock_timeout')).rows, [{ lock_timeout: '0' }]);
+    await app.sql('ROLLBACK');
+  }
+}
+
+async function allowsConcurrentMigrations(postgres: Postgres): Promise<void> {
+  await using first = await application(postgres);
+  await using second = await application(postgres);
+  const names = Array.from({ length: 20 }, (_, n) => `t${n}`);
+  const waiting = [...names];
+  await Promise.all(
+    [first, second].map(async ({ sql }) => {
+      for (let name = waiting.pop(); name !== undefined; name = waiting.pop()) await sql(keyed(name));
+    }),
+  );
+  assert.equal(await first.tablesOf('leaves'), names.toSorted().join());
+  await first.sql(`BEGIN; ${keyed('slow')}`);
+  await second.sql(`BEGIN; SET LOCAL statement_timeout = '1s'; ${keyed('hurried')} COMMIT`);
+  assert.match(`${second.warnings}`, /another transaction is changing the publication/);
+  // Each transaction now needs a lock of the other.
+  await second.sql('BEGIN; LOCK t0');
+  await Promise.all([first.sql('DELETE FROM t0; COMMIT'), second.sql(`${keyed('opposed')} COMMIT`)]);
+}
+
+async function isHarmless(postgres: Postgres): Promise<void> {
+  await using app = await application(postgres);
+  await postgres.query(`CREATE FUNCTION refuse() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'frozen'; END $$;
+    CREATE EVENT TRIGGER refuse ON ddl_command_start WHEN TAG IN ('ALTER PUBLICATION') EXECUTE FUNCTION refuse()`);
+  await app.sql(keyed('refused'));
+  assert.match(`${app.warnings.splice(0)}`, /was not updated for public.refused: frozen/);
+  await postgres.query('DROP FUNCTION refuse CASCADE; DROP PUBLICATION leaves, roots, roots_inserts; CREATE PUBLICATION leaves');
+  await app.sql(keyed('afterwards'));
+  assert.deepEqual([await app.tablesOf('leaves'), app.warnings], ['', []]);
+}
+
+export const connectPublicationTriggerScenario: Scenario = {
+  name: 'PostgreSQL event trigger',
+  shows: 'without a running connector, the publication follows each migration, and no migration or write fails',
+  fullOnly: true,
+  async run() {
+    for (const version of POSTGRES_VERSIONS) {
+      const postgres = await Postgres.create({}, version);
+      try {
+        await postgres.query('CREATE ROLE application; GRANT ALL ON SCHEMA public TO application');
+        for (const name of ['leaves', 'roots']) {
+          const settings = captureSettings(postgres, {
+            'topic.prefix': name,
+            'slot.name': name,
+            'publication.name': name,
+            'publish.via.partition.root': `${name === 'roots'}`,
+          });
+          await (await openSourceTest(env, postgresSource, settings)).close();
+        }
+        await followsMigrations(postgres, version);
+        await allowsConcurrentMigrations(postgres);
+        await isHarmless(postgres);
+      } finally {
+        await postgres.remove();
+      }
+    }
+    return `${MIGRATIONS.length + 1} migrations on PostgreSQL ${POSTGRES_VERSIONS.join(' and ')}`;
+  },
+};
