@@ -44,9 +44,11 @@ type Describe = (relation: Pgoutput.MessageRelation) => Promise<TableDescription
 interface Reports {
   readonly errors: TableErrors;
   /** Called for each change that is dropped because its whole table cannot be captured. The table then needs a new snapshot. */
-  onTableStopped?(oid: number): void;
+  onTableStopped?(name: string, oid: number): void;
   /** Called for each change of a captured table. Returns the snapshot events that must precede it. */
   beforeChange?(change: StreamedChange, isEmitted: boolean, commitLsn: bigint): SourceRecord[];
+  /** Called for each change that was not captured before, even if it has no events. Returns the events to send. */
+  afterChange?(change: StreamedChange, events: SourceRecord[]): SourceRecord[];
 }
 
 const OPERATIONS = { insert: 'c', update: 'u', delete: 'd', truncate: 't' };
@@ -68,6 +70,8 @@ export class Changes {
   /** The tables with events in the current batch. */
   private readonly succeeded = new Set<TableName>();
   private assignedKeys: AssignedKeys | undefined;
+  /** The relation that was described since the last change. A partition's description follows that of its table. */
+  private describedOid: number | undefined;
   private readonly server: Position['server'];
   /** All transactions that committed before this LSN have been read. */
   commitLsn: bigint;
@@ -117,13 +121,9 @@ export class Changes {
         case 'delete':
         case 'truncate': {
           const origin = this.next(lsn, nowMs);
-          const isSkipped = this.config.skippedOperations.includes(OPERATIONS[message.tag]);
-          // Changes from before a restart have assigned keys too.
-          const isReused = this.trackKey(message);
-          for (const event of this.precedingEvents(message, !isSkipped)) events.push(event);
-          if (origin === undefined || isSkipped) break;
-          const records = this.eventsOf(message, origin);
-          events.push(...(isReused ? records.map(withReusedKey) : records));
+          for (const relation of message.tag === 'truncate' ? message.relations : [message.relation])
+            for (const event of this.eventsOf(relation, message, origin)) events.push(event);
+          this.describedOid = undefined;
         }
       }
     }
@@ -134,6 +134,7 @@ export class Changes {
 
   private async define(relation: Pgoutput.MessageRelation): Promise<void> {
     const oid = relation.relationOid;
+    this.describedOid = oid >>> 0;
     this.tables.delete(oid);
     this.stopped.delete(oid);
     if (!capturesTable(this.config, relation)) return;
@@ -186,23 +187,29 @@ export class Changes {
     return this.assignedKeys.track(oid, table.key, old, change.tag === 'delete' ? null : change.new);
   }
 
-  private precedingEvents(change: Change, isEmitted: boolean): SourceRecord[] {
+  /** Without an origin, the change was captured before a restart. It still assigns keys, and orders snapshot rows. */
+  private eventsOf(relation: Pgoutput.MessageRelation, change: Change, origin: Origin | undefined): SourceRecord[] {
+    const { reports } = this;
     const operation = change.tag;
-    const txId = this.transaction?.txId ?? 0;
-    const old = operation === 'update' || operation === 'delete' ? (change.old ?? change.key) : null;
-    const row = operation === 'update' || operation === 'insert' ? change.new : null;
-    return (operation === 'truncate' ? change.relations : [change.relation]).flatMap(({ relationOid }) => {
-      const table = this.tables.get(relationOid)?.table;
-      if (table === undefined) return [];
-      const streamed = { oid: relationOid >>> 0, table, txId, operation, old, row };
-      return this.reports.beforeChange?.(streamed, isEmitted, this.commitLsn) ?? [];
-    });
-  }
-
-  private eventsOf(change: Change, origin: Origin): SourceRecord[] {
-    if (change.tag === 'truncate')
-      return change.relations.flatMap((relation) => this.eventsIn(relation, change, origin));
-    return this.eventsIn(change.relation, change, origin);
+    const isEmitted = !this.config.skippedOperations.includes(OPERATIONS[operation]);
+    const table = this.tables.get(relation.relationOid)?.table;
+    if (table === undefined) return origin && isEmitted ? this.eventsIn(relation, change, origin) : [];
+    const oid = relation.relationOid >>> 0;
+    const streamed: StreamedChange = {
+      oid,
+      table,
+      txId: this.transaction?.txId ?? 0,
+      operation,
+      old: operation === 'update' || operation === 'delete' ? (change.old ?? change.key) : null,
+      row: operation === 'update' || operation === 'insert' ? change.new : null,
+      isKeyReused: this.trackKey(change),
+      partitionOid: this.describedOid === oid ? undefined : this.describedOid,
+    };
+    const preceding = reports.beforeChange?.(streamed, isEmitted, this.commitLsn) ?? [];
+    if (origin === undefined) return preceding;
+    const converted = isEmitted ? this.eventsIn(relation, change, origin) : [];
+    const events = streamed.isKeyReused ? converted.map(withReusedKey) : converted;
+    return preceding.concat(reports.afterChange?.(streamed, events) ?? events);
   }
 
   private eventsIn(relation: Pgoutput.MessageRelation, change: Change, origin: Origin): SourceRecord[] {
@@ -220,7 +227,7 @@ export class Changes {
       if (qualified(each) === qualified(relation)) this.succeeded.delete(each);
     errors.stop(relation, error);
     errors.skip(relation, error);
-    this.reports.onTableStopped?.(relation.relationOid >>> 0);
+    this.reports.onTableStopped?.(qualified(relation), relation.relationOid >>> 0);
     return [];
   }
 }

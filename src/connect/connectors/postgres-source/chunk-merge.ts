@@ -38,6 +38,12 @@ export interface ChunkRow {
   readonly xmin: number;
 }
 
+export interface MergedRow {
+  readonly values: TextRow;
+  /** Set if the stream has sent the row's insert. With `stale`, the topic lacks its current values. */
+  readonly streamed?: 'current' | 'stale' | undefined;
+}
+
 export interface MergedChunk {
   readonly oid: number;
   readonly table: TableDescription;
@@ -55,10 +61,15 @@ export interface StreamedChange {
   readonly operation: 'insert' | 'update' | 'delete' | 'truncate';
   readonly old: TextRow | null;
   readonly row: TextRow | null;
+  /** It removes a deferrable key that another row may have. */
+  readonly isKeyReused?: boolean;
+  /** Set for the first change of each partition whose changes are published under the table's name. */
+  readonly partitionOid?: number | undefined;
 }
 
 /** The inserts of one table that were streamed, by the rows' identity. */
 interface Inserts {
+  /** The table's name and the columns of the identity. */
   readonly columns: string;
   readonly rows: Map<string, Insert>;
   bytes: number;
@@ -80,6 +91,9 @@ const MAX_RECENT_TRANSACTIONS = 20_000;
 const identityColumns = (table: TableDescription): readonly string[] =>
   table.key.length > 0 ? table.key : table.columns.map(({ name }) => name);
 
+const insertColumns = (table: TableDescription): string =>
+  `${table.schema}.${table.name} ${identityColumns(table)}`;
+
 /** Undefined if a value was not sent. */
 function identityOf(columns: readonly string[], row: TextRow, old?: TextRow | null): string | undefined {
   const values = columns.map((name) => (row[name] === undefined ? old?.[name] : row[name]));
@@ -98,7 +112,7 @@ const shapeOf = ({ name, key, columns }: TableDescription): string =>
 /**
  * Orders the rows of a snapshot chunk among the streamed changes. A row is held until the stream has passed the position at
  * which it was read, or until just before a change of it that the chunk did not see. So it never replaces a newer version.
- * No change is dropped. A row that the stream has inserted with the same values is left out, if it is remembered or its `xmin` shows that.
+ * No change is dropped. A row that the stream has inserted is recognized if it is remembered or its `xmin` shows that.
  */
 export class ChunkMerge {
   private readonly inserts = new Map<number, Inserts>();
@@ -140,7 +154,7 @@ export class ChunkMerge {
   }
 
   /** Returns the held rows that must precede a change of a table whose snapshot is not complete. */
-  before(change: StreamedChange, isEmitted: boolean): TextRow[] {
+  before(change: StreamedChange, isEmitted: boolean): MergedRow[] {
     const columns = identityColumns(change.table);
     const { old, row } = change;
     const from = old === null ? null : identityOf(columns, old);
@@ -151,15 +165,20 @@ export class ChunkMerge {
     if (change.operation === 'update' && isEmitted && to) this.updateInsert(change, to);
     if (change.oid === this.chunk?.oid && endsBoundary(change, isEmitted)) this.boundaryTxId = undefined;
     if (change.operation === 'insert' && isEmitted && isWhole(row) && to && !change.table.isKeyDeferrable)
-      this.addInsert(change, `${columns}`, to);
+      this.addInsert(change, insertColumns(change.table), to);
     return rows;
   }
 
   /** Returns the remaining rows. */
-  release(): TextRow[] {
+  release(): MergedRow[] {
     const rows = this.take([...this.held.keys()]);
-    this.chunk = undefined;
+    this.discard();
     return rows;
+  }
+
+  discard(): void {
+    this.chunk = undefined;
+    this.held.clear();
   }
 
   /** Call it when the table's snapshot is complete, or when its streamed inserts no longer show that a row is current. */
@@ -168,7 +187,7 @@ export class ChunkMerge {
     this.inserts.delete(oid);
   }
 
-  private overtaken(change: StreamedChange, identities: readonly (string | null | undefined)[]): TextRow[] {
+  private overtaken(change: StreamedChange, identities: readonly (string | null | undefined)[]): MergedRow[] {
     const { chunk } = this;
     if (chunk?.oid !== change.oid || this.held.size === 0 || chunk.visibility.sees(change.txId)) return [];
     if (this.matching !== change.table && shapeOf(change.table) === shapeOf(chunk.table))
@@ -183,28 +202,30 @@ export class ChunkMerge {
     return this.take(isIdentified ? identities.flatMap((each) => each ?? []) : [...this.held.keys()]);
   }
 
-  private take(identities: readonly string[]): TextRow[] {
-    const rows: TextRow[] = [];
+  private take(identities: readonly string[]): MergedRow[] {
+    const rows: MergedRow[] = [];
     for (const identity of identities) {
-      for (const row of this.held.get(identity) ?? [])
-        if (!this.wasStreamed(identity, row) && row.xmin < (this.boundaryTxId ?? Number.POSITIVE_INFINITY))
-          rows.push(row.values);
+      for (const row of this.held.get(identity) ?? []) {
+        const remembered = this.compareWithInsert(identity, row);
+        const isAfterBoundary = row.xmin >= (this.boundaryTxId ?? Number.POSITIVE_INFINITY);
+        rows.push({ values: row.values, streamed: isAfterBoundary ? 'current' : remembered });
+      }
       this.held.delete(identity);
     }
     return rows;
   }
 
-  private wasStreamed(identity: string, row: ChunkRow): boolean {
+  private compareWithInsert(identity: string, row: ChunkRow): MergedRow['streamed'] {
     const { chunk } = this;
     const inserts = chunk && this.inserts.get(chunk.oid);
     const insert = inserts?.rows.get(identity);
-    if (chunk === undefined || insert === undefined) return false;
-    if (inserts?.columns !== `${identityColumns(chunk.table)}`) return false;
+    if (!chunk || !insert || inserts?.columns !== insertColumns(chunk.table)) return undefined;
     // Without a key, an older row can have the same values.
-    if (!chunk.isKeyUnique && (chunk.table.key.length > 0 || precedes(row.xmin, insert.txId))) return false;
+    if (!chunk.isKeyUnique && (chunk.table.key.length > 0 || precedes(row.xmin, insert.txId))) return undefined;
     this.takeInsert(chunk.oid, identity);
     // Migrations, and updates from before the table joined the publication, are not streamed.
-    return Object.entries(row.values).every(([name, value]) => insert.values[name] === value);
+    const isCurrent = Object.entries(row.values).every(([name, value]) => insert.values[name] === value);
+    return isCurrent ? 'current' : 'stale';
   }
 
   private addInsert({ oid, txId, row }: StreamedChange, columns: string, identity: string): void {

@@ -15,6 +15,7 @@ import { SSL_MODES } from '../postgres/connection.ts';
 import { DRIVER_KEYS } from '../postgres/driver-keys.ts';
 import { POSTGRES_SOURCE } from '../postgres/java-keys.ts';
 import { OFFSETS_TABLE } from '../postgres/offsets-table.ts';
+import { replicaTransformProblems } from '../postgres/replica-protocol.ts';
 import { UNAVAILABLE } from '../postgres/unchanged-values.ts';
 import { type ColumnRules, columnRuleProblems } from './column-rules.ts';
 import { identityRules } from './replica-identity.ts';
@@ -142,6 +143,8 @@ export const TRANSACTION_TIMEOUT = { key: 'producer.override.transaction.timeout
 export type CaptureConfig = ConfigValues<typeof CAPTURE_KEYS> & {
   /** The connector adds them for its task, because the keys of masks cannot be declared. */
   readonly columnRules?: ColumnRules;
+  /** One of the transforms is the outbox router. */
+  readonly isOutbox?: boolean;
 };
 
 /**
@@ -180,6 +183,22 @@ function isPattern(pattern: string): boolean {
   }
 }
 
+function replicaProblems(config: CaptureConfig, settings: Settings): ConfigProblem[] {
+  const conflicts = {
+    'snapshot.mode': !takesSnapshots(config) || config.snapshotMode === 'initial_only',
+    'snapshot.repeat': !config.snapshotRepeat,
+    'skipped.operations': config.skippedOperations.some((operation) => /^[cud]$/.test(operation)),
+    'message.key.columns': Boolean(config.messageKeyColumns),
+    'decimal.handling.mode': config.decimalHandlingMode === 'double',
+    'time.precision.mode': config.timePrecisionMode === 'connect',
+    'binary.handling.mode': config.binaryHandlingMode !== 'bytes',
+  };
+  const message = 'With this value, the copy can differ from its source. Remove the setting, or replica.mode.';
+  return Object.entries(conflicts)
+    .flatMap(([key, isConflict]): ConfigProblem[] => (isConflict ? [{ key, message }] : []))
+    .concat(replicaTransformProblems(settings));
+}
+
 /** The problems that show without a connection to the database. */
 export function settingProblems(config: CaptureConfig, settings: Settings): ConfigProblem[] {
   const problems = unsupported(settings);
@@ -193,6 +212,7 @@ export function settingProblems(config: CaptureConfig, settings: Settings): Conf
     'Use only letters, digits, ".", "_" and "-".',
   );
   problems.push(...columnRuleProblems(settings));
+  if (config.replicaMode) problems.push(...replicaProblems(config, settings));
   check('slot.name', /^[a-z\d_]{1,63}$/.test(config.slotName), 'Use 1 to 63 of a-z, 0-9 and "_".');
   check(
     'publication.name',
@@ -257,6 +277,9 @@ export function isSnapshotRequested({ snapshotRequestTables }: CaptureConfig, ta
 
 export const takesSnapshots = ({ snapshotMode }: CaptureConfig): boolean =>
   snapshotMode !== 'no_data' && snapshotMode !== 'never';
+
+export const repeatsRows = (config: CaptureConfig): boolean =>
+  config.snapshotRepeat && takesSnapshots(config) && !config.isOutbox;
 
 export function capturesColumn(config: CaptureConfig, table: TableName, column: string): boolean {
   return passes(`${qualified(table)}.${column}`, config.columnIncludeList, config.columnExcludeList);

@@ -3,6 +3,7 @@ import type { ConfigProblem } from '../../core/config.ts';
 import { sourceConnector } from '../../core/connector.ts';
 import type { PluginContext } from '../../core/plugin.ts';
 import { causeOf, sqlState } from '../postgres/connection.ts';
+import { transformsOf } from '../postgres/replica-protocol.ts';
 import { ColumnRules } from './column-rules.ts';
 import {
   CAPTURE_KEYS,
@@ -75,7 +76,8 @@ export const postgresSource = sourceConnector({
     const [problem] = settingProblems(config, context.settings);
     if (problem !== undefined) throw new Error(`${problem.key}: ${problem.message}`);
     const columnRules = new ColumnRules(context.settings, context.log);
-    return new CaptureTask({ ...config, columnRules }, context).open();
+    const isOutbox = transformsOf(context.settings).some(({ type }) => type === 'EventRouter');
+    return new CaptureTask({ ...config, columnRules, isOutbox }, context).open();
   },
   monitor: (config, context) =>
     config.snapshotMode === 'initial_only' ? undefined : new SlotMonitor(config, context),

@@ -20,6 +20,10 @@ interface StoredColumn {
   /** Whether a rewrite may have given values to the rows that are older than the column. */
   readonly mayBeFilled: boolean;
   readonly isRequired: boolean;
+  /** The values of the enum in its type, oldest first. */
+  readonly labels: readonly string[] | null;
+  /** Its type, and whether it is required or in the key. */
+  readonly definition: string;
 }
 
 interface Storage {
@@ -28,35 +32,62 @@ interface Storage {
   readonly leaf: number;
   /** Changes with each rewrite, but also with VACUUM FULL, CLUSTER and TRUNCATE. */
   readonly file: number;
+  /** Changes when the table is renamed, or one of its partitions is truncated or rewritten. */
+  readonly tree: string;
   readonly columns: readonly StoredColumn[] | null;
 }
+
+const LABELS = `
+  WITH RECURSIVE types (oid) AS (
+    SELECT a.atttypid UNION SELECT greatest(typbasetype, typelem) FROM types JOIN pg_type USING (oid))
+  SELECT json_agg(enumlabel ORDER BY e.oid) FROM pg_enum e JOIN types ON enumtypid = types.oid`;
 
 /** Reads only catalog tables, so it never waits for a migration's locks. */
 const STORAGE = `
   WITH RECURSIVE tree AS (
     SELECT oid, oid AS member FROM unnest($1::oid[]) oid
     UNION ALL SELECT tree.oid, inhrelid FROM tree JOIN pg_inherits ON inhparent = member
-              JOIN pg_class c ON c.oid = inhrelid AND relispartition)
-  SELECT DISTINCT ON (tree.oid) tree.oid, c.oid AS leaf, relfilenode AS file,
+              JOIN pg_class c ON c.oid = inhrelid AND relispartition),
+  leaves AS (
+    SELECT tree.oid, min(member) AS leaf, string_agg(relfilenode::text, ',' ORDER BY member) FILTER (WHERE member <> tree.oid) AS files
+    FROM tree JOIN pg_class c ON c.oid = member AND relkind = 'r' GROUP BY tree.oid)
+  SELECT leaves.oid, leaf, c.relfilenode AS file, concat_ws(' ', t.xmin, files) AS tree,
          (SELECT json_agg(json_build_object(
                    'number', attnum, 'name', attname, 'xid', a.xmin::text,
                    'type', concat_ws(' ', atttypid, atttypmod, d.oid),
                    'missing', CASE WHEN atthasmissing THEN array_to_string(attmissingval, '') END,
+                   'labels', CASE WHEN atttypid >= 16384 THEN (${LABELS}) END,
+                   'definition', concat_ws(' ', atttypid, atttypmod, attnotnull, EXISTS (
+                     SELECT FROM pg_index WHERE indrelid = leaves.oid AND (indisprimary OR indisreplident) AND attname IN (
+                       SELECT k.attname FROM pg_attribute k WHERE k.attrelid = indrelid AND k.attnum = ANY (indkey::int2[])))),
                    'isRequired', attnotnull, 'mayBeFilled', atthasdef OR attnotnull OR a.xmin = c.xmin) ORDER BY attnum)
           FROM pg_attribute a LEFT JOIN pg_attrdef d ON adrelid = attrelid AND adnum = attnum
           WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped AND attgenerated = '') AS columns
-  FROM tree JOIN pg_class c ON c.oid = member AND relkind = 'r' ORDER BY tree.oid, c.oid`;
+  FROM leaves JOIN pg_class c ON c.oid = leaf JOIN pg_class root ON root.oid = leaves.oid JOIN pg_type t ON t.oid = root.reltype`;
 
 const DIGEST_LENGTH = 4;
-const digest = (text: string): string =>
-  createHash('sha256').update(text).digest('base64url').slice(0, DIGEST_LENGTH);
+const digest = (text: string, length = DIGEST_LENGTH): string =>
+  createHash('sha256').update(text).digest('base64url').slice(0, length);
 
 /** VACUUM FULL changes the definition of a column with a missing value, so the transaction does not identify its version. */
 const versionOf = ({ missing, type, xid }: StoredColumn): string =>
   missing === null ? digest(xid) : `=${digest(type)}`;
 
-/** LEAF FILE COLUMNS. At each column's number are the digest of its name, and its version unless the previous column has the same. */
-function fingerprintOf({ leaf, file, columns }: Storage): string {
+const labelsEntry = (number: number, labels: readonly string[]): string =>
+  `${number}:${labels.length}:${digest(JSON.stringify(labels))}`;
+
+function capturedColumns({ columns }: Storage, table: CatalogTable, config: CaptureConfig): StoredColumn[] {
+  return (columns ?? []).filter(
+    ({ name }) => (table.published?.attnames?.includes(name) ?? true) && capturesColumn(config, table, name),
+  );
+}
+
+/**
+ * LEAF FILE COLUMNS ENUMS DEFINITION. In COLUMNS, at each column's number are the digest of its name, and its version unless the
+ * previous column has the same. Only replica mode has DEFINITION.
+ */
+function fingerprintOf(storage: Storage, table: CatalogTable, config: CaptureConfig): string {
+  const { leaf, file, columns, tree } = storage;
   const entries: string[] = [];
   let previous = '';
   for (const column of columns ?? []) {
@@ -64,7 +95,11 @@ function fingerprintOf({ leaf, file, columns }: Storage): string {
     entries[column.number - 1] = digest(column.name) + (version === previous ? '' : version);
     previous = version;
   }
-  return `${leaf} ${file} ${entries.join(',')}`;
+  const enums = (columns ?? []).flatMap(({ number, labels }) => (labels ? labelsEntry(number, labels) : []));
+  const common = `${leaf} ${file} ${entries} ${enums}`;
+  if (!config.replicaMode) return common.trimEnd();
+  const definitions = capturedColumns(storage, table, config).map((each) => [each.number, each.definition]);
+  return `${common} ${digest(`${tree} ${definitions}`, 12)}`;
 }
 
 /** Whether the sink gives the existing rows the same value when it adds the column. */
@@ -95,7 +130,7 @@ async function altersRows(
   storage: Storage,
   fingerprint: string,
 ): Promise<boolean> {
-  const [leaf, file, list = ''] = fingerprint.split(' ');
+  const [leaf, file, list = '', enums = ''] = fingerprint.split(' ');
   if (leaf !== `${storage.leaf}`) return false;
   const isRewritten = file !== `${storage.file}`;
   let version = '';
@@ -103,18 +138,24 @@ async function altersRows(
     version = entry.slice(DIGEST_LENGTH) || version;
     return entry === '' ? undefined : { name: entry.slice(0, DIGEST_LENGTH), version };
   });
-  for (const column of storage.columns ?? []) {
-    const isPublished = table.published?.attnames?.includes(column.name) ?? true;
-    if (!isPublished || !capturesColumn(config, table, column.name)) continue;
+  for (const column of capturedColumns(storage, table, config)) {
     const old = known[column.number - 1];
     if (old !== undefined) {
       // A copy has no values under the new name of a column.
       if (old.name !== digest(column.name)) return true;
       if (isRewritten && old.version !== digest(column.xid) && old.version !== `=${digest(column.type)}`)
         return true;
+      // A value that is added to an enum changes no row, but one that is renamed does.
+      const entry = enums.split(',').find((each) => each.startsWith(`${column.number}:`));
+      const labels = column.labels?.slice(0, Number(entry?.split(':')[1]));
+      if (entry && labels && entry !== labelsEntry(column.number, labels)) return true;
+      if (config.replicaMode) continue;
       // The sink may not have added the column yet, and would fill it with the new default.
       const hasNewDefault = column.missing !== null && column.isRequired && old.version !== versionOf(column);
       if (hasNewDefault && !(await isFilledBySink(client, config, table, column))) return true;
+    } else if (known.some((each) => each?.name === digest(column.name))) {
+      // A copy has the values of the dropped column with the same name.
+      return true;
     } else if (column.missing === null) {
       if (isRewritten && column.mayBeFilled) return true;
     } else if (!(await isFilledBySink(client, config, table, column))) {
@@ -128,7 +169,7 @@ interface TableVersion {
   readonly table: CatalogTable;
   /** A short text to store, which describes the table's columns and file. */
   readonly fingerprint: string;
-  /** Whether a migration since the stored fingerprint has changed the captured values of existing rows. */
+  /** Whether a migration since the stored fingerprint has changed the captured values of existing rows, or in replica mode any definition. */
   readonly hasAlteredRows: boolean;
 }
 
@@ -145,9 +186,10 @@ export async function tableVersions(
     const table = byOid.get(storage.oid);
     if (table === undefined) continue;
     const stored = storedFingerprint(table);
-    const fingerprint = fingerprintOf(storage);
+    const fingerprint = fingerprintOf(storage, table, config);
     const hasChanged = stored !== undefined && stored !== fingerprint;
-    const hasAlteredRows = hasChanged && (await altersRows(client, config, table, storage, stored));
+    const isRedefined = config.replicaMode && stored?.split(' ')[4] !== fingerprint.split(' ')[4];
+    const hasAlteredRows = isRedefined || (hasChanged && (await altersRows(client, config, table, storage, stored)));
     versions.push({ table, fingerprint, hasAlteredRows });
   }
   return versions;

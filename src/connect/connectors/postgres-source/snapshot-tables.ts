@@ -3,35 +3,33 @@ import type { PostgresClient } from '../../../env/node/postgres-driver.ts';
 import type { SourceContext } from '../../core/connector.ts';
 import { DataError } from '../../core/errors.ts';
 import type { SourceRecord } from '../../core/record.ts';
+import { REPEATED_HEADER, SUPERSEDED } from '../postgres/replica-protocol.ts';
 import type { Catalog, CatalogTable } from './catalog.ts';
+import type { MergedRow } from './chunk-merge.ts';
 import { type CaptureConfig, qualified, takesSnapshots } from './config.ts';
+import { Generations } from './generations.ts';
 import { insertBoundaries } from './insert-boundary.ts';
 import { tableVersions } from './migrations.ts';
 import { TableErrors } from './table-errors.ts';
-import type { Origin, TextRow } from './table-events.ts';
+import { type Origin, withHeader } from './table-events.ts';
 import type { TracedTable } from './table-origins.ts';
-import { type Chunk, isMigrating, scanTable, type WantedKey } from './table-scan.ts';
-import type { TableStates } from './table-states.ts';
+import { type Chunk, isMigrating, scanTable } from './table-scan.ts';
+import type { Scan } from './table-state.ts';
+import type { CaptureHistory, TableStates } from './table-states.ts';
 
 const MIGRATION_RETRY_MS = 1000;
 const ERROR_RETRY_MS = 10_000;
 
-const GAP =
-  'The table was recreated, lost a partition or was not captured for a time, so copies of it may still have rows that were deleted. ' +
-  'Empty the copies, and request a snapshot with snapshot.request.tables and snapshot.request.id.';
-
-/** The captured tables, which of them wait for a snapshot, and their progress in the status. */
+/** Reads the tables that wait for a snapshot, builds its records, and shows its progress in the status. */
 export class SnapshotTables {
   readonly states: TableStates;
+  /** Only in replica mode. */
+  readonly generations: Generations | undefined;
   private readonly context: SourceContext;
   private readonly config: CaptureConfig;
   private readonly catalog: Catalog;
   private readonly errors: TableErrors;
   private tables = new Map<string, CatalogTable>();
-  /** The pending tables. */
-  private readonly queue = new Set<string>();
-  /** A table can lose changes before `update` has listed it. */
-  private readonly stopped = new Set<number>();
   private readonly retryAtMs = new Map<string, number>();
 
   constructor(states: TableStates, catalog: Catalog, config: CaptureConfig, context: SourceContext) {
@@ -39,78 +37,42 @@ export class SnapshotTables {
     this.config = config;
     this.errors = new TableErrors(config, context);
     this.states = states;
+    this.generations = config.replicaMode ? new Generations(states, config) : undefined;
     this.context = context;
   }
 
   get isComplete(): boolean {
-    return this.queue.size === 0;
+    return this.states.pending.size === 0;
   }
 
-  /** Returns the names of the known tables whose snapshot starts again. */
-  update(
-    tables: readonly TracedTable[],
-    needsNoSnapshot: (table: TracedTable) => boolean = () => false,
-  ): string[] {
-    const hadGap = new Set([...this.tables.keys()].filter((name) => this.states.get(name)?.hasGap));
-    const restarted = this.states.reconcile(
-      tables,
-      (table) => !this.stopped.delete(table.oid) && needsNoSnapshot(table),
-    );
-    const previous = this.tables;
+  update(tables: readonly TracedTable[], history: CaptureHistory): void {
+    const pending = [...this.states.pending.keys()];
+    this.states.reconcile(tables, history);
     this.tables = new Map(tables.map((table) => [qualified(table), table]));
-    for (const name of this.queue) if (!this.tables.has(name)) this.dequeue(name);
-    for (const name of this.tables.keys()) {
-      if (this.states.get(name)?.status === 'pending') this.queue.add(name);
-      if (!previous.has(name) || hadGap.has(name) !== this.states.get(name)?.hasGap) this.reportGap(name);
+    for (const name of pending) {
+      if (this.states.pending.has(name)) continue;
+      if (this.retryAtMs.delete(name)) this.context.progress.of(name).remove();
+      else this.context.progress.of(name).setLag(undefined);
     }
-    return restarted;
   }
 
-  /** Starts the snapshot of each table whose existing rows a migration has changed. Returns their oids. */
-  async restartMigrated(client: PostgresClient): Promise<number[]> {
+  /** Repeats the snapshot of each table whose existing rows a migration has changed. */
+  async repeatMigrated(client: PostgresClient): Promise<void> {
     const { config, states } = this;
-    if (!takesSnapshots(config)) return [];
-    const stored = (table: CatalogTable): string | undefined => states.get(qualified(table))?.fingerprint;
-    const restarted: number[] = [];
-    for (const { table, fingerprint, hasAlteredRows } of await tableVersions(
-      client,
-      config,
-      [...this.tables.values()],
-      stored,
-    )) {
-      const name = qualified(table);
-      if (fingerprint !== stored(table)) states.update(name, { fingerprint });
-      if (!hasAlteredRows) continue;
-      this.context.log.info(`Taking a new snapshot of ${name}, because a migration has changed its rows`);
-      this.restart(name);
-      restarted.push(table.oid);
+    if (!takesSnapshots(config)) return;
+    const stored = (table: CatalogTable): string | undefined => states.get(qualified(table)).fingerprint;
+    const versions = await tableVersions(client, config, [...this.tables.values()], stored);
+    for (const { table, fingerprint, hasAlteredRows } of versions) {
+      if (fingerprint !== stored(table)) states.update(qualified(table), { fingerprint });
+      if (hasAlteredRows) states.repeat(qualified(table), 'a migration has changed the table');
     }
-    return restarted;
   }
 
-  /** `hasGap` says that changes of the table have been lost. */
-  restart(name: string, hasGap = false): void {
-    this.states.restart(name);
-    this.queue.add(name);
-    if (hasGap) this.markGap(name);
-  }
-
-  markGap(name: string): void {
-    if (this.states.get(name)?.hasGap) return;
-    this.states.update(name, { hasGap: true });
-    this.reportGap(name);
-  }
-
+  /** Starts the connector's first snapshot again. `hasGap` says that changes have been lost. */
   restartAll(hasGap: boolean): void {
-    for (const name of this.tables.keys()) this.restart(name, hasGap);
-  }
-
-  /** A change of the table was dropped. Its snapshot is attempted until the table can be captured again. */
-  stop(oid: number): void {
-    this.stopped.add(oid);
-    for (const [name, table] of this.tables) {
-      if (table.oid !== oid) continue;
-      this.restart(name, true);
+    for (const name of this.tables.keys()) {
+      this.states.restart(name, { isInitial: true });
+      if (hasGap) this.states.markGap(name);
     }
   }
 
@@ -118,18 +80,16 @@ export class SnapshotTables {
   scan(
     client: PostgresClient,
     table: CatalogTable,
-    keys?: readonly WantedKey[],
+    keys?: Scan['movedKeys'],
   ): AsyncGenerator<Chunk, void> {
     this.catalog.reserveTopic(table.oid, table, this.config);
-    const { position, scope = [] } = this.states.get(qualified(table)) ?? {};
+    const { position, scope = [] } = this.states.get(qualified(table)).phase.scan ?? {};
     return scanTable(client, table, keys === undefined ? { from: position, scope } : { keys }, this.config);
   }
 
   /** Gives the pending tables their boundaries. `isNewStream` replaces those that they have. No change may be streamed meanwhile. */
   async setBoundaries(client: PostgresClient, isNewStream = false): Promise<void> {
-    const tables = [...this.queue].flatMap((name) =>
-      isNewStream || this.states.get(name)?.boundary === undefined ? (this.tables.get(name) ?? []) : [],
-    );
+    const tables = this.unfinished(({ boundary }) => isNewStream || boundary === undefined);
     if (tables.length === 0) return;
     const boundaries = await insertBoundaries(
       client,
@@ -137,7 +97,7 @@ export class SnapshotTables {
       this.config,
     );
     for (const table of tables)
-      this.states.update(qualified(table), { boundary: boundaries.get(table.oid) ?? null });
+      this.states.updateScan(qualified(table), { boundary: boundaries.get(table.oid) ?? null });
   }
 
   /** The transaction id of the table's boundary, if that is still valid. `client` is in the chunk's transaction. */
@@ -145,18 +105,23 @@ export class SnapshotTables {
     client: PostgresClient,
     { name, oid, isKeyUnique, table }: Chunk,
   ): Promise<number | undefined> {
-    const boundary = this.states.get(name)?.boundary;
+    const boundary = this.states.get(name).phase.scan?.boundary;
     if (!boundary || !isKeyUnique || table.isKeyDeferrable) return undefined;
     const current = (await insertBoundaries(client, [oid], this.config)).get(oid);
     return current?.version === boundary.version ? boundary.txId : undefined;
   }
 
+  unfinished(matches: (scan: Scan, name: string) => boolean): CatalogTable[] {
+    return [...this.states.pending.keys()].flatMap((name) => {
+      const { scan } = this.states.get(name).phase;
+      return scan && matches(scan, name) ? (this.tables.get(name) ?? []) : [];
+    });
+  }
+
   /** The pending tables that can be read now. */
   pending(): CatalogTable[] {
     const nowMs = this.context.env.clock.monotonicMs();
-    return [...this.queue].flatMap((name) =>
-      (this.retryAtMs.get(name) ?? 0) <= nowMs ? (this.tables.get(name) ?? []) : [],
-    );
+    return this.unfinished((_, name) => (this.retryAtMs.get(name) ?? 0) <= nowMs);
   }
 
   /** The table could not be read. The other tables continue. */
@@ -170,34 +135,49 @@ export class SnapshotTables {
     if (!(error instanceof DataError)) this.context.progress.of(name).failed(message);
   }
 
-  /** Returns no event for a row that is skipped because it cannot be converted. */
-  read({ table, events }: Chunk, row: TextRow, origin: Origin): SourceRecord[] {
-    return this.errors.attempt(table, () => [events.read(row, origin)]) ?? [];
+  /** Call it before a chunk's rows. Returns the start marker if they are the first in replica mode. */
+  start(chunk: Chunk, serverTimeMs: number, origin: Origin): SourceRecord[] {
+    const { phase } = this.states.get(chunk.name);
+    if (phase.name !== 'joining' && phase.name !== 'due') return [];
+    this.states.enter(chunk.name, { name: 'reading', scan: phase.scan });
+    return this.generations ? [this.generations.start(chunk, serverTimeMs, origin)] : [];
   }
 
-  /** The chunk's rows have been emitted. */
-  advance({ name, rows: { length }, end, isLast, estimate }: Chunk): void {
-    const state = this.states.get(name);
-    if (state?.status !== 'pending') return;
-    const rows = state.rows + length;
-    const progress = this.context.progress.of(name);
+  /** A row that is skipped because it cannot be converted has no event. */
+  read(chunk: Chunk, rows: readonly MergedRow[], originAt: (index: number) => Origin): SourceRecord[] {
+    const { name, oid, table, events } = chunk;
+    const { repeatReason } = this.states.get(name).phase.scan ?? {};
+    const records = rows.flatMap(({ values, streamed }, index) => {
+      const record = this.errors.attempt(table, () => events.read(values, originAt(index)));
+      const reason = repeatReason ?? (streamed && 'its insert was streamed');
+      return record && reason ? withHeader(record, REPEATED_HEADER, reason) : (record ?? []);
+    });
+    return this.generations?.stamp(records, this.generations.current(oid, table)) ?? records;
+  }
+
+  /** Call it after a chunk's rows. Returns the end marker if they are the last in replica mode. */
+  advance(chunk: Chunk, origin: Origin): SourceRecord[] {
+    const { states, context } = this;
+    const { name, end } = chunk;
+    const state = states.get(name);
+    const { position, movedKeys = [] } = state.phase.scan ?? {};
+    if (chunk.isRestarted)
+      context.log.warn(`The snapshot of ${name} starts again, because its rows have moved. Some arrive twice`);
+    const rows = state.rows + chunk.rows.length;
+    const progress = context.progress.of(name);
     this.retryAtMs.delete(name);
     progress.succeeded();
-    if (!isLast || state.movedKeys.length > 0) {
-      this.states.update(name, { rows, position: end ?? state.position });
-      progress.setLag(Math.max(1, (estimate ?? 0) - rows));
-      return;
+    states.update(name, { rows });
+    if (!chunk.isLast || movedKeys.length > 0) {
+      states.updateScan(name, { position: end ?? position });
+      progress.setLag(Math.max(1, (chunk.estimate ?? 0) - rows));
+      return [];
     }
-    this.states.update(name, {
-      rows,
-      position: undefined,
-      scope: [],
-      boundary: undefined,
-      unconfirmedKeys: undefined,
-      status: 'done',
-    });
-    this.dequeue(name);
-    this.context.log.info(`The snapshot of ${name} is complete with ${rows} rows`);
+    states.finish(name);
+    progress.setLag(undefined);
+    context.log.info(`The snapshot of ${name} is complete with ${rows} rows`);
+    const generation = this.generations?.current(chunk.oid, chunk.table) ?? SUPERSEDED;
+    return generation === SUPERSEDED ? [] : [chunk.events.marker('end', generation, origin)];
   }
 
   /** Adds the changed states to the poll's Kafka transaction. Returns true if there are any. */
@@ -205,21 +185,5 @@ export class SnapshotTables {
     const changes = this.states.takeChanges();
     for (const change of changes) this.context.advance(change);
     return changes.length > 0;
-  }
-
-  /** The notice has its own entry in the status, because the table's entry recovers with its next change. */
-  private reportGap(name: string): void {
-    const progress = this.context.progress.of(`${name} (deleted rows)`);
-    if (this.states.get(name)?.hasGap) {
-      progress.failed(GAP);
-      this.context.log.warn(`${name}: ${GAP}`);
-    } else progress.remove();
-  }
-
-  private dequeue(name: string): void {
-    const progress = this.context.progress.of(name);
-    this.queue.delete(name);
-    if (this.retryAtMs.delete(name)) progress.remove();
-    else progress.setLag(undefined);
   }
 }

@@ -8,7 +8,7 @@ import type { CaptureConfig } from './config.ts';
 import { type Database, select } from './database.ts';
 import { unfinishedSnapshotOffset } from './position.ts';
 import type { SnapshotTables } from './snapshot-tables.ts';
-import type { TableEvents } from './table-events.ts';
+import type { Origin, TableEvents } from './table-events.ts';
 import { beginScans, type Chunk, isMigrating } from './table-scan.ts';
 
 /** A long transaction keeps vacuum from removing rows, and the slot keeps the log meanwhile. */
@@ -49,6 +49,7 @@ export class Snapshot {
   private isInterrupted = false;
   private txId = 0;
   private timeUs = 0;
+  private serverTimeMs = 0;
   private previous: SnapshotRow | undefined;
   /** The event of a chunk's last row depends on the next row. */
   private current: Chunk | undefined;
@@ -73,7 +74,9 @@ export class Snapshot {
     const client = await this.database.connect('sql');
     this.client = client;
     const { clock, timers } = this.context.env;
-    this.txId = (await beginScans(client, exported)).visibility.nextTxId;
+    const view = await beginScans(client, exported);
+    this.txId = view.visibility.nextTxId;
+    this.serverTimeMs = view.serverTimeMs;
     await client.query('SAVEPOINT scan');
     this.timeUs = clock.nowMs() * 1000;
     const [backend] = await select<{ pid: number }>(client, 'SELECT pg_backend_pid() AS pid');
@@ -97,10 +100,10 @@ export class Snapshot {
 
   async poll(): Promise<SourceRecord[]> {
     const { value: next } = await this.chunks.next();
-    const { current, tables } = this;
+    const { current } = this;
     if (next?.rows.length === 0) {
-      if (current?.name === next.name) this.current = { ...current, isLast: true };
-      else tables.advance(next);
+      if (current?.name !== next.name) return this.eventsOf(next, undefined);
+      this.current = { ...current, isLast: true };
       return [];
     }
     this.current = next ?? undefined;
@@ -108,32 +111,30 @@ export class Snapshot {
       this.isOver = true;
       this.close();
     }
-    if (current === undefined) return [];
-    const { lsn, txId, timeUs } = this;
-    const nowMs = this.context.env.clock.nowMs();
-    const common = {
-      offset: unfinishedSnapshotOffset(lsn),
-      lsn,
-      lastCommitLsn: undefined,
-      txId,
-      timeUs,
-      nowMs,
-    };
-    const row = { table: current.events };
-    const following = next ? { table: next.events } : current.isLast ? undefined : row;
-    const events = current.rows.flatMap(({ values }, index) => {
-      const snapshot = snapshotMarker(this.previous, row, index + 1 < current.rows.length ? row : following);
-      this.previous = row;
-      return tables.read(current, values, { ...common, snapshot });
-    });
-    tables.advance(current);
-    return events;
+    return current === undefined ? [] : this.eventsOf(current, this.current);
   }
 
   close(): void {
     this.timer?.cancel();
     if (this.client !== undefined) this.database.release(this.client);
     this.isInterrupted = true;
+  }
+
+  private eventsOf(chunk: Chunk, next: Chunk | undefined): SourceRecord[] {
+    const { lsn, txId, timeUs, tables } = this;
+    const nowMs = this.context.env.clock.nowMs();
+    const offset = unfinishedSnapshotOffset(lsn);
+    const origin: Origin = { offset, lsn, lastCommitLsn: undefined, txId, timeUs, nowMs, snapshot: 'true' };
+    const row = { table: chunk.events };
+    const following = next ? { table: next.events } : chunk.isLast ? undefined : row;
+    const originAt = (index: number): Origin => {
+      const snapshot = snapshotMarker(this.previous, row, index + 1 < chunk.rows.length ? row : following);
+      this.previous = row;
+      return { ...origin, snapshot };
+    };
+    return tables
+      .start(chunk, this.serverTimeMs, origin)
+      .concat(tables.read(chunk, chunk.rows, originAt), tables.advance(chunk, origin));
   }
 
   private interrupt(reason: string): void {

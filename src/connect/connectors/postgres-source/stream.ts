@@ -71,8 +71,9 @@ export class Stream {
       },
       {
         errors: new TableErrors(config, context),
-        onTableStopped: (oid) => snapshot.stopTable(oid),
+        onTableStopped: (name, oid) => snapshot.stopTable(name, oid),
         beforeChange: (change, isEmitted, commitLsn) => snapshot.before(change, isEmitted, commitLsn),
+        afterChange: (change, events) => snapshot.after(change, events),
       },
     );
     this.heartbeatAction = new HeartbeatAction(config, context);

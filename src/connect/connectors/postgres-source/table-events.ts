@@ -1,9 +1,11 @@
 import { errorMessage } from '../../../base/error-message.ts';
 import { SOFTWARE_VERSION } from '../../../base/software-version.ts';
 import { DataError } from '../../core/errors.ts';
+import type { MarkerRecord } from '../../core/markers.ts';
 import type { Header, OffsetMap, Schema, SourceRecord } from '../../core/record.ts';
 import { avroName } from '../../core/schema-names.ts';
 import { SOURCE_HEADER } from '../postgres/delete-headers.ts';
+import type { SnapshotMarker } from '../postgres/replica-protocol.ts';
 import { UNAVAILABLE, unchangedHeader } from '../postgres/unchanged-values.ts';
 import type { ColumnRules } from './column-rules.ts';
 import { type Column, type ColumnDescription, mapColumn } from './columns.ts';
@@ -46,6 +48,12 @@ interface Layout {
 
 export function topicOf(table: TableName, config: CaptureConfig): string {
   return [config.topicPrefix, table.schema, table.name].join(config.topicDelimiter).replace(/[^\w.-]/g, '_');
+}
+
+const TEXT: Schema = { type: 'string' };
+
+export function withHeader(record: SourceRecord, key: string, value: string): SourceRecord {
+  return { ...record, headers: [...(record.headers ?? []), { key, schema: TEXT, value }] };
 }
 
 /** The mask also covers the default. The placeholder of an unchanged value stays, so that sinks recognize it. */
@@ -133,7 +141,7 @@ export class TableEvents {
       schema: table.schema,
       table: table.name,
     });
-    this.sourceHeader = { key: SOURCE_HEADER, schema: { type: 'string' }, value: `${source}` };
+    this.sourceHeader = { key: SOURCE_HEADER, schema: TEXT, value: `${source}` };
   }
 
   /** The columns that events need. */
@@ -195,6 +203,23 @@ export class TableEvents {
 
   truncate(origin: Origin): SourceRecord {
     return this.event('t', null, null, null, origin);
+  }
+
+  marker(phase: SnapshotMarker['phase'], generation: number, { offset }: Origin): MarkerRecord {
+    const { config, table, layout, topic } = this;
+    // A column filter does not remove a column from the key.
+    const fields = new Map([...layout.row, ...layout.key].map((column) => [column.name, column]));
+    const value: SnapshotMarker = {
+      phase,
+      generation,
+      source: { name: config.topicPrefix, db: config.databaseDbname, schema: table.schema, table: table.name },
+      key: layout.key.map(({ field }) => field),
+      columns: table.columns.flatMap(({ name, type }) => {
+        const column = fields.get(name);
+        return column ? { name: column.field, schema: { ...column.schema, default: undefined }, type: type.name } : [];
+      }),
+    };
+    return { markerId: `${phase} ${topic}`, topic, value, sourcePartition: this.partition, sourceOffset: offset };
   }
 
   /** Without these headers, a sink would overwrite the columns with null, zero or a placeholder that it does not know. */

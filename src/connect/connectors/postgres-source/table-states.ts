@@ -1,121 +1,15 @@
+import type { SourceContext } from '../../core/connector.ts';
 import type { OffsetMap, SourcePosition } from '../../core/record.ts';
-import { type CaptureConfig, isSnapshotRequested, qualified, type TableName } from './config.ts';
-import type { InsertBoundary } from './insert-boundary.ts';
+import { type CaptureConfig, isSnapshotRequested, qualified, repeatsRows, takesSnapshots } from './config.ts';
+import type { TracedTable } from './table-origins.ts';
+import { decodeState, encodeState, listIn, type Phase, type Scan, type TableState, TRANSITIONS } from './table-state.ts';
 
-/** A selected table whose changes the publication sends. */
-interface CapturedTable extends TableName {
-  readonly oid: number;
-  /** Changes when the table leaves the publication and joins it again. */
-  readonly membership: string;
-  /** The partitions that may have brought rows with them. */
-  readonly attached: readonly string[];
-  readonly partitions: readonly number[];
-}
+/** The partition that lists the captured tables. A table that is missing there has left the capture. */
+const TABLE_LIST = '*';
 
-/** Where a table's snapshot continues. */
-export interface ScanPosition {
-  /** Identifies the order of the rows. In another order, the snapshot starts again. */
-  readonly order: string;
-  /** The last row's values in that order. */
-  readonly after: readonly string[];
-}
-
-interface TableState {
-  readonly oid: number;
-  readonly membership: string;
-  /** The last `snapshot.request.id` that started a snapshot. */
-  readonly request: string;
-  readonly status: 'pending' | 'done';
-  readonly position?: ScanPosition | undefined;
-  readonly rows: number;
-  readonly attached: readonly string[];
-  readonly partitions: readonly number[];
-  /** Set from when a table joins the capture until the keys of its streamed inserts have been looked up. */
-  readonly unconfirmedKeys?: readonly string[] | undefined;
-  /** Not all of those keys could be looked up. */
-  readonly needsStatistics?: boolean | undefined;
-  /** The attached partitions that the snapshot is limited to. Empty for the whole table. */
-  readonly scope: readonly string[];
-  /** Keys to read again, because an update moved a row there without sending its TOAST values. */
-  readonly movedKeys: readonly (readonly string[])[];
-  /** The topic has earlier rows, and deletes may be missing since. */
-  readonly hasGap: boolean;
-  /** The table's columns and file at the last search for migrations. */
-  readonly fingerprint?: string | undefined;
-  /** Undefined until it is read for this snapshot. Null if the table has none, or has been updated since. */
-  readonly boundary?: InsertBoundary | null | undefined;
-}
-
-function encode(state: TableState): OffsetMap {
-  const {
-    oid,
-    membership,
-    fingerprint,
-    request,
-    status,
-    position,
-    rows,
-    movedKeys,
-    attached,
-    scope,
-    hasGap,
-    partitions,
-    unconfirmedKeys,
-    needsStatistics,
-    boundary,
-  } = state;
-  return {
-    oid,
-    membership,
-    status,
-    rows,
-    ...(request !== '' && { request }),
-    ...(position !== undefined && { order: position.order, after: JSON.stringify(position.after) }),
-    ...(movedKeys.length > 0 && { moved_keys: JSON.stringify(movedKeys) }),
-    ...(attached.length > 0 && { attached: JSON.stringify(attached) }),
-    ...(scope.length > 0 && { scope: JSON.stringify(scope) }),
-    ...(partitions.length > 0 && { partitions: JSON.stringify(partitions) }),
-    ...(unconfirmedKeys !== undefined && { unconfirmed_keys: JSON.stringify(unconfirmedKeys) }),
-    ...(needsStatistics && { needs_statistics: true }),
-    ...(boundary && { inserts_from: boundary.txId, inserts_version: boundary.version }),
-    ...(hasGap && { gap: true }),
-    ...(fingerprint !== undefined && { fingerprint }),
-  };
-}
-
-function listIn<T>(offset: OffsetMap, key: string): T[] {
-  try {
-    const list: unknown = JSON.parse(`${offset[key] ?? '[]'}`);
-    if (Array.isArray(list)) return list;
-  } catch {
-    // The error below names the member.
-  }
-  throw new Error(`The offset needs a JSON array in "${key}". Correct the offset, or reset it.`);
-}
-
-function decode(offset: OffsetMap): TableState {
-  const { oid, membership, request, status, order, rows, gap, fingerprint } = offset;
-  const txId = Number(offset['inserts_from']);
-  if (status !== 'pending' && status !== 'done')
-    throw new Error('The offset of a table needs the "status" pending or done. Correct it, or reset it.');
-  return {
-    oid: Number(oid ?? 0),
-    membership: `${membership ?? ''}`,
-    request: `${request ?? ''}`,
-    status,
-    position: typeof order === 'string' ? { order, after: listIn(offset, 'after') } : undefined,
-    rows: Number(rows ?? 0),
-    movedKeys: listIn(offset, 'moved_keys'),
-    attached: listIn(offset, 'attached'),
-    scope: listIn(offset, 'scope'),
-    partitions: listIn(offset, 'partitions'),
-    unconfirmedKeys: 'unconfirmed_keys' in offset ? listIn(offset, 'unconfirmed_keys') : undefined,
-    needsStatistics: offset['needs_statistics'] === true,
-    hasGap: gap === true,
-    boundary: txId > 0 ? { txId, version: `${offset['inserts_version']}` } : undefined,
-    fingerprint: typeof fingerprint === 'string' ? fingerprint : undefined,
-  };
-}
+const GAP =
+  'The table was recreated, lost a partition or was not captured for a time, so its copies may have deleted rows or lack changes. ' +
+  'Use replica.mode, or empty the copies and request a snapshot with snapshot.request.tables and snapshot.request.id.';
 
 /** Whether a source partition has the state of tables, and not the position in the log. */
 export const isTablePartition = (partition: OffsetMap): boolean => 'table' in partition;
@@ -123,121 +17,153 @@ export const isTablePartition = (partition: OffsetMap): boolean => 'table' in pa
 /** Throws if a user's offset for such a partition cannot be read. */
 export function checkTableOffset(partition: OffsetMap, offset: OffsetMap): void {
   if (partition['table'] === TABLE_LIST) listIn(offset, 'tables');
-  else decode(offset);
+  else decodeState(offset);
 }
 
-/** The partition that lists the captured tables. A table that is missing there has left the capture. */
-const TABLE_LIST = '*';
+/** What is known about the tables that have no state yet. */
+export interface CaptureHistory {
+  /** The stream has run with the same filters since before they appeared. */
+  readonly isContinued: boolean;
+  /** The tables that an offset without table states covers. */
+  readonly coveredOids?: ReadonlySet<number>;
+}
 
-const UNREAD = {
-  status: 'pending',
-  rows: 0,
-  movedKeys: [],
-  attached: [],
-  partitions: [],
-  scope: [],
-  hasGap: false,
-} as const;
+type Context = Pick<SourceContext, 'offset' | 'log' | 'progress'>;
 
-/** Which tables have had their snapshot. Each table has a source partition, which is written only when its state changes. */
+/** Decides which tables need a snapshot. Each table has a source partition, which is written only when its state changes. */
 export class TableStates {
   /** False for the offsets of Debezium and of releases without table state. */
   readonly isStored: boolean;
   /** Whether the table filters differ from those of the stored offsets. */
   readonly hasNewFilters: boolean;
+  /** The captured tables with an unfinished snapshot, in the order of reading. A snapshot that starts again gets a new symbol. */
+  readonly pending = new Map<string, symbol>();
   /** Whether the slot is older than the tables that join from now on. */
   hasSlot = false;
   private readonly config: CaptureConfig;
-  private readonly stored: (partition: OffsetMap) => OffsetMap | undefined;
+  private readonly context: Context;
   private readonly filters: string;
   private readonly states = new Map<string, TableState>();
   private readonly unsaved = new Map<string, OffsetMap>();
+  /** The tables that have lost changes before they had a state. */
+  private readonly stopped = new Set<number>();
+  private readonly reportedGaps = new Set<string>();
   private listed: ReadonlySet<string>;
   private savedList: string | undefined;
 
-  constructor(config: CaptureConfig, stored: (partition: OffsetMap) => OffsetMap | undefined) {
+  constructor(config: CaptureConfig, context: Context) {
     const { schemaIncludeList, schemaExcludeList, tableIncludeList, tableExcludeList } = config;
     this.config = config;
-    this.stored = stored;
+    this.context = context;
     this.filters = JSON.stringify([schemaIncludeList, schemaExcludeList, tableIncludeList, tableExcludeList]);
-    const list = stored(this.partition(TABLE_LIST));
+    const list = context.offset(this.partition(TABLE_LIST));
     this.isStored = list !== undefined;
     this.hasNewFilters = list?.['filters'] !== this.filters;
     this.listed = new Set(list && listIn<string>(list, 'tables'));
     if (!this.hasNewFilters) this.savedList = `${list?.['tables']}`;
   }
 
-  get(name: string): TableState | undefined {
-    const known = this.states.get(name);
-    if (known !== undefined) return known;
-    const offset = this.stored(this.partition(name));
-    if (offset !== undefined) this.states.set(name, decode(offset));
-    return this.states.get(name);
+  /** Undefined unless the table with this oid is captured under this name. */
+  find(name: string, oid: number): TableState | undefined {
+    const state = this.listed.has(name) ? this.stored(name) : undefined;
+    return state?.oid === oid ? state : undefined;
   }
 
-  update(name: string, change: Partial<TableState>): void {
+  get(name: string): TableState {
+    const state = this.stored(name);
+    if (state === undefined) throw new Error(`the table ${name} has no state`);
+    return state;
+  }
+
+  update(name: string, change: Partial<Omit<TableState, 'phase'>>): void {
+    this.set(name, { ...this.get(name), ...change });
+  }
+
+  updateScan(name: string, change: Partial<Scan>): void {
+    const { phase, ...rest } = this.get(name);
+    if (phase.name === 'streaming') throw new Error(`the table ${name} has no unfinished snapshot`);
+    this.set(name, { ...rest, phase: { ...phase, scan: { ...phase.scan, ...change } } });
+  }
+
+  enter(name: string, phase: Phase): void {
     const state = this.get(name);
-    if (state !== undefined) this.set(name, { ...state, ...change });
+    if (!TRANSITIONS[state.phase.name].includes(phase.name))
+      throw new Error(`the table ${name} cannot go from ${state.phase.name} to ${phase.name}`);
+    this.set(name, { ...state, phase });
   }
 
-  /** The stream has a change of a table before `reconcile` has seen it. Its state has no membership yet. */
-  addUnlisted(name: string, oid: number): void {
-    this.set(name, { ...UNREAD, oid, membership: '', request: '', unconfirmedKeys: [] });
+  /** Starts a snapshot from the first row. */
+  restart(name: string, scan: Partial<Scan> = {}, isJoining = false): void {
+    const waits = isJoining || this.get(name).phase.name === 'joining';
+    this.begin(name, { name: waits ? 'joining' : 'due', scan: { scope: [], movedKeys: [], ...scan } });
   }
 
-  /** Starts the table's snapshot from its first row. */
-  restart(name: string): void {
-    this.update(name, {
-      status: 'pending',
-      position: undefined,
-      rows: 0,
-      movedKeys: [],
-      scope: [],
-      boundary: undefined,
-    });
+  /** The rows that the topic has are no longer current. Sends them again if the configuration allows it. */
+  repeat(name: string, reason: string, isJoining = false): void {
+    const { log } = this.context;
+    const { phase } = this.get(name);
+    if (phase.name === 'outdated') return;
+    if (phase.name === 'joining' || phase.name === 'due') {
+      this.restart(name, { ...phase.scan, boundary: undefined }, isJoining);
+    } else if (!repeatsRows(this.config)) {
+      log.info(`The rows of ${name} are not sent again although ${reason}. To get them, request a snapshot`);
+    } else {
+      log.info(`Taking a new snapshot of ${name}, because ${reason}. Its rows are marked as repeated`);
+      if (phase.name === 'reading' && phase.scan.repeatReason === undefined)
+        this.enter(name, { name: 'outdated', scan: phase.scan, nextReason: reason });
+      else this.restart(name, { repeatReason: reason }, isJoining);
+    }
   }
 
-  /**
-   * Compares the tables with their states. A table that is new gets a snapshot unless `needsNoSnapshot` says so. Returns the
-   * names of the known tables whose snapshot starts again.
-   */
-  reconcile<T extends CapturedTable>(tables: readonly T[], needsNoSnapshot: (table: T) => boolean): string[] {
-    const restarted: string[] = [];
+  /** The snapshot has sent its last row. */
+  finish(name: string): void {
+    const { phase } = this.get(name);
+    this.pending.delete(name);
+    if (phase.name === 'outdated') this.restart(name, { repeatReason: phase.nextReason }, true);
+    else this.enter(name, { name: 'streaming' });
+  }
+
+  markGap(name: string): void {
+    this.update(name, { hasGap: true });
+    this.reportGap(name);
+  }
+
+  /** A change of the table was dropped. Its snapshot is attempted until the table can be captured again. */
+  stop(name: string, oid: number): void {
+    const state = this.find(name, oid);
+    if (state === undefined) this.stopped.add(oid);
+    else if (repeatsRows(this.config) || !state.hasGap) {
+      this.markGap(name);
+      this.repeat(name, 'changes were skipped');
+    }
+  }
+
+  /** Compares the tables that are captured now with their states. */
+  reconcile(tables: readonly TracedTable[], history: CaptureHistory): void {
+    const { config } = this;
+    const knownOids = new Set([...this.listed].map((name) => this.stored(name)?.oid));
     for (const table of tables) {
       const name = qualified(table);
-      const { oid, membership, attached, partitions } = table;
-      const stored = this.get(name);
-      const old = stored?.oid === oid && stored.membership === '' ? undefined : stored;
-      const request = isSnapshotRequested(this.config, table) ? this.config.snapshotRequestId : '';
-      const isRequested = request !== '' && request !== old?.request;
-      const isContinuous = old?.oid === oid && old.membership === membership && this.listed.has(name);
-      if (isContinuous && !isRequested) {
-        this.setPartitions(name, old, partitions);
-        if (this.attach(name, old, attached)) restarted.push(name);
-        continue;
+      const old = this.stored(name);
+      if (old?.oid === table.oid) this.compare(table, old);
+      else this.add(table, history, knownOids.has(table.oid));
+      const request = config.snapshotRequestId;
+      if (isSnapshotRequested(config, table) && request !== this.get(name).request) {
+        this.update(name, { request, attached: table.attached, hasGap: !old?.hasGap && this.get(name).hasGap });
+        this.restart(name, {}, old?.membership !== table.membership);
       }
-      if (old !== undefined) restarted.push(name);
-      const isDone = old?.oid !== oid && !isRequested && needsNoSnapshot(table);
-      const hasGap = old !== undefined && !isContinuous;
-      const keys = hasGap ? undefined : stored?.unconfirmedKeys;
-      this.set(name, {
-        ...UNREAD,
-        oid,
-        membership,
-        request: request || (old?.request ?? ''),
-        status: isDone ? 'done' : 'pending',
-        attached,
-        partitions,
-        hasGap,
-        unconfirmedKeys: isDone ? undefined : (keys ?? (this.hasSlot && !isContinuous ? [] : undefined)),
-        needsStatistics: !isDone && old === undefined && stored?.needsStatistics,
-      });
+      const { phase, generation } = this.get(name);
+      const hasStarted = phase.name === 'reading' || phase.name === 'streaming';
+      if (config.replicaMode && !generation && hasStarted) this.repeat(name, 'replica.mode was turned on');
+      if (!config.replicaMode && generation) this.update(name, { generation: undefined });
+      if (phase.name !== 'streaming' && !this.pending.has(name)) this.pending.set(name, Symbol());
+      this.reportGap(name);
     }
     this.listed = new Set(tables.map(qualified));
+    for (const name of this.pending.keys()) if (!this.listed.has(name)) this.pending.delete(name);
     const list = JSON.stringify([...this.listed]);
     if (list !== this.savedList) this.unsaved.set(TABLE_LIST, { tables: list, filters: this.filters });
     this.savedList = list;
-    return restarted;
   }
 
   /** The offsets that have changed since the last call. */
@@ -250,31 +176,91 @@ export class TableStates {
     return changes;
   }
 
-  /** PostgreSQL sends no deletes for the rows of a partition that is dropped or detached. */
-  private setPartitions(name: string, old: TableState, partitions: readonly number[]): void {
-    if (`${partitions}` === `${old.partitions}`) return;
-    const current = new Set(partitions);
-    const sendsDeletes = !this.config.skippedOperations.includes('d');
-    const hasGap = old.hasGap || (sendsDeletes && old.partitions.some((each) => !current.has(each)));
-    this.update(name, { partitions, hasGap });
+  /** The table is new to the capture, or has replaced another. `wasCaptured` says that it had another name. */
+  private add(table: TracedTable, { isContinued, coveredOids }: CaptureHistory, wasCaptured: boolean): void {
+    const { config } = this;
+    const { oid, membership, attached, partitions } = table;
+    const name = qualified(table);
+    const old = this.stored(name);
+    const inherited = { request: old?.request ?? '', generation: old?.generation, hasGap: old !== undefined };
+    this.pending.delete(name);
+    this.set(name, { phase: { name: 'streaming' }, oid, membership, attached, partitions, rows: 0, ...inherited });
+    if (coveredOids?.has(oid)) return;
+    const isCreated = !this.stopped.delete(oid) && isContinued && !wasCaptured && table.hasOriginalName;
+    // With `filtered`, the first inserts of a new table can precede its publication, and no_data must not lose them.
+    const needsRows = takesSnapshots(config) || (isCreated && config.publicationAutocreateMode === 'filtered');
+    const hasSentRows = old !== undefined && (!old.phase.scan || old.phase.scan.repeatReason !== undefined);
+    if (isCreated && table.hasStreamedInserts) {
+      if (config.replicaMode || !table.isPublishedSinceCreation) this.repeat(name, 'the table is new', true);
+    } else if ((hasSentRows && !table.hasOriginalName) || (wasCaptured && config.isOutbox)) {
+      this.repeat(name, 'the table was replaced or renamed', true);
+    } else if (needsRows) {
+      this.restart(name, { isInitial: !this.isStored && !isContinued && !coveredOids?.size }, this.hasSlot);
+    }
   }
 
-  /** Returns true if there are new partitions to read. */
-  private attach(name: string, old: TableState, attached: readonly string[]): boolean {
-    if (`${attached}` === `${old.attached}`) return false;
-    const known = new Set(old.attached);
-    const added = attached.filter((each) => !known.has(each));
+  private compare(table: TracedTable, old: TableState): void {
+    const { membership, partitions } = table;
+    const name = qualified(table);
+    if (`${table.attached}` !== `${old.attached}`) this.attach(name, table.attached);
+    if (`${partitions}` !== `${old.partitions}`) {
+      // PostgreSQL sends no deletes for the rows of a partition that is dropped or detached.
+      const current = new Set(partitions);
+      const hasLostRows = old.partitions.some((each) => !current.has(each));
+      const hasGap = old.hasGap || (hasLostRows && !this.config.skippedOperations.includes('d'));
+      this.update(name, { partitions, hasGap });
+      if (this.config.replicaMode) this.repeat(name, 'its partitions have changed');
+    }
+    if (old.membership === membership && this.listed.has(name)) return;
+    this.update(name, { membership, hasGap: true });
+    this.repeat(name, 'its capture was interrupted or changed', true);
+  }
+
+  /** The rows that a partition brings with it are new to the topic, so they are read before any repeat. */
+  private attach(name: string, attached: readonly string[]): void {
+    const { phase, attached: known } = this.get(name);
+    const scope = takesSnapshots(this.config) ? attached.filter((each) => !known.includes(each)) : [];
+    if (scope.length > 0) {
+      const scan = { scope, movedKeys: [] };
+      const nextReason = phase.scan?.repeatReason;
+      if (phase.name === 'streaming') this.begin(name, { name: 'reading', scan });
+      else if (nextReason !== undefined) this.begin(name, { name: 'outdated', scan, nextReason });
+      // A later comparison finds the partitions again, when the running snapshot has finished.
+      else if (phase.name === 'reading' || phase.name === 'outdated') return;
+      if (this.config.replicaMode) this.repeat(name, 'its partitions have changed');
+    }
     this.update(name, { attached });
-    if (added.length === 0) return false;
-    const isWhole = old.status === 'pending' && old.scope.length === 0;
-    const scope = isWhole ? [] : [...old.scope, ...added];
-    this.update(name, { status: 'pending', position: undefined, rows: 0, scope });
-    return true;
   }
 
-  private set(name: string, state: TableState): void {
+  private begin(name: string, phase: Phase): void {
+    this.enter(name, phase);
+    this.update(name, { rows: 0 });
+    this.pending.delete(name);
+    this.pending.set(name, Symbol());
+  }
+
+  /** The notice has its own entry in the status, because the table's entry recovers with its next change. */
+  private reportGap(name: string): void {
+    const { hasGap } = this.get(name);
+    if (hasGap && this.reportedGaps.has(name)) return;
+    const progress = this.context.progress.of(`${name} (deleted rows)`);
+    if (hasGap) {
+      this.reportedGaps.add(name);
+      progress.failed(GAP);
+      this.context.log.warn(`${name}: ${GAP}`);
+    } else progress.remove();
+  }
+
+  private stored(name: string): TableState | undefined {
+    const offset = this.states.has(name) ? undefined : this.context.offset(this.partition(name));
+    if (offset !== undefined) this.states.set(name, decodeState(offset));
+    return this.states.get(name);
+  }
+
+  private set(name: string, given: TableState): void {
+    const state = { ...given, hasGap: given.hasGap && !this.config.replicaMode };
     this.states.set(name, state);
-    this.unsaved.set(name, encode(state));
+    this.unsaved.set(name, encodeState(state));
   }
 
   private partition(table: string): OffsetMap {

@@ -123,9 +123,7 @@ export class CaptureTask implements SourceTask {
     const { config, context } = this;
     // Without the position in the log, the tables' states mean nothing.
     const hasOffset = context.offset(sourcePartition(config)) !== undefined;
-    const states = new TableStates(config, (partition) =>
-      hasOffset ? context.offset(partition) : undefined,
-    );
+    const states = new TableStates(config, hasOffset ? context : { ...context, offset: () => undefined });
     states.hasSlot = hasSlot || hasOffset;
     // An offset without table states covers the tables that are published already.
     const covered = this.position === undefined || states.isStored ? [] : await publishedTables(sql, config);
@@ -136,14 +134,8 @@ export class CaptureTask implements SourceTask {
     const captured = await this.capturedTables(sql);
     await this.catalog.load(captured, config);
     const tables = new SnapshotTables(states, this.catalog, config, context);
-    const skipsExistingRows = !takesSnapshots(config) && states.hasNewFilters;
-    const isContinued = this.position !== undefined && !states.hasNewFilters;
-    tables.update(
-      captured,
-      (table) =>
-        skipsExistingRows || coveredOids.has(table.oid) || (isContinued && table.isPublishedSinceCreation),
-    );
-    await tables.restartMigrated(sql);
+    tables.update(captured, { isContinued: this.position !== undefined && !states.hasNewFilters, coveredOids });
+    await tables.repeatMigrated(sql);
     if (config.snapshotMode === 'always' && tables.isComplete) tables.restartAll(false);
     if (config.snapshotSingleTransaction && this.position === undefined)
       this.singleTransaction = new SingleTransaction(context);
@@ -183,7 +175,7 @@ export class CaptureTask implements SourceTask {
         : undefined;
     this.position = { commitLsn: slot?.lsn ?? confirmed ?? 0n, server };
     // The stream lacks the first rows of a table that was created while the slot was.
-    if (slot !== undefined) tables.update(await this.capturedTables(sql), () => !takesSnapshots(config));
+    if (slot !== undefined) tables.update(await this.capturedTables(sql), { isContinued: false });
     if (streams && (slot !== undefined || !isResumable)) await tables.setBoundaries(sql, true);
     if (slot !== undefined && (!streams || !tables.isComplete)) await this.startSnapshot(slot.snapshot);
     database.release(replication);
@@ -214,7 +206,7 @@ export class CaptureTask implements SourceTask {
     if (tables?.isComplete === false) {
       await pause(context.env.timers, SNAPSHOT_RETRY_MS);
       if (tables.pending().length === 0) return [];
-      tables.update(await this.capturedTables(this.opened().sql));
+      tables.update(await this.capturedTables(this.opened().sql), { isContinued: false });
       await this.startSnapshot(undefined);
       return [];
     }
