@@ -136,7 +136,7 @@ export class Plugins extends PluginTable implements PluginsApi {
     return [
       ...problems,
       ...policyProblems(workerSettings),
-      ...(await this.#problemsIn(converters, workerSettings)),
+      ...(await this.#problemsIn(converters, workerSettings)).filter(({ isWarning }) => !isWarning),
     ].map(problemText);
   }
 

@@ -162,12 +162,12 @@ async function newTables({ name, sql, put, shows, status, wait, receives }: Capt
   const vacuum = `SELECT FROM pg_stat_progress_vacuum WHERE relid = 'vacuumed'::regclass`;
   await wait('autovacuum', async () => (await sql(vacuum)).length > 0);
   await put({ 'publish.via.partition.root': 'true' });
-  await sql('DELETE FROM vacuumed; CREATE TABLE altered (id int)');
+  await sql('DELETE FROM vacuumed; CREATE TABLE altered (id int, note text)');
   await shows(/altered are not captured/);
   const tables = ['altered', 'fresh', 'tree'];
   const writes = (table: string): string =>
     `INSERT INTO ${table} VALUES (1), (2); UPDATE ${table} SET id = 1 WHERE id = 1; DELETE FROM ${table} WHERE id = 2`;
-  await sql(`ALTER TABLE altered ADD PRIMARY KEY (id); CREATE TABLE fresh (id int PRIMARY KEY);
+  await sql(`ALTER TABLE altered ADD PRIMARY KEY (id); CREATE TABLE fresh (id serial PRIMARY KEY);
     CREATE TABLE tree (id int PRIMARY KEY) PARTITION BY LIST (id); CREATE TABLE leaf PARTITION OF tree DEFAULT;
     ${tables.map(writes).join(';')}`);
   assert.equal(await receives('vacuumed', 'd1'), 'r1 d1');
@@ -179,6 +179,10 @@ async function newTables({ name, sql, put, shows, status, wait, receives }: Capt
     assert.equal(await receives(table, 'c3'), 'c1 c2 u1 d2 c3', table);
   }
   assert.match(await status(), /"failing_resource_count":0/);
+  await sql('CREATE TABLE late (id int, note text); INSERT INTO late VALUES (1); DELETE FROM late; ALTER TABLE late ADD PRIMARY KEY (id)');
+  await shows(/late \(deleted rows/);
+  await sql('CREATE TABLE filled (id int PRIMARY KEY); INSERT INTO filled VALUES (1); ALTER TABLE filled ADD n int DEFAULT 7');
+  await receives('filled', 'r1');
   await put({ 'publication.event.trigger': 'false' });
   const triggers = `SELECT FROM pg_event_trigger WHERE evtname ^@ '${name}'`;
   await wait('removal of the trigger', async () => (await sql(triggers)).length === 0);

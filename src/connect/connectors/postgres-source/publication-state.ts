@@ -122,11 +122,11 @@ export const insertsName = (config: CaptureConfig): string => derivedName(config
 export const triggerName = (config: CaptureConfig): string => derivedName(config, 'after_ddl');
 
 /** Reads in one snapshot, because a migration changes tables and publications together. */
-export async function readState(client: PostgresClient, config: CaptureConfig): Promise<PublicationState> {
+export async function readState(client: PostgresClient, config: CaptureConfig, { withTables = true } = {}): Promise<PublicationState> {
   const [server] = await select<{ server_version_num: string }>(client, 'SHOW server_version_num');
   const literal = (text: string): string => client.escapeLiteral(text);
   const names = [mainName(config), insertsName(config)];
-  const results = await client.query(`SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; ${RELATIONS};
+  const results = await client.query(`SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; ${RELATIONS} LIMIT ${withTables ? 'ALL' : 0};
     ${publicationsQuery(Number(server?.server_version_num), literal(config.slotName), names.map(literal).join())};
     SELECT prosrc AS source, evtenabled IN ('O', 'A') AS "isEnabled" FROM pg_event_trigger
     JOIN pg_proc p ON p.oid = evtfoid WHERE evtname = ${literal(triggerName(config))}`);

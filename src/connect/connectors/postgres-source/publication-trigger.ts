@@ -13,6 +13,7 @@ const TAGS = `'CREATE TABLE', 'CREATE SCHEMA', 'ALTER TABLE', 'ALTER INDEX', 'DR
  * The tables to add and to drop, by the rules of `wantedTables`. The session's locks show the tables, because PostgreSQL does not
  * report those that a command changes indirectly. A new partition does not inherit REPLICA IDENTITY FULL and usually gets it next,
  * so CREATE TABLE drops nothing. A table would lose its row filter and column list, so such a member stays.
+ * Before version 18, `pubgencols` is null here, and generated columns do not matter.
  */
 const CHANGES = `
     WITH RECURSIVE tree (oid, path) AS (
@@ -50,10 +51,26 @@ const BECOMING_UNLOGGED = String.raw`
     WHERE prpubid = main.oid AND relname = parts[cardinality(parts)]::name AND (cardinality(parts) = 1 OR nspname = parts[1]::name)
       AND pg_has_role(session_user, relowner, 'MEMBER')`;
 
+/** For the table `c`. Changes when a column is added, renamed or given another type. */
+export const COLUMNS_HASH = `(SELECT hashtext(string_agg(attname || ' ' || atttypid, ',' ORDER BY attnum)) FROM pg_attribute WHERE attrelid = c.oid)`;
+
+/**
+ * The trigger's comment lists the latest tables that joined without a missed change, as TABLE:MEMBER/COLUMNS_HASH. Such a table
+ * has never had a row, or has had only published inserts in the transaction that created it.
+ */
+const recordOfJoin = (config: CaptureConfig): string => `
+      SELECT format('COMMENT ON EVENT TRIGGER %I IS %L', evtname,
+        format('%s %s:%s/%s', right(obj_description(e.oid, 'pg_event_trigger'), 100000), c.oid, m.oid, ${COLUMNS_HASH}))
+      INTO command FROM pg_event_trigger e, pg_class c JOIN pg_publication_rel m ON prrelid = c.oid AND prpubid = main.oid
+      WHERE evtname = '${triggerName(config)}' AND c.oid = target AND relfilenode IN (0, c.oid) AND NOT relhassubclass
+        AND (reltuples < 0 AND pg_relation_size(target) = 0 OR inserts.puballtables AND current_setting('track_counts')::boolean
+          AND pg_current_xact_id()::xid = (SELECT xmin FROM pg_attribute WHERE attrelid = target AND attnum = -1)
+          AND pg_stat_get_xact_tuples_updated(target) + pg_stat_get_xact_tuples_deleted(target) = 0);
+      IF FOUND THEN EXECUTE command; END IF`;
+
 /**
  * ALTER PUBLICATION locks the publication until the commit. Waiting in a lock queue could make the application's transaction the
  * victim of a deadlock, so the function polls an advisory lock, once per transaction and within the session's timeouts.
- * The trigger's comment lists the latest tables that joined before they had a row, as TABLE:MEMBER. They need no snapshot.
  */
 export const triggerSource = (config: CaptureConfig): string => `
 DECLARE
@@ -90,11 +107,7 @@ BEGIN
       EXECUTE format('ALTER PUBLICATION %I %s TABLE ONLY %s', main.pubname, CASE WHEN joins THEN 'ADD' ELSE 'DROP' END, target);
       IF NOT inserts.puballtables AND joins = EXISTS (SELECT FROM pg_publication_rel WHERE prpubid = inserts.oid AND prrelid = target) THEN
         EXECUTE format('ALTER PUBLICATION %I %s TABLE ONLY %s', inserts.pubname, CASE WHEN joins THEN 'DROP' ELSE 'ADD' END, target);
-      END IF;
-      SELECT format('COMMENT ON EVENT TRIGGER %I IS %L', evtname, concat(right(obj_description(e.oid, 'pg_event_trigger'), 16000), ' ', c.oid, ':', m.oid, ','))
-      INTO command FROM pg_event_trigger e, pg_class c JOIN pg_publication_rel m ON prrelid = c.oid AND prpubid = main.oid
-      WHERE evtname = '${triggerName(config)}' AND c.oid = target AND reltuples < 0 AND NOT relhassubclass AND pg_relation_size(target) = 0;
-      IF FOUND THEN EXECUTE command; END IF;
+      END IF;${recordOfJoin(config)};
     EXCEPTION WHEN OTHERS THEN
       RAISE WARNING 'the publication % was not updated for %: %', main.pubname, target, SQLERRM;
     END;

@@ -368,6 +368,6 @@ export async function preparePublication(
 
 /** The value of pgoutput's option `publication_names`. */
 export async function publicationNames(client: PostgresClient, config: CaptureConfig): Promise<string> {
-  const [, inserts] = streamedPublications(await readState(client, config), config);
+  const [, inserts] = streamedPublications(await readState(client, config, { withTables: false }), config);
   return [mainName(config), inserts?.name ?? []].flat().join(',');
 }

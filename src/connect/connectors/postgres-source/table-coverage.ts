@@ -24,6 +24,8 @@ export interface Coverage {
   readonly isReadable: boolean;
 }
 
+export const isInsertsOnly = (membership: string): boolean => membership.endsWith(' inserts');
+
 /** As in pgoutput, the topmost table that any publication has with `publish_via_partition_root` gives the name. */
 function routeOf(state: PublicationState, config: CaptureConfig, leaf: Relation) {
   const tables = lineage(state, leaf);

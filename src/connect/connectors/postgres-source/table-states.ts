@@ -1,6 +1,7 @@
 import type { SourceContext } from '../../core/connector.ts';
 import type { OffsetMap, SourcePosition } from '../../core/record.ts';
 import { type CaptureConfig, isSnapshotRequested, qualified, repeatsRows, takesSnapshots } from './config.ts';
+import { isInsertsOnly } from './table-coverage.ts';
 import type { TracedTable } from './table-origins.ts';
 import { decodeState, encodeState, listIn, type Phase, type Scan, type TableState, TRANSITIONS } from './table-state.ts';
 
@@ -191,6 +192,7 @@ export class TableStates {
     const needsRows = takesSnapshots(config) || (isCreated && config.publicationAutocreateMode === 'filtered');
     const hasSentRows = old !== undefined && (!old.phase.scan || old.phase.scan.repeatReason !== undefined);
     if (isCreated && table.hasStreamedInserts) {
+      if (!table.hasStreamedChanges && !isInsertsOnly(membership)) this.update(name, { hasGap: true });
       if (config.replicaMode || !table.isPublishedSinceCreation) this.repeat(name, 'the table is new', true);
     } else if ((hasSentRows && !table.hasOriginalName) || (wasCaptured && config.isOutbox)) {
       this.repeat(name, 'the table was replaced or renamed', true);
@@ -212,7 +214,11 @@ export class TableStates {
       if (this.config.replicaMode) this.repeat(name, 'its partitions have changed');
     }
     if (old.membership === membership && this.listed.has(name)) return;
-    this.update(name, { membership, hasGap: true });
+    this.update(name, { membership });
+    // The table got its key before its first row.
+    const isComplete = isInsertsOnly(old.membership) && table.hasStreamedChanges && this.listed.has(name);
+    if (isComplete && !this.config.replicaMode) return;
+    this.update(name, { hasGap: true });
     this.repeat(name, 'its capture was interrupted or changed', true);
   }
 
