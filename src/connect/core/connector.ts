@@ -79,6 +79,8 @@ export interface SinkPartitionControl {
   postpone(place: SinkRecord['original'], error: unknown): void;
   /** `first` is the partition's first record in the current `put`. */
   checkpoint(first: SinkRecord['original']): SinkCheckpoint;
+  /** The log start offset of the partition. Retention has removed the records before it. */
+  startOffset?(place: SinkRecord['original']): Promise<number>;
   /** Writes the dead letters of rejected records, and commits the checkpoints. Fails if the task has lost its partitions. */
   commit(): Promise<void>;
 }

@@ -34,7 +34,7 @@ export class SinkBatch {
   /** By partition: where the task wants to read again, and why. */
   readonly postponed = new Map<string, { readonly place: Place; readonly error: unknown }>();
   /** The error for a rejected record that may not be skipped. */
-  fatal: { readonly error: unknown } | undefined;
+  fatal: { readonly error: unknown; readonly topic: string } | undefined;
   private byPlace: Map<string, ConsumerRecord> | undefined;
 
   constructor(records: readonly ConsumerRecord[]) {
@@ -83,6 +83,13 @@ export class SinkBatch {
   unfinished(): Map<string, Place> {
     const records = this.records.filter((record) => !this.finished.has(record));
     return this.withPostponed(addFirstPlaces(new Map(), records));
+  }
+
+  /** The topics whose status shows the error of a `put`. An error that fails the task is shown only for a topic known to cause it. */
+  failedTopics(isRetried: boolean): string[] {
+    if (this.fatal !== undefined) return [this.fatal.topic];
+    const topics = new Set([...this.unfinished().values()].map(({ topic }) => topic));
+    return isRetried || topics.size === 1 ? [...topics] : [];
   }
 
   /** Removes and returns the skipped records before `limits`. The later ones may be read again. */

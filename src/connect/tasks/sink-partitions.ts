@@ -50,6 +50,11 @@ export class SinkPartitions {
     };
   }
 
+  async startOffset(place: Place): Promise<number> {
+    const [start] = await this.session.wait(this.consumer.beginningOffsets([place]), 'Kafka to list offsets');
+    return start?.offset ?? 0;
+  }
+
   /** Reports the outcome of a batch for each topic, and pauses the partitions that it has postponed. */
   finish(batch: SinkBatch): void {
     const { context, host } = this.session;

@@ -135,6 +135,7 @@ export class SinkRun {
         partitions: {
           postpone: (place, error) => void this.batch?.postponed.set(partitionKey(place), { place, error }),
           checkpoint: (first) => this.partitions.checkpoint(first),
+          startOffset: (place) => this.partitions.startOffset(place),
           commit: () => this.inTurn(() => this.commitCheckpoints()),
         },
         reject: (record, error) => this.reject(record, error),
@@ -335,8 +336,7 @@ export class SinkRun {
         const error = batch.fatal === undefined ? thrown : batch.fatal.error;
         if (signal.aborted || (batch.fatal === undefined && interrupt.aborted && error === interrupt.reason))
           throw error;
-        for (const topic of new Set([...batch.unfinished().values()].map((place) => place.topic)))
-          progress.of(topic).failed(error);
+        for (const topic of batch.failedTopics(isRetriableSerdeError(error))) progress.of(topic).failed(error);
         if (!isRetriableSerdeError(error)) throw error;
         // The connector may have stored a retry count.
         if (this.retained.names.size > 0) this.markDirty();
@@ -374,7 +374,7 @@ export class SinkRun {
         this.skip(batch, raw, { stage: 'TASK_PUT', className: this.connector.name, error });
     } catch (fatal) {
       // The task fails even if the connector catches this.
-      batch.fatal ??= { error: fatal };
+      batch.fatal ??= { error: fatal, topic: raw.topic };
       batch.finished.delete(raw);
       batch.interrupt.abort(fatal);
       throw fatal;

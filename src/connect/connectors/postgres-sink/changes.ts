@@ -4,6 +4,7 @@ import { DataError } from '../../core/errors.ts';
 import type { Schema, SinkRecord } from '../../core/record.ts';
 import { quoteIdentifier } from '../postgres/connection.ts';
 import { REUSED_KEY_HEADER, SOURCE_HEADER } from '../postgres/delete-headers.ts';
+import { generationOf, repeatReasonOf } from '../postgres/replica-protocol.ts';
 import { UNAVAILABLE, unchangedHeader } from '../postgres/unchanged-values.ts';
 import type { Options } from './config.ts';
 
@@ -75,6 +76,8 @@ export function quotedName(name: string): string {
   return quoteIdentifier(name);
 }
 
+export const columnNameOf = (field: string, { foldsCase }: Options): string => (foldsCase ? field.toLowerCase() : field);
+
 function tableFormatOf(topic: string, { tablesByTopic, tableFormat, keepsDots }: Options): string {
   if (tablesByTopic.size === 0) return keepsDots ? tableFormat.replaceAll('${topic}', topic) : tableFormat;
   const table = tablesByTopic.get(topic);
@@ -111,6 +114,14 @@ function tombstoneSource({ headers }: SinkRecord): Struct {
   );
 }
 
+/** Throws DataError. */
+export function tableOfRecord(record: SinkRecord, options: Options): string {
+  const { topic, value } = record;
+  if (isEnvelope(value)) return tableOf(topic, value.source, options);
+  const needsSource = (value === null || value === undefined) && options.tableFormat.includes('${source.');
+  return tableOf(topic, needsSource ? tombstoneSource(record) : undefined, options);
+}
+
 function keysOf(record: SinkRecord, row: readonly Cell[], { keyMode, keyFields }: Options): readonly Cell[] {
   if (keyMode === 'none') return [];
   if (keyMode === 'kafka') {
@@ -137,11 +148,22 @@ function keysOf(record: SinkRecord, row: readonly Cell[], { keyMode, keyFields }
   });
 }
 
-function isWritten(topic: string, name: string, { included, excluded }: Options): boolean {
+export function isWritten(topic: string, name: string, { included, excluded }: Options): boolean {
   const isIn = (names: readonly string[]): boolean =>
     names.includes(name) || names.includes(`${topic}:${name}`);
   const isRestricted = included.some((entry) => !entry.includes(':') || entry.startsWith(`${topic}:`));
   return (!isRestricted || isIn(included)) && (excluded.length === 0 || !isIn(excluded));
+}
+
+/** Why the record is counted as skipped instead of being written, if it is. */
+export function skipReasonOf(record: SinkRecord, { insertMode, keyMode, isReplica }: Options): string | undefined {
+  if (isReplica) {
+    const isKeyless = (record.key ?? null) === null && !(isEnvelope(record.value) && record.value.op === 't');
+    return isKeyless ? 'a replica needs records with a key: add a primary key to the source table' : undefined;
+  }
+  // With the offset as its key, an upsert also appends.
+  const reason = insertMode === 'insert' || keyMode === 'kafka' ? repeatReasonOf(record) : undefined;
+  return reason && `the source may have sent the row before (${reason}): to apply such rows, use insert.mode=upsert with pk.mode=record_key`;
 }
 
 /** Returns undefined for a record that the configuration ignores. Throws DataError. */
@@ -155,8 +177,7 @@ export function changeOf(record: SinkRecord, options: Options): Change | undefin
     throw new DataError(
       `another row may have the deferrable key of this delete: send such deletes to a dead letter topic with errors.tolerance=all and compare their keys with the source table, or apply them by dropping the header ${REUSED_KEY_HEADER}`,
     );
-  const needsSource = isTombstone && options.tableFormat.includes('${source.');
-  const table = tableOf(topic, needsSource ? tombstoneSource(record) : envelope?.source, options);
+  const table = tableOfRecord(record, options);
   if (op === 't') return { record, table, action: 'truncate', keys: [], values: [], unchanged: [] };
   if (op === 'd')
     return { record, table, action: 'delete', keys: keysOf(record, [], options), values: [], unchanged: [] };
@@ -176,7 +197,9 @@ export function changeOf(record: SinkRecord, options: Options): Change | undefin
     (isMarked || isUnavailable(cell.value) ? unchanged : values).push(cell);
   }
   // Debezium reports a changed primary key as a delete and a create, so no row has the omitted value.
-  if (unchanged[0] !== undefined && (op === 'c' || options.insertMode === 'insert'))
+  // A source in replica mode sends it in a snapshot.
+  const isNewRow = op === 'c' || options.insertMode === 'insert';
+  if (unchanged[0] !== undefined && isNewRow && !(options.isReplica && generationOf(record) !== undefined))
     throw new DataError(
       `the event lacks the value of ${unchanged[0].name} for a new row: set REPLICA IDENTITY FULL on the source table`,
     );

@@ -9,10 +9,11 @@ import {
 } from '../../../base/config-keys/config-def.ts';
 import { ConfigError } from '../../../base/config-keys/config-error.ts';
 import { atLeast, oneOf, oneOfAnyCase } from '../../../base/config-keys/validators.ts';
-import { type ConfigProblem, required } from '../../core/config.ts';
+import { type ConfigProblem, required, type Settings } from '../../core/config.ts';
 import type { PluginContext } from '../../core/plugin.ts';
 import { CHANNEL_BINDINGS, type PostgresSettings, SSL_MODES } from '../postgres/connection.ts';
 import { DRIVER_KEYS, withDriverKeys } from '../postgres/driver-keys.ts';
+import { replicaTransformProblems } from '../postgres/replica-protocol.ts';
 
 const keyModes = oneOfAnyCase('NONE', 'KAFKA', 'RECORD_KEY', 'RECORD_VALUE');
 const utc = { valid: oneOf('UTC'), doc: 'Timestamps are written in UTC.' };
@@ -25,6 +26,9 @@ export const KEYS = {
   'connection.password': password({ doc: "The user's password." }),
   ...DRIVER_KEYS,
   'query.timeout.ms': int(120_000, { valid: atLeast(1), doc: 'A longer statement is canceled and retried.' }),
+  'replica.mode': bool(false, {
+    doc: 'Keeps each table equal to its source table, whose connector needs the same setting. Deletes all other rows.',
+  }),
   'offsets.storage': string('auto', {
     valid: oneOf('auto', 'database', 'kafka'),
     doc: 'With database, offsets are also stored with the rows, so each record is written once. With auto, if the user may.',
@@ -87,6 +91,8 @@ export type Config = ConfigValues<typeof KEYS>;
 
 /** The configuration with synonyms and defaults resolved. */
 export interface Options {
+  readonly isReplica: boolean;
+  readonly hasDeadLetters: boolean;
   readonly tableFormat: string;
   /** Debezium replaces the dots of a topic. In Confluent's sink they separate the schema from the table. */
   readonly keepsDots: boolean;
@@ -122,10 +128,14 @@ function readsAivenKeys({ settings }: Pick<PluginContext, 'settings'>): boolean 
 }
 
 export function settingWarnings(context: Pick<PluginContext, 'settings'>): ConfigProblem[] {
-  return AIVEN_KEYS.filter((key) => key in context.settings && !readsAivenKeys(context)).map((key) => ({
+  const warnings = AIVEN_KEYS.filter((key) => key in context.settings && !readsAivenKeys(context)).map((key) => ({
     key,
     message: `${key} has no effect: it applies only to PostgresSink and Aiven's class`,
   }));
+  const key = 'constraint.wait.ms';
+  if (key in context.settings && context.settings['replica.mode']?.trim().toLowerCase() === 'true')
+    warnings.push({ key, message: `${key} has no effect: a replica waits without a limit` });
+  return warnings;
 }
 
 function tablesByTopic(mapping: readonly string[]): Map<string, string> {
@@ -140,8 +150,43 @@ function tablesByTopic(mapping: readonly string[]): Map<string, string> {
   return tables;
 }
 
+/** The only value that each key may have in replica mode. */
+const REPLICA_VALUES = {
+  'insert.mode': 'upsert',
+  'pk.mode': 'record_key',
+  'primary.key.mode': 'record_key',
+  'pk.fields': '',
+  'primary.key.fields': '',
+  'delete.enabled': 'true',
+  'truncate.enabled': 'true',
+  'rounding.mode': 'exact',
+  'offsets.storage': 'database',
+  'errors.tolerance': 'none',
+};
+
+function replicaConfig(config: Config, settings: Settings): Config {
+  for (const [key, value] of Object.entries(REPLICA_VALUES))
+    if (![value, 'auto', undefined].includes(settings[key]?.trim().toLowerCase()))
+      throw new ConfigError(`${key}=${settings[key]} conflicts with replica.mode=true: remove it`, key);
+  const [problem] = replicaTransformProblems(settings);
+  if (problem !== undefined) throw new ConfigError(problem.message, problem.key);
+  const isUnset = (key: string): boolean => !(key in settings || 'schema.evolution' in settings);
+  return {
+    ...config,
+    insertMode: 'upsert',
+    pkMode: 'record_key',
+    deleteEnabled: true,
+    truncateEnabled: true,
+    roundingMode: 'exact',
+    offsetsStorage: 'database',
+    autoCreate: config.autoCreate || isUnset('auto.create'),
+    autoEvolve: config.autoEvolve || isUnset('auto.evolve'),
+  };
+}
+
 /** Throws ConfigError if keys contradict each other. */
-export function optionsOf(config: Config, { settings }: Pick<PluginContext, 'settings'>): Options {
+export function optionsOf(given: Config, { settings }: Pick<PluginContext, 'settings'>): Options {
+  const config = given.replicaMode ? replicaConfig(given, settings) : given;
   const className = settings['connector.class'] ?? '';
   const insertMode = config.insertMode.toLowerCase().replace('multi', 'insert') as Options['insertMode'];
   const keyMode = (config.primaryKeyMode ?? config.pkMode).toLowerCase();
@@ -168,6 +213,9 @@ export function optionsOf(config: Config, { settings }: Pick<PluginContext, 'set
     throw new ConfigError(`set ${key} to a table name, which may contain ${variables}`, key);
   }
   return {
+    isReplica: config.replicaMode,
+    hasDeadLetters:
+      settings['errors.tolerance']?.trim() === 'all' && Boolean(settings['errors.deadletterqueue.topic.name']?.trim()),
     tableFormat,
     keepsDots: /^io\.(?:confluent|aiven)\.|^JdbcSink/.test(className),
     database: /\/\/[^/]+\/([^?]+)/.exec(config.connectionUrl)?.[1],
@@ -227,6 +275,7 @@ export interface Connection extends PostgresSettings {
   /** The schemas in which tables are found and created. */
   readonly searchPath: string | undefined;
   readonly queryTimeoutMs: number;
+  readonly isReplica: boolean;
 }
 
 /** Accepts the URLs of the JDBC driver and of libpq. Throws ConfigError. */
@@ -278,6 +327,7 @@ export function connectionOf(
     applicationName: get('ApplicationName') ?? `streamkeeper ${context.name}`,
     searchPath: get('currentSchema'),
     queryTimeoutMs: config.queryTimeoutMs,
+    isReplica: config.replicaMode,
   };
   return withDriverKeys(connection, config, context);
 }

@@ -2,10 +2,12 @@ import { ConfigError } from '../../../base/config-keys/config-error.ts';
 import { MissingDriverError } from '../../../env/node/postgres-driver.ts';
 import type { ConfigProblem } from '../../core/config.ts';
 import { sinkConnector } from '../../core/connector.ts';
-import { causeOf, connectPostgres, disconnect, isTransient, sqlState } from '../postgres/connection.ts';
+import { causeOf, isTransient, sqlState } from '../postgres/connection.ts';
 import { connectionOf, KEYS, optionsOf, settingWarnings } from './config.ts';
+import { Database } from './database.ts';
+import { triggerProblems } from './replica-triggers.ts';
 import { PostgresSinkTask } from './task.ts';
-import { topicProblems } from './topic-check.ts';
+import { listedTables, sharedTableProblems, topicProblems } from './topic-check.ts';
 
 function problemOf(error: unknown): ConfigProblem {
   const message = causeOf(error);
@@ -28,12 +30,18 @@ export const postgresSink = sinkConnector({
   // A null in a record is a NULL in its row, even if the source's column has a default.
   defaults: { 'value.converter.replace.null.with.default': 'false' },
   async validate(config, context) {
+    let database: Database | undefined;
     try {
       const options = optionsOf(config, context);
-      disconnect((await connectPostgres(connectionOf(config, context))).client);
-      return topicProblems(options, context.settings);
+      database = await Database.connect(connectionOf(config, context));
+      const problems = topicProblems(options, context.settings);
+      if (!options.isReplica) return problems;
+      const tables = listedTables(options, context.settings);
+      return [...problems, ...sharedTableProblems(tables), ...(await triggerProblems(database, tables))];
     } catch (error) {
       return [problemOf(error)];
+    } finally {
+      database?.close();
     }
   },
   warnings(config, context) {

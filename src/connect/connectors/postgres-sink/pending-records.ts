@@ -10,6 +10,10 @@ export class PendingRecords {
   readonly records: readonly SinkRecord[];
   /** Bad records, with their errors. */
   readonly rejected = new Map<SinkRecord, unknown>();
+  /** Records that write no row: snapshot markers, and records that a snapshot replaces. */
+  readonly omitted = new Set<SinkRecord>();
+  /** Records that are counted as skipped, with the reasons. */
+  readonly skipped = new Map<SinkRecord, string>();
   private readonly control: SinkPartitionControl | undefined;
   private readonly starts = new Map<string, number>();
   private readonly ends = new Map<string, number>();

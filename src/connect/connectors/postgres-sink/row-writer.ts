@@ -2,15 +2,21 @@ import { isErrorOf } from '../../../base/realm.ts';
 import { type PostgresClient, runPipeline } from '../../../env/node/postgres-driver.ts';
 import type { SinkContext } from '../../core/connector.ts';
 import { DataError, RetriableError } from '../../core/errors.ts';
-import { causeOf, sqlState } from '../postgres/connection.ts';
+import { causeOf, isTransient, sqlState } from '../postgres/connection.ts';
 import type { Options } from './config.ts';
+import { inSavepoint } from './database.ts';
+import { deleteStaleConflicts, noteKeys } from './noted-keys.ts';
 import { type PendingRecords, partitionOf } from './pending-records.ts';
-import { type Row, type Run, runsOf, statementOf } from './statements.ts';
+import { type Row, type Run, runsOf, type Statement, statementOf } from './statements.ts';
+import { describeFailure, type TableStatus, waitingError } from './table-status.ts';
+import type { Table } from './tables.ts';
 
 /** Errors that one record can cause: its values, constraints, limits, triggers and repeated columns. */
 const DATA_STATE = /^(?:2[1237]|44|54|P0|42701|428C9)/;
 /** A table is locked, or a table, column or schema disappeared after the catalog was read. */
 export const UNAVAILABLE_STATE = /^(?:55P03|42P01|42703|42704|3F000)$/;
+/** The server has ended the connection. */
+const CONNECTION_STATE = /^(?:08|57P|25P03)/;
 const FOREIGN_KEY_VIOLATION = '23503';
 const UNIQUE_VIOLATION = '23505';
 /** The client's timeout applies to a whole round trip. */
@@ -24,9 +30,7 @@ const isPostgisError = (error: unknown): boolean =>
 export const isBadData = (error: unknown): boolean =>
   isErrorOf(error, DataError) || DATA_STATE.test(sqlState(error) ?? '') || isPostgisError(error);
 
-interface Step {
-  readonly text: string;
-  readonly values?: readonly (string | null)[];
+interface Step extends Statement {
   readonly run?: Run;
 }
 
@@ -41,17 +45,29 @@ const CHECK: readonly Step[] = [
   { text: 'SET CONSTRAINTS ALL DEFERRED' },
 ];
 
-function stepsOf(run: Run): Step[] {
+function stepsOf(run: Run, notesKeys: boolean): Step[] {
   const step = { text: statementOf(run), values: run.flatMap((row) => row.parameters), run };
   // PostgreSQL does not truncate a table that has pending checks.
-  return run[0].action === 'truncate' ? [...CHECK, step] : [step];
+  if (run[0].action === 'truncate') return [...CHECK, step];
+  return notesKeys && run[0].action !== 'delete' ? [step, { run, ...noteKeys(run) }] : [step];
+}
+
+/** Whether `later` deletes the row, or writes all of its columns again. */
+function replaces(later: Row, row: Row): boolean {
+  return (
+    later.table === row.table &&
+    (later.action === 'delete' || (later.action === 'upsert' && !later.isPartial)) &&
+    row.parameters.slice(0, row.keyCount).every((value, at) => value === later.parameters[at])
+  );
 }
 
 /** Writes rows in their order, and finds those that are bad or must wait. */
 export class RowWriter {
   private readonly options: Options;
   private readonly context: SinkContext;
-  private readonly onUnavailable: (table: string, error: unknown) => void;
+  private readonly status: TableStatus;
+  /** The replica tables whose keys the current write notes. */
+  private noting: ReadonlyMap<string, Table> | undefined;
   /** By partition: the record that waits for a row of another partition. */
   private readonly waits = new Map<
     string,
@@ -61,17 +77,18 @@ export class RowWriter {
   constructor(
     options: Options,
     context: SinkContext,
-    onUnavailable: (table: string, error: unknown) => void,
+    status: TableStatus,
   ) {
     this.options = options;
     this.context = context;
-    this.onUnavailable = onUnavailable;
+    this.status = status;
   }
 
   /** Tries all rows at once. After a failure it halves the range until a row fails alone. */
-  async write(client: PostgresClient, all: readonly Row[], pending: PendingRecords): Promise<void> {
+  async write(client: PostgresClient, all: readonly Row[], pending: PendingRecords, noting?: ReadonlyMap<string, Table>): Promise<void> {
+    this.noting = noting;
     const violating = new Set<string>();
-    let rows = all.filter(({ record }) => pending.has(record));
+    let rows = all.filter(({ record }) => pending.has(record) && !pending.omitted.has(record));
     let size = rows.length;
     for (let row = rows[0]; row !== undefined; row = rows[0]) {
       size = Math.min(size, rows.length);
@@ -83,6 +100,7 @@ export class RowWriter {
         this.postponeTable(rows, failure, pending);
         rows = rows.filter(({ record }) => pending.has(record));
       } else if (size > 1) size = Math.ceil(size / 2);
+      else if (this.options.isReplica) rows = await this.resolve(client, [row, ...rows.slice(1)], failure.cause, pending);
       else {
         const written = failure.run === undefined ? await this.writeWithLaterRows(client, rows) : 0;
         if (written === 0) {
@@ -95,6 +113,32 @@ export class RowWriter {
     for (const { record } of this.waits.size > 0 ? all : [])
       if (pending.has(record) && !violating.has(partitionOf(record.original)))
         this.waits.delete(partitionOf(record.original));
+  }
+
+  /** A replica drops no row: it removes the conflict of the first row, or waits. Returns the rows that remain to be written. */
+  private async resolve(client: PostgresClient, rows: Run, failure: unknown, pending: PendingRecords): Promise<Row[]> {
+    const [row, ...later] = rows;
+    let cause = failure;
+    if (sqlState(cause) === UNIQUE_VIOLATION && row.action !== 'delete') {
+      const table = this.noting?.get(row.table);
+      const [run = rows] = runsOf(rows, this.options.maxRows);
+      try {
+        if (table && (await inSavepoint(client, () => deleteStaleConflicts(client, table, run, failure))) > 0)
+          return [...rows];
+      } catch (error) {
+        cause = error;
+      }
+      // A faster partition may have given the value to its next owner. The delete releases the row's earlier values.
+      if (later.some((one) => replaces(one, row))) {
+        const { columns, parameters, keyCount } = row;
+        const key = { columns: columns.slice(0, keyCount), parameters: parameters.slice(0, keyCount) };
+        return [{ ...row, ...key, action: 'delete' }, ...later];
+      }
+    }
+    const error = waitingError(row.table, cause);
+    pending.postpone(row.record.original, error);
+    this.status.failed(row.table, error);
+    return later.filter(({ record }) => pending.has(record));
   }
 
   /** Later rows may satisfy a deferred constraint that the first row violates. Returns how many rows were written. */
@@ -111,11 +155,14 @@ export class RowWriter {
   private postponeTable(rows: readonly Row[], { cause, run }: Failure, pending: PendingRecords): void {
     if (run === undefined) throw cause;
     const { table } = run[0];
-    const error = new RetriableError(`the table ${table} is locked or was altered: ${causeOf(cause)}`, {
-      cause,
-    });
+    const isUnavailable = UNAVAILABLE_STATE.test(sqlState(cause) ?? '');
+    if (!isUnavailable && !this.options.isReplica)
+      throw isTransient(cause) ? cause : new Error(describeFailure(table, cause), { cause });
+    const error = isUnavailable
+      ? new RetriableError(`the table ${table} is locked or was altered: ${causeOf(cause)}`, { cause })
+      : waitingError(table, cause);
     for (const row of rows) if (row.table === table) pending.postpone(row.record.original, error);
-    this.onUnavailable(table, error);
+    this.status.failed(table, error);
   }
 
   private refuse(row: Row, cause: unknown, pending: PendingRecords): void {
@@ -129,7 +176,7 @@ export class RowWriter {
       { cause },
     );
     pending.postpone(row.record.original, error);
-    this.onUnavailable(row.table, error);
+    this.status.failed(row.table, error);
   }
 
   /** Partitions have no common order, so another one may still add the referenced row or release the unique value. */
@@ -153,7 +200,7 @@ export class RowWriter {
     const runs = runsOf(rows, this.options.maxRows);
     const steps: Step[] = [
       { text: 'SAVEPOINT attempt' },
-      ...runs.flatMap(stepsOf),
+      ...runs.flatMap((run) => stepsOf(run, this.noting?.has(run[0].table) === true)),
       ...CHECK,
       { text: 'RELEASE attempt' },
     ];
@@ -164,10 +211,12 @@ export class RowWriter {
           counts.push(count),
         );
     } catch (cause) {
-      if (!isBadData(cause) && !UNAVAILABLE_STATE.test(sqlState(cause) ?? '')) throw cause;
+      if (sqlState(cause) === undefined || CONNECTION_STATE.test(sqlState(cause) ?? '')) throw cause;
       await client.query('ROLLBACK TO attempt; RELEASE attempt');
       return { cause, run: steps[counts.length]?.run };
     }
+    // A replica's snapshot sends the missing rows.
+    if (this.options.isReplica) return undefined;
     for (const [at, { run }] of steps.entries()) {
       const missing = run?.[0].action === 'update' ? run.length - (counts[at] ?? 0) : 0;
       if (missing > 0) this.context.log.warn(`${missing} updates found no row in ${run?.[0].table}`);

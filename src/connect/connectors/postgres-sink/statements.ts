@@ -12,7 +12,18 @@ export interface Row {
   readonly columns: readonly string[];
   readonly keyCount: number;
   readonly parameters: readonly (string | null)[];
+  /** Whether the record omits an unchanged value. */
+  readonly isPartial?: boolean;
+  /** Whether an upsert also assigns the key, because equal keys can be spelled differently. */
+  readonly assignsKey?: boolean;
 }
+
+export interface Statement {
+  readonly text: string;
+  readonly values?: readonly (string | null)[];
+}
+
+export const literal = (text: string): string => `E'${text.replace(/['\\]/g, '$&$&')}'`;
 
 /** Rows that one statement writes. */
 export type Run = readonly [Row, ...Row[]];
@@ -53,24 +64,38 @@ export function runsOf(rows: readonly Row[], maxRows: number): Run[] {
   return runs;
 }
 
+function tuplesOf(run: Run, columns: readonly string[]): string {
+  let count = 0;
+  return run.map(() => `(${columns.map(() => `$${++count}`).join(',')})`).join(',');
+}
+
+/** The run's parameters for these columns, as the relation `v`. */
+export function typedValues(run: Run, names: readonly string[]): string {
+  const columns = names.map(quoteIdentifier);
+  // The row of nulls gives the parameters their types and matches no key. A cast would truncate long strings.
+  const types = columns.map((name) => `(NULL::${run[0].table}).${name}`).join(', ');
+  return `(VALUES (${types}),${tuplesOf(run, columns)}) AS v (${columns.join(', ')})`;
+}
+
+/** The relation `v`, joined with the table `t` by the key. */
+export function matchingRows(run: Run, names: readonly string[]): string {
+  const keys = names.slice(0, run[0].keyCount).map(quoteIdentifier);
+  return `${typedValues(run, names)} WHERE ${keys.map((name) => `t.${name} = v.${name}`).join(' AND ')}`;
+}
+
 export function statementOf(run: Run): string {
-  const { table, action, keyCount } = run[0];
+  const { table, action, keyCount, assignsKey } = run[0];
   if (action === 'truncate') return `TRUNCATE ${table}`;
   const columns = run[0].columns.map(quoteIdentifier);
   const keys = columns.slice(0, keyCount);
-  const others = columns.slice(keyCount);
-  let count = 0;
-  const tuples = run.map(() => `(${columns.map(() => `$${++count}`).join(',')})`).join(',');
+  const others = assignsKey ? columns : columns.slice(keyCount);
   const assignments = (from: string): string => others.map((name) => `${name} = ${from}.${name}`).join(', ');
   if (action === 'insert' || action === 'upsert') {
-    const insert = `INSERT INTO ${table} AS t (${columns.join(', ')}) OVERRIDING SYSTEM VALUE VALUES ${tuples}`;
+    const insert = `INSERT INTO ${table} AS t (${columns.join(', ')}) OVERRIDING SYSTEM VALUE VALUES ${tuplesOf(run, columns)}`;
     if (action === 'insert') return insert;
     return `${insert} ON CONFLICT (${keys.join(', ')}) DO ${others.length > 0 ? `UPDATE SET ${assignments('excluded')}` : 'NOTHING'}`;
   }
-  // The row of nulls gives the parameters their types and matches no key. A cast would truncate long strings.
-  const types = columns.map((name) => `(NULL::${table}).${name}`).join(', ');
-  const matches = keys.map((name) => `t.${name} = v.${name}`).join(' AND ');
-  const source = `(VALUES (${types}),${tuples}) AS v (${columns.join(', ')}) WHERE ${matches}`;
+  const source = matchingRows(run, run[0].columns);
   if (action === 'delete') return `DELETE FROM ${table} AS t USING ${source}`;
   if (others.length === 0) return `SELECT FROM ${table} AS t, ${source}`;
   return `UPDATE ${table} AS t SET ${assignments('v')} FROM ${source}`;

@@ -5,11 +5,11 @@ import { RetriableError } from '../../core/errors.ts';
 import type { SinkRecord } from '../../core/record.ts';
 import { causeOf, isTransient } from '../postgres/connection.ts';
 import { OFFSETS_TABLE } from '../postgres/offsets-table.ts';
-import type { Database } from './database.ts';
+import type { Options } from './config.ts';
+import { type Database, DDL_LOCK } from './database.ts';
 import { type PendingRecords, partitionOf } from './pending-records.ts';
 
-const CREATE = `SELECT pg_advisory_xact_lock(hashtext('streamkeeper sink'));
-  CREATE TABLE IF NOT EXISTS ${OFFSETS_TABLE} (kafka_cluster text, consumer_group text, topic text, partition integer,
+const TABLE = `TABLE IF NOT EXISTS ${OFFSETS_TABLE} (kafka_cluster text, consumer_group text, topic text, partition integer,
     epoch text NOT NULL, next_offset bigint NOT NULL, PRIMARY KEY (kafka_cluster, consumer_group, topic, partition))`;
 /** The order prevents deadlocks between tasks. */
 const UPSERT = `INSERT INTO ${OFFSETS_TABLE} AS t SELECT * FROM json_populate_recordset(NULL::${OFFSETS_TABLE}, $1)
@@ -18,6 +18,8 @@ const LOCK = `${UPSERT} epoch = t.epoch RETURNING topic, partition, epoch, next_
 const STORE = `${UPSERT} epoch = excluded.epoch, next_offset = excluded.next_offset`;
 /** The epoch of a row that was inserted only to lock it. */
 const NO_EPOCH = '';
+/** Follows the epoch if the last write was in replica mode. */
+const REPLICA_SUFFIX = ' replica';
 
 type Place = SinkRecord['original'];
 
@@ -26,18 +28,44 @@ interface Partition {
   readonly checkpoint: SinkCheckpoint;
   /** The offset after the last record that the database has. */
   next: number;
+  /** Whether a sink in replica mode has stored `next` in this epoch. */
+  isContinued?: boolean;
+}
+
+/** Whether a publication includes new tables of the current schema. */
+async function publishesNewTables(client: PostgresClient): Promise<boolean> {
+  const { rows } = await client.query(
+    "SELECT bool_or(puballtables) AS all_tables, to_regclass('pg_publication_namespace') AS schemas FROM pg_publication",
+  );
+  // Publications of schemas exist from PostgreSQL 15 on.
+  if (rows[0].all_tables || rows[0].schemas === null) return rows[0].all_tables === true;
+  const { rowCount } = await client.query(
+    'SELECT FROM pg_publication_namespace p JOIN pg_namespace n ON n.oid = p.pnnspid WHERE n.nspname = current_schema()',
+  );
+  return Boolean(rowCount);
+}
+
+/** A subscriber stops at the first change of a table that it lacks. An unlogged table is never published. */
+async function createTable(client: PostgresClient, { offsetsStorage, creates }: Options, log: Log): Promise<void> {
+  const isUnlogged = offsetsStorage === 'auto' && !creates && (await publishesNewTables(client));
+  await client.query(`${DDL_LOCK}; CREATE ${isUnlogged ? 'UNLOGGED ' : ''}${TABLE}`);
+  if (isUnlogged)
+    log.warn(
+      `Created ${OFFSETS_TABLE} as an unlogged table, because a publication would include it. A crash or failover of PostgreSQL empties it, and records may then be repeated or missing. To prevent that, create it on all subscribers and run ALTER TABLE ${OFFSETS_TABLE} SET LOGGED`,
+    );
 }
 
 /** Creates the table if it is missing. Returns false if the role cannot use it and `isRequired` is false. */
 export async function prepareOffsetsTable(
   database: Database,
+  options: Options,
   isRequired: boolean,
   log: Log,
 ): Promise<boolean> {
   try {
     await database.alter(async (client) => {
       const { rows } = await client.query('SELECT to_regclass($1) AS name', [OFFSETS_TABLE]);
-      if (rows[0].name === null) await client.query(CREATE);
+      if (rows[0].name === null) await createTable(client, options, log);
       // Checks the privileges.
       await client.query(STORE, ['[]']);
     });
@@ -45,7 +73,7 @@ export async function prepareOffsetsTable(
   } catch (cause) {
     if (isTransient(cause)) throw cause;
     await database.end('ROLLBACK');
-    const problem = `cannot use the table ${OFFSETS_TABLE} (${causeOf(cause)}): grant CREATE on its schema or SELECT, INSERT and UPDATE on the table, or set offsets.storage=kafka`;
+    const problem = `cannot use the table ${OFFSETS_TABLE} (${causeOf(cause)}): grant CREATE on its schema or SELECT, INSERT and UPDATE on the table${options.isReplica ? '' : ', or set offsets.storage=kafka'}`;
     if (isRequired) throw new Error(`the sink ${problem}`, { cause });
     log.warn(`Records may be written twice after a crash, because the sink ${problem}`);
     return false;
@@ -57,9 +85,11 @@ export class StoredOffsets {
   private readonly client: PostgresClient;
   private readonly control: SinkPartitionControl;
   private readonly log: Log;
+  private readonly suffix: string;
   private readonly partitions = new Map<string, Partition>();
 
-  constructor(client: PostgresClient, control: SinkPartitionControl, log: Log) {
+  constructor(client: PostgresClient, control: SinkPartitionControl, log: Log, isReplica: boolean) {
+    this.suffix = isReplica ? REPLICA_SUFFIX : '';
     this.client = client;
     this.control = control;
     this.log = log;
@@ -78,15 +108,16 @@ export class StoredOffsets {
     const { rows } = await this.client.query<Place & { epoch: string; next_offset: string }>(LOCK, [
       this.json(NO_EPOCH),
     ]);
-    const byPartition = new Map(rows.map((row) => [partitionOf(row), row]));
+    const byPartition = new Map(rows.map((row) => [partitionOf(row), { ...row, epoch: row.epoch.replace(REPLICA_SUFFIX, ''), isReplica: row.epoch.endsWith(REPLICA_SUFFIX) }]));
     // Only the owner of a partition can commit, so a task that has lost it cannot replace the epoch of its successor.
     if ([...partitions].some(([key, { checkpoint }]) => byPartition.get(key)?.epoch !== checkpoint.epoch))
       await this.control.commit();
     for (const [key, partition] of partitions) {
       const { first, checkpoint } = partition;
-      const { epoch, next_offset } = byPartition.get(key) ?? { epoch: NO_EPOCH };
+      const { epoch, next_offset, isReplica = false } = byPartition.get(key) ?? { epoch: NO_EPOCH };
       if (epoch === checkpoint.epoch) {
         partition.next = Number(next_offset);
+        partition.isContinued = isReplica;
         pending.skipBefore({ ...first, offset: partition.next });
         if (partition.next >= (checkpoint.stored ?? 0)) continue;
         const message = `the database has ${key} only up to offset ${partition.next} instead of ${checkpoint.stored}, as after a restore or a failover: the missing records are written again`;
@@ -102,6 +133,18 @@ export class StoredOffsets {
         );
       }
     }
+  }
+
+  /** The partitions of `topics` in which a replica may have missed records: through retention, or a change of its offsets or mode. */
+  async gaps(topics: ReadonlySet<string>): Promise<Place[]> {
+    const gaps: Place[] = [];
+    for (const { first, next, isContinued } of this.partitions.values()) {
+      if (!topics.has(first.topic)) continue;
+      // Transaction markers and compaction also leave offsets without records.
+      const start = isContinued && first.offset > next ? await this.control.startOffset?.(first) : undefined;
+      if (!isContinued || (start ?? 0) > next) gaps.push(first);
+    }
+    return gaps;
   }
 
   /** Writes the offsets after `records`, and returns a function to call after the commit. */
@@ -122,7 +165,7 @@ export class StoredOffsets {
         consumer_group: checkpoint.group,
         topic: first.topic,
         partition: first.partition,
-        epoch: epoch ?? checkpoint.epoch,
+        epoch: epoch ?? checkpoint.epoch + this.suffix,
         next_offset: next,
       })),
     );

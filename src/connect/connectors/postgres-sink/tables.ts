@@ -5,15 +5,18 @@ import type { SinkContext } from '../../core/connector.ts';
 import { DataError, RetriableError } from '../../core/errors.ts';
 import { valueOfExistingRows } from '../postgres/added-columns.ts';
 import { causeOf, isTransient, sqlState } from '../postgres/connection.ts';
-import { type Cell, type Change, quotedName } from './changes.ts';
+import { type Cell, type Change, columnNameOf, quotedName } from './changes.ts';
 import { ColumnFit, type SizedColumn } from './column-fit.ts';
 import type { Options } from './config.ts';
+import { DDL_LOCK } from './database.ts';
 import { EXTENSION_TYPES } from './extension-types.ts';
-import type { Row } from './statements.ts';
+import { literal, type Row } from './statements.ts';
 import { parameterOf, sqlType } from './values.ts';
 
-interface Column extends SizedColumn {
+export interface Column extends SizedColumn {
   readonly isGenerated: boolean;
+  readonly isNotNull: boolean;
+  readonly isAlwaysIdentity: boolean;
   /** An insert must have a value for it. */
   readonly isRequired: boolean;
 }
@@ -21,11 +24,16 @@ interface Column extends SizedColumn {
 export interface Table {
   /** Quoted, with its schema. */
   readonly name: string;
+  readonly isPartitioned: boolean;
   readonly columns: ReadonlyMap<string, Column>;
 }
 
+/** Excludes the tables that inherit from it, which are copies of other tables. */
+export const ownRows = ({ name, isPartitioned }: Table): string => (isPartitioned ? name : `ONLY ${name}`);
+
 const COLUMNS = `
   SELECT format('%I.%I', n.nspname, c.relname) AS "table", a.attname AS name, a.attgenerated <> '' AS "isGenerated",
+    c.relkind = 'p' AS "isPartitioned", a.attnotnull AS "isNotNull", a.attidentity = 'a' AS "isAlwaysIdentity",
     a.attnotnull AND NOT a.atthasdef AS "isRequired", coalesce(e.typname, b.typname) AS type, e.oid IS NOT NULL AS "isArray",
     greatest(a.atttypmod, t.typtypmod) AS modifier, format_type(a.atttypid, a.atttypmod) AS declared, t.typtype = 'd' AS "isDomain"
   FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
@@ -35,7 +43,13 @@ const COLUMNS = `
     LEFT JOIN pg_type e ON e.oid = b.typelem AND b.typcategory = 'A'
   WHERE c.oid = to_regclass($1)`;
 
-const literal = (text: string): string => `E'${text.replace(/['\\]/g, '$&$&')}'`;
+function hasSpellings(key: readonly string[], table: Table): boolean {
+  const columns = key.flatMap((name) => table.columns.get(name) ?? []);
+  return (
+    columns.some(({ type }) => type === 'citext' || type === 'numeric') &&
+    !columns.some(({ isAlwaysIdentity }) => isAlwaysIdentity)
+  );
+}
 
 function unfit({ name }: Cell, table: Table, cause: unknown): DataError {
   return new DataError(`the field ${name} does not fit ${table.name}: ${errorMessage(cause)}`, { cause });
@@ -57,18 +71,25 @@ export class Tables {
   }
 
   async read(client: PostgresClient, name: string): Promise<Table | undefined> {
-    const { rows } = await client.query<Column & { table: string }>(COLUMNS, [name]);
+    const { rows } = await client.query<Column & { table: string; isPartitioned: boolean }>(COLUMNS, [name]);
     if (rows[0] === undefined) return undefined;
     this.seen.add(name);
     for (const column of rows) this.fit.refresh(column.table, column);
-    return { name: rows[0].table, columns: new Map(rows.map((column) => [column.name, column])) };
+    return { name: rows[0].table, isPartitioned: rows[0].isPartitioned, columns: new Map(rows.map((column) => [column.name, column])) };
   }
 
   fits(change: Change, table: Table): boolean {
-    this.fit.history.observe(change);
+    if (!this.options.isReplica) this.fit.history.observe(change);
     const fits = (cell: Cell): boolean =>
       table.columns.has(this.nameOf(cell)) && this.widerType(change, cell, table) === undefined;
     return change.keys.every(fits) && change.values.every(fits);
+  }
+
+  /** Another task may have dropped a column for a newer snapshot, so a replica's record must not add it again. */
+  requireColumns(change: Change, table: Table): void {
+    const missing = [...change.keys, ...change.values].find((cell) => !table.columns.has(this.nameOf(cell)));
+    if (missing !== undefined)
+      throw new RetriableError(`the table ${table.name} has lost the column ${missing.name}: add it, and request a snapshot`);
   }
 
   /** Creates the table, or returns undefined if the change needs none. */
@@ -177,7 +198,9 @@ export class Tables {
     });
     if (this.widerType(change, cell, altered) !== undefined)
       throw new RetriableError(`the table ${table.name} is being altered`);
-    this.log.info(`Widened the column ${column.name} of ${table.name} from ${column.declared} to ${type}`);
+    const widened = `Widened the column ${column.name} of ${table.name} from ${column.declared} to ${type}`;
+    if (column.modifier < 0 || this.options.roundingMode === 'exact') this.log.info(widened);
+    else this.log.warn(`${widened}. To keep declared limits and refuse such values, set rounding.mode=round`);
     return altered;
   }
 
@@ -207,11 +230,13 @@ export class Tables {
       columns,
       keyCount: keys.length,
       parameters,
+      isPartial: unchanged.length > 0,
+      assignsKey: this.options.isReplica && hasSpellings(columns.slice(0, keys.length), table),
     };
   }
 
   private nameOf({ name }: Cell): string {
-    return this.options.foldsCase ? name.toLowerCase() : name;
+    return columnNameOf(name, this.options);
   }
 
   /** The default stays, for older records that other partitions deliver later. */
@@ -240,8 +265,7 @@ export class Tables {
   }
 
   private async alter(client: PostgresClient, table: string, statement: string): Promise<Table> {
-    // Without the lock, concurrent tasks fail despite IF NOT EXISTS. Both statements form one transaction.
-    await client.query(`SELECT pg_advisory_xact_lock(hashtext('streamkeeper sink')); ${statement}`);
+    await client.query(`${DDL_LOCK}; ${statement}`);
     const altered = await this.read(client, table);
     if (altered === undefined) throw new RetriableError(`the table ${table} was dropped or renamed`);
     return altered;

@@ -3,18 +3,17 @@ import type { SinkContext, SinkTask } from '../../core/connector.ts';
 import { RetriableError } from '../../core/errors.ts';
 import type { SinkRecord } from '../../core/record.ts';
 import { causeOf, isTransient, sqlState } from '../postgres/connection.ts';
-import { type Change, changeOf } from './changes.ts';
+import { type Change, changeOf, skipReasonOf } from './changes.ts';
 import type { Connection, Options } from './config.ts';
 import { Database } from './database.ts';
 import { PendingRecords } from './pending-records.ts';
+import { ReplicaBatch } from './replica-batch.ts';
+import { prepareReplicaTables } from './replica-store.ts';
 import { isBadData, RowWriter, UNAVAILABLE_STATE } from './row-writer.ts';
 import type { Row } from './statements.ts';
 import { prepareOffsetsTable, StoredOffsets } from './stored-offsets.ts';
+import { TableStatus, waitingError } from './table-status.ts';
 import { type Table, Tables } from './tables.ts';
-
-const NO_UNIQUE_INDEX = '42P10';
-
-const statusName = (table: string): string => table.replaceAll('"', '');
 
 /** Writes each `put` in one transaction, so nothing remains to flush and a failed `put` can be repeated. */
 export class PostgresSinkTask implements SinkTask {
@@ -23,8 +22,7 @@ export class PostgresSinkTask implements SinkTask {
   private readonly context: SinkContext;
   private readonly tables: Tables;
   private readonly writer: RowWriter;
-  /** The tables that have an error in the status. */
-  private readonly failing = new Set<string>();
+  private readonly status: TableStatus;
   private database: Database | undefined;
   private storesOffsets = false;
 
@@ -33,7 +31,8 @@ export class PostgresSinkTask implements SinkTask {
     this.options = options;
     this.context = context;
     this.tables = new Tables(options, context);
-    this.writer = new RowWriter(options, context, (table, error) => this.tableFailed(table, error));
+    this.status = new TableStatus(context.progress);
+    this.writer = new RowWriter(options, context, this.status);
   }
 
   async put(records: readonly SinkRecord[], signal: AbortSignal): Promise<void> {
@@ -53,16 +52,21 @@ export class PostgresSinkTask implements SinkTask {
 
   close(): void {
     this.disconnect();
-    for (const table of this.failing) this.tableRecovered(table);
+    this.status.close();
   }
 
   private async write(database: Database, pending: PendingRecords, signal: AbortSignal): Promise<void> {
-    const { partitions, log, progress } = this.context;
-    const rows = await this.rowsOf(database, pending);
+    const { options, context, tables, status } = this;
+    const { partitions, log } = context;
+    const replica = options.isReplica ? new ReplicaBatch({ options, context, tables, status }, database, pending) : undefined;
+    await replica?.prepare();
+    const rows = await this.rowsOf(database, pending, replica);
     const client = await database.begin();
-    const offsets = this.storesOffsets && partitions ? new StoredOffsets(client, partitions, log) : undefined;
+    const offsets = this.storesOffsets && partitions ? new StoredOffsets(client, partitions, log, options.isReplica) : undefined;
     await offsets?.lock(pending);
-    await this.writer.write(client, rows, pending);
+    await replica?.lock(client, offsets);
+    await this.writer.write(client, rows, pending, replica?.noting);
+    await replica?.finish(client);
     const rejected = pending.records.filter((record) => pending.rejected.has(record) && pending.has(record));
     for (const record of rejected) this.context.reject(record, pending.rejected.get(record));
     // A record before the stored offset is not tried again, so its dead letter must be written first.
@@ -71,12 +75,19 @@ export class PostgresSinkTask implements SinkTask {
     signal.throwIfAborted();
     await database.end('COMMIT');
     onCommit?.();
+    this.report(replica?.records() ?? rows, pending);
+  }
+
+  private report(rows: readonly Pick<Row, 'table' | 'record'>[], pending: PendingRecords): void {
     const written = new Set(rows.map(({ table }) => table));
     for (const { table, record } of rows) if (pending.isPostponed(record)) written.delete(table);
-    for (const table of written) {
-      this.failing.delete(table);
-      progress.of(statusName(table)).succeeded();
+    for (const table of written) this.status.succeeded(table);
+    const skipped = new Map<string, { count: number; reason: string }>();
+    for (const [record, reason] of pending.skipped) {
+      const { topic } = record.original;
+      if (pending.has(record)) skipped.set(topic, { count: (skipped.get(topic)?.count ?? 0) + 1, reason });
     }
+    for (const [topic, { count, reason }] of skipped) this.context.progress.of(topic).skipped(count, reason);
   }
 
   private disconnect(): void {
@@ -89,21 +100,27 @@ export class PostgresSinkTask implements SinkTask {
     this.database = database;
     // A connection that breaks while it is idle is replaced without a failed attempt.
     database.client.on('error', () => this.database === database && this.disconnect());
-    const { offsetsStorage } = this.options;
+    const { offsetsStorage, isReplica } = this.options;
+    if (isReplica) await prepareReplicaTables(database);
     if (offsetsStorage === 'kafka' || this.context.partitions === undefined) return database;
     // A task that has stored offsets may be repeating a commit whose outcome it does not know.
     const isRequired = offsetsStorage === 'database' || this.storesOffsets;
-    this.storesOffsets = await prepareOffsetsTable(database, isRequired, this.context.log);
+    this.storesOffsets = await prepareOffsetsTable(database, this.options, isRequired, this.context.log);
     return database;
   }
 
-  private async rowsOf(database: Database, pending: PendingRecords): Promise<Row[]> {
+  private async rowsOf(database: Database, pending: PendingRecords, replica: ReplicaBatch | undefined): Promise<Row[]> {
     // Read for each batch, so that a changed table needs no restart.
     const known = new Map<string, Table | undefined>();
     const unavailable = new Map<string, unknown>();
     const rows: Row[] = [];
     for (const record of pending.records) {
-      if (pending.isPostponed(record)) continue;
+      if (pending.isPostponed(record) || pending.omitted.has(record)) continue;
+      const skipReason = skipReasonOf(record, this.options);
+      if (skipReason !== undefined) {
+        pending.skipped.set(record, skipReason);
+        continue;
+      }
       let change: Change | undefined;
       try {
         change = changeOf(record, this.options);
@@ -112,29 +129,25 @@ export class PostgresSinkTask implements SinkTask {
           pending.postpone(record.original, unavailable.get(change.table));
           continue;
         }
-        const table = await this.tableOf(database, change, known);
+        const table = await this.tableOf(database, change, known, replica?.described.has(record) === true);
         if (table !== undefined) rows.push(this.tables.rowOf(change, table));
       } catch (cause) {
         // A RetriableError can wrap a failed ALTER TABLE, which has aborted the transaction.
         if (sqlState(cause) !== undefined || isErrorOf(cause, RetriableError)) await database.end('ROLLBACK');
-        if (isBadData(cause)) {
+        if (isBadData(cause) && replica === undefined) {
           pending.rejected.set(record, cause);
           continue;
         }
-        const error = UNAVAILABLE_STATE.test(sqlState(cause) ?? '')
-          ? new RetriableError(`the table ${change?.table} cannot be created or altered: ${causeOf(cause)}`, {
-              cause,
-            })
-          : cause;
-        if (change === undefined || !isErrorOf(error, RetriableError)) throw error;
+        const error = this.tableError(change?.table, cause);
         pending.postpone(record.original, error);
+        if (change === undefined) continue;
         unavailable.set(change.table, error);
-        this.tableFailed(known.get(change.table)?.name ?? change.table, error);
+        this.status.failed(known.get(change.table)?.name ?? change.table, error);
       }
     }
     // A missing table is reported under its configured name, which may lack the schema.
     for (const [name, table] of known)
-      if (table !== undefined && table.name !== name) this.tableRecovered(name);
+      if (table !== undefined && table.name !== name) this.status.removeError(name);
     return rows;
   }
 
@@ -143,6 +156,7 @@ export class PostgresSinkTask implements SinkTask {
     database: Database,
     change: Change,
     known: Map<string, Table | undefined>,
+    isDescribed: boolean,
   ): Promise<Table | undefined> {
     const { tables } = this;
     if (!known.has(change.table))
@@ -151,18 +165,18 @@ export class PostgresSinkTask implements SinkTask {
       known.get(change.table) ?? (await database.alter((client) => tables.create(client, change)));
     known.set(change.table, table);
     if (table === undefined || tables.fits(change, table)) return table;
+    if (isDescribed) tables.requireColumns(change, table);
     const extended = await database.alter((client) => tables.extend(client, change, table));
     known.set(change.table, extended);
     return extended;
   }
 
-  private tableFailed(table: string, error: unknown): void {
-    this.failing.add(table);
-    this.context.progress.of(statusName(table)).failed(error);
-  }
-
-  private tableRecovered(table: string): void {
-    if (this.failing.delete(table)) this.context.progress.of(statusName(table)).remove();
+  /** The error with which the table's records wait. Throws `cause` if it ends the batch instead. */
+  private tableError(table: string | undefined, cause: unknown): unknown {
+    if (UNAVAILABLE_STATE.test(sqlState(cause) ?? ''))
+      return new RetriableError(`the table ${table} cannot be created or altered: ${causeOf(cause)}`, { cause });
+    if (!this.options.isReplica && !isErrorOf(cause, RetriableError)) throw cause;
+    return waitingError(table, cause);
   }
 
   private explained(cause: unknown): unknown {
@@ -171,10 +185,6 @@ export class PostgresSinkTask implements SinkTask {
     const message = `PostgreSQL at ${host}:${port}: ${causeOf(cause)}`;
     if (isTransient(cause) || UNAVAILABLE_STATE.test(state ?? ''))
       return new RetriableError(message, { cause });
-    if (state === NO_UNIQUE_INDEX)
-      return new Error(`${message}: insert.mode=upsert needs a primary key on the columns of pk.fields`, {
-        cause,
-      });
     return state === undefined ? cause : new Error(message, { cause });
   }
 }

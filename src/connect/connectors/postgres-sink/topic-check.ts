@@ -12,6 +12,28 @@ function mayRoute(settings: Settings): boolean {
   );
 }
 
+/** The table of each listed topic, or undefined if only the records can tell. */
+export function listedTables(options: Options, settings: Settings): string[] | undefined {
+  const topics = settings['topics']?.match(/[^,\s]+/g);
+  if (!topics || mayRoute(settings)) return undefined;
+  try {
+    return [...new Set(topics)].map((topic) => {
+      const [table, schema] = topic.split('.').reverse();
+      return tableOf(topic, { schema, table }, options);
+    });
+  } catch (error) {
+    if (error instanceof DataError) return undefined;
+    throw error;
+  }
+}
+
+export function sharedTableProblems(tables: readonly string[] = []): ConfigProblem[] {
+  const shared = tables.find((table, at) => tables.indexOf(table) < at);
+  if (shared === undefined) return [];
+  const message = `with replica.mode, each topic needs its own table, but several have ${shared}: change table.name.format`;
+  return [{ key: 'topics', message }];
+}
+
 /** Returns a problem if none of the listed topics has a valid table name, so that every record would fail. */
 export function topicProblems(options: Options, settings: Settings): ConfigProblem[] {
   if (mayRoute(settings) || /\$\{source\./.test(options.tableFormat)) return [];

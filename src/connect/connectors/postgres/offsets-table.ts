@@ -1,2 +1,6 @@
-/** The sink's table of offsets. The source never captures it, because each event would cause another write to it. */
 export const OFFSETS_TABLE = 'streamkeeper_sink_offsets';
+export const SNAPSHOTS_TABLE = 'streamkeeper_sink_snapshots';
+export const KEYS_TABLE = 'streamkeeper_sink_keys';
+
+/** The sink's own tables. The source never captures them, because each event would cause another write to them. */
+export const SINK_TABLES: readonly string[] = [OFFSETS_TABLE, SNAPSHOTS_TABLE, KEYS_TABLE];

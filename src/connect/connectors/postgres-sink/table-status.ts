@@ -1,0 +1,60 @@
+import { isErrorOf } from '../../../base/realm.ts';
+import { DataError, RetriableError } from '../../core/errors.ts';
+import type { TaskProgress } from '../../core/progress.ts';
+import { causeOf, sqlState } from '../postgres/connection.ts';
+
+const NO_UNIQUE_INDEX = '42P10';
+
+const statusName = (table: string): string => table.replaceAll('"', '');
+
+export function describeFailure(table: string | undefined, cause: unknown): string {
+  const remedy =
+    sqlState(cause) === NO_UNIQUE_INDEX ? ': insert.mode=upsert needs a primary key on the columns of pk.fields' : '';
+  return `${table === undefined ? 'a record' : `the table ${table}`} cannot be written: ${causeOf(cause)}${remedy}`;
+}
+
+/** The error with which a replica table waits for a repair. Throws `cause` if it is not about a table, such as a lost connection. */
+export function waitingError(table: string | undefined, cause: unknown): unknown {
+  if (isErrorOf(cause, RetriableError)) return cause;
+  if (sqlState(cause) === undefined && !isErrorOf(cause, DataError)) throw cause;
+  return new RetriableError(describeFailure(table, cause), { cause });
+}
+
+/** The tables in a task's status. */
+export class TableStatus {
+  private readonly progress: TaskProgress;
+  private readonly failing = new Set<string>();
+  private readonly problems = new Map<string, string>();
+
+  constructor(progress: TaskProgress) {
+    this.progress = progress;
+  }
+
+  failed(table: string, error: unknown): void {
+    this.failing.add(table);
+    this.progress.of(statusName(table)).failed(error);
+  }
+
+  succeeded(table: string): void {
+    this.failing.delete(table);
+    this.progress.of(statusName(table)).succeeded();
+  }
+
+  removeError(table: string): void {
+    if (this.failing.delete(table)) this.progress.of(statusName(table)).remove();
+  }
+
+  /** Unlike an error, a problem stays while rows are written. */
+  setProblem(table: string, problem: string | undefined): void {
+    const name = statusName(table);
+    if (this.problems.get(name) === problem) return;
+    if (problem === undefined) this.problems.delete(name);
+    else this.problems.set(name, problem);
+    this.progress.setProblems(this.problems);
+  }
+
+  close(): void {
+    for (const table of this.failing) this.removeError(table);
+    if (this.problems.size > 0) this.progress.setProblems(new Map());
+  }
+}
