@@ -7,26 +7,12 @@ import { Postgres } from '../../../tools/peers/postgres.ts';
 import { startOurs } from '../../../tools/peers/targets.ts';
 import { until } from '../../../tools/until.ts';
 import { Workspace } from '../../../tools/workspace.ts';
-import { putConnector, taskStatus, topicReader } from '../connect/capture-rig.ts';
+import { putConnector, topicReader } from '../connect/capture-rig.ts';
 import { PostgresProxy } from '../connect/postgres-proxy.ts';
+import { checkReplicaSink } from '../connect/sink-replica.ts';
+import { type Rig, type Row, shows, WAIT } from '../connect/sink-rig.ts';
 import type { Scenario } from '../scenario.ts';
 
-type Row = { readonly id: number } & Record<string, unknown>;
-
-interface Rig {
-  readonly postgres: Postgres;
-  readonly proxy: PostgresProxy;
-  readonly bootstrapServers: string;
-  worker: ConnectWorker;
-  startWorker(): Promise<ConnectWorker>;
-  /** Starts a sink that connects through the proxy, unless `settings` say otherwise. */
-  sink(name: string, settings: Record<string, string>): Promise<void>;
-  send(topic: string, rows: readonly Row[]): Promise<unknown>;
-  /** Waits until the table has rows with these ids. */
-  has(table: string, ids: string): Promise<unknown>;
-}
-
-const WAIT = { withinMs: 60_000, everyMs: 100 };
 const UPSERT = { 'insert.mode': 'upsert', 'pk.mode': 'record_key' };
 /** What Debezium's sink needs for the same records. */
 const MAX_ROUND_TRIPS = 123;
@@ -41,9 +27,6 @@ const WORKER = {
   'key.converter.schemas.enable': 'false',
   'value.converter.schemas.enable': 'false',
 };
-
-const shows = (rig: Rig, name: string, trace: RegExp): Promise<unknown> =>
-  until(`${trace} in the status`, async () => trace.test(await taskStatus(rig.worker, name)), WAIT);
 
 async function insertsOnce(rig: Rig): Promise<void> {
   const { postgres, proxy } = rig;
@@ -161,6 +144,16 @@ async function checksDeferredKeys(rig: Rig): Promise<void> {
   await rig.has('comments', '1,2,4');
 }
 
+async function blamesOneTopic(rig: Rig): Promise<void> {
+  await rig.postgres.query('CREATE TABLE good (id int); CREATE TABLE bad (id int CHECK (id < 0))');
+  for (const topic of ['good', 'bad']) await rig.send(topic, [{ id: 1 }]);
+  await rig.sink('mixed', { topics: 'good,bad' });
+  await shows(rig, 'mixed', /^FAILED/);
+  const status = JSON.stringify((await rig.worker.call('GET', '/connectors/mixed/status')).body);
+  assert.match(status, /"name":"bad"[^}]*check constraint/);
+  assert.doesNotMatch(status, /"name":"good"[^}]*check constraint/);
+}
+
 async function countRoundTrips(rig: Rig): Promise<number> {
   await rig.postgres.query('CREATE TABLE counters (id int PRIMARY KEY, n int)');
   await rig.send(
@@ -183,6 +176,15 @@ async function writesWithoutOffsetsTable(rig: Rig): Promise<void> {
   await shows(rig, 'required', /^FAILED.*cannot use the table/);
   await rig.sink('granted', settings);
   await rig.has('granted', '1');
+}
+
+async function publishesNoOffsets(rig: Rig): Promise<void> {
+  const { postgres } = rig;
+  await postgres.query('CREATE SCHEMA shared; CREATE TABLE shared.published (id int); CREATE PUBLICATION everything FOR ALL TABLES');
+  await rig.send('published', [{ id: 1 }]);
+  await rig.sink('published', { topics: 'published', 'connection.url': `${postgres.jdbcUrl()}?currentSchema=shared` });
+  await rig.has('(SELECT next_offset AS id FROM shared.streamkeeper_sink_offsets) AS offsets', '1');
+  await rig.has("(SELECT tablename AS id FROM pg_publication_tables WHERE schemaname = 'shared') AS names", 'published');
 }
 
 async function sharesPooler(rig: Rig): Promise<void> {
@@ -228,7 +230,7 @@ async function sharesPooler(rig: Rig): Promise<void> {
 export const connectPostgresSinkDeliveryScenario: Scenario = {
   name: 'connect PostgreSQL sink delivery',
   shows:
-    'rows are inserted once through a kill, a lost commit and a restore, partitions wait for tables and keys, and PgBouncer keeps no setting',
+    'rows are inserted once through a kill, a lost commit and a restore, partitions wait for tables and keys, a replica removes rows only after a complete snapshot, and PgBouncer keeps no setting',
   fullOnly: true,
   async run({ toolbox }) {
     const workspace = new Workspace('sink');
@@ -275,8 +277,11 @@ export const connectPostgresSinkDeliveryScenario: Scenario = {
       for (const check of [
         waitsForTablesAndKeys,
         checksDeferredKeys,
+        blamesOneTopic,
         writesWithoutOffsetsTable,
         sharesPooler,
+        checkReplicaSink,
+        publishesNoOffsets,
       ])
         await check(rig);
       return `4000 records, an insert and an update per key, took ${roundTrips} round trips`;

@@ -10,11 +10,14 @@ import { putConnector, taskStatus } from '../connect/capture-rig.ts';
 import { checkSinkMigrations } from '../connect/sink-migrations.ts';
 import type { Scenario } from '../scenario.ts';
 
+const CHECKSUM = 'SELECT count(*), sum(jsonb_hash_extended(to_jsonb(o), 0)) FROM orders o';
+/** Today's guide, and the code blocks of release 4's, which has no replica mode. */
+const GUIDES = ['docs/connect/replica-table.md', 'test/golden/releases/4/replica-guide.txt'];
+
 /** Runs the page's blocks in order, and compares the tables after each migration. Returns the number of comparisons. */
-async function followGuide(postgres: Postgres, worker: ConnectWorker): Promise<number> {
-  const page = readFileSync(repositoryPath('docs/connect/replica-table.md'), 'utf8');
+async function followGuide(postgres: Postgres, worker: ConnectWorker, page: string): Promise<number> {
   const blocks = [...page.matchAll(/^```(sql|properties)\n(.*?)^```/gms)].map(([, , text = '']) => text);
-  let checksum: string | undefined;
+  let hasSink = false;
   let comparisons = 0;
   for (const [at, text] of blocks.entries()) {
     const [firstLine = ''] = text.split('\n');
@@ -22,12 +25,12 @@ async function followGuide(postgres: Postgres, worker: ConnectWorker): Promise<n
       const lines = text.replace('5432', `${postgres.port}`).replace(/\$\{env:\w+\}/, 'change-me');
       const pairs = [...lines.matchAll(/^(.+?)=(.*)$/gm)].map((match) => match.slice(1));
       await putConnector(worker, firstLine.slice('name='.length), Object.fromEntries(pairs));
-    } else if (firstLine === '-- shop and reports') checksum = text;
-    else for (const database of firstLine.match(/shop|reports/g) ?? []) await postgres.query(text, database);
-    if (checksum === undefined) continue;
+      hasSink ||= firstLine === 'name=orders-copy';
+    } else for (const database of firstLine.match(/shop|reports/g) ?? []) await postgres.query(text, database);
+    if (!hasSink) continue;
     // The next block completes this migration, once the sink has written the earlier changes.
     const isPartial = blocks[at + 1]?.startsWith('-- reports');
-    const query = isPartial ? 'SELECT id, buyer, paid FROM orders ORDER BY id' : checksum;
+    const query = isPartial ? 'SELECT id, buyer, paid FROM orders ORDER BY id' : CHECKSUM;
     const expected = await postgres.query(query, 'shop');
     const isEqual = async (): Promise<boolean> =>
       isDeepStrictEqual(await postgres.query(query, 'reports').catch(String), expected);
@@ -36,7 +39,7 @@ async function followGuide(postgres: Postgres, worker: ConnectWorker): Promise<n
     );
     comparisons++;
   }
-  assert.ok(comparisons > 5);
+  assert.ok(comparisons > 3);
   return comparisons;
 }
 
@@ -47,19 +50,24 @@ export const connectReplicaTableScenario: Scenario = {
   fullOnly: true,
   async run(context) {
     const { bootstrap } = await context.shared();
-    const postgres = await Postgres.create();
-    const workspace = new Workspace('connect-replica');
-    let worker: ConnectWorker | undefined;
-    try {
-      const extensions = await checkSinkMigrations(postgres);
-      for (const database of ['shop', 'reports']) await postgres.query(`CREATE DATABASE ${database}`);
-      worker = await startOurConnect(context.toolbox, { bootstrap, workspace, group: 'replica' });
-      const comparisons = await followGuide(postgres, worker);
-      return `equal tables after ${comparisons} steps; extensions: ${extensions.join(', ') || 'none installed'}`;
-    } finally {
-      await worker?.stop('SIGKILL');
-      await postgres.remove();
-      workspace.remove();
+    const results: string[] = [];
+    for (const [at, guide] of GUIDES.entries()) {
+      const postgres = await Postgres.create();
+      const workspace = new Workspace('connect-replica');
+      let worker: ConnectWorker | undefined;
+      try {
+        if (at === 0) results.push(`extensions: ${(await checkSinkMigrations(postgres)).join(', ') || 'none installed'}`);
+        for (const database of ['shop', 'reports']) await postgres.query(`CREATE DATABASE ${database}`);
+        worker = await startOurConnect(context.toolbox, { bootstrap, workspace, group: `replica-${at}` });
+        // The guides share a broker.
+        const page = readFileSync(repositoryPath(guide), 'utf8').replace(/^(?:topic\.prefix|topics)=/gm, `$&guide${at}-`);
+        results.push(`${guide}: equal tables after ${await followGuide(postgres, worker, page)} steps`);
+      } finally {
+        await worker?.stop();
+        await postgres.remove();
+        workspace.remove();
+      }
     }
+    return results.join('; ');
   },
 };

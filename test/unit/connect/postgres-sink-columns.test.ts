@@ -83,6 +83,18 @@ it('a column that rounds is in the status until its type changes, unless roundin
   assert.throws(() => failingCounts('exact'), /would round/);
 });
 
+it('a declared length is kept if a longer value goes to a dead letter topic', () => {
+  const column = { name: 'code', type: 'varchar', declared: 'varchar(2)', modifier: 6, isArray: false, isDomain: false };
+  const change = { record: { value: { op: 'c', source: { connector: 'postgresql' } } } } as Change;
+  const widerType = (hasDeadLetters: boolean) =>
+    new ColumnFit({ evolves: true, roundingMode: 'auto', hasDeadLetters } as Options, {} as never).widerType(
+      change,
+      { name: 'code', schema: { type: 'string' }, value: 'abc' },
+      column,
+    );
+  assert.deepEqual([widerType(true), widerType(false)], [undefined, 'text']);
+});
+
 it('vectors and geometries without schemas become the text of their column', () => {
   const text = (type: string, value: unknown) => parameterOf(value, undefined, { type, isArray: false });
   assert.equal(text('halfvec', [1, 0.5]), '[1,0.5]');

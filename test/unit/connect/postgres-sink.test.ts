@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { changeOf } from '../../../src/connect/connectors/postgres-sink/changes.ts';
+import { changeOf, skipReasonOf } from '../../../src/connect/connectors/postgres-sink/changes.ts';
 import { connectionOf, KEYS, optionsOf } from '../../../src/connect/connectors/postgres-sink/config.ts';
 import { isBadData } from '../../../src/connect/connectors/postgres-sink/row-writer.ts';
 import { type Row, runsOf } from '../../../src/connect/connectors/postgres-sink/statements.ts';
@@ -12,6 +12,8 @@ const connection = (url: string) =>
     name: 'n',
     resolvePath: (path) => `/allowed/${path}`,
   });
+const options = (settings: Record<string, string>) =>
+  optionsOf(parseConfig(KEYS, { 'connection.url': 'postgres://db', ...settings }), { settings });
 const record = {
   topic: 'shop.Orders',
   value: { id: 1 },
@@ -49,6 +51,25 @@ describe('the PostgreSQL sink', () => {
       return changeOf(record, optionsOf(parseConfig(KEYS, settings), { settings }))?.table;
     });
     assert.deepEqual(tables, ['"shop_Orders"', '"shop"."Orders"', '"shop_orders"']);
+  });
+
+  it('skips a repeated row only if it would be appended', () => {
+    const repeated = { ...record, key: 1, headers: [{ key: '__streamkeeper.repeated', value: 'a migration' }] };
+    const upsert = (mode: string) => options({ 'insert.mode': 'upsert', 'pk.mode': mode });
+    for (const appends of [options({}), upsert('kafka')]) {
+      assert.match(`${skipReasonOf(repeated, appends)}`, /a migration/);
+      assert.equal(skipReasonOf(record, appends), undefined);
+    }
+    for (const replaces of [upsert('record_key'), options({ 'replica.mode': 'true' })])
+      assert.equal(skipReasonOf(repeated, replaces), undefined);
+  });
+
+  it('refuses settings that conflict with replica mode, and keeps auto.evolve=false', () => {
+    const conflicts = { 'insert.mode': 'insert', 'delete.enabled': 'false', 'errors.tolerance': 'all' };
+    for (const [key, value] of Object.entries(conflicts))
+      assert.throws(() => options({ 'replica.mode': 'true', [key]: value }), { key });
+    const { creates, evolves } = options({ 'replica.mode': 'true', 'insert.mode': 'UPSERT', 'auto.evolve': 'false' });
+    assert.deepEqual([creates, evolves], [true, false]);
   });
 
   it('keeps the order of rows, and upserts a key once per statement', () => {

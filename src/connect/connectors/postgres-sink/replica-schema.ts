@@ -65,10 +65,6 @@ export class ReplicaSchema {
   async describe(marker: Marker, topic: string): Promise<SourceTable> {
     const { options } = this;
     const fields = marker.columns.filter(({ name }) => marker.key.includes(name) || isWritten(topic, name, options));
-    // The source's column filters can remove a key column from the rows.
-    for (const name of marker.key)
-      if (!fields.some((field) => field.name === name))
-        fields.push({ name, type: '', modifier: -1, schema: { type: 'string' } });
     const { rows } = await this.client.query<{ declared: string | null }>(TYPES, [
       fields.map(({ type }) => type),
       fields.map(({ modifier }) => modifier),

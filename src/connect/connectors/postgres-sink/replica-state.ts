@@ -55,7 +55,11 @@ export function initialState(topic: string): ReplicaState {
   return { topic, generation: 0, partitionCount: 0, partitions: {}, isOpen: false };
 }
 
-export function problemOf(table: string, { topic, source, sharedWith, problem }: ReplicaState): string | undefined {
+export function problemOf(table: string, state: ReplicaState): string | undefined {
+  const { topic, source, sharedWith } = state;
+  // The end marker may be among the missed records.
+  const isInterrupted = Object.values(state.partitions).some(({ phase }) => phase === 'interrupted');
+  const problem = isInterrupted ? 'incomplete' : state.problem;
   if (sharedWith === undefined) return problem && `The table ${table} ${PROBLEMS[problem]}.`;
   return `Snapshots remove no rows from ${table}, because it has records of both ${source ?? topic} and ${sharedWith}: give each its own table, delete the table's row in ${SNAPSHOTS_TABLE}, and request a snapshot.`;
 }

@@ -14,7 +14,7 @@ import { wholeMatch } from '../../core/patterns.ts';
 import { SSL_MODES } from '../postgres/connection.ts';
 import { DRIVER_KEYS } from '../postgres/driver-keys.ts';
 import { POSTGRES_SOURCE } from '../postgres/java-keys.ts';
-import { OFFSETS_TABLE } from '../postgres/offsets-table.ts';
+import { SINK_TABLES } from '../postgres/offsets-table.ts';
 import { replicaTransformProblems } from '../postgres/replica-protocol.ts';
 import { UNAVAILABLE } from '../postgres/unchanged-values.ts';
 import { type ColumnRules, columnRuleProblems } from './column-rules.ts';
@@ -265,7 +265,7 @@ function passes(name: string, include: readonly string[], exclude: readonly stri
 
 export function capturesTable(config: CaptureConfig, table: TableName): boolean {
   return (
-    table.name !== OFFSETS_TABLE &&
+    !SINK_TABLES.includes(table.name) &&
     passes(table.schema, config.schemaIncludeList, config.schemaExcludeList) &&
     passes(qualified(table), config.tableIncludeList, config.tableExcludeList)
   );

@@ -31,7 +31,7 @@ export interface SnapshotMarker {
   /** The fields of the records' key. Empty for a table without one. */
   readonly key: readonly string[];
   /** The fields of a row, without defaults. `type` is `pg_type.typname`, for a domain that of its base type. */
-  readonly columns: readonly (Field & { readonly type: string })[];
+  readonly columns: readonly (Field & { readonly type: string; readonly modifier: number })[];
 }
 
 function headerText({ headers }: ConnectRecord, name: string): string | undefined {
