@@ -27,6 +27,7 @@ import { connectPostgresSinkScenario } from './scenarios/connect-postgres-sink.t
 import { connectPostgresSinkDeliveryScenario } from './scenarios/connect-postgres-sink-delivery.ts';
 import { connectPostgresSlotScenario } from './scenarios/connect-postgres-slot.ts';
 import { connectPostgresSnapshotsScenario } from './scenarios/connect-postgres-snapshots.ts';
+import { connectPostgresRepeatsScenario } from './scenarios/connect-postgres-repeats.ts';
 import { connectPostgresTakeoverScenarios } from './scenarios/connect-postgres-takeover.ts';
 import { connectPostgresValuesScenario } from './scenarios/connect-postgres-values.ts';
 import { connectPublicationTriggerScenario } from './scenarios/connect-publication-trigger.ts';
@@ -175,6 +176,7 @@ export const allScenarios: readonly Scenario[] = [
   connectPostgresValuesScenario,
   connectReplicaTableScenario,
   connectPostgresSnapshotsScenario,
+  connectPostgresRepeatsScenario,
   connectPostgresSinkDeliveryScenario,
   connectDebeziumScenario,
   connectCaptureFaultsScenario,

@@ -32,6 +32,10 @@ const MIGRATIONS: [string, boolean][] = [
   ['ALTER TABLE m ALTER v TYPE int USING v * 100', true],
   ['ALTER TABLE m ALTER v SET DEFAULT 3, ALTER v SET NOT NULL', false],
   ['ALTER TABLE m RENAME v TO w', true],
+  ['ALTER TABLE m DROP g, ADD g int', true],
+  ["CREATE TYPE state AS ENUM ('open'); ALTER TABLE m ADD states state[]", false],
+  ["ALTER TYPE state ADD VALUE 'new' BEFORE 'open'", false],
+  ["ALTER TYPE state RENAME VALUE 'open' TO 'pending'", true],
   ['TRUNCATE m', false],
 ];
 
@@ -60,7 +64,7 @@ async function findsMigrations(postgres: Postgres, isPartitioned: boolean): Prom
       await migrator.query('COMMIT');
       assert.equal(version.hasAlteredRows, expected, sql);
     }
-    await client.query('DROP PUBLICATION m; DROP TABLE m');
+    await client.query('DROP PUBLICATION m; DROP TABLE m; DROP TYPE state');
   } finally {
     await Promise.all([client.end(), migrator.end()]);
   }

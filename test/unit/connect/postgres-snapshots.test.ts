@@ -2,18 +2,14 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import {
   ChunkMerge,
+  type MergedRow,
   type StreamedChange,
   Visibility,
 } from '../../../src/connect/connectors/postgres-source/chunk-merge.ts';
-import { CAPTURE_KEYS } from '../../../src/connect/connectors/postgres-source/config.ts';
-import { UnconfirmedKeys } from '../../../src/connect/connectors/postgres-source/publication-gap.ts';
 import type {
   TableDescription,
   TextRow,
 } from '../../../src/connect/connectors/postgres-source/table-events.ts';
-import { TableStates } from '../../../src/connect/connectors/postgres-source/table-states.ts';
-import { parseConfig } from '../../../src/connect/core/config.ts';
-import type { OffsetMap } from '../../../src/connect/core/record.ts';
 import { SimRandom } from '../../../src/env/sim/sim-random.ts';
 
 const TABLE: TableDescription = {
@@ -64,8 +60,8 @@ function snapshotUnderWrites(seed: number): void {
       log.push({ ...change, operation: 'update', row: { id, version, large: undefined } });
     }
   };
-  const read = (rows: readonly TextRow[]): void => {
-    for (const row of rows) {
+  const read = (rows: readonly MergedRow[]): void => {
+    for (const { values: row } of rows.filter(({ streamed }) => streamed !== 'current')) {
       const id = `${row['id']}`;
       assert.ok(!inserted.has(id), `seed ${seed}: row ${id} is read after its insert`);
       assert.ok(
@@ -138,21 +134,16 @@ it('a snapshot has a row whose insert was streamed, but whose update was not', (
   ];
   const rows = [same, updated].map((values) => ({ values, xmin: 0 }));
   merge.hold({ oid: 1, table: TABLE, isKeyUnique: true, visibility: new Visibility('9:9:'), rows });
-  assert.deepEqual(merge.release(), [updated]);
+  assert.deepEqual(merge.release(), [{ values: same, streamed: 'current' }, { values: updated, streamed: 'stale' }]);
 });
 
-it('a streamed key counts as deleted if the lookup misses it and no change follows, also after a restart', () => {
-  const before = new UnconfirmedKeys([]);
-  for (const id of ['1', '2', '3', '4']) before.note(streamed('insert', id));
-  const keys = new UnconfirmedKeys(before.all);
-  assert.equal(keys.startLookup().length, 4);
-  keys.confirm(['id'], { id: '1' });
-  keys.note(streamed('delete', '2'));
-  keys.note(streamed('insert', '3'));
-  assert.deepEqual(keys.finishLookup(), [{ id: '4' }]);
-  keys.note(streamed('insert', '5'));
-  assert.deepEqual(keys.startLookup(), [{ id: '3' }]);
-  assert.equal(keys.isIncomplete, false);
+it('an insert that was streamed under the former name of a table does not replace its snapshot row', () => {
+  const merge = new ChunkMerge();
+  merge.before(streamed('insert', '1'), true);
+  const values = { id: '1', version: '0', large: '' };
+  const table = { ...TABLE, name: 'renamed' };
+  merge.hold({ oid: 1, table, isKeyUnique: true, visibility: new Visibility('9:9:'), rows: [{ values, xmin: 0 }] });
+  assert.deepEqual(merge.release(), [{ values, streamed: undefined }]);
 });
 
 it('a chunk is refused until it sees all streamed transactions', () => {
@@ -167,42 +158,4 @@ it('a chunk does not wait for a transaction that was streamed billions of ids ag
   const merge = new ChunkMerge();
   merge.noteTransaction(7);
   assert.equal(merge.seesStream(new Visibility('3000000000:3000000000:')), true);
-});
-
-it('a table needs a snapshot when it joins the capture, and the offsets show a gap', () => {
-  const required = {
-    'topic.prefix': 'shop',
-    'database.hostname': 'db',
-    'database.user': 'u',
-    'database.dbname': 'db',
-  };
-  const config = parseConfig(CAPTURE_KEYS, required);
-  const offsets = new Map<unknown, OffsetMap>();
-  const items = {
-    schema: 'public',
-    name: 'items',
-    oid: 1,
-    membership: 'a',
-    attached: [] as string[],
-    partitions: [] as number[],
-  };
-  const start = (...tables: (typeof items)[]): string => {
-    const states = new TableStates(config, ({ table }) => offsets.get(table));
-    states.reconcile(tables, () => false);
-    const { status, hasGap, scope } = states.get('public.items') ?? {};
-    states.update('public.items', { status: 'done', hasGap: false, scope: [] });
-    for (const { sourcePartition, sourceOffset } of states.takeChanges())
-      offsets.set(sourcePartition['table'], sourceOffset);
-    return `${status}${hasGap ? ' with a gap' : ''}${scope?.length ? ` for ${scope}` : ''}`;
-  };
-  assert.equal(start(items), 'pending');
-  assert.equal(start(items), 'done');
-  assert.equal(start({ ...items, attached: ['5:9'] }), 'pending for 5:9');
-  assert.equal(start(items), 'done');
-  assert.equal(start({ ...items, partitions: [5, 6] }), 'done');
-  assert.equal(start({ ...items, partitions: [6, 7] }), 'done with a gap');
-  start();
-  assert.equal(start(items), 'pending with a gap');
-  assert.equal(start({ ...items, membership: 'b' }), 'pending with a gap');
-  assert.equal(start({ ...items, membership: 'b', oid: 2 }), 'pending with a gap');
 });

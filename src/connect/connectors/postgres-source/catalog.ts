@@ -161,7 +161,7 @@ export class Catalog {
   }
 
   /** The message has the columns at the time of the change. Since then, the table may have been altered or dropped. */
-  async describeRelation(relation: Pgoutput.MessageRelation): Promise<TableDescription> {
+  async describeRelation(relation: Pgoutput.MessageRelation, omitsGenerated = false): Promise<TableDescription> {
     const { schema, name, keyColumns, replicaIdentity } = relation;
     const isFull = replicaIdentity === 'full';
     const attributes = await this.attributesOf(relation.relationOid >>> 0, isFull);
@@ -175,6 +175,7 @@ export class Catalog {
     const columns: ColumnDescription[] = [];
     for (const sent of relation.columns) {
       const known = attributes.find((each) => each.name === sent.name && each.typeOid === sent.typeOid >>> 0);
+      if (omitsGenerated && known?.isGenerated) continue;
       columns.push(
         await this.column(sent, known ?? { isOptional: !identity.includes(sent.name), default: null }),
       );

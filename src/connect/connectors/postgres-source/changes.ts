@@ -192,12 +192,12 @@ export class Changes {
     const { reports } = this;
     const operation = change.tag;
     const isEmitted = !this.config.skippedOperations.includes(OPERATIONS[operation]);
-    const table = this.tables.get(relation.relationOid)?.table;
-    if (table === undefined) return origin && isEmitted ? this.eventsIn(relation, change, origin) : [];
+    const builder = this.tables.get(relation.relationOid);
+    if (builder === undefined) return origin && isEmitted ? this.eventsIn(relation, change, origin) : [];
     const oid = relation.relationOid >>> 0;
     const streamed: StreamedChange = {
       oid,
-      table,
+      table: builder.table,
       txId: this.transaction?.txId ?? 0,
       operation,
       old: operation === 'update' || operation === 'delete' ? (change.old ?? change.key) : null,
@@ -209,7 +209,9 @@ export class Changes {
     if (origin === undefined) return preceding;
     const converted = isEmitted ? this.eventsIn(relation, change, origin) : [];
     const events = streamed.isKeyReused ? converted.map(withReusedKey) : converted;
-    return preceding.concat(reports.afterChange?.(streamed, events) ?? events);
+    // A null in the row may have made a column optional.
+    const described = builder.table === streamed.table ? streamed : { ...streamed, table: builder.table };
+    return preceding.concat(reports.afterChange?.(described, events) ?? events);
   }
 
   private eventsIn(relation: Pgoutput.MessageRelation, change: Change, origin: Origin): SourceRecord[] {

@@ -67,7 +67,8 @@ export class Stream {
       start,
       (relation) => {
         catalog.reserveTopic(relation.relationOid >>> 0, relation, config);
-        return catalog.describeRelation(relation);
+        // A replica's changes must have the columns of its snapshot, which has no generated ones.
+        return catalog.describeRelation(relation, config.replicaMode);
       },
       {
         errors: new TableErrors(config, context),

@@ -216,10 +216,10 @@ export class TableEvents {
       key: layout.key.map(({ field }) => field),
       columns: table.columns.flatMap(({ name, type }) => {
         const column = fields.get(name);
-        return column ? { name: column.field, schema: { ...column.schema, default: undefined }, type: type.name } : [];
+        return column ? { name: column.field, schema: { ...column.schema, default: undefined }, type: type.name, modifier: type.modifier } : [];
       }),
     };
-    return { markerId: `${phase} ${topic}`, topic, value, sourcePartition: this.partition, sourceOffset: offset };
+    return { markerId: `${phase} ${generation} ${topic}`, topic, value, sourcePartition: this.partition, sourceOffset: offset };
   }
 
   /** Without these headers, a sink would overwrite the columns with null, zero or a placeholder that it does not know. */

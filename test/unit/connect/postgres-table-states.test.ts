@@ -1,0 +1,111 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { CAPTURE_KEYS, settingProblems } from '../../../src/connect/connectors/postgres-source/config.ts';
+import type { TracedTable } from '../../../src/connect/connectors/postgres-source/table-origins.ts';
+import { decodeState, encodeState } from '../../../src/connect/connectors/postgres-source/table-state.ts';
+import { TableStates } from '../../../src/connect/connectors/postgres-source/table-states.ts';
+import { parseConfig } from '../../../src/connect/core/config.ts';
+import type { OffsetMap } from '../../../src/connect/core/record.ts';
+import type { Log } from '../../../src/env/log.ts';
+import { reportsOf } from '../../support/connect/table-errors.ts';
+
+const REQUIRED = { 'topic.prefix': 'shop', 'database.hostname': 'db', 'database.user': 'u', 'database.dbname': 'db' };
+const NAME = 'public.items';
+const ITEMS = { schema: 'public', name: 'items', oid: 1, membership: 'a', attached: [], partitions: [] };
+
+/** Each `run` is a task that finds the table, or none, and finishes its snapshots. It returns their kinds. */
+function connector(settings = {}, isOutbox = false) {
+  const offsets = new Map<unknown, OffsetMap>();
+  const open = (table: Partial<TracedTable> | undefined, more = {}) => {
+    const config = { ...parseConfig(CAPTURE_KEYS, { ...REQUIRED, ...settings, ...more }), isOutbox };
+    const log = { info() {}, warn() {} } as unknown as Log;
+    const { progress } = reportsOf(config);
+    const states = new TableStates(config, { offset: ({ table }) => offsets.get(table), log, progress });
+    states.reconcile(table ? [{ ...ITEMS, ...table } as TracedTable] : [], { isContinued: states.isStored });
+    return states;
+  };
+  const save = (states: TableStates) => {
+    for (const each of states.takeChanges()) offsets.set(each.sourcePartition['table'], each.sourceOffset);
+  };
+  const run = (table?: Partial<TracedTable>, more = {}) => {
+    const states = open(table, more);
+    const kinds: string[] = [];
+    while (states.pending.has(NAME)) {
+      const { name, scan = assert.fail() } = states.get(NAME).phase;
+      kinds.push(scan.repeatReason ? 'repeated' : `${scan.scope}` || 'all');
+      if (name === 'joining' || name === 'due') states.enter(NAME, { name: 'reading', scan });
+      states.finish(NAME);
+    }
+    if (table && states.get(NAME).hasGap) kinds.push('gap');
+    if (table) states.update(NAME, { hasGap: false });
+    save(states);
+    return kinds.join(' ');
+  };
+  return { open, save, run };
+}
+
+it('a snapshot is marked as repeated only if the topic may have its rows', () => {
+  const { run } = connector();
+  assert.equal(run({}), 'all');
+  assert.equal(run({}), '');
+  assert.equal(run({ attached: ['5:9'], partitions: [5] }), '5:9');
+  assert.equal(run({}), 'gap');
+  run();
+  assert.equal(run({}), 'repeated gap');
+  assert.equal(run({ membership: 'b', attached: ['6:9'] }), '6:9 repeated gap');
+  assert.equal(run({ oid: 2 }), 'repeated gap');
+  assert.equal(run({ oid: 3, hasOriginalName: true }), 'all gap');
+});
+
+it('snapshot.repeat=false, no_data and the outbox router repeat rows only on request', () => {
+  for (const { run } of [connector({ 'snapshot.repeat': 'false' }), connector({ 'snapshot.mode': 'no_data' }), connector({}, true)]) {
+    run({});
+    assert.equal(run({ membership: 'b' }), 'gap');
+    assert.equal(run({ oid: 2 }), 'gap');
+    assert.equal(run({ oid: 2 }, { 'snapshot.request.tables': NAME, 'snapshot.request.id': '1' }), 'all');
+  }
+});
+
+it('no_data omits the rows of a table that the user publishes, but not the first inserts of a new table', () => {
+  for (const [mode, expected] of [['disabled', ''], ['filtered', 'all']]) {
+    const { run } = connector({ 'snapshot.mode': 'no_data', 'publication.autocreate.mode': mode });
+    run();
+    assert.equal(run({ hasOriginalName: true }), expected);
+  }
+});
+
+it('a first snapshot finishes before it is repeated, also after a restart', () => {
+  const { open, save, run } = connector();
+  const states = open({});
+  assert.throws(() => states.enter(NAME, { name: 'streaming' }), /cannot go from due to streaming/);
+  states.enter(NAME, { name: 'reading', scan: { scope: [], movedKeys: [] } });
+  states.repeat(NAME, 'a migration');
+  save(states);
+  assert.equal(run({}), 'all repeated');
+});
+
+it("a table's offset from version 0.4.0 is written back unchanged", () => {
+  const pending = { oid: 1, membership: '7', status: 'pending', rows: 0 };
+  for (const offset of [
+    { ...pending, status: 'done', request: '1', gap: true, fingerprint: '1 1 abcdefgh' },
+    { ...pending, order: '[]', after: '["1"]', moved_keys: '[["0"]]', attached: '["5:9"]', scope: '["5:9"]' },
+    { ...pending, partitions: '[5]', unconfirmed_keys: '[]', inserts_from: 9, inserts_version: '1' },
+  ])
+    assert.equal(JSON.stringify(encodeState(decodeState(offset))), JSON.stringify(offset));
+});
+
+it('replica.mode refuses the settings and transforms that would make a copy differ', () => {
+  const settings = {
+    ...REQUIRED,
+    'replica.mode': 'true',
+    'snapshot.mode': 'no_data',
+    'skipped.operations': 'd',
+    transforms: 'a, b',
+    'transforms.a.type': 'org.apache.kafka.connect.transforms.RegexRouter',
+    'transforms.b.type': 'ReplaceField$Value',
+  };
+  assert.deepEqual(
+    settingProblems(parseConfig(CAPTURE_KEYS, settings), settings).map(({ key }) => key),
+    ['snapshot.mode', 'skipped.operations', 'transforms.b.type'],
+  );
+});
