@@ -1,6 +1,7 @@
 /** Connect schemas as JSON Schema, in the layout of Confluent's JsonSchemaConverter. */
 import { DataError } from '../core/errors.ts';
 import { DECIMAL, type Schema, type SchemaType } from '../core/record.ts';
+import { reportingDiscards } from './discards.ts';
 import { describedBy, withJsonDefault } from './json-envelope.ts';
 import { jsonReader } from './json-reader.ts';
 import { parseKeepingDigits, parseSchemaless, quoted } from './json-text.ts';
@@ -158,12 +159,12 @@ export const JsonSchemaConverter = registryConverter('JsonSchemaConverter', {
     return (value) => registered.encodeJson(write(value), options);
   },
   meaning: ({ text }) => connectSchemaOf(text),
-  decoder(registered) {
+  decoder(registered, discard) {
     const schema = connectSchemaOf(registered.text);
-    const read = schema && jsonReader(schema, false);
+    const read = schema && reportingDiscards(jsonReader(schema, false), schema, false, discard);
     return (bytes, options) => {
       const { json: text } = registered.decodeJson(bytes, options);
-      return { schema, value: read ? read(parseKeepingDigits(text)) : parseSchemaless(text) };
+      return { schema, value: read ? read(parseKeepingDigits(text)) : parseSchemaless(text, discard) };
     };
   },
 });

@@ -27,18 +27,34 @@ export function int64Of(text: string): Int64 | undefined {
   return BigInt.asIntN(64, wide) === wide ? toInt64(wide) : undefined;
 }
 
-function plainNumber(text: string): number | bigint {
-  return int64Of(text) ?? (/^-?\d{19,1000}$/.test(text) ? BigInt(text) : Number(text));
+/** The limit of `toPrecision`. */
+const MAX_PRECISION = 100;
+
+const significantDigits = (text: string): string =>
+  /[1-9](?:\d*[1-9])?/.exec(text.replace(/e.*|\./gi, ''))?.[0] ?? '0';
+
+/** Whether the nearest double differs from a number in one of its digits. */
+export function isRounded(text: string): boolean {
+  const [number, digits] = [Number(text), significantDigits(text)];
+  if (digits === significantDigits(String(number))) return false;
+  return digits.length > MAX_PRECISION || digits !== significantDigits(number.toPrecision(digits.length));
+}
+
+function plainNumber(text: string, discard?: (reason: string) => void): number | bigint {
+  const integer = int64Of(text) ?? (/^-?\d{19,1000}$/.test(text) ? BigInt(text) : undefined);
+  if (integer === undefined && discard !== undefined && isRounded(text))
+    discard('A number without a schema is rounded to float64: write it as a string, or as a Decimal with a schema');
+  return integer ?? Number(text);
 }
 
 /** Replaces the long numbers in a result of {@link parseKeepingDigits}, in place. Integers become bigints where needed. */
-export function withPlainNumbers(json: unknown): unknown {
-  return convertMarkedNumbers(json, plainNumber);
+export function withPlainNumbers(json: unknown, discard?: (reason: string) => void): unknown {
+  return convertMarkedNumbers(json, (text) => plainNumber(text, discard));
 }
 
 /** Parses JSON that has no schema. */
-export function parseSchemaless(text: string): unknown {
-  return parseExactJson(text, LONG_NUMBERS, plainNumber);
+export function parseSchemaless(text: string, discard?: (reason: string) => void): unknown {
+  return parseExactJson(text, LONG_NUMBERS, (number) => plainNumber(number, discard));
 }
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: JSON escapes them

@@ -8,6 +8,7 @@ import { unpinned } from '../../base/own-bytes.ts';
 import { DataError } from '../core/errors.ts';
 import { type Converter, converter } from '../core/plugin.ts';
 import type { Schema, SchemaAndValue } from '../core/record.ts';
+import { type Discard, discardLog, reportingDiscards } from './discards.ts';
 import { schemaJson, schemaOfJson } from './json-envelope.ts';
 import { type JsonReader, jsonReader } from './json-reader.ts';
 import { parseKeepingDigits, parseSchemaless, withPlainNumbers } from './json-text.ts';
@@ -27,6 +28,18 @@ interface Reading {
   readonly head: Buffer;
 }
 
+interface Options extends JsonOptions {
+  readonly discard: Discard;
+}
+
+function writerOf(schema: Schema, options: Options): JsonWriter {
+  return reportingDiscards(jsonWriter(schema, options), schema, options.replaceNullWithDefault, options.discard);
+}
+
+function readerOf(schema: Schema, { replaceNullWithDefault, discard }: Options): JsonReader {
+  return reportingDiscards(jsonReader(schema, replaceNullWithDefault), schema, replaceNullWithDefault, discard);
+}
+
 function parse(bytes: Buffer, parser: (text: string) => unknown): unknown {
   if (!isUtf8(bytes)) throw new DataError(`The data is not valid UTF-8. ${CHECK_FORMAT}`);
   try {
@@ -39,33 +52,34 @@ function parse(bytes: Buffer, parser: (text: string) => unknown): unknown {
 }
 
 class PlainJson implements Converter {
-  private readonly options: JsonOptions;
+  private readonly options: Options;
   private readonly writers = new WeakMap<Schema, JsonWriter>();
 
-  constructor(options: JsonOptions) {
+  constructor(options: Options) {
     this.options = options;
   }
 
   fromConnect(_topic: string, schema: Schema | undefined, value: unknown): Buffer | null {
     if (isNull(schema)) return isNull(value) ? null : Buffer.from(schemalessJson(value));
-    return Buffer.from(getOrPut(this.writers, schema, () => jsonWriter(schema, this.options))(value));
+    return Buffer.from(getOrPut(this.writers, schema, () => writerOf(schema, this.options))(value));
   }
 
   toConnect(_topic: string, bytes: Buffer | null): SchemaAndValue {
-    return { value: bytes === null || bytes.length === 0 ? null : parse(bytes, parseSchemaless) };
+    if (bytes === null || bytes.length === 0) return { value: null };
+    return { value: parse(bytes, (text) => parseSchemaless(text, this.options.discard)) };
   }
 }
 
 /** The schema is usually most of a record, so it is formatted once, and is compared as bytes instead of being parsed. */
 class EnvelopeJson implements Converter {
-  private readonly options: JsonOptions;
+  private readonly options: Options;
   private readonly cacheSize: number;
   private readonly writers = new WeakMap<Schema, { head: Buffer; write: JsonWriter }>();
   private readonly bySchemaText = new Map<string, Reading>();
   private readonly lastOfTopic = new Map<string, Reading>();
   private cachedCharacters = 0;
 
-  constructor(options: JsonOptions, cacheSize: number) {
+  constructor(options: Options, cacheSize: number) {
     this.options = options;
     this.cacheSize = cacheSize;
   }
@@ -76,7 +90,7 @@ class EnvelopeJson implements Converter {
         ? null
         : Buffer.from(`${SCHEMA_LABEL}null${PAYLOAD_LABEL}${schemalessJson(value)}}`);
     const { head, write } = getOrPut(this.writers, schema, () => ({
-      write: jsonWriter(schema, this.options),
+      write: writerOf(schema, this.options),
       head: unpinned(Buffer.from(SCHEMA_LABEL + schemaJson(schema, this.options) + PAYLOAD_LABEL)),
     }));
     const payload = write(value);
@@ -98,7 +112,7 @@ class EnvelopeJson implements Converter {
       throw new DataError(
         'With schemas.enable=true, JsonConverter needs an object with exactly the members "schema" and "payload". For plain JSON, set schemas.enable=false on the converter',
       );
-    if (envelope.schema === null) return { value: withPlainNumbers(envelope.payload) };
+    if (envelope.schema === null) return { value: withPlainNumbers(envelope.payload, this.options.discard) };
     const { schema, read } = this.readingOf(topic, envelope.schema, bytes);
     return { schema, value: read(envelope.payload) };
   }
@@ -115,7 +129,7 @@ class EnvelopeJson implements Converter {
       const schema = schemaOfJson(json);
       const head = headOf(bytes, text);
       this.cachedCharacters += text.length + head.length;
-      return { schema, head, read: jsonReader(schema, this.options.replaceNullWithDefault) };
+      return { schema, head, read: readerOf(schema, this.options) };
     });
     this.lastOfTopic.set(topic, reading);
     return reading;
@@ -165,8 +179,8 @@ export const JsonConverter = converter({
     settings['schema.content']
       ? [{ key: 'schema.content', message: 'schema.content is not supported: remove it.' }]
       : [],
-  create({ schemasEnable, schemasCacheSize, decimalFormat, replaceNullWithDefault }) {
-    const options = { replaceNullWithDefault, numericDecimals: decimalFormat.toUpperCase() === 'NUMERIC' };
+  create({ schemasEnable, schemasCacheSize, decimalFormat, replaceNullWithDefault }, context) {
+    const options = { replaceNullWithDefault, numericDecimals: decimalFormat.toUpperCase() === 'NUMERIC', discard: discardLog(context) };
     return schemasEnable ? new EnvelopeJson(options, schemasCacheSize) : new PlainJson(options);
   },
 });

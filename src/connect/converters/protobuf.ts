@@ -10,6 +10,7 @@ import { messageNamed } from '../../formats/protobuf/message-indexes.ts';
 import { type Messages, parseProto } from '../../formats/protobuf/proto-file.ts';
 import { DataError } from '../core/errors.ts';
 import { DECIMAL, type Schema, type SchemaType } from '../core/record.ts';
+import type { Discard } from './discards.ts';
 import { describedBy, withJsonDefault } from './json-envelope.ts';
 import { parseKeepingDigits, parseSchemaless } from './json-text.ts';
 import { FIELD_NAME, PARAMETER, protoText, WRAPPED } from './protobuf-schema.ts';
@@ -115,7 +116,7 @@ const nameOf = (field: protobuf.Field): string => paramsOf(field)[FIELD_NAME] ??
 const isEntry = (type: protobuf.Type | undefined): boolean =>
   type?.name.endsWith('Entry') === true && type.fieldsArray.map(({ name }) => name).join() === 'key,value';
 
-function scalarReading(protoType: string): Reading {
+function scalarReading(protoType: string, name: string, discard: Discard): Reading {
   const same = (type: SchemaType): Reading => ({ schema: { type }, read: (value) => value });
   if (protoType === 'string' || protoType === 'bytes') return same(protoType);
   if (protoType === 'bool') return same('boolean');
@@ -125,13 +126,24 @@ function scalarReading(protoType: string): Reading {
   // As in Java, an unsigned value from 2^63 on becomes negative.
   return {
     schema: { type: 'int64' },
-    read: (value) => (typeof value === 'bigint' ? BigInt.asIntN(64, value) : value),
+    read(value) {
+      const signed = typeof value === 'bigint' ? BigInt.asIntN(64, value) : value;
+      if (signed !== value) discard(`Field ${name} becomes negative, because it exceeds int64`);
+      return signed;
+    },
   };
 }
 
-function messageReading(type: protobuf.Type, params: Params, expansion: Expansion): Reading {
+function messageReading(type: protobuf.Type, params: Params, expansion: Expansion, discard: Discard): Reading {
   const time = TIMES.get(type.fullName);
-  if (time !== undefined) return { schema: time.schema, read: (value) => time.read(value as Numbers) };
+  if (time !== undefined) {
+    const read = (value: unknown): number => {
+      const fields = value as Numbers;
+      if (fields.nanos % 1e6 > 0) discard(`A ${type.name} is truncated to milliseconds`);
+      return time.read(fields);
+    };
+    return { schema: time.schema, read };
+  }
   if (type.fullName === DECIMAL_MESSAGE) {
     const text = (value: unknown): string =>
       decimalText(bufferOf(structOf(value).value), Number(structOf(value).scale));
@@ -144,7 +156,7 @@ function messageReading(type: protobuf.Type, params: Params, expansion: Expansio
   const fields = type.fieldsArray.map((field) => ({
     field,
     name: nameOf(field),
-    ...expansion.of(() => fieldReading(field, expansion)),
+    ...expansion.of(() => fieldReading(field, expansion, discard)),
   }));
   const wrapped = fields.find(({ field }) => field === wrappedIn(type));
   if (wrapped !== undefined)
@@ -163,13 +175,13 @@ function messageReading(type: protobuf.Type, params: Params, expansion: Expansio
   };
 }
 
-function fieldReading(field: protobuf.Field, expansion: Expansion): Reading {
+function fieldReading(field: protobuf.Field, expansion: Expansion, discard: Discard): Reading {
   const [params, message] = [paramsOf(field), messageOf(field)];
-  let one = scalarReading(field.type);
-  if (message !== undefined) one = messageReading(message, params, expansion);
+  let one = scalarReading(field.type, field.name, discard);
+  if (message !== undefined) one = messageReading(message, params, expansion, discard);
   else if (field.resolvedType !== null) one = { schema: { type: 'string' }, read: String };
   if (field instanceof protobuf.MapField) {
-    const keys = scalarReading(field.keyType);
+    const keys = scalarReading(field.keyType, field.name, discard);
     const schema: Schema = { type: 'map', keys: keys.schema, values: one.schema };
     const key = (text: unknown): unknown =>
       field.keyType === 'string' ? text : keys.read(parseSchemaless(String(text)));
@@ -208,10 +220,10 @@ function fieldReading(field: protobuf.Field, expansion: Expansion): Reading {
   };
 }
 
-function messageWriter(type: protobuf.Type, schema: Schema, useDefaults: boolean): Write {
+function messageWriter(type: protobuf.Type, schema: Schema, useDefaults: boolean, discard: Discard): Write {
   const wrapped = wrappedIn(type);
   if (wrapped !== undefined) {
-    const write = fieldWriter(wrapped, schema, useDefaults);
+    const write = fieldWriter(wrapped, schema, useDefaults, discard);
     return (value) => ({ [wrapped.name]: write(value) });
   }
   const time = TIMES.get(type.fullName);
@@ -226,7 +238,7 @@ function messageWriter(type: protobuf.Type, schema: Schema, useDefaults: boolean
   const fields = (schema.fields ?? []).map(({ name, schema: of }) => {
     const field = byName.get(name);
     if (field === undefined) throw new DataError(`Message ${type.name} has no field ${name}`);
-    return [name, field.name, fieldWriter(field, of, useDefaults)] as const;
+    return [name, field.name, fieldWriter(field, of, useDefaults, discard)] as const;
   });
   return (value) => {
     const [struct, message] = [structOf(value), {}];
@@ -235,10 +247,10 @@ function messageWriter(type: protobuf.Type, schema: Schema, useDefaults: boolean
   };
 }
 
-function fieldWriter(field: protobuf.Field, schema: Schema, useDefaults: boolean): Write {
+function fieldWriter(field: protobuf.Field, schema: Schema, useDefaults: boolean, discard: Discard): Write {
   const message = messageOf(field);
   const one = (of: Schema): Write =>
-    message === undefined ? (value) => value : messageWriter(message, of, useDefaults);
+    message === undefined ? (value) => value : messageWriter(message, of, useDefaults, discard);
   let write: Write;
   if (field instanceof protobuf.MapField) {
     const item = one(inner(schema, 'values'));
@@ -254,11 +266,13 @@ function fieldWriter(field: protobuf.Field, schema: Schema, useDefaults: boolean
     const item = one(inner(schema, 'items'));
     write = (value) => elementsOf(value).map(item);
   } else write = one(schema);
+  const keepsNull = !field.repeated && !field.map && (message !== undefined || field.hasPresence);
   return (given) => {
     const value = given ?? (useDefaults || !schema.optional ? schema.default : null);
     if (!isNull(value)) return write(value);
-    if (schema.optional) return null;
-    throw new DataError(`Field ${field.name} is required, but is null`);
+    if (!schema.optional) throw new DataError(`Field ${field.name} is required, but is null`);
+    if (!keepsNull) discard(`Field ${field.name} gets its zero value in place of null, because it has no presence`);
+    return null;
   };
 }
 
@@ -284,22 +298,25 @@ function layoutOf({ type, name, parameters, fields, items, keys, values }: Schem
 export const ProtobufConverter = registryConverter('ProtobufConverter', {
   type: 'PROTOBUF',
   text: protoText,
-  encoder(registered, schema, useDefaults) {
+  encoder(registered, schema, useDefaults, _isOwnSchema, discard) {
     const { name: message, type } = messageFor(registered, schema);
-    const write = messageWriter(type, schema, useDefaults);
+    const write = messageWriter(type, schema, useDefaults, discard);
     return (value) => registered.encode(write(value), { message });
   },
   meaning(registered, schema) {
     const { name, type } = messageFor(registered, schema);
-    return [name, layoutOf(messageReading(type, {}, new Expansion()).schema)];
+    return [name, layoutOf(messageReading(type, {}, new Expansion(), () => undefined).schema)];
   },
-  decoder(registered) {
+  decoder(registered, discard) {
     const file = messagesOf(registered);
     const readings = new Map<string | undefined, Reading>();
+    const onUnknownField = (message: string, number: number): void =>
+      discard(`Field number ${number} of ${message} is dropped: register the schema that the producer uses`);
     return (bytes, options) => {
-      const { name, value } = registered.decode(bytes, options);
+      const reporting = { onUnknownField, ...options };
+      const { name, value } = registered.decode(bytes, reporting);
       const { schema, read } = getOrPut(readings, name, () => {
-        const reading = messageReading(messageNamed(file, name).type, {}, new Expansion());
+        const reading = messageReading(messageNamed(file, name).type, {}, new Expansion(), discard);
         const isNamed = reading.schema.type === 'struct' && name !== 'ConnectDefault1';
         return isNamed ? { read: reading.read, schema: { name, ...reading.schema } } : reading;
       });

@@ -19,6 +19,7 @@ import { SchemaRegistryError } from '../../formats/common/registry-error.ts';
 import { DataError } from '../core/errors.ts';
 import { type Converter, type ConverterContext, type ConverterPlugin, converter } from '../core/plugin.ts';
 import type { Schema, SchemaAndValue } from '../core/record.ts';
+import { type Discard, discardLog, reportingDiscards } from './discards.ts';
 import { type Config, KEYS, optionsOf, problemsOf, warningsOf } from './registry-settings.ts';
 import { isNull } from './values.ts';
 
@@ -38,8 +39,9 @@ export interface RegistryFormat {
     schema: Schema,
     replaceNullWithDefault: boolean,
     isOwnSchema: boolean,
+    discard: Discard,
   ): Encode;
-  decoder(registered: Registered): Decode;
+  decoder(registered: Registered, discard: Discard): Decode;
   /**
    * What `registered` says about records with `schema`, apart from how a converter spells it. Undefined if
    * Connect cannot express that.
@@ -57,6 +59,7 @@ class RegistryConverter implements Converter {
   private readonly format: RegistryFormat;
   private readonly config: Config;
   private readonly context: ConverterContext;
+  private readonly discard: Discard;
   private readonly registry: SchemaRegistry;
   private readonly encoders = new WeakMap<
     Schema,
@@ -76,6 +79,7 @@ class RegistryConverter implements Converter {
     this.format = format;
     this.config = config;
     this.context = context;
+    this.discard = discardLog(context);
     this.registry = new SchemaRegistry(context.env, options);
     this.found = new ResponseCache(context.env.clock, { cacheSize: MAX_CACHED, failureTtlMs: 5000 }, () => 0);
   }
@@ -128,9 +132,8 @@ class RegistryConverter implements Converter {
       (registered) => {
         registered.checkReadRules(this.config.refuseReadRules);
         if (this.decoders.size >= MAX_CACHED) this.decoders.clear();
-        return getOrPut(this.decoders, id, () => this.format.decoder(this.ofOwnType(registered)))(bytes, {
-          idHeader,
-        });
+        const create = (): Decode => this.format.decoder(this.ofOwnType(registered), this.discardOf(registered));
+        return getOrPut(this.decoders, id, create)(bytes, { idHeader });
       },
       (error: unknown) => Promise.reject(toReaders(error)),
     );
@@ -204,13 +207,19 @@ class RegistryConverter implements Converter {
       // The rule applies to every record, so errors.tolerance must not skip them.
       throw new SchemaRegistryError('UNAVAILABLE', `Subject ${subject}: ${errorMessage(error)}`);
     }
+    const discard = this.discardOf(registered);
     const encode = format.encoder(
       this.ofOwnType(registered),
       schema,
       config.replaceNullWithDefault,
       isOwnSchema,
+      discard,
     );
-    return this.placingId(registered, encode);
+    return this.placingId(registered, reportingDiscards(encode, schema, config.replaceNullWithDefault, discard));
+  }
+
+  private discardOf({ label }: Registered): Discard {
+    return (reason) => this.discard(`${reason} (schema ${label})`);
   }
 
   private placingId(registered: Registered, encode: Encode): Write {

@@ -6,6 +6,7 @@ import { readInt64, writeInt64 } from '../../base/int64.ts';
 import { DataError } from '../core/errors.ts';
 import { type ConverterPlugin, converter } from '../core/plugin.ts';
 import type { Schema, SchemaAndValue, SchemaType } from '../core/record.ts';
+import { discardLog } from './discards.ts';
 import { int64Of } from './json-text.ts';
 import { javaText, plainText } from './value-text.ts';
 import { bufferOf, INTEGER_BITS, isInteger, isNull, mismatch } from './values.ts';
@@ -26,18 +27,26 @@ export const StringConverter = converter({
       doc: 'The character set.',
     }),
   },
-  create({ converterEncoding }) {
+  create({ converterEncoding }, context) {
+    const discard = discardLog(context);
     const encoding = ENCODINGS[converterEncoding.toUpperCase()];
     return {
       fromConnect(_topic, schema, value) {
         if (isNull(value)) return null;
         const text = typeof value === 'string' ? value : javaText(schema, value);
-        return Buffer.from(
-          encoding === 'latin1' ? text.replace(/[\u{100}-\u{10ffff}]/gu, '?') : text,
-          encoding,
-        );
+        const kept = encoding === 'latin1' ? text.replace(/[\u{100}-\u{10ffff}]/gu, '?') : text;
+        if (kept !== text) discard('Characters outside ISO-8859-1 become "?": set converter.encoding=UTF-8');
+        return Buffer.from(kept, encoding);
       },
-      toConnect: (_topic, bytes) => ({ schema: OPTIONAL_STRING, value: bytes?.toString(encoding) ?? null }),
+      toConnect(_topic, bytes) {
+        if (bytes === null) return { schema: OPTIONAL_STRING, value: null };
+        const value = bytes.toString(encoding);
+        const isInvalid =
+          encoding === 'utf16le' ? bytes.length % 2 === 1 : value.includes('\ufffd') && !isUtf8(bytes);
+        if (isInvalid)
+          discard(`Bytes that are not ${converterEncoding} are lost: set converter.encoding, or use ByteArrayConverter`);
+        return { schema: OPTIONAL_STRING, value };
+      },
     };
   },
 });

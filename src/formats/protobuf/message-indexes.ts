@@ -7,6 +7,8 @@ import type { Message, Messages } from './proto-file.ts';
 const MAX_INDEXES = 100;
 const SELECT = "select one with the serde's name option, or the message option of decode";
 const [VARINT, LENGTH_DELIMITED, START_GROUP] = [0, 2, 3];
+/** The field number of the value in a map's entry. */
+const MAP_VALUE = 2;
 const WIRE_TYPES: Readonly<Record<string, number | undefined>> = protobuf.types.basic;
 
 const listed = (messages: readonly Message[]): string =>
@@ -70,6 +72,26 @@ export function checkFields({ name, type }: Message, bytes: Buffer): void {
   if (known.length === 0 && tags.length > 0) throw new Error(`it has none of the fields of ${name}`);
   const wrong = known.find((tag) => !hasTag(type, tag));
   if (wrong !== undefined) throw new Error(`field ${wrong >>> 3} has another type than in ${name}`);
+}
+
+/** Visits nested messages too. Decode the bytes first, which checks them and limits their depth. */
+export function findUnknownFields(
+  type: protobuf.Type,
+  bytes: Uint8Array,
+  onUnknown: (message: string, number: number) => void,
+  { isMapEntry = false } = {},
+): void {
+  const reader = protobuf.Reader.create(bytes);
+  while (reader.pos < reader.len) {
+    const tag = reader.uint32();
+    const field = isMapEntry ? undefined : type.fieldsById[tag >>> 3];
+    const isKnown = isMapEntry || hasTag(type, tag);
+    const nested = isMapEntry && tag >>> 3 === MAP_VALUE ? type : field?.resolvedType;
+    if (!isKnown) onUnknown(type.name, tag >>> 3);
+    if (isKnown && nested instanceof protobuf.Type && (tag & 7) === LENGTH_DELIMITED)
+      findUnknownFields(nested, reader.bytes(), onUnknown, { isMapEntry: field?.map === true });
+    else reader.skipType(tag & 7);
+  }
 }
 
 /** The messages that have every field in `bytes`. */

@@ -6,7 +6,7 @@ import { parseExactly } from '../common/exact-json.ts';
 import { Budget, type Compile, type Format, type FormatOptions, type Source } from '../common/format.ts';
 import { checkMessage } from './check-message.ts';
 import { displayed, needsDisplay, sampleOf, shortenFloats, toProtoJson } from './display.ts';
-import { messageNamed, readMessage, writeIndexes } from './message-indexes.ts';
+import { findUnknownFields, messageNamed, readMessage, writeIndexes } from './message-indexes.ts';
 import { valueOfMessage, withoutInherited } from './message-value.ts';
 import { type Message, type Messages, parseProto } from './proto-file.ts';
 
@@ -110,7 +110,9 @@ class ProtobufFormat implements Format {
     if (target === undefined) throw new Error(`readerSchema has no message ${name}`);
     const { type, converter } = target;
     readerFile.budget.renew();
-    return { name, type, converter, message: type.decode(bytes) };
+    const message = type.decode(bytes);
+    if (options.onUnknownField !== undefined) findUnknownFields(type, bytes, options.onUnknownField);
+    return { name, type, converter, message };
   }
 }
 
