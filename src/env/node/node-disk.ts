@@ -6,6 +6,7 @@ import type { Disk, DiskFile, DiskLock, DiskStat, OpenMode, Volume } from '../di
 import type { Log } from '../log.ts';
 import { HeldFileRetry } from '../retry/held-files.ts';
 import { DiskStallDetector } from './disk-stall-detector.ts';
+import { hasWriter } from './file-writers.ts';
 import { NodeDiskFile } from './node-disk-file.ts';
 import { isOnLocalFileSystem, LOCK_RULES, lockDirectory } from './node-disk-lock.ts';
 import { nodeTimers } from './node-timers.ts';
@@ -23,6 +24,7 @@ const FILE_PERMISSIONS = 0o644;
 /** The file system of the machine. */
 export class NodeDisk implements Disk {
   readonly heldFiles: HeldFileRetry;
+  readonly hasWriter = hasWriter;
   private readonly paces = new Map<number, DiskStallDetector>();
   private readonly threads: ThreadShares;
   private readonly log: Log | undefined;

@@ -123,6 +123,18 @@ describe('CSV files', () => {
     assert.deepEqual(env.disk.readFile(file).toString().split('\n').sort(), ['', '0', '1', 'a']);
   });
 
+  it('the disk tells a writer of a file from a reader', { skip: process.platform !== 'linux' }, async (t) => {
+    const directory = mkdtempSync(join(tmpdir(), 'writer-'));
+    t.after(() => rmSync(directory, { recursive: true }));
+    const [disk, path] = [new NodeDisk(), join(directory, 'in')];
+    const [writer, reader] = [disk.open(path, 'write'), disk.open(path, 'read')];
+    const whileOpen = await disk.hasWriter(path);
+    writer.close();
+    const afterClose = await disk.hasWriter(path);
+    reader.close();
+    assert.deepEqual([whileOpen, afterClose], [true, false]);
+  });
+
   it('appending survives a rename while opening, and keeps the lines of another writer', async (t) => {
     const directory = mkdtempSync(join(tmpdir(), 'append-'));
     t.after(() => rmSync(directory, { recursive: true }));

@@ -158,3 +158,36 @@ for (const file of ['/in', '/in/*.c?v']) {
     assert.deepEqual(await bed.read(source), [{ m: '3' }]);
   });
 }
+
+test('reads a last CSV row without a line break only after its writer has closed the file', async (bed) => {
+  let isOpen = true;
+  Object.assign(bed.env.disk, { hasWriter: async () => isOpen });
+  bed.append('/in/a', 'n\n12');
+  const source = await bed.source({ file: '/in/a', format: 'csv' });
+  assert.deepEqual(await bed.read(source), []);
+  bed.append('/in/a', '500\n7');
+  assert.deepEqual(await bed.read(source), [{ n: '12500' }]);
+  isOpen = false;
+  assert.deepEqual(await bed.read(source), [{ n: '7' }]);
+  assert.equal(bed.errors.size, 0);
+});
+
+for (const [what, isSeenMissing, text, expected, errors] of [
+  ['imports a new file with the name of a removed one', true, 'a\nc\n', ['a', 'c'], 0],
+  ['imports a replaced file whose first record differs', false, 'c\n', ['c'], 0],
+  ['does not import a file again that was missing for a while', true, 'a\nb\n', [], 0],
+  ['does not import an edited file again', false, 'a\nc\n', [], 1],
+] as const) {
+  test(`${what}, also after a restart`, async (bed) => {
+    bed.append('/in/a', 'a\nb\n');
+    const source = await bed.source({ file: '/in' });
+    assert.deepEqual(await bed.read(source), ['a', 'b']);
+    bed.env.disk.remove('/in/a');
+    if (isSeenMissing) await bed.read(source);
+    bed.append('/in/a', text);
+    await source.restart();
+    assert.deepEqual([...(await bed.read(source)), ...(await bed.read(source))], expected);
+    await source.restart();
+    assert.deepEqual([await bed.read(source), bed.errors.size], [[], errors]);
+  });
+}

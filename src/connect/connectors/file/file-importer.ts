@@ -4,7 +4,7 @@ import { listAsync, statAsync } from '../../../env/off-thread.ts';
 import type { SourceContext } from '../../core/connector.ts';
 import { DataError } from '../../core/errors.ts';
 import type { SourceRecord } from '../../core/record.ts';
-import { FileReader } from './file-reader.ts';
+import { FileChangedError, FileReader } from './file-reader.ts';
 import type { FileSourceConfig } from './source-keys.ts';
 
 const SCAN_INTERVAL_MS = 1000;
@@ -70,6 +70,7 @@ export class FileImporter {
       const unread = this.readers.get(filename)?.unreadBytes ?? 0;
       if (unread > 0)
         this.context.log.warn(`${filename} was removed before its last ${unread} bytes were read`);
+      this.readers.get(filename)?.setRemoved(true);
       this.failures.delete(filename);
       progress.of(filename).remove();
     }
@@ -110,7 +111,13 @@ export class FileImporter {
       if (stat === undefined) throw new DataError(`${path} does not exist.`);
       const reader = this.readers.get(filename) ?? new FileReader(config, context, filename);
       this.readers.set(filename, reader);
-      const records = await reader.read(path, stat);
+      const records = await reader.read(path, stat).catch(async (error: unknown) => {
+        if (!(error instanceof FileChangedError && (await reader.isNewFile(path)))) throw error;
+        context.log.warn(`${filename} is a new file with the name of an imported one. Reading it from the start`);
+        this.readers.set(filename, new FileReader(config, context, filename, { position: 0 }));
+        return [];
+      });
+      if (records === undefined) reader.setRemoved(false);
       if (this.failures.delete(filename)) context.progress.of(filename).succeeded();
       return records;
     } catch (error) {

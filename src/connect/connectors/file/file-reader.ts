@@ -40,14 +40,16 @@ export class FileReader {
   private readonly context: SourceContext;
   private readonly filename: string;
   private readonly sourcePartition: OffsetMap;
-  private readonly startOffset: OffsetMap | undefined;
+  /** The latest offset. */
+  private offset: OffsetMap | undefined;
   private hasGrown = false;
+  /** `closed`: a process was seen with the file open for writing, and has closed it after its last change. */
+  private writer: 'unknown' | 'open' | 'closed' = 'unknown';
+  private writerCheckAtMs = -Infinity;
   /** Whether the last read left a line unread because it looks partial. */
   private hasPartialLine = false;
   /** Beyond the position after a header, or after a line break that was written late. */
   private nextLine = 0;
-  /** Absent from offsets that a user or Apache's worker wrote. */
-  private checksum: unknown;
   private csv: { readonly reader: CsvReader; readonly start: number } | undefined;
   private seen = { size: -1, modifiedMs: 0, sinceMs: 0 };
   /** The state of the file at the last read that found nothing. */
@@ -64,9 +66,13 @@ export class FileReader {
     this.context = context;
     this.filename = filename;
     this.sourcePartition = { filename };
-    this.startOffset = offset;
+    this.offset = offset;
     this.position = offset === undefined ? 0 : positionOf(offset);
-    this.checksum = offset?.checksum;
+  }
+
+  /** Absent from offsets that a user or Apache's worker wrote. */
+  private get checksum(): unknown {
+    return this.offset?.checksum;
   }
 
   /** The bytes after the position, at the last read. */
@@ -78,12 +84,14 @@ export class FileReader {
   async read(path: string, stat: DiskStat): Promise<SourceRecord[] | undefined> {
     if (stat.kind !== 'file') throw new DataError(`${path} is not a regular file.`);
     const before = this.position;
+    const hadGrown = this.hasGrown;
     this.observe(stat);
+    await this.observeWriter(path, this.hasGrown && !hadGrown);
     const isComplete = this.lastLineWaitMs >= 0 && this.unchangedMs >= this.lastLineWaitMs;
     const isOverdue = this.unchangedMs >= REPORT_WAIT_MS;
     const waitsIfPartial =
       this.config.lastLineWaitMs === null && (this.hasGrown || this.unchangedMs < PARTIAL_WAIT_MS);
-    const state = `${path} ${stat.size} ${stat.modifiedMs} ${isComplete} ${isOverdue} ${waitsIfPartial}`;
+    const state = `${path} ${stat.size} ${stat.modifiedMs} ${isComplete} ${isOverdue} ${waitsIfPartial} ${this.writer}`;
     if (state === this.idleAt) return undefined;
     const records = await this.readLines(path, isComplete ? stat.size : -1, waitsIfPartial);
     const hasAdvanced = this.position > before;
@@ -100,12 +108,29 @@ export class FileReader {
     return hasAdvanced ? records : undefined;
   }
 
+  /** Stores in the offset whether the file has disappeared. Call it only if this poll has no records of the file. */
+  setRemoved(isRemoved: boolean): void {
+    const { removed = false, ...rest } = this.offset ?? {};
+    if (this.position === 0 || removed === isRemoved) return;
+    this.offset = isRemoved ? { removed: true, ...rest } : rest;
+    this.idleAt = '';
+    this.context.advance({ sourcePartition: this.sourcePartition, sourceOffset: this.offset });
+  }
+
+  /** After a FileChangedError: whether `path` is a new file with the same name, and not an edited one. */
+  async isNewFile(path: string): Promise<boolean> {
+    // The same content may be being copied again.
+    if (this.unchangedMs < FINISHED_WAIT_MS || this.seen.size === 0) return false;
+    const { removed, first_position: position, first_checksum: checksum } = this.offset ?? {};
+    return removed === true || (typeof position === 'number' && !(await this.recognizes(path, position, checksum)));
+  }
+
   /** Whether the file at `path` has the content that was read. */
-  async recognizes(path: string): Promise<boolean> {
-    if (this.checksum === undefined) return false;
+  async recognizes(path: string, position = this.position, checksum = this.checksum): Promise<boolean> {
+    if (checksum === undefined) return false;
     const file = await openAsync(this.context.env.disk, path, 'read');
     try {
-      return file.size() >= this.position && this.checksum === (await checksumAt(file, this.position));
+      return file.size() >= position && checksum === (await checksumAt(file, position));
     } finally {
       file.close();
     }
@@ -117,20 +142,38 @@ export class FileReader {
     this.context.progress.of(this.filename).skipped(1, text);
   }
 
-  /** By default, a pause never ends a line of a file that has been seen growing. Only JSON shows its own end. */
+  /** By default, a pause never ends a line of a file that may still grow. Only JSON shows its own end. */
   private get lastLineWaitMs(): number {
     const { lastLineWaitMs, mode, format } = this.config;
     const mayBeFinished = mode === null ? format !== 'lines' : mode === 'import';
     return (
-      lastLineWaitMs ?? (mayBeFinished && (!this.hasGrown || format === 'ndjson') ? FINISHED_WAIT_MS : -1)
+      lastLineWaitMs ?? (mayBeFinished && (!this.mayGrow || format === 'ndjson') ? FINISHED_WAIT_MS : -1)
     );
   }
 
+  private get mayGrow(): boolean {
+    return this.hasGrown && this.writer !== 'closed';
+  }
+
+  /** A CSV row that is cut in its last cell looks complete. Only its writer shows whether the file is finished. */
+  private async observeWriter(path: string, startsGrowing: boolean): Promise<void> {
+    const { format, mode, lastLineWaitMs } = this.config;
+    const { clock, disk } = this.context.env;
+    if (format !== 'csv' || mode === 'follow' || lastLineWaitMs !== null) return;
+    const matters = this.hasGrown ? this.writer === 'open' : this.unchangedMs < PARTIAL_WAIT_MS;
+    const isPaused = this.unreadBytes > 0 && this.unchangedMs >= FINISHED_WAIT_MS;
+    if (!startsGrowing && !(matters && isPaused && clock.monotonicMs() >= this.writerCheckAtMs)) return;
+    if (await disk.hasWriter?.(path)) this.writer = 'open';
+    else if (this.writer === 'open') this.writer = 'closed';
+    this.writerCheckAtMs = clock.monotonicMs() + FINISHED_WAIT_MS;
+  }
+
   private observe({ size, modifiedMs }: DiskStat): void {
-    const { seen, startOffset } = this;
+    const { seen, offset } = this;
     const nowMs = this.context.env.clock.nowMs();
     const isFirst = seen.size < 0;
-    this.hasGrown ||= isFirst ? startOffset !== undefined && startOffset.size !== size : size !== seen.size;
+    this.hasGrown ||= isFirst ? offset !== undefined && offset.size !== size : size !== seen.size;
+    if (size !== seen.size && this.writer === 'closed') this.writer = 'unknown';
     // A file that is already old at the first read needs no wait.
     if (size !== seen.size || modifiedMs !== seen.modifiedMs)
       this.seen = { size, modifiedMs, sinceMs: isFirst ? Math.min(nowMs, modifiedMs) : nowMs };
@@ -187,7 +230,7 @@ export class FileReader {
   }
 
   private looksComplete(line: Line): boolean {
-    if (this.hasGrown && !/[}\]]$/.test(line.text)) return false;
+    if (this.writer === 'open' || (this.mayGrow && !/[}\]]$/.test(line.text))) return false;
     try {
       this.parse(line);
       return line.isValid;
@@ -307,13 +350,21 @@ export class FileReader {
     // The size tells the next task whether the file has grown.
     const mayBeFinished =
       position < size && !this.hasGrown && this.config.lastLineWaitMs === null && this.lastLineWaitMs >= 0;
-    const sourceOffset = { position, checksum: chunk.checksum(position), ...(mayBeFinished && { size }) };
+    const sourceOffset = { position, checksum: chunk.checksum(position), ...this.firstRecord(chunk), ...(mayBeFinished && { size }) };
     const last = records.at(-1);
     if (last?.sourceOffset.position === position) records[records.length - 1] = { ...last, sourceOffset };
     else context.advance({ sourcePartition, sourceOffset });
     this.position = position;
-    this.checksum = sourceOffset.checksum;
+    this.offset = sourceOffset;
     return records;
+  }
+
+  /** The members of an import's offset that identify the file by its content up to the end of the first record. */
+  private firstRecord(chunk: Chunk): OffsetMap {
+    const end = chunk.lines[0]?.end;
+    if (this.config.mode === 'import' && this.position === 0 && end !== undefined)
+      return { first_position: end, first_checksum: chunk.checksum(end) };
+    return Object.fromEntries(Object.entries(this.offset ?? {}).filter(([key]) => key.startsWith('first_')));
   }
 
   private checkEncoding(line: Line): void {
