@@ -22,6 +22,7 @@ import { connectKillsScenarios } from './scenarios/connect-kills.ts';
 import { connectMirrorMakerScenario } from './scenarios/connect-mirror-maker.ts';
 import { connectOutboxGuideScenario } from './scenarios/connect-outbox-guide.ts';
 import { connectPostgresLargeSnapshotScenario } from './scenarios/connect-postgres-large-snapshot.ts';
+import { connectPostgresCompareScenario } from './scenarios/connect-postgres-compare.ts';
 import { connectPostgresMigrationsScenarios } from './scenarios/connect-postgres-migrations.ts';
 import { connectPostgresSinkScenario } from './scenarios/connect-postgres-sink.ts';
 import { connectPostgresSinkDeliveryScenario } from './scenarios/connect-postgres-sink-delivery.ts';
@@ -183,6 +184,7 @@ export const allScenarios: readonly Scenario[] = [
   connectOutboxGuideScenario,
   connectPublicationsScenario,
   connectPublicationTriggerScenario,
+  connectPostgresCompareScenario,
   ...connectPostgresMigrationsScenarios,
   connectPostgresLargeSnapshotScenario,
   ...connectPostgresTakeoverScenarios,

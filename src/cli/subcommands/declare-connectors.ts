@@ -1,6 +1,7 @@
 import { type Command, Option } from 'commander';
+import { timeoutMs } from './common-options.ts';
 import type { ConnectorSubcommand } from './connector.ts';
-import { action, wholeNumber } from './subcommand.ts';
+import { action, collected, wholeNumber } from './subcommand.ts';
 
 /** Declares the `connector` subcommands. */
 export function declareConnectorCommands(program: Command): void {
@@ -31,4 +32,17 @@ export function declareConnectorCommands(program: Command): void {
     '--reset',
     'print the offsets of a stopped connector, and delete them',
   );
+  connector
+    .command('compare')
+    .description('compare the tables of a PostgreSQL database with their copies')
+    .argument('<source>', 'postgresql://USER@HOST:PORT/DATABASE, with the password in SOURCE_PGPASSWORD')
+    .argument('<copy>', "the copy's URL, with the password in COPY_PGPASSWORD")
+    .option('--table <regex>', 'tables to compare, as SCHEMA.TABLE (default: all)', collected)
+    .option('--exclude-table <regex>', 'tables to omit, as SCHEMA.TABLE', collected)
+    .option('--exclude-column <regex>', 'columns to omit, as SCHEMA.TABLE.COLUMN', collected)
+    .option('--copy-name <format>', "the name of each table's copy", '{schema}.{table}')
+    .option('--max-keys <count>', 'how many differing keys to list per table', wholeNumber(0), 20)
+    .option('--max-wait <duration>', 'how long to wait for differing rows to become equal, such as 30s', timeoutMs)
+    .option('--json', 'print JSON')
+    .action(action(async () => (await import('./connector-compare.ts')).compareCopy));
 }

@@ -47,6 +47,7 @@ const EXAMPLES: Readonly<Record<string, string>> = {
   'connector restart': 'orders --only-failed',
   'connector delete': 'orders',
   'connector offsets': 'orders --json',
+  'connector compare': 'postgresql://ann@localhost/shop postgresql://ann@localhost/reports --max-wait 30s',
   'zk ls': '/brokers --recursive',
   'zk get': '/controller',
   'zk stat': '/controller',

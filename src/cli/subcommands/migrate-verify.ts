@@ -14,7 +14,7 @@ import {
   printConfigNotes,
 } from './connection.ts';
 import type { Output } from './output.ts';
-import { Progress, progressText } from './produce.ts';
+import { LoggedProgress } from './progress.ts';
 import { EXIT, type SubcommandContext, UsageError } from './subcommand.ts';
 
 interface VerifyFlags extends ConnectionFlags {
@@ -24,8 +24,6 @@ interface VerifyFlags extends ConnectionFlags {
 
 /** The lines of each kind in the text output. `--json` has them all. */
 const MAX_LINES = 100;
-/** Interval of the progress lines if standard error is not a terminal. */
-const PROGRESS_MS = 5000;
 
 const LABELS = [
   ['expected', 'note', 'dim'],
@@ -46,17 +44,11 @@ export async function verifyMigration(context: SubcommandContext<VerifyFlags>): 
     ...connectionWarnings(output, flags),
     ...(flags.timeout === undefined ? {} : { apiTimeoutMs: flags.timeout }),
   };
-  let progress: Progress | undefined;
-  const startedMs = env.clock.monotonicMs();
-  let shownMs = startedMs;
+  let progress: LoggedProgress | undefined;
   const run = flags.record === undefined ? compareWithFingerprint : recordFingerprint;
   const result = await run(clientEnv(context), settings, path, (done, total) => {
-    progress ??= new Progress(output, env.clock, 'offsets', total);
+    progress ??= new LoggedProgress(output, env.clock, 'offsets', total);
     progress.update(done);
-    const nowMs = env.clock.monotonicMs();
-    if (output.showsProgress || nowMs - shownMs < PROGRESS_MS) return;
-    shownMs = nowMs;
-    output.remark(progressText('offsets', done, total, (nowMs - startedMs) / 1000));
   }).finally(() => progress?.end());
   output.result(result, () => print(output, result, flags.record));
   return result.ok ? EXIT.ok : EXIT.failed;

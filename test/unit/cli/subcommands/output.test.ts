@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Output, tableText } from '../../../../src/cli/subcommands/output.ts';
-import { progressText } from '../../../../src/cli/subcommands/produce.ts';
+import { progressText } from '../../../../src/cli/subcommands/progress.ts';
 import { usesColour } from '../../../../src/cli/subcommands/style.ts';
 
 const plain = (_: string, text: string) => text;
