@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { it } from 'node:test';
 import { Changes, type WalEntry } from '../../../src/connect/connectors/postgres-source/changes.ts';
 import { ColumnRules } from '../../../src/connect/connectors/postgres-source/column-rules.ts';
+import { mapType } from '../../../src/connect/connectors/postgres-source/column-types.ts';
 import { CAPTURE_KEYS, settingProblems } from '../../../src/connect/connectors/postgres-source/config.ts';
 import {
   type TableDescription,
@@ -240,4 +241,12 @@ it("pgvector and PostGIS values have Debezium's form", () => {
     { wkb: Buffer.from(plain, 'hex'), srid: null },
     null,
   ]);
+});
+
+it("replica mode sends PostgreSQL's text for types that Debezium's forms would change or omit", () => {
+  const texts = { interval: 'P1M', varbit: '0011', numeric: 'NaN', timetz: '10:00:00+02', circle: '<(0,0),1>' };
+  for (const [type, text] of Object.entries(texts)) {
+    const mapping = mapType({ name: type, modifier: -1 }, configOf({ 'replica.mode': 'true' }));
+    assert.equal(mapping?.parse(text), text);
+  }
 });

@@ -250,8 +250,13 @@ function knownType(type: ColumnType, config: CaptureConfig): TypeMapping | undef
   }
 }
 
-/** Returns undefined for a type that has no mapping. */
+/** Debezium's forms lose NaN, trailing and leading zeros, months or time zones. Its arrays lose dimensions and bounds. */
+const LOSSY_TYPE = /^(?:numeric|interval|timetz|bit|varbit|hstore|sparsevec)$/;
+
+/** Returns undefined for a type that has no mapping. A replica gets PostgreSQL's text in place of a lossy or missing one. */
 export function mapType(type: ColumnType, config: CaptureConfig): TypeMapping | undefined {
+  if (config.replicaMode)
+    return type.element || LOSSY_TYPE.test(type.name) ? TEXT : (knownType(type, config) ?? TEXT);
   const unknown = config.includeUnknownDatatypes ? binary(config, (text) => Buffer.from(text)) : undefined;
   return knownType(type, config) ?? unknown;
 }

@@ -80,7 +80,8 @@ export function mapColumn(description: ColumnDescription, config: CaptureConfig)
   const { name, type, isOptional } = description;
   const mapping = mapType(type, config);
   if (mapping === undefined) return undefined;
-  const fallback = defaultOf(description, mapping);
+  // A converter would replace null with the default.
+  const fallback = config.replicaMode ? undefined : defaultOf(description, mapping);
   const zero = type.name === 'timestamptz' ? '1970-01-01T00:00:00Z' : mapping.parse(mapping.zero);
   return {
     name,
