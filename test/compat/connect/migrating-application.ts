@@ -13,6 +13,12 @@ const TYPES: readonly { name: string; value(number: number): string; wider?: num
   { name: 'numeric(10, 2)', value: (number) => `${number}.25`, wider: 7 },
   { name: 'numeric(14, 4)', value: (number) => `${number}.1234` },
   { name: 'boolean', value: (number) => `${number % 2 === 0}` },
+  { name: 'text', value: (number) => `'{"n":${number}}'`, wider: 10 },
+  { name: 'jsonb', value: (number) => `'{"n":${number}}'` },
+  { name: 'interval', value: (number) => `'${number % 30} months -${number} seconds'` },
+  { name: 'varbit', value: (number) => `B'00${number.toString(2)}'` },
+  { name: 'integer[]', value: (number) => `'{{${number}},{NULL}}'` },
+  { name: 'stage', value: () => 'enum_first(NULL::stage)' },
 ];
 /** Too large for the row, so that an update of another column omits it. */
 const LARGE = `(SELECT string_agg(md5(random()::text), '') FROM generate_series(1, 100))`;
@@ -36,6 +42,8 @@ export class MigratingApplication {
   private readonly random: SimRandom;
   private readonly tables: Table[] = [];
   private counter = 0;
+  /** The only value of the enum `stage`. */
+  private stage = 0;
 
   constructor(client: pg.Client, random: SimRandom) {
     this.client = client;
@@ -49,6 +57,7 @@ export class MigratingApplication {
   async start(): Promise<void> {
     // A migration that waits longer for a lock fails.
     await this.run("SET lock_timeout = '10s'");
+    await this.run(`CREATE TYPE stage AS ENUM ('${this.stage}')`);
     for (const kind of ['plain', 'plain', 'plain', 'partitioned'] as const) await this.run(this.create(kind));
   }
 
@@ -63,11 +72,6 @@ export class MigratingApplication {
     if (statement === undefined) return this.migrate();
     this.migrations.push(statement.slice(0, 160));
     await this.run(statement);
-  }
-
-  /** PostgreSQL sends a table's new columns only with its next change. */
-  finish(): Promise<void> {
-    return this.run(this.tables.map((table) => this.insert(table, 1)).join(';'));
   }
 
   private async run(statement: string): Promise<void> {
@@ -131,6 +135,13 @@ export class MigratingApplication {
       columns.set(created, added);
       return `${alter} ADD ${created} ${TYPES[added]?.name} ${suffix}`;
     };
+    const retype = (next: number, using: string): string => {
+      columns.set(column, next);
+      const target = TYPES[next]?.name;
+      return `${alter} ALTER ${column} DROP DEFAULT, ALTER ${column} TYPE ${target} USING (${using})::${target}`;
+    };
+    const hasKey = name.startsWith('t');
+    const addKey = `ADD CONSTRAINT ${name}_pkey PRIMARY KEY`;
     const anyType = this.random.below(TYPES.length);
     return this.pick<() => string | undefined>([
       () =>
@@ -144,16 +155,32 @@ export class MigratingApplication {
       () => (columns.size > 1 && columns.delete(column) ? `${alter} DROP ${column}` : undefined),
       () => {
         const wider = TYPES[type]?.wider;
-        if (wider === undefined) return undefined;
-        columns.set(column, wider);
-        return `${alter} ALTER ${column} TYPE ${TYPES[wider]?.name}`;
+        return wider === undefined ? undefined : retype(wider, column);
       },
+      () => retype(anyType, this.value(anyType)),
+      () => `${alter} DROP ${column}, ADD ${column} ${TYPES[type]?.name}`,
+      () => {
+        columns.delete(column);
+        columns.set(`c${++this.counter}`, type);
+        return `${alter} RENAME ${column} TO c${this.counter}`;
+      },
+      () => `ALTER TYPE stage RENAME VALUE '${this.stage}' TO '${++this.stage}'`,
+      () => (partitions === undefined ? `${alter} ALTER id TYPE bigint` : undefined),
+      () =>
+        hasKey && partitions === undefined
+          ? `CREATE TABLE next (LIKE ${name} INCLUDING DEFAULTS); INSERT INTO next SELECT * FROM ${name} WHERE id % 3 > 0;
+             DROP TABLE ${name}; ALTER TABLE next RENAME TO ${name}; ${alter} ${addKey} (id)`
+          : undefined,
+      () =>
+        hasKey
+          ? `${alter} ADD IF NOT EXISTS region integer NOT NULL DEFAULT 1; ${alter} DROP CONSTRAINT ${name}_pkey, ${addKey} (region, id)`
+          : undefined,
       () =>
         `UPDATE ${name} SET ${column} = ${this.value(type)} WHERE ${column} IS NULL; ${alter} ALTER ${column} SET NOT NULL`,
       () => `${alter} ADD UNIQUE (id, ${column}), ADD CHECK (id > 0)`,
       () =>
-        name.startsWith('t')
-          ? `${alter} DROP CONSTRAINT ${name}_pkey, ADD CONSTRAINT ${name}_pkey PRIMARY KEY (id)`
+        hasKey
+          ? `${alter} DROP CONSTRAINT ${name}_pkey, ${addKey} (id)`
           : undefined,
       () => {
         table.ids.length = 0;
@@ -166,9 +193,11 @@ export class MigratingApplication {
         const into = `${name}_p${partition}`;
         const bounds = `FROM (${partition * PARTITION_SIZE}) TO (${(partition + 1) * PARTITION_SIZE})`;
         const rows = this.insert(table, 20, { into, partition });
-        return `CREATE TABLE ${into} (LIKE ${name} INCLUDING CONSTRAINTS); ${rows}; ${alter} ATTACH PARTITION ${into} FOR VALUES ${bounds}`;
+        return `CREATE TABLE ${into} (LIKE ${name} INCLUDING CONSTRAINTS INCLUDING DEFAULTS); ${rows}; ${alter} ATTACH PARTITION ${into} FOR VALUES ${bounds}`;
       },
       () => (partitions?.length ? `DROP TABLE ${name}_p${partitions.shift()}` : undefined),
+      () => (partitions?.length ? `${alter} DETACH PARTITION ${name}_p${partitions.shift()}` : undefined),
+      () => partitions && `TRUNCATE ${name}_p${partitions[0] ?? 0}`,
     ])();
   }
 }

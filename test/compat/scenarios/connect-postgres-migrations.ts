@@ -5,7 +5,9 @@ import type pg from 'pg';
 import { SimRandom } from '../../../src/env/sim/sim-random.ts';
 import { POSTGRES_VERSIONS } from '../../../tools/peers/postgres.ts';
 import { until } from '../../../tools/until.ts';
+import { AppendingApplication } from '../connect/appending-application.ts';
 import { captureSettings, putConnector } from '../connect/capture-rig.ts';
+import { runCompare } from '../connect/compare-command.ts';
 import { MigratingApplication } from '../connect/migrating-application.ts';
 import { sinkSettings } from '../connect/postgres-pipeline.ts';
 import { ReplicaRig } from '../connect/replica-rig.ts';
@@ -14,7 +16,6 @@ import type { Scenario } from '../scenario.ts';
 const SEEDS = (process.env['POSTGRES_SEEDS'] ?? '1,2').split(',').map(Number);
 const DURATION_MS = 60_000;
 const CATCH_UP_MS = 120_000;
-const STABLE_MS = 10_000;
 
 type Row = Record<string, unknown>;
 type Databases = Readonly<Record<'original' | 'copy', pg.Client>>;
@@ -26,15 +27,9 @@ async function rowsOf(client: pg.Client, table: string): Promise<Row[]> {
   return rows.map(({ row }) => row);
 }
 
-/** Describes the first row that differs. The copy keeps dropped columns. */
-async function differenceOf(
-  databases: Databases,
-  table: string,
-  { keepsDeletedRows = false } = {},
-): Promise<string | undefined> {
-  const original = await rowsOf(databases.original, table);
-  const ids = new Set(original.map(({ id }) => id));
-  const copy = (await rowsOf(databases.copy, table)).filter(({ id }) => !keepsDeletedRows || ids.has(id));
+/** Describes the first row that differs in a column of the source. */
+async function differenceOf(databases: Databases, table: string): Promise<string | undefined> {
+  const [original, copy] = [await rowsOf(databases.original, table), await rowsOf(databases.copy, table)];
   const isEqual = (row: Row, index: number): boolean =>
     Object.entries(row).every(([column, value]) => isDeepStrictEqual(copy[index]?.[column], value));
   const index = original.findIndex((row, at) => !isEqual(row, at));
@@ -43,35 +38,27 @@ async function differenceOf(
   return `${table} has ${original.length} rows and its copy ${copy.length}: ${wanted}, but ${found}`;
 }
 
-/** Waits until each table equals its copy or has an error in the status, and stays so for several status reports. */
-async function settle(rig: ReplicaRig, databases: Databases, tables: readonly string[]): Promise<string[]> {
-  let unexplained: string[] = [];
-  let named: string[] = [];
-  let changedAtMs = performance.now();
+/** Waits until each table equals its copy, and `connector compare` agrees. */
+async function settle(rig: ReplicaRig, databases: Databases, tables: readonly string[]): Promise<void> {
+  let details: string[] = [];
   const isSettled = async (): Promise<boolean> => {
-    const resources = (await rig.tasks()).flatMap(({ progress }) => progress?.resources ?? []);
-    const before = named;
-    [unexplained, named] = [[], []];
+    const reports = (await rig.tasks()).flatMap(({ progress }) => (progress ? [progress, ...progress.resources] : []));
+    const differences: string[] = [];
     for (const table of tables) {
       const difference = await differenceOf(databases, table);
-      if (difference === undefined) continue;
-      const errorOf = (suffix: string): string | null | undefined =>
-        resources.find(({ name, error }) => name.endsWith(`public.${table}${suffix}`) && error !== null)
-          ?.error;
-      // The notice of missing deletes explains no other difference.
-      const gap = errorOf(' (deleted rows)');
-      const rest = gap ? await differenceOf(databases, table, { keepsDeletedRows: true }) : difference;
-      const error = rest === undefined ? gap : errorOf('');
-      if (error) named.push(`${table}: ${error}`);
-      else unexplained.push(rest ?? difference);
+      if (difference !== undefined) differences.push(difference);
     }
-    if (unexplained.length > 0 || !isDeepStrictEqual(named, before)) changedAtMs = performance.now();
-    return unexplained.length === 0 && (named.length === 0 || performance.now() - changedAtMs >= STABLE_MS);
+    if (differences.length === 0) {
+      const flags = tables.flatMap((table) => ['--table', `public.${table}`]);
+      const { code, stdout, stderr } = await runCompare(rig.toolbox, rig.postgres, flags);
+      if (code !== 0) differences.push(stdout + stderr);
+    }
+    details = [...differences, ...reports.flatMap(({ error }) => error ?? [])];
+    return differences.length === 0;
   };
-  await until('the copies', isSettled, { withinMs: CATCH_UP_MS, everyMs: 1000 }).catch((error: unknown) => {
-    throw new Error([`${error}`, ...unexplained, ...named].join('\n'), { cause: error });
+  await until('the copies', isSettled, { withinMs: CATCH_UP_MS, everyMs: 2000 }).catch((error: unknown) => {
+    throw new Error([`${error}`, ...details].join('\n'), { cause: error });
   });
-  return named;
 }
 
 async function run(rig: ReplicaRig, seed: number): Promise<string> {
@@ -79,6 +66,7 @@ async function run(rig: ReplicaRig, seed: number): Promise<string> {
   const [faults, client] = [new SimRandom(seed + 1_000_000), await postgres.connect()];
   const databases = { original: client, copy: await postgres.connect('copy') };
   const application = new MigratingApplication(client, new SimRandom(seed));
+  const appending = new AppendingApplication(rig, client, new SimRandom(seed + 2_000_000));
   const capture = (excluded = 'none'): Promise<void> =>
     putConnector(
       rig.worker,
@@ -87,27 +75,34 @@ async function run(rig: ReplicaRig, seed: number): Promise<string> {
         'topic.prefix': 'shop',
         'publication.autocreate.mode': seed % 2 === 0 ? 'filtered' : 'all_tables',
         'publish.via.partition.root': 'true',
-        'table.include.list': `public\\.(?!${excluded}$)(?:t|log)\\d+`,
-        'skipped.operations': 'none',
+        'table.include.list': `public\\.(?!${excluded}$)(?:t|log)\\d+,public.payments`,
+        'replica.mode': 'true',
+        'topic.creation.default.partitions': `${1 + (seed % 3)}`,
+        'topic.creation.default.replication.factor': '-1',
         'status.update.interval.ms': '1000',
       }),
     );
-  const copy = (name: string, own: object): Promise<void> =>
-    putConnector(rig.worker, name, {
+  const copy = (): Promise<void> =>
+    putConnector(rig.worker, 'replica', {
       ...sinkSettings(postgres),
       topics: undefined,
-      'topics.regex': `shop\\.public\\.${name}\\d+`,
+      // A table without a key must not stop the others.
+      'topics.regex': 'shop\\.public\\.(?:t|log)\\d+',
       // biome-ignore lint/suspicious/noTemplateCurlyInString: the connector's placeholder
       'collection.name.format': '${source.table}',
-      'truncate.enabled': 'true',
-      ...own,
+      'replica.mode': 'true',
+      'tasks.max': '2',
     });
   const counts = { kills: 0, filters: 0 };
   let isWriting = true;
   const write = async (): Promise<void> => {
     // The number of steps is fixed, so that a seed gives the same statements on any machine.
-    for (let step = 1; step <= DURATION_MS / 100; step++)
-      await Promise.all([step % 20 === 0 ? application.migrate() : application.write(), delay(100)]);
+    for (let step = 1; step <= DURATION_MS / 100; step++) {
+      const paced = delay(100);
+      await (step % 20 === 0 ? application.migrate() : application.write());
+      if (step % 5 === 0) await (step % 100 === 0 ? appending.migrate() : appending.write());
+      await paced;
+    }
   };
   const disturb = async (): Promise<void> => {
     for (await delay(faults.below(8000)); isWriting; await delay(4000 + faults.below(8000))) {
@@ -120,24 +115,22 @@ async function run(rig: ReplicaRig, seed: number): Promise<string> {
   };
   try {
     await application.start();
+    await appending.start();
     await capture();
-    await copy('t', {});
-    await copy('log', { 'insert.mode': 'insert', 'primary.key.mode': 'none', 'delete.enabled': 'false' });
+    await copy();
     const writing = write().finally(() => {
       isWriting = false;
     });
     for (const result of await Promise.allSettled([writing, disturb()]))
       if (result.status === 'rejected') throw result.reason;
-    await application.finish();
-    // What the status says of a table must survive a restart.
     await rig.replaceWorker();
-    const tables = application.tableNames;
-    const named = await settle(rig, databases, tables);
-    assert.ok(named.length < tables.length, `no table equals its copy:\n${named.join('\n')}`);
+    const tables = application.tableNames.filter((name) => name.startsWith('t'));
+    await settle(rig, databases, tables);
+    await appending.check(databases.copy);
+    // A snapshot that was still running must not have changed a copy.
+    await settle(rig, databases, tables);
     const summary = `seed ${seed}: ${application.migrations.length} migrations, ${counts.kills} kills, ${counts.filters} filter changes`;
-    return [`${summary}; ${tables.length - named.length} of ${tables.length} tables equal`, ...named].join(
-      '\n  ',
-    );
+    return `${summary}; all ${tables.length} tables with a key equal; ${appending.count} rows appended once`;
   } catch (error) {
     throw new Error(`seed ${seed}: ${error}\n${application.migrations.join('\n')}`, { cause: error });
   } finally {
@@ -148,7 +141,7 @@ async function run(rig: ReplicaRig, seed: number): Promise<string> {
 export const connectPostgresMigrationsScenarios: readonly Scenario[] = POSTGRES_VERSIONS.map((version) => ({
   name: `connect, migrations on PostgreSQL ${version}`,
   shows:
-    'through migrations, filter changes and kills, no statement fails, and each table equals its copy or is named in the status',
+    'through migrations, filter changes and kills, no statement fails, each table with a key equals its replica, and appended rows arrive once',
   fullOnly: true,
   plan: { minutes: 3 },
   async run(context) {
