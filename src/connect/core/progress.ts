@@ -133,6 +133,12 @@ export class ProgressTracker implements TaskProgress {
     this.succeed(this.task);
   }
 
+  /** A poll has found nothing. That clears the error, but is no success while the task reports a lag of its own. */
+  foundNothing(): void {
+    if (this.task.lag) Object.assign(this.task, { error: null, error_since: null });
+    else this.succeeded();
+  }
+
   failed(error: unknown): void {
     this.fail(this.task, error);
   }

@@ -6,7 +6,7 @@ import { isRetriableSerdeError } from '../../clients/kafka/common/serde.ts';
 import type { Env } from '../../env/env.ts';
 import type { TaskContext } from '../core/connector.ts';
 import { RetriableError } from '../core/errors.ts';
-import type { TaskProgress } from '../core/progress.ts';
+import type { ProgressTracker } from '../core/progress.ts';
 import { destinationOf } from './destination.ts';
 import { type Configured, hostConfig, pluginContext, type TaskHost } from './host.ts';
 
@@ -67,7 +67,7 @@ const SLOW_MS = 10_000;
 export class Session {
   readonly host: TaskHost;
   readonly options: TaskOptions;
-  readonly context: TaskContext;
+  readonly context: TaskContext & { readonly progress: ProgressTracker };
   /** Aborted when the session should finish its current batch, commit and end. */
   readonly stopping: AbortSignal;
   /** Aborted when the session must end at once. The reason is the failure. */
@@ -81,7 +81,7 @@ export class Session {
   constructor(
     host: TaskHost,
     options: TaskOptions,
-    progress: TaskProgress,
+    progress: ProgressTracker,
     report: (trouble: string | undefined) => void,
   ) {
     this.host = host;

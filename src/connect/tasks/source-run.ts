@@ -34,7 +34,7 @@ const IDLE_COMMIT_MS = 10;
 const EMPTY_POLL_MS = 50;
 /** A task that stays open this long has recovered once a poll succeeds, even without records. */
 const RECOVERED_MS = 5000;
-/** A poll may wait for records without limit. One that outlasts the timeouts of clients counts as a success. */
+/** A poll may wait for records without limit. One that outlasts the timeouts of clients counts as an empty one. */
 const WAITING_POLL_MS = 150_000;
 const MAX_UNACKNOWLEDGED_BYTES = 4 << 20;
 /** An estimate of the memory that the producer needs per record, besides its content. */
@@ -210,7 +210,7 @@ export class SourceRun {
       await this.send(task, poll);
       // A poll with records has succeeded only when they are committed.
       if (this.uncommitted === undefined) {
-        session.context.progress.succeeded();
+        session.context.progress.foundNothing();
         if (clock.monotonicMs() >= recoveredAtMs) {
           recoveredAtMs = Infinity;
           session.report(undefined);
@@ -227,7 +227,7 @@ export class SourceRun {
 
   private startPoll(task: SourceTask, poll: Poll): void {
     const { session } = this;
-    const waiting = session.host.env.timers.after(WAITING_POLL_MS, () => this.succeeded(), {
+    const waiting = session.host.env.timers.after(WAITING_POLL_MS, () => this.recovered('foundNothing'), {
       inBackground: true,
     });
     const start = async (): Promise<void> => {
@@ -246,9 +246,9 @@ export class SourceRun {
       });
   }
 
-  private succeeded(): void {
+  private recovered(outcome: 'succeeded' | 'foundNothing'): void {
     if (this.session.stopping.aborted) return;
-    this.session.context.progress.succeeded();
+    this.session.context.progress[outcome]();
     this.session.report(undefined);
   }
 
@@ -411,7 +411,7 @@ export class SourceRun {
     if (this.isTransactional)
       await session.wait(producer.commitTransaction(), 'Kafka to commit the transaction');
     this.uncommitted = undefined;
-    this.succeeded();
+    this.recovered('succeeded');
     await session.wait(task.committed?.(uncommitted.last));
   }
 }

@@ -91,7 +91,7 @@ export class AppendingApplication {
     const consumer = topicReader(this.rig.bootstrap, ['outbox.event.payment']);
     const events: number[] = [];
     await hasEachOnce("the outbox's topic", async () => {
-      for (const { value } of await consumer.poll(200)) events.push(Number(String(value)));
+      for (const { value } of await consumer.poll({ timeoutMs: 200 })) events.push(Number(String(value)));
       return events;
     }).finally(() => consumer.close());
   }

@@ -91,7 +91,23 @@ async function runsHeartbeatAction({ postgres, open }: Bed): Promise<void> {
   await source.close();
 }
 
-async function monitorsSlot({ postgres, open }: Bed): Promise<void> {
+async function reportsAbsentStandby(postgres: Postgres, source: SourceTest, progress: ProgressTracker): Promise<void> {
+  await capturesInsert(postgres, source);
+  await postgres.query(`SELECT pg_create_physical_replication_slot('standby', true)`);
+  await postgres.query(`ALTER SYSTEM SET synchronized_standby_slots = 'standby'`);
+  await postgres.query('SELECT pg_reload_conf()');
+  await until('the stall is reported', async () => {
+    await postgres.query('INSERT INTO accounts DEFAULT VALUES');
+    await source.poll();
+    return /waits for a standby/.test(`${progress.report().resources[0]?.error}`);
+  });
+  await postgres.query('ALTER SYSTEM RESET synchronized_standby_slots');
+  await postgres.query(`SELECT pg_reload_conf(), pg_drop_replication_slot('standby')`);
+  await until('the stall ends', () => progress.report().failing_resource_count === 0);
+  await source.close();
+}
+
+async function monitorsSlot({ postgres, version, open }: Bed): Promise<void> {
   const settings = {
     ...sourceSettings(postgres),
     ...QUICK,
@@ -126,6 +142,7 @@ async function monitorsSlot({ postgres, open }: Bed): Promise<void> {
     await postgres.query('ALTER SYSTEM RESET synchronous_standby_names');
     await postgres.query('SELECT pg_reload_conf()');
     await until('the status recovers', () => progress.report().failing_resource_count === 0);
+    if (version >= 17) await reportsAbsentStandby(postgres, await open({ ...settings, 'slot.failover': 'true' }), progress);
   } finally {
     await application.end();
     await monitor.close(true);

@@ -167,3 +167,23 @@ withBroker(
     await worker.close();
   },
 );
+
+withTasks('an empty poll is a success only while the source has no lag', async (bench) => {
+  let lag = 5;
+  const source = sourceConnector({
+    name: 'own',
+    config: {},
+    open: (_config, { progress }) => ({
+      poll() {
+        progress.setLag(lag);
+        return [];
+      },
+    }),
+  });
+  const task = bench.start(bench.host([source]), { 'connector.class': 'own' });
+  await bench.until(() => task.progressReport().lag === 5);
+  await bench.wait(1000);
+  assert.equal(task.progressReport().last_success, null);
+  lag = 0;
+  await bench.until(() => task.progressReport().last_success !== null);
+});

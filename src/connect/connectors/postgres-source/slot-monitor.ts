@@ -11,7 +11,8 @@ const OWN_SLOT = `slot_name = $1 AND database = current_database() AND plugin = 
 
 const RETAINED = `
   SELECT (${LOG_END} - restart_lsn)::float8 AS retained, (${LOG_END} - confirmed_flush_lsn)::float8 AS lag,
-         safe_wal_size::float8 AS safe
+         safe_wal_size::float8 AS safe, confirmed_flush_lsn AS confirmed,
+         (SELECT CASE wait_event_type WHEN 'Lock' THEN 'Lock' ELSE wait_event END FROM pg_stat_activity WHERE pid = active_pid) AS wait
   FROM pg_replication_slots WHERE ${OWN_SLOT}`;
 
 /** The processes whose transactions delay the creation of a slot by this connector. A prepared transaction has the pid 0. */
@@ -24,7 +25,14 @@ const BLOCKERS = `
 
 const MATCHES_ANY_STANDBY = `SELECT WHERE current_setting('synchronous_standby_names') LIKE '%*%'`;
 
-type Sizes = Record<'retained' | 'lag' | 'safe', number | null>;
+/** The waits of the slot's server process that stop the stream. They are reported after this many checks without progress. */
+const STALLED_CHECKS = 2;
+const STALLS = new Map([
+  ['WaitForStandbyConfirmation', 'a standby in synchronized_standby_slots: start it, or remove it from that setting'],
+  ['Lock', 'a lock: find its holder with pg_blocking_pids'],
+]);
+
+type Slot = Record<'retained' | 'lag' | 'safe', number | null> & Record<'confirmed' | 'wait', string | null>;
 
 interface Blocker {
   readonly pid: number;
@@ -37,7 +45,7 @@ function describe({ pid, role, application }: Blocker): string {
   return `the open transaction of server process ${pid} (role "${role}", application "${application}")`;
 }
 
-/** Reports the WAL that the slot retains, and what delays its creation. It has its own connections, so it outlasts a failure. */
+/** Reports the WAL that the slot retains, and what delays its creation or its stream. It has its own connections, so it outlasts a failure. */
 export class SlotMonitor implements SourceMonitor {
   private readonly config: CaptureConfig;
   private readonly context: MonitorContext;
@@ -47,6 +55,8 @@ export class SlotMonitor implements SourceMonitor {
   private isClosed = false;
   private hasFailed = false;
   private matchesAnyStandby = false;
+  private confirmed: string | null | undefined;
+  private stalledChecks = 0;
 
   constructor(config: CaptureConfig, context: MonitorContext) {
     this.config = config;
@@ -95,8 +105,9 @@ export class SlotMonitor implements SourceMonitor {
     let client: PostgresClient | undefined;
     try {
       client = await database.connect('brief');
-      const [sizes] = await select<Sizes>(client, RETAINED, this.config.slotName);
-      this.report(sizes);
+      const [slot] = await select<Slot>(client, RETAINED, this.config.slotName);
+      this.report(slot);
+      this.checkStall(slot);
       const [blocker] = await select<Blocker>(client, BLOCKERS);
       if (blocker !== undefined)
         context.progress.failed(`The creation of a replication slot waits for ${describe(blocker)}.`);
@@ -113,6 +124,18 @@ export class SlotMonitor implements SourceMonitor {
     }
   }
 
+  private checkStall(slot: Slot | undefined): void {
+    const cause = slot?.confirmed && slot.confirmed === this.confirmed && STALLS.get(slot.wait ?? '');
+    this.confirmed = slot?.confirmed;
+    this.stalledChecks = cause ? this.stalledChecks + 1 : 0;
+    // An error of the task itself would be cleared by the next heartbeat.
+    const progress = this.context.progress.of('replication slot');
+    const message = `PostgreSQL sends no changes, because it waits for ${cause}`;
+    if (this.stalledChecks < STALLED_CHECKS) progress.remove();
+    else progress.failed(message);
+    if (this.stalledChecks === STALLED_CHECKS) this.context.log.warn(message);
+  }
+
   private async checkStandbyNames(client: PostgresClient): Promise<void> {
     const matches = (await select(client, MATCHES_ANY_STANDBY)).length > 0;
     if (matches === this.matchesAnyStandby) return;
@@ -125,7 +148,7 @@ export class SlotMonitor implements SourceMonitor {
     this.context.log.warn(message);
   }
 
-  private report(sizes: Sizes | undefined): void {
+  private report(sizes: Slot | undefined): void {
     this.context.progress.setLag(sizes?.lag ?? undefined);
     this.context.setRetainedWal({
       retained_wal_bytes: sizes?.retained ?? null,
