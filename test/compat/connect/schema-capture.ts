@@ -29,7 +29,7 @@ export class Capture {
   /** Also the markers and tombstones. */
   readonly records: SourceRecord[] = [];
   readonly postgres: Postgres;
-  private readonly schema: string;
+  readonly schema: string;
   private readonly offsets = new Map<unknown, OffsetMap>();
   private source: SourceTest | undefined;
 

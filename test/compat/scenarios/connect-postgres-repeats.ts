@@ -61,6 +61,44 @@ async function appendsOnceThroughMigrations(capture: Capture): Promise<void> {
   assert.equal(new Set(ranked.map(({ after }) => after?.['id'])).size, 101);
 }
 
+async function appendsRowsFromGaps(capture: Capture): Promise<void> {
+  const resume = async (settings = {}): Promise<number[]> => {
+    await capture.open(settings);
+    await capture.pollUntil('the first poll', () => true);
+    await capture.catchUp('items');
+    return appended(capture).sort((a, b) => a - b);
+  };
+  await capture.sql(filled('items', 3) + filled('others', 0));
+  await resume();
+  await capture.sql('INSERT INTO items VALUES (4)');
+  await capture.catchUp('items');
+  await capture.close();
+  await capture.sql('INSERT INTO items VALUES (5)');
+  await resume({ 'table.include.list': '.*\\.others' });
+  await capture.sql('INSERT INTO items VALUES (6)');
+  assert.deepEqual(await resume(), range(6), 'after an exclusion');
+  await capture.sql('ALTER TABLE items ADD unsupported pg_lsn; INSERT INTO items VALUES (7)');
+  await capture.open({ 'errors.tolerance': 'all' });
+  await capture.catchUp();
+  await capture.sql('ALTER TABLE items DROP unsupported');
+  assert.deepEqual(await resume(), range(7), 'after dropped changes');
+  await capture.close();
+  await capture.sql(`ALTER PUBLICATION ${capture.schema} DROP TABLE items; INSERT INTO items VALUES (8)`);
+  assert.ok((await resume()).includes(8), 'after a time outside the publication');
+}
+
+async function keepsEqualKeysInOnePartition(capture: Capture): Promise<void> {
+  await capture.sql('CREATE TABLE copied (id numeric PRIMARY KEY); INSERT INTO copied VALUES (1.0)');
+  await capture.open(REPLICA);
+  await capture.sql('UPDATE copied SET id = 1.00');
+  await awaitReplica(capture, 'an update to an equal key');
+  const partitions = () => capture.records.filter((each) => !isMarker(each)).map((each) => each.partition);
+  assert.deepEqual(partitions(), [0, 0, 0, 0]);
+  await capture.sql('ALTER TABLE copied ALTER id TYPE numeric(9, 3)');
+  await awaitReplica(capture, 'a fixed scale');
+  assert.equal(partitions().at(-1), undefined);
+}
+
 async function publishesOutboxOnceInOrder(capture: Capture): Promise<void> {
   await capture.sql(`CREATE TABLE outbox (id uuid PRIMARY KEY DEFAULT gen_random_uuid(), n int);
     INSERT INTO outbox (n) SELECT generate_series(1, 50)`);
@@ -141,6 +179,8 @@ export const connectPostgresRepeatsScenario: Scenario = {
   run: (context) =>
     runChecks(context, [
       appendsOnceThroughMigrations,
+      appendsRowsFromGaps,
+      keepsEqualKeysInOnePartition,
       publishesOutboxOnceInOrder,
       replicatesMigrations,
       replicatesPartitions,

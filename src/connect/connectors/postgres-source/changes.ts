@@ -44,7 +44,9 @@ type Describe = (relation: Pgoutput.MessageRelation) => Promise<TableDescription
 interface Reports {
   readonly errors: TableErrors;
   /** Called for each change that is dropped because its whole table cannot be captured. The table then needs a new snapshot. */
-  onTableStopped?(name: string, oid: number): void;
+  onTableStopped?(name: string, oid: number, txId: number): void;
+  /** Called for each change of a table that the filters exclude. */
+  onFiltered?(name: string, txId: number): void;
   /** Called for each change of a captured table. Returns the snapshot events that must precede it. */
   beforeChange?(change: StreamedChange, isEmitted: boolean, commitLsn: bigint): SourceRecord[];
   /** Called for each change that was not captured before, even if it has no events. Returns the events to send. */
@@ -223,13 +225,16 @@ export class Changes {
       return events ?? [];
     }
     const error = this.stopped.get(relation.relationOid);
-    if (error === undefined) return [];
+    if (error === undefined) {
+      this.reports.onFiltered?.(qualified(relation), origin.txId);
+      return [];
+    }
     // Earlier successes in this batch must not clear the error.
     for (const each of this.succeeded)
       if (qualified(each) === qualified(relation)) this.succeeded.delete(each);
     errors.stop(relation, error);
     errors.skip(relation, error);
-    this.reports.onTableStopped?.(qualified(relation), relation.relationOid >>> 0);
+    this.reports.onTableStopped?.(qualified(relation), relation.relationOid >>> 0, origin.txId);
     return [];
   }
 }

@@ -30,7 +30,7 @@ export class Visibility {
 const MAX_RUNNING_AHEAD = 10_000_000;
 
 /** Transaction ids have 32 bits and wrap around. */
-const precedes = (a: number, b: number): boolean => ((a - b) | 0) < 0;
+export const precedes = (a: number, b: number): boolean => ((a - b) | 0) < 0;
 
 export interface ChunkRow {
   readonly values: TextRow;
@@ -38,8 +38,7 @@ export interface ChunkRow {
   readonly xmin: number;
 }
 
-export interface MergedRow {
-  readonly values: TextRow;
+export interface MergedRow extends ChunkRow {
   /** Set if the stream has sent the row's insert. With `stale`, the topic lacks its current values. */
   readonly streamed?: 'current' | 'stale' | undefined;
 }
@@ -208,7 +207,7 @@ export class ChunkMerge {
       for (const row of this.held.get(identity) ?? []) {
         const remembered = this.compareWithInsert(identity, row);
         const isAfterBoundary = row.xmin >= (this.boundaryTxId ?? Number.POSITIVE_INFINITY);
-        rows.push({ values: row.values, streamed: isAfterBoundary ? 'current' : remembered });
+        rows.push({ ...row, streamed: isAfterBoundary ? 'current' : remembered });
       }
       this.held.delete(identity);
     }

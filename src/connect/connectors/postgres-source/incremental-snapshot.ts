@@ -98,8 +98,12 @@ export class IncrementalSnapshot {
     this.merge.noteTransaction(txId);
   }
 
-  stopTable(name: string, oid: number): void {
-    this.tables.states.stop(name, oid);
+  noteFiltered(name: string, txId: number): void {
+    this.tables.states.noteFiltered(name, txId);
+  }
+
+  stopTable(name: string, oid: number, txId: number): void {
+    this.tables.states.stop(name, oid, txId);
     this.merge.forget(oid);
     if (this.held?.chunk.oid === oid) this.discard();
   }

@@ -14,11 +14,17 @@ import { TableErrors } from './table-errors.ts';
 import { type Origin, withHeader } from './table-events.ts';
 import type { TracedTable } from './table-origins.ts';
 import { type Chunk, isMigrating, scanTable } from './table-scan.ts';
-import type { Scan } from './table-state.ts';
+import type { Scan, TableState } from './table-state.ts';
 import type { CaptureHistory, TableStates } from './table-states.ts';
 
 const MIGRATION_RETRY_MS = 1000;
 const ERROR_RETRY_MS = 10_000;
+
+/** Transaction ids wrap around, so their ages are compared. `xmin` is zero if the role may not read it. */
+function mayBeUnsent(xmin: number, unsentFrom: TableState['unsentFrom'], nextTxId: number): boolean {
+  if (unsentFrom === undefined) return false;
+  return unsentFrom === 'any' || xmin === 0 || (nextTxId - xmin) >>> 0 <= (nextTxId - unsentFrom) >>> 0;
+}
 
 /** Reads the tables that wait for a snapshot, builds its records, and shows its progress in the status. */
 export class SnapshotTables {
@@ -146,9 +152,11 @@ export class SnapshotTables {
   /** A row that is skipped because it cannot be converted has no event. */
   read(chunk: Chunk, rows: readonly MergedRow[], originAt: (index: number) => Origin): SourceRecord[] {
     const { name, oid, table, events } = chunk;
-    const { repeatReason } = this.states.get(name).phase.scan ?? {};
-    const records = rows.flatMap(({ values, streamed }, index) => {
-      const record = this.errors.attempt(table, () => events.read(values, originAt(index)));
+    const { phase, unsentFrom } = this.states.get(name);
+    const records = rows.flatMap(({ values, xmin, streamed }, index) => {
+      const origin = originAt(index);
+      const record = this.errors.attempt(table, () => events.read(values, origin));
+      const repeatReason = mayBeUnsent(xmin, unsentFrom, origin.txId) ? undefined : phase.scan?.repeatReason;
       const reason = repeatReason ?? (streamed && 'its insert was streamed');
       return record && reason ? withHeader(record, REPEATED_HEADER, reason) : (record ?? []);
     });

@@ -72,7 +72,8 @@ export class Stream {
       },
       {
         errors: new TableErrors(config, context),
-        onTableStopped: (name, oid) => snapshot.stopTable(name, oid),
+        onTableStopped: (name, oid, txId) => snapshot.stopTable(name, oid, txId),
+        onFiltered: (name, txId) => snapshot.noteFiltered(name, txId),
         beforeChange: (change, isEmitted, commitLsn) => snapshot.before(change, isEmitted, commitLsn),
         afterChange: (change, events) => snapshot.after(change, events),
       },

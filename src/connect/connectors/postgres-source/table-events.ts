@@ -44,6 +44,8 @@ interface Layout {
   readonly row: readonly Column[];
   readonly keySchema: Schema | undefined;
   readonly valueSchema: Schema;
+  /** Set if the hash of the key would send the changes of one row to several partitions. */
+  readonly topicPartition: number | undefined;
 }
 
 export function topicOf(table: TableName, config: CaptureConfig): string {
@@ -69,6 +71,14 @@ function withMask(column: Column, masked: ReturnType<ColumnRules['mask']>): Colu
   };
 }
 
+/** The types whose equal values always have the same text. Others do not: the numeric 1.0 equals 1.00, and the citext a equals A. */
+const CANONICAL_TYPE = /^(?:int\d|oid|bool|text|varchar|name|uuid|bytea|date|time|timestamp(?:tz)?|inet|cidr)$/;
+
+function hasCanonicalText({ type: { name, modifier, labels } }: ColumnDescription): boolean {
+  if (name === 'numeric' || name === 'bpchar') return modifier >= 0;
+  return labels !== undefined || CANONICAL_TYPE.test(name);
+}
+
 function layOut(table: TableDescription, config: CaptureConfig): Layout {
   const mapped = (description: ColumnDescription): Column => {
     const column = mapColumn(description, config);
@@ -88,7 +98,8 @@ function layOut(table: TableDescription, config: CaptureConfig): Layout {
     );
   }
   const keyNames = customKey ?? table.key;
-  const key = keyNames.flatMap((name) => table.columns.filter((each) => each.name === name)).map(mapped);
+  const keyColumns = keyNames.flatMap((name) => table.columns.filter((each) => each.name === name));
+  const key = keyColumns.map(mapped);
   const row = table.columns
     .filter(({ name }) => capturesColumn(config, table, name))
     .map((description) => {
@@ -118,6 +129,7 @@ function layOut(table: TableDescription, config: CaptureConfig): Layout {
     row,
     keySchema: key.length === 0 ? undefined : struct('Key', key, false),
     valueSchema: envelopeSchema(`${prefix}.Envelope`, struct('Value', row, true)),
+    topicPartition: config.replicaMode && !keyColumns.every(hasCanonicalText) ? 0 : undefined,
   };
 }
 
@@ -306,6 +318,7 @@ export class TableEvents {
     };
     return {
       topic: this.topic,
+      partition: layout.topicPartition,
       key: hasKey ? this.struct(layout.key, keyRow) : null,
       keySchema: hasKey ? layout.keySchema : undefined,
       value: {

@@ -15,6 +15,8 @@ export interface TableOrigin {
   readonly hasStreamedChanges: boolean;
   /** Those changes give its current rows, so it needs no snapshot. */
   readonly isPublishedSinceCreation: boolean;
+  /** A publication for all tables sends its inserts, whatever its membership. */
+  readonly isPublishedWithAllTables: boolean;
   /** Its partitions that were attached instead of created as such, each as `OID:TRANSACTION`. */
   readonly attached: readonly string[];
   /** The oids of all its partitions. */
@@ -43,7 +45,8 @@ const ORIGINS = `
          is_own AND (has_joined OR $2 = ANY (covering)) AS "hasStreamedChanges",
          is_own AND (is_as_joined OR $2 = ANY (covering) AND NOT main.pubviaroot) AS "isPublishedSinceCreation",
          CASE WHEN relkind <> 'p' THEN '{}' ELSE ARRAY(
-           SELECT inhrelid FROM tree WHERE root = c.oid ORDER BY inhrelid) END AS partitions
+           SELECT inhrelid FROM tree WHERE root = c.oid ORDER BY inhrelid) END AS partitions,
+         EXISTS (SELECT FROM pg_publication WHERE pubname = ANY ($3) AND puballtables) AS "isPublishedWithAllTables"
   FROM pg_class c JOIN pg_type t ON t.oid = c.reltype
   JOIN pg_attribute born ON born.attrelid = c.oid AND born.attnum = -1
   JOIN pg_namespace n ON n.oid = relnamespace LEFT JOIN pg_publication main ON pubname = $2

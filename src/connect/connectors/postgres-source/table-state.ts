@@ -56,6 +56,8 @@ export interface TableState {
   readonly partitions: readonly number[];
   /** The topic has earlier rows, and changes may be missing since. Never set in replica mode. */
   readonly hasGap: boolean;
+  /** Rows that this or a later transaction wrote may never have been sent, so the next snapshot does not mark them. */
+  readonly unsentFrom?: number | 'any' | undefined;
   /** The table's columns and file at the last search for migrations. */
   readonly fingerprint?: string | undefined;
   /** In replica mode, the last start marker's generation, and the digest of its key and columns. */
@@ -83,6 +85,7 @@ export function encodeState(state: TableState): OffsetMap {
     ...(boundary && { inserts_from: boundary.txId, inserts_version: boundary.version }),
     ...(state.hasGap && { gap: true }),
     ...(fingerprint !== undefined && { fingerprint }),
+    ...(state.unsentFrom !== undefined && { unsent_from: state.unsentFrom }),
     ...(isInitial && { initial: true }),
     ...(repeatReason !== undefined && { repeat: repeatReason }),
     ...(phase.name === 'outdated' && { next_repeat: phase.nextReason }),
@@ -133,6 +136,7 @@ export function decodeState(offset: OffsetMap): TableState {
     partitions: listIn(offset, 'partitions'),
     hasGap: gap === true || hasUncheckedKeys,
     fingerprint: typeof fingerprint === 'string' ? fingerprint : undefined,
+    unsentFrom: 'unsent_from' in offset ? Number(offset['unsent_from']) || 'any' : undefined,
     generation: Number(generation) > 0 ? { id: Number(generation), shape: `${shape}` } : undefined,
   };
 }

@@ -1,5 +1,6 @@
 import type { SourceContext } from '../../core/connector.ts';
 import type { OffsetMap, SourcePosition } from '../../core/record.ts';
+import { precedes } from './chunk-merge.ts';
 import { type CaptureConfig, isSnapshotRequested, qualified, repeatsRows, takesSnapshots } from './config.ts';
 import { isInsertsOnly } from './table-coverage.ts';
 import type { TracedTable } from './table-origins.ts';
@@ -44,7 +45,7 @@ export class TableStates {
   private readonly config: CaptureConfig;
   private readonly context: Context;
   private readonly filters: string;
-  private readonly states = new Map<string, TableState>();
+  private readonly states = new Map<string, TableState | undefined>();
   private readonly unsaved = new Map<string, OffsetMap>();
   /** The tables that have lost changes before they had a state. */
   private readonly stopped = new Set<number>();
@@ -102,14 +103,16 @@ export class TableStates {
   /** The rows that the topic has are no longer current. Sends them again if the configuration allows it. */
   repeat(name: string, reason: string, isJoining = false): void {
     const { log } = this.context;
-    const { phase } = this.get(name);
+    const { phase, unsentFrom } = this.get(name);
     if (phase.name === 'outdated') return;
     if (phase.name === 'joining' || phase.name === 'due') {
       this.restart(name, { ...phase.scan, boundary: undefined }, isJoining);
     } else if (!repeatsRows(this.config)) {
       log.info(`The rows of ${name} are not sent again although ${reason}. To get them, request a snapshot`);
     } else {
-      log.info(`Taking a new snapshot of ${name}, because ${reason}. Its rows are marked as repeated`);
+      log.info(`Taking a new snapshot of ${name}, because ${reason}`);
+      if (unsentFrom === 'any')
+        log.warn(`Any row of ${name} may be new, so none is marked as repeated. Some arrive twice`);
       if (phase.name === 'reading' && phase.scan.repeatReason === undefined)
         this.enter(name, { name: 'outdated', scan: phase.scan, nextReason: reason });
       else this.restart(name, { repeatReason: reason }, isJoining);
@@ -122,6 +125,7 @@ export class TableStates {
     this.pending.delete(name);
     if (phase.name === 'outdated') this.restart(name, { repeatReason: phase.nextReason }, true);
     else this.enter(name, { name: 'streaming' });
+    if (phase.name === 'reading' && phase.scan.scope.length === 0) this.update(name, { unsentFrom: undefined });
   }
 
   markGap(name: string): void {
@@ -129,9 +133,23 @@ export class TableStates {
     this.reportGap(name);
   }
 
+  /** The rows of this transaction and later ones may not reach the topic. */
+  noteUnsent(name: string, txId: number | 'any'): void {
+    const { unsentFrom } = this.get(name);
+    if (unsentFrom === 'any' || !repeatsRows(this.config)) return;
+    if (unsentFrom === undefined || txId === 'any' || precedes(txId, unsentFrom))
+      this.update(name, { unsentFrom: txId });
+  }
+
+  /** The filters have dropped a change, which can be older than the table's exclusion. */
+  noteFiltered(name: string, txId: number): void {
+    if (this.stored(name)?.unsentFrom !== undefined) this.noteUnsent(name, txId);
+  }
+
   /** A change of the table was dropped. Its snapshot is attempted until the table can be captured again. */
-  stop(name: string, oid: number): void {
+  stop(name: string, oid: number, txId: number): void {
     const state = this.find(name, oid);
+    if (state !== undefined) this.noteUnsent(name, txId);
     if (state === undefined) this.stopped.add(oid);
     else if (repeatsRows(this.config) || !state.hasGap) {
       this.markGap(name);
@@ -214,6 +232,10 @@ export class TableStates {
       if (this.config.replicaMode) this.repeat(name, 'its partitions have changed');
     }
     if (old.membership === membership && this.listed.has(name)) return;
+    const knowsSentRows = this.listed.has(name)
+      ? table.isPublishedWithAllTables || [old.membership, membership].some(isInsertsOnly)
+      : old.unsentFrom !== undefined;
+    if (!knowsSentRows) this.noteUnsent(name, 'any');
     this.update(name, { membership });
     // The table got its key before its first row.
     const isComplete = isInsertsOnly(old.membership) && table.hasStreamedChanges && this.listed.has(name);
@@ -258,8 +280,10 @@ export class TableStates {
   }
 
   private stored(name: string): TableState | undefined {
-    const offset = this.states.has(name) ? undefined : this.context.offset(this.partition(name));
-    if (offset !== undefined) this.states.set(name, decodeState(offset));
+    if (!this.states.has(name)) {
+      const offset = this.context.offset(this.partition(name));
+      this.states.set(name, offset && decodeState(offset));
+    }
     return this.states.get(name);
   }
 

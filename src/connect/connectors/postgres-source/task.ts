@@ -4,15 +4,16 @@ import type { SourceContext, SourceTask } from '../../core/connector.ts';
 import { RetriableError } from '../../core/errors.ts';
 import type { SourcePosition, SourceRecord } from '../../core/record.ts';
 import { causeOf, isTransient } from '../postgres/connection.ts';
-import { Catalog, publishedTables } from './catalog.ts';
+import { Catalog, catalogTables, publishedTables } from './catalog.ts';
 import { reportUnusedColumnFilters } from './column-filters.ts';
-import { type CaptureConfig, takesSnapshots } from './config.ts';
+import { type CaptureConfig, capturesTable, qualified, takesSnapshots } from './config.ts';
 import { Database, serializeQueries } from './database.ts';
 import { sourcePartition } from './envelope.ts';
 import { checkHistory } from './history.ts';
 import { IncrementalSnapshot } from './incremental-snapshot.ts';
 import { offsetOf, type Position, positionOf, unfinishedSnapshotOffset } from './position.ts';
 import { preparePublication, publicationNames } from './publication.ts';
+import { readState } from './publication-state.ts';
 import { Replication } from './replication.ts';
 import { serverProblems } from './server.ts';
 import { ServerCheck } from './server-check.ts';
@@ -26,6 +27,8 @@ import { type TracedTable, withOrigins } from './table-origins.ts';
 import { TableStates } from './table-states.ts';
 
 const SNAPSHOT_RETRY_MS = 500;
+const OLDEST_TRANSACTION = 'SELECT pg_snapshot_xmin(pg_current_snapshot())::xid AS oldest';
+const NO_FILTERS = { schemaIncludeList: [], schemaExcludeList: [], tableIncludeList: [], tableExcludeList: [] };
 
 /** Reads the tables at the position of a new slot, and then streams. All other snapshots run beside the stream. */
 export class CaptureTask implements SourceTask {
@@ -128,6 +131,7 @@ export class CaptureTask implements SourceTask {
     // An offset without table states covers the tables that are published already.
     const covered = this.position === undefined || states.isStored ? [] : await publishedTables(sql, config);
     const coveredOids = new Set(covered.map(({ oid }) => oid));
+    if (states.isStored && states.hasNewFilters) await this.noteExcluded(sql, states);
     // pgoutput fails on changes from before the publication, so it must be older than the slot.
     await preparePublication(sql, config, this.context, hasSlot);
     this.catalog = new Catalog(sql);
@@ -141,6 +145,17 @@ export class CaptureTask implements SourceTask {
       this.singleTransaction = new SingleTransaction(context);
     this.tables = tables;
     return tables;
+  }
+
+  /** While an excluded table is still published, the stream shows which finished transactions it has not sent. */
+  private async noteExcluded(sql: PostgresClient, states: TableStates): Promise<void> {
+    const { config } = this;
+    const { oldest } = (await sql.query(OLDEST_TRANSACTION)).rows[0];
+    for (const table of catalogTables(await readState(sql, config), { ...config, ...NO_FILTERS })) {
+      const name = qualified(table);
+      if (!capturesTable(config, table) && states.find(name, table.oid)?.membership === table.membership)
+        states.noteUnsent(name, table.filteredBy === undefined ? Number(oldest) : 'any');
+    }
   }
 
   private async preparePosition(sql: PostgresClient, tables: SnapshotTables): Promise<void> {
