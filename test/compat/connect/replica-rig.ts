@@ -4,10 +4,12 @@ import { type ConnectWorker, startOurConnect } from '../../../tools/peers/connec
 import { Postgres, type PostgresVersion } from '../../../tools/peers/postgres.ts';
 import { startOurs } from '../../../tools/peers/targets.ts';
 import type { Toolbox } from '../../../tools/peers/toolbox.ts';
+import { until } from '../../../tools/until.ts';
 import { Workspace } from '../../../tools/workspace.ts';
 
 export interface TaskReport {
   readonly state: string;
+  readonly worker_id: string;
   readonly trace?: string;
   readonly progress?: ProgressReport;
 }
@@ -72,7 +74,13 @@ export class ReplicaRig {
   async replaceWorker(): Promise<void> {
     await this.running?.stop('SIGKILL');
     const { bootstrap, workspace } = this;
-    this.running = await startOurConnect(this.toolbox, { bootstrap, workspace, config: WORKER });
+    this.running = await startOurConnect(this.toolbox, { bootstrap, workspace, config: WORKER, args: ['--log-level', 'info'] });
+  }
+
+  /** Waits until the current worker runs all tasks. */
+  async awaitTasks(): Promise<void> {
+    const runsHere = (task: TaskReport): boolean => task.state === 'RUNNING' && this.worker.url.endsWith(task.worker_id);
+    await until('the tasks', async () => (await this.tasks()).every(runsHere), { everyMs: 250 });
   }
 
   /** The tasks of all connectors. Throws if one has failed. */

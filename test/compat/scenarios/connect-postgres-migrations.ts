@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type pg from 'pg';
@@ -13,7 +14,10 @@ import { ReplicaRig } from '../connect/replica-rig.ts';
 import type { Scenario } from '../scenario.ts';
 
 const SEEDS = (process.env['POSTGRES_SEEDS'] ?? '1,2').split(',').map(Number);
-const DURATION_MS = 60_000;
+/** Each round has one kill or filter change. Steps are counted, so that a seed gives the same statements on any machine. */
+const ROUNDS = 6;
+const STEPS_PER_ROUND = 100;
+const STEP_MS = 40;
 const CATCH_UP_MS = 120_000;
 
 type Row = Record<string, unknown>;
@@ -37,25 +41,21 @@ async function differenceOf(databases: Databases, table: string): Promise<string
   return `${table} has ${original.length} rows and its copy ${copy.length}: ${wanted}, but ${found}`;
 }
 
-/** Waits until each table equals its copy, and `connector compare` agrees. */
+/** Waits until each table equals its copy, and no topic or table has lag or an error, except those without a key. */
 async function settle(rig: ReplicaRig, databases: Databases, tables: readonly string[]): Promise<void> {
   let details: string[] = [];
   const isSettled = async (): Promise<boolean> => {
-    const reports = (await rig.tasks()).flatMap(({ progress }) => (progress ? [progress, ...progress.resources] : []));
-    const differences: string[] = [];
+    details = (await rig.tasks())
+      .flatMap(({ progress }) => progress?.resources ?? [])
+      .filter(({ name, lag, error }) => (lag || error) && !/log\d/.test(name))
+      .map(({ name, lag, error }) => `${name}: ${error ?? `lag ${lag}`}`);
     for (const table of tables) {
       const difference = await differenceOf(databases, table);
-      if (difference !== undefined) differences.push(difference);
+      if (difference !== undefined) details.push(difference);
     }
-    if (differences.length === 0) {
-      const flags = tables.flatMap((table) => ['--table', `public.${table}`]);
-      const { code, stdout, stderr } = await runCompare(rig.toolbox, rig.postgres, flags);
-      if (code !== 0) differences.push(stdout + stderr);
-    }
-    details = [...differences, ...reports.flatMap(({ error }) => error ?? [])];
-    return differences.length === 0;
+    return details.length === 0;
   };
-  await until('the copies', isSettled, { withinMs: CATCH_UP_MS, everyMs: 2000 }).catch((error: unknown) => {
+  await until('the copies', isSettled, { withinMs: CATCH_UP_MS, everyMs: 1000 }).catch((error: unknown) => {
     throw new Error([`${error}`, ...details].join('\n'), { cause: error });
   });
 }
@@ -66,7 +66,9 @@ async function run(rig: ReplicaRig, seed: number): Promise<string> {
   const databases = { original: client, copy: await postgres.connect('copy') };
   const application = new MigratingApplication(client, new SimRandom(seed));
   const appending = new AppendingApplication(rig, client, new SimRandom(seed + 2_000_000));
-  const capture = (excluded = 'none'): Promise<void> =>
+  let excluded = 'none';
+  const keyedTables = (): string[] => application.tableNames.filter((name) => name.startsWith('t') && name !== excluded);
+  const capture = (): Promise<void> =>
     putConnector(
       rig.worker,
       'source',
@@ -93,41 +95,43 @@ async function run(rig: ReplicaRig, seed: number): Promise<string> {
       'tasks.max': '2',
     });
   const counts = { kills: 0, filters: 0 };
-  let isWriting = true;
-  const write = async (): Promise<void> => {
-    // The number of steps is fixed, so that a seed gives the same statements on any machine.
-    for (let step = 1; step <= DURATION_MS / 100; step++) {
-      const paced = delay(100);
-      await (step % 20 === 0 ? application.migrate() : application.write());
-      if (step % 5 === 0) await (step % 100 === 0 ? appending.migrate() : appending.write());
+  const write = async (from: number, to: number): Promise<void> => {
+    for (let step = from + 1; step <= to; step++) {
+      const paced = delay(STEP_MS);
+      await (step % 20 === 10 ? application.migrate() : application.write());
+      if (step % 5 === 0) await (step === 25 ? appending.migrate() : appending.write());
       await paced;
     }
   };
-  const disturb = async (): Promise<void> => {
-    for (await delay(faults.below(8000)); isWriting; await delay(4000 + faults.below(8000))) {
-      const kind = faults.below(2) === 0 ? 'kills' : 'filters';
-      counts[kind]++;
-      if (kind === 'kills') await rig.replaceWorker();
-      else await capture(faults.below(2) === 0 ? application.tableNames[faults.below(4)] : undefined);
-    }
-    await capture();
+  const disturb = (): Promise<void> => {
+    const kind = faults.below(2) === 0 ? 'kills' : 'filters';
+    counts[kind]++;
+    if (kind === 'kills') return rig.replaceWorker();
+    excluded = excluded === 'none' ? `t${faults.below(4)}` : 'none';
+    return capture();
   };
   try {
     await application.start();
     await appending.start();
     await capture();
     await copy();
-    const writing = write().finally(() => {
-      isWriting = false;
-    });
-    for (const result of await Promise.allSettled([writing, disturb()]))
-      if (result.status === 'rejected') throw result.reason;
-    await rig.replaceWorker();
-    const tables = application.tableNames.filter((name) => name.startsWith('t'));
+    for (let round = 0; round < ROUNDS; round++) {
+      const step = faults.below(STEPS_PER_ROUND);
+      await write(0, step);
+      for (const result of await Promise.allSettled([write(step, STEPS_PER_ROUND), disturb()]))
+        if (result.status === 'rejected') throw result.reason;
+      await rig.awaitTasks();
+      // A later snapshot would hide a difference. The other rounds start while the connectors catch up.
+      if (faults.below(2) === 0) await settle(rig, databases, keyedTables());
+    }
+    excluded = 'none';
+    await capture();
+    const tables = keyedTables();
     await settle(rig, databases, tables);
     await appending.check(databases.copy);
-    // A snapshot that was still running must not have changed a copy.
-    await settle(rig, databases, tables);
+    const flags = tables.flatMap((table) => ['--table', `public.${table}`]);
+    const { code, stdout, stderr } = await runCompare(rig.toolbox, postgres, flags);
+    assert.equal(code, 0, stdout + stderr);
     const summary = `seed ${seed}: ${application.migrations.length} migrations, ${counts.kills} kills, ${counts.filters} filter changes`;
     return `${summary}; all ${tables.length} tables with a key equal; ${appending.count} rows appended once`;
   } catch (error) {
@@ -144,8 +148,15 @@ export const connectPostgresMigrationsScenarios: readonly Scenario[] = POSTGRES_
   fullOnly: true,
   plan: { minutes: 3 },
   async run(context) {
-    for (const seed of SEEDS)
-      context.say(await ReplicaRig.run(context.toolbox, version, (rig) => run(rig, seed)));
-    return `${SEEDS.length} seeds of ${DURATION_MS / 1000} s`;
+    const failures: string[] = [];
+    for (const seed of SEEDS) {
+      const outcome = await ReplicaRig.run(context.toolbox, version, (rig) => run(rig, seed)).catch((error: unknown) => {
+        failures.push(`${error}`);
+        return `${error}`;
+      });
+      context.say(outcome);
+    }
+    assert.equal(failures.length, 0, failures.join('\n'));
+    return `${SEEDS.length} seeds`;
   },
 }));
