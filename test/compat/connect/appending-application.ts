@@ -80,7 +80,7 @@ export class AppendingApplication {
         assert.fail(`${error}: it lacks ${expected.filter((number) => !numbers.includes(number))}`),
       );
       const repeated = numbers.filter((number, index) => numbers.indexOf(number) !== index);
-      assert.deepEqual(repeated, [], `${what} repeats ${repeated}`);
+      assert.ok(repeated.length === 0, `${what} repeats ${repeated}`);
     };
     for (const prefix of PREFIXES) {
       const query = `SELECT number::int FROM ${prefix}_public_payments`;

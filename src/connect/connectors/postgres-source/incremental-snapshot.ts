@@ -7,6 +7,7 @@ import type { CatalogTable } from './catalog.ts';
 import { ChunkMerge, endsBoundary, type MergedRow, type StreamedChange } from './chunk-merge.ts';
 import { type CaptureConfig, qualified, repeatsRows } from './config.ts';
 import { type Database, select } from './database.ts';
+import { insertedKeysAfter, recognizeInserts } from './inserted-keys.ts';
 import { formatLsn, offsetOf } from './position.ts';
 import type { SnapshotTables } from './snapshot-tables.ts';
 import type { Origin } from './table-events.ts';
@@ -145,6 +146,7 @@ export class IncrementalSnapshot {
     const events = held === undefined ? [] : this.eventsOf(held, rows, commitLsn);
     if (phase?.scan.boundary && endsBoundary(change, isEmitted)) this.tables.states.updateScan(name, { boundary: null });
     if (phase?.name === 'reading' || phase?.name === 'outdated') this.noteMovedKey(change, phase.scan);
+    if (phase && phase.scan.repeatReason === undefined) this.noteInsertedKey(change, phase.scan, isEmitted);
     return events;
   }
 
@@ -274,6 +276,11 @@ export class IncrementalSnapshot {
     if (this.held !== undefined) await client.query(REQUEST_FLUSH, [formatLsn(this.held.view.lsn)]);
   }
 
+  private noteInsertedKey(change: StreamedChange, { insertedKeys: before = '' }: Scan, isEmitted: boolean): void {
+    const insertedKeys = insertedKeysAfter(before, change, isEmitted);
+    if (insertedKeys !== before) this.tables.states.updateScan(qualified(change.table), { insertedKeys });
+  }
+
   /** A row that moves into the part that has been read would never get its TOAST values, or in an outbox its event. */
   private noteMovedKey(change: StreamedChange, scan: Scan): void {
     const { oid, table, old, row } = change;
@@ -287,8 +294,11 @@ export class IncrementalSnapshot {
     if (!fits && chunk) this.discard();
   }
 
-  private eventsOf(held: Held, all: readonly MergedRow[], commitLsn: bigint, isFinal = false): SourceRecord[] {
-    if (all.length === 0) return [];
+  private eventsOf(held: Held, merged: readonly MergedRow[], commitLsn: bigint, isFinal = false): SourceRecord[] {
+    if (merged.length === 0) return [];
+    const { name, table, isKeyUnique } = held.chunk;
+    const keys = isKeyUnique && this.tables.states.get(name).phase.scan?.insertedKeys;
+    const all = keys ? recognizeInserts(keys, table, merged) : merged;
     const repeats = repeatsRows(this.config);
     // A replica needs every row, because it may have skipped the insert.
     const rows = all.filter(({ streamed }) => !streamed || this.config.replicaMode || (streamed === 'stale' && repeats));

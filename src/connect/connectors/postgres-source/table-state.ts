@@ -21,6 +21,8 @@ export interface Scan {
   readonly scope: readonly string[];
   /** Keys to read again, because an update may have moved their rows before the position. */
   readonly movedKeys: readonly (readonly string[])[];
+  /** See inserted-keys.ts. */
+  readonly insertedKeys?: string;
   /** Undefined until it is read. Null if the table has none, or has been updated since. */
   readonly boundary?: InsertBoundary | null | undefined;
 }
@@ -78,6 +80,7 @@ export function encodeState(state: TableState): OffsetMap {
     ...(request !== '' && { request }),
     ...(position && { order: position.order, after: JSON.stringify(position.after) }),
     ...listAs('moved_keys', movedKeys),
+    ...(phase.scan?.insertedKeys && { inserted_keys: phase.scan.insertedKeys }),
     ...listAs('attached', state.attached),
     ...listAs('scope', scope),
     ...listAs('partitions', state.partitions),
@@ -114,6 +117,7 @@ function decodePhase(offset: OffsetMap): Phase {
     isInitial: offset['initial'] === true,
     position: typeof order === 'string' ? { order, after: listIn(offset, 'after') } : undefined,
     scope: listIn(offset, 'scope'),
+    insertedKeys: `${offset['inserted_keys'] ?? ''}`,
     movedKeys: listIn(offset, 'moved_keys'),
     boundary: txId > 0 ? { txId, version: `${offset['inserts_version']}` } : undefined,
   };
