@@ -31,6 +31,7 @@ import { connectPostgresSnapshotsScenario } from './scenarios/connect-postgres-s
 import { connectPostgresRepeatsScenario } from './scenarios/connect-postgres-repeats.ts';
 import { connectPostgresTakeoverScenarios } from './scenarios/connect-postgres-takeover.ts';
 import { connectPostgresValuesScenario } from './scenarios/connect-postgres-values.ts';
+import { connectLateTablesScenario } from './scenarios/connect-postgres-late-tables.ts';
 import { connectPublicationTriggerScenario } from './scenarios/connect-publication-trigger.ts';
 import { connectPublicationsScenario } from './scenarios/connect-publications.ts';
 import { connectReplicaTableScenario } from './scenarios/connect-replica-table.ts';
@@ -184,6 +185,7 @@ export const allScenarios: readonly Scenario[] = [
   connectOutboxGuideScenario,
   connectPublicationsScenario,
   connectPublicationTriggerScenario,
+  connectLateTablesScenario,
   connectPostgresCompareScenario,
   ...connectPostgresMigrationsScenarios,
   connectPostgresLargeSnapshotScenario,

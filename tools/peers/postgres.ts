@@ -94,6 +94,11 @@ export class Postgres {
   }
 
   /** Ends the server and deletes its data. */
+  async runClient(program: string, ...args: string[]): Promise<void> {
+    const env = { PGHOST: this.host, PGPORT: `${this.port}`, PGUSER: this.user, PGPASSWORD: this.password };
+    await run(join(this.bin, program), args, { env });
+  }
+
   async remove(): Promise<void> {
     await this.kill();
     rmSync(this.directory, { recursive: true, force: true });

@@ -82,6 +82,10 @@ export class Capture {
     return this.offsets.get(undefined);
   }
 
+  offsetOf(table: string): OffsetMap {
+    return this.offsets.get(`${this.schema}.${table}`) ?? {};
+  }
+
   resetOffsets(): void {
     this.offsets.clear();
   }
@@ -130,9 +134,9 @@ export const filled = (table: string, rows = 100): string =>
   `CREATE TABLE ${table} (id int PRIMARY KEY, note text); INSERT INTO ${table} SELECT generate_series(1, ${rows}), 'old';`;
 
 /** Runs each check in its own schema, on each version. */
-export async function runChecks(context: Parameters<Scenario['run']>[0], checks: readonly ((capture: Capture) => Promise<void>)[]): Promise<string> {
+export async function runChecks(context: Parameters<Scenario['run']>[0], checks: readonly ((capture: Capture) => Promise<void>)[], settings: Settings = {}): Promise<string> {
     for (const version of POSTGRES_VERSIONS) {
-      const postgres = await Postgres.create({ max_replication_slots: '20' }, version);
+      const postgres = await Postgres.create({ max_replication_slots: '20', ...settings }, version);
       try {
         for (const [index, check] of checks.entries()) {
           const capture = new Capture(postgres, `case${index}`);

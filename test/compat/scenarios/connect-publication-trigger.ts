@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import { postgresSource } from '../../../src/connect/connectors/postgres-source/connector.ts';
 import { openSourceTest } from '../../../src/connect/testing/test-connector.ts';
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
@@ -88,6 +89,21 @@ async function allowsConcurrentMigrations(postgres: Postgres): Promise<void> {
   await Promise.all([first.sql('DELETE FROM t0; COMMIT'), second.sql(`${keyed('opposed')} COMMIT`)]);
 }
 
+async function survivesRestore(postgres: Postgres): Promise<void> {
+  await postgres.query(`${keyed('t')} CREATE TABLE keyless (id int); INSERT INTO t VALUES (1)`);
+  const dump = join(postgres.directory, 'dump');
+  await postgres.runClient('pg_dump', '--format=custom', `--file=${dump}`, 'postgres');
+  await postgres.query('CREATE DATABASE restored');
+  for (const options of [['--jobs=4'], ['--clean'], ['--clean', '--table=t0']])
+    await postgres.runClient('pg_restore', '--exit-on-error', '--dbname=restored', ...options, dump);
+  const members = await postgres.query(
+    `${keyed('fresh')} DELETE FROM keyless; DELETE FROM t0;
+     SELECT FROM pg_publication_tables WHERE pubname = 'leaves' AND tablename IN ('t', 'fresh')`,
+    'restored',
+  );
+  assert.equal(members.length, 2);
+}
+
 async function isHarmless(postgres: Postgres): Promise<void> {
   await using app = await application(postgres);
   await postgres.query(`CREATE FUNCTION refuse() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'frozen'; END $$;
@@ -119,7 +135,8 @@ export const connectPublicationTriggerScenario: Scenario = {
         }
         await followsMigrations(postgres, version);
         await allowsConcurrentMigrations(postgres);
-        await isHarmless(postgres);
+        await survivesRestore(postgres);
+await isHarmless(postgres);
       } finally {
         await postgres.remove();
       }

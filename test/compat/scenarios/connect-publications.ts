@@ -180,7 +180,7 @@ async function newTables({ name, sql, put, shows, status, wait, receives }: Capt
   }
   assert.match(await status(), /"failing_resource_count":0/);
   await sql('CREATE TABLE late (id int, note text); INSERT INTO late VALUES (1); DELETE FROM late; ALTER TABLE late ADD PRIMARY KEY (id)');
-  await shows(/late \(deleted rows/);
+  assert.equal(await receives('late', 'd1'), 'c1 d1');
   await sql('CREATE TABLE filled (id int PRIMARY KEY); INSERT INTO filled VALUES (1); ALTER TABLE filled ADD n int DEFAULT 7');
   await receives('filled', 'r1');
   await put({ 'publication.event.trigger': 'false' });
@@ -207,9 +207,9 @@ async function lockedAtStart({ name, sql, put, shows, receives }: Capture, postg
 }
 
 async function administrator({ name, sql, put, shows, status, wait, warnings, receives }: Capture): Promise<void> {
-  await sql(`CREATE ROLE keeper LOGIN REPLICATION PASSWORD 'keeper'; GRANT CREATE ON DATABASE postgres TO keeper;
+  await sql(`CREATE ROLE keeper LOGIN REPLICATION PASSWORD 'role-password'; GRANT CREATE ON DATABASE postgres TO keeper;
     GRANT ALL ON SCHEMA ${name} TO keeper; SET ROLE keeper; CREATE TABLE items (id int PRIMARY KEY)`);
-  const own = { 'database.user': 'keeper', 'database.password': 'keeper', 'publication.autocreate.mode': 'filtered' };
+  const own = { 'database.user': 'keeper', 'database.password': 'role-password', 'publication.autocreate.mode': 'filtered' };
   await put(own);
   await shows(/no active event trigger/);
   assert.doesNotMatch(await status(), /"trace"/);

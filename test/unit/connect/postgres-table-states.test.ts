@@ -11,7 +11,7 @@ import { reportsOf } from '../../support/connect/table-errors.ts';
 
 const REQUIRED = { 'topic.prefix': 'shop', 'database.hostname': 'db', 'database.user': 'u', 'database.dbname': 'db' };
 const NAME = 'public.items';
-const ITEMS = { schema: 'public', name: 'items', oid: 1, membership: 'a', attached: [], partitions: [] };
+const ITEMS = { schema: 'public', name: 'items', oid: 1, membership: 'a', attached: [], partitions: [], history: [] };
 
 /** Each `run` is a task that finds the table, or none, and finishes its snapshots. It returns their kinds. */
 function connector(settings = {}, isOutbox = false) {

@@ -168,6 +168,12 @@ export class ChunkMerge {
     return rows;
   }
 
+  /** Whether the row is known to be as its streamed insert and updates have left it. */
+  hasStreamed({ oid, table }: Pick<MergedChunk, 'oid' | 'table'>, row: TextRow): boolean {
+    const insert = this.inserts.get(oid)?.rows.get(identityOf(identityColumns(table), row) ?? '');
+    return Object.entries(row).every(([name, value]) => insert?.values[name] === value);
+  }
+
   /** Returns the remaining rows. */
   release(): MergedRow[] {
     const rows = this.take([...this.held.keys()]);
@@ -221,9 +227,9 @@ export class ChunkMerge {
     if (!chunk || !insert || inserts?.columns !== insertColumns(chunk.table)) return undefined;
     // Without a key, an older row can have the same values.
     if (!chunk.isKeyUnique && (chunk.table.key.length > 0 || precedes(row.xmin, insert.txId))) return undefined;
-    this.takeInsert(chunk.oid, identity);
     // Migrations, and updates from before the table joined the publication, are not streamed.
-    const isCurrent = Object.entries(row.values).every(([name, value]) => insert.values[name] === value);
+    const isCurrent = this.hasStreamed(chunk, row.values);
+    this.takeInsert(chunk.oid, identity);
     return isCurrent ? 'current' : 'stale';
   }
 

@@ -8,6 +8,7 @@ import { ChunkMerge, endsBoundary, type MergedRow, type StreamedChange } from '.
 import { type CaptureConfig, qualified, repeatsRows } from './config.ts';
 import { type Database, select } from './database.ts';
 import { insertedKeysAfter, recognizeInserts } from './inserted-keys.ts';
+import { MissedChanges } from './missed-changes.ts';
 import { formatLsn, offsetOf } from './position.ts';
 import type { SnapshotTables } from './snapshot-tables.ts';
 import type { Origin } from './table-events.ts';
@@ -40,6 +41,8 @@ interface Held {
   readonly movedKeys: number | undefined;
   /** It has the last row of the connector's first snapshot. */
   readonly isFinal: boolean;
+  /** The chunk has no rows, and stands for a lookup of the table's unconfirmed keys. */
+  readonly isLookup: boolean;
 }
 
 /** Whether an update gives a row another key without sending its TOAST values. */
@@ -57,6 +60,7 @@ export class IncrementalSnapshot {
   private readonly database: Database;
   private readonly context: SourceContext;
   private readonly merge = new ChunkMerge();
+  private readonly missed: MissedChanges;
   private readonly config: CaptureConfig;
   /** The transactions that each joining snapshot still waits for. */
   private readonly writers = new Map<symbol | undefined, readonly string[]>();
@@ -70,6 +74,7 @@ export class IncrementalSnapshot {
   constructor(tables: SnapshotTables, database: Database, config: CaptureConfig, context: SourceContext) {
     this.config = config;
     this.tables = tables;
+    this.missed = new MissedChanges(tables, config);
     this.database = database;
     this.context = context;
   }
@@ -116,7 +121,7 @@ export class IncrementalSnapshot {
     if (this.held !== undefined) return;
     const pending = this.tables.pending();
     // A replica skips a table's changes until its generation has started.
-    const table = pending.find((each) => !this.isScanNext && this.needsGeneration(each)) ?? pending[0];
+    const table = pending.find((each) => !this.isScanNext && (this.needsGeneration(each) || this.needsLookup(each))) ?? pending[0];
     if (table === undefined) {
       if (this.client !== undefined && this.tables.isComplete) {
         this.database.release(this.client);
@@ -142,6 +147,7 @@ export class IncrementalSnapshot {
     const name = qualified(change.table);
     const phase = this.tables.states.find(name, change.oid)?.phase;
     if (phase?.name === 'streaming') return [];
+    this.missed.note(change);
     const rows = this.merge.before(change, isEmitted);
     const events = held === undefined ? [] : this.eventsOf(held, rows, commitLsn);
     if (phase?.scan.boundary && endsBoundary(change, isEmitted)) this.tables.states.updateScan(name, { boundary: null });
@@ -166,6 +172,10 @@ export class IncrementalSnapshot {
     const { chunk, movedKeys } = held;
     const { states } = tables;
     const origin = this.originOf(held, commitLsn);
+    if (held.isLookup) {
+      this.discard();
+      return this.missed.release(chunk, { ...origin, snapshot: 'false' });
+    }
     const events = tables
       .start(chunk, held.view.serverTimeMs, origin)
       .concat(this.eventsOf(held, this.merge.release(), commitLsn, held.isFinal));
@@ -193,6 +203,7 @@ export class IncrementalSnapshot {
     this.captured = undefined;
     tables.update(captured, { isContinued: true });
     await tables.repeatMigrated(sql);
+    await this.missed.checkStatistics(sql, captured, this.context.env.clock.monotonicMs());
     for (const table of captured) if (!tables.states.pending.has(qualified(table))) this.merge.forget(table.oid);
     this.discardIfRestarted();
   }
@@ -205,6 +216,10 @@ export class IncrementalSnapshot {
   private discard(): void {
     this.merge.discard();
     this.held = undefined;
+  }
+
+  private needsLookup(table: CatalogTable): boolean {
+    return this.tables.states.unconfirmedKeys(qualified(table), table.oid) !== undefined;
   }
 
   private needsGeneration(table: CatalogTable): boolean {
@@ -246,17 +261,19 @@ export class IncrementalSnapshot {
     const { phase } = states.get(name);
     if (phase.name === 'streaming') return;
     const { scan } = phase;
+    const isLookup = this.needsLookup(table);
     if (phase.name === 'joining') {
       await this.awaitWriters(client, table);
-      states.enter(name, { name: 'due', scan });
+      if (!isLookup) states.enter(name, { name: 'due', scan });
     }
     const view = await this.begin(client);
     const moved = this.isScanNext || scan.movedKeys.length === 0 ? undefined : scan.movedKeys;
     // A generation starts with a chunk without rows, so that its marker follows all changes from before a migration.
-    const keys = this.needsGeneration(table) ? [] : moved;
+    const keys = isLookup || this.needsGeneration(table) ? [] : moved;
     this.isScanNext = keys !== undefined;
     const { value: chunk } = await tables.scan(client, table, keys).next();
     if (!chunk) return;
+    if (isLookup) await this.missed.lookUp(client, table, chunk, this.merge);
     // The moved rows do not fit in one chunk.
     if (keys && !chunk.isLast) return states.updateScan(name, { position: FIRST_KEY, movedKeys: [] });
     const boundary = await tables.boundaryOf(client, chunk);
@@ -266,7 +283,7 @@ export class IncrementalSnapshot {
     if (!tables.generations && states.get(name).phase.name === 'due') states.enter(name, { name: 'reading', scan });
     this.merge.hold({ ...chunk, visibility: view.visibility }, boundary);
     const timeUs = this.context.env.clock.nowMs() * 1000;
-    this.held = { chunk, view, timeUs, snapshot: states.pending.get(name), movedKeys: keys?.length, isFinal };
+    this.held = { chunk, view, timeUs, snapshot: states.pending.get(name), movedKeys: keys?.length, isFinal, isLookup };
     // The chunk may be the first sign of a migration.
     tables.generations?.current(chunk.oid, chunk.table);
     this.discardIfRestarted();

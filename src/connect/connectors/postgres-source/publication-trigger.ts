@@ -55,18 +55,33 @@ const BECOMING_UNLOGGED = String.raw`
 export const COLUMNS_HASH = `(SELECT hashtext(string_agg(attname || ' ' || atttypid, ',' ORDER BY attnum)) FROM pg_attribute WHERE attrelid = c.oid)`;
 
 /**
- * The trigger's comment lists the latest tables that joined without a missed change, as TABLE:MEMBER/COLUMNS_HASH. Such a table
- * has never had a row, or has had only published inserts in the transaction that created it.
+ * For the table `c`, as REMOVALS+OTHERS: the deletes and updates that can have removed a key, and the HOT updates, which cannot.
+ * Empty if the server does not count them.
  */
-const recordOfJoin = (config: CaptureConfig): string => `
-      SELECT format('COMMENT ON EVENT TRIGGER %I IS %L', evtname,
-        format('%s %s:%s/%s', right(obj_description(e.oid, 'pg_event_trigger'), 100000), c.oid, m.oid, ${COLUMNS_HASH}))
-      INTO command FROM pg_event_trigger e, pg_class c JOIN pg_publication_rel m ON prrelid = c.oid AND prpubid = main.oid
-      WHERE evtname = '${triggerName(config)}' AND c.oid = target AND relfilenode IN (0, c.oid) AND NOT relhassubclass
-        AND (reltuples < 0 AND pg_relation_size(target) = 0 OR inserts.puballtables AND current_setting('track_counts')::boolean
-          AND pg_current_xact_id()::xid = (SELECT xmin FROM pg_attribute WHERE attrelid = target AND attnum = -1)
-          AND pg_stat_get_xact_tuples_updated(target) + pg_stat_get_xact_tuples_deleted(target) = 0);
-      IF FOUND THEN EXECUTE command; END IF`;
+export const CHANGE_COUNTS = `(SELECT concat(sum(changes - hot), '+' || sum(hot)) FROM (
+        SELECT pg_stat_get_tuples_deleted(id) + pg_stat_get_xact_tuples_deleted(id)
+          + pg_stat_get_tuples_updated(id) + pg_stat_get_xact_tuples_updated(id) AS changes,
+          pg_stat_get_tuples_hot_updated(id) + pg_stat_get_xact_tuples_hot_updated(id) AS hot
+        FROM (SELECT c.oid AS id UNION SELECT inhrelid FROM pg_inherits
+          WHERE c.relkind = 'p' AND c.oid IN (SELECT pg_partition_ancestors(inhrelid))) tree) counts
+        WHERE current_setting('track_counts')::boolean AND NOT pg_is_in_recovery())`;
+export const NO_CHANGES = '0+0';
+
+/**
+ * The trigger's comment lists the latest tables that joined or left, as TABLE:MEMBER:TRANSACTION:CHANGE_COUNTS:COLUMNS_HASH:JOINS. The hash
+ * says that no change was missed: the table has never had a row, or has had only published inserts in the transaction that created it.
+ */
+const historyStatement = (config: CaptureConfig): string => `(
+      SELECT format('COMMENT ON EVENT TRIGGER %I IS %L', evtname, format('%s %s:%s:%s:%s:%s:%s',
+        substring(right(obj_description(e.oid, 'pg_event_trigger'), 100000) FROM ' .*'), c.oid, member, pg_current_xact_id(), counts,
+        CASE WHEN joins AND relfilenode IN (0, c.oid) AND NOT relhassubclass
+          AND (reltuples < 0 AND pg_relation_size(target) = 0 OR inserts.puballtables AND counts = '${NO_CHANGES}'
+            AND pg_current_xact_id()::xid = (SELECT xmin FROM pg_attribute WHERE attrelid = target AND attnum = -1))
+        THEN ${COLUMNS_HASH} END, joins))
+      FROM pg_event_trigger e, pg_class c, LATERAL ${CHANGE_COUNTS} statistics (counts)
+      WHERE evtname = '${triggerName(config)}' AND c.oid = target)`;
+
+const MEMBER = '(SELECT oid FROM pg_publication_rel WHERE prpubid = main.oid AND prrelid = target)';
 
 /**
  * ALTER PUBLICATION locks the publication until the commit. Waiting in a lock queue could make the application's transaction the
@@ -103,11 +118,14 @@ BEGIN
   FOREACH target IN ARRAY dropped || added LOOP
     DECLARE
       joins boolean := coalesce(target = ANY (added), false);
+      member oid := ${MEMBER};
     BEGIN
       EXECUTE format('ALTER PUBLICATION %I %s TABLE ONLY %s', main.pubname, CASE WHEN joins THEN 'ADD' ELSE 'DROP' END, target);
       IF NOT inserts.puballtables AND joins = EXISTS (SELECT FROM pg_publication_rel WHERE prpubid = inserts.oid AND prrelid = target) THEN
         EXECUTE format('ALTER PUBLICATION %I %s TABLE ONLY %s', inserts.pubname, CASE WHEN joins THEN 'DROP' ELSE 'ADD' END, target);
-      END IF;${recordOfJoin(config)};
+      END IF;
+      member := coalesce(member, ${MEMBER});
+      IF TG_EVENT = 'ddl_command_end' THEN EXECUTE ${historyStatement(config)}; END IF;
     EXCEPTION WHEN OTHERS THEN
       RAISE WARNING 'the publication % was not updated for %: %', main.pubname, target, SQLERRM;
     END;

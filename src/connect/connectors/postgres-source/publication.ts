@@ -33,10 +33,10 @@ const MAX_VACUUM_WAIT_MS = 3000;
 
 /** Autovacuum, which has no user, yields to a session that has waited for `deadlock_timeout`, unless it prevents a wraparound. */
 const VACUUM_WAIT = `
-  SELECT (SELECT setting::int + 1000 FROM pg_settings WHERE name = 'deadlock_timeout') AS ms
+  SELECT (SELECT setting::int + 1000 FROM pg_settings WHERE name = 'deadlock_timeout') AS ms,
+    query NOT LIKE '%wraparound)' AND age(relfrozenxid) < current_setting('autovacuum_freeze_max_age')::int AS yields
   FROM pg_locks JOIN pg_stat_activity USING (pid) JOIN pg_class c ON c.oid = relation
-  WHERE relation = $1 AND granted AND datname = current_database() AND usesysid IS NULL AND query NOT LIKE '%wraparound)'
-    AND age(relfrozenxid) < current_setting('autovacuum_freeze_max_age')::int`;
+  WHERE relation = $1 AND granted AND datname = current_database() AND usesysid IS NULL`;
 
 /** The trigger has not seen the tables that these transactions are creating. */
 const EARLIER_MIGRATIONS = `
@@ -58,6 +58,8 @@ export class PublicationUpdate {
   /** Whether the slot may now read a publication that a running stream has not named. */
   isStreamOutdated = false;
   private isStarting = false;
+  /** The tables that autovacuum has locked. If it does not yield, it can take hours, so the slot does not wait for them. */
+  private readonly vacuumed = new Set<Relation>();
   private readonly client: PostgresClient;
   private readonly config: CaptureConfig;
   private readonly context: SourceContext;
@@ -261,7 +263,7 @@ export class PublicationUpdate {
           if (isNeeded) this.failures.set(first.oid, `As the owner of the table and the publication, run: ${sql}`);
         } catch (error) {
           if (isNeeded || CONFLICT.test(sqlState(error) ?? '')) this.fail(first, sql, error);
-          if (isNeeded && action === 'ADD' && sqlState(error) === '55P03')
+          if (isNeeded && action === 'ADD' && sqlState(error) === '55P03' && !this.vacuumed.has(first))
             this.obstacle = `another session has locked ${qualified(first)}`;
         }
         if (tables.length === 1) return;
@@ -291,11 +293,13 @@ export class PublicationUpdate {
       return await statement();
     } catch (error) {
       if (sqlState(error) !== '55P03') throw error;
-      const [wait] = await select<{ ms: number }>(this.client, VACUUM_WAIT, table.oid);
-      if (wait === undefined || (wait.ms > MAX_VACUUM_WAIT_MS && !this.isStarting)) throw error;
+      const [wait] = await select<{ ms: number; yields: boolean }>(this.client, VACUUM_WAIT, table.oid);
+      if (wait !== undefined) this.vacuumed.add(table);
+      if (!wait?.yields || (wait.ms > MAX_VACUUM_WAIT_MS && !this.isStarting)) throw error;
       await this.client.query(
         `SET LOCAL lock_timeout = ${wait.ms}; LOCK ONLY ${quoteTable(table)} IN SHARE UPDATE EXCLUSIVE MODE`,
       );
+      this.vacuumed.delete(table);
       return statement();
     }
   }

@@ -1,6 +1,7 @@
 /** The state of a captured table, and its stored form. */
 import type { OffsetMap } from '../../core/record.ts';
 import type { InsertBoundary } from './insert-boundary.ts';
+import { NO_CHANGES } from './publication-trigger.ts';
 
 /** Where a table's snapshot continues. */
 export interface ScanPosition {
@@ -39,7 +40,7 @@ export type Phase =
 
 /** A new snapshot can replace any phase, so `joining` and `due` can follow each. */
 export const TRANSITIONS: Readonly<Record<Phase['name'], readonly Phase['name'][]>> = {
-  joining: ['joining', 'due', 'reading', 'outdated'],
+  joining: ['joining', 'due', 'reading', 'outdated', 'streaming'],
   due: ['joining', 'due', 'reading', 'outdated'],
   reading: ['joining', 'due', 'outdated', 'streaming'],
   outdated: ['joining', 'due'],
@@ -49,6 +50,7 @@ export const TRANSITIONS: Readonly<Record<Phase['name'], readonly Phase['name'][
 export interface TableState {
   readonly phase: Phase;
   readonly oid: number;
+  /** Empty if only the stream has shown the table so far. */
   readonly membership: string;
   /** The last `snapshot.request.id` that started a snapshot. */
   readonly request: string;
@@ -60,6 +62,10 @@ export interface TableState {
   readonly hasGap: boolean;
   /** Rows that this or a later transaction wrote may never have been sent, so the next snapshot does not mark them. */
   readonly unsentFrom?: number | 'any' | undefined;
+  /** Until a new table has joined, the keys of its streamed inserts, each as a JSON object. */
+  readonly unconfirmedKeys?: Set<string> | undefined;
+  /** The table has a gap unless its `CHANGE_COUNTS` are still these after it has joined. */
+  readonly expectedCounts?: string | undefined;
   /** The table's columns and file at the last search for migrations. */
   readonly fingerprint?: string | undefined;
   /** In replica mode, the last start marker's generation, and the digest of its key and columns. */
@@ -84,7 +90,9 @@ export function encodeState(state: TableState): OffsetMap {
     ...listAs('attached', state.attached),
     ...listAs('scope', scope),
     ...listAs('partitions', state.partitions),
-    ...(phase.name === 'joining' && { unconfirmed_keys: '[]' }),
+    ...(phase.name === 'joining' && !state.unconfirmedKeys && { joining: true }),
+    ...(state.unconfirmedKeys && { unconfirmed_keys: JSON.stringify([...state.unconfirmedKeys]) }),
+    ...(state.expectedCounts !== undefined && { counts: state.expectedCounts }),
     ...(boundary && { inserts_from: boundary.txId, inserts_version: boundary.version }),
     ...(state.hasGap && { gap: true }),
     ...(fingerprint !== undefined && { fingerprint }),
@@ -123,13 +131,13 @@ function decodePhase(offset: OffsetMap): Phase {
   };
   if (typeof nextReason === 'string') return { name: 'outdated', scan, nextReason };
   if (scan.position !== undefined || scan.scope.length > 0) return { name: 'reading', scan };
-  return { name: 'unconfirmed_keys' in offset ? 'joining' : 'due', scan };
+  return { name: 'joining' in offset || 'unconfirmed_keys' in offset ? 'joining' : 'due', scan };
 }
 
 export function decodeState(offset: OffsetMap): TableState {
   const { oid, membership, request, rows, gap, fingerprint, generation, shape } = offset;
-  // Version 0.4.0 stored the keys of a joining table that it still had to check for deletes.
-  const hasUncheckedKeys = offset['needs_statistics'] === true || listIn(offset, 'unconfirmed_keys').length > 0;
+  // Version 0.4.0 stored needs_statistics.
+  const counts = offset['needs_statistics'] === true ? NO_CHANGES : offset['counts'];
   return {
     phase: decodePhase(offset),
     oid: Number(oid ?? 0),
@@ -138,7 +146,9 @@ export function decodeState(offset: OffsetMap): TableState {
     rows: Number(rows ?? 0),
     attached: listIn(offset, 'attached'),
     partitions: listIn(offset, 'partitions'),
-    hasGap: gap === true || hasUncheckedKeys,
+    hasGap: gap === true ,
+    unconfirmedKeys: 'unconfirmed_keys' in offset ? new Set(listIn<string>(offset, 'unconfirmed_keys')) : undefined,
+    expectedCounts: typeof counts === 'string' ? counts : undefined,
     fingerprint: typeof fingerprint === 'string' ? fingerprint : undefined,
     unsentFrom: 'unsent_from' in offset ? Number(offset['unsent_from']) || 'any' : undefined,
     generation: Number(generation) > 0 ? { id: Number(generation), shape: `${shape}` } : undefined,

@@ -3,7 +3,8 @@ import type { OffsetMap, SourcePosition } from '../../core/record.ts';
 import { precedes } from './chunk-merge.ts';
 import { type CaptureConfig, isSnapshotRequested, qualified, repeatsRows, takesSnapshots } from './config.ts';
 import { isInsertsOnly } from './table-coverage.ts';
-import type { TracedTable } from './table-origins.ts';
+import { NO_CHANGES } from './publication-trigger.ts';
+import { isUninterrupted, type TracedTable } from './table-origins.ts';
 import { decodeState, encodeState, listIn, type Phase, type Scan, type TableState, TRANSITIONS } from './table-state.ts';
 
 /** The partition that lists the captured tables. A table that is missing there has left the capture. */
@@ -46,7 +47,7 @@ export class TableStates {
   private readonly context: Context;
   private readonly filters: string;
   private readonly states = new Map<string, TableState | undefined>();
-  private readonly unsaved = new Map<string, OffsetMap>();
+  private readonly unsaved = new Map<string, () => OffsetMap>();
   /** The tables that have lost changes before they had a state. */
   private readonly stopped = new Set<number>();
   private readonly reportedGaps = new Set<string>();
@@ -69,6 +70,16 @@ export class TableStates {
   find(name: string, oid: number): TableState | undefined {
     const state = this.listed.has(name) ? this.stored(name) : undefined;
     return state?.oid === oid ? state : undefined;
+  }
+
+  /** The stream can show a new table before the catalog does. The keys of its inserts are stored from then on. */
+  unconfirmedKeys(name: string, oid: number): Set<string> | undefined {
+    if (this.config.replicaMode) return undefined;
+    const state = this.stored(name);
+    if (state?.oid === oid) return state.unconfirmedKeys;
+    if (state?.membership) return undefined;
+    this.set(name, decodeState({ oid, status: 'pending', unconfirmed_keys: '[]' }));
+    return this.get(name).unconfirmedKeys;
   }
 
   get(name: string): TableState {
@@ -164,7 +175,7 @@ export class TableStates {
     for (const table of tables) {
       const name = qualified(table);
       const old = this.stored(name);
-      if (old?.oid === table.oid) this.compare(table, old);
+      if (old?.oid === table.oid && old.membership) this.compare(table, old);
       else this.add(table, history, knownOids.has(table.oid));
       const request = config.snapshotRequestId;
       if (isSnapshotRequested(config, table) && request !== this.get(name).request) {
@@ -181,15 +192,15 @@ export class TableStates {
     this.listed = new Set(tables.map(qualified));
     for (const name of this.pending.keys()) if (!this.listed.has(name)) this.pending.delete(name);
     const list = JSON.stringify([...this.listed]);
-    if (list !== this.savedList) this.unsaved.set(TABLE_LIST, { tables: list, filters: this.filters });
+    if (list !== this.savedList) this.unsaved.set(TABLE_LIST, () => ({ tables: list, filters: this.filters }));
     this.savedList = list;
   }
 
   /** The offsets that have changed since the last call. */
   takeChanges(): SourcePosition[] {
-    const changes = [...this.unsaved].map(([name, sourceOffset]) => ({
+    const changes = [...this.unsaved].map(([name, encode]) => ({
       sourcePartition: this.partition(name),
-      sourceOffset,
+      sourceOffset: encode(),
     }));
     this.unsaved.clear();
     return changes;
@@ -200,7 +211,8 @@ export class TableStates {
     const { config } = this;
     const { oid, membership, attached, partitions } = table;
     const name = qualified(table);
-    const old = this.stored(name);
+    const stored = this.stored(name);
+    const old = stored?.membership ? stored : undefined;
     const inherited = { request: old?.request ?? '', generation: old?.generation, hasGap: old !== undefined };
     this.pending.delete(name);
     this.set(name, { phase: { name: 'streaming' }, oid, membership, attached, partitions, rows: 0, ...inherited });
@@ -210,13 +222,21 @@ export class TableStates {
     const needsRows = takesSnapshots(config) || (isCreated && config.publicationAutocreateMode === 'filtered');
     const hasSentRows = old !== undefined && (!old.phase.scan || old.phase.scan.repeatReason !== undefined);
     if (isCreated && table.hasStreamedInserts) {
-      if (!table.hasStreamedChanges && !isInsertsOnly(membership)) this.update(name, { hasGap: true });
       if (config.replicaMode || !table.isPublishedSinceCreation) this.repeat(name, 'the table is new', true);
     } else if ((hasSentRows && !table.hasOriginalName) || (wasCaptured && config.isOutbox)) {
       this.repeat(name, 'the table was replaced or renamed', true);
     } else if (needsRows) {
       this.restart(name, { isInitial: !this.isStored && !isContinued && !coveredOids?.size }, this.hasSlot);
     }
+    if (!table.mayLackChanges || !this.hasSlot || old || config.replicaMode || isInsertsOnly(membership)) return;
+    if (!this.pending.has(name)) {
+      if (!isCreated) return;
+      if (!table.isReadable) return this.update(name, { expectedCounts: NO_CHANGES });
+      // Rows are not repeated, so this snapshot ends after its lookup.
+      this.restart(name, { repeatReason: 'the table is new' }, true);
+    }
+    const early = stored?.oid === oid ? stored : undefined;
+    this.update(name, { unconfirmedKeys: early?.unconfirmedKeys ?? new Set(), expectedCounts: early?.expectedCounts });
   }
 
   private compare(table: TracedTable, old: TableState): void {
@@ -232,15 +252,19 @@ export class TableStates {
       if (this.config.replicaMode) this.repeat(name, 'its partitions have changed');
     }
     if (old.membership === membership && this.listed.has(name)) return;
-    const knowsSentRows = this.listed.has(name)
-      ? table.isPublishedWithAllTables || [old.membership, membership].some(isInsertsOnly)
+    const left = table.history.find((each) => !each.joins && each.membership === old.membership);
+const knowsSentRows = this.listed.has(name)
+      ? table.isPublishedWithAllTables || left !== undefined || [old.membership, membership].some(isInsertsOnly)
       : old.unsentFrom !== undefined;
     if (!knowsSentRows) this.noteUnsent(name, 'any');
     this.update(name, { membership });
-    // The table got its key before its first row.
-    const isComplete = isInsertsOnly(old.membership) && table.hasStreamedChanges && this.listed.has(name);
-    if (isComplete && !this.config.replicaMode) return;
-    this.update(name, { hasGap: true });
+    const wasInsertsOnly = isInsertsOnly(old.membership);
+    if (this.listed.has(name) && !this.config.replicaMode && (left || wasInsertsOnly)) {
+      if (table.hasStreamedChanges || isUninterrupted(table, old.membership)) return;
+      this.update(name, { expectedCounts: old.expectedCounts ?? left?.counts ?? NO_CHANGES });
+      // The status names the table until it has a key again.
+      if (left && isInsertsOnly(membership)) return;
+    } else this.update(name, { hasGap: true });
     this.repeat(name, 'its capture was interrupted or changed', true);
   }
 
@@ -290,7 +314,7 @@ export class TableStates {
   private set(name: string, given: TableState): void {
     const state = { ...given, hasGap: given.hasGap && !this.config.replicaMode };
     this.states.set(name, state);
-    this.unsaved.set(name, encodeState(state));
+    this.unsaved.set(name, () => encodeState(state));
   }
 
   private partition(table: string): OffsetMap {
