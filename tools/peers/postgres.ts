@@ -93,12 +93,13 @@ export class Postgres {
     await this.daemon?.stop('SIGQUIT');
   }
 
-  /** Ends the server and deletes its data. */
+  /** Runs a client program of the server's version, such as pg_dump. */
   async runClient(program: string, ...args: string[]): Promise<void> {
     const env = { PGHOST: this.host, PGPORT: `${this.port}`, PGUSER: this.user, PGPASSWORD: this.password };
     await run(join(this.bin, program), args, { env });
   }
 
+  /** Ends the server and deletes its data. */
   async remove(): Promise<void> {
     await this.kill();
     rmSync(this.directory, { recursive: true, force: true });

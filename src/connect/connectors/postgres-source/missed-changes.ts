@@ -28,6 +28,8 @@ export class MissedChanges {
   private readonly tables: SnapshotTables;
   private readonly config: CaptureConfig;
   private readonly statisticsAtMs = new Map<string, number>();
+  /** The keys of the tables whose join the stream has passed. Further inserts need no lookup. */
+  private readonly complete = new WeakSet<Set<string>>();
   /** The keys that the last lookup did not find as they were inserted, and that no later change has confirmed. */
   private lookup: { readonly oid: number; readonly keys: Map<string, 'deleted' | 'updated'> } | undefined;
 
@@ -49,17 +51,18 @@ export class MissedChanges {
     }
     states.update(name, { unconfirmedKeys: keys });
     const [key] = changed;
-    if (operation !== 'insert' || key === undefined) return;
+    if (operation !== 'insert' || key === undefined || this.complete.has(keys)) return;
     const isUnique = table.key.length > 0 && !table.isKeyDeferrable;
     if (isUnique && keys.size * key.length < MAX_KEY_CHARACTERS) keys.add(key);
-    else if (this.lookup?.oid !== oid) states.update(name, { expectedCounts: NO_CHANGES });
+    else states.update(name, { expectedCounts: NO_CHANGES });
   }
 
   /** `chunk` describes the table. It was read in the client's transaction, which sees all streamed changes. */
   async lookUp(client: PostgresClient, table: CatalogTable, chunk: Chunk, merge: ChunkMerge): Promise<void> {
     const { tables } = this;
     const columns = chunk.table.key;
-    const stored = [...(tables.states.get(chunk.name).unconfirmedKeys ?? [])];
+    const { unconfirmedKeys } = tables.states.get(chunk.name);
+    const stored = unconfirmedKeys && this.complete.has(unconfirmedKeys) ? [...unconfirmedKeys] : [];
     // A key that has other columns now cannot be looked up.
     const usable = stored.filter((key) => columns.every((name) => name in JSON.parse(key)) && keyText(columns, JSON.parse(key)) === key);
     if (usable.length < stored.length) tables.states.update(chunk.name, { expectedCounts: NO_CHANGES });
@@ -77,14 +80,18 @@ export class MissedChanges {
     this.lookup = { oid: table.oid, keys };
   }
 
-  /** Call it when the stream has passed the lookup. Returns the missed deletes. */
+  /** Call it when the stream has passed the lookup. The first one only completes the keys, and the second gives the deletes. */
   release({ name, events }: Chunk, origin: Origin): SourceRecord[] {
     const { states } = this.tables;
     const { skippedOperations } = this.config;
     const keys = [...(this.lookup?.keys ?? [])];
     this.lookup = undefined;
+    const { unconfirmedKeys, phase: { scan } } = states.get(name);
+    if (unconfirmedKeys?.size && !this.complete.has(unconfirmedKeys)) {
+      this.complete.add(unconfirmedKeys);
+      return [];
+    }
     states.update(name, { unconfirmedKeys: undefined });
-    const { scan } = states.get(name).phase;
     if (scan?.repeatReason && !repeatsRows(this.config)) {
       states.finish(name);
       if (this.needsUpdates && keys.some(([, change]) => change === 'updated')) states.markGap(name);

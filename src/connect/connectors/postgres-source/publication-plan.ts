@@ -5,7 +5,6 @@ import {
   type Publication,
   type PublicationState,
   type Relation,
-  staysWritable,
 } from './publication-state.ts';
 import { leavesByTable } from './table-coverage.ts';
 
@@ -29,7 +28,7 @@ export function wantedTables(state: PublicationState, main: Publication, config:
   const leavesOf = (table: Relation): Relation[] => leaves.get(table.oid) ?? [];
   // A partitioned table needs an identity of its own, or its next partition would have none.
   const isSafe = (table: Relation): boolean =>
-    [table, ...leavesOf(table)].every((each) => staysWritable(main, each));
+    [table, ...leavesOf(table)].every((each) => each.staysWritable);
   const isAdded = new Set(Object.values(main.additions.tables).flat());
   const isUsers = (table: Relation): boolean =>
     memberOf(main, table) !== undefined &&

@@ -20,10 +20,10 @@ export interface Relation extends TableName {
   readonly hasIdentity: boolean;
   /** The columns of the identity's index. */
   readonly identityColumns: readonly string[];
-  /** From version 18, it also refuses them if the identity has a generated column that is not published. */
-  readonly hasGeneratedIdentity: boolean;
-  /** From version 18, `attgenerated` of each generated column. */
-  readonly generatedKinds: readonly string[];
+  /** Whether updates and deletes of the table itself work while the main publication has it. */
+  readonly staysWritable: boolean;
+  /** FULL includes all generated columns. */
+  readonly allowsFullIdentity: boolean;
   readonly hasRowSecurity: boolean;
   /** Null if the role can read no column. */
   readonly unreadableColumns: readonly string[] | null;
@@ -44,7 +44,6 @@ export interface Publication {
   readonly isViaRoot: boolean;
   readonly isOwned: boolean;
   readonly needsIdentity: boolean;
-  readonly hasGeneratedColumns: boolean;
   readonly comment: string | null;
   readonly additions: Additions;
   /** By the oid of the table or schema. */
@@ -64,8 +63,20 @@ export interface PublicationState {
   readonly trigger?: { readonly source: string; readonly isEnabled: boolean } | undefined;
 }
 
+/** For the table `c`, the index `i` of its replica identity. */
+export const JOIN_IDENTITY = `LEFT JOIN pg_index i ON indrelid = c.oid AND indisvalid AND indimmediate
+  AND CASE relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident END`;
+
+/** From version 18, a replica identity must not have a generated column that is not published. */
+const UNPUBLISHED_COLUMNS = `SELECT FROM pg_attribute WHERE attrelid = c.oid AND NOT attisdropped AND attgenerated <> ''
+  AND current_setting('server_version_num')::int >= 180000 AND attgenerated::text IS DISTINCT FROM to_jsonb(main) ->> 'pubgencols'`;
+
+/** The rule by which both the task and the event trigger admit the table `c` to the publication `main`. */
+export const STAYS_WRITABLE = `(NOT (main.pubupdate OR main.pubdelete) OR (relreplident = 'f' OR i.indexrelid IS NOT NULL)
+  AND NOT EXISTS (${UNPUBLISHED_COLUMNS} AND (relreplident = 'f' OR attnum = ANY ((i.indkey::int2[])[0:i.indnkeyatts - 1]))))`;
+
 // No query here waits for a table lock, as pg_publication_tables and pg_get_expr do.
-const RELATIONS = `
+const relationsQuery = (mainLiteral: string): string => `
   SELECT c.oid, nspname AS schema, relname AS name, relnamespace AS namespace, relkind = 'p' AS "isPartitioned",
          (SELECT inhparent FROM pg_inherits WHERE inhrelid = c.oid AND relispartition) AS parent,
          relpersistence = 'p' AS "isLogged", pg_has_role(relowner, 'USAGE') AS "isOwned", relreplident AS "identityKind",
@@ -73,11 +84,7 @@ const RELATIONS = `
          relreplident = 'f' OR i.indexrelid IS NOT NULL AS "hasIdentity",
          ARRAY(SELECT attname::text FROM pg_attribute WHERE attrelid = c.oid
                AND attnum = ANY ((i.indkey::int2[])[0:i.indnkeyatts - 1])) AS "identityColumns",
-         current_setting('server_version_num')::int >= 180000 AND EXISTS (
-           SELECT FROM pg_attribute WHERE attrelid = c.oid AND attgenerated <> '' AND NOT attisdropped
-           AND (relreplident = 'f' OR attnum = ANY ((i.indkey::int2[])[0:i.indnkeyatts - 1]))) AS "hasGeneratedIdentity",
-         ARRAY(SELECT attgenerated::text FROM pg_attribute WHERE attrelid = c.oid AND attgenerated <> '' AND NOT attisdropped
-               AND current_setting('server_version_num')::int >= 180000) AS "generatedKinds",
+         ${STAYS_WRITABLE} AS "staysWritable", NOT EXISTS (${UNPUBLISHED_COLUMNS}) AS "allowsFullIdentity",
          coalesce(row_security_active(c.oid), false) AS "hasRowSecurity",
          CASE WHEN NOT has_schema_privilege(relnamespace, 'USAGE') THEN NULL
               WHEN has_table_privilege(c.oid, 'SELECT') THEN '{}'
@@ -88,8 +95,7 @@ const RELATIONS = `
           AND attnum = ANY ((k.indkey::int2[])[0:k.indnkeyatts - 1])
           WHERE k.indrelid = c.oid AND (k.indisprimary OR k.indisreplident)) AS key
   FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
-  LEFT JOIN pg_index i ON indrelid = c.oid AND indisvalid AND indimmediate
-       AND CASE relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident END
+  LEFT JOIN pg_publication main ON pubname = ${mainLiteral} ${JOIN_IDENTITY}
   WHERE relkind IN ('r', 'p') AND relpersistence <> 't' AND c.oid >= 16384 ORDER BY nspname, relname`;
 
 /** Column lists, row filters and schemas in publications need PostgreSQL 15. */
@@ -101,7 +107,6 @@ const SCHEMAS = `(SELECT json_object_agg(pnnspid, json_build_object('oid', oid::
 const publicationsQuery = (version: number, slot: string, names: string): string => `
   SELECT oid, pubname AS name, puballtables AS "isForAllTables", pubviaroot AS "isViaRoot",
          pg_has_role(pubowner, 'USAGE') AS "isOwned", pubupdate OR pubdelete AS "needsIdentity",
-         ${version >= 180_000 ? "pubgencols = 's'" : 'false'} AS "hasGeneratedColumns",
          obj_description(oid, 'pg_publication') AS comment,
          coalesce((SELECT json_object_agg(prrelid, json_build_object('oid', oid::int8 ${version >= 150_000 ? MEMBER_DETAILS : ''}))
                    FROM pg_publication_rel WHERE prpubid = p.oid), '{}') AS tables,
@@ -126,7 +131,7 @@ export async function readState(client: PostgresClient, config: CaptureConfig, {
   const [server] = await select<{ server_version_num: string }>(client, 'SHOW server_version_num');
   const literal = (text: string): string => client.escapeLiteral(text);
   const names = [mainName(config), insertsName(config)];
-  const results = await client.query(`SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; ${RELATIONS} LIMIT ${withTables ? 'ALL' : 0};
+  const results = await client.query(`SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; ${relationsQuery(literal(mainName(config)))} LIMIT ${withTables ? 'ALL' : 0};
     ${publicationsQuery(Number(server?.server_version_num), literal(config.slotName), names.map(literal).join())};
     SELECT prosrc AS source, evtenabled IN ('O', 'A') AS "isEnabled" FROM pg_event_trigger
     JOIN pg_proc p ON p.oid = evtfoid WHERE evtname = ${literal(triggerName(config))}`);
@@ -170,13 +175,4 @@ export function memberOf(publication: Publication, table: Relation): Member | un
   return publication.schemas[table.namespace] ?? publication.tables[table.oid];
 }
 
-/** FULL includes all generated columns. Only stored ones can be published. */
-export const allowsFullIdentity = (publication: Publication | undefined, table: Relation): boolean =>
-  table.generatedKinds.every((kind) => kind === 's' && publication?.hasGeneratedColumns);
 
-/** Whether updates and deletes of the table itself work while the publication has it. */
-export function staysWritable(publication: Publication, table: Relation): boolean {
-  if (!publication.needsIdentity) return true;
-  if (table.identityKind === 'f') return allowsFullIdentity(publication, table);
-  return table.hasIdentity && (!table.hasGeneratedIdentity || publication.hasGeneratedColumns);
-}

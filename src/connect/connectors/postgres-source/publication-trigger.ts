@@ -1,7 +1,7 @@
 /** The event triggers that change a publication in the transaction of the DDL that concerns it. */
 import type { CaptureConfig } from './config.ts';
 import { addsTables } from './publication-plan.ts';
-import { derivedName, insertsName, mainName, type PublicationState, triggerName } from './publication-state.ts';
+import { derivedName, JOIN_IDENTITY, STAYS_WRITABLE, insertsName, mainName, type PublicationState, triggerName } from './publication-state.ts';
 
 const SCHEMA = 'streamkeeper_triggers';
 
@@ -13,7 +13,6 @@ const TAGS = `'CREATE TABLE', 'CREATE SCHEMA', 'ALTER TABLE', 'ALTER INDEX', 'DR
  * The tables to add and to drop, by the rules of `wantedTables`. The session's locks show the tables, because PostgreSQL does not
  * report those that a command changes indirectly. A new partition does not inherit REPLICA IDENTITY FULL and usually gets it next,
  * so CREATE TABLE drops nothing. A table would lose its row filter and column list, so such a member stays.
- * Before version 18, `pubgencols` is null here, and generated columns do not matter.
  */
 const CHANGES = `
     WITH RECURSIVE tree (oid, path) AS (
@@ -22,12 +21,8 @@ const CHANGES = `
       UNION SELECT c.oid, path || c.oid FROM tree JOIN pg_inherits ON inhparent = tree.oid
       JOIN pg_class c ON c.oid = inhrelid AND relispartition AND relkind IN ('r', 'p')),
     unsafe AS (
-      SELECT unnest(CASE relkind WHEN 'r' THEN path ELSE ARRAY[oid] END) FROM tree JOIN pg_class USING (oid)
-      LEFT JOIN pg_index ON indrelid = oid AND indisvalid AND indimmediate
-        AND CASE relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident END
-      WHERE (main.pubupdate OR main.pubdelete) AND (relreplident <> 'f' AND indexrelid IS NULL OR EXISTS (
-        SELECT FROM pg_attribute WHERE attrelid = oid AND NOT attisdropped AND attgenerated::text NOT IN ('', to_jsonb(main) ->> 'pubgencols')
-        AND (relreplident = 'f' OR attnum = ANY ((indkey::int2[])[0:indnkeyatts - 1]))))),
+      SELECT unnest(CASE relkind WHEN 'r' THEN path ELSE ARRAY[oid] END) FROM tree JOIN pg_class c USING (oid)
+      ${JOIN_IDENTITY} WHERE NOT ${STAYS_WRITABLE}),
     judged AS (
       SELECT c.oid, path, m.oid IS NOT NULL AS is_member, CASE
         WHEN m.oid IS NOT NULL THEN c.oid NOT IN (TABLE unsafe) OR TG_TAG = 'CREATE TABLE' OR jsonb_strip_nulls(to_jsonb(m)) ?| '{prqual,prattrs}'

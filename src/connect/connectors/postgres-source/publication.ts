@@ -7,7 +7,7 @@ import { quoteTable, SHORT_LOCK_TIMEOUT, select } from './database.ts';
 import { type Additions, commentWith } from './publication-comment.ts';
 import { addsTables, planTables, type TablePlan, wantedTables } from './publication-plan.ts';
 import {
-  allowsFullIdentity,
+  
   insertsName,
   insertsOf,
   lineage,
@@ -103,7 +103,7 @@ export class PublicationUpdate {
       if (rule === undefined || !capturesTable(this.config, table)) continue;
       if (rule.kind === table.identityKind && (rule.index ?? null) === table.identityIndex) continue;
       const hasColumnList = main?.needsIdentity && main.tables[table.oid]?.columns;
-      if (rule.kind === 'f' && (hasColumnList || !allowsFullIdentity(main, table))) {
+      if (rule.kind === 'f' && (hasColumnList || !table.allowsFullIdentity)) {
         const cause = hasColumnList ? 'its column list in' : 'a generated column that is not in';
         const reason = `REPLICA IDENTITY FULL was not set for ${qualified(table)}, because updates and deletes would fail with ${cause} the publication ${mainName(this.config)}. Omit the table from replica.identity.autoset.values.`;
         this.failures.set(table.oid, reason);

@@ -10,7 +10,6 @@ import {
   memberOf,
   type PublicationState,
   type Relation,
-  staysWritable,
 } from './publication-state.ts';
 import { type Coverage, coverageOf } from './table-coverage.ts';
 
@@ -57,7 +56,7 @@ function captureProblem(
   const [missing] =
     table.isPartitioned && !main.isViaRoot && config.tableIncludeList.length === 0 ? [] : coverage.missing;
   if (missing !== undefined && (isNamed || addsTables(main, config))) {
-    const remedy = staysWritable(main, missing)
+    const remedy = missing.staysWritable
       ? `Run ALTER PUBLICATION ${publication} ADD TABLE ${quoteTable(table)}, or exclude the table.`
       : `Adding it would make its updates and deletes fail. ${identityRemedy(missing)}`;
     return `${qualified(missing)} is not in the publication ${publication}, so it is not captured. ${remedy}`;
@@ -70,7 +69,7 @@ function captureProblem(
   const [partial] = coverage.insertsOnly;
   if (partial === undefined || config.snapshotMode === 'initial_only') return undefined;
   if (['u', 'd'].every((operation) => config.skippedOperations.includes(operation))) return undefined;
-  const remedy = staysWritable(main, partial)
+  const remedy = partial.staysWritable
     ? `It is not in the publication ${publication}.`
     : identityRemedy(partial);
   return `Updates and deletes of ${qualified(partial)} are not captured, only its inserts. ${remedy}`;
@@ -90,7 +89,7 @@ export function tableProblems(
   for (const table of tables) {
     const listProblem = columnListProblem(state, table);
     if (listProblem !== undefined) add(qualified(table), listProblem);
-    if (main === undefined || table.isPartitioned || !table.isLogged || staysWritable(main, table)) continue;
+    if (main === undefined || table.isPartitioned || !table.isLogged || table.staysWritable) continue;
     if (!lineage(state, table).some((each) => memberOf(main, each))) continue;
     add(
       qualified(table),
