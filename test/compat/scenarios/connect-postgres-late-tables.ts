@@ -6,7 +6,8 @@ import type { Scenario } from '../scenario.ts';
 const ALL_TABLES = { 'publication.autocreate.mode': 'all_tables' };
 const NO_TRIGGER = { ...ALL_TABLES, 'publication.event.trigger': 'false' };
 
-const withGaps = (capture: Capture, ...tables: string[]): string[] => tables.filter((table) => capture.offsetOf(table)['gap']);
+const withGaps = (capture: Capture, ...tables: string[]): string[] =>
+  tables.filter((table) => capture.offsetOf(table)['gap']);
 
 async function sendsMissedDeletes(capture: Capture): Promise<void> {
   await capture.open(NO_TRIGGER);
@@ -24,10 +25,20 @@ async function sendsMissedDeletes(capture: Capture): Promise<void> {
   }
 }
 
+async function sendsDeletesFromBeforeTheKey(capture: Capture): Promise<void> {
+  await capture.open(ALL_TABLES);
+  await capture.catchUp();
+  await capture.sql(`CREATE TABLE items (id int, note text); INSERT INTO items VALUES (1), (2);
+    DELETE FROM items WHERE id = 1; ALTER TABLE items ADD PRIMARY KEY (id)`);
+  await capture.assertCopy('items');
+}
+
 async function reportsMissedUpdatesWithoutSnapshots(capture: Capture): Promise<void> {
   await capture.open({ ...NO_TRIGGER, 'snapshot.mode': 'no_data' });
   await capture.catchUp();
-  await capture.sql(`${filled('a', 2)} DELETE FROM a WHERE id = 1; ${filled('b', 1)} UPDATE b SET note = 'new'`);
+  await capture.sql(
+    `${filled('a', 2)} DELETE FROM a WHERE id = 1; ${filled('b', 1)} UPDATE b SET note = 'new'`,
+  );
   await capture.catchUp('a', 'b');
   assert.equal(capture.events.map(({ op }) => op).join(''), 'cccd');
   assert.deepEqual(withGaps(capture, 'a', 'b'), ['b']);
@@ -51,10 +62,20 @@ async function replacesPrimaryKeys(capture: Capture): Promise<void> {
   await capture.sql(`${(drop('together') + add('together')).repeat(2)} DELETE FROM together WHERE id = 1;
     ${drop('deleted_together')} DELETE FROM deleted_together; ${add('deleted_together')} ${drop('apart')} ${drop('deleted_apart')}`);
   await capture.pollUntil('the task sees a table without a key', () => 'counts' in capture.offsetOf('apart'));
-  await capture.sql(`UPDATE apart SET note = 'new'; DELETE FROM deleted_apart; ${add('apart')} ${add('deleted_apart')}`);
-  await capture.pollUntil('the statistics are read', () => tables.every((table) => !('counts' in capture.offsetOf(table))));
+  await capture.sql(
+    `UPDATE apart SET note = 'new'; DELETE FROM deleted_apart; ${add('apart')} ${add('deleted_apart')}`,
+  );
+  await capture.pollUntil('the statistics are read', () =>
+    tables.every((table) => !('counts' in capture.offsetOf(table))),
+  );
   assert.deepEqual(withGaps(capture, ...tables), ['deleted_together', 'deleted_apart']);
-  assert.equal(capture.of('together').map(({ op }) => op).join(''), 'rrd');
+  assert.equal(
+    capture
+      .of('together')
+      .map(({ op }) => op)
+      .join(''),
+    'rrd',
+  );
   await capture.assertCopy('apart');
 }
 
@@ -62,7 +83,9 @@ async function startsDuringWraparoundVacuum(capture: Capture): Promise<void> {
   await capture.sql(`${filled('items', 3)} CREATE TABLE old (id int PRIMARY KEY, note text) WITH (fillfactor = 10, autovacuum_enabled = false,
       autovacuum_freeze_max_age = 100000, autovacuum_vacuum_cost_delay = 100, autovacuum_vacuum_cost_limit = 1);
     INSERT INTO old SELECT generate_series(1, 1000), repeat('x', 500)`);
-  await capture.postgres.query('DO $$ BEGIN FOR n IN 0..100000 LOOP PERFORM pg_current_xact_id(); ROLLBACK; END LOOP; END $$');
+  await capture.postgres.query(
+    'DO $$ BEGIN FOR n IN 0..100000 LOOP PERFORM pg_current_xact_id(); ROLLBACK; END LOOP; END $$',
+  );
   const vacuum = `FROM pg_stat_progress_vacuum WHERE relid = 'old'::regclass`;
   await until('autovacuum starts', async () => (await capture.sql(`SELECT ${vacuum}`)).length > 0);
   await capture.open({ ...ALL_TABLES, 'snapshot.fetch.size': '1000' });
@@ -78,7 +101,14 @@ export const connectLateTablesScenario: Scenario = {
   run: (context) =>
     runChecks(
       context,
-      [sendsMissedDeletes, reportsMissedUpdatesWithoutSnapshots, addsToFilteredPublication, replacesPrimaryKeys, startsDuringWraparoundVacuum],
+      [
+        sendsDeletesFromBeforeTheKey,
+        sendsMissedDeletes,
+        reportsMissedUpdatesWithoutSnapshots,
+        addsToFilteredPublication,
+        replacesPrimaryKeys,
+        startsDuringWraparoundVacuum,
+      ],
       { autovacuum_naptime: '1' },
     ),
 };

@@ -73,7 +73,10 @@ async function takeOver(toolbox: Toolbox, startPredecessor: StartWorker, mode: s
     await postgres.query('UPDATE tree SET id = id; INSERT INTO items VALUES (4)');
     worker = await startOurConnect(toolbox, options);
     await arrival(worker, 'c4');
-    assert.doesNotMatch(JSON.stringify(await worker.call('GET', '/connectors/capture/status')), /deleted rows|warnings/);
+    assert.doesNotMatch(
+      JSON.stringify(await worker.call('GET', '/connectors/capture/status')),
+      /deleted rows|warnings/,
+    );
     await putConnector(worker, 'capture', settings);
     // A snapshot of `items` would come before that of a later table, and so before the last insert.
     await using later = topicReader(broker.bootstrap, ['db.public.later']);

@@ -9,8 +9,10 @@ import type { Scenario } from '../scenario.ts';
 
 const env = createNodeEnv({ logLevel: 'silent' });
 const keyed = (name: string): string => `CREATE TABLE ${name} (id int PRIMARY KEY);`;
-const TREE = 'CREATE TABLE p (id int PRIMARY KEY) PARTITION BY LIST (id); CREATE TABLE t PARTITION OF p FOR VALUES IN (1);';
-const INDEXED = 'CREATE TABLE t (id int NOT NULL); CREATE UNIQUE INDEX i ON t (id); ALTER TABLE t REPLICA IDENTITY USING INDEX i;';
+const TREE =
+  'CREATE TABLE p (id int PRIMARY KEY) PARTITION BY LIST (id); CREATE TABLE t PARTITION OF p FOR VALUES IN (1);';
+const INDEXED =
+  'CREATE TABLE t (id int NOT NULL); CREATE UNIQUE INDEX i ON t (id); ALTER TABLE t REPLICA IDENTITY USING INDEX i;';
 
 /** A migration that leaves `t` writable, the tables of the publication afterwards, and those with publish.via.partition.root. */
 const MIGRATIONS: readonly (readonly [string, string, string?])[] = [
@@ -52,7 +54,12 @@ async function application(postgres: Postgres) {
       JOIN pg_catalog.pg_publication p ON p.oid = prpubid WHERE pubname = '${publication}' ORDER BY 1`);
     return rows.map(({ name }) => name).join();
   };
-  return { sql: (text: string) => client.query(text), warnings, tablesOf, [Symbol.asyncDispose]: () => client.end() };
+  return {
+    sql: (text: string) => client.query(text),
+    warnings,
+    tablesOf,
+    [Symbol.asyncDispose]: () => client.end(),
+  };
 }
 
 async function followsMigrations(postgres: Postgres, version: number): Promise<void> {
@@ -110,14 +117,17 @@ async function isHarmless(postgres: Postgres): Promise<void> {
     CREATE EVENT TRIGGER refuse ON ddl_command_start WHEN TAG IN ('ALTER PUBLICATION') EXECUTE FUNCTION refuse()`);
   await app.sql(keyed('refused'));
   assert.match(`${app.warnings.splice(0)}`, /was not updated for public.refused: frozen/);
-  await postgres.query('DROP FUNCTION refuse CASCADE; DROP PUBLICATION leaves, roots, roots_inserts; CREATE PUBLICATION leaves');
+  await postgres.query(
+    'DROP FUNCTION refuse CASCADE; DROP PUBLICATION leaves, roots, roots_inserts; CREATE PUBLICATION leaves',
+  );
   await app.sql(keyed('afterwards'));
   assert.deepEqual([await app.tablesOf('leaves'), app.warnings], ['', []]);
 }
 
 export const connectPublicationTriggerScenario: Scenario = {
   name: 'PostgreSQL event trigger',
-  shows: 'without a running connector, the publication follows each migration, and no migration or write fails',
+  shows:
+    'without a running connector, the publication follows each migration, and no migration or write fails',
   fullOnly: true,
   async run() {
     for (const version of POSTGRES_VERSIONS) {
@@ -136,7 +146,7 @@ export const connectPublicationTriggerScenario: Scenario = {
         await followsMigrations(postgres, version);
         await allowsConcurrentMigrations(postgres);
         await survivesRestore(postgres);
-await isHarmless(postgres);
+        await isHarmless(postgres);
       } finally {
         await postgres.remove();
       }

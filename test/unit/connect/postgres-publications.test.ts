@@ -27,7 +27,13 @@ const config = parseConfig(CAPTURE_KEYS, {
 
 function stateOf(tables: Record<string, boolean>, publication: Partial<Publication>) {
   const relations = Object.entries(tables).map(([name, hasIdentity], index) => {
-    const rest = { schema: 'public', parent: null, isLogged: true, unreadableColumns: [], staysWritable: hasIdentity };
+    const rest = {
+      schema: 'public',
+      parent: null,
+      isLogged: true,
+      unreadableColumns: [],
+      staysWritable: hasIdentity,
+    };
     return { oid: index + 1, name, hasIdentity, ...rest } as unknown as Relation;
   });
   const main = {

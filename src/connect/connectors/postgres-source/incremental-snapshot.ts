@@ -13,7 +13,16 @@ import { formatLsn, offsetOf } from './position.ts';
 import type { SnapshotTables } from './snapshot-tables.ts';
 import type { Origin } from './table-events.ts';
 import type { TracedTable } from './table-origins.ts';
-import { beginScans, type Chunk, FIRST_KEY, hasMoreRows, isInKeyOrder, isMigrating, TableBusyError, type View } from './table-scan.ts';
+import {
+  beginScans,
+  type Chunk,
+  FIRST_KEY,
+  hasMoreRows,
+  isInKeyOrder,
+  isMigrating,
+  TableBusyError,
+  type View,
+} from './table-scan.ts';
 import type { Scan } from './table-state.ts';
 
 /**
@@ -121,7 +130,9 @@ export class IncrementalSnapshot {
     if (this.held !== undefined) return;
     const pending = this.tables.pending();
     // A replica skips a table's changes until its generation has started.
-    const table = pending.find((each) => !this.isScanNext && (this.needsGeneration(each) || this.needsLookup(each))) ?? pending[0];
+    const table =
+      pending.find((each) => !this.isScanNext && (this.needsGeneration(each) || this.needsLookup(each))) ??
+      pending[0];
     if (table === undefined) {
       if (this.client !== undefined && this.tables.isComplete) {
         this.database.release(this.client);
@@ -150,7 +161,8 @@ export class IncrementalSnapshot {
     this.missed.note(change);
     const rows = this.merge.before(change, isEmitted);
     const events = held === undefined ? [] : this.eventsOf(held, rows, commitLsn);
-    if (phase?.scan.boundary && endsBoundary(change, isEmitted)) this.tables.states.updateScan(name, { boundary: null });
+    if (phase?.scan.boundary && endsBoundary(change, isEmitted))
+      this.tables.states.updateScan(name, { boundary: null });
     if (phase?.name === 'reading' || phase?.name === 'outdated') this.noteMovedKey(change, phase.scan);
     if (phase && phase.scan.repeatReason === undefined) this.noteInsertedKey(change, phase.scan, isEmitted);
     return events;
@@ -181,7 +193,10 @@ export class IncrementalSnapshot {
       .concat(this.eventsOf(held, this.merge.release(), commitLsn, held.isFinal));
     this.held = undefined;
     if (movedKeys === undefined) events.push(...tables.advance(chunk, origin));
-    else states.updateScan(chunk.name, { movedKeys: states.get(chunk.name).phase.scan?.movedKeys.slice(movedKeys) ?? [] });
+    else
+      states.updateScan(chunk.name, {
+        movedKeys: states.get(chunk.name).phase.scan?.movedKeys.slice(movedKeys) ?? [],
+      });
     if (!states.pending.has(chunk.name)) this.merge.forget(chunk.oid);
     return events;
   }
@@ -192,7 +207,8 @@ export class IncrementalSnapshot {
     if (change.operation === 'truncate') return 'the table was truncated';
     if (change.isKeyReused) return 'a transaction has reused a deferrable key';
     // The partition may be gone again before the catalog is read.
-    if (partitionOid !== undefined && !state?.partitions.includes(partitionOid)) return 'its partitions have changed';
+    if (partitionOid !== undefined && !state?.partitions.includes(partitionOid))
+      return 'its partitions have changed';
     const lacksValue = state?.phase.name === 'streaming' && movesPartialRow(change);
     return lacksValue ? 'an update of a key has omitted a large value' : undefined;
   }
@@ -204,7 +220,8 @@ export class IncrementalSnapshot {
     tables.update(captured, { isContinued: true });
     await tables.repeatMigrated(sql);
     await this.missed.checkStatistics(sql, captured, this.context.env.clock.monotonicMs());
-    for (const table of captured) if (!tables.states.pending.has(qualified(table))) this.merge.forget(table.oid);
+    for (const table of captured)
+      if (!tables.states.pending.has(qualified(table))) this.merge.forget(table.oid);
     this.discardIfRestarted();
   }
 
@@ -223,7 +240,10 @@ export class IncrementalSnapshot {
   }
 
   private needsGeneration(table: CatalogTable): boolean {
-    return this.config.replicaMode && ['joining', 'due'].includes(this.tables.states.get(qualified(table)).phase.name);
+    return (
+      this.config.replicaMode &&
+      ['joining', 'due'].includes(this.tables.states.get(qualified(table)).phase.name)
+    );
   }
 
   /** What an open transaction wrote to the table before it joined the publication is never streamed. */
@@ -280,10 +300,19 @@ export class IncrementalSnapshot {
     const others = tables.unfinished(({ isInitial = false }, other) => isInitial && other !== name);
     const mayBeFinal = scan.isInitial === true && !keys && !this.hasSentLast && chunk.rows.length > 0;
     const isFinal = mayBeFinal && !(await hasMoreRows(client, others));
-    if (!tables.generations && states.get(name).phase.name === 'due') states.enter(name, { name: 'reading', scan });
+    if (!tables.generations && states.get(name).phase.name === 'due')
+      states.enter(name, { name: 'reading', scan });
     this.merge.hold({ ...chunk, visibility: view.visibility }, boundary);
     const timeUs = this.context.env.clock.nowMs() * 1000;
-    this.held = { chunk, view, timeUs, snapshot: states.pending.get(name), movedKeys: keys?.length, isFinal, isLookup };
+    this.held = {
+      chunk,
+      view,
+      timeUs,
+      snapshot: states.pending.get(name),
+      movedKeys: keys?.length,
+      isFinal,
+      isLookup,
+    };
     // The chunk may be the first sign of a migration.
     tables.generations?.current(chunk.oid, chunk.table);
     this.discardIfRestarted();
@@ -293,7 +322,11 @@ export class IncrementalSnapshot {
     if (this.held !== undefined) await client.query(REQUEST_FLUSH, [formatLsn(this.held.view.lsn)]);
   }
 
-  private noteInsertedKey(change: StreamedChange, { insertedKeys: before = '' }: Scan, isEmitted: boolean): void {
+  private noteInsertedKey(
+    change: StreamedChange,
+    { insertedKeys: before = '' }: Scan,
+    isEmitted: boolean,
+  ): void {
     const insertedKeys = insertedKeysAfter(before, change, isEmitted);
     if (insertedKeys !== before) this.tables.states.updateScan(qualified(change.table), { insertedKeys });
   }
@@ -303,22 +336,33 @@ export class IncrementalSnapshot {
     const { oid, table, old, row } = change;
     const chunk = this.held?.chunk.oid === oid ? this.held.chunk : undefined;
     const position = scan.position ?? chunk?.end;
-    const movesInFile = change.operation === 'update' && table.key.length > 0 && position && !isInKeyOrder(position);
+    const movesInFile =
+      change.operation === 'update' && table.key.length > 0 && position && !isInKeyOrder(position);
     if (!movesInFile && !movesPartialRow(change)) return;
     const movedKeys = [...scan.movedKeys, table.key.map((name) => `${row?.[name] ?? old?.[name]}`)];
     const fits = movedKeys.length <= MAX_MOVED_KEYS;
-    this.tables.states.updateScan(qualified(table), fits ? { movedKeys } : { position: FIRST_KEY, movedKeys: [] });
+    this.tables.states.updateScan(
+      qualified(table),
+      fits ? { movedKeys } : { position: FIRST_KEY, movedKeys: [] },
+    );
     if (!fits && chunk) this.discard();
   }
 
-  private eventsOf(held: Held, merged: readonly MergedRow[], commitLsn: bigint, isFinal = false): SourceRecord[] {
+  private eventsOf(
+    held: Held,
+    merged: readonly MergedRow[],
+    commitLsn: bigint,
+    isFinal = false,
+  ): SourceRecord[] {
     if (merged.length === 0) return [];
     const { name, table, isKeyUnique } = held.chunk;
     const keys = isKeyUnique && this.tables.states.get(name).phase.scan?.insertedKeys;
     const all = keys ? recognizeInserts(keys, table, merged) : merged;
     const repeats = repeatsRows(this.config);
     // A replica needs every row, because it may have skipped the insert.
-    const rows = all.filter(({ streamed }) => !streamed || this.config.replicaMode || (streamed === 'stale' && repeats));
+    const rows = all.filter(
+      ({ streamed }) => !streamed || this.config.replicaMode || (streamed === 'stale' && repeats),
+    );
     // Consumers may wait for the last row.
     if (isFinal && repeats && rows.length === 0) rows.push(...all.slice(-1));
     this.hasSentLast ||= isFinal;

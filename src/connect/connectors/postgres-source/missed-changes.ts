@@ -64,15 +64,20 @@ export class MissedChanges {
     const { unconfirmedKeys } = tables.states.get(chunk.name);
     const stored = unconfirmedKeys && this.complete.has(unconfirmedKeys) ? [...unconfirmedKeys] : [];
     // A key that has other columns now cannot be looked up.
-    const usable = stored.filter((key) => columns.every((name) => name in JSON.parse(key)) && keyText(columns, JSON.parse(key)) === key);
+    const usable = stored.filter(
+      (key) => columns.every((name) => name in JSON.parse(key)) && keyText(columns, JSON.parse(key)) === key,
+    );
     if (usable.length < stored.length) tables.states.update(chunk.name, { expectedCounts: NO_CHANGES });
     const keys = new Map<string, 'deleted' | 'updated'>(usable.map((key) => [key, 'deleted']));
     while (usable.length > 0) {
-      const wanted = usable.splice(0, KEYS_PER_QUERY).map((key) => columns.map((name) => JSON.parse(key)[name]));
+      const wanted = usable
+        .splice(0, KEYS_PER_QUERY)
+        .map((key) => columns.map((name) => JSON.parse(key)[name]));
       await client.query('CLOSE ALL');
       for await (const { rows } of tables.scan(client, table, wanted)) {
         for (const { values } of rows) {
-          if (repeatsRows(this.config) || merge.hasStreamed(chunk, values)) keys.delete(keyText(columns, values));
+          if (repeatsRows(this.config) || merge.hasStreamed(chunk, values))
+            keys.delete(keyText(columns, values));
           else keys.set(keyText(columns, values), 'updated');
         }
       }
@@ -86,19 +91,21 @@ export class MissedChanges {
     const { skippedOperations } = this.config;
     const keys = [...(this.lookup?.keys ?? [])];
     this.lookup = undefined;
-    const { unconfirmedKeys, phase: { scan } } = states.get(name);
+    const { unconfirmedKeys, phase } = states.get(name);
     if (unconfirmedKeys?.size && !this.complete.has(unconfirmedKeys)) {
       this.complete.add(unconfirmedKeys);
       return [];
     }
     states.update(name, { unconfirmedKeys: undefined });
-    if (scan?.repeatReason && !repeatsRows(this.config)) {
+    if (phase.scan?.repeatReason && !repeatsRows(this.config)) {
       states.finish(name);
       if (this.needsUpdates && keys.some(([, change]) => change === 'updated')) states.markGap(name);
-    } else if (scan) states.enter(name, { name: 'due', scan });
+    } else if (phase.name === 'joining') states.enter(name, { ...phase, name: 'due' });
     if (skippedOperations.includes('d')) return [];
     try {
-      return keys.flatMap(([key, change]) => (change === 'deleted' ? events.delete(JSON.parse(key), origin) : []));
+      return keys.flatMap(([key, change]) =>
+        change === 'deleted' ? events.delete(JSON.parse(key), origin) : [],
+      );
     } catch (error) {
       // The events have another key, from message.key.columns.
       if (!(error instanceof DataError)) throw error;
@@ -108,7 +115,11 @@ export class MissedChanges {
   }
 
   /** Reports a gap for each table whose statistics are not the expected ones. */
-  async checkStatistics(client: PostgresClient, captured: readonly CatalogTable[], nowMs: number): Promise<void> {
+  async checkStatistics(
+    client: PostgresClient,
+    captured: readonly CatalogTable[],
+    nowMs: number,
+  ): Promise<void> {
     const { states } = this.tables;
     for (const table of captured) {
       const name = qualified(table);

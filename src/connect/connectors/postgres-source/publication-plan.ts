@@ -37,7 +37,9 @@ export function wantedTables(state: PublicationState, main: Publication, config:
   // The trigger cannot apply the filters, so with it the publication has every table, as with FOR ALL TABLES.
   const isForAll = main.additions.created === 'all_tables' && state.trigger?.isEnabled === true;
   const isWanted = (table: Relation): boolean =>
-    isForAll ? !table.isPartitioned || main.isViaRoot || table.oid in main.tables : capturesTable(config, table);
+    isForAll
+      ? !table.isPartitioned || main.isViaRoot || table.oid in main.tables
+      : capturesTable(config, table);
   const all = new Set<Relation>();
   const inserts = new Set<Relation>();
   for (const table of addsTables(main, config) ? state.relations.values() : []) {

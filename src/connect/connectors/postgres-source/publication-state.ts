@@ -127,11 +127,16 @@ export const insertsName = (config: CaptureConfig): string => derivedName(config
 export const triggerName = (config: CaptureConfig): string => derivedName(config, 'after_ddl');
 
 /** Reads in one snapshot, because a migration changes tables and publications together. */
-export async function readState(client: PostgresClient, config: CaptureConfig, { withTables = true } = {}): Promise<PublicationState> {
+export async function readState(
+  client: PostgresClient,
+  config: CaptureConfig,
+  { withTables = true } = {},
+): Promise<PublicationState> {
   const [server] = await select<{ server_version_num: string }>(client, 'SHOW server_version_num');
   const literal = (text: string): string => client.escapeLiteral(text);
   const names = [mainName(config), insertsName(config)];
-  const results = await client.query(`SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; ${relationsQuery(literal(mainName(config)))} LIMIT ${withTables ? 'ALL' : 0};
+  const results =
+    await client.query(`SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; ${relationsQuery(literal(mainName(config)))} LIMIT ${withTables ? 'ALL' : 0};
     ${publicationsQuery(Number(server?.server_version_num), literal(config.slotName), names.map(literal).join())};
     SELECT prosrc AS source, evtenabled IN ('O', 'A') AS "isEnabled" FROM pg_event_trigger
     JOIN pg_proc p ON p.oid = evtfoid WHERE evtname = ${literal(triggerName(config))}`);
@@ -151,10 +156,7 @@ export function insertsOf({ main, inserts }: PublicationState): Publication | un
 }
 
 /** The publications that the stream names. Before version 18, pgoutput fails on changes that are older than one of them. */
-export function streamedPublications(
-  state: PublicationState,
-  config: CaptureConfig,
-): Publication[] {
+export function streamedPublications(state: PublicationState, config: CaptureConfig): Publication[] {
   const inserts = insertsOf(state);
   const isReadable = inserts?.additions.readers.includes(config.slotName);
   return [state.main ?? [], inserts !== undefined && isReadable ? inserts : []].flat();
@@ -174,5 +176,3 @@ export function memberOf(publication: Publication, table: Relation): Member | un
   if (publication.isForAllTables) return { oid: publication.oid };
   return publication.schemas[table.namespace] ?? publication.tables[table.oid];
 }
-
-

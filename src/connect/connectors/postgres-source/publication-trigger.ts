@@ -1,7 +1,15 @@
 /** The event triggers that change a publication in the transaction of the DDL that concerns it. */
 import type { CaptureConfig } from './config.ts';
 import { addsTables } from './publication-plan.ts';
-import { derivedName, JOIN_IDENTITY, STAYS_WRITABLE, insertsName, mainName, type PublicationState, triggerName } from './publication-state.ts';
+import {
+  derivedName,
+  insertsName,
+  JOIN_IDENTITY,
+  mainName,
+  type PublicationState,
+  STAYS_WRITABLE,
+  triggerName,
+} from './publication-state.ts';
 
 const SCHEMA = 'streamkeeper_triggers';
 
@@ -132,7 +140,8 @@ END`;
 
 const functionOf = (config: CaptureConfig): string => `${SCHEMA}."${mainName(config)}"()`;
 
-export const dropTrigger = (config: CaptureConfig): string => `DROP FUNCTION IF EXISTS ${functionOf(config)} CASCADE`;
+export const dropTrigger = (config: CaptureConfig): string =>
+  `DROP FUNCTION IF EXISTS ${functionOf(config)} CASCADE`;
 
 /** CREATE OR REPLACE would keep the owner of an existing function, who could then change what all DDL runs. */
 export function createTrigger(config: CaptureConfig): string {
@@ -154,7 +163,11 @@ export function wantsTrigger({ main }: PublicationState, config: CaptureConfig):
 }
 
 /** What can go wrong without the trigger. Only validation has the SQL that creates it, because it is long. */
-export function triggerWarnings(state: PublicationState, config: CaptureConfig, { withSql = false } = {}): string[] {
+export function triggerWarnings(
+  state: PublicationState,
+  config: CaptureConfig,
+  { withSql = false } = {},
+): string[] {
   if (!wantsTrigger(state, config) || state.trigger?.isEnabled) return [];
   const isForAll = (state.main?.additions.created ?? config.publicationAutocreateMode) === 'all_tables';
   const creation = withSql

@@ -7,7 +7,6 @@ import { quoteTable, SHORT_LOCK_TIMEOUT, select } from './database.ts';
 import { type Additions, commentWith } from './publication-comment.ts';
 import { addsTables, planTables, type TablePlan, wantedTables } from './publication-plan.ts';
 import {
-  
   insertsName,
   insertsOf,
   lineage,
@@ -19,7 +18,13 @@ import {
   streamedPublications,
   triggerName,
 } from './publication-state.ts';
-import { createTrigger, dropTrigger, triggerSource, triggerWarnings, wantsTrigger } from './publication-trigger.ts';
+import {
+  createTrigger,
+  dropTrigger,
+  triggerSource,
+  triggerWarnings,
+  wantsTrigger,
+} from './publication-trigger.ts';
 import { identityRules } from './replica-identity.ts';
 import { tableProblems } from './table-status.ts';
 
@@ -75,7 +80,14 @@ export class PublicationUpdate {
     const { client, config } = this;
     let state = await readState(client, config);
     this.isStarting = isStarting;
-    const steps = [this.setIdentities, this.create, this.setViaRoot, this.admitSlot, this.setTrigger, this.alterTables];
+    const steps = [
+      this.setIdentities,
+      this.create,
+      this.setViaRoot,
+      this.admitSlot,
+      this.setTrigger,
+      this.alterTables,
+    ];
     for (const step of steps) {
       if (state.main === undefined && !isStarting) break;
       try {
@@ -207,7 +219,9 @@ export class PublicationUpdate {
         context.log.info(`${subject} was dropped`);
       } else if (state.trigger?.source !== triggerSource(config)) {
         await client.query(`${SHORT_LOCK_TIMEOUT}; ${createTrigger(config)}`);
-        context.log.info(`${subject} now updates the publication. publication.event.trigger=false removes it`);
+        context.log.info(
+          `${subject} now updates the publication. publication.event.trigger=false removes it`,
+        );
       }
     } catch (error) {
       const code = sqlState(error);
@@ -229,7 +243,8 @@ export class PublicationUpdate {
     const wanted = wantedTables(state, main, this.config);
     const mainPlan = planTables(state, main, claimant, wanted.main, wanted.isSafe);
     const inserts = insertsOf(state);
-    if (inserts === undefined || inserts.isForAllTables) return (await this.apply(state, main, mainPlan)) !== main;
+    if (inserts === undefined || inserts.isForAllTables)
+      return (await this.apply(state, main, mainPlan)) !== main;
     const plan = planTables(state, inserts, claimant, wanted.inserts, () => true);
     const held = [...plan.keep, ...plan.drop.map(({ oid }) => oid)];
     const extended = await this.apply(state, inserts, { ...plan, drop: [], keep: held });
@@ -240,7 +255,11 @@ export class PublicationUpdate {
   }
 
   /** Returns the same object if there was nothing to do. */
-  private async apply(state: PublicationState, publication: Publication, { add, drop, keep }: TablePlan): Promise<Publication> {
+  private async apply(
+    state: PublicationState,
+    publication: Publication,
+    { add, drop, keep }: TablePlan,
+  ): Promise<Publication> {
     const claimant = claimantOf(this.config);
     let current = publication;
     const alter = async (action: 'ADD' | 'DROP', tables: readonly Relation[]): Promise<void> => {
@@ -253,14 +272,16 @@ export class PublicationUpdate {
           this.commit(current, claimed(current.additions, claimant, action, tables), sql);
         // Nothing waits for a table that is added without being selected, and the status does not name it.
         const isNeeded =
-          tables.length === 1 && (action === 'DROP' || lineage(state, first).some((each) => capturesTable(this.config, each)));
+          tables.length === 1 &&
+          (action === 'DROP' || lineage(state, first).some((each) => capturesTable(this.config, each)));
         try {
           if (current.isOwned && (action === 'DROP' || tables.every((table) => table.isOwned))) {
             current = await (isNeeded ? this.despiteVacuum(first, commit) : commit());
             this.context.log.info(sql);
             return;
           }
-          if (isNeeded) this.failures.set(first.oid, `As the owner of the table and the publication, run: ${sql}`);
+          if (isNeeded)
+            this.failures.set(first.oid, `As the owner of the table and the publication, run: ${sql}`);
         } catch (error) {
           if (isNeeded || CONFLICT.test(sqlState(error) ?? '')) this.fail(first, sql, error);
           if (isNeeded && action === 'ADD' && sqlState(error) === '55P03' && !this.vacuumed.has(first))

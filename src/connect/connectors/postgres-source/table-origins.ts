@@ -41,7 +41,10 @@ export function isUninterrupted(table: TracedTable, since: string): boolean {
   const index = table.history.findIndex(({ joins, membership }) => !joins && membership === since);
   const [left, back] = [table.history[index], table.history[index + 1]];
   if (!left?.counts || !back?.joins || back.txId !== left.txId || back.counts !== left.counts) return false;
-  return back.membership === table.membership || isUninterrupted({ ...table, history: table.history.slice(index + 1) }, back.membership);
+  return (
+    back.membership === table.membership ||
+    isUninterrupted({ ...table, history: table.history.slice(index + 1) }, back.membership)
+  );
 }
 
 const hasOriginalColumn = (table: string): string => `EXISTS (
@@ -99,7 +102,9 @@ export async function withOrigins(
     ORIGINS,
     oids,
     mainName(config),
-    streamedPublications(await readState(client, config, { withTables: false }), config).map(({ name }) => name),
+    streamedPublications(await readState(client, config, { withTables: false }), config).map(
+      ({ name }) => name,
+    ),
     triggerName(config),
   );
   const origins = new Map(rows.map((row) => [row.oid, row]));

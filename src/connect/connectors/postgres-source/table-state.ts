@@ -146,8 +146,9 @@ export function decodeState(offset: OffsetMap): TableState {
     rows: Number(rows ?? 0),
     attached: listIn(offset, 'attached'),
     partitions: listIn(offset, 'partitions'),
-    hasGap: gap === true ,
-    unconfirmedKeys: 'unconfirmed_keys' in offset ? new Set(listIn<string>(offset, 'unconfirmed_keys')) : undefined,
+    hasGap: gap === true,
+    unconfirmedKeys:
+      'unconfirmed_keys' in offset ? new Set(listIn<string>(offset, 'unconfirmed_keys')) : undefined,
     expectedCounts: typeof counts === 'string' ? counts : undefined,
     fingerprint: typeof fingerprint === 'string' ? fingerprint : undefined,
     unsentFrom: 'unsent_from' in offset ? Number(offset['unsent_from']) || 'any' : undefined,

@@ -2,10 +2,18 @@ import type { SourceContext } from '../../core/connector.ts';
 import type { OffsetMap, SourcePosition } from '../../core/record.ts';
 import { precedes } from './chunk-merge.ts';
 import { type CaptureConfig, isSnapshotRequested, qualified, repeatsRows, takesSnapshots } from './config.ts';
-import { isInsertsOnly } from './table-coverage.ts';
 import { NO_CHANGES } from './publication-trigger.ts';
+import { isInsertsOnly } from './table-coverage.ts';
 import { isUninterrupted, type TracedTable } from './table-origins.ts';
-import { decodeState, encodeState, listIn, type Phase, type Scan, type TableState, TRANSITIONS } from './table-state.ts';
+import {
+  decodeState,
+  encodeState,
+  listIn,
+  type Phase,
+  type Scan,
+  type TableState,
+  TRANSITIONS,
+} from './table-state.ts';
 
 /** The partition that lists the captured tables. A table that is missing there has left the capture. */
 const TABLE_LIST = '*';
@@ -136,7 +144,8 @@ export class TableStates {
     this.pending.delete(name);
     if (phase.name === 'outdated') this.restart(name, { repeatReason: phase.nextReason }, true);
     else this.enter(name, { name: 'streaming' });
-    if (phase.name === 'reading' && phase.scan.scope.length === 0) this.update(name, { unsentFrom: undefined });
+    if (phase.name === 'reading' && phase.scan.scope.length === 0)
+      this.update(name, { unsentFrom: undefined });
   }
 
   markGap(name: string): void {
@@ -179,7 +188,11 @@ export class TableStates {
       else this.add(table, history, knownOids.has(table.oid));
       const request = config.snapshotRequestId;
       if (isSnapshotRequested(config, table) && request !== this.get(name).request) {
-        this.update(name, { request, attached: table.attached, hasGap: !old?.hasGap && this.get(name).hasGap });
+        this.update(name, {
+          request,
+          attached: table.attached,
+          hasGap: !old?.hasGap && this.get(name).hasGap,
+        });
         this.restart(name, {}, old?.membership !== table.membership);
       }
       const { phase, generation } = this.get(name);
@@ -192,7 +205,8 @@ export class TableStates {
     this.listed = new Set(tables.map(qualified));
     for (const name of this.pending.keys()) if (!this.listed.has(name)) this.pending.delete(name);
     const list = JSON.stringify([...this.listed]);
-    if (list !== this.savedList) this.unsaved.set(TABLE_LIST, () => ({ tables: list, filters: this.filters }));
+    if (list !== this.savedList)
+      this.unsaved.set(TABLE_LIST, () => ({ tables: list, filters: this.filters }));
     this.savedList = list;
   }
 
@@ -215,11 +229,20 @@ export class TableStates {
     const old = stored?.membership ? stored : undefined;
     const inherited = { request: old?.request ?? '', generation: old?.generation, hasGap: old !== undefined };
     this.pending.delete(name);
-    this.set(name, { phase: { name: 'streaming' }, oid, membership, attached, partitions, rows: 0, ...inherited });
+    this.set(name, {
+      phase: { name: 'streaming' },
+      oid,
+      membership,
+      attached,
+      partitions,
+      rows: 0,
+      ...inherited,
+    });
     if (coveredOids?.has(oid)) return;
     const isCreated = !this.stopped.delete(oid) && isContinued && !wasCaptured && table.hasOriginalName;
     // With `filtered`, the first inserts of a new table can precede its publication, and no_data must not lose them.
-    const needsRows = takesSnapshots(config) || (isCreated && config.publicationAutocreateMode === 'filtered');
+    const needsRows =
+      takesSnapshots(config) || (isCreated && config.publicationAutocreateMode === 'filtered');
     const hasSentRows = old !== undefined && (!old.phase.scan || old.phase.scan.repeatReason !== undefined);
     if (isCreated && table.hasStreamedInserts) {
       if (config.replicaMode || !table.isPublishedSinceCreation) this.repeat(name, 'the table is new', true);
@@ -228,7 +251,8 @@ export class TableStates {
     } else if (needsRows) {
       this.restart(name, { isInitial: !this.isStored && !isContinued && !coveredOids?.size }, this.hasSlot);
     }
-    if (!table.mayLackChanges || !this.hasSlot || old || config.replicaMode || isInsertsOnly(membership)) return;
+    if (!table.mayLackChanges || !this.hasSlot || old || config.replicaMode || isInsertsOnly(membership))
+      return;
     if (!this.pending.has(name)) {
       if (!isCreated) return;
       if (!table.isReadable) return this.update(name, { expectedCounts: NO_CHANGES });
@@ -236,7 +260,10 @@ export class TableStates {
       this.restart(name, { repeatReason: 'the table is new' }, true);
     }
     const early = stored?.oid === oid ? stored : undefined;
-    this.update(name, { unconfirmedKeys: early?.unconfirmedKeys ?? new Set(), expectedCounts: early?.expectedCounts });
+    this.update(name, {
+      unconfirmedKeys: early?.unconfirmedKeys ?? new Set(),
+      expectedCounts: early?.expectedCounts,
+    });
   }
 
   private compare(table: TracedTable, old: TableState): void {
@@ -253,8 +280,10 @@ export class TableStates {
     }
     if (old.membership === membership && this.listed.has(name)) return;
     const left = table.history.find((each) => !each.joins && each.membership === old.membership);
-const knowsSentRows = this.listed.has(name)
-      ? table.isPublishedWithAllTables || left !== undefined || [old.membership, membership].some(isInsertsOnly)
+    const knowsSentRows = this.listed.has(name)
+      ? table.isPublishedWithAllTables ||
+        left !== undefined ||
+        [old.membership, membership].some(isInsertsOnly)
       : old.unsentFrom !== undefined;
     if (!knowsSentRows) this.noteUnsent(name, 'any');
     this.update(name, { membership });

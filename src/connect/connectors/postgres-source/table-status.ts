@@ -4,13 +4,7 @@ import { quoteIdentifier } from '../postgres/connection.ts';
 import { type CaptureConfig, qualified, takesSnapshots } from './config.ts';
 import { quoteTable } from './database.ts';
 import { addsTables } from './publication-plan.ts';
-import {
-  lineage,
-  mainName,
-  memberOf,
-  type PublicationState,
-  type Relation,
-} from './publication-state.ts';
+import { lineage, mainName, memberOf, type PublicationState, type Relation } from './publication-state.ts';
 import { type Coverage, coverageOf } from './table-coverage.ts';
 
 function identityRemedy(table: Relation): string {
