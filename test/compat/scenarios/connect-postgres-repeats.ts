@@ -61,6 +61,20 @@ async function appendsOnceThroughMigrations(capture: Capture): Promise<void> {
   assert.equal(new Set(ranked.map(({ after }) => after?.['id'])).size, 101);
 }
 
+async function appendsStreamedInsertOnceAfterRewrite(capture: Capture): Promise<void> {
+  await capture.sql(filled('items'));
+  await capture.open();
+  await capture.pollUntil('rows arrive', () => capture.events.length > 0);
+  await capture.sql('INSERT INTO items VALUES (101)');
+  await capture.open();
+  await capture.pollUntil('the insert arrives', () => appended(capture).includes(101));
+  await capture.close();
+  await capture.sql('ALTER TABLE items ADD rank float8 DEFAULT random()');
+  await capture.open();
+  await capture.catchUp('items');
+  assert.deepEqual(appended(capture).sort((a, b) => a - b), range(101));
+}
+
 async function appendsRowsFromGaps(capture: Capture): Promise<void> {
   const resume = async (settings = {}): Promise<number[]> => {
     await capture.open(settings);
@@ -179,6 +193,7 @@ export const connectPostgresRepeatsScenario: Scenario = {
   run: (context) =>
     runChecks(context, [
       appendsOnceThroughMigrations,
+      appendsStreamedInsertOnceAfterRewrite,
       appendsRowsFromGaps,
       keepsEqualKeysInOnePartition,
       publishesOutboxOnceInOrder,
