@@ -111,6 +111,11 @@ async function keepsEqualKeysInOnePartition(capture: Capture): Promise<void> {
   await capture.sql('ALTER TABLE copied ALTER id TYPE numeric(9, 3)');
   await awaitReplica(capture, 'a fixed scale');
   assert.equal(partitions().at(-1), undefined);
+  await capture.sql(`CREATE COLLATION caseless (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
+    ALTER TABLE copied ALTER id TYPE text COLLATE caseless USING 'a'`);
+  await awaitReplica(capture, 'a collation that ignores case');
+  assert.equal(partitions().at(-1), 0);
+  await capture.sql('DROP TABLE copied');
 }
 
 async function publishesOutboxOnceInOrder(capture: Capture): Promise<void> {

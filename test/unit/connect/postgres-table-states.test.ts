@@ -32,7 +32,8 @@ function connector(settings = {}, isOutbox = false) {
     const kinds: string[] = [];
     while (states.pending.has(NAME)) {
       const { name, scan = assert.fail() } = states.get(NAME).phase;
-      kinds.push(scan.repeatReason ? 'repeated' : `${scan.scope}` || 'all');
+      const isMarked = scan.repeatReason && states.get(NAME).unsentFrom !== 'any';
+      kinds.push(isMarked ? 'repeated' : `${scan.scope}` || 'all');
       if (name === 'joining' || name === 'due') states.enter(NAME, { name: 'reading', scan });
       states.finish(NAME);
     }
@@ -44,16 +45,16 @@ function connector(settings = {}, isOutbox = false) {
   return { open, save, run };
 }
 
-it('a snapshot is marked as repeated only if the topic may have its rows', () => {
+it('a snapshot is marked as repeated only if the topic has its rows', () => {
   const { run } = connector();
   assert.equal(run({}), 'all');
   assert.equal(run({}), '');
   assert.equal(run({ attached: ['5:9'], partitions: [5] }), '5:9');
   assert.equal(run({}), 'gap');
   run();
-  assert.equal(run({}), 'repeated gap');
-  assert.equal(run({ membership: 'b', attached: ['6:9'] }), '6:9 repeated gap');
-  assert.equal(run({ oid: 2 }), 'repeated gap');
+  assert.equal(run({}), 'all gap');
+  assert.equal(run({ membership: 'b', attached: ['6:9'], isPublishedWithAllTables: true }), '6:9 repeated gap');
+  assert.equal(run({ oid: 2 }), 'all gap');
   assert.equal(run({ oid: 3, hasOriginalName: true }), 'all gap');
 });
 

@@ -69,6 +69,7 @@ interface Attribute {
   readonly isOptional: boolean;
   readonly default: string | null;
   readonly isGenerated: boolean;
+  readonly isNondeterministic: boolean;
   /** The position in the key. */
   readonly keyIndex: number | null;
   readonly isKeyDeferrable: boolean;
@@ -78,6 +79,7 @@ interface Attribute {
 const ATTRIBUTES = `
   SELECT attname AS name, atttypid AS "typeOid", atttypmod AS "typeMod", NOT attnotnull AS "isOptional",
          CASE WHEN attgenerated = '' THEN pg_get_expr(adbin, 0) END AS default, attgenerated <> '' AS "isGenerated",
+         attcollation IN (SELECT oid FROM pg_collation WHERE oid = attcollation AND NOT collisdeterministic) AS "isNondeterministic",
          (SELECT array_position((indkey::int2[])[0:indnkeyatts - 1], attnum) FROM pg_index
           WHERE indrelid = attrelid AND (indisprimary OR indisreplident)
           ORDER BY indisprimary DESC LIMIT 1) AS "keyIndex",
@@ -201,10 +203,10 @@ export class Catalog {
 
   private async column(
     { name, typeOid, typeMod }: Pick<Attribute, 'name' | 'typeOid' | 'typeMod'>,
-    rest: Pick<Attribute, 'isOptional' | 'default'>,
+    { isOptional, default: expression, isNondeterministic }: Omit<ColumnDescription, 'name' | 'type'>,
   ): Promise<ColumnDescription> {
     const type = await this.type(typeOid >>> 0, typeMod);
-    return { name, type, isOptional: rest.isOptional, default: rest.default };
+    return { name, type, isOptional, default: expression, ...(isNondeterministic && { isNondeterministic }) };
   }
 
   private async type(oid: number, modifier: number): Promise<ColumnType> {

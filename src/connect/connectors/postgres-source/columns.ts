@@ -8,6 +8,8 @@ export interface ColumnDescription {
   readonly name: string;
   readonly type: ColumnType;
   readonly isOptional: boolean;
+  /** Its collation can treat different texts as equal. */
+  readonly isNondeterministic?: boolean;
   /** The SQL expression of the default value. */
   readonly default: string | null;
 }

@@ -16,20 +16,16 @@ const MAX_DURATION_MS = 300_000;
 const LOCK_CHECK_INTERVAL_MS = 250;
 const BLOCKED = 'SELECT FROM pg_locks WHERE NOT granted AND $1 = ANY (pg_blocking_pids(pid)) LIMIT 1';
 
-export interface SnapshotRow {
-  readonly table: TableEvents;
-}
-
-/** The value of `source.snapshot` for a row between two others. */
+/** The value of `source.snapshot` for a row, from its table and those of its neighbors. */
 export function snapshotMarker(
-  previous: SnapshotRow | undefined,
-  { table }: SnapshotRow,
-  next: SnapshotRow | undefined,
+  previous: TableEvents | undefined,
+  table: TableEvents,
+  next: TableEvents | undefined,
 ): string {
   if (next === undefined) return 'last';
   if (previous === undefined) return 'first';
-  if (next.table !== table) return 'last_in_data_collection';
-  return previous.table === table ? 'true' : 'first_in_data_collection';
+  if (next !== table) return 'last_in_data_collection';
+  return previous === table ? 'true' : 'first_in_data_collection';
 }
 
 /**
@@ -50,7 +46,7 @@ export class Snapshot {
   private txId = 0;
   private timeUs = 0;
   private serverTimeMs = 0;
-  private previous: SnapshotRow | undefined;
+  private previous: TableEvents | undefined;
   /** The event of a chunk's last row depends on the next row. */
   private current: Chunk | undefined;
 
@@ -125,11 +121,11 @@ export class Snapshot {
     const nowMs = this.context.env.clock.nowMs();
     const offset = unfinishedSnapshotOffset(lsn);
     const origin: Origin = { offset, lsn, lastCommitLsn: undefined, txId, timeUs, nowMs, snapshot: 'true' };
-    const row = { table: chunk.events };
-    const following = next ? { table: next.events } : chunk.isLast ? undefined : row;
+    const table = chunk.events;
+    const following = next?.events ?? (chunk.isLast ? undefined : table);
     const originAt = (index: number): Origin => {
-      const snapshot = snapshotMarker(this.previous, row, index + 1 < chunk.rows.length ? row : following);
-      this.previous = row;
+      const snapshot = snapshotMarker(this.previous, table, index + 1 < chunk.rows.length ? table : following);
+      this.previous = table;
       return { ...origin, snapshot };
     };
     return tables

@@ -74,7 +74,9 @@ function withMask(column: Column, masked: ReturnType<ColumnRules['mask']>): Colu
 /** The types whose equal values always have the same text. Others do not: the numeric 1.0 equals 1.00, and the citext a equals A. */
 const CANONICAL_TYPE = /^(?:int\d|oid|bool|text|varchar|name|uuid|bytea|date|time|timestamp(?:tz)?|inet|cidr)$/;
 
-function hasCanonicalText({ type: { name, modifier, labels } }: ColumnDescription): boolean {
+function hasCanonicalText({ type, isNondeterministic }: ColumnDescription): boolean {
+  const { name, modifier, labels } = type;
+  if (isNondeterministic) return false;
   if (name === 'numeric' || name === 'bpchar') return modifier >= 0;
   return labels !== undefined || CANONICAL_TYPE.test(name);
 }

@@ -247,6 +247,7 @@ export class TableStates {
     if (isCreated && table.hasStreamedInserts) {
       if (config.replicaMode || !table.isPublishedSinceCreation) this.repeat(name, 'the table is new', true);
     } else if ((hasSentRows && !table.hasOriginalName) || (wasCaptured && config.isOutbox)) {
+      this.noteUnsent(name, 'any');
       this.repeat(name, 'the table was replaced or renamed', true);
     } else if (needsRows) {
       this.restart(name, { isInitial: !this.isStored && !isContinued && !coveredOids?.size }, this.hasSlot);
