@@ -99,7 +99,8 @@ for (const { settings, events } of recording.runs) {
     const read = rows.map((each, at) =>
       each.table.read(each.row, { ...ORIGIN, snapshot: snapshotMarker(rows[at - 1]?.table, each.table, rows[at + 1]?.table) }),
     );
-    const json = await JsonConverter.create(parseConfig(JsonConverter.config, {}), {} as ConverterContext);
+    const context = { log: { warn() {} } } as unknown as ConverterContext;
+    const json = await JsonConverter.create(parseConfig(JsonConverter.config, {}), context);
     const ours: EventsByTopic = {};
     for (const { topic, ...record } of [...read, ...(await streamed({ commitLsn: 0n }, settings))]) {
       const key = await json.fromConnect(topic, record.keySchema, record.key);
