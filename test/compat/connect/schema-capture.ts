@@ -8,8 +8,8 @@ import { openSourceTest, type SourceTest } from '../../../src/connect/testing/te
 import { createNodeEnv } from '../../../src/env/node/create-node-env.ts';
 import { POSTGRES_VERSIONS, Postgres } from '../../../tools/peers/postgres.ts';
 import { until } from '../../../tools/until.ts';
-import { sourceSettings } from './postgres-pipeline.ts';
 import type { Scenario } from '../scenario.ts';
+import { sourceSettings } from './postgres-pipeline.ts';
 
 type Row = Record<string, unknown>;
 
@@ -21,7 +21,8 @@ export interface Event {
 }
 
 const env = createNodeEnv({ logLevel: 'silent' });
-export const sorted = (rows: Iterable<unknown>): string[] => [...rows].map((row) => JSON.stringify(row)).sort();
+export const sorted = (rows: Iterable<unknown>): string[] =>
+  [...rows].map((row) => JSON.stringify(row)).sort();
 
 /** A source for one schema, which keeps its offsets when its settings change. */
 export class Capture {
@@ -134,19 +135,23 @@ export const filled = (table: string, rows = 100): string =>
   `CREATE TABLE ${table} (id int PRIMARY KEY, note text); INSERT INTO ${table} SELECT generate_series(1, ${rows}), 'old';`;
 
 /** Runs each check in its own schema, on each version. */
-export async function runChecks(context: Parameters<Scenario['run']>[0], checks: readonly ((capture: Capture) => Promise<void>)[], settings: Settings = {}): Promise<string> {
-    for (const version of POSTGRES_VERSIONS) {
-      const postgres = await Postgres.create({ max_replication_slots: '20', ...settings }, version);
-      try {
-        for (const [index, check] of checks.entries()) {
-          const capture = new Capture(postgres, `case${index}`);
-          context.say(`${check.name} on PostgreSQL ${version}`);
-          await postgres.query(`CREATE SCHEMA case${index}`);
-          await check(capture).finally(() => capture.close());
-        }
-      } finally {
-        await postgres.remove();
+export async function runChecks(
+  context: Parameters<Scenario['run']>[0],
+  checks: readonly ((capture: Capture) => Promise<void>)[],
+  settings: Settings = {},
+): Promise<string> {
+  for (const version of POSTGRES_VERSIONS) {
+    const postgres = await Postgres.create({ max_replication_slots: '20', ...settings }, version);
+    try {
+      for (const [index, check] of checks.entries()) {
+        const capture = new Capture(postgres, `case${index}`);
+        context.say(`${check.name} on PostgreSQL ${version}`);
+        await postgres.query(`CREATE SCHEMA case${index}`);
+        await check(capture).finally(() => capture.close());
       }
+    } finally {
+      await postgres.remove();
     }
-    return `${checks.length} checks on PostgreSQL ${POSTGRES_VERSIONS.join(' and ')}`;
+  }
+  return `${checks.length} checks on PostgreSQL ${POSTGRES_VERSIONS.join(' and ')}`;
 }

@@ -1,6 +1,11 @@
 import assert from 'node:assert/strict';
 import { isDeepStrictEqual } from 'node:util';
-import { generationOf, repeatReasonOf, type SnapshotMarker, SUPERSEDED } from '../../../src/connect/connectors/postgres/replica-protocol.ts';
+import {
+  generationOf,
+  repeatReasonOf,
+  type SnapshotMarker,
+  SUPERSEDED,
+} from '../../../src/connect/connectors/postgres/replica-protocol.ts';
 import { isMarker } from '../../../src/connect/core/markers.ts';
 import { type Capture, type Event, filled, runChecks, sorted } from '../connect/schema-capture.ts';
 import type { Scenario } from '../scenario.ts';
@@ -34,7 +39,10 @@ function replicated({ records }: Capture): string[] | undefined {
       assert.deepEqual(Object.keys(record.key as object), marker.key);
       const after = (record.value as Event | null)?.after;
       if (after) {
-        assert.deepEqual(Object.keys(after), marker.columns.map(({ name }) => name));
+        assert.deepEqual(
+          Object.keys(after),
+          marker.columns.map(({ name }) => name),
+        );
         rows.set(JSON.stringify(record.key), after);
       } else rows.delete(JSON.stringify(record.key));
     }
@@ -45,7 +53,9 @@ function replicated({ records }: Capture): string[] | undefined {
 async function awaitReplica(capture: Capture, what: string): Promise<void> {
   const rows = sorted(await capture.sql('TABLE copied'));
   await capture.catchUp('copied');
-  await capture.pollUntil(`the replica is equal after ${what}`, () => isDeepStrictEqual(replicated(capture), rows));
+  await capture.pollUntil(`the replica is equal after ${what}`, () =>
+    isDeepStrictEqual(replicated(capture), rows),
+  );
 }
 
 async function appendsOnceThroughMigrations(capture: Capture): Promise<void> {
@@ -53,10 +63,15 @@ async function appendsOnceThroughMigrations(capture: Capture): Promise<void> {
   await capture.open();
   await capture.pollUntil('rows arrive', () => capture.events.length >= 20);
   await capture.close();
-  await capture.sql('INSERT INTO items VALUES (101); ALTER TABLE items ALTER id TYPE bigint, ADD rank int DEFAULT 7');
+  await capture.sql(
+    'INSERT INTO items VALUES (101); ALTER TABLE items ALTER id TYPE bigint, ADD rank int DEFAULT 7',
+  );
   await capture.open();
   await capture.catchUp('items');
-  assert.deepEqual(appended(capture).sort((a, b) => a - b), range(101));
+  assert.deepEqual(
+    appended(capture).sort((a, b) => a - b),
+    range(101),
+  );
   const ranked = capture.events.filter(({ after }) => after?.['rank'] === 7);
   assert.equal(new Set(ranked.map(({ after }) => after?.['id'])).size, 101);
 }
@@ -72,7 +87,10 @@ async function appendsStreamedInsertOnceAfterRewrite(capture: Capture): Promise<
   await capture.sql('ALTER TABLE items ADD rank float8 DEFAULT random()');
   await capture.open();
   await capture.catchUp('items');
-  assert.deepEqual(appended(capture).sort((a, b) => a - b), range(101));
+  assert.deepEqual(
+    appended(capture).sort((a, b) => a - b),
+    range(101),
+  );
 }
 
 async function appendsRowsFromGaps(capture: Capture): Promise<void> {
@@ -125,10 +143,15 @@ async function publishesOutboxOnceInOrder(capture: Capture): Promise<void> {
   await capture.pollUntil('rows arrive', () => capture.events.length >= 20);
   await capture.open(OUTBOX);
   await capture.catchUp('outbox');
-  await capture.sql('ALTER TABLE outbox ADD at timestamptz DEFAULT now(); INSERT INTO outbox (n) VALUES (51)');
+  await capture.sql(
+    'ALTER TABLE outbox ADD at timestamptz DEFAULT now(); INSERT INTO outbox (n) VALUES (51)',
+  );
   await capture.open(OUTBOX);
   await capture.catchUp('outbox');
-  assert.deepEqual(capture.events.map(({ after }) => after?.['n']), range(51));
+  assert.deepEqual(
+    capture.events.map(({ after }) => after?.['n']),
+    range(51),
+  );
 }
 
 /** Runs each migration between two changes, beside the task or while it is stopped. */
@@ -180,7 +203,9 @@ async function startsGenerationsOnlyWhenNeeded(capture: Capture): Promise<void> 
   await capture.catchUp('copied');
   for (const id of [26, 27]) {
     await capture.open(REPLICA);
-    await capture.sql(`CREATE INDEX ON copied (note); CLUSTER copied USING copied_pkey; INSERT INTO copied VALUES (${id})`);
+    await capture.sql(
+      `CREATE INDEX ON copied (note); CLUSTER copied USING copied_pkey; INSERT INTO copied VALUES (${id})`,
+    );
     await awaitReplica(capture, 'a restart');
   }
   assert.equal(capture.records.filter(isMarker).length, 2);

@@ -204,7 +204,10 @@ async function marksLastRowOnExistingSlot(capture: Capture): Promise<void> {
   capture.resetOffsets();
   await capture.open();
   await capture.catchUp('a', 'b', 'c');
-  assert.deepEqual(capture.events.map(({ source }) => source.snapshot), [...Array(24).fill('incremental'), 'last']);
+  assert.deepEqual(
+    capture.events.map(({ source }) => source.snapshot),
+    [...Array(24).fill('incremental'), 'last'],
+  );
 }
 
 export const connectPostgresSnapshotsScenario: Scenario = {

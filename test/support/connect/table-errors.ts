@@ -12,5 +12,11 @@ export function reportsOf(config: CaptureConfig, settings = {}) {
   const progress = new ProgressTracker(clock, log);
   const stopped = new Set<number>();
   const errors = new TableErrors(config, { progress, settings });
-  return { errors, onTableStopped: (_: string, oid: number) => void stopped.add(oid), progress, stopped, warnings };
+  return {
+    errors,
+    onTableStopped: (_: string, oid: number) => void stopped.add(oid),
+    progress,
+    stopped,
+    warnings,
+  };
 }

@@ -134,7 +134,13 @@ it('a snapshot has a row whose insert was streamed, but whose update was not', (
   ];
   const rows = [same, updated].map((values) => ({ values, xmin: 0 }));
   merge.hold({ oid: 1, table: TABLE, isKeyUnique: true, visibility: new Visibility('9:9:'), rows });
-  assert.deepEqual(merge.release().map((row) => [row.values, row.streamed]), [[same, 'current'], [updated, 'stale']]);
+  assert.deepEqual(
+    merge.release().map((row) => [row.values, row.streamed]),
+    [
+      [same, 'current'],
+      [updated, 'stale'],
+    ],
+  );
 });
 
 it('an insert that was streamed under the former name of a table does not replace its snapshot row', () => {
@@ -142,8 +148,17 @@ it('an insert that was streamed under the former name of a table does not replac
   merge.before(streamed('insert', '1'), true);
   const values = { id: '1', version: '0', large: '' };
   const table = { ...TABLE, name: 'renamed' };
-  merge.hold({ oid: 1, table, isKeyUnique: true, visibility: new Visibility('9:9:'), rows: [{ values, xmin: 0 }] });
-  assert.deepEqual(merge.release().map((row) => [row.values, row.streamed]), [[values, undefined]]);
+  merge.hold({
+    oid: 1,
+    table,
+    isKeyUnique: true,
+    visibility: new Visibility('9:9:'),
+    rows: [{ values, xmin: 0 }],
+  });
+  assert.deepEqual(
+    merge.release().map((row) => [row.values, row.streamed]),
+    [[values, undefined]],
+  );
 });
 
 it('a chunk is refused until it sees all streamed transactions', () => {

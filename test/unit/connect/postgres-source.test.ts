@@ -97,7 +97,10 @@ for (const { settings, events } of recording.runs) {
         return each.rows.map((row) => ({ table, row }));
       });
     const read = rows.map((each, at) =>
-      each.table.read(each.row, { ...ORIGIN, snapshot: snapshotMarker(rows[at - 1]?.table, each.table, rows[at + 1]?.table) }),
+      each.table.read(each.row, {
+        ...ORIGIN,
+        snapshot: snapshotMarker(rows[at - 1]?.table, each.table, rows[at + 1]?.table),
+      }),
     );
     const context = { log: { warn() {} } } as unknown as ConverterContext;
     const json = await JsonConverter.create(parseConfig(JsonConverter.config, {}), context);

@@ -9,9 +9,22 @@ import type { OffsetMap } from '../../../src/connect/core/record.ts';
 import type { Log } from '../../../src/env/log.ts';
 import { reportsOf } from '../../support/connect/table-errors.ts';
 
-const REQUIRED = { 'topic.prefix': 'shop', 'database.hostname': 'db', 'database.user': 'u', 'database.dbname': 'db' };
+const REQUIRED = {
+  'topic.prefix': 'shop',
+  'database.hostname': 'db',
+  'database.user': 'u',
+  'database.dbname': 'db',
+};
 const NAME = 'public.items';
-const ITEMS = { schema: 'public', name: 'items', oid: 1, membership: 'a', attached: [], partitions: [], history: [] };
+const ITEMS = {
+  schema: 'public',
+  name: 'items',
+  oid: 1,
+  membership: 'a',
+  attached: [],
+  partitions: [],
+  history: [],
+};
 
 /** Each `run` is a task that finds the table, or none, and finishes its snapshots. It returns their kinds. */
 function connector(settings = {}, isOutbox = false) {
@@ -53,13 +66,20 @@ it('a snapshot is marked as repeated only if the topic has its rows', () => {
   assert.equal(run({}), 'gap');
   run();
   assert.equal(run({}), 'all gap');
-  assert.equal(run({ membership: 'b', attached: ['6:9'], isPublishedWithAllTables: true }), '6:9 repeated gap');
+  assert.equal(
+    run({ membership: 'b', attached: ['6:9'], isPublishedWithAllTables: true }),
+    '6:9 repeated gap',
+  );
   assert.equal(run({ oid: 2 }), 'all gap');
   assert.equal(run({ oid: 3, hasOriginalName: true }), 'all gap');
 });
 
 it('snapshot.repeat=false, no_data and the outbox router repeat rows only on request', () => {
-  for (const { run } of [connector({ 'snapshot.repeat': 'false' }), connector({ 'snapshot.mode': 'no_data' }), connector({}, true)]) {
+  for (const { run } of [
+    connector({ 'snapshot.repeat': 'false' }),
+    connector({ 'snapshot.mode': 'no_data' }),
+    connector({}, true),
+  ]) {
     run({});
     assert.equal(run({ membership: 'b' }), 'gap');
     assert.equal(run({ oid: 2 }), 'gap');
@@ -68,7 +88,10 @@ it('snapshot.repeat=false, no_data and the outbox router repeat rows only on req
 });
 
 it('no_data omits the rows of a table that the user publishes, but not the first inserts of a new table', () => {
-  for (const [mode, expected] of [['disabled', ''], ['filtered', 'all']]) {
+  for (const [mode, expected] of [
+    ['disabled', ''],
+    ['filtered', 'all'],
+  ]) {
     const { run } = connector({ 'snapshot.mode': 'no_data', 'publication.autocreate.mode': mode });
     run();
     assert.equal(run({ hasOriginalName: true }), expected);

@@ -163,7 +163,10 @@ export class Catalog {
   }
 
   /** The message has the columns at the time of the change. Since then, the table may have been altered or dropped. */
-  async describeRelation(relation: Pgoutput.MessageRelation, omitsGenerated = false): Promise<TableDescription> {
+  async describeRelation(
+    relation: Pgoutput.MessageRelation,
+    omitsGenerated = false,
+  ): Promise<TableDescription> {
     const { schema, name, keyColumns, replicaIdentity } = relation;
     const isFull = replicaIdentity === 'full';
     const attributes = await this.attributesOf(relation.relationOid >>> 0, isFull);

@@ -190,7 +190,11 @@ export class Changes {
   }
 
   /** Without an origin, the change was captured before a restart. It still assigns keys, and orders snapshot rows. */
-  private eventsOf(relation: Pgoutput.MessageRelation, change: Change, origin: Origin | undefined): SourceRecord[] {
+  private eventsOf(
+    relation: Pgoutput.MessageRelation,
+    change: Change,
+    origin: Origin | undefined,
+  ): SourceRecord[] {
     const { reports } = this;
     const operation = change.tag;
     const isEmitted = !this.config.skippedOperations.includes(OPERATIONS[operation]);

@@ -226,7 +226,8 @@ export class ChunkMerge {
     const insert = inserts?.rows.get(identity);
     if (!chunk || !insert || inserts?.columns !== insertColumns(chunk.table)) return undefined;
     // Without a key, an older row can have the same values.
-    if (!chunk.isKeyUnique && (chunk.table.key.length > 0 || precedes(row.xmin, insert.txId))) return undefined;
+    if (!chunk.isKeyUnique && (chunk.table.key.length > 0 || precedes(row.xmin, insert.txId)))
+      return undefined;
     // Migrations, and updates from before the table joined the publication, are not streamed.
     const isCurrent = this.hasStreamed(chunk, row.values);
     this.takeInsert(chunk.oid, identity);

@@ -193,7 +193,8 @@ function replicaProblems(config: CaptureConfig, settings: Settings): ConfigProbl
     'time.precision.mode': config.timePrecisionMode === 'connect',
     'binary.handling.mode': config.binaryHandlingMode !== 'bytes',
   };
-  const message = 'With this value, the copy can differ from its source. Remove the setting, or replica.mode.';
+  const message =
+    'With this value, the copy can differ from its source. Remove the setting, or replica.mode.';
   return Object.entries(conflicts)
     .flatMap(([key, isConflict]): ConfigProblem[] => (isConflict ? [{ key, message }] : []))
     .concat(replicaTransformProblems(settings));

@@ -48,8 +48,16 @@ export class Generations {
     if (known !== undefined) return known;
     const columns = table.columns
       .filter(({ name }) => table.key.includes(name) || capturesColumn(this.config, table, name))
-      .map(({ name, type, isOptional, isNondeterministic }) => [name, type.name, type.modifier, isOptional, isNondeterministic]);
-    const shape = createHash('sha256').update(JSON.stringify([table.key, columns])).digest('base64url');
+      .map(({ name, type, isOptional, isNondeterministic }) => [
+        name,
+        type.name,
+        type.modifier,
+        isOptional,
+        isNondeterministic,
+      ]);
+    const shape = createHash('sha256')
+      .update(JSON.stringify([table.key, columns]))
+      .digest('base64url');
     this.shapes.set(table, shape);
     return shape;
   }

@@ -189,7 +189,8 @@ export async function tableVersions(
     const fingerprint = fingerprintOf(storage, table, config);
     const hasChanged = stored !== undefined && stored !== fingerprint;
     const isRedefined = config.replicaMode && stored?.split(' ')[4] !== fingerprint.split(' ')[4];
-    const hasAlteredRows = isRedefined || (hasChanged && (await altersRows(client, config, table, storage, stored)));
+    const hasAlteredRows =
+      isRedefined || (hasChanged && (await altersRows(client, config, table, storage, stored)));
     versions.push({ table, fingerprint, hasAlteredRows });
   }
   return versions;

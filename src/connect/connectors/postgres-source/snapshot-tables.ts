@@ -83,11 +83,7 @@ export class SnapshotTables {
   }
 
   /** Continues the table's snapshot, or reads the rows with `keys`. */
-  scan(
-    client: PostgresClient,
-    table: CatalogTable,
-    keys?: Scan['movedKeys'],
-  ): AsyncGenerator<Chunk, void> {
+  scan(client: PostgresClient, table: CatalogTable, keys?: Scan['movedKeys']): AsyncGenerator<Chunk, void> {
     this.catalog.reserveTopic(table.oid, table, this.config);
     const { position, scope = [] } = this.states.get(qualified(table)).phase.scan ?? {};
     return scanTable(client, table, keys === undefined ? { from: position, scope } : { keys }, this.config);
@@ -170,7 +166,9 @@ export class SnapshotTables {
     const state = states.get(name);
     const { position, movedKeys = [] } = state.phase.scan ?? {};
     if (chunk.isRestarted)
-      context.log.warn(`The snapshot of ${name} starts again, because its rows have moved. Some arrive twice`);
+      context.log.warn(
+        `The snapshot of ${name} starts again, because its rows have moved. Some arrive twice`,
+      );
     const rows = state.rows + chunk.rows.length;
     const progress = context.progress.of(name);
     this.retryAtMs.delete(name);

@@ -124,7 +124,11 @@ export class Snapshot {
     const table = chunk.events;
     const following = next?.events ?? (chunk.isLast ? undefined : table);
     const originAt = (index: number): Origin => {
-      const snapshot = snapshotMarker(this.previous, table, index + 1 < chunk.rows.length ? table : following);
+      const snapshot = snapshotMarker(
+        this.previous,
+        table,
+        index + 1 < chunk.rows.length ? table : following,
+      );
       this.previous = table;
       return { ...origin, snapshot };
     };

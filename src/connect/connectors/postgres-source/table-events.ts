@@ -72,7 +72,8 @@ function withMask(column: Column, masked: ReturnType<ColumnRules['mask']>): Colu
 }
 
 /** The types whose equal values always have the same text. Others do not: the numeric 1.0 equals 1.00, and the citext a equals A. */
-const CANONICAL_TYPE = /^(?:int\d|oid|bool|text|varchar|name|uuid|bytea|date|time|timestamp(?:tz)?|inet|cidr)$/;
+const CANONICAL_TYPE =
+  /^(?:int\d|oid|bool|text|varchar|name|uuid|bytea|date|time|timestamp(?:tz)?|inet|cidr)$/;
 
 function hasCanonicalText({ type, isNondeterministic }: ColumnDescription): boolean {
   const { name, modifier, labels } = type;
@@ -226,14 +227,32 @@ export class TableEvents {
     const value: SnapshotMarker = {
       phase,
       generation,
-      source: { name: config.topicPrefix, db: config.databaseDbname, schema: table.schema, table: table.name },
+      source: {
+        name: config.topicPrefix,
+        db: config.databaseDbname,
+        schema: table.schema,
+        table: table.name,
+      },
       key: layout.key.map(({ field }) => field),
       columns: table.columns.flatMap(({ name, type }) => {
         const column = fields.get(name);
-        return column ? { name: column.field, schema: { ...column.schema, default: undefined }, type: type.name, modifier: type.modifier } : [];
+        return column
+          ? {
+              name: column.field,
+              schema: { ...column.schema, default: undefined },
+              type: type.name,
+              modifier: type.modifier,
+            }
+          : [];
       }),
     };
-    return { markerId: `${phase} ${generation} ${topic}`, topic, value, sourcePartition: this.partition, sourceOffset: offset };
+    return {
+      markerId: `${phase} ${generation} ${topic}`,
+      topic,
+      value,
+      sourcePartition: this.partition,
+      sourceOffset: offset,
+    };
   }
 
   /** Without these headers, a sink would overwrite the columns with null, zero or a placeholder that it does not know. */

@@ -46,10 +46,15 @@ const KEY_OPERATOR_SCHEMAS = `
  * text. OPERATOR() cannot replace this, because it names one schema for all columns of a key.
  */
 async function withKeyOperators(client: PostgresClient, oid: number, statement: string): Promise<string> {
-  const hidden = await select<{ schema: string; isUsable: boolean; path: string }>(client, KEY_OPERATOR_SCHEMAS, oid);
+  const hidden = await select<{ schema: string; isUsable: boolean; path: string }>(
+    client,
+    KEY_OPERATOR_SCHEMAS,
+    oid,
+  );
   if (hidden[0] === undefined) return statement;
   const denied = hidden.find(({ isUsable }) => !isUsable);
-  if (denied) throw new Error(`The role cannot compare its keys. Grant it USAGE on the schema ${denied.schema}.`);
+  if (denied)
+    throw new Error(`The role cannot compare its keys. Grant it USAGE on the schema ${denied.schema}.`);
   const { path } = hidden[0];
   const setPath = (...schemas: string[]): string =>
     `SELECT set_config('search_path', ${client.escapeLiteral(schemas.filter(Boolean).join())}, true)`;
@@ -108,7 +113,8 @@ export type ScanRange =
   | { readonly keys: Scan['movedKeys'] };
 
 /** Tables that inherit from another are captured under their own names. */
-const relationOf = (table: CatalogTable): string => `${table.isPartitioned ? '' : 'ONLY '}${quoteTable(table)}`;
+const relationOf = (table: CatalogTable): string =>
+  `${table.isPartitioned ? '' : 'ONLY '}${quoteTable(table)}`;
 
 export const isInKeyOrder = ({ order }: ScanPosition): boolean => order.startsWith('[');
 
@@ -158,7 +164,8 @@ export async function* scanTable(
   const isKeyUnique = unique.length > 0 && unique.every(({ name }) => description.key.includes(name));
   const from = 'from' in range ? range.from : undefined;
   // The file has an outbox's events in about the order of their inserts, which a random key would lose.
-  const prefersFile = config.isOutbox && unique.some(({ type }) => !/^(?:smallint|integer|bigint)$/.test(type));
+  const prefersFile =
+    config.isOutbox && unique.some(({ type }) => !/^(?:smallint|integer|bigint)$/.test(type));
   const canReadFile = 'from' in range && storage.hasXmin && !isPartitioned && !(from && isInKeyOrder(from));
   const usesKey = unique.length > 0 && !(prefersFile && canReadFile);
   const order = usesKey ? JSON.stringify(unique.map(Object.values)) : storage.files;

@@ -28,7 +28,12 @@ import { TableStates } from './table-states.ts';
 
 const SNAPSHOT_RETRY_MS = 500;
 const OLDEST_TRANSACTION = 'SELECT pg_snapshot_xmin(pg_current_snapshot())::xid AS oldest';
-const NO_FILTERS = { schemaIncludeList: [], schemaExcludeList: [], tableIncludeList: [], tableExcludeList: [] };
+const NO_FILTERS = {
+  schemaIncludeList: [],
+  schemaExcludeList: [],
+  tableIncludeList: [],
+  tableExcludeList: [],
+};
 
 /** Reads the tables at the position of a new slot, and then streams. All other snapshots run beside the stream. */
 export class CaptureTask implements SourceTask {
@@ -138,7 +143,10 @@ export class CaptureTask implements SourceTask {
     const captured = await this.capturedTables(sql);
     await this.catalog.load(captured, config);
     const tables = new SnapshotTables(states, this.catalog, config, context);
-    tables.update(captured, { isContinued: this.position !== undefined && !states.hasNewFilters, coveredOids });
+    tables.update(captured, {
+      isContinued: this.position !== undefined && !states.hasNewFilters,
+      coveredOids,
+    });
     await tables.repeatMigrated(sql);
     if (config.snapshotMode === 'always' && tables.isComplete) tables.restartAll(false);
     if (config.snapshotSingleTransaction && this.position === undefined)

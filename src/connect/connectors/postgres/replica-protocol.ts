@@ -67,7 +67,8 @@ export function markerOf(
     isStruct(value.source) &&
     Array.isArray(value.key) &&
     Array.isArray(value.columns);
-  if (!isValid) throw new DataError(`the record has the header ${MARKER_HEADER}, but is not a snapshot marker`);
+  if (!isValid)
+    throw new DataError(`the record has the header ${MARKER_HEADER}, but is not a snapshot marker`);
   return { ...(value as unknown as SnapshotMarker), partitions: Number(partitions) };
 }
 
